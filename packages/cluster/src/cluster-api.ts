@@ -15,29 +15,40 @@ import {
   checkOptions,
   eitherSignal,
   type Fields,
+  flag,
+  integer,
+  invokeSafely,
   object,
+  onAbort,
   orAborted,
   renameOptions,
   validator,
-  word,
 } from '@ds/internal';
-import type { RaftClient } from '@ds/raft';
+import { type RaftClient, RaftError } from '@ds/raft';
 import {
   type CoordinationCommand,
   type CoordinationResult,
   decodeResult,
   encodeCommand,
   type Fence,
+  type HeldLock,
   type Lease,
   openLease,
 } from '@ds/raft/coordination';
+import { batchOperations } from './batch.ts';
 import type {
+  BatchOperation,
+  BatchOptions,
   Change,
   ClusterClient,
   ClusterJournal,
   Entry,
   FenceOptions,
+  LeadOptions,
   LockHandle,
+  LockHolder,
+  PutOptions,
+  TryLockResult,
   WaitOptions,
   WriteOptions,
 } from './cluster.ts';
@@ -45,6 +56,7 @@ import { acquireNested, runLocked } from './critical-section.ts';
 import { ClusterError, warn } from './errors.ts';
 import { LockAcquirer } from './lock-acquirer.ts';
 import type { Turn } from './lock-queues.ts';
+import { NAME, PREFIX, VERSION } from './validators.ts';
 import { keyOf, lockOf, valueToPut } from './values.ts';
 import { closable } from './watcher.ts';
 
@@ -63,15 +75,16 @@ export interface ClusterApiParts {
 }
 
 const LEASE_MS = 5_000;
+/** The longest wait for an aborted callback or a pending write; less if the lease is shorter. */
+const STOP_TIMEOUT_MS = 5_000;
+/** One day, the state machine's limit for a lease. */
+const MAX_TTL_MS = 86_400_000;
+/** Work passed to `lead` that returns sooner has probably only scheduled its job. */
+const IMMEDIATE_MS = 20;
 
 const signal = validator<AbortSignal>('an AbortSignal', (value) => {
   return typeof (value as AbortSignal | undefined)?.throwIfAborted === 'function';
 });
-const version = validator<number>(
-  'an integer of at least 0',
-  (value) => Number.isSafeInteger(value) && (value as number) >= 0,
-  'number',
-);
 export const WAIT: Fields<WaitOptions> = { signal };
 /** The current name of each deprecated option. */
 export const RENAMED_OPTIONS = { ifHeld: 'fence' } as const;
@@ -80,7 +93,10 @@ export const FENCE_NAMES = ['fence', 'ifHeld'] as const;
 export const FENCE: Fields<Omit<FenceOptions, 'ifHeld'>> = {
   fence: object<LockHandle>('the handle passed to the callback of lock() or lead()'),
 };
-const WRITE: Fields<Omit<WriteOptions, 'ifHeld'>> = { ...FENCE, signal, ifVersion: version };
+const WRITE: Fields<Omit<WriteOptions, 'ifHeld'>> = { ...FENCE, signal, ifVersion: VERSION };
+const PUT: Fields<Omit<PutOptions, 'ifHeld'>> = { ...WRITE, ttlMs: integer(1, MAX_TTL_MS) };
+const BATCH: Fields<BatchOptions> = { ...FENCE, signal };
+const LEAD: Fields<LeadOptions> = { signal, holdUntilAborted: flag };
 
 export abstract class ClusterApi implements ClusterClient {
   readonly self: string;
@@ -91,6 +107,7 @@ export abstract class ClusterApi implements ClusterClient {
   /** Critical sections and writes that `close` waits for. */
   readonly #inFlight = new Set<Promise<unknown>>();
   readonly #acquirer: LockAcquirer;
+  #hasWarnedOfLead = false;
   #lease: Promise<Lease> | undefined;
   #journal: ClusterJournal | undefined;
   #closed: Promise<void> | undefined;
@@ -107,8 +124,9 @@ export abstract class ClusterApi implements ClusterClient {
     });
   }
 
-  /** `entry`, `entries` and `watch`, called with validated arguments. */
+  /** `entry`, `lockHolder`, `entries` and `watch`, called with validated arguments. */
   protected abstract find(key: string, signal: AbortSignal): Promise<Entry | undefined>;
+  protected abstract findHolder(lock: string, signal: AbortSignal): Promise<LockHolder | undefined>;
   protected abstract findAll(prefix: string, signal: AbortSignal): Promise<readonly Entry[]>;
   protected abstract watchPrefix(prefix: string, signal: AbortSignal): AsyncGenerator<Change>;
   /** Whether the caller should try the lock now. With a ticket, it first waits for some time. */
@@ -120,15 +138,27 @@ export abstract class ClusterApi implements ClusterClient {
   async lead(
     task: string,
     work: (held: LockHandle) => unknown,
-    options: WaitOptions = {},
+    options: LeadOptions = {},
   ): Promise<void> {
     argument('lead: the name', task, NAME);
     argument('lead: the work', work, callable);
-    const { signal: given } = checkOptions('lead', options, WAIT);
+    const { signal: given, holdUntilAborted } = checkOptions('lead', options, LEAD);
     this.callSignal(given);
+    const { clock } = this.#parts;
+    const leading = async (held: LockHandle): Promise<void> => {
+      const startedMs = clock.monotonic();
+      const result = work(held);
+      const isSynchronous = typeof Object(result).then !== 'function';
+      await result;
+      if (holdUntilAborted) return untilAborted(held);
+      const isImmediate = isSynchronous || clock.monotonic() - startedMs < IMMEDIATE_MS;
+      if (isImmediate && holdUntilAborted === undefined && !held.signal.aborted) {
+        this.#warnOfLead(task);
+      }
+    };
     for (;;) {
       try {
-        await this.lock(task, work, { signal: given });
+        await this.lock(task, leading, { signal: given });
         return;
       } catch (error) {
         if (this.#closing.signal.aborted) return;
@@ -146,10 +176,37 @@ export abstract class ClusterApi implements ClusterClient {
     argument('lock: the name', lock, NAME);
     argument('lock: the work', work, callable);
     const callSignal = this.callSignal(checkOptions('lock', options, WAIT).signal);
-    const { clock, leaseMs: stopTimeoutMs = LEASE_MS, onProblem = warn } = this.#parts;
-    const held = await acquireNested({ owner: this, lock, clock, signal: callSignal }, (until) =>
-      this.#acquirer.acquire(lock, until),
-    );
+    const request = { owner: this, lock, clock: this.#parts.clock, signal: callSignal };
+    const held = await acquireNested(request, (until) => this.#acquirer.acquire(lock, until));
+    return this.#runAndRelease(lock, held, work, callSignal);
+  }
+
+  async tryLock<T>(
+    lock: string,
+    work: (held: LockHandle) => T | PromiseLike<T>,
+    options: WaitOptions = {},
+  ): Promise<TryLockResult<T>> {
+    argument('tryLock: the name', lock, NAME);
+    argument('tryLock: the work', work, callable);
+    const callSignal = this.callSignal(checkOptions('tryLock', options, WAIT).signal);
+    const held = await this.#acquirer.tryAcquire(lock, callSignal);
+    if (held === undefined) return { acquired: false };
+    return { acquired: true, value: await this.#runAndRelease(lock, held, work, callSignal) };
+  }
+
+  async lockHolder(lock: string, options: WaitOptions = {}): Promise<LockHolder | undefined> {
+    argument('lockHolder: the name', lock, NAME);
+    return this.findHolder(lock, this.callSignal(checkOptions('lockHolder', options, WAIT).signal));
+  }
+
+  async #runAndRelease<T>(
+    lock: string,
+    held: HeldLock,
+    work: (held: LockHandle) => T | PromiseLike<T>,
+    callSignal: AbortSignal,
+  ): Promise<T> {
+    const { clock, onProblem = warn } = this.#parts;
+    const stopTimeoutMs = this.#stopTimeoutMs;
     const stop = eitherSignal(held.lost, callSignal);
     const given: LockHandle = {
       name: lock,
@@ -191,9 +248,9 @@ export abstract class ClusterApi implements ClusterClient {
     return this.findAll(prefix, this.callSignal(checkOptions('entries', options, WAIT).signal));
   }
 
-  async put(key: string, value: unknown, options: WriteOptions = {}): Promise<number> {
+  async put(key: string, value: unknown, options: PutOptions = {}): Promise<number> {
     argument('put: the key', key, NAME);
-    const { ifVersion, fence, signal } = writeOptions('put', options);
+    const { ifVersion, fence, signal, ttlMs } = writeOptions('put', options, PUT);
     const onlyIf = fenceOf(fence);
     const put = {
       kind: 'put',
@@ -202,7 +259,19 @@ export abstract class ClusterApi implements ClusterClient {
       ifVersion,
       onlyIf,
     } as const;
-    return this.#write(key, put, signal);
+    if (ttlMs === undefined) return this.#write(key, put, signal);
+    return this.#putExpiring(key, put, ttlMs, signal);
+  }
+
+  async batch(given: readonly BatchOperation[], options: BatchOptions = {}): Promise<number> {
+    const { fence, signal } = checkOptions('batch', options, BATCH);
+    checkConditions('batch', options, ['fence']);
+    const operations = batchOperations(given, fenceOf(fence));
+    const keys = given.map(({ key }) => key);
+    const result = await this.#propose({ kind: 'batch', operations }, signal);
+    if (result.status === 'ok') return result.number;
+    const key = keys[(result.operation ?? 0) - (fence ? 1 : 0)];
+    throw key === undefined ? fenceRejected() : conflict(key, result.number);
   }
 
   async delete(key: string, options: WriteOptions = {}): Promise<void> {
@@ -238,7 +307,7 @@ export abstract class ClusterApi implements ClusterClient {
   }
 
   async #close(): Promise<void> {
-    const { client, clock, leaseMs = LEASE_MS } = this.#parts;
+    const { client, clock } = this.#parts;
     // Close the journal first, so that its consumers get the journal's own error.
     const journal = this.#journal?.close();
     this.#closing.abort(
@@ -246,10 +315,10 @@ export abstract class ClusterApi implements ClusterClient {
     );
     // Bound the wait: neither a callback that ignores its signal nor a write without a quorum may
     // block shutdown.
-    const timeout = deadline(clock, leaseMs);
+    const timeout = deadline(clock, this.#stopTimeoutMs);
     await orAborted(Promise.allSettled(this.#inFlight), timeout.signal).catch(() => {});
     timeout[Symbol.dispose]();
-    const message = `still pending ${leaseMs / 1_000} s after the cluster was closed`;
+    const message = `still pending ${this.#stopTimeoutMs / 1_000} s after the cluster was closed`;
     this.#abandon.abort(new ClusterError('CLUSTER_CLOSED', message));
     await this.#lease?.then((lease) => lease.release()).catch(() => {});
     client.close();
@@ -276,6 +345,20 @@ export abstract class ClusterApi implements ClusterClient {
 
   async *#watch(prefix: string, signal: AbortSignal): AsyncGenerator<Change> {
     yield* this.watchPrefix(prefix, this.callSignal(signal));
+  }
+
+  get #stopTimeoutMs(): number {
+    return Math.min(this.#parts.leaseMs ?? LEASE_MS, STOP_TIMEOUT_MS);
+  }
+
+  #warnOfLead(task: string): void {
+    if (this.#hasWarnedOfLead) return;
+    this.#hasWarnedOfLead = true;
+    const problem =
+      `the work of lead('${task}') returned immediately, which ends its leadership, so every ` +
+      'candidate will run it. Pass { holdUntilAborted: true } to stay leader until held.signal ' +
+      'aborts, or false if this is intended';
+    invokeSafely('cluster', this.#parts.onProblem ?? warn, problem);
   }
 
   /** Registers an operation for `close` to wait for. */
@@ -317,9 +400,33 @@ export abstract class ClusterApi implements ClusterClient {
   ): Promise<number> {
     const { status, number } = await this.#propose(command, signal);
     if (status === 'ok') return number;
-    const now = number === 0 ? 'the key does not exist' : `its version is ${number}`;
-    const message = `version conflict: '${key}' does not match ifVersion: ${now}`;
-    throw new ClusterError('CLUSTER_CONFLICT', message, { version: number });
+    throw conflict(key, number);
+  }
+
+  /** Attaches the key to a lease of its own, which is never renewed. */
+  async #putExpiring(
+    key: string,
+    put: CoordinationCommand & { kind: 'put' },
+    ttlMs: number,
+    signal: AbortSignal | undefined,
+  ): Promise<number> {
+    // One unit of work, so that `close` waits for the put as well as for the grant.
+    this.callSignal(signal);
+    const write = async (): Promise<number> => {
+      for (;;) {
+        const granted = await this.#send({ kind: 'grant', ttlMs }, signal);
+        if (granted.status !== 'ok') throw tooManyExpiring(key);
+        const lease = granted.number;
+        const { status, number, operation } = await this.#send({ ...put, lease }, signal);
+        if (status === 'ok') return number;
+        // The lease expired before the put arrived.
+        if (status === 'no-lease') continue;
+        await this.#send({ kind: 'revoke', lease }, signal);
+        if (status !== 'conflict') throw tooManyExpiring(key);
+        throw put.onlyIf && operation === 0 ? fenceRejected() : conflict(key, number);
+      }
+    };
+    return this.#track(write());
   }
 
   /** Proposes `command` to the journal, which shares the state machine with the keys. */
@@ -336,31 +443,49 @@ export abstract class ClusterApi implements ClusterClient {
     command: CoordinationCommand,
     signal: AbortSignal | undefined,
   ): Promise<CoordinationResult> {
-    const { client } = this.#parts;
     this.callSignal(signal);
-    const until = eitherSignal(signal, this.#abandon.signal);
-    const proposing = client.propose(encodeCommand(command), { signal: until });
-    const bytes = await this.#track(proposing);
-    const answer = decodeResult(bytes);
+    const answer = await this.#track(this.#send(command, signal));
     const isFenced = 'onlyIf' in command && command.onlyIf !== undefined;
     if (!(isFenced && answer.status === 'conflict' && answer.operation === 0)) return answer;
-    throw new ClusterError(
-      'CLUSTER_LOCK_LOST',
-      'write rejected: the lock passed as fence is no longer held',
+    throw fenceRejected();
+  }
+
+  async #send(
+    command: CoordinationCommand,
+    signal: AbortSignal | undefined,
+  ): Promise<CoordinationResult> {
+    const until = eitherSignal(signal, this.#abandon.signal);
+    return decodeResult(
+      await this.#parts.client.propose(encodeCommand(command), { signal: until }),
     );
   }
 }
 
-/** Validates keys and lock names, identically on members and clients, before anything is sent. */
-const NAME = word(1_000);
-const PREFIX = validator<string>(
-  'a well-formed string of up to 1000 bytes without a NUL character',
-  (value) => value === '' || NAME.accepts(value),
-  'string',
-);
+function tooManyExpiring(key: string): RaftError {
+  const message =
+    `too many keys with a TTL: cannot put '${key}', because the cluster has reached its limit of ` +
+    '10,000 leases or leased keys; use a shorter ttlMs or retry later';
+  return new RaftError('RAFT_OVERLOADED', message, { retryAfterMs: 1_000 });
+}
 
-function writeOptions(who: string, options: WriteOptions): WriteOptions {
-  const given = checkOptions(who, renameOptions(who, options, RENAMED_OPTIONS), WRITE);
+/** Resolves when `held.signal` aborts. */
+function untilAborted({ signal }: LockHandle): Promise<void> {
+  return new Promise((resolve) => (signal.aborted ? resolve() : onAbort(signal, resolve)));
+}
+
+function conflict(key: string, version: number): ClusterError {
+  const now = version === 0 ? 'the key does not exist' : `its version is ${version}`;
+  const message = `version conflict: '${key}' does not match ifVersion: ${now}`;
+  return new ClusterError('CLUSTER_CONFLICT', message, { version, key });
+}
+
+function fenceRejected(): ClusterError {
+  const message = 'write rejected: the lock passed as fence is no longer held';
+  return new ClusterError('CLUSTER_LOCK_LOST', message);
+}
+
+function writeOptions(who: string, options: PutOptions, fields = WRITE): PutOptions {
+  const given = checkOptions(who, renameOptions(who, options, RENAMED_OPTIONS), fields);
   checkConditions(who, options, FENCE_NAMES);
   checkConditions(who, options, ['ifVersion'], ', or pass 0 to require that the key is absent');
   return given;
@@ -370,6 +495,6 @@ function fenceOf(held: LockHandle | undefined): Fence | undefined {
   if (held === undefined) return undefined;
   return {
     key: lockOf(argument('fence.name', held.name, NAME)),
-    version: argument('fence.token', held.token, version),
+    version: argument('fence.token', held.token, VERSION),
   };
 }

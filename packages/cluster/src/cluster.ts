@@ -53,6 +53,46 @@ export interface WriteOptions extends WaitOptions, FenceOptions {
   readonly ifVersion?: number;
 }
 
+export interface PutOptions extends WriteOptions {
+  /**
+   * Deletes the key this long after the write, plus up to two seconds, unless it is written again.
+   * An integer from 1 ms to one day. @default no expiry
+   */
+  readonly ttlMs?: number | undefined;
+}
+
+/** One step of an atomic batch. `ifVersion` is evaluated against the state before the batch. */
+export type BatchOperation =
+  | {
+      readonly type: 'put';
+      readonly key: string;
+      readonly value: unknown;
+      readonly ifVersion?: number;
+    }
+  | { readonly type: 'delete'; readonly key: string; readonly ifVersion?: number }
+  | { readonly type: 'check'; readonly key: string; readonly ifVersion: number };
+
+export interface BatchOptions extends WaitOptions, Pick<FenceOptions, 'fence'> {}
+
+export interface LeadOptions extends WaitOptions {
+  /**
+   * `true` keeps the leadership after `work` returns, until `held.signal` aborts. `false` ends it,
+   * as by default, and suppresses the warning about work that returns immediately.
+   */
+  readonly holdUntilAborted?: boolean | undefined;
+}
+
+export type TryLockResult<T> =
+  | { readonly acquired: true; readonly value: T }
+  | { readonly acquired: false };
+
+export interface LockHolder {
+  /** The `self` of the holding process. */
+  readonly owner: string;
+  /** Its fencing token. */
+  readonly token: number;
+}
+
 /**
  * A totally ordered `@ds/journal` journal, replicated on all members and shared with clients.
  * `append` and `moveCheckpoint` also accept `fence`.
@@ -75,9 +115,10 @@ export interface ClusterClient extends AsyncDisposable {
    *
    * Resolves when `work` returns or the cluster is closed. Rejects if `work` throws.
    */
-  lead(name: string, work: (held: LockHandle) => unknown, options?: WaitOptions): Promise<void>;
+  lead(name: string, work: (held: LockHandle) => unknown, options?: LeadOptions): Promise<void>;
   /**
-   * Runs `work` while holding the cluster-wide lock `name`, and resolves with its result.
+   * Runs `work` while holding the cluster-wide lock `name`, and resolves with its result. Callers
+   * are served in FIFO order.
    * @throws {ClusterError} `CLUSTER_LOCK_LOST` if the lock was lost before `work` finished
    */
   lock<T>(
@@ -85,6 +126,14 @@ export interface ClusterClient extends AsyncDisposable {
     work: (held: LockHandle) => T | PromiseLike<T>,
     options?: WaitOptions,
   ): Promise<T>;
+  /** Like `lock`, but does not run `work` if the lock is held or has waiters. */
+  tryLock<T>(
+    name: string,
+    work: (held: LockHandle) => T | PromiseLike<T>,
+    options?: WaitOptions,
+  ): Promise<TryLockResult<T>>;
+  /** Linearizable read of the holder of a lock, or of the leader that `lead` elected. */
+  lockHolder(name: string, options?: WaitOptions): Promise<LockHolder | undefined>;
 
   /** Linearizable read of a value. */
   get(key: string, options?: WaitOptions): Promise<unknown>;
@@ -97,8 +146,13 @@ export interface ClusterClient extends AsyncDisposable {
    * @param value a JSON value or a Uint8Array
    * @throws {ClusterError} `CLUSTER_CONFLICT`, `CLUSTER_LOCK_LOST`: nothing was written
    */
-  put(key: string, value: unknown, options?: WriteOptions): Promise<number>;
+  put(key: string, value: unknown, options?: PutOptions): Promise<number>;
   delete(key: string, options?: WriteOptions): Promise<void>;
+  /**
+   * Applies all operations or none, and resolves with the version of the written keys.
+   * @throws {ClusterError} `CLUSTER_CONFLICT`, `CLUSTER_LOCK_LOST`: nothing was written
+   */
+  batch(operations: readonly BatchOperation[], options?: BatchOptions): Promise<number>;
   /**
    * Yields all keys that start with `prefix`, then every change. A slow consumer skips only values
    * that were overwritten meanwhile. Use `break` to stop. Memory: the watched key names.

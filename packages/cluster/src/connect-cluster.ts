@@ -21,6 +21,7 @@ import { ClusterError, warn } from './errors.ts';
 import { followMembers } from './member-discovery.ts';
 import { checkAddresses, isTls, TOKEN } from './open-cluster.ts';
 import { RemoteClient } from './remote-client.ts';
+import { LEASE_TTL } from './validators.ts';
 
 export interface ConnectClusterOptions {
   /**
@@ -37,6 +38,11 @@ export interface ConnectClusterOptions {
   readonly tls?: Pick<ClusterTls, 'ca'> | undefined;
   /** Cancels connecting. */
   readonly signal?: AbortSignal | undefined;
+  /**
+   * Lease TTL: how long this process keeps its locks if it dies or is partitioned. An integer from
+   * 1,000 to 300,000. @default 5000
+   */
+  readonly leaseMs?: number | undefined;
   /** Receives operator alerts. @default console.warn */
   readonly onProblem?: ((problem: string) => void) | undefined;
 }
@@ -46,6 +52,7 @@ const FIELDS: Fields<ConnectClusterOptions> = {
   token: required(TOKEN),
   tls: validator('{ ca }, a string: a PEM file or PEM text', (value) => isTls(value, ['ca'])),
   signal: signalKind,
+  leaseMs: LEASE_TTL,
   onProblem: callable,
 };
 
@@ -70,7 +77,7 @@ export async function connectWithClock(
 ): Promise<ClusterClient> {
   const given = checkOptions('connectCluster', options, FIELDS);
   const { members, token, tls, signal } = given;
-  const { onProblem = warn } = given;
+  const { onProblem = warn, leaseMs } = given;
   const names = Object.keys(members);
   if (names.length === 0)
     throw new RangeError('connectCluster: members must name at least one member');
@@ -130,7 +137,7 @@ export async function connectWithClock(
       'same token; with TLS, their addresses must begin with wss://';
     throw new ClusterError('CLUSTER_NOT_CONNECTED', message, { cause });
   }
-  client = new RemoteClient({ servers, transport, clock, random, onProblem });
+  client = new RemoteClient({ servers, transport, clock, random, leaseMs, onProblem });
   return client;
 }
 

@@ -11,6 +11,8 @@ export type ClusterErrorCode =
 export interface ClusterErrorOptions extends ErrorOptions {
   /** For `CLUSTER_CONFLICT`: the key's current version, or 0 if it is absent. */
   readonly version?: number | undefined;
+  /** For `CLUSTER_CONFLICT`: the key whose condition failed. */
+  readonly key?: string | undefined;
 }
 
 /** Match on `code`. `RaftError` and `StorageError` from lower layers propagate unchanged. */
@@ -18,10 +20,12 @@ export class ClusterError extends CodedError<ClusterErrorCode> {
   protected static override readonly codePrefix = 'CLUSTER_';
   override readonly name = 'ClusterError';
   readonly version: number | undefined;
+  readonly key: string | undefined;
 
   constructor(code: ClusterErrorCode, message: string, options: ClusterErrorOptions = {}) {
     super(code, message, options);
     this.version = options.version;
+    this.key = options.key;
   }
 }
 

@@ -1,13 +1,19 @@
 export type { ClusterTls } from './certificates.ts';
 export type {
+  BatchOperation,
+  BatchOptions,
   Change,
   Cluster,
   ClusterClient,
   ClusterJournal,
   Entry,
   FenceOptions,
+  LeadOptions,
   LockHandle,
+  LockHolder,
   Members,
+  PutOptions,
+  TryLockResult,
   WaitOptions,
   WriteOptions,
 } from './cluster.ts';

@@ -86,6 +86,11 @@ export class LockAcquirer {
     }
   }
 
+  /** Acquires a lock only if it is free and has no queue. */
+  tryAcquire(lock: string, signal: AbortSignal): Promise<HeldLock | undefined> {
+    return this.#withLease((lease) => this.#tryUnqueued(lock, lease, signal), signal);
+  }
+
   /** Runs `attempt` again with a new lease whenever it fails because the current one was lost. */
   async #withLease<T>(attempt: (lease: Lease) => Promise<T>, signal: AbortSignal): Promise<T> {
     for (;;) {
@@ -158,6 +163,6 @@ export class LockAcquirer {
 function tooManyLocks(lock: string): RaftError {
   const message =
     `too many locks: cannot acquire '${lock}', because the cluster has reached its limit of ` +
-    '10,000 held locks and queued waiters; release locks or retry later';
+    '10,000 held locks, queued waiters and keys with a TTL; release locks or retry later';
   return new RaftError('RAFT_OVERLOADED', message, { retryAfterMs: 1_000 });
 }

@@ -11,7 +11,15 @@ import { argument, checkOptions, name } from '@ds/internal';
 import { RaftClient, type RaftNode } from '@ds/raft';
 import type { CoordinationMachine } from '@ds/raft/coordination';
 import type { Transport } from '@ds/transport';
-import type { Change, Cluster, ClusterJournal, Entry, Members, WaitOptions } from './cluster.ts';
+import type {
+  Change,
+  Cluster,
+  ClusterJournal,
+  Entry,
+  LockHolder,
+  Members,
+  WaitOptions,
+} from './cluster.ts';
 import { ClusterApi, WAIT } from './cluster-api.ts';
 import { openMemberJournal } from './cluster-journal.ts';
 import { CurrentRing } from './current-ring.ts';
@@ -19,7 +27,7 @@ import { LockQueues, type Turn } from './lock-queues.ts';
 import { MemberChanges } from './member-changes.ts';
 import { announceMembers } from './member-discovery.ts';
 import { ReadServer } from './read-server.ts';
-import { decodeValue, keyOf, nameOf } from './values.ts';
+import { decodeValue, keyOf, lockOf, nameOf, ownerOf } from './values.ts';
 import { Watcher } from './watcher.ts';
 
 export interface MemberParts {
@@ -126,8 +134,19 @@ export class ClusterMember extends ClusterApi implements Cluster {
     yield* new Watcher(machine, prefix).changes(signal);
   }
 
-  protected isDue(turn: Turn, signal: AbortSignal): Promise<boolean> {
-    return this.#queues.wait(turn, signal);
+  protected async findHolder(lock: string, signal: AbortSignal): Promise<LockHolder | undefined> {
+    const { node, machine } = this.#parts;
+    await node.readIndex({ signal });
+    const record = machine.lookup(lockOf(lock));
+    return record && { owner: ownerOf(record.value), token: record.version };
+  }
+
+  protected async isDue(turn: Turn, signal: AbortSignal): Promise<boolean> {
+    if (turn.ticket !== 0) return this.#queues.wait(turn, signal);
+    if (this.#queues.isDue(turn)) return true;
+    // A follower may not have applied the latest release yet.
+    await this.#parts.node.readIndex({ signal });
+    return this.#queues.isDue(turn);
   }
 
   protected openJournal(clock: Clock): ClusterJournal {

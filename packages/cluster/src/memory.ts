@@ -7,12 +7,15 @@ import { MemoryNetwork } from '@ds/transport/memory';
 import type { Cluster, ClusterClient } from './cluster.ts';
 import { openMember } from './open-member.ts';
 import { RemoteClient } from './remote-client.ts';
+import { LEASE_TTL } from './validators.ts';
 
 export interface MemoryClusterOptions {
   /** @default ['a', 'b', 'c'] */
   readonly members?: readonly string[] | undefined;
   /** @default systemClock */
   readonly clock?: Clock | undefined;
+  /** Lease TTL of all members and clients, as for `openCluster`. @default 5000 */
+  readonly leaseMs?: number | undefined;
 }
 
 export interface MemoryCluster extends AsyncDisposable {
@@ -28,13 +31,14 @@ export interface MemoryCluster extends AsyncDisposable {
 const FIELDS: Fields<MemoryClusterOptions> = {
   members: arrayOf(name),
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  leaseMs: LEASE_TTL,
 };
 
 export async function openMemoryCluster(
   options: MemoryClusterOptions = {},
 ): Promise<MemoryCluster> {
   const given = checkOptions('openMemoryCluster', options, FIELDS);
-  const { members: names = ['a', 'b', 'c'], clock = systemClock } = given;
+  const { members: names = ['a', 'b', 'c'], clock = systemClock, leaseMs } = given;
   const network = new MemoryNetwork({ clock });
   const clientNetwork = new MemoryNetwork({ clock });
   const opening = names.map(async (self) => {
@@ -52,6 +56,7 @@ export async function openMemoryCluster(
       fileSystem: new MemoryFileSystem(),
       directory: 'data',
       clock,
+      leaseMs,
     });
     return [self, cluster] as const;
   });
@@ -59,7 +64,13 @@ export async function openMemoryCluster(
   const clients: ClusterClient[] = [];
   const connect = (): ClusterClient => {
     const transport = clientNetwork.join(`client/${clients.length}`);
-    const client = new RemoteClient({ servers: names, transport, clock, onProblem: () => {} });
+    const client = new RemoteClient({
+      servers: names,
+      transport,
+      clock,
+      leaseMs,
+      onProblem: () => {},
+    });
     clients.push(client);
     return client;
   };

@@ -20,6 +20,7 @@ import { listenForClients } from './client-listener.ts';
 import type { Cluster } from './cluster.ts';
 import { warn } from './errors.ts';
 import { type OpenMemberOptions, openMember } from './open-member.ts';
+import { LEASE_TTL } from './validators.ts';
 
 export interface OpenClusterOptions {
   /** The cluster name, the same on every member. */
@@ -54,6 +55,11 @@ export interface OpenClusterOptions {
    * loopback, for a loopback address)
    */
   readonly listen?: { readonly host?: string; readonly port: number } | undefined;
+  /**
+   * Lease TTL: how long this process keeps its locks if it dies or is partitioned. An integer from
+   * 1,000 to 300,000. @default 5000
+   */
+  readonly leaseMs?: number | undefined;
   /** Receives operator alerts. @default console.warn */
   readonly onProblem?: ((problem: string) => void) | undefined;
 }
@@ -89,6 +95,7 @@ const FIELDS: Fields<OpenClusterOptions> = {
     '{ host, port } with a numeric port',
     (value) => typeof (value as { port?: unknown })?.port === 'number',
   ),
+  leaseMs: LEASE_TTL,
   onProblem: validator('a function', (value) => typeof value === 'function'),
 };
 
@@ -133,6 +140,7 @@ export async function openCluster(options: OpenClusterOptions): Promise<Cluster>
     fileSystem: nodeFileSystem(),
     directory,
     clock: systemClock,
+    leaseMs: given.leaseMs,
     onProblem,
   });
 }

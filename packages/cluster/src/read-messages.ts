@@ -5,6 +5,7 @@
  *               1, id, member, page varint, isWatch u8, prefix
  *               2, a journal query, whose response the journal encodes
  *               3, lock, ticket varint, after varint; the response is 1 if the caller is due, or 0
+ *               4, lock; the response is that of a key whose value is the holder's name
  *     response: empty if the key is absent, else version varint, value
  *               page state u8, member, version varint, then changes: key, version varint, value
  *
@@ -17,6 +18,7 @@ import { decodeValue } from './values.ts';
 
 export type Query =
   | { readonly kind: 'entry'; readonly key: string }
+  | { readonly kind: 'holder'; readonly key: string }
   | {
       readonly kind: 'page';
       /** Cursor id, unique to one scan or watch of one client. */
@@ -49,7 +51,7 @@ export interface Page {
   readonly changes: readonly Change[];
 }
 
-const KINDS = ['entry', 'page', 'journal', 'turn'] as const;
+const KINDS = ['entry', 'page', 'journal', 'turn', 'holder'] as const;
 const STATES = ['lost', 'partial', 'complete'] as const;
 const NOTHING = new Uint8Array(0);
 const encoder = new TextEncoder();
@@ -62,7 +64,7 @@ export function encodeQuery(question: Query): Uint8Array {
     writer.append(question.question);
     return writer.copy();
   }
-  if (question.kind === 'entry') {
+  if (question.kind === 'entry' || question.kind === 'holder') {
     writer.prefixed(encoder.encode(question.key));
     return writer.copy();
   }
@@ -85,7 +87,7 @@ export function decodeQuery(bytes: Uint8Array): Query {
   const reader = new ByteReader(bytes, 'a query');
   const text = (): string => decoder.decode(reader.prefixed());
   const kind = KINDS[reader.u8()];
-  if (kind === 'entry') return { kind, key: text() };
+  if (kind === 'entry' || kind === 'holder') return { kind, key: text() };
   if (kind === 'journal') return { kind, question: reader.take(reader.end - reader.at) };
   if (kind === 'turn')
     return { kind, lock: text(), ticket: reader.varint(), after: reader.varint() };

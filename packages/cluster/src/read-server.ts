@@ -13,7 +13,7 @@ import { type ServedReads as JournalReads, serveReplicatedJournal } from '@ds/jo
 import type { CoordinationMachine } from '@ds/raft/coordination';
 import { LockQueues, type Turn } from './lock-queues.ts';
 import { decodeQuery, encodeChange, encodeEntry, encodePage, type Query } from './read-messages.ts';
-import { encodeValue, keyOf } from './values.ts';
+import { encodeValue, keyOf, lockOf, ownerOf } from './values.ts';
 import { Watcher } from './watcher.ts';
 
 export interface ReadServerOptions {
@@ -62,6 +62,10 @@ export class ReadServer {
     if (question.kind === 'page') return this.#page(question);
     if (question.kind === 'journal') return this.#journal.answer(question.question);
     if (question.kind === 'turn') return this.#turn(question);
+    if (question.kind === 'holder') {
+      const lock = this.#options.machine.lookup(lockOf(question.key));
+      return lock ? encodeEntry(lock.version, encodeValue(ownerOf(lock.value))) : NOTHING;
+    }
     const record = this.#options.machine.lookup(keyOf(question.key));
     return record ? encodeEntry(record.version, record.value) : NOTHING;
   }

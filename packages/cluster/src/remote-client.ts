@@ -8,7 +8,7 @@ import { type Clock, sleep } from '@ds/clock';
 import { RaftClient, RaftError } from '@ds/raft';
 import { compareBytes } from '@ds/storage';
 import type { Transport } from '@ds/transport';
-import type { Change, ClusterJournal, Entry } from './cluster.ts';
+import type { Change, ClusterJournal, Entry, LockHolder } from './cluster.ts';
 import { ClusterApi } from './cluster-api.ts';
 import { openClientJournal } from './cluster-journal.ts';
 import type { Turn } from './lock-queues.ts';
@@ -34,6 +34,9 @@ export interface RemoteClientOptions {
 const RECENT = { maxStalenessMs: 5_000 };
 /** Mean interval between attempts on a lock, through a member that does not track queues. */
 const POLL_MS = 250;
+
+const isRefusal = (error: unknown): boolean =>
+  error instanceof RaftError && error.code === 'RAFT_REFUSED';
 
 export class RemoteClient extends ClusterApi {
   readonly #client: RaftClient;
@@ -105,13 +108,24 @@ export class RemoteClient extends ClusterApi {
     }
   }
 
+  protected async findHolder(key: string, signal: AbortSignal): Promise<LockHolder | undefined> {
+    const question = encodeQuery({ kind: 'holder', key });
+    const response = await this.#client.query(question, { signal }).catch((cause: unknown) => {
+      if (!isRefusal(cause)) throw cause;
+      const message = 'lockHolder: the member does not support this query; upgrade the members';
+      throw new RaftError('RAFT_REFUSED', message, { cause });
+    });
+    const entry = decodeEntry(key, response);
+    return entry && { owner: String(entry.value), token: entry.version };
+  }
+
   protected async isDue(turn: Turn, signal: AbortSignal): Promise<boolean> {
     const question = encodeQuery({ kind: 'turn', ...turn });
     try {
       const options = turn.ticket === 0 ? { signal } : { signal, ...RECENT };
       return (await this.#client.query(question, options))[0] === 1;
     } catch (error) {
-      if (!(error instanceof RaftError && error.code === 'RAFT_REFUSED')) throw error;
+      if (!isRefusal(error)) throw error;
       // A member of release 3c1e9fa4 does not know this query, so poll the lock itself.
       if (turn.ticket !== 0) await sleep(this.#clock, POLL_MS * (0.5 + this.#random()), signal);
       return true;

@@ -31,19 +31,16 @@ export class Semaphore {
 
   #permit(signal: AbortSignal | undefined): Promise<void> {
     return new Promise((resolve, reject) => {
-      const end = (): void => {
-        this.#waiting.delete(end);
-        offAbort(signal, end);
-        if (signal?.aborted) reject(signal.reason);
-        else resolve();
+      const abort = (): void => {
+        this.#waiting.delete(abort);
+        reject(signal?.reason);
       };
-      // Unlike `end`, this must take the permit even if the signal has just aborted.
-      const start = (): void => {
+      this.#waiting.push(abort, () => {
+        this.#waiting.delete(abort);
+        offAbort(signal, abort);
         resolve();
-        end();
-      };
-      this.#waiting.push(end, start);
-      onAbort(signal, end);
+      });
+      onAbort(signal, abort);
     });
   }
 }

@@ -54,6 +54,8 @@ export const lockOfTicket = (name: string): string => name.slice(0, name.indexOf
 /** The key that lists unresponsive members (current-ring.ts). */
 export const DOWN_MEMBERS_KEY = 'away';
 
+export const ownerOf = (value: Uint8Array): string => decoder.decode(value);
+
 export function nameOf(key: Uint8Array): string {
   return decoder.decode(key.subarray(1));
 }

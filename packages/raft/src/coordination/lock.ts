@@ -103,7 +103,7 @@ export async function acquireLock(
   return withContender(given, signal, async (contender) => {
     const line = joinLine(machine ?? given.execute, contender.key);
     try {
-      await orAborted(line.turn, eitherSignal(signal, contender.lease.lost));
+      if (line.turn) await orAborted(line.turn, eitherSignal(signal, contender.lease.lost));
       for (;;) {
         // Watch before trying, because the lock may be released before the result arrives.
         const freed = new DeletionWaiter(machine, contender.key);
@@ -193,10 +193,13 @@ async function attempt(
 const lines = /* @__PURE__ */ new WeakMap<object, Map<string, Promise<void>>>();
 
 /** Orders the local waiters of a lock, so that a release wakes only the first of them. */
-function joinLine(scope: object, key: Uint8Array): { turn: Promise<void>; leave(): void } {
+function joinLine(
+  scope: object,
+  key: Uint8Array,
+): { turn: Promise<void> | undefined; leave(): void } {
   const tails = lines.get(scope) ?? new Map<string, Promise<void>>();
   const name = textOf(key);
-  const turn = tails.get(name) ?? Promise.resolve();
+  const turn = tails.get(name);
   let leave = (): void => {};
   const left = new Promise<void>((resolve) => (leave = resolve));
   const tail: Promise<void> = Promise.all([turn, left]).then(() => {

@@ -1,0 +1,67 @@
+/** Validates the operations of `batch` and converts them to those of the state machine. */
+import {
+  argument,
+  checkConditions,
+  checkOptions,
+  type Fields,
+  oneOf,
+  required,
+  validator,
+} from '@ds/internal';
+import type { Condition, CoordinationOperation, Fence } from '@ds/raft/coordination';
+import type { BatchOperation } from './cluster.ts';
+import { NAME, VERSION } from './validators.ts';
+import { keyOf, MAX_BYTES, valueToPut } from './values.ts';
+
+const MAX_OPERATIONS = 1_000;
+
+const OPERATIONS = validator<readonly BatchOperation[]>(
+  `an array of 1 to ${MAX_OPERATIONS} operations`,
+  (value) => Array.isArray(value) && value.length >= 1 && value.length <= MAX_OPERATIONS,
+);
+const FIELDS: Fields<{ type: BatchOperation['type']; key: string; ifVersion?: number }> = {
+  type: required(oneOf('put', 'delete', 'check')),
+  key: required(NAME),
+  ifVersion: VERSION,
+};
+const encoder = new TextEncoder();
+
+/** The check of `fence`, if given, becomes operation 0. */
+export function batchOperations(
+  given: readonly BatchOperation[],
+  fence: Fence | undefined,
+): CoordinationOperation[] {
+  argument('batch: the operations', given, OPERATIONS);
+  const operations: CoordinationOperation[] = [];
+  if (fence) operations.push({ type: 'check', key: fence.key, condition: is(fence.version) });
+  let bytes = 0;
+  for (const [index, operation] of given.entries()) {
+    const who = `batch: operation ${index}`;
+    const { value, ...rest } = Object(operation) as BatchOperation & { value?: unknown };
+    const { type, key, ifVersion } = checkOptions(who, rest, FIELDS);
+    checkConditions(who, rest, ['ifVersion'], ', or pass 0 to require that the key is absent');
+    if (type === 'check' && ifVersion === undefined) {
+      throw new TypeError(`${who}: a check must have ifVersion`);
+    }
+    if (type !== 'put' && value !== undefined) {
+      throw new TypeError(`${who}: a ${type} must not have a value`);
+    }
+    const common = {
+      key: keyOf(key),
+      condition: ifVersion === undefined ? undefined : is(ifVersion),
+    };
+    bytes += encoder.encode(key).length;
+    if (type === 'put') {
+      const encoded = valueToPut(value);
+      bytes += encoded.length - 1;
+      operations.push({ type, ...common, value: encoded });
+    } else operations.push({ type, ...common });
+  }
+  if (bytes <= MAX_BYTES) return operations;
+  const size = `${bytes} bytes of keys and values exceed the limit of ${MAX_BYTES}`;
+  throw new RangeError(`batch: too large: ${size}; split it into several batches`);
+}
+
+function is(version: number): Condition {
+  return version === 0 ? { type: 'absent' } : { type: 'version', version };
+}

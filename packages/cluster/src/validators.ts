@@ -1,0 +1,17 @@
+/** Argument validators that members and clients share, so that both reject the same input. */
+import { integer, type Validator, validator, word } from '@ds/internal';
+
+/** A key or lock name. */
+export const NAME: Validator<string> = word(1_000);
+export const PREFIX: Validator<string> = validator<string>(
+  'a well-formed string of up to 1000 bytes without a NUL character',
+  (value) => value === '' || NAME.accepts(value),
+  'string',
+);
+export const VERSION: Validator<number> = validator<number>(
+  'an integer of at least 0',
+  (value) => Number.isSafeInteger(value) && (value as number) >= 0,
+  'number',
+);
+/** A shorter lease would not survive an election. */
+export const LEASE_TTL: Validator<number> = integer(1_000, 300_000);

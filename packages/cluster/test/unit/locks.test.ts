@@ -1,0 +1,131 @@
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import type { ClusterClient } from '../../src/index.ts';
+import { ReadServer } from '../../src/read-server.ts';
+import { openManualCluster } from '../manual-cluster.ts';
+
+describe('waiters', () => {
+  it('are served in order of arrival across members and clients, skipping those that left', async () => {
+    const { group, a, pass, settled, hold } = await openManualCluster({ members: ['a', 'b', 'c'] });
+    const { b, c } = group.members;
+    const client = group.connect();
+    const release = await hold(a, 'job');
+    const served: number[] = [];
+    const leaving = new AbortController();
+    const calls: Promise<unknown>[] = [];
+    for (const [i, one] of ([b, client, b, c, a, client, a] as ClusterClient[]).entries()) {
+      const signal = i === 3 ? leaving.signal : undefined;
+      calls.push(one.lock('job', () => served.push(i), { signal }).catch((error) => error.message));
+      await pass(300);
+    }
+    leaving.abort(new Error('left'));
+    await release();
+    expect((await settled(Promise.all(calls)))[3]).toBe('left');
+    expect(served).toEqual([0, 1, 2, 4, 5, 6]);
+  });
+
+  it('cost four log entries each, and keep their order beyond the queue limit', async () => {
+    const { a, settled } = await openManualCluster();
+    const before = await settled(a.put('mark', 0));
+    const order = Array.from({ length: 150 }, (_, i) => i);
+    const served: number[] = [];
+    await settled(Promise.all(order.map((i) => a.lock('job', () => served.push(i)))));
+    expect(served).toEqual(order);
+    expect((await settled(a.put('mark', 0))) - before).toBeLessThan(150 * 5);
+  });
+
+  it('poll through a member that does not know queues', async () => {
+    const { group, a, pass, settled, hold } = await openManualCluster();
+    const refuse = vi.spyOn(ReadServer.prototype, 'answer').mockImplementation(() => {
+      throw new RangeError('a query is truncated');
+    });
+    onTestFinished(() => refuse.mockRestore());
+    const client = group.connect();
+    const release = await hold(a, 'job');
+    const work = vi.fn(() => 'done');
+    const waiting = client.lock('job', work);
+    await pass(1_000);
+    expect(work).not.toHaveBeenCalled();
+    await release();
+    expect(await settled(waiting)).toBe('done');
+    await expect(settled(client.lockHolder('job'))).rejects.toThrow('upgrade the members');
+  });
+});
+
+describe('a task that a callback starts without awaiting it', () => {
+  it('gets the same lock after the callback', async () => {
+    const { a, pass, settled } = await openManualCluster();
+    let followUp: Promise<string> | undefined;
+    await settled(
+      a.lock('order', async () => {
+        followUp = (async () => await a.lock('order', () => 'shipped'))();
+        await pass(3_000);
+      }),
+    );
+    expect(await settled(followUp!)).toBe('shipped');
+  });
+
+  it('is rejected after a timeout if the callback waits for it indirectly', async () => {
+    const { a, settled } = await openManualCluster();
+    const indirect = (): Promise<unknown> =>
+      new Promise((resolve) => {
+        a.lock('order', () => 'never').catch((error) => resolve(error.message));
+      });
+    expect(await settled(a.lock('order', indirect))).toContain('still holds it 10 s later');
+  });
+});
+
+it('tryLock runs its work only if the lock is free, and lockHolder names the holder', async () => {
+  const { group, a, settled, hold } = await openManualCluster({ members: ['a', 'b', 'c'] });
+  const everyone = [a, group.members.b!, group.connect()];
+  for (const holder of everyone) {
+    const release = await hold(holder, 'job');
+    for (const one of everyone) {
+      expect(await settled(one.tryLock('job', () => 1))).toEqual({ acquired: false });
+      expect(await settled(one.lockHolder('job'))).toMatchObject({ owner: holder.self });
+    }
+    await release();
+    expect(await settled(holder.tryLock('job', () => 1))).toEqual({ acquired: true, value: 1 });
+    expect(await settled(holder.lockHolder('job'))).toBeUndefined();
+  }
+});
+
+it('leaseMs sets how long a partitioned holder keeps its lock', async () => {
+  const members = ['a', 'b', 'c'];
+  const { group, a, pass, hold } = await openManualCluster({ members, leaseMs: 1_000 });
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  await hold(a, 'job');
+  for (const other of ['b', 'c']) group.network.cut('a', other);
+  const work = vi.fn();
+  const next = group.members.b!.lock('job', work);
+  await pass(4_900);
+  expect(work).toHaveBeenCalled();
+  await next;
+});
+
+describe('lead', () => {
+  it('warns once if its work returns immediately', async () => {
+    const { a, settled } = await openManualCluster();
+    const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    await settled(a.lead('once', () => {}, { holdUntilAborted: false }));
+    for (const _ of [1, 2]) await settled(a.lead('cron', () => {}));
+    expect(warn.mock.calls).toEqual([
+      [expect.stringContaining("lead('cron') returned immediately")],
+    ]);
+  });
+
+  it('keeps the leadership until aborted if asked to', async () => {
+    const { group, a, pass, settled } = await openManualCluster();
+    const stop = new AbortController();
+    const work = vi.fn();
+    const first = a.lead('cron', work, { holdUntilAborted: true, signal: stop.signal });
+    await pass(500);
+    const second = group.connect().lead('cron', work, { holdUntilAborted: false });
+    await pass(2_000);
+    expect(work).toHaveBeenCalledTimes(1);
+    stop.abort();
+    await settled(Promise.all([first, second]));
+    expect(work).toHaveBeenCalledTimes(2);
+  });
+});
