@@ -221,6 +221,9 @@ importers:
 
   apps/compat:
     devDependencies:
+      '@codemirror/state':
+        specifier: 6.7.6
+        version: 6.7.6
       '@ds/cache':
         specifier: workspace:*
         version: link:../../packages/cache
@@ -278,6 +281,9 @@ importers:
       '@types/pg':
         specifier: 8.23.1
         version: 8.23.1
+      abstract-level:
+        specifier: 3.1.1
+        version: 3.1.1
       fake-indexeddb:
         specifier: 6.2.9
         version: 6.2.9
@@ -290,6 +296,21 @@ importers:
       playwright-core:
         specifier: 1.65.1
         version: 1.65.1
+      prosemirror-model:
+        specifier: 1.25.13
+        version: 1.25.13
+      prosemirror-state:
+        specifier: 1.4.4
+        version: 1.4.4
+      prosemirror-view:
+        specifier: 1.44.4
+        version: 1.44.4
+      rolldown:
+        specifier: 1.2.19
+        version: 1.2.19
+      rolldown-plugin-dts:
+        specifier: 0.23.2
+        version: 0.23.2(rolldown@1.2.19)(typescript@5.9.3)
 
   apps/gateway:
     dependencies:
@@ -535,6 +556,9 @@ importers:
       '@ds/ratelimit':
         specifier: workspace:*
         version: link:../ratelimit
+      '@ds/saga':
+        specifier: workspace:*
+        version: link:../saga
       '@ds/sim':
         specifier: workspace:*
         version: link:../sim
@@ -810,9 +834,6 @@ importers:
         specifier: workspace:*
         version: link:../storage
     devDependencies:
-      '@ds/cluster':
-        specifier: workspace:*
-        version: link:../cluster
       '@ds/internal':
         specifier: workspace:*
         version: link:../internal
@@ -4775,8 +4796,8 @@ snapshots:
 
   '@babel/generator@8.0.0-rc.3':
     dependencies:
-      '@babel/parser': 8.0.0-rc.3
-      '@babel/types': 8.0.0-rc.3
+      '@babel/parser': 8.1.8
+      '@babel/types': 8.1.8
       '@jridgewell/gen-mapping': 0.3.13
       '@jridgewell/trace-mapping': 0.3.31
       '@types/jsesc': 2.5.1
@@ -4798,7 +4819,7 @@ snapshots:
 
   '@babel/parser@8.0.0-rc.3':
     dependencies:
-      '@babel/types': 8.0.0-rc.3
+      '@babel/types': 8.1.8
 
   '@babel/parser@8.1.8':
     dependencies:
@@ -4814,7 +4835,7 @@ snapshots:
   '@babel/types@8.0.0-rc.3':
     dependencies:
       '@babel/helper-string-parser': 8.1.8
-      '@babel/helper-validator-identifier': 8.0.0-rc.3
+      '@babel/helper-validator-identifier': 8.1.8
 
   '@babel/types@8.1.8':
     dependencies:

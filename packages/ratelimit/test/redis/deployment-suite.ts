@@ -4,6 +4,7 @@ import { drawInteger, drawOne, seededRandom } from '@ds/sim';
 import { Cluster, Redis } from 'ioredis';
 import { createClient, createCluster, createSentinel } from 'redis';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+// @boundaries-ignore the cache's tests know how to start Redis deployments
 import {
   type ClusterDeployment,
   type Deployment,

@@ -1,6 +1,6 @@
-import { openMemoryCluster } from '@ds/cluster/memory';
+import { openSagas, saga } from '@ds/saga';
 import { expect, it } from 'vitest';
-import { openSagas, saga } from '../../src/index.ts';
+import { openMemoryCluster } from '../../src/memory.ts';
 
 it('members of a cluster share sagas, and take over those of a member that stops', async () => {
   await using cluster = await openMemoryCluster();
