@@ -121,13 +121,14 @@ describe.skipIf(!hasRedis).each(LIBRARIES)('one server with %s', { timeout: 60_0
     expect(await open().fetch('key', () => 'new')).toBe('new');
   });
 
-  it.runIf(library === 'ioredis')('follows a SELECT back to database 0', async () => {
-    const redis = new Redis({ ...server.seeds[0]!, db: 3 });
-    onTestFinished(() => redis.disconnect());
-    await redis.select(0);
-    await open({ redis }).set('key', 'value');
-    expect(await names('*:key')).toHaveLength(1);
-  });
+  if (library === 'ioredis')
+    it('follows a SELECT back to database 0', async () => {
+      const redis = new Redis({ ...server.seeds[0]!, db: 3 });
+      onTestFinished(() => redis.disconnect());
+      await redis.select(0);
+      await open({ redis }).set('key', 'value');
+      expect(await names('*:key')).toHaveLength(1);
+    });
 
   it("uses the client's database", async () => {
     await open({ client: { db: 1, database: 1 } }).set('key', 'value');

@@ -150,18 +150,18 @@ export function deploymentSuite(kind: Deployment['kind'], start: () => Promise<D
         expect((await limiter.peek('a')).remaining).toBe(3);
       });
 
-      it.runIf(kind === 'cluster')('usage survives a slot migration', async () => {
-        const limiter = create();
-        await limiter.decide('a');
-        await (deployment as ClusterDeployment).migrate('{a}', async () => {
-          expect((await limiter.decide('a')).remaining).toBe(1);
+      if (kind === 'cluster')
+        it('usage survives a slot migration', async () => {
+          const limiter = create();
+          await limiter.decide('a');
+          await (deployment as ClusterDeployment).migrate('{a}', async () => {
+            expect((await limiter.decide('a')).remaining).toBe(1);
+          });
+          expect((await limiter.decide('a')).remaining).toBe(0);
         });
-        expect((await limiter.decide('a')).remaining).toBe(0);
-      });
 
-      it.runIf(kind !== 'standalone')(
-        'usage survives a failover',
-        async () => {
+      if (kind !== 'standalone')
+        it('usage survives a failover', async () => {
           const limiter = new RedisLimiter({
             ...POLICY,
             client,
@@ -177,9 +177,7 @@ export function deploymentSuite(kind: Deployment['kind'], start: () => Promise<D
           const remaining = async () => (await limiter.peek('a')).remaining;
           await expect.poll(remaining, { timeout: 60_000 }).toBe(1);
           expect(await create().decide('a')).toMatchObject({ allowed: true, remaining: 0 });
-        },
-        120_000,
-      );
+        }, 120_000);
     });
   }
 }
