@@ -10,10 +10,20 @@ import { argument, CodedError, text } from '@ds/internal';
  * Its `name` is `'Refusal'`, which is stored in histories.
  */
 export class NonRetryableError extends CodedError<'REFUSED'> {
-  protected static override readonly codePrefix = 'REFUSED';
   override readonly name = 'Refusal';
 
   constructor(message: string, options?: ErrorOptions) {
     super('REFUSED', argument('NonRetryableError: the message', message, text), options);
+  }
+
+  /** Also matches errors of another copy of this package, whose `name` is not the class's. */
+  static override [Symbol.hasInstance]<E>(
+    this: { readonly prototype: E },
+    value: unknown,
+  ): value is E {
+    if (Function.prototype[Symbol.hasInstance].call(this, value)) return true;
+    const isSubclass = (this as unknown) !== NonRetryableError;
+    if (isSubclass || !(value instanceof Error)) return false;
+    return value.name === 'Refusal' && (value as { code?: unknown }).code === 'REFUSED';
   }
 }
