@@ -9,7 +9,7 @@ const PARENT_CHECK_MS = 250;
 /** The environment for tools, without the variables that the surrounding `npm run` has added. */
 export function toolEnvironment(extra = {}) {
   const own =
-    /^(npm_(lifecycle|package|command|execpath|node_execpath|config_local_prefix)|INIT_CWD)/;
+    /^(npm_(lifecycle|package|command|execpath|node_execpath|config_(local_prefix|loglevel))|INIT_CWD)/;
   const entries = Object.entries(process.env).filter(([name]) => !own.test(name));
   return { ...Object.fromEntries(entries), ...extra };
 }

@@ -54,8 +54,10 @@ for (const [kind, start] of Object.entries(STARTERS)) {
     it('follows a failover, and serves no value whose deletion the failover lost', async () => {
       const options = { maxStaleMs: 2_000 };
       const [one, other] = [open(options), open(options)];
-      await one.set('key', 'old');
-      await other.fetch('key', never);
+      await eventually(async () => {
+        await one.set('key', 'old');
+        await other.fetch('key', never);
+      });
       const name = (await names('*:key'))[0]!;
       const entry = String(await call('GET', name));
       await one.delete('key');
@@ -70,12 +72,15 @@ for (const [kind, start] of Object.entries(STARTERS)) {
         expect(await other.fetch('probe', never)).toBe('value');
       });
       expect(await other.fetch('key', () => 'new')).toBe('new');
-      for (const key of KEYS) await one.set(key, 'old');
-      for (const key of KEYS) expect(await other.fetch(key, never)).toBe('old');
-      for (const key of KEYS) await one.delete(key);
+      // While the clients learn the new topology, the tier may be unavailable again.
+      await eventually(async () => {
+        for (const key of KEYS) await one.set(key, 'old');
+        for (const key of KEYS) expect(await other.fetch(key, never)).toBe('old');
+      });
+      for (const key of KEYS) await eventually(() => one.delete(key));
       await eventually(() => expect(KEYS.filter((key) => other.get(key))).toEqual([]));
 
-      await one.set('kept', 'value');
+      await eventually(() => one.set('kept', 'value'));
       await deposed.kill();
       const later = open();
       await eventually(async () => expect(await later.fetch('kept', never)).toBe('value'));

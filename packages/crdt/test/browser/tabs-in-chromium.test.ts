@@ -56,7 +56,10 @@ describe.skipIf(!hasChromium)('tabs in Chromium', { timeout: 120_000 }, () => {
     await one.close();
     const three = await visit(context);
     await shows(three, 'a,b');
-    expect(await three.evaluate(() => tab.kept.status)).toEqual({ isPersisted: true });
+    expect(await three.evaluate(() => tab.kept.status)).toEqual({
+      isPersisted: true,
+      isKept: true,
+    });
     await context.close();
   });
 
