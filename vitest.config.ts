@@ -1,5 +1,7 @@
 // Tests come in two tiers, selected by DS_TIER: `quick` for `npm test`, `release` for
 // `npm run test:release`. Without DS_TIER, as in `npx vitest packages/raft`, every test runs.
+import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 
@@ -25,6 +27,11 @@ const exclude = ['**/{node_modules,dist,.ds}/**', ...(tier === 'quick' ? RELEASE
 // Packages are tested from their sources, so no build has to come first.
 const conditions = ['@ds/source', 'node'];
 
+// vitest deletes its cache when the lockfile changes, which races between concurrent turbo tasks.
+// One directory per lockfile is never deleted.
+const lockfile = readFileSync(new URL('pnpm-lock.yaml', import.meta.url));
+const fsModuleCachePath = `node_modules/.vitest-${createHash('sha256').update(lockfile).digest('hex').slice(0, 12)}`;
+
 export default defineConfig({
   resolve: { conditions },
   ssr: { resolve: { conditions } },
@@ -38,7 +45,7 @@ export default defineConfig({
       DS_FIRST_SEED: DS_FIRST_SEED || '0',
     },
     setupFiles: ['scripts/testing/setup.ts'],
-    experimental: { fsModuleCache: true },
+    experimental: { fsModuleCache: true, fsModuleCachePath },
     projects: [
       {
         extends: true,
