@@ -3,10 +3,10 @@ import type { Trigger } from './choreography/choreography.ts';
 import type { SagaProgress } from './definition/mermaid.ts';
 import { NonRetryableError } from './non-retryable-error.ts';
 
-/** @deprecated Use {@link NonRetryableError}. */
-export const Refusal: typeof NonRetryableError = NonRetryableError;
-/** @deprecated Use {@link NonRetryableError}. */
-export type Refusal = NonRetryableError;
+export {
+  /** @deprecated Use {@link NonRetryableError}. */
+  NonRetryableError as Refusal,
+};
 
 /** @deprecated Use {@link Trigger}. */
 export type Cue<On, Emits> = Trigger<On, Emits>;

@@ -36,40 +36,22 @@ export const inOneGo: typeof runToCompletion = runToCompletion;
 /** @deprecated Use `readWhileWriterActive`. */
 export const readBesideWriter: typeof readWhileWriterActive = readWhileWriterActive;
 
-/** @deprecated Use `TombstoneSkipper`. */
-export const DeadRun: typeof TombstoneSkipper = TombstoneSkipper;
-/** @deprecated Use `TombstoneSkipper`. */
-export type DeadRun = TombstoneSkipper;
-
-/** @deprecated Use `DeletedRangeCache`. */
-export const Gaps: typeof DeletedRangeCache = DeletedRangeCache;
-/** @deprecated Use `DeletedRangeCache`. */
-export type Gaps = DeletedRangeCache;
-
-/** @deprecated Use `StoreState`. */
-export const Health: typeof StoreState = StoreState;
-/** @deprecated Use `StoreState`. */
-export type Health = StoreState;
-
-/** @deprecated Use `Yielder`. */
-export const Pace: typeof Yielder = Yielder;
-/** @deprecated Use `Yielder`. */
-export type Pace = Yielder;
-
-/** @deprecated Use `YieldingIterator`. */
-export const PacedIterator: typeof YieldingIterator = YieldingIterator;
-/** @deprecated Use `YieldingIterator`. */
-export type PacedIterator<T> = YieldingIterator<T>;
-
-/** @deprecated Use `SpaceReserve`. */
-export const Reserve: typeof SpaceReserve = SpaceReserve;
-/** @deprecated Use `SpaceReserve`. */
-export type Reserve = SpaceReserve;
-
-/** @deprecated Use `FifoQueue`. */
-export const WaitingLine: typeof FifoQueue = FifoQueue;
-/** @deprecated Use `FifoQueue`. */
-export type WaitingLine<T> = FifoQueue<T>;
+export {
+  /** @deprecated Use `DeletedRangeCache`. */
+  DeletedRangeCache as Gaps,
+  /** @deprecated Use `FifoQueue`. */
+  FifoQueue as WaitingLine,
+  /** @deprecated Use `SpaceReserve`. */
+  SpaceReserve as Reserve,
+  /** @deprecated Use `StoreState`. */
+  StoreState as Health,
+  /** @deprecated Use `TombstoneSkipper`. */
+  TombstoneSkipper as DeadRun,
+  /** @deprecated Use `Yielder`. */
+  Yielder as Pace,
+  /** @deprecated Use `YieldingIterator`. */
+  YieldingIterator as PacedIterator,
+};
 
 /** @deprecated Use `YielderClock`. */
 export type PaceClock = YielderClock;
