@@ -4,32 +4,26 @@
  */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { runContender } from '../contender.ts';
-import { figures } from './figures.ts';
+import { runRound, selectedPart } from './figures.ts';
 import { bytesField, grpc, grpcRequest } from './grpc.ts';
 import { http1 } from './http1.ts';
-import { warmUp } from './load.ts';
 import { freePorts, Servers } from './servers.ts';
 import { type Interface, KEYS, requests, type Store, VALUE } from './store.ts';
 import { putUntilAnswered } from './write-gap.ts';
 
 const IDS = ['e1', 'e2', 'e3'];
 
-const store = await open();
-try {
-  const version = /\d+\.\d+\.\d+/.exec(String(spawnSync('etcd', ['--version']).stdout))?.[0];
-  await runContender(
-    {
-      name: 'etcd',
-      version: version ?? 'unknown',
-      configuration: '3 processes, gRPC without TLS (over HTTP: its JSON gateway), fsync on',
-    },
-    figures(store, store),
-    { durationMs: 1_500 },
-  );
-} finally {
-  await store.servers.stop();
-}
+const part = selectedPart();
+const version = /\d+\.\d+\.\d+/.exec(String(spawnSync('etcd', ['--version']).stdout))?.[0];
+await runRound(
+  {
+    name: 'etcd',
+    version: version ?? 'unknown',
+    configuration: '3 processes, gRPC without TLS (over HTTP: its JSON gateway), fsync on',
+  },
+  await open(),
+  part,
+);
 
 async function open(): Promise<Store> {
   const servers = new Servers('etcd');
@@ -52,7 +46,6 @@ async function open(): Promise<Store> {
   const store = { servers, native: native(clients), http: gateway(clients), leader };
   for (const port of clients) await putUntilAnswered(store, port);
   for (let i = 0; i < KEYS; i += 100) await fill(clients[0]!, i);
-  await warmUp(store);
   return store;
 
   async function leader(): Promise<number | undefined> {

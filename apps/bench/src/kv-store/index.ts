@@ -8,58 +8,38 @@
 import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { Bench, Measure, Target } from '../bench.ts';
-import { named } from './figures.ts';
+import { gapName, loadName, PHASES, type Phase, WORKLOADS, type Workload } from './figures.ts';
 import { CLIENTS } from './load.ts';
+
+const LEVEL: Target = 'ratio >= 1';
 
 export const bench: Bench = {
   package: 'kv-store',
   ours: 'ours',
   peers: isOnPath('etcd') ? ['etcd'] : [],
+  settings: { part: 'load' },
   measures: [
-    ...CLIENTS.flatMap((clients) =>
-      loadMeasures('puts', clients, {
-        perSecond: clients === 1 ? 'ratio >= 1.2' : 'ratio >= 2',
-        p99: 'ratio >= 1',
-        serverCpu: 'ratio >= 2',
-      }),
+    ...PHASES.flatMap((phase) =>
+      WORKLOADS.flatMap((workload) =>
+        CLIENTS.flatMap((clients) => loadMeasures(phase, workload, clients)),
+      ),
     ),
-    ...CLIENTS.flatMap((clients) =>
-      loadMeasures('linearizable reads', clients, { perSecond: 'ratio >= 3' }),
-    ),
-    ...CLIENTS.flatMap((clients) =>
-      loadMeasures('reads by lease', clients, { perSecond: 'ratio >= 3' }),
-    ),
-    ...CLIENTS.flatMap((clients) => loadMeasures('puts over HTTP', clients, {})),
-    ...CLIENTS.flatMap((clients) => loadMeasures('linearizable reads over HTTP', clients, {})),
-    gapMeasure('p50'),
-    gapMeasure('p99'),
+    { name: gapName('p50'), unit: 'ms', better: 'lower', target: LEVEL },
+    { name: gapName('p99'), unit: 'ms', better: 'lower', target: LEVEL },
   ],
 };
 
-interface LoadTargets {
-  readonly perSecond?: Target;
-  readonly p99?: Target;
-  readonly serverCpu?: Target;
-}
-
-function loadMeasures(what: string, clients: number, targets: LoadTargets): Measure[] {
-  const name = named(what, clients);
-  const lower = { better: 'lower' } as const;
+/** Client CPU has no target: it shows whether the load generator favours a store. */
+function loadMeasures(phase: Phase, workload: Workload, clients: number): Measure[] {
+  const name = loadName(phase, workload, clients);
+  const target = workload.via === 'native' && clients > 1 ? 'ratio >= 2' : LEVEL;
   return [
-    { name, unit: '/s', better: 'higher', ...aim(targets.perSecond) },
-    { name: `${name}: p50`, unit: 'ms', ...lower },
-    { name: `${name}: p99`, unit: 'ms', ...lower, ...aim(targets.p99) },
-    { name: `${name}: server CPU`, unit: 'us', ...lower, ...aim(targets.serverCpu) },
-    { name: `${name}: client CPU`, unit: 'us', ...lower },
+    { name, unit: '/s', better: 'higher', target },
+    { name: `${name}: p50`, unit: 'ms', better: 'lower', target: LEVEL },
+    { name: `${name}: p99`, unit: 'ms', better: 'lower', target: LEVEL },
+    { name: `${name}: server CPU`, unit: 'us', better: 'lower', target: LEVEL },
+    { name: `${name}: client CPU`, unit: 'us', better: 'lower' },
   ];
-}
-
-function gapMeasure(rank: 'p50' | 'p99'): Measure {
-  return { name: `write gap after SIGKILL of the leader: ${rank}`, unit: 'ms', better: 'lower' };
-}
-
-function aim(target: Target | undefined): { target?: Target } {
-  return target === undefined ? {} : { target };
 }
 
 function isOnPath(program: string): boolean {

@@ -1,18 +1,10 @@
 /**
  * The shared workload: closed-loop clients connected to the leader, where both stores are cheapest.
- *
- * One run yields several figures. The first figure runs it, and the others read its result.
  */
-import type { Measurements } from '../contender.ts';
 import { Connection } from './connection.ts';
 import { type Interface, keyName, type Store } from './store.ts';
 
 export const CLIENTS = [1, 64, 256] as const;
-
-/**
- * Per kind of request. With less, a single client's puts take a third longer than in steady state.
- */
-const WARM_UP_MS = 3_000;
 
 export interface LoadResult {
   readonly perSecond: number;
@@ -29,25 +21,6 @@ export interface Load {
   readonly via: Interface;
   readonly clients: number;
   readonly request: (key: string) => Buffer;
-}
-
-/** The figures of one load, under their names. */
-export function figuresOf(
-  load: Load,
-  names: Readonly<Record<string, keyof LoadResult>>,
-): Measurements {
-  let seen: LoadResult | undefined;
-  const [first] = Object.keys(names);
-  return Object.fromEntries(
-    Object.entries(names).map(([name, figure]) => [
-      name,
-      async (durationMs: number) => {
-        if (name === first) seen = await run(load, durationMs);
-        if (seen === undefined) throw new Error(`'${name}' was read before it was measured`);
-        return seen[figure];
-      },
-    ]),
-  );
 }
 
 export async function run(
@@ -86,16 +59,6 @@ export async function run(
   for (const connection of connections) connection.close();
   store.servers.check();
   return result;
-}
-
-/** Warms up the store, so that the figures show steady state instead of JIT compilation. */
-export async function warmUp(store: Store): Promise<void> {
-  for (const via of [store.native, store.http]) {
-    for (const request of [via.put, via.get]) {
-      // A single client exercises different code from many, because nothing is batched.
-      for (const clients of [64, 1]) await run({ store, via, clients, request }, WARM_UP_MS);
-    }
-  }
 }
 
 /** Waits for a leader and returns its index. */

@@ -1,11 +1,9 @@
-/** Three nodes of `apps/kv-store`, as its README starts them; and three more with read leases. */
+/** Three nodes of `apps/kv-store`, as its README starts them. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { runContender } from '../contender.ts';
-import { figures } from './figures.ts';
+import { runRound, selectedPart } from './figures.ts';
 import { http1 } from './http1.ts';
-import { warmUp } from './load.ts';
 import { freePorts, Servers } from './servers.ts';
 import { type Interface, KEYS, requests, type Store, VALUE } from './store.ts';
 import { websocket, websocketRequest } from './websocket.ts';
@@ -20,23 +18,16 @@ const HEAD = `HTTP/1.1\r\nHost: bench\r\nAuthorization: ${TOKEN.Authorization}\r
 
 if (!existsSync(SERVER))
   throw new Error(`${SERVER} is not built: run npm run demo or npm test once`);
-const leased = await open(['--lease-reads']);
-leased.servers.pause();
-const plain = await open([]);
-try {
-  await runContender(
-    {
-      name: 'apps/kv-store',
-      version: 'workspace',
-      configuration: '3 processes, its binary protocol over WebSockets, fsync on',
-    },
-    figures(plain, leased),
-    { durationMs: 1_500 },
-  );
-} finally {
-  await plain.servers.stop();
-  await leased.servers.stop();
-}
+const part = selectedPart();
+await runRound(
+  {
+    name: 'apps/kv-store',
+    version: 'workspace',
+    configuration: '3 processes, its binary protocol over WebSockets, fsync on',
+  },
+  await open(part === 'leases' ? ['--lease-reads'] : []),
+  part,
+);
 
 async function open(flags: readonly string[]): Promise<Store> {
   const servers = new Servers('ours');
@@ -59,7 +50,6 @@ async function open(flags: readonly string[]): Promise<Store> {
   const store = { servers, native: native(binary), http: overHttp(http), leader };
   for (const port of binary) await putUntilAnswered(store, port);
   for (let i = 0; i < KEYS; i += 1_000) await fill(http[0]!, i);
-  await warmUp(store);
   return store;
 
   async function leader(): Promise<number | undefined> {

@@ -7,8 +7,6 @@ import { join } from 'node:path';
 
 /** Linux counts a process's time in hundredths of a second. */
 const TICK_US = 10_000;
-/** Longer than an election. */
-const SETTLE_MS = 3_000;
 
 export type CommandLine = readonly [command: string, ...args: string[]];
 
@@ -17,7 +15,6 @@ export class Servers {
   #commands: readonly CommandLine[] = [];
   readonly #children: ChildProcess[] = [];
   readonly #expected = new Set<ChildProcess>();
-  #isPaused = false;
   readonly #killAll = (): void => {
     for (const child of this.#children) this.#end(child);
   };
@@ -53,20 +50,6 @@ export class Servers {
     const gone = new Promise((resolve) => child.once('exit', resolve));
     this.#end(child);
     await gone;
-  }
-
-  /** Suspends the processes, so that they take no CPU from the store being measured. */
-  pause(): void {
-    this.#isPaused = true;
-    for (const child of this.#children) child.kill('SIGSTOP');
-  }
-
-  /** Resumes the processes, and waits until they have recovered from the pause. */
-  async resume(): Promise<void> {
-    if (!this.#isPaused) return;
-    this.#isPaused = false;
-    for (const child of this.#children) child.kill('SIGCONT');
-    await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
   }
 
   /** @throws if a process has exited unexpectedly. */
