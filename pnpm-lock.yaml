@@ -363,6 +363,9 @@ importers:
       '@ds/clock':
         specifier: workspace:*
         version: link:../../packages/clock
+      '@ds/cluster':
+        specifier: workspace:*
+        version: link:../../packages/cluster
       '@ds/raft':
         specifier: workspace:*
         version: link:../../packages/raft
@@ -546,6 +549,9 @@ importers:
       '@ds/transport-ws':
         specifier: workspace:*
         version: link:../transport-ws
+      prom-client:
+        specifier: 15.1.3
+        version: 15.1.3
     devDependencies:
       '@ds/cache':
         specifier: workspace:*

@@ -3,10 +3,10 @@
  *
  * The node's own counters are copied at scrape time, so a request costs only one buffered sample.
  */
+
+import { addRaftMetrics, HistogramBuffer } from '@ds/cluster/metrics';
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
-import { HistogramBuffer } from './histogram-buffer.ts';
 import type { KvNode } from './kv-node.ts';
-import { addRaftMetrics } from './raft-metrics.ts';
 
 const BUCKETS_SECONDS = [
   0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5,
@@ -51,7 +51,10 @@ export class Metrics {
       registers: [this.#registry],
     });
     this.#addNodeMetrics(node);
-    this.#endRaft = addRaftMetrics(this.#registry, node);
+    this.#endRaft = addRaftMetrics(this.#registry, {
+      status: () => node.raftStatus(),
+      transportStatus: () => node.status().transport,
+    });
   }
 
   close(): void {

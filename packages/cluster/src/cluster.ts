@@ -1,6 +1,7 @@
 /** The public interfaces of cluster members and clients. */
 import type { HashRing } from '@ds/hashring';
 import type { ReplicatedJournal } from '@ds/journal/machine';
+import type { RaftRole, RaftStatus } from '@ds/raft';
 import type { Transport } from '@ds/transport';
 
 /** A held lock. */
@@ -105,6 +106,25 @@ export interface Members {
   readonly nodes: readonly string[];
 }
 
+/** One member's local view of the cluster. */
+export interface ClusterStatus {
+  readonly self: string;
+  /** Whether this member is running and knows a leader. Only a read proves a quorum. */
+  readonly isHealthy: boolean;
+  readonly role: RaftRole;
+  readonly leader: string | undefined;
+  /** The index of the last applied log entry. No key on this member has a greater version. */
+  readonly version: number;
+  /** Live leases: one per process that uses locks, and one per write with a TTL. */
+  readonly leases: number;
+  /** Disk usage of the store, without the Raft log. */
+  readonly storeBytes: number;
+  /** Why this member stopped, or else its latest open operator alert. */
+  readonly problem: string | undefined;
+  /** The term, log indexes, membership and, on the leader, each follower's progress. */
+  readonly raft: RaftStatus;
+}
+
 /** Operations available on both members and clients. */
 export interface ClusterClient extends AsyncDisposable {
   readonly self: string;
@@ -172,6 +192,13 @@ export interface Cluster extends ClusterClient {
   readonly transport: Transport;
   /** The voting members, according to this member's log. */
   members(): Members;
+  /** Answers from local state, also without a quorum and after `close`. */
+  status(): ClusterStatus;
+  /**
+   * Streams a consistent backup of the keys and the journal, for `restoreCluster`. It includes
+   * every write that completed before the iteration began. Needs a quorum; writes continue.
+   */
+  backup(options?: WaitOptions): AsyncIterable<Uint8Array>;
   /**
    * Maps keys to owning members, for state partitioned over `transport`: `ring()?.ownerOf(key)`.
    * Undefined while this member cannot confirm the ring, as in a partition or just after the first

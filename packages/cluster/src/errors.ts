@@ -6,6 +6,7 @@ export type ClusterErrorCode =
   | 'CLUSTER_LOCK_LOST'
   | 'CLUSTER_REENTRANT'
   | 'CLUSTER_NOT_CONNECTED'
+  | 'CLUSTER_INVALID_BACKUP'
   | 'CLUSTER_CLOSED';
 
 export interface ClusterErrorOptions extends ErrorOptions {

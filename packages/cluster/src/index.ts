@@ -6,6 +6,7 @@ export type {
   Cluster,
   ClusterClient,
   ClusterJournal,
+  ClusterStatus,
   Entry,
   FenceOptions,
   LeadOptions,
@@ -31,3 +32,8 @@ export {
   forceNewCluster,
 } from './force-new-cluster.ts';
 export { type OpenClusterOptions, openCluster } from './open-cluster.ts';
+export {
+  type RestoreClusterOptions,
+  type RestoreClusterResult,
+  restoreCluster,
+} from './restore-cluster.ts';

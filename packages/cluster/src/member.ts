@@ -5,16 +5,18 @@
  * `clientTransport`, if there is one.
  */
 
-import type { Clock } from '@ds/clock';
+import { type Clock, sleep } from '@ds/clock';
 import type { HashRing } from '@ds/hashring';
-import { argument, checkOptions, name } from '@ds/internal';
+import { argument, checkOptions, eitherSignal, name } from '@ds/internal';
 import { RaftClient, type RaftNode } from '@ds/raft';
 import type { CoordinationMachine } from '@ds/raft/coordination';
 import type { Transport } from '@ds/transport';
+import { writeBackup } from './backup-format.ts';
 import type {
   Change,
   Cluster,
   ClusterJournal,
+  ClusterStatus,
   Entry,
   LockHolder,
   Members,
@@ -28,11 +30,13 @@ import { MemberChanges } from './member-changes.ts';
 import { announceMembers } from './member-discovery.ts';
 import { ReadServer } from './read-server.ts';
 import { decodeValue, keyOf, lockOf, nameOf, ownerOf } from './values.ts';
-import { Watcher } from './watcher.ts';
+import { closable, Watcher } from './watcher.ts';
 
 export interface MemberParts {
   readonly node: RaftNode;
   readonly machine: CoordinationMachine;
+  /** Disk usage of the store beneath the state machine. */
+  readonly storeBytes: () => number;
   readonly transport: Transport;
   /** The transport on which clients connect. */
   readonly clientTransport: Transport | undefined;
@@ -82,6 +86,45 @@ export class ClusterMember extends ClusterApi implements Cluster {
   members(): Members {
     const { configuration, configurationIndex } = this.#parts.node.status();
     return { epoch: configurationIndex, nodes: [...configuration.voters] };
+  }
+
+  status(): ClusterStatus {
+    const { node, machine, storeBytes } = this.#parts;
+    const raft = node.status();
+    const isRunning = raft.state === 'open' && !this.isClosed;
+    return {
+      self: raft.self,
+      isHealthy: isRunning && raft.leader !== undefined,
+      role: raft.role,
+      leader: raft.leader,
+      version: raft.appliedIndex,
+      // The state machine is unreadable while it installs a snapshot.
+      leases: isRunning && !machine.isRestoring ? machine.leases : 0,
+      storeBytes: isRunning ? storeBytes() : 0,
+      problem: raft.failure ?? raft.problem,
+      raft,
+    };
+  }
+
+  backup(options: WaitOptions = {}): AsyncIterable<Uint8Array> {
+    const { signal } = checkOptions('backup', options, WAIT);
+    return closable((end) => this.#backup(eitherSignal(signal, end)));
+  }
+
+  async *#backup(given: AbortSignal): AsyncGenerator<Uint8Array> {
+    const { node, machine, clock } = this.#parts;
+    const signal = this.callSignal(given);
+    await node.readIndex({ signal });
+    const snapshot = machine.snapshot();
+    try {
+      for (const chunk of writeBackup(snapshot)) {
+        yield chunk;
+        // A consumer that never waits for I/O must not starve heartbeats.
+        await sleep(clock, 0, signal);
+      }
+    } finally {
+      snapshot.release();
+    }
   }
 
   /** An arrow function, so that it can be passed unbound: `view: cluster.ring`. */

@@ -83,6 +83,7 @@ export async function openMember(
       ...{
         node,
         machine,
+        storeBytes: () => store.status().bytes,
         transport,
         clientTransport,
         clock,

@@ -1,4 +1,5 @@
 import { mkdtempSync, rmSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { sweepValidation } from '@ds/internal/sweep';
@@ -36,6 +37,14 @@ sweepValidation(cluster, {
       return [options];
     },
   },
+  restoreCluster: {
+    args: async () => {
+      opened += 1;
+      const file = join(data, `${opened}.backup`);
+      await writeFile(file, served.backup());
+      return [{ file, name: 'shop', self: 'a', directory: join(data, String(opened)) }];
+    },
+  },
   connectCluster: {
     args: () => [{ members, token, signal: AbortSignal.timeout(2_000) }],
     close: (client: cluster.ClusterClient) => client.close(),
@@ -58,6 +67,8 @@ sweepValidation(cluster, {
       lead: { args: () => ['name', () => 'done', {}] },
       watch: { args: () => ['k', {}] },
       members: { args: () => [] },
+      status: { args: () => [] },
+      backup: { args: () => [{}] },
       ring: { args: () => [] },
       add: { args: () => ['a', { signal: AbortSignal.timeout(2_000) }] },
       remove: { args: () => ['b', { signal: AbortSignal.timeout(2_000) }] },

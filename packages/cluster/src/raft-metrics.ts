@@ -3,16 +3,21 @@
  *
  * Cost: status reads on each scrape, and one buffered sample per log sync.
  */
-import { subscribe, unsubscribe } from 'node:diagnostics_channel';
-import type { RaftDiagnostics } from '@ds/raft';
+import type { RaftStatus } from '@ds/raft';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
+import { onRaftEvent } from './diagnostics.ts';
 import { HistogramBuffer } from './histogram-buffer.ts';
-import type { KvNode } from './kv-node.ts';
+
+export interface RaftMetricsSource {
+  status(): RaftStatus;
+  /** The `status()` of the transport between members. */
+  transportStatus(): unknown;
+}
 
 const SYNC_BUCKETS_SECONDS = [0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5];
 
 /** Registers the metrics. Call the returned function when the node closes. */
-export function addRaftMetrics(registry: Registry, node: KvNode): () => void {
+export function addRaftMetrics(registry: Registry, node: RaftMetricsSource): () => void {
   const registers = [registry];
   const gauge = (name: string, help: string, value: () => number): void => {
     const made: Gauge = new Gauge({ name, help, registers, collect: () => made.set(value()) });
@@ -23,22 +28,22 @@ export function addRaftMetrics(registry: Registry, node: KvNode): () => void {
     labelNames: ['of'],
     registers,
     collect: () => {
-      const { term, commitIndex, appliedIndex, firstIndex, lastIndex } = node.raftStatus();
+      const { term, commitIndex, appliedIndex, firstIndex, lastIndex } = node.status();
       const positions = { term, commitIndex, appliedIndex, firstIndex, lastIndex };
       for (const [of, value] of Object.entries(positions)) position.set({ of }, value);
     },
   });
   gauge('ds_raft_leader', '1 if this member is the leader, else 0.', () =>
-    Number(node.raftStatus().role === 'leader'),
+    Number(node.status().role === 'leader'),
   );
   gauge('ds_raft_has_leader', '1 if this member knows a leader, else 0.', () =>
-    Number(node.leader !== undefined),
+    Number(node.status().leader !== undefined),
   );
   gauge(
     'ds_raft_apply_lag_entries',
     'Committed entries that this member has not applied yet.',
     () => {
-      const { commitIndex, appliedIndex } = node.raftStatus();
+      const { commitIndex, appliedIndex } = node.status();
       return commitIndex - appliedIndex;
     },
   );
@@ -48,7 +53,7 @@ export function addRaftMetrics(registry: Registry, node: KvNode): () => void {
     labelNames: ['peer'],
     registers,
     collect: () => {
-      const { peers, lastIndex } = node.raftStatus();
+      const { peers, lastIndex } = node.status();
       lag.reset();
       for (const [peer, { matchIndex }] of Object.entries(peers)) {
         lag.set({ peer }, lastIndex - matchIndex);
@@ -62,18 +67,18 @@ export function addRaftMetrics(registry: Registry, node: KvNode): () => void {
     registers,
     collect: () => {
       refused.reset();
-      refused.inc({ reason: 'message' }, node.raftStatus().messagesRefused);
+      refused.inc({ reason: 'message' }, node.status().messagesRefused);
       for (const [reason, count] of Object.entries(refusedConnections(node))) {
         refused.inc({ reason }, count);
       }
     },
   });
-  return observe(registers, node.self);
+  return observe(registers, node.status().self);
 }
 
-function refusedConnections(node: KvNode): Readonly<Record<string, number>> {
+function refusedConnections(node: RaftMetricsSource): Readonly<Record<string, number>> {
   // Only the WebSocket transport counts them.
-  const { refused } = node.status().transport as { refused?: Readonly<Record<string, number>> };
+  const { refused } = node.transportStatus() as { refused?: Readonly<Record<string, number>> };
   return refused ?? {};
 }
 
@@ -93,20 +98,14 @@ function observe(registers: Registry[], self: string): () => void {
   });
   const times = new HistogramBuffer((seconds) => syncs.observe(seconds));
   let known: string | undefined;
-  const changed = (message: unknown): void => {
-    const { node, leader } = message as RaftDiagnostics['change'];
-    if (node !== self || leader === undefined || leader === known) return;
+  const stopChanges = onRaftEvent('change', self, ({ leader }) => {
+    if (leader === undefined || leader === known) return;
     known = leader;
     changes.inc();
-  };
-  const synced = (message: unknown): void => {
-    const { node, elapsedMs } = message as RaftDiagnostics['sync'];
-    if (node === self) times.add(elapsedMs / 1_000);
-  };
-  subscribe('ds:raft:change', changed);
-  subscribe('ds:raft:sync', synced);
+  });
+  const stopSyncs = onRaftEvent('sync', self, ({ elapsedMs }) => times.add(elapsedMs / 1_000));
   return () => {
-    unsubscribe('ds:raft:change', changed);
-    unsubscribe('ds:raft:sync', synced);
+    stopChanges();
+    stopSyncs();
   };
 }
