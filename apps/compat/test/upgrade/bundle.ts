@@ -1,0 +1,43 @@
+/** Bundles a program against the sources of a release, which are taken from git history. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, symlinkSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { rolldown } from 'rolldown';
+import { publicPackages, ROOT } from '../api/releases.ts';
+
+/** False in a shallow clone and in a copy without history. */
+export function hasCommit(commit: string): boolean {
+  return spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: ROOT }).status === 0;
+}
+
+/** Extracts the packages of `commit`. They use this checkout's third-party dependencies. */
+export function extractRelease(commit: string, checkout: string): void {
+  mkdirSync(checkout);
+  const archive = join(checkout, 'sources.tar');
+  const paths = [':(glob)packages/*/src/**', ':(glob)packages/*/package.json'];
+  execFileSync('git', ['archive', '-o', archive, commit, ...paths], { cwd: ROOT });
+  execFileSync('tar', ['-xf', archive], { cwd: checkout });
+  for (const { directory } of publicPackages(checkout)) {
+    const installed = join(ROOT, 'packages', basename(directory), 'node_modules');
+    if (existsSync(installed)) symlinkSync(installed, join(directory, 'node_modules'));
+  }
+}
+
+/** Bundles `input` into `file`, resolving every `@ds/*` import inside `checkout`. */
+export async function bundle(input: string, checkout: string, file: string): Promise<void> {
+  const entries = new Map(publicPackages(checkout).flatMap(({ entries }) => [...entries]));
+  const resolveId = (id: string): string | undefined => {
+    if (!id.startsWith('@ds/')) return undefined;
+    // Private packages are imported by their main entry point only.
+    return entries.get(id) ?? join(checkout, 'packages', basename(id), 'src/index.ts');
+  };
+  const build = await rolldown({
+    input,
+    platform: 'node',
+    external: ['bufferutil', 'utf-8-validate'],
+    plugins: [{ name: 'checkout', resolveId }],
+    transform: { target: 'node20' },
+  });
+  await build.write({ file });
+  await build.close();
+}

@@ -1,0 +1,131 @@
+/** Upgrades three `@ds/cluster` processes one at a time, while all of them write. */
+import { type ChildProcess, fork } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test, vi } from 'vitest';
+import { ROOT } from '../api/releases.ts';
+import { bundle, extractRelease, hasCommit } from './bundle.ts';
+import type { Kind, Replica, Report } from './member.ts';
+
+const RELEASE = '3c1e9fa4';
+const NAMES = ['a', 'b', 'c'];
+const KINDS = {
+  old: ['put', 'lock', 'append'],
+  new: ['put', 'lock', 'append', 'batch', 'ttl'],
+} as const;
+/** Acknowledged writes of each kind that every member adds at each stage of the upgrade. */
+const WRITES_PER_STAGE = 10;
+const PATIENT = { timeout: 60_000, interval: 100 };
+
+type Version = keyof typeof KINDS;
+
+const work = mkdtempSync(join(tmpdir(), 'ds-upgrade-'));
+const running = new Map<string, { child: ChildProcess; version: Version }>();
+const acknowledged: { kind: Kind; id: string }[] = [];
+
+afterAll(() => {
+  for (const { child } of running.values()) child.kill('SIGKILL');
+  rmSync(work, { recursive: true, force: true, maxRetries: 5 });
+});
+
+async function freeAddresses(): Promise<Record<string, string>> {
+  const servers = NAMES.map(() => createServer().listen(0, '127.0.0.1'));
+  await Promise.all(servers.map((server) => once(server, 'listening')));
+  const ports = servers.map((server) => (server.address() as AddressInfo).port);
+  await Promise.all(servers.map((server) => once(server.close(), 'close')));
+  return Object.fromEntries(NAMES.map((name, i) => [name, `ws://127.0.0.1:${ports[i]}`]));
+}
+
+function start(self: string, version: Version, members: Record<string, string>): void {
+  const key = 'a secret of more than 32 characters';
+  const options = { name: 'upgrade', self, members, key, directory: join(work, self) };
+  const args = [JSON.stringify([`${self}-${version}`, options])];
+  const child = fork(join(work, `${version}.mjs`), args, { execArgv: [] });
+  child.on('message', (report: Report) => {
+    if (report.kind !== 'replica') acknowledged.push(report);
+  });
+  running.set(self, { child, version });
+}
+
+async function stop(self: string): Promise<void> {
+  const { child } = running.get(self)!;
+  child.send('exit');
+  expect(await once(child, 'close')).toEqual([0, null]);
+  running.delete(self);
+}
+
+/** Waits until every running member has completed more writes of every kind that it supports. */
+async function progress(): Promise<void> {
+  const from = acknowledged.length;
+  await vi.waitFor(() => {
+    const recent = acknowledged.slice(from);
+    for (const [self, { version }] of running) {
+      for (const kind of KINDS[version]) {
+        const { length } = recent.filter((ack) => ack.kind === kind && ack.id.startsWith(self));
+        expect(length, `${kind} on ${self} (${version})`).toBeGreaterThanOrEqual(WRITES_PER_STAGE);
+      }
+    }
+  }, PATIENT);
+}
+
+/** Ends the load and reads each member's own copy of the data. */
+function readReplicas(): Promise<Replica[]> {
+  const read = ({ child }: { child: ChildProcess }): Promise<Replica> =>
+    new Promise((resolve) => {
+      child.on('message', (report: Report) => report.kind === 'replica' && resolve(report.replica));
+      child.send('read');
+    });
+  return Promise.all([...running.values()].map(read));
+}
+
+test(`a rolling upgrade from ${RELEASE} under load loses no acknowledged write`, async (context) => {
+  if (!hasCommit(RELEASE)) {
+    const reason = `commit ${RELEASE} is not in this clone: run git fetch --unshallow`;
+    if (process.env.CI === 'true') throw new Error(reason);
+    context.skip(reason);
+  }
+  const program = join(import.meta.dirname, 'member.ts');
+  extractRelease(RELEASE, join(work, 'release'));
+  await bundle(program, join(work, 'release'), join(work, 'old.mjs'));
+  await bundle(program, ROOT, join(work, 'new.mjs'));
+  const members = await freeAddresses();
+
+  for (const self of NAMES) start(self, 'old', members);
+  await progress();
+  for (const self of NAMES) {
+    await stop(self);
+    await progress();
+    start(self, 'new', members);
+    await progress();
+  }
+
+  await readReplicas();
+  await vi.waitFor(async () => {
+    const entries = (await readReplicas()).flatMap((replica) => replica.entries);
+    expect(entries.filter(({ key }) => key.startsWith('short/'))).toEqual([]);
+  }, PATIENT);
+  const [replica, ...others] = await readReplicas();
+  expect(others).toEqual([replica, replica]);
+
+  const { entries, journal } = replica!;
+  const under = (prefix: string): unknown[] =>
+    entries.filter(({ key }) => key.startsWith(prefix)).map(({ value }) => value);
+  const stored: [Kind, unknown[]][] = [
+    ['put', under('put/')],
+    ['lock', under('list').flat()],
+    ['append', journal.map(({ data }) => data)],
+    ['batch', under('left/')],
+    ['batch', under('right/')],
+    ['ttl', under('long/')],
+  ];
+  // Members finish their writes before they exit, so each write is acknowledged and stored once.
+  for (const [kind, found] of stored) {
+    const ids = acknowledged.filter((ack) => ack.kind === kind).map(({ id }) => id);
+    expect(found.sort(), kind).toEqual(ids.sort());
+  }
+  // The release has no batches, which confirms that the old processes ran its code.
+  expect(under('left/').filter((id) => String(id).includes('old'))).toEqual([]);
+}, 300_000);
