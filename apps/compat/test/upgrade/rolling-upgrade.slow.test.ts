@@ -75,7 +75,11 @@ async function progress(): Promise<void> {
 function readReplicas(): Promise<Replica[]> {
   const read = ({ child }: { child: ChildProcess }): Promise<Replica> =>
     new Promise((resolve) => {
-      child.on('message', (report: Report) => report.kind === 'replica' && resolve(report.replica));
+      child.on('message', function onReport(report: Report) {
+        if (report.kind !== 'replica') return;
+        child.off('message', onReport);
+        resolve(report.replica);
+      });
       child.send('read');
     });
   return Promise.all([...running.values()].map(read));
