@@ -55,7 +55,7 @@ import type {
 import { acquireNested, runLocked } from './critical-section.ts';
 import { ClusterError, warn } from './errors.ts';
 import { LockAcquirer } from './lock-acquirer.ts';
-import type { Turn } from './lock-queues.ts';
+import type { Due, Turn } from './lock-queues.ts';
 import { NAME, PREFIX, VERSION } from './validators.ts';
 import { keyOf, lockOf, valueToPut } from './values.ts';
 import { closable } from './watcher.ts';
@@ -120,7 +120,7 @@ export abstract class ClusterApi implements ClusterClient {
       ...{ self, clock, random },
       execute: client.propose,
       lease: () => this.#heldLease(),
-      isDue: (turn, signal) => this.isDue(turn, signal),
+      due: (turn, signal) => this.due(turn, signal),
     });
   }
 
@@ -129,8 +129,8 @@ export abstract class ClusterApi implements ClusterClient {
   protected abstract findHolder(lock: string, signal: AbortSignal): Promise<LockHolder | undefined>;
   protected abstract findAll(prefix: string, signal: AbortSignal): Promise<readonly Entry[]>;
   protected abstract watchPrefix(prefix: string, signal: AbortSignal): AsyncGenerator<Change>;
-  /** Whether the caller should try the lock now. With a ticket, it first waits for some time. */
-  protected abstract isDue(turn: Turn, signal: AbortSignal): Promise<boolean>;
+  /** Defined if it is the caller's turn. With a ticket, it first waits for some time. */
+  protected abstract due(turn: Turn, signal: AbortSignal): Promise<Due | undefined>;
   protected abstract openJournal(clock: Clock): ClusterJournal;
   /** Closes the underlying resources, after all locks are released. */
   protected abstract closeResources(): Promise<void>;
@@ -176,7 +176,8 @@ export abstract class ClusterApi implements ClusterClient {
     argument('lock: the name', lock, NAME);
     argument('lock: the work', work, callable);
     const callSignal = this.callSignal(checkOptions('lock', options, WAIT).signal);
-    const request = { owner: this, lock, clock: this.#parts.clock, signal: callSignal };
+    const { clock, onProblem = warn } = this.#parts;
+    const request = { owner: this, lock, clock, onProblem, signal: callSignal };
     const held = await acquireNested(request, (until) => this.#acquirer.acquire(lock, until));
     return this.#runAndRelease(lock, held, work, callSignal);
   }

@@ -4,13 +4,14 @@
  *
  * `AsyncLocalStorage` propagates the held locks to every task that the callback starts, awaited or
  * not. A request from such a task deadlocks only if the callback waits for it. That is evident when
- * the callback is in the request's async stack trace; otherwise a timeout decides.
+ * the callback is in the request's async stack trace; any other request waits its turn, and a long
+ * wait raises an alert.
  *
  * Cost: O(nesting depth) per acquisition. Before Node 24, every promise in the process also
  * takes about 0.25 us longer from the first lock on.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { Clock, Timer } from '@ds/clock';
+import { type Clock, sleep, type Timer } from '@ds/clock';
 import { eitherSignal, invokeSafely, offAbort, onAbort, orAborted } from '@ds/internal';
 import type { HeldLock } from '@ds/raft/coordination';
 import { ClusterError } from './errors.ts';
@@ -36,12 +37,15 @@ interface LockScope extends Pick<CriticalSectionOptions, 'owner' | 'lock' | 'hel
   readonly outer: LockScope | undefined;
 }
 
-interface LockRequest extends Pick<CriticalSectionOptions, 'owner' | 'lock' | 'clock'> {
+interface LockRequest
+  extends Pick<CriticalSectionOptions, 'owner' | 'lock' | 'clock' | 'onProblem'> {
   readonly signal: AbortSignal;
 }
 
-/** How long a task that a callback started may wait for that callback to release the lock. */
-const NESTED_WAIT_MS = 10_000;
+/** How often a waiting task checks whether the callback that started it has begun to await it. */
+const RECHECK_MS = 1_000;
+/** The number of such checks after which an alert is raised. */
+const CHECKS_BEFORE_ALERT = 10;
 /** Each `return promise` between the callback and the request takes up to three to be linked. */
 const LINKING_MICROTASKS = 30;
 const MAX_FRAMES = 100;
@@ -67,24 +71,28 @@ export function acquireNested(
 
 async function acquireAfter(
   { frame, held }: LockScope,
-  { lock, clock, signal }: LockRequest,
+  { lock, clock, signal, onProblem }: LockRequest,
   acquire: (signal: AbortSignal) => Promise<HeldLock>,
 ): Promise<HeldLock> {
   const cause = `lock '${lock}' is not reentrant, but its own callback requested it`;
   for (let count = 0; count < LINKING_MICROTASKS; count += 1) await undefined;
   if (isAwaitedBy(frame)) throw new ClusterError('CLUSTER_REENTRANT', cause);
   const deadlock = new AbortController();
-  const timer = clock.setTimer(NESTED_WAIT_MS, () => {
-    if (held.lost.aborted) return;
-    const message =
-      `${cause} and still holds it ${NESTED_WAIT_MS / 1_000} s later; ` +
-      'request it after the callback has returned';
-    deadlock.abort(new ClusterError('CLUSTER_REENTRANT', message));
-  });
-  try {
-    return await acquire(eitherSignal(signal, deadlock.signal));
-  } finally {
-    timer.cancel();
+  const settled = new AbortController();
+  const acquiring = acquire(eitherSignal(signal, deadlock.signal));
+  void Promise.allSettled([acquiring]).then(() => settled.abort());
+  const until = eitherSignal(settled.signal, held.lost);
+  for (let checks = 1; ; checks += 1) {
+    await sleep(clock, RECHECK_MS, until).catch(() => {});
+    if (until.aborted) return acquiring;
+    if (isAwaitedBy(frame)) deadlock.abort(new ClusterError('CLUSTER_REENTRANT', cause));
+    else if (checks === CHECKS_BEFORE_ALERT) {
+      const problem =
+        `a task started under lock '${lock}' has waited ${(checks * RECHECK_MS) / 1_000} s for ` +
+        'the same lock. Locks are not reentrant: if the callback waits for that task, both are ' +
+        'deadlocked';
+      invokeSafely('cluster', onProblem, problem);
+    }
   }
 }
 
@@ -92,7 +100,7 @@ async function acquireAfter(
 function isAwaitedBy(frame: string): boolean {
   const { prepareStackTrace, stackTraceLimit } = Error;
   const trace: { stack?: unknown } = {};
-  // `Reflect.set` does not throw if the intrinsics are frozen. The timeout then applies.
+  // `Reflect.set` does not throw if the intrinsics are frozen. Only the alert remains then.
   Reflect.set(Error, 'stackTraceLimit', MAX_FRAMES);
   Reflect.set(Error, 'prepareStackTrace', (_: Error, sites: NodeJS.CallSite[]) =>
     sites.some((site) => site.getFunctionName() === frame),

@@ -23,6 +23,15 @@ export class KeyedQueue<K, V> {
     return this.#first?.value;
   }
 
+  get(key: K): V | undefined {
+    return this.#links.get(key)?.value;
+  }
+
+  /** The first entry that has another key. */
+  firstExcept(key: K): V | undefined {
+    return this.#first === this.#links.get(key) ? this.#first?.next?.value : this.first;
+  }
+
   keys(): Iterable<K> {
     return this.#links.keys();
   }

@@ -5,17 +5,21 @@
  *  2. Otherwise it creates a queue key under its lease. The key's version is its ticket.
  *  3. When it has the lowest ticket and the lock is free (lock-queues.ts), it creates the lock's
  *     key and deletes its queue key.
+ *  4. A holder that knows the next waiter hands the lock over instead of deleting it: one batch
+ *     moves the lock's key to that waiter's lease and overwrites its queue key (lock-ticket.ts).
  *
  * Only the lock's key provides mutual exclusion. Processes of release 3c1e9fa4 use the same key and
  * ignore the queue, so they can overtake a waiter but never share a lock with it.
  *
- * Cost: two commands for an uncontended lock and four for a contended one, including the release.
+ * Cost: two commands per lock, including the release, or three after step 3. Between two holders
+ * there is one commit with a hand-over, and two without.
  */
 import { type Clock, sleep } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
 import { RaftError } from '@ds/raft';
 import { type Execute, type HeldLock, type Lease, tryAcquireLock } from '@ds/raft/coordination';
-import type { Turn } from './lock-queues.ts';
+import type { Due, Turn } from './lock-queues.ts';
+import { Ticket } from './lock-ticket.ts';
 import { Semaphore } from './semaphore.ts';
 import { lockOf, ticketOf } from './values.ts';
 
@@ -26,8 +30,8 @@ export interface LockAcquirerOptions {
   readonly random: () => number;
   /** Returns the process's lease, replacing it if it was lost. */
   readonly lease: () => Promise<Lease>;
-  /** Whether the caller should try the lock. With a ticket, it first waits for some time. */
-  readonly isDue: (turn: Turn, signal: AbortSignal) => Promise<boolean>;
+  /** Defined if it is the caller's turn. With a ticket, it first waits for some time. */
+  readonly due: (turn: Turn, signal: AbortSignal) => Promise<Due | undefined>;
 }
 
 /** This process's callers of one lock. */
@@ -108,48 +112,52 @@ export class LockAcquirer {
     lease: Lease,
     signal: AbortSignal,
   ): Promise<HeldLock | undefined> {
-    if (!(await this.#options.isDue({ lock, ticket: 0, after: 0 }, signal))) return undefined;
-    const taken = await this.#take(lockOf(lock), lease, signal);
+    const due = await this.#options.due({ lock, name: '', ticket: 0, after: 0 }, signal);
+    const taken = due && (await this.#take(lock, lease, signal));
     if (taken === 'full') throw tooManyLocks(lock);
-    return typeof taken === 'number' ? undefined : taken;
+    return taken;
   }
 
-  /** Steps 2 and 3. Returns `undefined` if the limit of leased keys forces a new attempt. */
+  /** Steps 2 to 4. Returns `undefined` if the limit of leased keys forces a new attempt. */
   async #queued(lock: string, lease: Lease, signal: AbortSignal): Promise<HeldLock | undefined> {
-    const { clock, random, isDue } = this.#options;
-    const ticket = await this.#take(ticketOf(lock, lease.id, this.#tickets++), lease, signal);
-    if (typeof ticket !== 'object') {
-      await sleep(clock, RETRY_MS * (0.5 + random()), signal);
-      return undefined;
-    }
-    const waiting = eitherSignal(signal, lease.lost);
+    const { self: owner, clock, random } = this.#options;
+    const name = ticketOf(lock, lease.id, this.#tickets++);
+    const ticket = new Ticket({ name, owner, lease, clock, random, execute: this.#execute });
+    let isHeld = false;
     try {
-      for (let after = 0; ; ) {
-        waiting.throwIfAborted();
-        if (!(await isDue({ lock, ticket: ticket.token, after }, waiting))) continue;
-        let taken = await this.#take(lockOf(lock), lease, signal);
-        if (taken === 'full') {
-          // Deleting the queue key makes room for the lock's key.
-          await orAborted(ticket.release(), signal);
-          taken = await this.#take(lockOf(lock), lease, signal);
-          return typeof taken === 'object' ? taken : undefined;
-        }
-        if (typeof taken === 'object') return taken;
-        after = taken;
+      if (!(await ticket.join(signal))) {
+        await sleep(clock, RETRY_MS * (0.5 + random()), signal);
+        return undefined;
       }
+      const waiting = eitherSignal(signal, lease.lost);
+      for (;;) {
+        waiting.throwIfAborted();
+        const due = await this.#options.due(ticket.turn, waiting);
+        const outcome = due && (await ticket.claim(due, signal));
+        isHeld = outcome === 'held';
+        if (isHeld) return ticket;
+        if (outcome === 'full') break;
+      }
+      // Deleting the queue key makes room for the lock's key.
+      await orAborted(ticket.release(), signal);
+      const taken = await this.#take(lock, lease, signal);
+      return taken === 'full' ? undefined : taken;
     } finally {
       // Not awaited: it retries in the background for as long as the lease lasts.
-      void ticket.release();
+      if (!isHeld) void ticket.release();
     }
   }
 
-  /** Creates `key` under the lease. Returns its version instead if it exists. */
-  async #take(key: string, lease: Lease, signal: AbortSignal): Promise<HeldLock | number | 'full'> {
+  /** Creates the lock's key under the lease, unless it exists. */
+  async #take(
+    lock: string,
+    lease: Lease,
+    signal: AbortSignal,
+  ): Promise<HeldLock | 'full' | undefined> {
     const { self: owner, clock, random } = this.#options;
-    const options = { key, owner, lease, clock, random, execute: this.#execute };
+    const options = { key: lockOf(lock), owner, lease, clock, random, execute: this.#execute };
     try {
-      const { lock, token } = await tryAcquireLock(options, { signal });
-      return lock ?? token;
+      return (await tryAcquireLock(options, { signal })).lock;
     } catch (error) {
       if (error instanceof RaftError && error.code === 'RAFT_OVERLOADED') return 'full';
       throw error;

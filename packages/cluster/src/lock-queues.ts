@@ -4,29 +4,43 @@
  *
  * The view may lag behind the leader. It affects only the order of grants, never mutual exclusion.
  *
- * Cost: O(1) per change of a lock or queue key. A change wakes only the head of that lock's queue.
+ * Cost: O(1) per change of a lock or queue key. A change wakes only the next waiter.
  */
 import { offAbort, onAbort } from '@ds/internal';
 import type { CoordinationEvent, CoordinationMachine } from '@ds/raft/coordination';
 import { KeyedQueue } from './keyed-queue.ts';
-import { LOCK_PREFIX, lockOfTicket, nameOf, TICKET_PREFIX } from './values.ts';
+import { LOCK_PREFIX, lockOfTicket, nameOf, ownerOf, TICKET_PREFIX } from './values.ts';
 
 /** A caller's position in the queue of a lock. */
 export interface Turn {
   readonly lock: string;
-  /** The version of the caller's queue key, or 0 if it has none and needs an empty queue. */
+  /** The caller's queue key without its prefix, or empty if it has none. */
+  readonly name: string;
+  /** The initial version of that key, or 0 if it has none and needs an empty queue. */
   readonly ticket: number;
   /** The version of the latest holder known to the caller. Older views do not count. */
   readonly after: number;
+}
+
+export interface Waiter extends Pick<Turn, 'name' | 'ticket'> {
+  readonly owner: string;
+}
+
+/** Tells a caller that its turn has come. */
+export interface Due {
+  /** The token with which the lock was handed to the caller, or 0 if the caller should try it. */
+  readonly token: number;
+  /** The waiter to which the caller should hand the lock. */
+  readonly next?: Waiter | undefined;
 }
 
 export class LockQueues {
   readonly #machine: CoordinationMachine;
   readonly #held = new Set<string>();
   /** For each lock with waiters: their queue keys and tickets, oldest first. */
-  readonly #queues = new Map<string, KeyedQueue<string, number>>();
-  /** Callbacks by ticket. A client that retries may wait more than once for a ticket. */
-  readonly #waiters = new Map<number, Set<() => void>>();
+  readonly #queues = new Map<string, KeyedQueue<string, Waiter>>();
+  /** Callbacks by queue key. A client that retries may wait more than once for a ticket. */
+  readonly #waiters = new Map<string, Set<() => void>>();
   /** Changes up to this version were covered by the last resync. */
   #synced = 0;
   #version = 0;
@@ -45,25 +59,30 @@ export class LockQueues {
     }, TICKET_PREFIX);
   }
 
-  /** Whether the lock is free and the caller is first in its queue. */
-  isDue({ lock, ticket, after }: Turn): boolean {
-    const first = this.#queues.get(lock)?.first ?? 0;
-    return first === ticket && this.#version >= after && !this.#held.has(lock);
+  /** Defined if the lock was handed to the caller, or is free and the caller is first in line. */
+  due({ lock, name, ticket, after }: Turn): Due | undefined {
+    const queue = this.#queues.get(lock);
+    const version = queue?.get(name)?.ticket ?? 0;
+    if (version > ticket) return { token: version, next: queue?.firstExcept(name) };
+    const isFirst = (queue?.first?.ticket ?? 0) === ticket;
+    if (!isFirst || this.#version < after || this.#held.has(lock)) return undefined;
+    return { token: 0, next: queue?.firstExcept(name) };
   }
 
-  /** Waits until a caller with a ticket is due, or `signal` aborts. Returns whether it is due. */
-  async wait(turn: Turn, signal: AbortSignal): Promise<boolean> {
-    if (this.isDue(turn) || signal.aborted || turn.ticket === 0) return this.isDue(turn);
-    const waiters = this.#waiters.get(turn.ticket) ?? new Set();
-    this.#waiters.set(turn.ticket, waiters);
+  /** Waits until a caller with a ticket is due, or `signal` aborts. */
+  async wait(turn: Turn, signal: AbortSignal): Promise<Due | undefined> {
+    const due = this.due(turn);
+    if (due || signal.aborted || turn.ticket === 0) return due;
+    const waiters = this.#waiters.get(turn.name) ?? new Set();
+    this.#waiters.set(turn.name, waiters);
     return new Promise((resolve) => {
       const check = (): void => {
-        const isDue = this.isDue(turn);
-        if (!isDue && !signal.aborted) return;
+        const due = this.due(turn);
+        if (!due && !signal.aborted) return;
         offAbort(signal, check);
         waiters.delete(check);
-        if (waiters.size === 0) this.#waiters.delete(turn.ticket);
-        resolve(isDue);
+        if (waiters.size === 0) this.#waiters.delete(turn.name);
+        resolve(due);
       };
       waiters.add(check);
       onAbort(signal, check);
@@ -78,17 +97,19 @@ export class LockQueues {
     this.#version = version;
     const name = nameOf(event.key);
     const lock = isTicket ? lockOfTicket(name) : name;
-    if (isTicket && isPut) this.#enqueue(name, version);
+    if (isTicket && isPut) this.#enqueue(name, version, event.record.value);
     else if (isTicket) this.#dequeue(lock, name);
     else if (isPut) this.#held.add(lock);
     else this.#held.delete(lock);
-    this.#wakeHead(lock);
+    // A hand-over overwrites a queue key, which moves it to the end.
+    if (isTicket && isPut) this.#wake(name);
+    this.#wake(this.#queues.get(lock)?.first?.name);
   }
 
-  #enqueue(name: string, ticket: number): void {
+  #enqueue(name: string, ticket: number, value: Uint8Array): void {
     const lock = lockOfTicket(name);
     const queue = this.#queues.get(lock) ?? new KeyedQueue();
-    queue.push(name, ticket);
+    queue.push(name, { name, ticket, owner: ownerOf(value) });
     this.#queues.set(lock, queue);
   }
 
@@ -98,9 +119,8 @@ export class LockQueues {
     if (queue?.size === 0) this.#queues.delete(lock);
   }
 
-  #wakeHead(lock: string): void {
-    const first = this.#queues.get(lock)?.first ?? 0;
-    for (const check of this.#waiters.get(first) ?? []) check();
+  #wake(name: string | undefined): void {
+    if (name !== undefined) for (const check of this.#waiters.get(name) ?? []) check();
   }
 
   #resync(): void {
@@ -111,12 +131,12 @@ export class LockQueues {
       for (const [key] of snapshot.entries(LOCK_PREFIX)) this.#held.add(nameOf(key));
       const tickets = [...snapshot.entries(TICKET_PREFIX)];
       tickets.sort(([, a], [, b]) => a.version - b.version);
-      for (const [key, { version }] of tickets) this.#enqueue(nameOf(key), version);
+      for (const [key, { version, value }] of tickets) this.#enqueue(nameOf(key), version, value);
       this.#synced = snapshot.index;
       this.#version = snapshot.index;
     } finally {
       snapshot.release();
     }
-    for (const lock of this.#queues.keys()) this.#wakeHead(lock);
+    for (const name of this.#waiters.keys()) this.#wake(name);
   }
 }

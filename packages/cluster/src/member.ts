@@ -25,7 +25,7 @@ import type {
 import { ClusterApi, WAIT } from './cluster-api.ts';
 import { openMemberJournal } from './cluster-journal.ts';
 import { CurrentRing } from './current-ring.ts';
-import { LockQueues, type Turn } from './lock-queues.ts';
+import { type Due, LockQueues, type Turn } from './lock-queues.ts';
 import { MemberChanges } from './member-changes.ts';
 import { announceMembers } from './member-discovery.ts';
 import { ReadServer } from './read-server.ts';
@@ -184,12 +184,13 @@ export class ClusterMember extends ClusterApi implements Cluster {
     return record && { owner: ownerOf(record.value), token: record.version };
   }
 
-  protected async isDue(turn: Turn, signal: AbortSignal): Promise<boolean> {
+  protected async due(turn: Turn, signal: AbortSignal): Promise<Due | undefined> {
     if (turn.ticket !== 0) return this.#queues.wait(turn, signal);
-    if (this.#queues.isDue(turn)) return true;
+    const due = this.#queues.due(turn);
+    if (due) return due;
     // A follower may not have applied the latest release yet.
     await this.#parts.node.readIndex({ signal });
-    return this.#queues.isDue(turn);
+    return this.#queues.due(turn);
   }
 
   protected openJournal(clock: Clock): ClusterJournal {

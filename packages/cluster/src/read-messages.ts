@@ -4,16 +4,18 @@
  *     query:    0, key
  *               1, id, member, page varint, isWatch u8, prefix
  *               2, a journal query, whose response the journal encodes
- *               3, lock, ticket varint, after varint; the response is 1 if the caller is due, or 0
+ *               3, lock, ticket varint, after varint, queue key
  *               4, lock; the response is that of a key whose value is the holder's name
  *     response: empty if the key is absent, else version varint, value
  *               page state u8, member, version varint, then changes: key, version varint, value
+ *               empty if the caller is not due, else token varint and, if there is a next waiter,
+ *               its queue key, ticket varint and owner
  *
  * Strings and values are length-prefixed. An empty value marks a deleted key.
  */
 import { ByteReader, ByteWriter } from '@ds/storage/engine';
 import type { Change, Entry } from './cluster.ts';
-import type { Turn } from './lock-queues.ts';
+import type { Due, Turn } from './lock-queues.ts';
 import { decodeValue } from './values.ts';
 
 export type Query =
@@ -72,6 +74,7 @@ export function encodeQuery(question: Query): Uint8Array {
     writer.prefixed(encoder.encode(question.lock));
     writer.varint(question.ticket);
     writer.varint(question.after);
+    writer.prefixed(encoder.encode(question.name));
     return writer.copy();
   }
   writer.prefixed(encoder.encode(question.id));
@@ -90,10 +93,31 @@ export function decodeQuery(bytes: Uint8Array): Query {
   if (kind === 'entry' || kind === 'holder') return { kind, key: text() };
   if (kind === 'journal') return { kind, question: reader.take(reader.end - reader.at) };
   if (kind === 'turn')
-    return { kind, lock: text(), ticket: reader.varint(), after: reader.varint() };
+    return { kind, lock: text(), ticket: reader.varint(), after: reader.varint(), name: text() };
   const [id, member] = [text(), text()];
   const page = reader.varint();
   return { kind: 'page', id, member, page, isWatch: reader.u8() === 1, prefix: text() };
+}
+
+export function encodeDue(due: Due | undefined): Uint8Array {
+  if (due === undefined) return NOTHING;
+  const writer = new ByteWriter();
+  writer.varint(due.token);
+  if (due.next) {
+    writer.prefixed(encoder.encode(due.next.name));
+    writer.varint(due.next.ticket);
+    writer.prefixed(encoder.encode(due.next.owner));
+  }
+  return writer.copy();
+}
+
+export function decodeDue(bytes: Uint8Array): Due | undefined {
+  if (bytes.length === 0) return undefined;
+  const reader = new ByteReader(bytes, 'a response');
+  const text = (): string => decoder.decode(reader.prefixed());
+  const token = reader.varint();
+  if (reader.done) return { token };
+  return { token, next: { name: text(), ticket: reader.varint(), owner: text() } };
 }
 
 export function encodeEntry(version: number, value: Uint8Array): Uint8Array {

@@ -12,7 +12,14 @@ import { type Clock, deadline, type Timer } from '@ds/clock';
 import { type ServedReads as JournalReads, serveReplicatedJournal } from '@ds/journal/machine';
 import type { CoordinationMachine } from '@ds/raft/coordination';
 import { LockQueues, type Turn } from './lock-queues.ts';
-import { decodeQuery, encodeChange, encodeEntry, encodePage, type Query } from './read-messages.ts';
+import {
+  decodeQuery,
+  encodeChange,
+  encodeDue,
+  encodeEntry,
+  encodePage,
+  type Query,
+} from './read-messages.ts';
 import { encodeValue, keyOf, lockOf, ownerOf } from './values.ts';
 import { Watcher } from './watcher.ts';
 
@@ -78,9 +85,9 @@ export class ReadServer {
 
   async #turn(turn: Turn): Promise<Uint8Array> {
     const timeout = deadline(this.#options.clock, WAIT_MS, this.#closing.signal);
-    const isDue = await this.#queues.wait(turn, timeout.signal);
+    const due = await this.#queues.wait(turn, timeout.signal);
     timeout[Symbol.dispose]();
-    return Uint8Array.of(isDue ? 1 : 0);
+    return encodeDue(due);
   }
 
   #page({ id, member, page, isWatch, prefix }: Query & { kind: 'page' }): Promise<Uint8Array> {

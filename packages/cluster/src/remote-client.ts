@@ -11,8 +11,8 @@ import type { Transport } from '@ds/transport';
 import type { Change, ClusterJournal, Entry, LockHolder } from './cluster.ts';
 import { ClusterApi } from './cluster-api.ts';
 import { openClientJournal } from './cluster-journal.ts';
-import type { Turn } from './lock-queues.ts';
-import { decodeEntry, decodePage, encodeQuery, type Page } from './read-messages.ts';
+import type { Due, Turn } from './lock-queues.ts';
+import { decodeDue, decodeEntry, decodePage, encodeQuery, type Page } from './read-messages.ts';
 
 export interface RemoteClientOptions {
   /** Members to contact, in order of preference. */
@@ -119,16 +119,16 @@ export class RemoteClient extends ClusterApi {
     return entry && { owner: String(entry.value), token: entry.version };
   }
 
-  protected async isDue(turn: Turn, signal: AbortSignal): Promise<boolean> {
+  protected async due(turn: Turn, signal: AbortSignal): Promise<Due | undefined> {
     const question = encodeQuery({ kind: 'turn', ...turn });
     try {
       const options = turn.ticket === 0 ? { signal } : { signal, ...RECENT };
-      return (await this.#client.query(question, options))[0] === 1;
+      return decodeDue(await this.#client.query(question, options));
     } catch (error) {
       if (!isRefusal(error)) throw error;
       // A member of release 3c1e9fa4 does not know this query, so poll the lock itself.
       if (turn.ticket !== 0) await sleep(this.#clock, POLL_MS * (0.5 + this.#random()), signal);
-      return true;
+      return { token: 0 };
     }
   }
 

@@ -47,8 +47,11 @@ export const LOCK_PREFIX = 'l';
 export const lockOf = (name: string): string => `${LOCK_PREFIX}${name}`;
 /** The prefix of the keys that queue the waiters of locks (lock-acquirer.ts). */
 export const TICKET_PREFIX = 'q';
+/** Returns a queue key without its prefix. */
 export const ticketOf = (lock: string, lease: number, serial: number): string =>
-  `${TICKET_PREFIX}${lock}\0${lease.toString(36)}.${serial.toString(36)}`;
+  `${lock}\0${lease.toString(36)}.${serial.toString(36)}`;
+export const leaseOfTicket = (name: string): number =>
+  Number.parseInt(name.slice(name.lastIndexOf('\0') + 1), 36);
 /** @param name a queue key without its prefix */
 export const lockOfTicket = (name: string): string => name.slice(0, name.indexOf('\0'));
 /** The key that lists unresponsive members (current-ring.ts). */

@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { ClusterClient } from '../../src/index.ts';
+import type { ClusterClient, LockHandle } from '../../src/index.ts';
 import { ReadServer } from '../../src/read-server.ts';
 import { openManualCluster } from '../manual-cluster.ts';
 
@@ -23,14 +23,57 @@ describe('waiters', () => {
     expect(served).toEqual([0, 1, 2, 4, 5, 6]);
   });
 
-  it('cost four log entries each, and keep their order beyond the queue limit', async () => {
+  it('cost two log entries each, and keep their order beyond the queue limit', async () => {
     const { a, settled } = await openManualCluster();
     const before = await settled(a.put('mark', 0));
     const order = Array.from({ length: 150 }, (_, i) => i);
     const served: number[] = [];
     await settled(Promise.all(order.map((i) => a.lock('job', () => served.push(i)))));
     expect(served).toEqual(order);
-    expect((await settled(a.put('mark', 0))) - before).toBeLessThan(150 * 5);
+    expect((await settled(a.put('mark', 0))) - before).toBeLessThan(150 * 2.5);
+  });
+
+  it.each(['member', 'client'])('pass on a lock that reaches a %s as it leaves', async (kind) => {
+    const { group, a, pass, settled, hold } = await openManualCluster();
+    const leaver = kind === 'member' ? a : group.connect();
+    const release = await hold(a, 'job');
+    const leaving = new AbortController();
+    const calls: Promise<unknown>[] = [];
+    // The abort comes just after the hand-over was sent.
+    const first = async (held: LockHandle): Promise<void> =>
+      held.signal.addEventListener('abort', async () => {
+        for (let i = 0; i < 3; i += 1) await undefined;
+        leaving.abort(new Error('left'));
+      });
+    for (const call of [
+      () => a.lock('job', first),
+      () => leaver.lock('job', () => 'ran', { signal: leaving.signal }).catch((e) => e.message),
+      () => a.lock('job', () => 'last'),
+    ]) {
+      calls.push(call());
+      await pass(200);
+    }
+    await release();
+    expect(await settled(Promise.all(calls))).toEqual([undefined, 'left', 'last']);
+    expect(await settled(a.tryLock('job', () => 1))).toEqual({ acquired: true, value: 1 });
+  });
+
+  it('get the lock one log entry after their predecessor, with a working fence', async () => {
+    const { group, a, pass, settled, hold } = await openManualCluster({ members: ['a', 'b', 'c'] });
+    const release = await hold(a, 'job');
+    const turns: { token: number; written: number }[] = [];
+    const calls: Promise<unknown>[] = [];
+    for (const one of [a, group.connect(), group.members.b!, group.connect()]) {
+      const work = async (held: LockHandle): Promise<void> => {
+        expect(await one.lockHolder('job')).toEqual({ owner: one.self, token: held.token });
+        turns.push({ token: held.token, written: await one.put('n', 1, { fence: held }) });
+      };
+      calls.push(one.lock('job', work));
+      await pass(200);
+    }
+    await release();
+    await settled(Promise.all(calls));
+    expect(turns.slice(1).map(({ token }, i) => token - turns[i]!.written)).toEqual([1, 1, 1]);
   });
 
   it('poll through a member that does not know queues', async () => {
@@ -47,6 +90,14 @@ describe('waiters', () => {
     expect(work).not.toHaveBeenCalled();
     await release();
     expect(await settled(waiting)).toBe('done');
+    // Such a waiter learns of a hand-over from its next attempt.
+    const releaseAgain = await hold(a, 'job');
+    const before = a.lock('job', work);
+    await pass(200);
+    const handed = client.lock('job', work);
+    await pass(200);
+    await releaseAgain();
+    expect(await settled(Promise.all([before, handed]))).toEqual(['done', 'done']);
     await expect(settled(client.lockHolder('job'))).rejects.toThrow('upgrade the members');
   });
 });
@@ -64,13 +115,31 @@ describe('a task that a callback starts without awaiting it', () => {
     expect(await settled(followUp!)).toBe('shipped');
   });
 
-  it('is rejected after a timeout if the callback waits for it indirectly', async () => {
-    const { a, settled } = await openManualCluster();
-    const indirect = (): Promise<unknown> =>
-      new Promise((resolve) => {
-        a.lock('order', () => 'never').catch((error) => resolve(error.message));
-      });
-    expect(await settled(a.lock('order', indirect))).toContain('still holds it 10 s later');
+  it('keeps waiting behind a long callback, with one alert', async () => {
+    const { a, pass, settled } = await openManualCluster();
+    const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    let followUp: Promise<string> | undefined;
+    await settled(
+      a.lock('order', async () => {
+        followUp = a.lock('order', () => 'shipped');
+        await pass(25_000);
+      }),
+    );
+    expect(await settled(followUp!)).toBe('shipped');
+    expect(warn.mock.calls).toEqual([[expect.stringContaining("'order' has waited 10 s")]]);
+  });
+
+  it('is rejected once the callback begins to await it', async () => {
+    const { a, pass, settled } = await openManualCluster();
+    const late = async (): Promise<void> => {
+      const inner = a.lock('order', () => 'never');
+      await pass(2_500);
+      await inner;
+    };
+    await expect(settled(a.lock('order', late))).rejects.toMatchObject({
+      code: 'CLUSTER_REENTRANT',
+    });
   });
 });
 
