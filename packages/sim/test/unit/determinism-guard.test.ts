@@ -9,7 +9,7 @@ const uses: Record<string, () => unknown> = {
   'new Date()': () => new Date(),
   'Math.random': () => Math.random(),
   performance: () => performance.now(),
-  fetch: () => fetch('http://localhost:1'),
+  fetch: () => fetch('data:,'),
   crypto: () => crypto.randomUUID(),
   'AbortSignal.timeout': () => AbortSignal.timeout(1),
 };

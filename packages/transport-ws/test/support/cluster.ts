@@ -115,3 +115,11 @@ export class Cluster {
 function wireName(a: NodeId, b: NodeId): string {
   return a < b ? `${a} ${b}` : `${b} ${a}`;
 }
+
+/** An address that refuses connections: a loopback port that was opened and closed again. */
+export async function closedAddress(): Promise<string> {
+  const probe = await open('probe', { listen: { host: '127.0.0.1', port: 0 } });
+  const address = `ws://127.0.0.1:${probe.port}`;
+  await probe.close();
+  return address;
+}

@@ -6,7 +6,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { notConnected } from '../../src/connection-errors.ts';
 import type { WebSocketTransportError } from '../../src/index.ts';
 import { openClient, openListener } from '../support/clients.ts';
-import { open as openNode, until } from '../support/cluster.ts';
+import { closedAddress, open as openNode, until } from '../support/cluster.ts';
 
 const opened: { close(): Promise<void> }[] = [];
 
@@ -83,14 +83,15 @@ describe('a node that is rejected', () => {
 describe('an unreachable peer', () => {
   it('is reported only after several attempts, since it may be starting', async () => {
     const { told, onProblem } = listening();
-    const a = await open('a', { peers: { b: 'ws://127.0.0.1:1' }, onProblem });
+    const address = await closedAddress();
+    const a = await open('a', { peers: { b: address }, onProblem });
     await until(() => a.status().links.b!.failures === 3);
     expect(told).toEqual([]);
     await until(() => a.status().links.b!.failures > 12);
     expect(told).toEqual(['b: undefined']);
     const { cause } = await failureOf(a, 'b');
     expect((cause as Error).message).toBe(
-      'no connection with "b" at ws://127.0.0.1:1: connect ECONNREFUSED 127.0.0.1:1',
+      `no connection with "b" at ${address}: connect ECONNREFUSED ${new URL(address).host}`,
     );
     const unknownPeer = await failureOf(a, 'sever');
     expect((unknownPeer.cause as Error).message).toBe(
@@ -102,7 +103,7 @@ describe('an unreachable peer', () => {
   it('has no error while connected, and is reported again after a later failure', async () => {
     const { told, onProblem } = listening();
     const options = { onProblem, heartbeatIntervalMs: 5, deadAfterMs: 20 };
-    const a = await open('a', { peers: { b: 'ws://127.0.0.1:1' }, ...options });
+    const a = await open('a', { peers: { b: await closedAddress() }, ...options });
     await until(() => told.length === 1);
     const b = await open('b');
     a.setPeer('b', url(b));

@@ -1,7 +1,7 @@
 /** Adding, moving and removing peers at runtime. */
 import { afterEach, describe, expect, it } from 'vitest';
 import type { WebSocketTransport } from '../../src/index.ts';
-import { open as openNode, until } from '../support/cluster.ts';
+import { closedAddress, open as openNode, until } from '../support/cluster.ts';
 
 const opened: WebSocketTransport[] = [];
 
@@ -42,7 +42,7 @@ describe('a node', () => {
 
   it('that moved is dialled at its new address immediately, even during a dial', async () => {
     const slowRetry = { backoff: { initialMs: 60_000, maxMs: 60_000 } };
-    const a = await open('a', { ...slowRetry, peers: { b: 'ws://127.0.0.1:1' } });
+    const a = await open('a', { ...slowRetry, peers: { b: await closedAddress() } });
     await until(() => a.status().links.b?.failures === 1, 'a failed dial');
     const old = await open('b');
     a.setPeer('b', url(old));
@@ -92,7 +92,7 @@ describe('a node', () => {
     expect(() => a.setPeer('', 'ws://b')).toThrow(RangeError);
     expect(() => a.removePeer('')).toThrow(RangeError);
     await a.close();
-    a.setPeer('b', 'ws://127.0.0.1:1');
+    a.setPeer('b', await closedAddress());
     a.removePeer('b');
     expect(a.status().links).toEqual({});
   });

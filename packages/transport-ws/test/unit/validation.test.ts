@@ -4,11 +4,13 @@ import { sweepValidation } from '@ds/internal/sweep';
 import { WebSocket } from 'ws';
 import * as browser from '../../src/browser.ts';
 import * as node from '../../src/index.ts';
+import { closedAddress } from '../support/cluster.ts';
 
 type Closing = { close(): Promise<void> };
 
 const asIs = (plain: unknown): unknown => plain;
 const close = (opened: Closing): Promise<void> => opened.close();
+const address = await closedAddress();
 const server = createServer();
 const listener = { args: () => [() => {}] };
 const channel = { args: () => [`channel ${Math.random()}`, asIs] };
@@ -29,7 +31,7 @@ const common = () => ({
 const client = () => ({
   ...common(),
   self: 'alice/1',
-  nodes: { listener: 'ws://127.0.0.1:1' },
+  nodes: { listener: address },
   token: 'secret',
   random: () => 0.5,
   backoff: { initialMs: 10, maxMs: 50 },
@@ -45,7 +47,7 @@ sweepValidation(node, {
         ...common(),
         self: 'a',
         listen: { host: '127.0.0.1', port: 0 },
-        peers: { b: 'ws://127.0.0.1:1' },
+        peers: { b: address },
         key: new Uint8Array(16),
         accept: () => true,
         ca: 'a certificate',
@@ -61,7 +63,7 @@ sweepValidation(node, {
     methods: {
       ...methods,
       problemWith,
-      setPeer: { args: () => ['b', 'ws://127.0.0.1:1'] },
+      setPeer: { args: () => ['b', address] },
       removePeer: { args: () => ['b'] },
     },
   },
