@@ -1,8 +1,8 @@
 // Type-checks files under given options. The compiler runs in this process, so the standard
 // library's declarations, which are most of the work, are parsed only once.
-import { join } from 'node:path';
 import ts from 'typescript';
-import { ROOT } from '../setup/workspace.mjs';
+
+const LIBRARY = /\/node_modules\/(typescript|@types\/node|undici-types)\//;
 
 /** @type {Map<string, ts.SourceFile | undefined>} */
 const libraries = new Map();
@@ -17,7 +17,7 @@ export function typeCheck(files, options) {
   const host = ts.createCompilerHost(all);
   const read = host.getSourceFile.bind(host);
   host.getSourceFile = (file, language, onError, fresh) => {
-    if (!/\/node_modules\/(typescript|@types\/node)\//.test(file)) {
+    if (!LIBRARY.test(file)) {
       return read(file, language, onError, fresh);
     }
     const key = `${file} ${JSON.stringify(language)}`;
@@ -25,7 +25,17 @@ export function typeCheck(files, options) {
     return libraries.get(key);
   };
   const program = ts.createProgram(files, all, host);
-  return ts.formatDiagnostics(ts.getPreEmitDiagnostics(program), {
+  // The libraries are the same in every call, and are not under test.
+  const checked = program.getSourceFiles().filter(({ fileName }) => !LIBRARY.test(fileName));
+  const diagnostics = [
+    ...program.getOptionsDiagnostics(),
+    ...program.getGlobalDiagnostics(),
+    ...checked.flatMap((file) => [
+      ...program.getSyntacticDiagnostics(file),
+      ...program.getSemanticDiagnostics(file),
+    ]),
+  ];
+  return ts.formatDiagnostics(diagnostics, {
     getCanonicalFileName: (name) => name,
     getCurrentDirectory: () => host.getCurrentDirectory(),
     getNewLine: () => '\n',
@@ -49,16 +59,3 @@ export const OLDER_USER = {
   module: ts.ModuleKind.CommonJS,
   moduleResolution: ts.ModuleResolutionKind.Node10,
 };
-
-/** This repository's settings, without declaration emit. */
-export function ownOptions() {
-  const { config } = ts.readConfigFile(join(ROOT, 'tsconfig.base.json'), ts.sys.readFile);
-  const { options } = ts.parseJsonConfigFileContent(config, ts.sys, ROOT);
-  return {
-    ...options,
-    declaration: false,
-    isolatedDeclarations: false,
-    noUnusedLocals: false,
-    typeRoots: [join(ROOT, 'node_modules/@types')],
-  };
-}

@@ -9,41 +9,59 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync }
 import { basename, join, relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asEsm, runnableExamples } from '../../checks/example.mjs';
-import { ownOptions, typeCheck } from '../../checks/type-check.mjs';
-import { members, ROOT } from '../../setup/workspace.mjs';
+import { members, ROOT, tool } from '../../setup/workspace.mjs';
 import { node, TIMEOUT_MS, write } from './project.ts';
 
 const folders = [ROOT, ...[...members('packages'), ...members('apps')].map(({ dir }) => dir)];
 
-for (const folder of folders) {
+const manuals = folders.map(manualOf).filter(({ examples }) => examples.length > 0);
+
+function removeScratch(): void {
+  for (const { scratch } of manuals) rmSync(scratch, { recursive: true, force: true });
+}
+
+beforeAll(() => {
+  removeScratch();
+  linkPackages(scratchOf(ROOT));
+});
+afterAll(removeScratch);
+
+// One program for all examples, so that the sources they import are checked only once.
+it('the examples of all docs type-check', { timeout: TIMEOUT_MS }, async () => {
+  const files = manuals.flatMap(({ scratch, examples }) =>
+    examples.map(({ code, name }) => write(scratch, `${name}.ts`, code)),
+  );
+  const config = {
+    extends: join(ROOT, 'tsconfig.base.json'),
+    compilerOptions: { declaration: false, isolatedDeclarations: false, noUnusedLocals: false },
+    files,
+  };
+  const project = write(scratchOf(ROOT), 'tsconfig.json', JSON.stringify(config));
+  expect(await node(ROOT, tool('typescript-native', 'bin/tsc'), '-p', project)).toBe('');
+});
+
+for (const { folder, scratch, examples } of manuals) {
+  describe(`the docs of ${relative(ROOT, folder) || 'the root'}`, { timeout: TIMEOUT_MS }, () => {
+    it.each(examples)('have an example $name that runs', async ({ code, name }) => {
+      const isTypeScript = /^import\b.*\btype\b/m.test(code);
+      await node(scratch, write(scratch, `${name}.mjs`, isTypeScript ? asEsm(code) : code));
+    });
+  });
+}
+
+function manualOf(folder: string) {
   const examples = pagesOf(folder).flatMap((page) =>
     runnableExamples(readFileSync(join(folder, page), 'utf8')).map(({ code, line }) => ({
       code,
       name: `${basename(page, '.md')}-line-${line}`,
     })),
   );
-  if (examples.length === 0) continue;
+  return { folder, scratch: scratchOf(folder), examples };
+}
 
-  describe(`the docs of ${relative(ROOT, folder) || 'the root'}`, { timeout: TIMEOUT_MS }, () => {
-    // Inside the package, so that its own name and its dependencies can be imported.
-    const scratch = join(folder, '.ds', 'readme');
-    const remove = (): void => rmSync(scratch, { recursive: true, force: true });
-    beforeAll(() => {
-      remove();
-      if (folder === ROOT) linkPackages(scratch);
-    });
-    afterAll(remove);
-
-    it('have examples that type-check', () => {
-      const sources = examples.map(({ code, name }) => write(scratch, `${name}.ts`, code));
-      expect(typeCheck(sources, ownOptions())).toBe('');
-    });
-
-    it.each(examples)('have an example $name that runs', async ({ code, name }) => {
-      const isTypeScript = /^import\b.*\btype\b/m.test(code);
-      await node(scratch, write(scratch, `${name}.mjs`, isTypeScript ? asEsm(code) : code));
-    });
-  });
+/** Inside the package, so that its own name and its dependencies can be imported. */
+function scratchOf(folder: string): string {
+  return join(folder, '.ds', 'readme');
 }
 
 function pagesOf(folder: string): string[] {
