@@ -9,8 +9,14 @@ const RELEASE_ONLY = [
   '**/*.slow.test.ts',
   '**/planted*.test.ts',
   '**/test/{browser,release}/**/*.test.ts',
+  // The longest simulations. The release tier's seeds include the quick tier's.
+  '**/cache/test/cluster/simulation.test.ts',
+  '**/kv-store/test/simulation/store.test.ts',
+  '**/raft/test/simulation/raft.test.ts',
+  '**/ratelimit/test/simulation/leases.test.ts',
+  '**/saga/test/simulation/crashes.test.ts',
 ];
-/** These run in both tiers, with more seeds in the release tier. */
+/** Unless listed above, these run in both tiers, with more seeds in the release tier. */
 const SIMULATIONS = ['**/test/simulation/**/*.test.ts', '**/simulation.test.ts'];
 /** These leave no global state behind, so they share a process. That saves a second per file. */
 const SHARED_PROCESS = '**/test/{unit,property,conformance,known,classic,text,document}/**';
