@@ -99,6 +99,14 @@ async function pass(clock: ManualClock, ms: number): Promise<void> {
   }
 }
 
+it('journal.read accepts a signal in a second argument, like the other calls', async () => {
+  const stop = new AbortController();
+  const pages = a.journal.read({ category: 'none', follow: true }, { signal: stop.signal });
+  const first = pages[Symbol.asyncIterator]().next();
+  stop.abort(new Error('enough'));
+  await expect(first).rejects.toThrow('enough');
+});
+
 it('the journal declares that it has no transactions with user data', () => {
   for (const { journal } of [a, cluster.connect()]) expect(journal.store).toBeNull();
 });

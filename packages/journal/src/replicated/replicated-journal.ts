@@ -11,6 +11,7 @@ import {
   callable,
   checkConditions,
   checkOptions,
+  eitherSignal,
   type Fields,
   name,
   object,
@@ -41,7 +42,7 @@ import { LocalReads, type Reads, RemoteReads } from './cluster-reads.ts';
 import { decodeNumbers, encodeAppend, encodeOperation, type Operation } from './commands.ts';
 import type { JournalMachine } from './machine-reads.ts';
 
-interface Waiting {
+export interface Waiting {
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -77,6 +78,8 @@ export interface ConnectReplicatedJournalOptions<Conditions = unknown>
 /** Supports everything except `with`, because a function cannot be replicated. */
 export interface ReplicatedJournal<Conditions = unknown> extends Journal<never> {
   readonly isClosed: boolean;
+  /** `signal` may also be passed in a second argument, as for `append`. */
+  read(options?: ReadOptions, waiting?: Waiting): AsyncIterable<Page>;
   append(
     writes: readonly StreamWrite[],
     options?: AppendOptions<never> & Conditions,
@@ -156,8 +159,10 @@ class ClusterJournal implements ReplicatedJournal {
     return { position, versions, added };
   }
 
-  read(options?: ReadOptions): AsyncIterable<Page> {
-    const { signal, ...rest } = checkReadOptions(options);
+  read(options?: ReadOptions, waiting?: Waiting): AsyncIterable<Page> {
+    const { signal: own, ...rest } = checkReadOptions(options);
+    const { signal: other } = checkReadOptions({ signal: waiting?.signal });
+    const signal = other ? eitherSignal(own, other) : own;
     this.#checkOpen();
     return { [Symbol.asyncIterator]: () => this.#open(rest, signal) };
   }
