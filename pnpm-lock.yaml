@@ -114,6 +114,9 @@ importers:
       '@ds/clock':
         specifier: workspace:*
         version: link:../../packages/clock
+      '@ds/cluster':
+        specifier: workspace:*
+        version: link:../../packages/cluster
       '@ds/crdt':
         specifier: workspace:*
         version: link:../../packages/crdt

@@ -2,23 +2,18 @@
  * Three etcd processes with their defaults, accessed over gRPC and over the JSON gateway. etcd
  * reads only by ReadIndex, so its figures are the same in the rows with and without read leases.
  */
-import { spawnSync } from 'node:child_process';
-import { join } from 'node:path';
+import { ask, etcdVersion, startEtcd } from './etcd-servers.ts';
 import { runRound, selectedPart } from './figures.ts';
 import { bytesField, grpc, grpcRequest } from './grpc.ts';
 import { http1 } from './http1.ts';
-import { freePorts, Servers } from './servers.ts';
 import { type Interface, KEYS, requests, type Store, VALUE } from './store.ts';
 import { putUntilAnswered } from './write-gap.ts';
 
-const IDS = ['e1', 'e2', 'e3'];
-
 const part = selectedPart();
-const version = /\d+\.\d+\.\d+/.exec(String(spawnSync('etcd', ['--version']).stdout))?.[0];
 await runRound(
   {
     name: 'etcd',
-    version: version ?? 'unknown',
+    version: etcdVersion() ?? 'unknown',
     configuration: '3 processes, gRPC without TLS (over HTTP: its JSON gateway), fsync on',
   },
   await open(),
@@ -26,23 +21,7 @@ await runRound(
 );
 
 async function open(): Promise<Store> {
-  const servers = new Servers('etcd');
-  const ports = await freePorts(6);
-  const [clients, peers] = [ports.slice(0, 3), ports.slice(3)];
-  const cluster = IDS.map((id, i) => `${id}=http://127.0.0.1:${peers[i]}`).join(',');
-  servers.start(
-    IDS.map((id, i) => {
-      const client = `http://127.0.0.1:${clients[i]}`;
-      const peer = `http://127.0.0.1:${peers[i]}`;
-      return [
-        'etcd',
-        ...['--name', id, '--data-dir', join(servers.folder, id), '--log-level', 'error'],
-        ...['--listen-client-urls', client, '--advertise-client-urls', client],
-        ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
-        ...['--initial-cluster', cluster, '--initial-cluster-state', 'new'],
-      ];
-    }),
-  );
+  const { servers, clients } = await startEtcd();
   const store = { servers, native: native(clients), http: gateway(clients), leader };
   for (const port of clients) await putUntilAnswered(store, port);
   for (let i = 0; i < KEYS; i += 100) await fill(clients[0]!, i);
@@ -109,13 +88,4 @@ async function fill(port: number, first: number): Promise<void> {
     requestPut: { key: base64(`key-${first + i}`), value },
   }));
   await ask(port, '/v3/kv/txn', { success });
-}
-
-async function ask(port: number, path: string, json: unknown): Promise<unknown> {
-  const response = await fetch(`http://127.0.0.1:${port}${path}`, {
-    method: 'POST',
-    body: JSON.stringify(json),
-  });
-  if (!response.ok) throw new Error(await response.text());
-  return response.json();
 }

@@ -1,0 +1,43 @@
+/** Starts three etcd processes with their defaults. */
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+import { freePorts, Servers } from './servers.ts';
+
+const IDS = ['e1', 'e2', 'e3'];
+
+/** `undefined` if etcd is not on the PATH. */
+export function etcdVersion(): string | undefined {
+  return /\d+\.\d+\.\d+/.exec(String(spawnSync('etcd', ['--version']).stdout))?.[0];
+}
+
+/** Resolves before the members are ready. `clients` are their client ports. */
+export async function startEtcd(): Promise<{ servers: Servers; clients: number[] }> {
+  const servers = new Servers('etcd');
+  const ports = await freePorts(6);
+  const [clients, peers] = [ports.slice(0, 3), ports.slice(3)];
+  const cluster = IDS.map((id, i) => `${id}=http://127.0.0.1:${peers[i]}`).join(',');
+  servers.start(
+    IDS.map((id, i) => {
+      const client = `http://127.0.0.1:${clients[i]}`;
+      const peer = `http://127.0.0.1:${peers[i]}`;
+      return [
+        'etcd',
+        ...['--name', id, '--data-dir', join(servers.folder, id), '--log-level', 'error'],
+        ...['--listen-client-urls', client, '--advertise-client-urls', client],
+        ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
+        ...['--initial-cluster', cluster, '--initial-cluster-state', 'new'],
+      ];
+    }),
+  );
+  return { servers, clients };
+}
+
+/** Calls the JSON gateway. */
+export async function ask(port: number, path: string, json: unknown): Promise<unknown> {
+  const response = await fetch(`http://127.0.0.1:${port}${path}`, {
+    method: 'POST',
+    body: JSON.stringify(json),
+  });
+  if (!response.ok) throw new Error(await response.text());
+  return response.json();
+}
