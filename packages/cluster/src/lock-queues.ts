@@ -36,6 +36,7 @@ export interface Due {
 
 export class LockQueues {
   readonly #machine: CoordinationMachine;
+  readonly #onTurn: () => void;
   readonly #held = new Set<string>();
   /** For each lock with waiters: their queue keys and tickets, oldest first. */
   readonly #queues = new Map<string, KeyedQueue<string, Waiter>>();
@@ -45,8 +46,12 @@ export class LockQueues {
   #synced = 0;
   #version = 0;
 
-  /** The subscriptions last as long as the state machine. */
-  constructor(machine: CoordinationMachine) {
+  /**
+   * The subscriptions last as long as the state machine.
+   * @param onTurn called when a lock that has waiters changes its holder or is released
+   */
+  constructor(machine: CoordinationMachine, onTurn: () => void = () => {}) {
+    this.#onTurn = onTurn;
     this.#machine = machine;
     // A restore ends with a reset event.
     if (!machine.isRestoring) this.#resync();
@@ -101,6 +106,7 @@ export class LockQueues {
     else if (isTicket) this.#dequeue(lock, name);
     else if (isPut) this.#held.add(lock);
     else this.#held.delete(lock);
+    if (!isTicket && this.#queues.has(lock)) this.#onTurn();
     // A hand-over overwrites a queue key, which moves it to the end.
     if (isTicket && isPut) this.#wake(name);
     this.#wake(this.#queues.get(lock)?.first?.name);

@@ -61,7 +61,7 @@ export class ClusterMember extends ClusterApi implements Cluster {
     const { node, machine, transport, clientTransport, clock, random, leaseMs, onProblem } = parts;
     const others = node.status().members.filter((member) => member !== node.self);
     const maxBytes = (clientTransport?.maxMessageBytes ?? 0) / 2;
-    const queues = new LockQueues(machine);
+    const queues = new LockQueues(machine, () => announceCommit(node));
     const readServer =
       clientTransport && new ReadServer({ self: node.self, machine, queues, clock, maxBytes });
     const client = new RaftClient({
@@ -210,4 +210,13 @@ export class ClusterMember extends ClusterApi implements Cluster {
     await this.#parts.node.close();
     await this.#parts.closeResources();
   }
+}
+
+/**
+ * Sends the leader's commit index to the followers, which otherwise learn it only from the next
+ * append or periodic heartbeat. A ReadIndex round starts with a heartbeat.
+ */
+function announceCommit(node: RaftNode): void {
+  // If it fails, the periodic heartbeat or a new leader delivers the index.
+  if (node.status().role === 'leader') node.readIndex().catch(() => {});
 }
