@@ -1,5 +1,6 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { ClusterClient, LockHandle } from '../../src/index.ts';
+import { Ticket } from '../../src/lock-ticket.ts';
 import { ReadServer } from '../../src/read-server.ts';
 import { openManualCluster } from '../manual-cluster.ts';
 
@@ -58,22 +59,26 @@ describe('waiters', () => {
     expect(await settled(a.tryLock('job', () => 1))).toEqual({ acquired: true, value: 1 });
   });
 
-  it('get the lock one log entry after their predecessor, with a working fence', async () => {
+  it('are handed the lock by their predecessor, with a working fence', async () => {
     const { group, a, pass, settled, hold } = await openManualCluster({ members: ['a', 'b', 'c'] });
     const release = await hold(a, 'job');
-    const turns: { token: number; written: number }[] = [];
+    const claim = vi.spyOn(Ticket.prototype, 'claim');
+    onTestFinished(() => claim.mockRestore());
+    const tokens: number[] = [];
     const calls: Promise<unknown>[] = [];
     for (const one of [a, group.connect(), group.members.b!, group.connect()]) {
       const work = async (held: LockHandle): Promise<void> => {
         expect(await one.lockHolder('job')).toEqual({ owner: one.self, token: held.token });
-        turns.push({ token: held.token, written: await one.put('n', 1, { fence: held }) });
+        await one.put('n', 1, { fence: held });
+        tokens.push(held.token);
       };
       calls.push(one.lock('job', work));
       await pass(200);
     }
     await release();
     await settled(Promise.all(calls));
-    expect(turns.slice(1).map(({ token }, i) => token - turns[i]!.written)).toEqual([1, 1, 1]);
+    // Only the first waiter needs a command of its own; the others are told their token.
+    expect(claim.mock.calls.map(([due]) => due.token)).toEqual([0, ...tokens.slice(1)]);
   });
 
   it('poll through a member that does not know queues', async () => {
