@@ -19,7 +19,7 @@ export class ConnectionQueue {
   add({ socket }: IncomingMessage, response: ServerResponse, begin: () => void): void {
     const waiting = this.#waiting.get(socket);
     const start = (): void => {
-      response.once('close', () => this.#next(socket));
+      response.on('close', () => this.#next(socket));
       begin();
     };
     if (waiting === undefined) {

@@ -11,6 +11,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '@ds/clock';
 import { BackupSender } from './backup-sender.ts';
 import { ConnectionQueue } from './connection-queue.ts';
+import { type Authenticate, ConnectionTokens } from './connection-tokens.ts';
 import { httpStatusOf, KvError } from './errors.ts';
 import { batchFromJson, entryToJson, foundToJson } from './json-codec.ts';
 import type { KvNode } from './kv-node.ts';
@@ -22,12 +23,7 @@ import { readPreconditions, wantsValue, writeIf } from './preconditions.ts';
 import { sendProblem } from './problem.ts';
 import { whyNotReady } from './readiness.ts';
 import { readBody } from './request-body.ts';
-import {
-  readWriteOptions,
-  rejectConditions,
-  rejectPartialContent,
-  tokenOf,
-} from './request-headers.ts';
+import { readWriteOptions, rejectConditions, rejectPartialContent } from './request-headers.ts';
 import { nextPage, readConsistency, readMemberChange, readScan } from './request-query.ts';
 import { pageBytes } from './scan.ts';
 import { revokeWatch, WatchSender } from './watch-sender.ts';
@@ -36,9 +32,10 @@ export interface HttpHandlerOptions {
   readonly node: KvNode;
   readonly clock: Clock;
   /**
-   * Returns a token's revocation signal, or undefined if it is unknown. @default no authentication
+   * Returns a token's revocation signal, or undefined if it is unknown. A connection's token is not
+   * checked again until that signal aborts. @default no authentication
    */
-  readonly authenticate?: ((token: string) => AbortSignal | undefined) | undefined;
+  readonly authenticate?: Authenticate | undefined;
   /** Extra fields for `/status`. */
   readonly facts?: (() => Readonly<Record<string, unknown>>) | undefined;
   /** Maximum request body. @default 1 MiB minus the transport's overhead */
@@ -66,7 +63,7 @@ const LARGE_RESPONSE_BYTES = 16 * 1024;
 export class HttpHandler {
   readonly #node: KvNode;
   readonly #clock: Clock;
-  readonly #authenticate: HttpHandlerOptions['authenticate'];
+  readonly #tokens: ConnectionTokens | undefined;
   readonly #facts: () => Readonly<Record<string, unknown>>;
   readonly #maxInFlight: number;
   readonly #maxBodyBytes: number;
@@ -90,7 +87,7 @@ export class HttpHandler {
     }
     this.#node = node;
     this.#clock = clock;
-    this.#authenticate = options.authenticate;
+    this.#tokens = options.authenticate && new ConnectionTokens(options.authenticate);
     this.#facts = facts;
     this.#maxInFlight = maxInFlight;
     this.#maxBodyBytes = maxBodyBytes;
@@ -139,8 +136,8 @@ export class HttpHandler {
     const query = mark < 0 ? '' : target.slice(mark + 1);
     const method = request.method ?? 'GET';
     // Health probes need no token.
-    if (this.#authenticate !== undefined && !path.startsWith('/health/')) {
-      const until = this.#authenticate(tokenOf(request.headers));
+    if (this.#tokens !== undefined && !path.startsWith('/health/')) {
+      const until = this.#tokens.check(request);
       if (until === undefined) return unauthorized(response);
       const end = STREAMING_ROUTES.get(path);
       if (end !== undefined) endWithToken(until, response, end);
@@ -200,7 +197,7 @@ export class HttpHandler {
     parseQuery(query, []);
     const value = await this.#read(request);
     const { version, found } = await (preconditions === undefined
-      ? node.put(key, value, { ...options, look: true })
+      ? node.batch([{ type: 'put', key, value, condition: undefined, look: true }], options)
       : writeIf(node, key, preconditions, options, (conditional) =>
           node.put(key, value, { ...conditional, look: true }),
         ));

@@ -10,6 +10,7 @@ const PERCENT = 0x25;
 const PLUS = 0x2b;
 const SPACE = 0x20;
 const UNRESERVED = /^[A-Za-z0-9_~.-]$/;
+const NO_PARAMETERS: ReadonlyMap<string, string> = new Map();
 
 const ENCODED: readonly string[] = Array.from({ length: 256 }, (_, byte) => {
   const character = String.fromCharCode(byte);
@@ -51,8 +52,8 @@ export function percentDecode(text: string, plusIsSpace = false): Uint8Array {
  * @throws {KvError} `KV_BAD_REQUEST` for a repeated parameter or one not in `allowed`.
  */
 export function parseQuery(query: string, allowed: readonly string[]): ReadonlyMap<string, string> {
+  if (query === '') return NO_PARAMETERS;
   const parameters = new Map<string, string>();
-  if (query === '') return parameters;
   for (const part of query.split('&')) {
     const equals = part.indexOf('=');
     const name = equals < 0 ? part : part.slice(0, equals);

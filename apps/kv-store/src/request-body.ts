@@ -1,7 +1,8 @@
 /**
  * Reads a request body within a per-request limit and a shared budget (memory-budget.ts).
  *
- * Cost: a single-chunk body is not copied.
+ * Cost: a single-chunk body is not copied, and a body of announced length does not wait for the
+ * stream's `end` event.
  */
 import type { IncomingMessage } from 'node:http';
 import { KvError } from './errors.ts';
@@ -25,28 +26,29 @@ export function readBody(
     const chunks: Buffer[] = [];
     let bytes = 0;
     let settled = false;
-    const settle = (how: () => void): void => {
-      if (settled) return;
+    const settle = (error?: KvError): void => {
       settled = true;
       memory.release(socket);
-      how();
+      if (error !== undefined) reject(error);
+      else resolve(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks, bytes));
     };
     request.on('data', (chunk: Buffer) => {
       if (settled) return;
       bytes += chunk.length;
-      if (bytes > maxBodyBytes) settle(() => reject(tooLarge(maxBodyBytes)));
-      else if (!memory.reserve(socket, chunk.length)) settle(() => reject(overloaded()));
-      else chunks.push(chunk);
+      if (bytes > maxBodyBytes) return settle(tooLarge(maxBodyBytes));
+      if (!memory.reserve(socket, chunk.length)) return settle(overloaded());
+      chunks.push(chunk);
+      if (bytes === announced) settle();
     });
-    request.on('end', () =>
-      settle(() => resolve(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks, bytes))),
-    );
-    request.on('close', () =>
-      settle(() => reject(new KvError('KV_BAD_REQUEST', 'the body is truncated'))),
-    );
-    request.on('error', (cause) =>
-      settle(() => reject(new KvError('KV_BAD_REQUEST', 'the body could not be read', { cause }))),
-    );
+    request.on('end', () => {
+      if (!settled) settle();
+    });
+    request.on('close', () => {
+      if (!settled) settle(new KvError('KV_BAD_REQUEST', 'the body is truncated'));
+    });
+    request.on('error', (cause) => {
+      if (!settled) settle(new KvError('KV_BAD_REQUEST', 'the body could not be read', { cause }));
+    });
   });
 }
 

@@ -50,12 +50,14 @@ export function serveBinaryClients({
     maxServing: maxInFlight,
     ...(random && { random }),
   });
-  requests.serve((_from, request) =>
-    perform(node, request as BinaryRequest).then(
-      (result) => encodeResponse({ kind: 'result', result, leader: otherLeader(node) }),
-      (error) => encodeResponse({ kind: 'error', error: toKvError(error) }),
-    ),
-  );
+  requests.serve(async (_from, request) => {
+    try {
+      const result = await perform(node, request as BinaryRequest);
+      return encodeResponse({ kind: 'result', result, leader: otherLeader(node) });
+    } catch (error) {
+      return encodeResponse({ kind: 'error', error: toKvError(error) });
+    }
+  });
   return () => requests.close();
 }
 
@@ -64,17 +66,18 @@ function otherLeader({ leader, self }: KvNode): string | undefined {
   return leader === self ? undefined : leader;
 }
 
-async function perform(node: KvNode, request: BinaryRequest): Promise<unknown> {
+/** Not `async`: returning a promise from an async function costs two more microtasks. */
+function perform(node: KvNode, request: BinaryRequest): Promise<unknown> {
   switch (request.kind) {
     case 'get':
-      return encodeFound(await node.get(request.key, readOptions(request)));
+      return node.get(request.key, readOptions(request)).then(encodeFound);
     case 'write':
       checkCommand(request.command);
       return node.write(request.command, { tag: request.tag });
     case 'session':
       return node.registerSession();
     case 'scan':
-      return encodePage(await node.scan(request, readOptions(request)));
+      return node.scan(request, readOptions(request)).then(encodePage);
   }
 }
 
