@@ -2,23 +2,12 @@
  * Translates Raft and transport errors to client errors.
  *
  * The key question for a write is whether it may have taken effect. Only the errors in
- * {@link isNotAppended} rule that out; unclassified errors become `KV_UNCERTAIN`.
+ * `isNotAppended` of `@ds/raft/server` rule that out; unclassified errors become `KV_UNCERTAIN`.
  */
 import { RaftError } from '@ds/raft';
 import { TransportError } from '@ds/transport';
 import type { Operation } from './deadlines.ts';
 import { KvError } from './errors.ts';
-
-/** Whether a write was certainly not appended, so that a retry is safe. */
-export function isNotAppended(error: unknown): boolean {
-  if (error instanceof RaftError) return error.code === 'RAFT_NOT_LEADER';
-  if (!(error instanceof TransportError)) return false;
-  return (
-    error.code === 'REQUEST_UNREACHABLE' ||
-    error.code === 'REQUEST_SATURATED' ||
-    error.code === 'REQUEST_REFUSED'
-  );
-}
 
 /** Whether a read failed only because the leader was lost or not found. */
 export function isLeaderLost(error: unknown): boolean {

@@ -15,18 +15,20 @@
  *
  * Cost: a local write adds one operation record and one promise to Raft's work.
  */
-import type { Configuration, MemberChange, RaftNode, RaftStatus, SessionTag } from '@ds/raft';
+import {
+  type Configuration,
+  type MemberChange,
+  RaftError,
+  type RaftNode,
+  type RaftStatus,
+  type SessionTag,
+} from '@ds/raft';
 import type { CoordinationSnapshot } from '@ds/raft/coordination';
+import { isNotAppended, LeaderRouter } from '@ds/raft/server';
 import { type NodeId, Requests } from '@ds/transport';
 import { checkKvKey, encodeBatch, type KvOperation } from './commands.ts';
 import { Deadlines, type Operation } from './deadlines.ts';
-import {
-  expired,
-  isLeaderLost,
-  isNotAppended,
-  shuttingDown,
-  translate,
-} from './error-translation.ts';
+import { expired, isLeaderLost, shuttingDown, translate } from './error-translation.ts';
 import { KvError } from './errors.ts';
 import {
   checkTag,
@@ -54,7 +56,6 @@ import type {
   WriteOptions,
 } from './kv-node-options.ts';
 import { LatencyWindow } from './latency-window.ts';
-import { LeaderWait } from './leader-wait.ts';
 import { MemberChanges } from './member-changes.ts';
 import { describeNode, type KvStatus } from './node-status.ts';
 import { ReadThrottle, settleWith } from './read-throttle.ts';
@@ -76,7 +77,7 @@ export class KvNode implements AsyncDisposable {
   readonly #deadlines: Deadlines;
   readonly #batcher: TickBatcher;
   readonly #throttle: ReadThrottle;
-  readonly #leaderWait: LeaderWait;
+  readonly #router: LeaderRouter;
   readonly #memberChanges: MemberChanges;
   readonly #removalDetector: RemovalDetector;
   readonly #maxInFlight: number;
@@ -106,11 +107,11 @@ export class KvNode implements AsyncDisposable {
     this.#writeLatency = new LatencyWindow(clock);
     this.#readLatency = new LatencyWindow(clock);
     this.#deadlines = new Deadlines({ clock, timeoutMs }, (operation) =>
-      expired(operation, timeoutMs, this.#leaderWait.leader, this.#connectivityProblem()),
+      expired(operation, timeoutMs, this.#router.leader, this.#connectivityProblem()),
     );
     this.#batcher = new TickBatcher(clock);
     this.#throttle = new ReadThrottle(clock);
-    this.#leaderWait = new LeaderWait(raft, clock);
+    this.#router = new LeaderRouter({ node: raft, clock, translateError: translate });
     this.#memberChanges = new MemberChanges({ raft, transport, clock });
     this.#removalDetector = new RemovalDetector({ raft, transport, clock, random });
     this.#requests = new Requests<ForwardRequest, ForwardResponse>({
@@ -192,7 +193,9 @@ export class KvNode implements AsyncDisposable {
     const operation = this.#begin<Uint8Array>(options.signal);
     this.#commandBytes += command.length;
     const here = (): Promise<Uint8Array> => this.#propose(command, tag);
-    const start = (): void => this.#atLeader(operation, writeRequest(command, tag), isBytes, here);
+    const forward = (leader: NodeId): Promise<Uint8Array> =>
+      this.#forward(operation, leader, writeRequest(command, tag), isBytes);
+    const start = (): void => this.#router.route(operation, here, forward);
     this.#batcher.add(start, this.#deadlines.size === 1);
     try {
       const answer = await operation.promise;
@@ -210,7 +213,11 @@ export class KvNode implements AsyncDisposable {
   /** Registers a client session; see `tag`. */
   async registerSession({ signal }: { signal?: AbortSignal | undefined } = {}): Promise<number> {
     const operation = this.#begin<number>(signal);
-    this.#atLeader(operation, [REGISTER], isNumber, () => this.#raft.registerSession());
+    this.#router.route(
+      operation,
+      () => this.#raft.registerSession(),
+      (leader) => this.#forward(operation, leader, [REGISTER], isNumber),
+    );
     try {
       return await operation.promise;
     } catch (error) {
@@ -237,7 +244,7 @@ export class KvNode implements AsyncDisposable {
 
   /** The leader, if this node knows one. */
   get leader(): NodeId | undefined {
-    return this.#leaderWait.leader;
+    return this.#router.leader;
   }
 
   /** Whether this node is a member and its disk id matches the cluster configuration. */
@@ -292,7 +299,7 @@ export class KvNode implements AsyncDisposable {
   }
 
   async #close(transfer: boolean): Promise<void> {
-    this.#leaderWait.close();
+    this.#router.close();
     this.#memberChanges.close();
     this.#removalDetector.close();
     this.parts.quota?.close();
@@ -344,31 +351,9 @@ export class KvNode implements AsyncDisposable {
     this.#raft.readIndex().then(settle, (error) => {
       // Reads are always safe to retry.
       if (isLeaderLost(error))
-        this.#leaderWait.retry(operation, () => this.#readIndex(operation, settle));
+        this.#router.retry(operation, () => this.#readIndex(operation, settle));
       else operation.reject(translate(error));
     });
-  }
-
-  /** Runs `here` if this node is the leader, and otherwise forwards `request` to the leader. */
-  #atLeader<T>(
-    operation: Operation<T>,
-    request: ForwardRequest,
-    isResult: (result: unknown) => result is T,
-    here: () => Promise<T>,
-  ): void {
-    const retry = (): void => this.#atLeader(operation, request, isResult, here);
-    const { leader } = this.#leaderWait;
-    if (leader === undefined) {
-      this.#leaderWait.retry(operation, retry);
-    } else if (leader !== this.self) {
-      this.#forward(operation, leader, request, isResult, retry);
-    } else {
-      operation.uncertain = true;
-      here().then(
-        (result) => operation.resolve(result),
-        (error) => this.#retryOrReject(operation, error, retry),
-      );
-    }
   }
 
   #propose(command: Uint8Array, tag: SessionTag | undefined): Promise<Uint8Array> {
@@ -377,43 +362,25 @@ export class KvNode implements AsyncDisposable {
     return tag === undefined ? this.#raft.propose(command) : this.#raft.propose(command, { tag });
   }
 
-  #forward<T>(
+  async #forward<T>(
     operation: Operation<T>,
     leader: NodeId,
     request: ForwardRequest,
     isResult: (result: unknown) => result is T,
-    retry: () => void,
-  ): void {
+  ): Promise<T> {
     this.#counters.forwarded += 1;
-    operation.uncertain = true;
     const timeoutMs = Math.max(1, operation.endsMs - this.parts.clock.monotonic());
-    this.#requests.request(leader, request, { timeoutMs }).then(
-      (answer) => {
-        if (answer[0] === NOT_LEADER) this.#retry(operation, retry);
-        else if (answer[0] === FAILED) operation.reject(failureOf(answer));
-        else if (isResult(answer[1])) operation.resolve(answer[1]);
-        else
-          operation.reject(
-            new KvError('KV_UNCERTAIN', `unexpected response from leader '${leader}'`),
-          );
-      },
-      (error) => this.#retryOrReject(operation, error, retry),
-    );
-  }
-
-  #retryOrReject<T>(operation: Operation<T>, error: unknown, retry: () => void): void {
-    if (isNotAppended(error)) this.#retry(operation, retry);
-    else operation.reject(translate(error));
-  }
-
-  #retry<T>(operation: Operation<T>, retry: () => void): void {
-    operation.uncertain = false;
-    this.#leaderWait.retry(operation, retry);
+    const answer = await this.#requests.request(leader, request, { timeoutMs });
+    if (answer[0] === NOT_LEADER)
+      throw new RaftError('RAFT_NOT_LEADER', `'${leader}' is not the leader`);
+    if (answer[0] === FAILED) throw failureOf(answer);
+    if (isResult(answer[1])) return answer[1];
+    throw new KvError('KV_UNCERTAIN', `unexpected response from leader '${leader}'`);
   }
 
   /** Serves a forwarded request. It is never forwarded a second time. */
   async #serveForwarded(request: ForwardRequest): Promise<ForwardResponse> {
-    if (this.#leaderWait.leader !== this.self) return [NOT_LEADER];
+    if (this.#router.leader !== this.self) return [NOT_LEADER];
     try {
       if (request[0] === REGISTER) return [DONE, await this.#raft.registerSession()];
       return [DONE, await this.#propose(request[1], tagOf(request))];

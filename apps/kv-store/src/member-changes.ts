@@ -1,24 +1,21 @@
 /**
- * Client-facing membership changes.
+ * Client-facing membership changes: `MemberChanger` with this store's timeouts and error codes.
  *
  * Only the leader serves them. A new node must catch up before it votes, so changes have a longer
  * timeout than other operations. They are idempotent, so an unknown outcome can be retried.
- *
- * Invariants: a node that is not connected is never added, so a mistyped name has no effect. The
- * latest request for a node wins: earlier conflicting requests are cancelled, with their remaining
- * steps.
  */
 
 import type { Clock } from '@ds/clock';
 import { eitherSignal } from '@ds/internal';
 import { type Configuration, type MemberChange, RaftError, type RaftNode } from '@ds/raft';
-import { checkNodeId, type NodeId, type Transport } from '@ds/transport';
+import { MemberChanger } from '@ds/raft/server';
+import { checkNodeId, type NodeId, type Transport, TransportError } from '@ds/transport';
 import { translate } from './error-translation.ts';
 import { KvError } from './errors.ts';
 
 export interface MemberChangesOptions {
-  readonly raft: Pick<RaftNode, 'changeMembers' | 'transferLeadership' | 'status'>;
-  readonly transport: Pick<Transport, 'self' | 'peers' | 'onPeer' | 'problemWith'>;
+  readonly raft: Pick<RaftNode, 'changeMembers' | 'transferLeadership' | 'status' | 'onChange'>;
+  readonly transport: Transport;
   readonly clock: Clock;
   /** How long a request waits for the change to complete. @default 30_000 */
   readonly timeoutMs?: number | undefined;
@@ -26,17 +23,22 @@ export interface MemberChangesOptions {
   readonly connectTimeoutMs?: number | undefined;
 }
 
-interface PendingChange {
-  readonly changes: readonly MemberChange[];
-  readonly ended: AbortController;
-}
-
 export class MemberChanges {
   readonly #options: MemberChangesOptions;
-  readonly #pending = new Set<PendingChange>();
+  readonly #changer: MemberChanger;
+  readonly #closed = new AbortController();
 
   constructor(options: MemberChangesOptions) {
+    const { raft: node, transport, clock, connectTimeoutMs = 10_000 } = options;
+    const supersededError = (text: string): KvError => new KvError('KV_UNSAFE_CHANGE', text);
     this.#options = options;
+    this.#changer = new MemberChanger({
+      node,
+      transport,
+      clock,
+      connectTimeoutMs,
+      supersededError,
+    });
   }
 
   /**
@@ -47,26 +49,20 @@ export class MemberChanges {
     changes: readonly MemberChange[],
     signal: AbortSignal | undefined,
   ): Promise<Configuration> {
-    const { raft, clock, timeoutMs = 30_000 } = this.#options;
+    const { clock, timeoutMs = 30_000 } = this.#options;
     for (const { id } of changes) checkMemberId(id);
-    this.#supersede(changes);
     const ended = new AbortController();
-    const pending = { changes, ended };
-    this.#pending.add(pending);
     const timer = clock.setTimer(timeoutMs, () => {
       const text = `the membership change did not complete within ${timeoutMs} ms; retry it`;
       ended.abort(new KvError('KV_UNCERTAIN', text));
     });
-    const signals = eitherSignal(signal, ended.signal);
+    const signals = eitherSignal(signal, eitherSignal(this.#closed.signal, ended.signal));
     try {
-      for (const { type, id } of changes)
-        if (type !== 'remove') await this.#awaitConnection(id, signals);
-      return await raft.changeMembers(changes, { signal: signals });
+      return await this.#changer.change(changes, { signal: signals });
     } catch (error) {
       throw translateChange(error);
     } finally {
       timer.cancel();
-      this.#pending.delete(pending);
     }
   }
 
@@ -89,49 +85,7 @@ export class MemberChanges {
   }
 
   close(): void {
-    const closed = new KvError('KV_CLOSED', 'this node is shutting down');
-    for (const { ended } of this.#pending) ended.abort(closed);
-  }
-
-  /** Cancels earlier requests that conflict with `changes`. */
-  #supersede(changes: readonly MemberChange[]): void {
-    for (const { changes: earlier, ended } of this.#pending) {
-      for (const { id, type } of changes) {
-        if (!earlier.some((other) => other.id === id && other.type !== type)) continue;
-        const wanted = type === 'remove' ? 'removed' : `made a ${type}`;
-        const text = `superseded by a later request for '${id}' to be ${wanted}`;
-        ended.abort(new KvError('KV_UNSAFE_CHANGE', text));
-      }
-    }
-  }
-
-  /** Waits until a prospective member is connected. */
-  async #awaitConnection(id: NodeId, signal: AbortSignal): Promise<void> {
-    const { raft, transport, clock, connectTimeoutMs = 10_000 } = this.#options;
-    const { role, members } = raft.status();
-    const isThere = (): boolean => id === transport.self || [...transport.peers()].includes(id);
-    if (role !== 'leader' || members.includes(id) || isThere()) return;
-    await new Promise<void>((resolve, reject) => {
-      const settle = (how: () => void): void => {
-        timer.cancel();
-        unsubscribe();
-        signal.removeEventListener('abort', abort);
-        how();
-      };
-      const abort = (): void => settle(() => reject(signal.reason));
-      const timer = clock.setTimer(connectTimeoutMs, () => settle(() => reject(this.#absent(id))));
-      const unsubscribe = transport.onPeer(({ peer }) => {
-        if (peer === id && isThere()) settle(resolve);
-      });
-      signal.addEventListener('abort', abort);
-      if (signal.aborted) abort();
-    });
-  }
-
-  #absent(id: NodeId): KvError {
-    const why = this.#options.transport.problemWith?.(id)?.message ?? `'${id}' is not connected`;
-    const text = `nothing was changed: ${why}. Is it running, with --join and --peer?`;
-    return new KvError('KV_TIMED_OUT', text, { retryAfterMs: 1_000 });
+    this.#closed.abort(new KvError('KV_CLOSED', 'this node is shutting down'));
   }
 }
 
@@ -144,6 +98,10 @@ function checkMemberId(id: NodeId): void {
 }
 
 function translateChange(error: unknown): unknown {
+  if (error instanceof TransportError && error.code === 'REQUEST_UNREACHABLE') {
+    const text = `${error.message}. Is it running, with --join and --peer?`;
+    return new KvError('KV_TIMED_OUT', text, { retryAfterMs: 1_000 });
+  }
   if (!(error instanceof RaftError)) return error;
   switch (error.code) {
     case 'RAFT_NOT_LEADER': {

@@ -1,16 +1,11 @@
 /**
- * Assembles a node from ports: Raft log, storage engine, state machine and Raft node. The server
- * passes real ports, the simulator simulated ones.
- *
- * ```
- * <directory>/raft    the replicated log, synced before a write is acknowledged
- * <directory>/store   the state machine's LSM tree or B+tree, synced periodically
- * ```
- * Opening recovers both directories and replays the entries that the store had not synced.
+ * Opens a node on injected ports: the server passes real ones, the simulator simulated ones. The
+ * log is in `<directory>/raft`, and the LSM tree or B+tree in `<directory>/store`.
  */
 import type { Clock } from '@ds/clock';
-import { openRaftLog, openRaftNode, RaftError, type RaftNodeOptions } from '@ds/raft';
+import { RaftError, type RaftNodeOptions } from '@ds/raft';
 import { MAX_KEY_BYTES, openCoordinationMachine } from '@ds/raft/coordination';
+import { openReplica } from '@ds/raft/server';
 import { type FileSystem, StorageError } from '@ds/storage';
 import type { NodeId, Transport } from '@ds/transport';
 import { KvNode } from './kv-node.ts';
@@ -57,44 +52,33 @@ export interface OpenKvNodeOptions {
 /** Recovers or initializes `directory` and starts participating in the cluster. */
 export async function openKvNode(options: OpenKvNodeOptions): Promise<KvNode> {
   const { self, clusterId, fileSystem, directory, transport, clock, random } = options;
-  const { segmentBytes } = options;
+  const { members, address, segmentBytes, quotaBytes } = options;
   rejectOldFormat(fileSystem, directory);
-  const store = await openEngine({ fileSystem, directory: `${directory}/store` }, options.store);
+  const { node, machine, store, log } = await openReplica({
+    ...{ self, clusterId, fileSystem, directory, segmentBytes, random },
+    logDirectoryName: LOG_DIRECTORY,
+    openStore: (location) => openEngine(location, options.store),
+    openMachine: (store) =>
+      openCoordinationMachine({
+        store,
+        // An engine with small pages has a lower key size limit.
+        maxKeyBytes: Math.min(MAX_KEY_BYTES, store.maxKeyBytes - 10),
+        countsBytes: quotaBytes !== undefined,
+      }),
+    raft: { ...options.raft, members, transport, clock, ...(address !== undefined && { address }) },
+  });
+  let quota: Quota | undefined;
   try {
-    const log = await openRaftLog({
-      fileSystem,
-      directory: `${directory}/${LOG_DIRECTORY}`,
-      self,
-      clusterId,
-      ...(segmentBytes === undefined ? {} : { segmentBytes }),
-    });
-    const { quotaBytes } = options;
-    const machine = await openCoordinationMachine({
-      store,
-      // An engine with small pages has a lower key size limit.
-      maxKeyBytes: Math.min(MAX_KEY_BYTES, store.maxKeyBytes - 10),
-      countsBytes: quotaBytes !== undefined,
-    });
-    const { onProblem } = options.raft ?? {};
-    const quota =
-      quotaBytes === undefined ? undefined : new Quota(quotaBytes, machine, clock, onProblem);
-    void quota?.count();
-    const raft = await openRaftNode({
-      ...options.raft,
-      self,
-      clusterId,
-      members: options.members,
-      ...(options.address === undefined ? {} : { address: options.address }),
-      transport,
-      clock,
-      log,
-      machine,
-      ...(random === undefined ? {} : { random }),
-    });
+    if (quotaBytes !== undefined) {
+      quota = new Quota(quotaBytes, machine, clock, options.raft?.onProblem);
+      void quota.count();
+    }
     const { disk } = log.recovered().hardState;
-    const parts = { raft, machine, quota, store, transport, clock, disk, random };
+    const parts = { raft: node, machine, quota, store, transport, clock, disk, random };
     return new KvNode({ ...options.limits, ...parts });
   } catch (error) {
+    quota?.close();
+    await node.close();
     await store.close();
     throw error;
   }

@@ -3,8 +3,7 @@
  * members if a backup of one data directory remains.
  */
 import { checkOptions, type Fields, name, required } from '@ds/internal';
-import { forceNewCluster as forceNewRaftCluster, openRaftLog } from '@ds/raft';
-import { openCoordinationMachine } from '@ds/raft/coordination';
+import { forceNewReplica } from '@ds/raft/server';
 import type { FileSystem } from '@ds/storage';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
@@ -50,28 +49,10 @@ export async function forceNewCluster(
 /** `forceNewCluster` on an injected file system. */
 export async function forceNewClusterOn(
   fileSystem: FileSystem,
-  { name: clusterId, directory: parent, self = 'a' }: ForceNewClusterOptions,
+  { name: clusterId, directory, self = 'a' }: ForceNewClusterOptions,
   random?: () => number,
 ): Promise<ForceNewClusterResult> {
-  const directory = `${parent}/log`;
-  // Throws if the log is missing, before opening the store would create files.
-  fileSystem.list(directory);
-  const store = await openLsmStore({ fileSystem, directory: `${parent}/store` });
-  try {
-    const { appliedIndex } = await openCoordinationMachine({ store });
-    const log = await openRaftLog({ fileSystem, directory, self, clusterId });
-    try {
-      const result = await forceNewRaftCluster({
-        log,
-        self,
-        appliedIndex,
-        ...(random && { random }),
-      });
-      return { keptVersion: result.keptIndex, lostChanges: result.lostEntries };
-    } finally {
-      await log.close();
-    }
-  } finally {
-    await store.close();
-  }
+  const replica = { fileSystem, directory, self, clusterId, random, openStore: openLsmStore };
+  const { keptIndex, lostEntries } = await forceNewReplica(replica);
+  return { keptVersion: keptIndex, lostChanges: lostEntries };
 }

@@ -4,9 +4,10 @@
  *
  * Changes are idempotent, so one with an unknown outcome is retried.
  */
-import { type Clock, sleep } from '@ds/clock';
+import type { Clock } from '@ds/clock';
+import { orAborted } from '@ds/internal';
 import { type MemberChange, RaftError, type RaftNode } from '@ds/raft';
-import { Backoff } from '@ds/resilience';
+import { LeaderRouter, MemberChanger } from '@ds/raft/server';
 import { Requests, type Transport, TransportError } from '@ds/transport';
 
 export interface MemberChangesOptions {
@@ -22,12 +23,14 @@ const ATTEMPT_MS = 60_000;
 const TYPES = ['voter', 'remove'] as const;
 
 export class MemberChanges {
-  readonly #options: MemberChangesOptions;
+  readonly #router: LeaderRouter;
+  readonly #changer: MemberChanger;
   readonly #requests: Requests<MemberChange, null>;
 
   constructor(options: MemberChangesOptions) {
     const { node, transport, clock, random } = options;
-    this.#options = options;
+    this.#router = new LeaderRouter({ node, clock, isRetryable: isTransient });
+    this.#changer = new MemberChanger({ node, transport, clock });
     this.#requests = new Requests<MemberChange, null>({
       transport,
       clock,
@@ -36,37 +39,35 @@ export class MemberChanges {
       decodeRequest,
       decodeResponse: () => null,
     });
-    this.#requests.serve(async (_from, change, { signal }) => {
-      await node.changeMembers([change], { signal });
-      return null;
-    });
+    this.#requests.serve((_from, change, { signal }) => this.#changeAsLeader(change, signal));
   }
 
   async change(change: MemberChange, signal: AbortSignal): Promise<void> {
-    const { node, clock, random } = this.#options;
-    const backoff = new Backoff({ initialMs: 50, maxMs: 1_000, random });
-    for (;;) {
-      signal.throwIfAborted();
-      const { leader } = node.status();
-      try {
-        if (leader === node.self) {
-          await node.changeMembers([change], { signal });
-          return;
-        }
-        if (leader !== undefined) {
-          await this.#requests.request(leader, change, { timeoutMs: ATTEMPT_MS, signal });
-          return;
-        }
-      } catch (error) {
-        signal.throwIfAborted();
-        if (!isTransient(error)) throw error;
-      }
-      await sleep(clock, backoff.nextMs(), signal);
-    }
+    signal.throwIfAborted();
+    const changed = new Promise<null>((resolve, reject) => {
+      const call = {
+        get done(): boolean {
+          return signal.aborted;
+        },
+        ...{ uncertain: false, resolve, reject },
+      };
+      this.#router.route(
+        call,
+        () => this.#changeAsLeader(change, signal),
+        (leader) => this.#requests.request(leader, change, { timeoutMs: ATTEMPT_MS, signal }),
+      );
+    });
+    await orAborted(changed, signal);
   }
 
   close(): void {
+    this.#router.close();
     this.#requests.close();
+  }
+
+  async #changeAsLeader(change: MemberChange, signal: AbortSignal): Promise<null> {
+    await this.#changer.change([change], { signal });
+    return null;
   }
 }
 

@@ -1,15 +1,9 @@
-/**
- * Opens a member on injected ports: real ones in production, simulated ones in tests.
- *
- * ```
- * <directory>/log     the replicated log, synced before a write is acknowledged
- * <directory>/store   keys, locks, leases and the journal, synced periodically
- * ```
- */
+/** Opens a member on injected ports: real ones in production, simulated ones in tests. */
 import type { Clock } from '@ds/clock';
 import { applyJournal } from '@ds/journal/machine';
-import { openRaftLog, openRaftNode, type RaftLogOptions, type RaftNodeOptions } from '@ds/raft';
+import type { RaftLogOptions, RaftNodeOptions } from '@ds/raft';
 import { openCoordinationMachine } from '@ds/raft/coordination';
+import { openReplica } from '@ds/raft/server';
 import type { FileSystem } from '@ds/storage';
 import { type LsmStoreOptions, openLsmStore } from '@ds/storage-lsm';
 import type { Transport } from '@ds/transport';
@@ -53,28 +47,17 @@ export async function openMember(
   const { closeNetwork = () => transport.close() } = options;
   const opened: { close(): unknown }[] = [{ close: closeNetwork }];
   try {
-    const store = await openLsmStore({
-      ...options.store,
-      fileSystem,
-      directory: `${directory}/store`,
+    const { node, machine, store } = await openReplica({
+      ...{ self, clusterId: name, fileSystem, directory, random, ...options.log },
+      openStore: (location) => openLsmStore({ ...options.store, ...location }),
+      openMachine: (store) => openCoordinationMachine({ store, apply: applyJournal }),
+      raft: {
+        ...{ ...raft, members, transport, clock },
+        ...(address !== undefined && { address }),
+        ...(onProblem && { onProblem }),
+      },
     });
-    opened.push(store);
-    const identity = { self, clusterId: name };
-    const log = await openRaftLog({
-      ...{ ...options.log, ...identity },
-      fileSystem,
-      directory: `${directory}/log`,
-    });
-    opened.push(log);
-    const machine = await openCoordinationMachine({ store, apply: applyJournal });
-    const node = await openRaftNode({
-      ...raft,
-      ...identity,
-      members,
-      ...(address !== undefined && { address }),
-      ...(onProblem && { onProblem }),
-      ...{ transport, clock, random, log, machine },
-    });
+    opened.push(store, node);
     const closeResources = async (): Promise<void> => {
       await store.close();
       await closeNetwork();

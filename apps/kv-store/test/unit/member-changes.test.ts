@@ -17,6 +17,7 @@ function leader() {
   const raft = {
     status: () => ({ role: 'leader', members }) as unknown as RaftStatus,
     transferLeadership: async () => {},
+    onChange: () => () => {},
     changeMembers: (
       changes: readonly MemberChange[],
       { signal }: { signal?: AbortSignal | undefined } = {},
@@ -57,6 +58,7 @@ it('without a leader, a removal points to --force-new-cluster', async () => {
   const raft = {
     status: () => ({ role: 'follower', members: ['n1', 'n2'] }) as unknown as RaftStatus,
     transferLeadership: async () => {},
+    onChange: () => () => {},
     changeMembers: async () => {
       throw new RaftError('RAFT_NOT_LEADER', 'no leader');
     },

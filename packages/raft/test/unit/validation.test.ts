@@ -1,3 +1,4 @@
+import { ManualClock } from '@ds/clock/memory';
 import { sweepValidation } from '@ds/internal/sweep';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
@@ -6,6 +7,7 @@ import * as coordination from '../../src/coordination.ts';
 import * as raft from '../../src/index.ts';
 import { initialConfiguration } from '../../src/members/configuration.ts';
 import * as memory from '../../src/memory.ts';
+import * as server from '../../src/server.ts';
 
 const ONE = Uint8Array.of(1);
 const quick = { electionTimeoutMs: 20, heartbeatIntervalMs: 5 };
@@ -143,5 +145,40 @@ sweepValidation(coordination, {
       soon(),
     ],
     close: (lock: coordination.HeldLock) => lock.release(),
+  },
+});
+
+const replica = (): server.ReplicaOptions => ({
+  ...{ self: 'a', clusterId: 'validation', fileSystem: new MemoryFileSystem(), directory: '/a' },
+  openStore: async () => new MemoryStore(),
+});
+const opening = (): server.OpenReplicaOptions<raft.StateMachine> => ({
+  ...replica(),
+  openMachine: (store) => raft.openKvStateMachine({ store, apply }),
+  raft: { ...quick, members: ['a'], transport: new MemoryNetwork().join('a') },
+});
+
+sweepValidation(server, {
+  isNotAppended: 'a predicate over any value',
+  LeaderRouter: {
+    args: () => [{ node: leader, clock: new ManualClock() }],
+    close: (router: server.LeaderRouter) => router.close(),
+  },
+  MemberChanger: {
+    args: () => [{ node: leader, transport: transport(), clock: new ManualClock() }],
+    methods: { change: { args: () => [[{ type: 'voter', id: 'a' }], soon()] } },
+  },
+  openReplica: {
+    args: () => [opening()],
+    close: ({ node }: server.Replica<raft.StateMachine>) => node.close(),
+  },
+  forceNewReplica: {
+    args: async () => {
+      const options = opening();
+      const { node } = await server.openReplica(options);
+      await node.readIndex(soon());
+      await node.close();
+      return [{ ...replica(), fileSystem: options.fileSystem }];
+    },
   },
 });

@@ -1,0 +1,159 @@
+/**
+ * A replica is a Raft node with its durable state in one directory:
+ *
+ * ```
+ * <directory>/log     the replicated log, synced before a write is acknowledged
+ * <directory>/store   the state machine's storage engine, synced periodically
+ * ```
+ * Opening recovers both and replays the entries that the store had not synced.
+ */
+import {
+  argument,
+  callable,
+  checkOptions,
+  type Fields,
+  integer,
+  name,
+  object,
+  required,
+} from '@ds/internal';
+import type { FileSystem, KeyValueStore } from '@ds/storage';
+import type { NodeId } from '@ds/transport';
+import {
+  type ForceNewClusterResult,
+  forceNewCluster,
+} from '../driver/identity/force-new-cluster.ts';
+import { openRaftLog } from '../log/open-log.ts';
+import type { RaftLog } from '../log/raft-log.ts';
+import type { RaftNode, RaftNodeOptions } from '../node/node.ts';
+import { openRaftNode } from '../node/open-node.ts';
+import { openKvStateMachine } from '../state-machine/kv-state-machine.ts';
+import type { StateMachine } from '../state-machine/state-machine.ts';
+import { fileSystem, nodeId, store as storeKind } from '../validators.ts';
+
+export interface StoreLocation {
+  readonly fileSystem: FileSystem;
+  readonly directory: string;
+}
+
+export interface ReplicaOptions extends StoreLocation {
+  readonly self: NodeId;
+  readonly clusterId: string;
+  /** Opens the storage engine, for example `openLsmStore`. */
+  readonly openStore: (location: StoreLocation) => Promise<KeyValueStore>;
+  /** The log's subdirectory. @default 'log' */
+  readonly logDirectoryName?: string | undefined;
+  /** Size of a log segment. @default 8 MiB */
+  readonly segmentBytes?: number | undefined;
+  /** Returns a number in [0, 1). @default Math.random */
+  readonly random?: (() => number) | undefined;
+}
+
+export interface OpenReplicaOptions<Machine extends StateMachine> extends ReplicaOptions {
+  readonly openMachine: (store: KeyValueStore) => Promise<Machine>;
+  /** The remaining options of `openRaftNode`. */
+  readonly raft: Omit<RaftNodeOptions, 'self' | 'clusterId' | 'log' | 'machine'>;
+}
+
+/** To stop a replica, close `node` and then `store`. */
+export interface Replica<Machine extends StateMachine> {
+  readonly node: RaftNode;
+  readonly machine: Machine;
+  readonly log: RaftLog;
+  readonly store: KeyValueStore;
+}
+
+const FIELDS: Fields<ReplicaOptions> = {
+  fileSystem: required(fileSystem),
+  directory: required(name),
+  self: required(nodeId),
+  clusterId: required(name),
+  openStore: required(callable),
+  logDirectoryName: name,
+  segmentBytes: integer(1),
+  random: callable,
+};
+
+const OPEN_FIELDS: Fields<OpenReplicaOptions<StateMachine>> = {
+  ...FIELDS,
+  openMachine: required(callable),
+  raft: required(object('an object of Raft node options')),
+};
+
+/** Recovers or initializes `directory` and starts the node. A failure leaves nothing open. */
+export async function openReplica<Machine extends StateMachine>(
+  options: OpenReplicaOptions<Machine>,
+): Promise<Replica<Machine>> {
+  checkOptions<OpenReplicaOptions<StateMachine>>('openReplica', options, OPEN_FIELDS);
+  const { self, clusterId, random } = options;
+  const storage = await openStorage(options);
+  const { log, store } = storage;
+  try {
+    const machine = await options.openMachine(store);
+    const node = await openRaftNode({
+      ...options.raft,
+      ...(random && { random }),
+      ...{ self, clusterId, log, machine },
+    });
+    return { node, machine, log, store };
+  } catch (error) {
+    await storage.close();
+    throw error;
+  }
+}
+
+/**
+ * Runs `forceNewCluster` on a stopped replica whose state machine came from `openKvStateMachine` or
+ * `openCoordinationMachine`. This can lose acknowledged writes.
+ * @throws {StorageError} `STORAGE_NOT_FOUND` if the directory holds no log
+ * @throws {RaftError} `RAFT_UNSAFE_CHANGE` if `self` was not a voter
+ */
+export async function forceNewReplica(options: ReplicaOptions): Promise<ForceNewClusterResult> {
+  checkOptions('forceNewReplica', options, FIELDS);
+  const { self, random } = options;
+  // Throws if the log is missing, before opening the store would create files.
+  options.fileSystem.list(logDirectoryOf(options));
+  const { log, store, close } = await openStorage(options);
+  try {
+    // Only the applied index is read; no command is applied.
+    const apply = (): Uint8Array => new Uint8Array(0);
+    const maxKeyBytes = store.maxKeyBytes - 1;
+    const { appliedIndex } = await openKvStateMachine({ store, apply, maxKeyBytes });
+    return await forceNewCluster({ log, self, appliedIndex, ...(random && { random }) });
+  } finally {
+    await close();
+  }
+}
+
+interface Storage {
+  readonly log: RaftLog;
+  readonly store: KeyValueStore;
+  readonly close: () => Promise<void>;
+}
+
+async function openStorage(options: ReplicaOptions): Promise<Storage> {
+  const { fileSystem, directory, self, clusterId, segmentBytes } = options;
+  const store = await options.openStore({ fileSystem, directory: `${directory}/store` });
+  argument('openStore: the result', store, storeKind);
+  try {
+    const log = await openRaftLog({
+      ...{ fileSystem, directory: logDirectoryOf(options), self, clusterId },
+      ...(segmentBytes !== undefined && { segmentBytes }),
+    });
+    const close = async (): Promise<void> => {
+      try {
+        await log.close();
+      } finally {
+        await store.close();
+      }
+    };
+    return { log, store, close };
+  } catch (error) {
+    await store.close();
+    throw error;
+  }
+}
+
+function logDirectoryOf({ directory, logDirectoryName = 'log' }: ReplicaOptions): string {
+  return `${directory}/${logDirectoryName}`;
+}
