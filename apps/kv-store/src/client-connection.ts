@@ -54,11 +54,12 @@ export interface ConnectionsOptions {
   readonly ca: string | undefined;
 }
 
-/** A connection pool for any number of servers. */
+/** A connection pool for any number of servers, each given by its origin. */
 export class Connections {
   readonly #options: ConnectionsOptions;
   readonly #plain: HttpAgent;
   readonly #secure: HttpsAgent;
+  #latest: URL | undefined;
 
   constructor(options: ConnectionsOptions) {
     this.#options = options;
@@ -78,14 +79,14 @@ export class Connections {
    * Resolves with the response, whatever its status.
    * @throws {ConnectionError}, or the signal's reason.
    */
-  async send(server: URL, asked: ClientRequest): Promise<ClientResponse> {
+  async send(server: string, asked: ClientRequest): Promise<ClientResponse> {
     const response = await this.open(server, asked);
     return this.collect(server, response, asked.signal);
   }
 
   /** Like `send`, but resolves when the headers arrive and leaves the body unread. */
-  open(server: URL, asked: ClientRequest): Promise<IncomingMessage> {
-    const { protocol, hostname, port } = server;
+  open(server: string, asked: ClientRequest): Promise<IncomingMessage> {
+    const { protocol, hostname, port } = this.#parse(server);
     const { method, path, headers, body, signal } = asked;
     const { timeoutMs, token } = this.#options;
     const idleTimeoutMs = asked.idleTimeoutMs ?? timeoutMs;
@@ -124,7 +125,7 @@ export class Connections {
 
   /** Reads the rest of a response. */
   collect(
-    server: URL,
+    server: string,
     response: IncomingMessage,
     signal: AbortSignal | undefined,
   ): Promise<ClientResponse> {
@@ -150,18 +151,24 @@ export class Connections {
     this.#plain.destroy();
     this.#secure.destroy();
   }
+
+  /** Consecutive requests mostly go to one server. */
+  #parse(origin: string): URL {
+    if (this.#latest?.origin !== origin) this.#latest = new URL(origin);
+    return this.#latest;
+  }
 }
 
 /** The error for a missing or incomplete response. */
 function failed(
-  server: URL,
+  server: string,
   cause: Error,
   signal: AbortSignal | undefined,
   whyNotSent?: string,
 ): unknown {
   if (signal?.aborted) return signal.reason;
   const notSent = whyNotSent !== undefined || NOT_SENT.has((cause as { code?: string }).code ?? '');
-  const text = `no response from ${server.host}: ${whyNotSent ?? cause.message}`;
+  const text = `no response from ${new URL(server).host}: ${whyNotSent ?? cause.message}`;
   return new ConnectionError(text, { notSent, cause });
 }
 

@@ -1,6 +1,6 @@
 /**
- * Client retry policy: after a lost response or a transient error, tries the next node with
- * exponential backoff, as long as that is safe and the timeout allows.
+ * The clients' policy for `Failover` of @ds/raft: which errors are safe to retry, and which error a
+ * call reports at its timeout.
  *
  * Every write carries a session and a sequence number, which the cluster deduplicates, so writes
  * are retried as freely as reads. A write ends with `KV_UNCERTAIN` if the call times out, or the
@@ -10,26 +10,26 @@
  * Cost: one session per client, opened by the first write.
  */
 import { setMaxListeners } from 'node:events';
-import { type Clock, sleep } from '@ds/clock';
-import { ClientSession, type SessionTag } from '@ds/raft';
-import { Backoff, type BackoffOptions } from '@ds/resilience';
+import type { Clock } from '@ds/clock';
+import { Failover, type Retry, type SessionTag } from '@ds/raft';
+import type { BackoffOptions } from '@ds/resilience';
 import { KvError } from './errors.ts';
 
 export interface ClientRetriesOptions {
   readonly clock: Clock;
-  /** The current number of nodes. */
-  readonly nodes: () => number;
+  /** Names or URLs. */
+  readonly nodes: readonly string[];
   /** Timeout per call, including retries. */
   readonly timeoutMs: number;
   readonly backoff: BackoffOptions;
   /** Whether writes use a session. Without one they are retried only if they had no effect. */
   readonly sessions: boolean;
   /** Opens a session through the given node. */
-  readonly openSession: (node: number) => Promise<number | KvError>;
+  readonly openSession: (node: string) => Promise<number | KvError>;
 }
 
-/** One request to the node with this index; resolves with the result or the error. */
-export type Attempt<T> = (node: number) => Promise<T | KvError>;
+/** One request to a node; resolves with the result or the error. */
+export type Attempt<T> = (node: string) => Promise<T | KvError>;
 
 export interface CallPlan {
   /** Whether the request is idempotent. */
@@ -40,12 +40,14 @@ export interface CallPlan {
 }
 
 export class ClientRetries {
+  readonly failover: Failover;
   readonly #options: ClientRetriesOptions;
-  #session: Promise<ClientSession> | undefined;
-  #current = 0;
   #retries = 0;
 
   constructor(options: ClientRetriesOptions) {
+    const { nodes: servers, clock, backoff, openSession } = options;
+    const register = (): Promise<number> => this.call(openSession, { repeatable: true });
+    this.failover = new Failover({ servers, clock, backoff, register });
     this.#options = options;
   }
 
@@ -54,79 +56,59 @@ export class ClientRetries {
     return this.#retries;
   }
 
-  /** Sends the next request to this node. */
-  prefer(node: number): void {
-    this.#current = node;
-  }
-
   /** Tries the nodes round-robin until a result, a non-retryable error or the timeout. */
-  async call<T>(attempt: Attempt<T>, plan: CallPlan, endsMs: number = this.#endsMs()): Promise<T> {
-    const { clock, nodes, backoff: waits } = this.#options;
+  call<T>(attempt: Attempt<T>, plan: CallPlan, endsMs: number = this.#endsMs()): Promise<T> {
+    const { repeatable, reads = false, signal } = plan;
     // Many calls may share one signal; suppress Node's listener leak warning.
-    if (plan.signal !== undefined) setMaxListeners(0, plan.signal);
-    let backoff: Backoff | undefined;
+    if (signal !== undefined) setMaxListeners(0, signal);
     let maybeDone = false;
-    let reported: KvError | undefined;
-    for (;;) {
-      plan.signal?.throwIfAborted();
-      const at = this.#current % nodes();
-      const failure = await attempt(at);
-      if (!(failure instanceof KvError)) return failure;
-      if (maybeDone && plan.reads !== true && REJECTED_BEFORE_DEDUPLICATION.has(failure.code))
-        throw uncertain(failure);
-      if (!isRetryable(failure, plan.repeatable)) throw failure;
-      maybeDone ||= !NO_EFFECT.has(failure.code);
+    let reported: KvError;
+    const classify = (failure: T | KvError): Retry | undefined => {
+      if (!(failure instanceof KvError)) return undefined;
+      if (maybeDone && REJECTED_BEFORE_DEDUPLICATION.has(failure.code)) throw uncertain(failure);
+      if (!isRetryable(failure, repeatable)) throw failure;
+      maybeDone ||= !reads && !NO_EFFECT.has(failure.code);
       // Prefer a live node's error to the news that some node is unreachable.
       if (failure.code !== 'KV_UNREACHABLE' || reported === undefined) reported = failure;
       this.#retries += 1;
-      if (this.#current % nodes() === at) this.#current = (at + 1) % nodes();
-      backoff ??= new Backoff(waits);
-      const hint =
-        failure.code === 'KV_OVERLOADED' ? Math.min(failure.retryAfterMs ?? 0, 1_000) : 0;
-      const delayMs = Math.max(backoff.nextMs(), hint);
-      if (clock.monotonic() + delayMs >= endsMs) {
-        throw maybeDone && plan.reads !== true ? uncertain(reported) : reported;
-      }
-      await sleep(clock, delayMs, plan.signal);
-    }
+      const hintMs = failure.code === 'KV_OVERLOADED' ? (failure.retryAfterMs ?? 0) : 0;
+      return { at: 'next', minDelayMs: Math.min(hintMs, 1_000) };
+    };
+    const beforeWait = (delayMs: number): void => {
+      if (this.#options.clock.monotonic() + delayMs < endsMs) return;
+      if (maybeDone) throw uncertain(reported);
+      throw reported.code === 'KV_UNREACHABLE' ? this.#unreachable(reported) : reported;
+    };
+    return this.failover.retry(attempt, { classify, beforeWait, signal }) as Promise<T>;
   }
 
   /** Runs a write. If sessions are enabled, `attempt` receives the session tag to send. */
-  async write<T>(
-    attempt: (node: number, tag: SessionTag | undefined) => Promise<T | KvError>,
+  write<T>(
+    attempt: (node: string, tag: SessionTag | undefined) => Promise<T | KvError>,
     signal: AbortSignal | undefined,
   ): Promise<T> {
     if (!this.#options.sessions) {
       return this.call((node) => attempt(node, undefined), { repeatable: false, signal });
     }
     const endsMs = this.#endsMs();
-    for (;;) {
-      const opened = (this.#session ??= this.#openSession());
-      const session = await opened;
-      const sequence = session.take();
-      if (session.isFull && this.#session === opened) this.#session = undefined;
-      const tag = session.tag(sequence);
+    return this.failover.inSession(async (tag, expire) => {
       try {
-        const tagged: Attempt<T> = (node) => attempt(node, tag);
+        const tagged: Attempt<T> = (node) => attempt(node, tag());
         return await this.call(tagged, { repeatable: true, signal }, endsMs);
       } catch (error) {
         // `call` reports an expired session only if no earlier attempt can have taken effect.
         if (!(error instanceof KvError && error.code === 'KV_SESSION_EXPIRED')) throw error;
-        if (this.#session === opened) this.#session = undefined;
-      } finally {
-        session.settle(sequence);
+        expire();
+        return undefined;
       }
-    }
+    }, signal);
   }
 
-  async #openSession(): Promise<ClientSession> {
-    try {
-      const { openSession } = this.#options;
-      return new ClientSession(await this.call(openSession, { repeatable: true }));
-    } catch (error) {
-      this.#session = undefined;
-      throw error;
-    }
+  #unreachable({ message, cause }: KvError): KvError {
+    const nodes = this.failover.servers.join(', ');
+    const remedy = 'start them, or use the current addresses if they were replaced';
+    const text = `${message}; no node was reached among ${nodes}: ${remedy}`;
+    return new KvError('KV_UNREACHABLE', text, { cause });
   }
 
   #endsMs(): number {

@@ -94,7 +94,7 @@ const MEMBER_CHANGE_IDLE_TIMEOUT_MS = 40_000;
 const BACKUP_IDLE_TIMEOUT_MS = 60_000;
 
 export class KvClient implements AsyncDisposable {
-  #endpoints: readonly URL[];
+  #endpoints: readonly string[];
   readonly #connections: Connections;
   readonly #calls: ClientRetries;
 
@@ -115,7 +115,7 @@ export class KvClient implements AsyncDisposable {
     });
     this.#calls = new ClientRetries({
       clock,
-      nodes: () => this.#endpoints.length,
+      nodes: [...new Set(this.#endpoints)],
       timeoutMs,
       backoff: { initialMs: 20, maxMs: 1_000, ...backoff },
       sessions,
@@ -130,6 +130,7 @@ export class KvClient implements AsyncDisposable {
   /** Replaces the endpoints, for example after a membership change. */
   useEndpoints(endpoints: readonly string[]): void {
     this.#endpoints = parseEndpoints(endpoints);
+    this.#calls.failover.setServers([...new Set(this.#endpoints)]);
   }
 
   /** The value and version under `key`, or `undefined`. */
@@ -245,7 +246,7 @@ export class KvClient implements AsyncDisposable {
         ? { ...common, method: 'DELETE', path }
         : { ...common, method: 'PUT', path: `${path}?as=${as}`, headers: { 'Content-Length': 0 } };
     // Tries each node until it reaches the leader.
-    const attempt = (node: number): Promise<ClientResponse | KvError> =>
+    const attempt = (node: string): Promise<ClientResponse | KvError> =>
       this.#attempt(node, request);
     const response = await this.#calls.call(attempt, { repeatable: true, signal });
     const { members, voters } = parseJson(response) as { members?: unknown; voters?: unknown };
@@ -304,7 +305,7 @@ export class KvClient implements AsyncDisposable {
     }, request.signal);
   }
 
-  async #openSession(node: number): Promise<number | KvError> {
+  async #openSession(node: string): Promise<number | KvError> {
     const asked = { method: 'POST', path: '/sessions', headers: { 'Content-Length': 0 } };
     const response = await this.#attempt(node, asked);
     if (response instanceof KvError) return response;
@@ -313,9 +314,9 @@ export class KvClient implements AsyncDisposable {
     throw new KvError('KV_PROTOCOL', 'unexpected response to opening a session');
   }
 
-  async #attempt(at: number, request: ClientRequest): Promise<ClientResponse | KvError> {
+  async #attempt(endpoint: string, request: ClientRequest): Promise<ClientResponse | KvError> {
     try {
-      const response = await this.#connections.send(this.#endpoints[at]!, request);
+      const response = await this.#connections.send(endpoint, request);
       if (response.status < 400 || isAbsence(request, response)) return response;
       return problemOf(response);
     } catch (error) {
@@ -324,9 +325,8 @@ export class KvClient implements AsyncDisposable {
   }
 
   /** Resolves when the response headers arrive. */
-  async #open(at: number, request: ClientRequest): Promise<IncomingMessage | KvError> {
+  async #open(endpoint: string, request: ClientRequest): Promise<IncomingMessage | KvError> {
     try {
-      const endpoint = this.#endpoints[at]!;
       const response = await this.#connections.open(endpoint, request);
       if (response.statusCode === 200) return response;
       return problemOf(await this.#connections.collect(endpoint, response, request.signal));
@@ -410,12 +410,12 @@ function toBytes(text: string | Uint8Array): Uint8Array {
   return typeof text === 'string' ? Buffer.from(text, 'utf8') : text;
 }
 
-function parseEndpoints(texts: readonly string[]): URL[] {
+function parseEndpoints(texts: readonly string[]): string[] {
   if (texts.length === 0) throw new RangeError('endpoints must name at least one node');
   return texts.map(parseEndpoint);
 }
 
-function parseEndpoint(text: string): URL {
+function parseEndpoint(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url === undefined || !/^https?:$/.test(url.protocol)) {
     throw new RangeError(`an endpoint must be an http:// or https:// URL, got '${text}'`);
@@ -424,5 +424,5 @@ function parseEndpoint(text: string): URL {
   if (url.href !== `${url.origin}/`) {
     throw new RangeError(`an endpoint must have no path, query or credentials: use ${url.origin}`);
   }
-  return url;
+  return url.origin;
 }

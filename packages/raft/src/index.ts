@@ -1,6 +1,12 @@
 export type { Transaction } from '@ds/storage';
 export { type CallOptions, RaftClient, type RaftClientOptions } from './clients/client.ts';
 export { ClientSession } from './clients/client-session.ts';
+export {
+  Failover,
+  type FailoverOptions,
+  type Retry,
+  type RetryPolicy,
+} from './clients/failover.ts';
 export { type ServeClientsOptions, serveClients } from './clients/serve-clients.ts';
 export {
   type ContinueAloneOptions,

@@ -104,7 +104,6 @@ export function openBinaryClient(options: OpenBinaryClientOptions): BinaryClient
 }
 
 export class BinaryClient implements AsyncDisposable {
-  readonly #nodes: readonly NodeId[];
   readonly #transport: Transport;
   readonly #attemptTimeoutMs: number;
   readonly #requests: Requests<unknown, unknown>;
@@ -120,7 +119,6 @@ export class BinaryClient implements AsyncDisposable {
       if (!(value > 0 && value < 2 ** 31))
         throw new RangeError(`${name} must be positive and below 2 ** 31, got ${value}`);
     }
-    this.#nodes = nodes;
     this.#transport = transport;
     this.#attemptTimeoutMs = attemptTimeoutMs;
     this.#closed = closed;
@@ -136,7 +134,7 @@ export class BinaryClient implements AsyncDisposable {
     });
     this.#calls = new ClientRetries({
       clock,
-      nodes: () => nodes.length,
+      nodes,
       timeoutMs,
       backoff: { initialMs: 20, maxMs: 1_000, ...backoff, ...randomOption },
       sessions,
@@ -185,7 +183,7 @@ export class BinaryClient implements AsyncDisposable {
     { signal }: CallOptions = {},
   ): Promise<WriteResult> {
     const command = encodeBatch(operations);
-    const send = (node: number, tag: SessionTag | undefined): Promise<Uint8Array | KvError> =>
+    const send = (node: NodeId, tag: SessionTag | undefined): Promise<Uint8Array | KvError> =>
       this.#request(node, { kind: 'write', command, tag }, decodeBytes, signal);
     return checked(await this.#calls.write(send, signal), readAnswer);
   }
@@ -219,20 +217,20 @@ export class BinaryClient implements AsyncDisposable {
     decode: (result: unknown) => T,
     signal: AbortSignal | undefined,
   ): Promise<T> {
-    const ask = (node: number): Promise<T | KvError> =>
+    const ask = (node: NodeId): Promise<T | KvError> =>
       this.#request(node, request, decode, signal);
     return this.#calls.call(ask, { repeatable: true, reads: true, signal });
   }
 
   async #request<T>(
-    node: number,
+    node: NodeId,
     request: BinaryRequest,
     decode: (result: unknown) => T,
     signal: AbortSignal | undefined,
   ): Promise<T | KvError> {
     let answer: BinaryResponse;
     try {
-      answer = (await this.#requests.request(this.#nodes[node]!, encodeRequest(request), {
+      answer = (await this.#requests.request(node, encodeRequest(request), {
         timeoutMs: this.#attemptTimeoutMs,
         signal,
       })) as BinaryResponse;
@@ -242,7 +240,8 @@ export class BinaryClient implements AsyncDisposable {
       return this.#isUnauthorized(error) ? unauthorized(error) : failureOf(error);
     }
     if (answer.kind === 'error') return answer.error;
-    if (answer.leader !== undefined) this.#prefer(answer.leader);
+    // Sending to the leader directly saves the forwarding hop.
+    if (answer.leader !== undefined) this.#calls.failover.prefer(answer.leader);
     return checked(answer.result, decode);
   }
 
@@ -250,12 +249,6 @@ export class BinaryClient implements AsyncDisposable {
   #isUnauthorized({ cause }: TransportError): boolean {
     const isRefused = cause instanceof WebSocketTransportError && cause.reason === 'wrong-token';
     return isRefused && [...this.#transport.peers()].length === 0;
-  }
-
-  /** Sending to the leader directly saves the forwarding hop. */
-  #prefer(leader: NodeId): void {
-    const node = this.#nodes.indexOf(leader);
-    if (node >= 0) this.#calls.prefer(node);
   }
 }
 

@@ -8,16 +8,16 @@ it("a timeout reports a live node's error, not that the last node tried was down
   const clock = new ManualClock();
   const retries = new ClientRetries({
     clock,
-    nodes: () => 2,
+    nodes: ['n1', 'n2'],
     timeoutMs: 1_000,
     backoff: { initialMs: 1, maxMs: 1 },
     sessions: false,
     openSession: async () => 1,
   });
-  const asked: number[] = [];
-  const attempt = async (node: number): Promise<KvError> => {
+  const asked: string[] = [];
+  const attempt = async (node: string): Promise<KvError> => {
     asked.push(node);
-    if (node === 0) return new KvError('KV_NO_LEADER', 'a majority has to be up');
+    if (node === 'n1') return new KvError('KV_NO_LEADER', 'a majority has to be up');
     clock.advance(1_000);
     return new KvError('KV_UNREACHABLE', 'connection refused');
   };
@@ -28,7 +28,23 @@ it("a timeout reports a live node's error, not that the last node tried was down
     await new Promise(setImmediate);
   }
   await refused;
-  expect(asked).toEqual([0, 1]);
+  expect(asked).toEqual(['n1', 'n2']);
+});
+
+it('a client that reaches no node names its nodes and the remedy', async () => {
+  const retries = new ClientRetries({
+    clock: new ManualClock(),
+    nodes: ['n1', 'n2'],
+    timeoutMs: 1,
+    backoff: { initialMs: 10, maxMs: 10, random: () => 0.5 },
+    sessions: false,
+    openSession: async () => 1,
+  });
+  const refused = async (): Promise<KvError> => new KvError('KV_UNREACHABLE', 'refused');
+  await expect(retries.call(refused, { repeatable: true })).rejects.toMatchObject({
+    code: 'KV_UNREACHABLE',
+    message: expect.stringMatching(/^refused; no node was reached among n1, n2: .* replaced$/),
+  });
 });
 
 it.each(['KV_UNAUTHORIZED', 'KV_QUOTA'] as const)(
@@ -36,7 +52,7 @@ it.each(['KV_UNAUTHORIZED', 'KV_QUOTA'] as const)(
   async (code) => {
     const retries = new ClientRetries({
       clock: systemClock,
-      nodes: () => 1,
+      nodes: ['n1'],
       timeoutMs: 60_000,
       backoff: { initialMs: 1, maxMs: 1 },
       sessions: true,

@@ -11,7 +11,7 @@
  * commands. Cost: one request per attempt; no state for settled commands.
  */
 
-import { type Clock, sleep, systemClock } from '@ds/clock';
+import { type Clock, systemClock } from '@ds/clock';
 import {
   argument,
   arrayOf,
@@ -23,12 +23,11 @@ import {
   name as nameKind,
   number,
   object,
-  orAborted,
   positive,
   renameOptions,
   required,
 } from '@ds/internal';
-import { Backoff, type BackoffOptions } from '@ds/resilience';
+import type { BackoffOptions } from '@ds/resilience';
 import { type NodeId, Requests, type Transport, TransportError } from '@ds/transport';
 import { OperatorAlerts } from '../driver/monitoring/alerts.ts';
 import { messageOf, RaftError } from '../errors.ts';
@@ -43,7 +42,7 @@ import {
   decodeResponse,
   encodeRequest,
 } from './client-protocol.ts';
-import { ClientSession } from './client-session.ts';
+import { Failover, type Retry } from './failover.ts';
 import { CLIENT_CHANNEL, type ServeClientsOptions, serveOn } from './serve-clients.ts';
 
 export interface RaftClientOptions {
@@ -117,17 +116,16 @@ const ALERT_AFTER_MS = 10_000;
 /** Transport errors that guarantee that the request was not sent. */
 const NOT_SENT: ReadonlySet<string> = new Set(['REQUEST_UNREACHABLE', 'REQUEST_SATURATED']);
 
+type Outcome = ClientResponse | { readonly kind: 'not-sent' };
+
 export class RaftClient {
   readonly #options: RaftClientOptions;
   readonly #clock: Clock;
   readonly #requests: Requests<unknown, unknown>;
   readonly #served: Requests<unknown, unknown> | undefined;
   readonly #closed = new AbortController();
-  /** The given servers, and the reachable leaders that hints have named. */
-  #servers: readonly NodeId[];
-  /** Target of the next request: the presumed leader. */
-  #server: NodeId;
-  #session: Promise<ClientSession> | undefined;
+  /** Its servers are the given ones, and the reachable leaders that hints have named. */
+  readonly #failover: Failover;
   /** Group id from the first response; 0 until then. */
   #group = 0;
   readonly #alerts: OperatorAlerts;
@@ -139,19 +137,20 @@ export class RaftClient {
     checkOptions('RaftClient', options, FIELDS);
     const { servers, transport, clock = systemClock, random } = options;
     const { channelName: name = CLIENT_CHANNEL, backoff, member, proxy } = options;
-    const [first] = servers;
-    if (first === undefined)
+    if (servers.length === 0)
       throw new RangeError('RaftClient: servers must name at least one server');
     if (proxy && !member)
       throw new TypeError("RaftClient: proxy requires member; pass this process's node as member");
-    // Validate the options now; otherwise a mistake would surface only at the first retry.
-    new Backoff(backoff);
+    this.#failover = new Failover({
+      servers,
+      register: () => this.#register(),
+      backoff: { ...(backoff ?? { initialMs: 20, maxMs: 1_000 }), ...(random && { random }) },
+      clock,
+    });
     this.#options = options;
     this.#clock = clock;
     // Bound, so that callers can pass `{ execute: client.propose }`.
     this.propose = this.propose.bind(this);
-    this.#servers = [...servers];
-    this.#server = first;
     const { self } = transport;
     const warn = (problem: string): void => console.warn(`@ds/raft: ${self}: ${problem}`);
     this.#alerts = new OperatorAlerts({ self, onProblem: options.onProblem ?? warn });
@@ -175,29 +174,19 @@ export class RaftClient {
   async propose(command: Uint8Array, options: CallOptions = {}): Promise<Uint8Array> {
     argument('propose: the command', command, bytes);
     const { signal } = checkOptions('propose', options, WAIT);
-    for (;;) {
-      const opened = (this.#session ??= this.#register());
-      const session = await orAborted(opened, signal).catch((error: unknown) => {
-        if (signal?.aborted) throw withCause(signal.reason, this.#server, this.#failure);
-        if (this.#session === opened) this.#session = undefined;
-        throw error;
-      });
-      const sequence = session.take();
-      if (session.isFull && this.#session === opened) this.#session = undefined;
-      try {
-        const answer = await this.#retryUntilFinal(
-          () => ({ kind: 'propose', command, tag: session.tag(sequence) }),
-          signal,
-        );
-        if (answer.response.kind === 'result') return answer.response.result;
-        if (this.#session === opened) this.#session = undefined;
-        if (answer.maybeApplied) {
-          const text = 'the session expired while the outcome of the command was unknown';
-          throw new RaftError('RAFT_SESSION_EXPIRED', text);
-        }
-      } finally {
-        session.settle(sequence);
-      }
+    try {
+      return await this.#failover.inSession(async (tag, expire) => {
+        const request = (): ClientRequest => ({ kind: 'propose', command, tag: tag() });
+        const { response, maybeApplied } = await this.#retryUntilFinal(request, signal);
+        if (response.kind === 'result') return response.result;
+        expire();
+        if (!maybeApplied) return undefined;
+        const text = 'the session expired while the outcome of the command was unknown';
+        throw new RaftError('RAFT_SESSION_EXPIRED', text);
+      }, signal);
+    } catch (error) {
+      if (!signal?.aborted || error !== signal.reason) throw error;
+      throw withCause(error, this.#failover.server, this.#failure);
     }
   }
 
@@ -218,10 +207,7 @@ export class RaftClient {
 
   /** Replaces `servers` after a membership change. Pending calls continue with the new list. */
   setServers(servers: readonly NodeId[]): void {
-    const [first] = argument('setServers: the servers', servers, arrayOf(nodeId));
-    if (first === undefined) throw new RangeError('setServers: name at least one server');
-    this.#servers = [...servers];
-    if (!servers.includes(this.#server)) this.#server = first;
+    this.#failover.setServers(argument('setServers: the servers', servers, arrayOf(nodeId)));
   }
 
   /** Rejects pending calls with `RAFT_CLOSED`. Idempotent. */
@@ -231,12 +217,11 @@ export class RaftClient {
     this.#served?.close();
   }
 
-  /** Shared by all calls that need a session, so no single caller's signal aborts it. */
-  async #register(): Promise<ClientSession> {
+  async #register(): Promise<number> {
     const { response } = await this.#retryUntilFinal(() => ({ kind: 'register' }), undefined);
     if (response.kind !== 'session')
       throw new TypeError(`unexpected response to a session registration: ${response.kind}`);
-    return new ClientSession(response.session);
+    return response.session;
   }
 
   /** Retries until it gets a response that another retry would not change. */
@@ -244,49 +229,50 @@ export class RaftClient {
     request: () => ClientRequest,
     signal: AbortSignal | undefined,
   ): Promise<{ readonly response: ClientResponse; readonly maybeApplied: boolean }> {
-    const { random, backoff: options = { initialMs: 20, maxMs: 1_000 } } = this.#options;
-    const backoff = new Backoff({ ...options, ...(random && { random }) });
     const ended = eitherSignal(signal, this.#closed.signal);
     let maybeApplied = false;
     const startedMs = this.#clock.monotonic();
-    for (;;) {
-      ended.throwIfAborted();
-      const asked = this.#server;
-      const response = await this.#request(asked, request(), ended);
-      switch (response.kind) {
-        case 'session':
-        case 'result':
-        case 'expired':
-          this.#alerts.clear('servers');
-          return { response, maybeApplied };
-        case 'refused':
-          throw new RaftError('RAFT_REFUSED', response.reason);
-        case 'too-large':
-          throw new RaftError('RAFT_ANSWER_TOO_LARGE', response.reason);
-        case 'other-group':
-          this.#switchServer(asked, undefined);
-          throw otherGroup(asked);
-        case 'not-leader':
-          // Follow a leader hint immediately, without backoff.
-          if (this.#switchServer(asked, response.leader)) continue;
-          break;
-        case 'overloaded':
-          break;
-        case 'not-sent':
-          this.#switchServer(asked, undefined);
-          break;
-        case 'uncertain':
-          maybeApplied = true;
-          this.#switchServer(asked, undefined);
-      }
-      if (this.#clock.monotonic() - startedMs >= ALERT_AFTER_MS) this.#alertUnavailable();
-      await sleep(this.#clock, backoff.nextMs(), ended);
+    const final = await this.#failover.retry((server) => this.#request(server, request(), ended), {
+      classify: (response, server) => {
+        maybeApplied ||= response.kind === 'uncertain';
+        return this.#classify(response, server);
+      },
+      beforeWait: () => {
+        if (this.#clock.monotonic() - startedMs >= ALERT_AFTER_MS) this.#alertUnavailable();
+      },
+      signal: ended,
+    });
+    this.#alerts.clear('servers');
+    return { response: final as ClientResponse, maybeApplied };
+  }
+
+  #classify(response: Outcome, asked: NodeId): Retry | undefined {
+    switch (response.kind) {
+      case 'session':
+      case 'result':
+      case 'expired':
+        return undefined;
+      case 'refused':
+        throw new RaftError('RAFT_REFUSED', response.reason);
+      case 'too-large':
+        throw new RaftError('RAFT_ANSWER_TOO_LARGE', response.reason);
+      case 'other-group':
+        this.#failover.skip(asked);
+        throw otherGroup(asked);
+      case 'not-leader':
+        this.#remember(response.leader, asked);
+        return { at: 'leader', leader: response.leader };
+      case 'overloaded':
+        return { at: 'same' };
+      case 'not-sent':
+      case 'uncertain':
+        return { at: 'next' };
     }
   }
 
   #alertUnavailable(): void {
     const { member } = this.#options;
-    const servers = this.#servers;
+    const { servers } = this.#failover;
     // With `member`, the members' clients serve each other without `serveClients`.
     const toServe = member ? '' : `, and ${servers.join(', ')} must call serveClients`;
     const why = this.#failure === undefined ? 'no leader' : messageOf(this.#failure);
@@ -305,11 +291,7 @@ export class RaftClient {
     return [...this.#options.transport.peers()].includes(server);
   }
 
-  async #request(
-    server: NodeId,
-    request: ClientRequest,
-    signal: AbortSignal,
-  ): Promise<ClientResponse | { readonly kind: 'not-sent' }> {
+  async #request(server: NodeId, request: ClientRequest, signal: AbortSignal): Promise<Outcome> {
     const { timeoutMs = 2_000 } = this.#options;
     try {
       const plain = encodeRequest({ group: this.#group, body: request });
@@ -336,24 +318,14 @@ export class RaftClient {
     return response.kind === 'not-sent' ? { kind: 'not-leader', leader: undefined } : response;
   }
 
-  /**
-   * Switches to `leader`, or else to the server after `asked`. Returns whether to retry
-   * immediately.
-   */
-  #switchServer(asked: NodeId, leader: NodeId | undefined): boolean {
-    // A concurrent call has already switched servers.
-    if (this.#server !== asked) return true;
-    if (leader !== undefined && leader !== asked) {
-      // Remember the leader, because it may outlive every given server.
-      if (!this.#servers.includes(leader) && this.#isConnected(leader)) {
-        this.#servers = [...this.#servers, leader];
-      }
-      this.#server = leader;
-      return true;
-    }
-    const servers = this.#servers;
-    this.#server = servers[(servers.indexOf(asked) + 1) % servers.length] ?? asked;
-    return false;
+  /** Adds a hinted leader to the servers, because it may outlive every given one. */
+  #remember(leader: NodeId | undefined, asked: NodeId): void {
+    const { server, servers } = this.#failover;
+    if (leader === undefined || leader === asked || server !== asked) return;
+    if (servers.includes(leader) || !this.#isConnected(leader)) return;
+    this.#failover.setServers([...servers, leader]);
+    // `asked` may be a hinted leader that is not in the list, which `setServers` then replaces.
+    if (this.#failover.server !== asked) this.#failover.prefer(leader);
   }
 }
 

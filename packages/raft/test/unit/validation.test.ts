@@ -59,6 +59,10 @@ sweepValidation(raft, {
       close: { args: () => [{ transfer: false }] },
     },
   },
+  Failover: {
+    args: () => [{ servers: ['a'], register: async () => 1 }],
+    methods: { setServers: { args: () => [['b']] } },
+  },
   ClientSession: { args: () => [7] },
   forceNewCluster: {
     args: async () => {
