@@ -2,11 +2,12 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import { ClientTokens } from '@ds/transport-ws';
 import type { CertificateFiles } from './certificate.ts';
-import { ClientTokens } from './client-tokens.ts';
 import { UsageError } from './errors.ts';
 import type { LogFormat } from './node-log.ts';
 import type { EngineName } from './open-engine.ts';
+import { parseTokenFile } from './token-file.ts';
 
 export const SERVER_USAGE = `Runs one node of the key-value store.
 
@@ -313,7 +314,7 @@ function oneOf<Name extends string>(what: string, names: readonly Name[], value:
 
 function readTokens(file: string): ServerOptions['tokens'] {
   try {
-    return { file, known: new ClientTokens(readText(file)) };
+    return { file, known: new ClientTokens(parseTokenFile(readText(file))) };
   } catch (error) {
     if (error instanceof RangeError) throw new UsageError(`${file}: ${error.message}`);
     throw error;

@@ -18,6 +18,7 @@ import { NodeLog } from './node-log.ts';
 import { type BinaryServer, openBinaryServer } from './open-binary-server.ts';
 import { openKvNode } from './open-kv-node.ts';
 import type { ServerOptions } from './server-options.ts';
+import { parseTokenFile } from './token-file.ts';
 
 export interface RunningServer {
   readonly url: string;
@@ -168,7 +169,7 @@ export function watchTokens(
   const { file, known } = tokens;
   return watchFiles([file], () => {
     try {
-      known.read(readFileSync(file, 'utf8'));
+      known.replace(parseTokenFile(readFileSync(file, 'utf8')));
       log.say('tokens', `${file} was replaced: tokens that it no longer lists are revoked`);
     } catch (error) {
       log.say(

@@ -12,14 +12,14 @@ import {
   signal as signalKind,
   validator,
 } from '@ds/internal';
-import { nodeFileSystem } from '@ds/storage/node';
-import { type ClientTransport, openClientTransport } from '@ds/transport-ws';
-import { type ClusterTls, readPem } from './certificates.ts';
+import { type ClientTransport, openClientTransport, readPem } from '@ds/transport-ws';
 import { CLIENT, clientUrl } from './client-listener.ts';
 import type { ClusterClient } from './cluster.ts';
 import { ClusterError, warn } from './errors.ts';
 import { followMembers } from './member-discovery.ts';
+import type { ClusterTls } from './open-cluster.ts';
 import { checkAddresses, isTls, TOKEN } from './open-cluster.ts';
+import { readFile } from './read-file.ts';
 import { RemoteClient } from './remote-client.ts';
 import { LEASE_TTL } from './validators.ts';
 
@@ -82,7 +82,7 @@ export async function connectWithClock(
   if (names.length === 0)
     throw new RangeError('connectCluster: members must name at least one member');
   checkAddresses('connectCluster', members);
-  const ca = tls?.ca && readPem(nodeFileSystem(), 'ca', tls.ca);
+  const ca = tls?.ca && readPem(readFile, 'ca', tls.ca);
   if (ca && !Object.values(members).every((address) => /^wss:/i.test(address))) {
     throw new TypeError(
       'connectCluster: with tls, all addresses in members must begin with wss://',

@@ -1,4 +1,3 @@
-export type { ClusterTls } from './certificates.ts';
 export type {
   BatchOperation,
   BatchOptions,
@@ -31,6 +30,7 @@ export {
   type ForceNewClusterResult,
   forceNewCluster,
 } from './force-new-cluster.ts';
+export type { ClusterTls } from './open-cluster.ts';
 export { type OpenClusterOptions, openCluster } from './open-cluster.ts';
 export {
   type RestoreClusterOptions,

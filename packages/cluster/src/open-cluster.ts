@@ -14,13 +14,26 @@ import {
 } from '@ds/internal';
 import { nodeFileSystem } from '@ds/storage/node';
 import { MemoryNetwork } from '@ds/transport/memory';
-import { openWebSocketTransport } from '@ds/transport-ws';
-import { Certificates, type ClusterTls } from './certificates.ts';
+import { Certificates, openWebSocketTransport } from '@ds/transport-ws';
 import { listenForClients } from './client-listener.ts';
 import type { Cluster } from './cluster.ts';
 import { warn } from './errors.ts';
 import { type OpenMemberOptions, openMember } from './open-member.ts';
+import { readFile } from './read-file.ts';
 import { LEASE_TTL } from './validators.ts';
+
+/**
+ * Each field is the path of a PEM file, or PEM text. The certificate authenticates the listening
+ * side; the dialing side authenticates with the cluster key or a client token.
+ */
+export interface ClusterTls {
+  /** This member's certificate. It must name the host of this member's address. */
+  readonly cert: string;
+  /** The certificate's private key. */
+  readonly key: string;
+  /** The CA that signed the members' certificates. @default Node's trust store */
+  readonly ca?: string | undefined;
+}
 
 export interface OpenClusterOptions {
   /** The cluster name, the same on every member. */
@@ -215,7 +228,9 @@ async function openNetwork(
   const certificates =
     tls &&
     new Certificates({
-      ...{ tls, address, fileSystem: nodeFileSystem(), clock: systemClock },
+      tls,
+      readFile,
+      host: new URL(address).hostname.replace(/[[\]]/g, ''),
       onProblem: onProblem ?? warn,
     });
   const transport = await openWebSocketTransport({

@@ -1,3 +1,4 @@
+export { Certificates, type CertificatesOptions, type Pem, readPem } from './certificates.ts';
 export {
   type ClientListener,
   type ClientListenerStatus,
@@ -9,6 +10,7 @@ export type {
   ClientIdentity,
   ClientListenerOptions,
 } from './client-listener-options.ts';
+export { ClientTokens, type TokenOwner } from './client-tokens.ts';
 export type { RefusalReason } from './close-reason.ts';
 export type { ProblemListener } from './connection-errors.ts';
 export * from './deprecated.ts';

@@ -1,12 +1,13 @@
 /** Revoking a token ends the streams that were opened with it. */
 import { type IncomingMessage, request } from 'node:http';
+import { ClientTokens } from '@ds/transport-ws';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { ClientTokens } from '../../src/client-tokens.ts';
+import { parseTokenFile } from '../../src/token-file.ts';
 import { Cluster } from '../cluster.ts';
 import { ask } from './ask.ts';
 
 const [LEAKED, NEXT, OTHER] = ['the-leaked-secret', 'the-secret-after-it', 'another-one-s-secret'];
-const tokens = new ClientTokens(`web ${LEAKED}\nops ${OTHER}`);
+const tokens = new ClientTokens(parseTokenFile(`web ${LEAKED}\nops ${OTHER}`));
 let cluster: Cluster;
 let url: string;
 beforeAll(async () => {
@@ -46,7 +47,7 @@ it('revoking a token ends its watches and backups, and no others', async () => {
   for (const response of [watch, others]) await readUntil(response, 'event: current');
   const backup = await open('/backup', LEAKED);
 
-  tokens.read(`web ${NEXT}\nops ${OTHER}`);
+  tokens.replace(parseTokenFile(`web ${NEXT}\nops ${OTHER}`));
   const end = Buffer.concat(await watch.toArray()).toString();
   expect(end).toMatch(/^event: problem\ndata: {"code":"KV_UNAUTHORIZED","detail":"the tok/);
   await expect(backup.toArray()).rejects.toMatchObject({ code: 'ECONNRESET' });

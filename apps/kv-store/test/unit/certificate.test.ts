@@ -76,7 +76,7 @@ it('a rotated certificate is used for new connections, and only nodes are accept
 
   // A certificate without its matching key is not used.
   copyFileSync(authority.issue('other').cert, files.cert);
-  await said('the previous one stays');
+  await said('the previous certificate stays');
   expect(await serialAt(server, certificate.pem)).toBe(first);
   // Neither is a partly written file.
   const whole = readFileSync(authority.file);
@@ -91,7 +91,7 @@ it('a rotated certificate is used for new connections, and only nodes are accept
   }
   lines.length = 0;
   writeFileSync(files.ca, '');
-  await said('the previous one stays');
+  await said('the previous certificate stays');
   expect(await serialAt(server, { ...certificate.pem, ca })).toBe(first);
   writeFileSync(files.ca, whole);
   authority.issue('n1');
@@ -107,7 +107,9 @@ it('mismatched files are named at startup', () => {
   expect(() => new Certificate(files, log)).toThrow(
     expect.objectContaining({
       name: 'UsageError',
-      message: expect.stringContaining(`${files.cert}, ${files.key} and ${files.ca} do not match`),
+      message: expect.stringContaining(
+        `--cert-key ${files.key} does not match --cert ${files.cert}`,
+      ),
     }),
   );
 });
@@ -116,9 +118,13 @@ it('a node does not start with an expired or not yet valid certificate', () => {
   const log = new NodeLog({ id: 'n1', clock: systemClock, format: 'json', write: () => {} });
   const files = authority.issue('late');
   const yearMs = 366 * 86_400_000;
-  for (const wallMs of [systemClock.now() - yearMs, systemClock.now() + yearMs]) {
+  for (const [offsetMs, problem] of [
+    [-yearMs, 'is not valid before'],
+    [yearMs, 'expired on'],
+  ] as const) {
+    const wallMs = systemClock.now() + offsetMs;
     const open = () => new Certificate(files, log, new ManualClock({ wallMs })).close();
-    expect(open).toThrow(`${files.cert} is valid from `);
+    expect(open).toThrow(`${files.cert} ${problem} `);
   }
 });
 

@@ -1,9 +1,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { ClientTokens } from '@ds/transport-ws';
 import { afterAll, expect, it } from 'vitest';
-import { ClientTokens } from '../../src/client-tokens.ts';
 import { watchTokens } from '../../src/start-server.ts';
+import { parseTokenFile } from '../../src/token-file.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'ds-kv-tokens-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -14,7 +15,7 @@ it('a replaced token file takes effect and is logged', {
   const file = join(directory, 'tokens');
   const [former, next] = ['web the-former-secret', 'web another-secret-of-it'];
   writeFileSync(file, former);
-  const known = new ClientTokens(former);
+  const known = new ClientTokens(parseTokenFile(former));
   const said: string[] = [];
   const unwatch = watchTokens({ tokens: { file, known } }, { say: (event) => said.push(event) });
   const until = async (event: string, text: string): Promise<void> => {
@@ -36,7 +37,9 @@ it('a client can have many watches without a listener leak warning', async () =>
   const warnings: Error[] = [];
   const note = (warning: Error): void => void warnings.push(warning);
   process.on('warning', note);
-  const { until } = new ClientTokens('web a-secret-of-20-bytes').ownerOf('a-secret-of-20-bytes')!;
+  const { until } = new ClientTokens(parseTokenFile('web a-secret-of-20-bytes')).ownerOf(
+    'a-secret-of-20-bytes',
+  )!;
   for (let count = 0; count < 20; count += 1) until.addEventListener('abort', () => {});
   await new Promise((resolve) => setImmediate(resolve));
   process.off('warning', note);

@@ -5,9 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { ManualClock } from '@ds/clock/memory';
-import { nodeFileSystem } from '@ds/storage/node';
+import { Certificates } from '@ds/transport-ws';
 import { afterAll, describe, expect, it } from 'vitest';
-import { Certificates } from '../../src/certificates.ts';
 import { connectWithClock } from '../../src/connect-cluster.ts';
 import { type Cluster, connectCluster, openCluster } from '../../src/index.ts';
 import { freeAddress } from '../free-address.ts';
@@ -117,10 +116,15 @@ describe('an unusable configuration is rejected with a remedy:', () => {
 
   it('an expired or not yet valid certificate', () => {
     const problems: string[] = [];
-    const fileSystem = nodeFileSystem();
     const read = (clock: ManualClock): Certificates => {
       const onProblem = (problem: string) => void problems.push(problem);
-      return new Certificates({ tls: tlsOf('b'), fileSystem, clock, address, onProblem });
+      return new Certificates({
+        tls: tlsOf('b'),
+        readFile: readFileSync,
+        clock,
+        host: '127.0.0.1',
+        onProblem,
+      });
     };
     const [day, year] = [86_400_000, 365 * 86_400_000];
     expect(() => read(new ManualClock({ wallMs: Date.now() + year }))).toThrow('expired on');

@@ -4,6 +4,7 @@ import { sweepValidation } from '@ds/internal/sweep';
 import { WebSocket } from 'ws';
 import * as browser from '../../src/browser.ts';
 import * as node from '../../src/index.ts';
+import { CERTIFICATE, CERTIFICATE_KEY } from '../support/certificate.ts';
 import { closedAddress } from '../support/cluster.ts';
 
 type Closing = { close(): Promise<void> };
@@ -11,6 +12,7 @@ type Closing = { close(): Promise<void> };
 const asIs = (plain: unknown): unknown => plain;
 const close = (opened: Closing): Promise<void> => opened.close();
 const address = await closedAddress();
+const readFile = (): Uint8Array => new Uint8Array();
 const server = createServer();
 const listener = { args: () => [() => {}] };
 const channel = { args: () => [`channel ${Math.random()}`, asIs] };
@@ -84,6 +86,16 @@ sweepValidation(node, {
     close,
     methods: { ...methods, identityOf: { args: () => ['alice'] } },
   },
+  ClientTokens: {
+    args: () => [new Map([['alice', 'secret']])],
+    methods: { ownerOf: { args: () => ['secret'] } },
+  },
+  Certificates: {
+    args: () => [
+      { tls: { cert: CERTIFICATE, key: CERTIFICATE_KEY }, readFile, onProblem: () => {} },
+    ],
+  },
+  readPem: { args: () => [readFile, 'cert', CERTIFICATE] },
   openClientDoor: 'deprecated alias of openClientListener',
   openClientTransport: {
     args: () => [{ ...client(), ca: 'a certificate' }],
