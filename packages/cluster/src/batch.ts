@@ -52,7 +52,7 @@ export function batchOperations(
     };
     bytes += encoder.encode(key).length;
     if (type === 'put') {
-      const encoded = valueToPut(value);
+      const encoded = valueToPut(value, who);
       bytes += encoded.length - 1;
       operations.push({ type, ...common, value: encoded });
     } else operations.push({ type, ...common });

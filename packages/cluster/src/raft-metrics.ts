@@ -73,7 +73,7 @@ export function addRaftMetrics(registry: Registry, node: RaftMetricsSource): () 
       }
     },
   });
-  return observe(registers, node.status().self);
+  return observe(registers, node.status());
 }
 
 function refusedConnections(node: RaftMetricsSource): Readonly<Record<string, number>> {
@@ -83,7 +83,8 @@ function refusedConnections(node: RaftMetricsSource): Readonly<Record<string, nu
 }
 
 /** Registers the metrics that are driven by events rather than read from the status. */
-function observe(registers: Registry[], self: string): () => void {
+function observe(registers: Registry[], initial: RaftStatus): () => void {
+  const { self } = initial;
   const changes = new Counter({
     name: 'ds_raft_leader_changes_total',
     help: 'Leader changes seen by this member.',
@@ -97,10 +98,11 @@ function observe(registers: Registry[], self: string): () => void {
     collect: () => times.flush(),
   });
   const times = new HistogramBuffer((seconds) => syncs.observe(seconds));
-  let known: string | undefined;
-  const stopChanges = onRaftEvent('change', self, ({ leader }) => {
-    if (leader === undefined || leader === known) return;
-    known = leader;
+  // Compare terms, not names: a leader that is deposed and re-elected also causes an outage.
+  let leaderTerm = initial.leader === undefined ? undefined : initial.term;
+  const stopChanges = onRaftEvent('change', self, ({ leader, term }) => {
+    if (leader === undefined || term === leaderTerm) return;
+    leaderTerm = term;
     changes.inc();
   });
   const stopSyncs = onRaftEvent('sync', self, ({ elapsedMs }) => times.add(elapsedMs / 1_000));

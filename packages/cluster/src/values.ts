@@ -9,9 +9,9 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
 /** @throws {TypeError} if the value is neither bytes nor representable as JSON */
-export function encodeValue(value: unknown): Uint8Array {
+export function encodeValue(value: unknown, who = 'put'): Uint8Array {
   const isBytes = value instanceof Uint8Array;
-  const content = isBytes ? value : encoder.encode(jsonText('put: the value', value));
+  const content = isBytes ? value : encoder.encode(jsonText(`${who}: the value`, value));
   const bytes = new Uint8Array(1 + content.length);
   bytes[0] = isBytes ? BYTES : JSON_TEXT;
   bytes.set(content, 1);
@@ -22,11 +22,11 @@ export function encodeValue(value: unknown): Uint8Array {
  * Encodes a caller's value and enforces the size limit. The limit is below the transport's message
  * size, so any accepted value can be replicated.
  */
-export function valueToPut(value: unknown): Uint8Array {
-  const bytes = encodeValue(value);
+export function valueToPut(value: unknown, who = 'put'): Uint8Array {
+  const bytes = encodeValue(value, who);
   if (bytes.length - 1 <= MAX_BYTES) return bytes;
   const size = `${bytes.length - 1} bytes exceed the limit of ${MAX_BYTES}`;
-  throw new RangeError(`put: the value is too large: ${size}; split it over several keys`);
+  throw new RangeError(`${who}: the value is too large: ${size}; split it over several keys`);
 }
 
 /** Returns a value in an unknown format as raw bytes, so that it cannot crash a reader. */

@@ -1,4 +1,5 @@
 /** Status, metrics, backup and restore. */
+import { channel } from 'node:diagnostics_channel';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -8,6 +9,7 @@ import { type Cluster, openCluster, restoreCluster } from '../../src/index.ts';
 import { openMemoryCluster } from '../../src/memory.ts';
 import { ClusterMetrics } from '../../src/metrics.ts';
 import { freeAddress } from '../free-address.ts';
+import { openManualCluster } from '../manual-cluster.ts';
 
 const data = mkdtempSync(join(tmpdir(), 'ds-cluster-'));
 afterAll(() => rmSync(data, { recursive: true, force: true }));
@@ -148,3 +150,18 @@ it('status and metrics report the leader, leases and the loss of a quorum', asyn
   await a.close();
   expect(await metrics.text()).toContain('\nds_cluster_healthy 0\n');
 }, 60_000);
+
+it('metrics count each election, including a re-election of the same leader', async () => {
+  const { a } = await openManualCluster();
+  using metrics = new ClusterMetrics(a);
+  const { term } = a.status().raft;
+  const countAfterRegaining = async (term: number): Promise<string | undefined> => {
+    for (const leader of [undefined, 'a']) {
+      channel('ds:raft:change').publish({ node: 'a', role: 'follower', term, leader });
+    }
+    return /^ds_raft_leader_changes_total (\d+)/m.exec(await metrics.text())?.[1];
+  };
+  expect(await countAfterRegaining(term)).toBe('0');
+  expect(await countAfterRegaining(term + 1)).toBe('1');
+  expect(await countAfterRegaining(term + 2)).toBe('2');
+});

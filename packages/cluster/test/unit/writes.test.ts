@@ -48,6 +48,11 @@ it('a batch that would protect nothing or is too large is rejected', async () =>
   await expect(bad({ type: 'delete', key: 'k', ifVersion: undefined })).rejects.toThrow(
     'undefined',
   );
+  for (const value of [undefined, new Uint8Array(1_000_001)]) {
+    await expect(bad({ type: 'put', key: 'k', value })).rejects.toThrow(
+      'batch: operation 0: the value',
+    );
+  }
   const half = { type: 'put', key: 'k', value: new Uint8Array(500_000) } as const;
   await expect(a.batch([half, half])).rejects.toThrow('split it into several batches');
 });
