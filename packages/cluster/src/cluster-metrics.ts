@@ -9,8 +9,6 @@ const MEMBER = object<Cluster>('a member from openCluster', 'status');
 export class ClusterMetrics implements Disposable {
   /** The prom-client registry, for adding or merging the application's own metrics. */
   readonly registry: Registry = new Registry();
-  /** The `Content-Type` of `text()`. */
-  readonly contentType: string = this.registry.contentType;
   readonly #unsubscribe: () => void;
 
   constructor(cluster: Cluster) {
@@ -33,6 +31,11 @@ export class ClusterMetrics implements Disposable {
       status: () => cluster.status().raft,
       transportStatus: () => cluster.transport.status(),
     });
+  }
+
+  /** The `Content-Type` of `text()`, which follows `registry.setContentType`. */
+  get contentType(): string {
+    return this.registry.contentType;
   }
 
   /** All metrics in the Prometheus text format. */

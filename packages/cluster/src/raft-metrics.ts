@@ -73,7 +73,7 @@ export function addRaftMetrics(registry: Registry, node: RaftMetricsSource): () 
       }
     },
   });
-  return observe(registers, node.status());
+  return observe(registers, node);
 }
 
 function refusedConnections(node: RaftMetricsSource): Readonly<Record<string, number>> {
@@ -83,7 +83,8 @@ function refusedConnections(node: RaftMetricsSource): Readonly<Record<string, nu
 }
 
 /** Registers the metrics that are driven by events rather than read from the status. */
-function observe(registers: Registry[], initial: RaftStatus): () => void {
+function observe(registers: Registry[], node: RaftMetricsSource): () => void {
+  const initial = node.status();
   const { self } = initial;
   const changes = new Counter({
     name: 'ds_raft_leader_changes_total',
@@ -100,7 +101,9 @@ function observe(registers: Registry[], initial: RaftStatus): () => void {
   const times = new HistogramBuffer((seconds) => syncs.observe(seconds));
   // Compare terms, not names: a leader that is deposed and re-elected also causes an outage.
   let leaderTerm = initial.leader === undefined ? undefined : initial.term;
-  const stopChanges = onRaftEvent('change', self, ({ leader, term }) => {
+  const stopChanges = onRaftEvent('change', self, () => {
+    // The event may concern a member of the same name in another cluster of this process.
+    const { leader, term } = node.status();
     if (leader === undefined || term === leaderTerm) return;
     leaderTerm = term;
     changes.inc();

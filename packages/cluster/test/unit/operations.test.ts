@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Registry } from 'prom-client';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { type Cluster, openCluster, restoreCluster } from '../../src/index.ts';
 import { openMemoryCluster } from '../../src/memory.ts';
@@ -154,9 +155,11 @@ it('status and metrics report the leader, leases and the loss of a quorum', asyn
 it('metrics count each election, including a re-election of the same leader', async () => {
   const { a } = await openManualCluster();
   using metrics = new ClusterMetrics(a);
-  const { term } = a.status().raft;
+  const status = a.status();
+  const { term } = status.raft;
   const countAfterRegaining = async (term: number): Promise<string | undefined> => {
     for (const leader of [undefined, 'a']) {
+      vi.spyOn(a, 'status').mockReturnValue({ ...status, raft: { ...status.raft, term, leader } });
       channel('ds:raft:change').publish({ node: 'a', role: 'follower', term, leader });
     }
     return /^ds_raft_leader_changes_total (\d+)/m.exec(await metrics.text())?.[1];
@@ -164,4 +167,24 @@ it('metrics count each election, including a re-election of the same leader', as
   expect(await countAfterRegaining(term)).toBe('0');
   expect(await countAfterRegaining(term + 1)).toBe('1');
   expect(await countAfterRegaining(term + 2)).toBe('2');
+});
+
+it('metrics ignore the elections of another cluster with the same member names', async () => {
+  await using first = await openMemoryCluster();
+  await first.members.a!.close();
+  using metrics = new ClusterMetrics(first.members.a!);
+  await using second = await openMemoryCluster();
+  await second.members.a!.put('key', 1);
+  expect(await metrics.text()).toContain('\nds_raft_leader_changes_total 0\n');
+}, 60_000);
+
+it('metrics can be merged into another registry, and served as OpenMetrics', async () => {
+  await using cluster = await openMemoryCluster();
+  await cluster.members.a!.put('key', 1);
+  using metrics = new ClusterMetrics(cluster.members.a!);
+  const merged = Registry.merge([new Registry(), metrics.registry]);
+  expect(await merged.metrics()).toContain('\nds_cluster_voters 3\n');
+  metrics.registry.setContentType(Registry.OPENMETRICS_CONTENT_TYPE as never);
+  expect(metrics.contentType).toBe(Registry.OPENMETRICS_CONTENT_TYPE);
+  expect(await metrics.text()).toMatch(/# EOF\n$/);
 });
