@@ -134,6 +134,11 @@ export class Certificates {
     }
     // OpenSSL has further requirements, such as a minimum key size.
     parse(() => createSecureContext(pem), `${cert} is rejected by OpenSSL: issue a new one`);
+    // node:tls silently ignores a damaged CA, and then rejects every peer.
+    const authorities = parse(
+      () => certificatesIn(pem.ca ?? '').map((one) => new X509Certificate(one)),
+      `${ca} ${unreadable}`,
+    );
     if (host === undefined) return pem;
     const isIp = /^[\d.]+$|:/.test(host);
     if ((isIp ? own.checkIP(host) : own.checkHost(host)) === undefined) {
@@ -142,11 +147,8 @@ export class Certificates {
       throw new TypeError(`${names}: issue one with ${wanted}`);
     }
     if (pem.ca === undefined) return pem;
-    const texts = [...certificatesIn(pem.cert).slice(1), ...certificatesIn(pem.ca)];
-    const signers = parse(
-      () => texts.map((one) => new X509Certificate(one)),
-      `${ca} ${unreadable}`,
-    );
+    const chain = certificatesIn(pem.cert).slice(1);
+    const signers = [...chain.map((one) => new X509Certificate(one)), ...authorities];
     if (signers.some((one) => own.checkIssued(one) && own.verify(one.publicKey))) return pem;
     throw new TypeError(`${cert} is not signed by ${ca}: other members would reject it`);
   }

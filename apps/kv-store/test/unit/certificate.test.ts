@@ -155,3 +155,11 @@ it('a client reports that nothing was sent to an untrusted or plaintext server',
   }
   expect(served).toEqual([]);
 });
+
+it('a damaged CA is rejected, although node:tls would ignore it', () => {
+  const log = new NodeLog({ id: 'n1', clock: systemClock, format: 'json', write: () => {} });
+  const ca = join(directory, 'damaged.pem');
+  writeFileSync(ca, readFileSync(authority.file, 'utf8').split('\n').toSpliced(2, 1).join('\n'));
+  const open = () => new Certificate({ ...authority.issue('n3'), ca }, log).close();
+  expect(open).toThrow(`--ca ${ca} contains no readable certificate`);
+});
