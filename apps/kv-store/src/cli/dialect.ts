@@ -32,8 +32,7 @@ export function detectDialect(
   options: RecordsOptions,
 ): { dialect: Dialect; fits: boolean } {
   const declared = SEP_LINE.exec(head)?.[1];
-  // A lone carriage return is data, unless the first line ends with one.
-  const lineBreaks = /^[^\r\n]*\r(?!\n)/.test(head) ? ['\r\n', '\n', '\r'] : ['\r\n', '\n'];
+  const lineBreaks = endsRowsWithCarriageReturn(head) ? ['\r\n', '\n', '\r'] : ['\r\n', '\n'];
   const base = { hasQuoting: true, lineBreaks, leadingRows: declared === undefined ? 0 : 1 };
   const candidates = (declared === undefined ? DELIMITERS : [declared]).map(
     (delimiter): Dialect => ({ ...base, delimiters: [delimiter] }),
@@ -42,6 +41,8 @@ export function detectDialect(
     // Plain TSV has no quoting, but the "Unicode text" of spreadsheets has.
     candidates.unshift({ ...base, delimiters: ['\t'], hasQuoting: isUtf16 });
   }
+  // Any file has one column under a delimiter that it does not contain.
+  if (options.columns?.length === 1) candidates.length = 1;
   let likeliest = { dialect: candidates[0]!, width: 0 };
   let earliest: Dialect | undefined;
   for (const candidate of candidates) {
@@ -78,6 +79,12 @@ export function isSameName(a: string, b: string): boolean {
 /** The number of cells that are not blank. */
 export function countFilled(cells: readonly string[]): number {
   return cells.reduce((count, cell) => count + (cell.trim() === '' ? 0 : 1), 0);
+}
+
+/** A lone carriage return is data, unless the first row ends with one. */
+function endsRowsWithCarriageReturn(head: string): boolean {
+  const withoutQuotedFields = head.replace(/(?<=^|[,;\t|] ?)"[^"]*(?:""[^"]*)*"/g, '');
+  return /^[^\r\n]*\r(?!\n)/.test(withoutQuotedFields);
 }
 
 /** Treats a space after the delimiter as part of it if the first row always has one: `id, name`. */

@@ -9,6 +9,7 @@ import {
   countFilled,
   type Dialect,
   detectDialect,
+  isSameName,
   PROBED_ROWS,
   parserOptions,
   SEP_LINE,
@@ -141,6 +142,7 @@ async function* recordsOf(
   let names = options.columns;
   let leadingRows = dialect.leadingRows;
   let number = 0;
+  let header: Row | undefined;
   for await (const row of rows) {
     const { line, cells } = row;
     const isBlank = names?.length === 1 ? cells.join('') === '' : countFilled(cells) === 0;
@@ -148,8 +150,10 @@ async function* recordsOf(
       const isTitle = !isBlank && !(line === 1 && SEP_LINE.test(cells.join(dialect.delimiters[0])));
       if (isTitle) options.warn?.(`line ${line}: skipped the title ${excerpt(cells.join(''))}`);
     } else if (isBlank) continue;
-    else if (names === undefined) names = cells;
-    else if (options.columns === undefined && isRepeatedHeader(cells, names)) {
+    else if (names === undefined) {
+      header = row;
+      names = cells;
+    } else if (options.columns === undefined && isRepeatedHeader(cells, names)) {
       options.warn?.(`line ${line}: skipped a repetition of the header`);
     } else {
       number += 1;
@@ -167,12 +171,24 @@ async function* recordsOf(
       yield recordOf(row, names, options);
     }
   }
+  if (number === 0 && header !== undefined) checkHeader(header, options);
+}
+
+/** A sole row without the key column is not a header, but data that would be dropped. */
+function checkHeader({ line, cells }: Row, { key }: RecordsOptions): void {
+  if (key === undefined || cells.some((name) => isSameName(name, key))) return;
+  throw new InputError(
+    `line ${line}: the header ${excerpt(cells.join(', '))} has no '${key}' column: ` +
+      'correct --key, or pass --columns if the file has no header',
+  );
 }
 
 /** Concatenated exports repeat the header, possibly with a byte order mark. */
 function isRepeatedHeader(cells: readonly string[], names: readonly string[]): boolean {
   if (names.length < 2 || cells.length !== names.length) return false;
-  return cells.every((cell, i) => cell.trim() === names[i]!.trim());
+  // After a byte order mark, the parser takes the quotes of the first name for data.
+  const unquoted = (cell: string): string => cell.replace(/^\ufeff"(.*)"$/s, '$1');
+  return cells.every((cell, i) => unquoted(cell).trim() === names[i]!.trim());
 }
 
 /** Rejects a TSV cell whose quotes may be data, or may have been added by a spreadsheet. */

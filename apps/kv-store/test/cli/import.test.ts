@@ -48,6 +48,7 @@ it.each([
   ['title.csv', 'People;\n\nid;name\n1;Zoë, B.\nid;name\n'],
   ['spaces.csv', 'id, name\n1, "Zoë, B."\n'],
   ['carriage-returns.csv', 'id,name\r1,"Zoë, B."\r'],
+  ['concatenated.csv', '\ufeff"id","name"\n"1","Zoë, B."\n\ufeff"id","name"\n'],
   ['little-endian.tsv', utf16('\ufeffid\tname\r\n1\t"Zoë, B."\r\n')],
   ['big-endian.csv', utf16('id\tname\n1\tZoë, B.').swap16()],
   ['quoted.tsv', '"id"\t"name"\n"1"\t"Zoë, B."\n'],
@@ -71,6 +72,20 @@ it('a cell that contains the name of the key column is not taken for the header'
 
 it('column names match regardless of case and spaces, but an exact match wins', async () => {
   expect(await imported('a.csv', 'ID ;V;v\n1;a;b\n', { value: 'v' })).toEqual({ 1: 'b' });
+});
+
+it('a line break inside a column name does not decide how rows end', async () => {
+  expect(await imported('a.csv', 'id,"a\nb"\r1,x\r')).toEqual({ 1: '{"id":"1","a\\nb":"x"}' });
+});
+
+it('a header without records imports nothing', async () => {
+  expect(await imported('a.csv', 'id,v\n')).toEqual({});
+});
+
+it('too few --columns are rejected, rather than matched with another delimiter', async () => {
+  await expect(imported('a.csv', '1,a\n2,b\n', { columns: 'id' })).rejects.toThrow(
+    'line 1: record 1 has 2 fields',
+  );
 });
 
 it('quotes that are data are kept', async () => {
@@ -101,6 +116,7 @@ it('a key is not written again before its earlier write is acknowledged', async 
 
 it.each([
   ['line 4: record 2 has 1 fields', 'csv', 'id,v\r\n1,"a\r\nb"\r\n2\r\n'],
+  ["line 1: the header '1, a' has no 'id' column", 'csv', '1,a\n'],
   ['line 2: text follows the closing quote', 'csv', 'id,v\n1,"a\n2,b\n3,"c"\n'],
   ['line 2: the record exceeds', 'csv', `id,v\n1,"${'2,name\n'.repeat(650_000)}`],
   ["line 2: several columns are named 'v'", 'csv', 'id,v,v\n1,a,b\n'],
