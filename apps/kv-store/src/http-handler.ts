@@ -7,6 +7,7 @@
  * Invariants: every request gets one response, at most `maxInFlight` are processed concurrently,
  * and bad input fails only its own request.
  */
+import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '@ds/clock';
 import { BackupSender } from './backup-sender.ts';
@@ -434,6 +435,11 @@ function sendLive(response: ServerResponse): RequestKind {
 }
 
 function parseJson(body: Uint8Array): unknown {
+  // Decoding would replace invalid bytes, and so alter keys and values.
+  if (!isUtf8(body)) {
+    const text = 'the body is not valid UTF-8: send other bytes as keyBase64 or valueBase64';
+    throw new KvError('KV_BAD_REQUEST', text);
+  }
   try {
     return JSON.parse(Buffer.from(body.buffer, body.byteOffset, body.length).toString('utf8'));
   } catch (cause) {
@@ -448,7 +454,10 @@ async function notAllowed(
   allowed: readonly string[],
   response: ServerResponse,
 ): Promise<RequestKind> {
-  response.setHeader('Allow', allowed.join(', '));
+  response.setHeader(
+    'Allow',
+    (allowed.includes('GET') ? [...allowed, 'HEAD'] : allowed).join(', '),
+  );
   throw new KvError(
     'KV_METHOD_NOT_ALLOWED',
     `${method} is not allowed here; use ${allowed.join(', ')}`,

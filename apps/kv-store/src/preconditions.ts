@@ -82,7 +82,8 @@ function asCondition({ ifMatch, ifNoneMatch }: Preconditions): Condition | undef
   if (ifMatch === undefined) return ifNoneMatch?.[0] === '*' ? { type: 'absent' } : undefined;
   if (ifNoneMatch !== undefined || ifMatch.length !== 1) return undefined;
   if (ifMatch[0] === '*') return { type: 'exists' };
-  const version = Number(/^"(\d{1,16})"$/.exec(ifMatch[0]!)?.[1]);
+  // Tags are compared as text, so "07" is not version 7.
+  const version = Number(/^"(0|[1-9]\d{0,15})"$/.exec(ifMatch[0]!)?.[1]);
   return Number.isSafeInteger(version) ? { type: 'version', version } : NEVER;
 }
 

@@ -161,6 +161,26 @@ export function interfaceSuite(store: EngineOptions): void {
       expect((await ask(leader, 'GET', '/kv/whole')).text).toBe('abcd');
     });
 
+    it('Allow lists HEAD wherever it lists GET', async () => {
+      const allowed = async (path: string) => (await ask(leader, 'PATCH', path)).headers.allow;
+      expect(await allowed('/kv/a')).toBe('GET, PUT, DELETE, HEAD');
+      expect(await allowed('/sessions')).toBe('POST');
+    });
+
+    it('an ETag with a leading zero does not match', async () => {
+      const ours = etagOf(await ask(leader, 'PUT', '/kv/padded'));
+      const headers = { 'If-Match': ours.replace('"', '"0') };
+      expect((await ask(leader, 'PUT', '/kv/padded', { headers })).status).toBe(412);
+    });
+
+    it('a batch that is not UTF-8 is rejected, not altered', async () => {
+      const operations = [{ op: 'put', key: 'latin', value: 'Zoë' }];
+      const body = Buffer.from(JSON.stringify({ operations }), 'latin1');
+      const headers = { 'Content-Type': 'application/json' };
+      expect((await ask(leader, 'POST', '/kv', { headers, body })).status).toBe(400);
+      expect((await ask(leader, 'GET', '/kv/latin')).status).toBe(404);
+    });
+
     it('a target in absolute form names the same resource', async () => {
       await ask(leader, 'PUT', '/kv/x/../y', { body: 'dots' });
       expect((await ask(leader, 'GET', `${leader}/kv/x/../y?consistency=stale`)).text).toBe('dots');
