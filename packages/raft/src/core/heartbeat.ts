@@ -18,13 +18,16 @@ export function broadcastHeartbeat(
     raft.lease.sent(raft.reads.round, raft.nowMs);
   }
   for (const progress of raft.progress.values()) {
+    const sentIndex = progress.nextIndex - 1;
+    // As with an append, the follower commits only entries that it has matched with the leader's,
+    // so pipelined entries need not be acknowledged first.
+    const limit = progress.state === 'replicate' ? sentIndex : progress.matchIndex;
     raft.send(progress.peer, {
       kind: 'heartbeat',
       term: raft.term,
-      // A follower may commit only entries that are known to match the leader's.
-      commitIndex: Math.min(raft.commitIndex, progress.matchIndex),
+      commitIndex: Math.min(raft.commitIndex, limit),
       round: raft.reads.round,
-      sentIndex: progress.nextIndex - 1,
+      sentIndex,
       watermarks,
     });
   }

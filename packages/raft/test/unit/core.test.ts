@@ -93,6 +93,23 @@ describe('elections (paper 5.2, 5.4.1; thesis 9.6)', () => {
 });
 
 describe('replication (paper 5.3)', () => {
+  it('commits by heartbeat the unacknowledged entries that a follower has received', () => {
+    const group = new Group(three);
+    group.elect('a');
+    group.slowDisks.add('c');
+    group.propose('a');
+    group.settle();
+    group.cut('c');
+    group.propose('a');
+    group.settle();
+    group.heal();
+    group.core('a').step({ kind: 'read', id: 1, nowMs: 0 });
+    group.tick('a', 0);
+    group.deliver(({ message }) => message.kind === 'heartbeat');
+    expect(group.core('a').commitIndex).toBe(3);
+    expect(group.core('c').commitIndex).toBe(2);
+  });
+
   it('brings every follower of figure 7 to the log of its leader', () => {
     const figure7 = {
       leader: [1, 1, 1, 4, 4, 5, 5, 6, 6, 6],
