@@ -53,6 +53,8 @@ export class LockAcquirer {
   readonly #callers = new Map<string, Callers>();
   readonly #inFlight = new Semaphore(MAX_IN_FLIGHT);
   #tickets = 0;
+  /** The last lock that was acquired with waiters behind it. Its next caller skips step 1. */
+  #contended: string | undefined;
 
   constructor(options: LockAcquirerOptions) {
     this.#options = options;
@@ -65,7 +67,9 @@ export class LockAcquirer {
       opening: undefined,
     };
     this.#callers.set(lock, callers);
-    let isFirst = callers.slots.isIdle;
+    const isContended = this.#contended === lock;
+    if (isContended) this.#contended = undefined;
+    let isFirst = callers.slots.isIdle && !isContended;
     let opened = (): void => {};
     if (isFirst) callers.opening = new Promise((resolve) => (opened = resolve));
     const attempt = async (lease: Lease): Promise<HeldLock | undefined> => {
@@ -135,6 +139,7 @@ export class LockAcquirer {
         const due = await this.#options.due(ticket.turn, waiting);
         const outcome = due && (await ticket.claim(due, signal));
         isHeld = outcome === 'held';
+        if (isHeld && due?.next) this.#contended = lock;
         if (isHeld) return ticket;
         if (outcome === 'full') break;
       }

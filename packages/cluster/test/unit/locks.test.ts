@@ -24,6 +24,21 @@ describe('waiters', () => {
     expect(served).toEqual([0, 1, 2, 4, 5, 6]);
   });
 
+  it('skip the check for a free lock once after contention', async () => {
+    const { a, pass, settled, hold } = await openManualCluster();
+    const release = await hold(a, 'job');
+    const first = a.lock('job', () => {});
+    await pass(200);
+    const second = a.lock('job', () => {});
+    await pass(200);
+    await release();
+    await settled(Promise.all([first, second]));
+    const join = vi.spyOn(Ticket.prototype, 'join');
+    onTestFinished(() => join.mockRestore());
+    for (const value of [1, 2]) expect(await settled(a.lock('job', () => value))).toBe(value);
+    expect(join).toHaveBeenCalledTimes(1);
+  });
+
   it('cost two log entries each, and keep their order beyond the queue limit', async () => {
     const { a, settled } = await openManualCluster();
     const before = await settled(a.put('mark', 0));
