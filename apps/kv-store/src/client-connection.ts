@@ -52,6 +52,10 @@ export interface ConnectionsOptions {
   readonly token: string | undefined;
   /** CA certificates in PEM; Node's trust store if undefined. */
   readonly ca: string | undefined;
+  /** Whether the process may exit while it waits for a response. @default false */
+  readonly isBackground?: boolean;
+  /** Called when a connection closes. */
+  readonly onDisconnect?: () => void;
 }
 
 /** A connection pool for any number of servers, each given by its origin. */
@@ -88,7 +92,7 @@ export class Connections {
   open(server: string, asked: ClientRequest): Promise<IncomingMessage> {
     const { protocol, hostname, port } = this.#parse(server);
     const { method, path, headers, body, signal } = asked;
-    const { timeoutMs, token } = this.#options;
+    const { timeoutMs, token, onDisconnect } = this.#options;
     const idleTimeoutMs = asked.idleTimeoutMs ?? timeoutMs;
     const isSecure = protocol === 'https:';
     return new Promise((resolve, reject) => {
@@ -108,6 +112,12 @@ export class Connections {
       outgoing.setTimeout(idleTimeoutMs, () => {
         outgoing.destroy(new Error(`timed out after ${idleTimeoutMs} ms`));
       });
+      if (this.#options.isBackground) outgoing.once('socket', (socket) => socket.unref());
+      if (onDisconnect !== undefined) {
+        outgoing.once('socket', (socket) => {
+          socket.off('close', onDisconnect).on('close', onDisconnect);
+        });
+      }
       // An error before the TLS handshake completes means that the request was not sent.
       let isTrusted = !isSecure;
       if (isSecure) {

@@ -14,11 +14,14 @@ import {
   type ClientResponse,
   ConnectionError,
   Connections,
+  type ConnectionsOptions,
 } from './client-connection.ts';
 import { ClientRetries } from './client-retries.ts';
 import { checkKvKey, type KvOperation } from './commands.ts';
+import { EndpointDiscovery } from './endpoint-discovery.ts';
 import { KvError } from './errors.ts';
 import { entryFromJson, foundFromJson, operationToJson } from './json-codec.ts';
+import type { MemberDirectory } from './member-directory.ts';
 import type { KvStatus } from './node-status.ts';
 import { percentEncode } from './percent-encoding.ts';
 import { problemToError } from './problem.ts';
@@ -31,6 +34,8 @@ export type { Condition, KvEntry, KvOperation, KvStatus };
 export interface KvClientOptions {
   /** The nodes' HTTP URLs, such as `http://127.0.0.1:7101`. Any node can serve a request. */
   readonly endpoints: readonly string[];
+  /** Whether to fall back to members that `endpoints` does not list. @default true */
+  readonly discover?: boolean;
   /** Timeout per attempt; should exceed the node's own timeout. @default 7_000 */
   readonly attemptTimeoutMs?: number;
   /** Timeout per call, including retries. @default 30_000 */
@@ -80,6 +85,8 @@ export interface NodeStatus extends KvStatus {
   readonly pid: number;
   /** Alerts that need an operator. */
   readonly problems: readonly string[];
+  /** The members' HTTP URLs. Older nodes omit it. */
+  readonly directory?: MemberDirectory;
 }
 
 /** Client-side statistics. */
@@ -97,6 +104,8 @@ export class KvClient implements AsyncDisposable {
   #endpoints: readonly string[];
   readonly #connections: Connections;
   readonly #calls: ClientRetries;
+  readonly #connectionOptions: ConnectionsOptions;
+  #discovery: EndpointDiscovery | undefined;
 
   constructor(options: KvClientOptions) {
     const { endpoints, attemptTimeoutMs = 7_000, timeoutMs = 30_000, maxSockets = 64 } = options;
@@ -106,13 +115,14 @@ export class KvClient implements AsyncDisposable {
         throw new RangeError(`${name} must be positive and below 2 ** 31, got ${value}`);
     }
     this.#endpoints = parseEndpoints(endpoints);
-    this.#connections = new Connections({
+    this.#connectionOptions = {
       timeoutMs: attemptTimeoutMs,
       maxSockets,
       maxResponseBytes: MAX_RESPONSE_BYTES,
       token,
       ca,
-    });
+    };
+    this.#connections = new Connections(this.#connectionOptions);
     this.#calls = new ClientRetries({
       clock,
       nodes: [...new Set(this.#endpoints)],
@@ -121,16 +131,18 @@ export class KvClient implements AsyncDisposable {
       sessions,
       openSession: (node) => this.#openSession(node),
     });
+    if (options.discover ?? true) this.#restartDiscovery();
   }
 
   get counters(): ClientCounters {
     return { retries: this.#calls.retries };
   }
 
-  /** Replaces the endpoints, for example after a membership change. */
+  /** Replaces the endpoints, including the discovered ones. */
   useEndpoints(endpoints: readonly string[]): void {
     this.#endpoints = parseEndpoints(endpoints);
     this.#calls.failover.setServers([...new Set(this.#endpoints)]);
+    if (this.#discovery !== undefined) this.#restartDiscovery();
   }
 
   /** The value and version under `key`, or `undefined`. */
@@ -286,11 +298,19 @@ export class KvClient implements AsyncDisposable {
   }
 
   async close(): Promise<void> {
+    this.#discovery?.close();
+    this.#discovery = undefined;
     this.#connections.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  #restartDiscovery(): void {
+    this.#discovery?.close();
+    const { failover } = this.#calls;
+    this.#discovery = new EndpointDiscovery(this.#endpoints, failover, this.#connectionOptions);
   }
 
   #read(request: ClientRequest): Promise<ClientResponse> {
@@ -316,10 +336,12 @@ export class KvClient implements AsyncDisposable {
 
   async #attempt(endpoint: string, request: ClientRequest): Promise<ClientResponse | KvError> {
     try {
+      if (this.#discovery?.isGiven(endpoint) === false) await this.#discovery.verify(endpoint);
       const response = await this.#connections.send(endpoint, request);
       if (response.status < 400 || isAbsence(request, response)) return response;
       return problemOf(response);
     } catch (error) {
+      this.#discovery?.distrust(endpoint);
       return unanswered(error);
     }
   }
@@ -327,10 +349,12 @@ export class KvClient implements AsyncDisposable {
   /** Resolves when the response headers arrive. */
   async #open(endpoint: string, request: ClientRequest): Promise<IncomingMessage | KvError> {
     try {
+      if (this.#discovery?.isGiven(endpoint) === false) await this.#discovery.verify(endpoint);
       const response = await this.#connections.open(endpoint, request);
       if (response.statusCode === 200) return response;
       return problemOf(await this.#connections.collect(endpoint, response, request.signal));
     } catch (error) {
+      this.#discovery?.distrust(endpoint);
       return unanswered(error);
     }
   }

@@ -3,6 +3,7 @@ import { systemClock } from '@ds/clock';
 import { openClientListener } from '@ds/transport-ws';
 import { serveBinaryClients } from './binary/server.ts';
 import type { Certificate } from './certificate.ts';
+import type { ClientUrls } from './client-urls.ts';
 import { listen } from './http.ts';
 import type { KvNode } from './kv-node.ts';
 import { shownAddress } from './node-connections.ts';
@@ -25,7 +26,9 @@ export async function openBinaryServer(
     node,
     log,
     certificate,
+    urls,
   }: {
+    readonly urls: ClientUrls;
     readonly node: KvNode;
     readonly log: NodeLog;
     readonly certificate: Certificate | undefined;
@@ -44,9 +47,11 @@ export async function openBinaryServer(
     maxHandshakes: MAX_HANDSHAKES,
   });
   serveBinaryClients({ node, transport: listener, clock: systemClock });
+  const stopAnnouncing = urls.announce(listener, systemClock);
   return {
     url: `${server ? 'wss' : 'ws'}://${shownAddress(binary, listener.port)}`,
     close: async () => {
+      stopAnnouncing();
       await listener.close();
       server?.close();
     },

@@ -8,6 +8,7 @@ import type { Lock } from '@ds/storage';
 import { nodeFileSystem } from '@ds/storage/node';
 import { initialMembersOf } from './bootstrap.ts';
 import { Certificate } from './certificate.ts';
+import { ClientUrls } from './client-urls.ts';
 import { UsageError } from './errors.ts';
 import { watchFiles } from './file-watch.ts';
 import { type HttpServer, openHttpServer } from './http.ts';
@@ -82,7 +83,8 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     });
     opened.push(() => node.close());
     checkListener(options, node.raftStatus().members);
-    const clients = await openBinaryServer(options, { node, log, certificate });
+    const urls = new ClientUrls(node);
+    const clients = await openBinaryServer(options, { node, log, certificate, urls });
     if (clients !== undefined) opened.push(() => clients.close());
     const http = await openHttpServer({
       node,
@@ -94,8 +96,10 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
         isolated: transport.isolated,
         pid: process.pid,
         problems: [...connections.problems(), ...problemOf(node)],
+        directory: urls.directory('http'),
       }),
     });
+    opened.push(urls.exchange({ http: http.url, binary: clients?.url }, connections.address));
     return running(options, { unfollow, transport, node, clients, http, releaseAll });
   } catch (error) {
     await releaseAll();

@@ -16,6 +16,7 @@ import { encodeBatch, type KvOperation } from '../commands.ts';
 import { KvError } from '../errors.ts';
 import type { KvEntry } from '../scan.ts';
 import { readAnswer, type WriteResult } from '../write-result.ts';
+import { discoverNodes } from './node-discovery.ts';
 import {
   BINARY_CHANNEL,
   type BinaryRequest,
@@ -58,6 +59,8 @@ export interface BinaryClientOptions {
 export interface OpenBinaryClientOptions extends Omit<BinaryClientOptions, 'nodes' | 'transport'> {
   /** Each node's `--binary` URL by name, such as `{ n1: 'ws://127.0.0.1:7301' }`. */
   readonly nodes: Readonly<Record<NodeId, string>>;
+  /** Whether to connect to members that `nodes` does not list. @default true */
+  readonly discover?: boolean;
   /** The token's name plus a suffix that is unique to this client: `importer/3`. */
   readonly name: string;
   /** The secret for that name in the nodes' token files. */
@@ -88,7 +91,7 @@ interface ScanCallOptions extends ReadCallOptions {
 
 /** Starts connecting and returns immediately; calls wait for a connection. */
 export function openBinaryClient(options: OpenBinaryClientOptions): BinaryClient {
-  const { nodes, name, token, ca, ...rest } = options;
+  const { nodes, name, token, ca, discover = true, ...rest } = options;
   const { clock, random } = options;
   const transport = openClientTransport({
     self: name,
@@ -98,9 +101,11 @@ export function openBinaryClient(options: OpenBinaryClientOptions): BinaryClient
     ...(clock && { clock }),
     ...(random && { random }),
   });
-  return new BinaryClient({ ...rest, nodes: Object.keys(nodes), transport }, () =>
+  const client = new BinaryClient({ ...rest, nodes: Object.keys(nodes), transport }, () =>
     transport.close(),
   );
+  if (discover) discoverNodes(transport, nodes, (usable) => client.useNodes(usable));
+  return client;
 }
 
 export class BinaryClient implements AsyncDisposable {
@@ -145,6 +150,11 @@ export class BinaryClient implements AsyncDisposable {
   /** The number of retried requests. */
   get retries(): number {
     return this.#calls.retries;
+  }
+
+  /** Replaces the nodes that get requests. The transport must be able to reach them. */
+  useNodes(nodes: readonly NodeId[]): void {
+    this.#calls.failover.setServers(nodes);
   }
 
   /** The value and version under `key`, or `undefined`. */

@@ -63,7 +63,11 @@ export async function* scanNode(
   prefix: string,
   signal: AbortSignal,
 ): AsyncGenerator<SourceRecord, void, undefined> {
-  await using client = new KvClient({ endpoints: [url], timeoutMs: CALL_WITHIN_MS });
+  await using client = new KvClient({
+    endpoints: [url],
+    discover: false,
+    timeoutMs: CALL_WITHIN_MS,
+  });
   const options = { prefix, consistency: 'stale', pageSize: PAGE_RECORDS, signal } as const;
   for await (const { key, value } of client.scan(options)) {
     yield { key: text(key), value: text(value) };
