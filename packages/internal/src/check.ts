@@ -67,7 +67,7 @@ export function checkOptions<Options>(
     throw new TypeError(`${who} takes its options as an object, got ${show(given)}`);
   }
   for (const name in given) {
-    if (given[name] === undefined || names.includes(name)) continue;
+    if (given[name] === undefined || Object.hasOwn(known, name)) continue;
     throw new TypeError(`${who} has no option '${name}'; its options are ${names.join(', ')}`);
   }
   // Read each option once, because a getter could return another value the second time.
