@@ -6,7 +6,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { ROOT } from '../setup/workspace.mjs';
 
-if (process.argv[2] === 'prepack' || isDependencyOfNpmProject()) {
+if (isPacking() || isDependencyOfNpmProject()) {
   // `npm pack` in a fresh clone.
   if (!existsSync(join(ROOT, 'node_modules/rolldown'))) {
     const { install } = await import('../setup/install.mjs');
@@ -14,6 +14,13 @@ if (process.argv[2] === 'prepack' || isDependencyOfNpmProject()) {
   }
   const { buildKit } = await import('./kit.mjs');
   await buildKit();
+}
+
+/** npm also runs `prepack` as the pre-script of `npm run pack`, which packs other packages. */
+function isPacking() {
+  const { npm_execpath: program = '', npm_command: command = '' } = process.env;
+  const isPreScript = basename(program).startsWith('np') && command.startsWith('run');
+  return process.argv[2] === 'prepack' && !isPreScript;
 }
 
 function isDependencyOfNpmProject() {
