@@ -7,7 +7,11 @@
 import type { Clock, Timer } from '@ds/clock';
 import type { Channel, Transport, Unsubscribe } from '@ds/transport';
 import type { KvNode } from './kv-node.ts';
-import { DIRECTORY_CHANNEL, decodeDirectory, type MemberDirectory } from './member-directory.ts';
+import {
+  DIRECTORY_CHANNEL,
+  decodeDirectoryMessage,
+  type MemberDirectory,
+} from './member-directory.ts';
 
 type Message = readonly [http: string, binary: string, wantsReply: boolean];
 
@@ -52,28 +56,34 @@ export class ClientUrls {
     };
   }
 
-  /** Sends the directory and its changes to binary clients until the returned function is called. */
+  /**
+   * Sends the directory and its changes to subscribed binary clients until the returned function is
+   * called. Other clients get nothing, because they may expect only responses.
+   */
   announce(clients: Transport, clock: Clock): Unsubscribe {
-    const channel = clients.channel(DIRECTORY_CHANNEL, decodeDirectory);
+    const channel = clients.channel(DIRECTORY_CHANNEL, decodeDirectoryMessage);
+    const subscribers = new Set<string>();
     const outdated = new Set<string>();
     let latest = '';
     let timer: Timer | undefined;
     const poll = (): void => {
       const directory = this.directory('binary');
       const text = JSON.stringify(directory);
-      if (text !== latest) for (const client of clients.peers()) outdated.add(client);
+      if (text !== latest) for (const client of subscribers) outdated.add(client);
       latest = text;
       for (const client of outdated) {
         if (channel.send(client, directory) !== 'saturated') outdated.delete(client);
       }
       timer?.cancel();
-      const [client] = clients.peers();
-      if (client !== undefined) timer = clock.setTimer(POLL_INTERVAL_MS, poll);
+      if (subscribers.size > 0) timer = clock.setTimer(POLL_INTERVAL_MS, poll);
     };
-    const unsubscribe = clients.onPeer(({ kind, peer }) => {
-      if (kind !== 'up') return;
-      outdated.add(peer);
+    channel.onMessage((client) => {
+      subscribers.add(client);
+      outdated.add(client);
       poll();
+    });
+    const unsubscribe = clients.onPeer(({ kind, peer }) => {
+      if (kind === 'down') subscribers.delete(peer);
     });
     return () => {
       unsubscribe();

@@ -23,8 +23,10 @@ export function isDirectory(plain: unknown): plain is MemberDirectory {
   );
 }
 
-export function decodeDirectory(plain: unknown): MemberDirectory {
-  if (!isDirectory(plain)) throw new TypeError('malformed member directory');
+/** A client sends `'subscribe'` once per connection; the node then sends directories. */
+export function decodeDirectoryMessage(plain: unknown): MemberDirectory | 'subscribe' {
+  if (plain !== 'subscribe' && !isDirectory(plain))
+    throw new TypeError('malformed member directory');
   return plain;
 }
 

@@ -6,7 +6,7 @@
  * same cluster as the first node that reported one.
  */
 import type { ClientTransport } from '@ds/transport-ws';
-import { DIRECTORY_CHANNEL, decodeDirectory, mayDial } from '../member-directory.ts';
+import { DIRECTORY_CHANNEL, decodeDirectoryMessage, mayDial } from '../member-directory.ts';
 
 /** Keeps `transport` connected to the members until it closes, and reports the usable ones. */
 export function discoverNodes(
@@ -19,12 +19,14 @@ export function discoverNodes(
   let followed: number | undefined;
   let latestIndex = -1;
   const report = (): void => onChange([...Object.keys(given), ...verified]);
+  const channel = transport.channel(DIRECTORY_CHANNEL, decodeDirectoryMessage);
   transport.onPeer(({ kind, peer }) => {
-    if (kind === 'down' && verified.delete(peer)) report();
+    if (kind === 'up') channel.send(peer, 'subscribe');
+    else if (verified.delete(peer)) report();
   });
-  const channel = transport.channel(DIRECTORY_CHANNEL, decodeDirectory);
-  channel.onMessage((from, { cluster, index, members }) => {
-    if (cluster === 0) return;
+  channel.onMessage((from, message) => {
+    if (message === 'subscribe' || message.cluster === 0) return;
+    const { cluster, index, members } = message;
     followed ??= cluster;
     if (cluster !== followed) return;
     if (dialled.has(from)) verified.add(from);
