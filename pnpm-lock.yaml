@@ -707,6 +707,40 @@ importers:
         specifier: 8.23.1
         version: 8.23.1
 
+  packages/kv:
+    dependencies:
+      '@ds/clock':
+        specifier: workspace:*
+        version: link:../clock
+      '@ds/storage':
+        specifier: workspace:*
+        version: link:../storage
+      '@ds/transport':
+        specifier: workspace:*
+        version: link:../transport
+    devDependencies:
+      '@ds/internal':
+        specifier: workspace:*
+        version: link:../internal
+      '@ds/sim':
+        specifier: workspace:*
+        version: link:../sim
+      '@ds/storage-btree':
+        specifier: workspace:*
+        version: link:../storage-btree
+      '@ds/storage-lsm':
+        specifier: workspace:*
+        version: link:../storage-lsm
+      '@ds/transport-ws':
+        specifier: workspace:*
+        version: link:../transport-ws
+      '@types/pg':
+        specifier: 8.23.1
+        version: 8.23.1
+      pg:
+        specifier: 8.23.1
+        version: 8.23.1
+
   packages/migrate:
     dependencies:
       '@ds/clock':

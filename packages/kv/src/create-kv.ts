@@ -1,0 +1,176 @@
+/** The part of a `Kv` that all topologies share: validation, defaults, abort and close. */
+import {
+  signal as abortSignal,
+  argument,
+  checkOptions,
+  object,
+  offAbort,
+  onAbort,
+} from '@ds/internal';
+import type { CheckedWrite, KvBackend, ReadCall, WriteCall } from './backend.ts';
+import { closed } from './errors.ts';
+import type { Change, Kv, Page, Version, WatchOptions, WriteOptions } from './kv.ts';
+import {
+  BATCH_OPTIONS,
+  checkBatch,
+  checkBounds,
+  checkGuarantees,
+  checkKey,
+  checkOneKey,
+  checkPrefix,
+  checkWrite,
+  readCall,
+  unsupported,
+  WRITE_OPTIONS,
+  writeCall,
+} from './validate.ts';
+
+const NO_OPTIONS = {};
+
+/**
+ * Builds a `Kv` on a backend. Enforces rules 1 and 13, and the scopes of rules 4 and 5. Methods
+ * reject and never throw. The result is a plain object, which `Object.assign` may extend.
+ */
+export function createKv(backend: KvBackend): Kv {
+  argument(
+    'createKv: the backend',
+    backend,
+    object<KvBackend>('a KvBackend', 'get', 'range', 'write', 'close'),
+  );
+  const guarantees = checkGuarantees(backend.guarantees);
+  if (guarantees.watch && typeof backend.watch !== 'function') {
+    throw new TypeError('createKv: a backend that declares watch must implement watch()');
+  }
+  const isPerKey = guarantees.atomic === 'key';
+  const defaultRead = Object.freeze(readCall(guarantees, NO_OPTIONS));
+  const defaultWrite = Object.freeze(writeCall(guarantees, NO_OPTIONS, BATCH_OPTIONS));
+  const watches = new Set<AbortController>();
+  let isClosed = false;
+  let closing: Promise<void> | undefined;
+
+  function admit(signal: AbortSignal | undefined): void {
+    if (isClosed) throw closed();
+    if (signal?.aborted) throw signal.reason;
+  }
+
+  function write(writes: readonly CheckedWrite[], call: WriteCall): Promise<Version> {
+    if (isPerKey) {
+      checkOneKey(writes[0]!.key, writes);
+      checkOneKey(writes[0]!.key, call.fence);
+    }
+    admit(call.signal);
+    return backend.write(writes, call);
+  }
+
+  function writeOne(type: 'put' | 'delete', key: unknown, value: unknown, options: WriteOptions) {
+    try {
+      const call =
+        options === NO_OPTIONS ? defaultWrite : writeCall(guarantees, options, WRITE_OPTIONS);
+      return write([checkWrite(guarantees, type, key, value, options)], call);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  /** A range without keys still checks its fence and bookmark, by a read of one key. */
+  async function emptyPage(call: ReadCall): Promise<Page> {
+    if (call.fence.length > 0 || call.bookmark) {
+      await backend.get(call.fence[0]?.key ?? Uint8Array.of(0), call);
+    }
+    return { entries: [], more: false };
+  }
+
+  async function* changes(
+    start: () => { prefix: Uint8Array; signal: AbortSignal | undefined },
+    stop: AbortController,
+  ): AsyncGenerator<Change> {
+    const { prefix, signal } = start();
+    admit(signal);
+    const abort = () => stop.abort(signal?.reason);
+    if (signal) onAbort(signal, abort);
+    watches.add(stop);
+    try {
+      for await (const change of backend.watch!(prefix, stop.signal)) {
+        if (stop.signal.aborted) break;
+        yield change;
+        if (stop.signal.aborted) break;
+      }
+    } catch (error) {
+      // After an abort, a backend may either return or throw.
+      if (!stop.signal.aborted) throw error;
+    } finally {
+      watches.delete(stop);
+      if (signal) offAbort(signal, abort);
+      stop.abort();
+    }
+    if (signal?.aborted) throw signal.reason;
+  }
+
+  function close(): Promise<void> {
+    isClosed = true;
+    closing ??= (async () => {
+      for (const stop of watches) stop.abort(closed());
+      await backend.close();
+    })();
+    return closing;
+  }
+
+  return {
+    guarantees,
+    get(input, options) {
+      try {
+        const key = checkKey(guarantees, input);
+        const call = options === undefined ? defaultRead : readCall(guarantees, options);
+        if (isPerKey) checkOneKey(key, call.fence);
+        admit(call.signal);
+        return backend.get(key, call);
+      } catch (error) {
+        return Promise.reject(error);
+      }
+    },
+    async range(bounds = {}, options = NO_OPTIONS) {
+      const page = checkBounds(guarantees, bounds);
+      const call = readCall(guarantees, options);
+      if (isPerKey) checkOneKey(undefined, call.fence);
+      admit(call.signal);
+      return page ? backend.range(page, call) : emptyPage(call);
+    },
+    put: (key, value, options = NO_OPTIONS) => writeOne('put', key, value, options),
+    async delete(key, options = NO_OPTIONS) {
+      await writeOne('delete', key, undefined, options);
+    },
+    async batch(writes, options = NO_OPTIONS) {
+      return write(checkBatch(guarantees, writes), writeCall(guarantees, options, BATCH_OPTIONS));
+    },
+    watch(input, options) {
+      // The arguments are copied now, but an error is thrown by the first `next()`.
+      let start: Parameters<typeof changes>[0];
+      try {
+        const prefix = checkPrefix(guarantees, input);
+        const { signal } = checkOptions<WatchOptions>('watch', options, { signal: abortSignal });
+        if (!guarantees.watch) throw unsupported('watch', 'poll with range()');
+        start = () => ({ prefix, signal });
+      } catch (error) {
+        start = () => {
+          throw error;
+        };
+      }
+      return {
+        [Symbol.asyncIterator]() {
+          const stop = new AbortController();
+          const iterator = changes(start, stop);
+          return {
+            next: () => iterator.next(),
+            // A generator queues `return` behind a waiting `next`, so abort that one first.
+            return() {
+              stop.abort();
+              return iterator.return(undefined);
+            },
+          };
+        },
+      };
+    },
+    close,
+    [Symbol.asyncDispose]: close,
+  };
+}
