@@ -5,10 +5,10 @@
  * ```
  * apps        anything below; never another app
  * kits        anything below but apps and other kits
- * mechanisms  ports, the journal, and values
+ * mechanisms  ports, upper ports and values
  * drivers     ports and values; sim: ports
  * values      ports; only the types of transport and storage
- * journal     ports; drivers must not import it
+ * upper ports ports; drivers must not import them
  * ports       clock: nothing; transport and storage: clock
  * bundled     nothing; anything may import it, since the build inlines it
  * ```
@@ -20,7 +20,7 @@ import { type Fault, fault, type Source } from './sources.ts';
 
 export type Layer =
   | 'port'
-  | 'journal'
+  | 'upper-port'
   | 'value'
   | 'driver'
   | 'mechanism'
@@ -50,8 +50,8 @@ export function mayImport(from: Member, to: Member): Verdict {
   if (from.layer === 'port') return to.name === '@ds/clock' ? 'yes' : 'no';
   if (to.layer === 'kit') return 'no';
   if (from.layer === 'kit') return 'yes';
-  if (from.layer === 'journal') return to.layer === 'port' ? 'yes' : 'no';
-  if (to.layer === 'journal') return from.layer === 'mechanism' ? 'yes' : 'no';
+  if (from.layer === 'upper-port') return to.layer === 'port' ? 'yes' : 'no';
+  if (to.layer === 'upper-port') return from.layer === 'mechanism' ? 'yes' : 'no';
   if (from.layer === 'value') {
     if (to.layer !== 'port') return 'no';
     return to.name === '@ds/clock' ? 'yes' : 'types';

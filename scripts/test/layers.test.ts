@@ -18,7 +18,7 @@ describe('imports follow the layers in', () => {
 describe('a layer violation is detected', () => {
   const NAMES = ['clock', 'transport', 'storage', 'crdt', 'resilience', 'sim', 'storage-lsm'];
   NAMES.push(
-    'journal',
+    'upper-port',
     'transport-ws',
     'raft',
     'gossip',
@@ -35,7 +35,7 @@ describe('a layer violation is detected', () => {
   });
   const kit = [
     ...['clock', 'transport', 'storage'].map((name) => member(name, 'port')),
-    member('journal', 'journal'),
+    member('journal', 'upper-port'),
     ...['crdt', 'resilience'].map((name) => member(name, 'value')),
     ...['sim', 'storage-lsm', 'transport-ws'].map((name) => member(name, 'driver')),
     ...['raft', 'gossip'].map((name) => member(name, 'mechanism')),
