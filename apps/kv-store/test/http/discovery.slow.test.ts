@@ -3,8 +3,9 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Failover } from '@ds/raft';
+import { openClientTransport } from '@ds/transport-ws';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { openBinaryClient } from '../../src/binary/client.ts';
+import { BinaryClient, openBinaryClient } from '../../src/binary/client.ts';
 import { KvClient } from '../../src/client.ts';
 import { EndpointDiscovery } from '../../src/endpoint-discovery.ts';
 import { listen } from '../../src/http.ts';
@@ -53,6 +54,13 @@ it('both clients keep working after every original member is replaced', async ()
     expect(setServers).toHaveBeenCalledWith([old.url, next.url]);
     expect(useNodes).toHaveBeenCalledWith(['n1', 'n2']);
   }, 15_000);
+
+  // A client that does not subscribe gets nothing but responses.
+  const transport = openClientTransport({ self: 'app/2', nodes: { n1: old.binaryUrl! }, token });
+  await new BinaryClient({ nodes: ['n1'], transport, timeoutMs: 15_000 }).get(Buffer.from('a'));
+  expect(transport.status().dropped.noChannel).toBe(0);
+  await transport.close();
+
   await http.changeMember('n1', 'removed');
   await old.close();
 
@@ -64,7 +72,7 @@ it('both clients keep working after every original member is replaced', async ()
 
   // Another cluster at the discovered address gets no writes.
   await next.close({ transfer: false });
-  const stranger = await start('n2x', '--http', new URL(next.url).host);
+  const foreign = await start('n2x', '--http', new URL(next.url).host);
   const verify = vi.spyOn(EndpointDiscovery.prototype, 'verify');
   onTestFinished(() => verify.mockRestore());
   const controller = new AbortController();
@@ -72,7 +80,7 @@ it('both clients keep working after every original member is replaced', async ()
   await vi.waitFor(() => expect(verify.mock.calls.length).toBeGreaterThan(2), 10_000);
   controller.abort();
   expect(await write).toBe(controller.signal.reason);
-  await using other = new KvClient({ ...common, endpoints: [stranger.url] });
+  await using other = new KvClient({ ...common, endpoints: [foreign.url] });
   expect(await other.get('d')).toBeUndefined();
 }, 60_000);
 
