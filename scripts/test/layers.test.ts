@@ -18,7 +18,7 @@ describe('imports follow the layers in', () => {
 describe('a layer violation is detected', () => {
   const NAMES = ['clock', 'transport', 'storage', 'crdt', 'resilience', 'sim', 'storage-lsm'];
   NAMES.push(
-    'upper-port',
+    'journal',
     'transport-ws',
     'raft',
     'gossip',
