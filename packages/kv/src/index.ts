@@ -10,6 +10,7 @@ export {
 export { Bookmark, type Position } from './bookmark.ts';
 export { createKv } from './create-kv.ts';
 export { KvError, type KvErrorCode, type KvErrorOptions } from './errors.ts';
+export { expectGuarantees, type Needs } from './expect-guarantees.ts';
 export type {
   Ack,
   BatchOptions,
@@ -30,3 +31,13 @@ export type {
   WriteOptions,
   Written,
 } from './kv.ts';
+export { scan } from './scan.ts';
+export {
+  type OpenKvOptions,
+  openKv,
+  type SingleNodeKv,
+  type SingleNodeStatus,
+} from './single-node/open-kv.ts';
+export { type UpdateOptions, update } from './update.ts';
+export { type Codec, codecKv, jsonKv, textKv } from './views.ts';
+export { type KeyChange, WatchHub, type WatchHubOptions } from './watch-hub.ts';

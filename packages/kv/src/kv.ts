@@ -143,7 +143,7 @@ export type Change<V = Uint8Array, K = Uint8Array> =
   | { readonly type: 'reset' };
 
 /** The type of written values: a store of bytes also accepts strings. */
-export type Written<V> = [V] extends [Uint8Array] ? Input : V;
+export type Written<V> = [V] extends [Uint8Array] ? V | Input : V;
 
 export interface Kv<V = Uint8Array, K = Uint8Array> extends AsyncDisposable {
   readonly guarantees: Guarantees;

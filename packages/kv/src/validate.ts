@@ -9,6 +9,7 @@ import {
   checkOptions,
   flag,
   integer,
+  object,
   oneOf,
   required,
   show,
@@ -36,6 +37,7 @@ import type {
   Condition,
   Consistency,
   Guarantees,
+  Kv,
   ReadOptions,
   Version,
   Write,
@@ -47,7 +49,7 @@ const CALL: Names = { bookmark: true, fence: true, signal: true };
 export const READ_OPTIONS: Names = { ...CALL, consistency: true };
 export const BATCH_OPTIONS: Names = { ...CALL, ack: true };
 export const WRITE_OPTIONS: Names = { ...BATCH_OPTIONS, if: true, replaces: true };
-const BOUNDS: Names = {
+export const BOUNDS: Names = {
   gt: true,
   gte: true,
   lt: true,
@@ -80,6 +82,7 @@ export const conflictPolicy: Validator<Guarantees['conflicts']> = oneOf(
   'merge',
   'siblings',
 );
+export const anyKv: Validator<Kv> = object<Kv>('a Kv', 'get', 'range', 'put', 'batch');
 const writeType = oneOf('put', 'delete', 'check');
 const pageLimit = integer(1, MAX_PAGE_ENTRIES);
 

@@ -1,8 +1,67 @@
+import { systemClock } from '@ds/clock';
 import { sweepValidation } from '@ds/internal/sweep';
+import { MemoryStore } from '@ds/storage/memory';
 import * as exported from '../../src/index.ts';
+
+const open = () => exported.openKv({ store: new MemoryStore() });
+const close = (kv: exported.Kv) => kv.close();
+const call = () => ({
+  bookmark: new exported.Bookmark(),
+  fence: [],
+  signal: new AbortController().signal,
+});
+const read = () => ({ ...call(), consistency: 'stale' });
+const write = () => ({ ...call(), ack: 'one' });
+const methods = {
+  get: { args: () => ['a', read()] },
+  range: { args: () => [{ prefix: 'a', gt: 'a', lte: 'b', limit: 2, reverse: true }, read()] },
+  put: { args: () => ['a', 'one', write()] },
+  delete: { args: () => ['b', { ...write(), if: 'absent' }] },
+  batch: { args: () => [[{ type: 'put', key: 'a', value: 'one' }], write()] },
+};
+const random = () => 0.5;
 
 sweepValidation(exported, {
   KvError: 'constructed only by stores',
-  Bookmark: { args: () => [''] },
-  createKv: 'takes a backend of any shape; see create-kv.test.ts',
+  Bookmark: {
+    args: () => [''],
+    methods: {
+      merge: { args: () => [new exported.Bookmark()] },
+      positions: { args: () => ['store'] },
+      advance: { args: () => ['store', 'n1', { epoch: 1, position: 2 }], anyKey: ['2'] },
+    },
+  },
+  createKv: {
+    anyKey: ['0'],
+    args: async () => {
+      const { guarantees, get, range, watch, close } = await open();
+      return [{ guarantees, get, range, write: async () => '1', watch, close }];
+    },
+  },
+  openKv: {
+    args: () => [{ store: new MemoryStore(), timeoutMs: 1000, clock: systemClock, random }],
+    close,
+    methods,
+  },
+  textKv: { args: async () => [await open()], anyKey: ['0'], close, methods },
+  jsonKv: { args: async () => [await open()], anyKey: ['0'], close },
+  codecKv: {
+    args: async () => [await open(), { encode: String, decode: String }],
+    anyKey: ['0', '1'],
+    close,
+  },
+  update: {
+    args: async () => [await open(), 'a', () => 'one', { ...read(), ...write(), timeoutMs: 9 }],
+    anyKey: ['0'],
+  },
+  scan: {
+    call: (...args: Parameters<typeof exported.scan>) => exported.scan(...args).next(),
+    args: async () => [await open(), { prefix: 'a', limit: 2 }, read()],
+    anyKey: ['0'],
+  },
+  expectGuarantees: {
+    args: async () => [await open(), { reads: ['stale'], conflicts: 'none', maxKeyBytes: 9 }],
+    anyKey: ['0'],
+  },
+  WatchHub: { args: () => [{ list: () => ({ entries: [], more: false }), maxBufferedBytes: 9 }] },
 });

@@ -1,0 +1,173 @@
+/**
+ * A `Kv` on one node, over any storage engine.
+ *
+ * A version is a sequence number and an incarnation, which is drawn at random on each open.
+ * Versions therefore do not recur even after the engine is restored from a backup.
+ */
+import { type Clock, systemClock } from '@ds/clock';
+import { callable, checkOptions, integer, object, required } from '@ds/internal';
+import type { KeyValueStore } from '@ds/storage';
+import type { ReadCall } from '../backend.ts';
+import type { Bookmark } from '../bookmark.ts';
+import { createKv } from '../create-kv.ts';
+import { fenced, KvError } from '../errors.ts';
+import type { Guarantees, Kv } from '../kv.ts';
+import { WatchHub } from '../watch-hub.ts';
+import {
+  decodeHeader,
+  encodeHeader,
+  foreignData,
+  HEADER_KEY,
+  type Header,
+  STAMP_BYTES,
+  versionOf,
+} from './format.ts';
+import { GroupCommit } from './group-commit.ts';
+import { engineError, readEntry, readPage } from './reads.ts';
+
+export interface OpenKvOptions {
+  /** An engine that is empty or was written by `openKv`. Closing the `Kv` leaves it open. */
+  readonly store: KeyValueStore;
+  /** How long one sync may take before the waiting writes are rejected. @default 30000 */
+  readonly timeoutMs?: number | undefined;
+  /** @default systemClock */
+  readonly clock?: Clock | undefined;
+  /** The source of the store id and the incarnation. @default Math.random */
+  readonly random?: (() => number) | undefined;
+}
+
+export interface SingleNodeStatus {
+  /** `'failed'` after an engine failure: reads continue, and writes reject with `KV_FAILED`. */
+  readonly state: 'open' | 'failed' | 'closed';
+  /** The number of writes since the store was created. */
+  readonly sequence: number;
+  /** The number of groups synced since it was opened. */
+  readonly commits: number;
+  /** The number of writes that wait for the next group. */
+  readonly queued: number;
+}
+
+export interface SingleNodeKv extends Kv {
+  status(): SingleNodeStatus;
+}
+
+const SOURCE = '';
+/** Two stores on one engine would each evaluate conditions without the other's pending writes. */
+const enginesInUse = new WeakSet<KeyValueStore>();
+
+/** @throws {KvError} `KV_REJECTED` if the engine holds other data or is in use by another `Kv` */
+export async function openKv(options: OpenKvOptions): Promise<SingleNodeKv> {
+  const {
+    store,
+    timeoutMs = 30_000,
+    clock = systemClock,
+    random = Math.random,
+  } = checkOptions('openKv', options, {
+    store: required(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write', 'snapshot')),
+    timeoutMs: integer(1, 2 ** 31 - 1),
+    clock: object<Clock>('a Clock', 'setTimer'),
+    random: callable,
+  });
+  const guarantees = guaranteesOn(store);
+  const draw = (): number =>
+    Math.floor(random() * 2 ** 24) * 2 ** 24 + Math.floor(random() * 2 ** 24);
+  const incarnation = draw();
+  const header = await claim(store, draw());
+  const id = `kv-${header.id.toString(36)}`;
+  const hub: WatchHub = new WatchHub({ list: (page) => readPage(log.reader, page) });
+  const log: GroupCommit = new GroupCommit({ store, header, incarnation, hub, clock, timeoutMs });
+  let isClosed = false;
+
+  function checkBookmark(bookmark: Bookmark): void {
+    const seen = bookmark.positions(id).get(SOURCE);
+    if (seen === undefined || (seen.epoch === 0 && seen.position <= log.sequence)) return;
+    const message = `the bookmark has seen write ${seen.position}, but the store ends at ${log.sequence}, as after restoring a backup; start a new session`;
+    throw new KvError('KV_INVALID_BOOKMARK', message);
+  }
+
+  function beginRead({ fence, bookmark }: ReadCall): void {
+    if (bookmark) checkBookmark(bookmark);
+    for (const { key, version } of fence) {
+      const current = readEntry(log.reader, key)?.version;
+      if (current !== version) throw fenced(key, current);
+    }
+    bookmark?.advance(id, SOURCE, { epoch: 0, position: log.sequence });
+  }
+
+  const kv = createKv({
+    guarantees,
+    async get(key, call) {
+      beginRead(call);
+      return readEntry(log.reader, key);
+    },
+    async range(page, call) {
+      beginRead(call);
+      return readPage(log.reader, page);
+    },
+    async write(writes, call) {
+      const { bookmark } = call;
+      if (bookmark) checkBookmark(bookmark);
+      // Binds the bookmark to this store now, so that advancing it cannot fail after the write.
+      bookmark?.advance(id, SOURCE, { epoch: 0, position: 0 });
+      const position = await log.submit(writes, call);
+      bookmark?.advance(id, SOURCE, { epoch: 0, position });
+      return versionOf(position, incarnation);
+    },
+    watch: (prefix, signal) => hub.watch(prefix, signal),
+    async close() {
+      isClosed = true;
+      await log.close();
+      enginesInUse.delete(store);
+    },
+  });
+  const status = (): SingleNodeStatus => ({
+    state: isClosed ? 'closed' : log.failure ? 'failed' : 'open',
+    sequence: log.sequence,
+    commits: log.commits,
+    queued: log.queued,
+  });
+  return Object.assign(kv, { status });
+}
+
+function guaranteesOn({ maxKeyBytes, maxValueBytes }: KeyValueStore): Guarantees {
+  if (!(maxKeyBytes >= 32 && maxValueBytes >= 32)) {
+    throw new RangeError(
+      `openKv: the engine must accept keys and values of 32 bytes, got limits of ${maxKeyBytes} and ${maxValueBytes}`,
+    );
+  }
+  return {
+    reads: ['linearizable', 'session', 'stale'],
+    acks: ['quorum', 'all', 'one'],
+    atomic: 'store',
+    conflicts: 'none',
+    conditions: true,
+    watch: true,
+    maxKeyBytes: Math.min(1024, maxKeyBytes - 1),
+    maxBatchBytes: Math.min(1024 * 1024, maxValueBytes - STAMP_BYTES),
+    maxBatchWrites: 1000,
+  };
+}
+
+/** Reserves the engine, and reads or creates its header. */
+async function claim(store: KeyValueStore, newId: number): Promise<Header> {
+  if (enginesInUse.has(store)) {
+    throw new KvError(
+      'KV_REJECTED',
+      'the engine is in use by another Kv; share that one, or close it first',
+    );
+  }
+  enginesInUse.add(store);
+  try {
+    const stored = store.get(HEADER_KEY);
+    if (!stored && [...store.range({ limit: 1 })].length > 0) throw foreignData();
+    const header = stored ? decodeHeader(stored) : { id: newId, sequence: 0 };
+    // Written on every open: after a process crash, the engine may show writes that are not synced.
+    await store.write([{ type: 'put', key: HEADER_KEY, value: encodeHeader(header) }], {
+      durable: true,
+    });
+    return header;
+  } catch (error) {
+    enginesInUse.delete(store);
+    throw engineError(error);
+  }
+}

@@ -1,0 +1,106 @@
+/** Read-modify-write that is correct on every topology. */
+import { type Clock, sleep, systemClock } from '@ds/clock';
+import {
+  signal as abortSignal,
+  argument,
+  callable,
+  checkOptions,
+  number,
+  object,
+  validator,
+} from '@ds/internal';
+import { toBytes } from './bytes.ts';
+import { KvError } from './errors.ts';
+import type { BatchOptions, Input, Kv, ReadOptions, WriteOptions, Written } from './kv.ts';
+import { ackLevel, anyKv, consistencyLevel, unsupported } from './validate.ts';
+
+export interface UpdateOptions extends ReadOptions, BatchOptions {
+  /** How long to retry conflicts before rejecting with `KV_CONFLICT`. @default 30000 */
+  readonly timeoutMs?: number | undefined;
+  /** @default systemClock */
+  readonly clock?: Clock | undefined;
+  /** The source of backoff jitter. @default Math.random */
+  readonly random?: (() => number) | undefined;
+}
+
+const MAX_BACKOFF_MS = 250;
+const checkedByStore = /* @__PURE__ */ validator('any value', () => true);
+
+/**
+ * Replaces the value of `key` with the result of `change`, and returns that result. `undefined`
+ * deletes the key. `change` receives the current value and the list of all concurrent values, which
+ * is empty for an absent key. It may run several times, but at most one result is applied.
+ *
+ * Under conflicts `'none'` this is a compare-and-set loop with jittered exponential backoff. Under
+ * `'siblings'` and `'merge'` the write replaces exactly the values read.
+ *
+ * @throws {KvError} `KV_UNSUPPORTED` under `'last-wins'`; `KV_UNCERTAIN` if the change was applied
+ *   either once or not at all
+ */
+export async function update<V, K, R extends Written<V> | undefined = Written<V> | undefined>(
+  kv: Kv<V, K>,
+  key: Input,
+  change: (value: V | undefined, siblings: readonly V[]) => R | PromiseLike<R>,
+  options?: UpdateOptions,
+): Promise<R> {
+  argument('update: the store', kv, anyKv);
+  argument('update: change', change, callable);
+  const {
+    timeoutMs = 30_000,
+    clock = systemClock,
+    random = Math.random,
+    consistency,
+    ack,
+    ...call
+  } = checkOptions<UpdateOptions>('update', options, {
+    timeoutMs: number(0),
+    clock: object<Clock>('a Clock', 'monotonic', 'setTimer'),
+    random: callable,
+    consistency: consistencyLevel,
+    ack: ackLevel,
+    bookmark: checkedByStore,
+    fence: checkedByStore,
+    signal: abortSignal,
+  });
+  const { conflicts, conditions } = kv.guarantees;
+  const isOrdered = conflicts === 'none';
+  if (conflicts === 'last-wins' || (isOrdered && !conditions)) {
+    throw unsupported(
+      'update(), which would lose concurrent changes',
+      'use put(), or a store with conditions, siblings or merge',
+    );
+  }
+  const ownKey = typeof key === 'string' ? key : toBytes('the key', key);
+  const deadline = clock.monotonic() + timeoutMs;
+
+  for (let attempt = 0; ; attempt += 1) {
+    const entry = await kv.get(ownKey, { ...call, consistency });
+    const next = await change(entry?.value, entry ? (entry.siblings ?? [entry.value]) : []);
+    if (next === undefined && entry === undefined) return next;
+    const guard: WriteOptions = isOrdered
+      ? { if: entry ? { version: entry.version } : 'absent' }
+      : { replaces: entry?.version };
+    const write = (): Promise<unknown> =>
+      next === undefined
+        ? kv.delete(ownKey, { ...call, ack, ...guard })
+        : kv.put(ownKey, next as Written<V>, { ...call, ack, ...guard });
+    try {
+      await write();
+      return next;
+    } catch (error) {
+      if (hasCode(error, 'KV_UNCERTAIN') && isOrdered && entry) {
+        // A version never recurs, so at most one of the two writes applies. 'absent' can recur.
+        // If the second write fails, even by a conflict, the outcome of the first stays unknown.
+        await write().catch(() => Promise.reject(error));
+        return next;
+      }
+      if (!hasCode(error, 'KV_CONFLICT') || clock.monotonic() >= deadline) throw error;
+    }
+    if (attempt > 0)
+      await sleep(clock, random() * Math.min(2 ** attempt, MAX_BACKOFF_MS), call.signal);
+  }
+}
+
+function hasCode(error: unknown, code: KvError['code']): boolean {
+  return error instanceof KvError && error.code === code;
+}

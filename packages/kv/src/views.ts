@@ -1,0 +1,127 @@
+/** Typed views of a `Kv`. Keys are strings. Closing a view closes the store. */
+import { argument, jsonText, object, text } from '@ds/internal';
+import { showKey } from './bytes.ts';
+import { KvError } from './errors.ts';
+import type { Change, Entry, Input, Kv, Write } from './kv.ts';
+import { anyKv } from './validate.ts';
+
+export interface Codec<V> {
+  encode(value: V): Input;
+  decode(bytes: Uint8Array): V;
+}
+
+const utf8 = /* @__PURE__ */ new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
+/** Values are strings, stored as UTF-8. */
+export function textKv(kv: Kv): Kv<string, string> {
+  return view('textKv', kv, {
+    encode: (value) => argument('the value', value, text),
+    decode: (bytes) => utf8.decode(bytes),
+  });
+}
+
+/**
+ * Values are JSON data, stored as JSON text. A value that JSON would alter, such as a `Date` or
+ * `NaN`, is a `TypeError`. `T` is not checked at run time; use {@link codecKv} with a schema for that.
+ */
+export function jsonKv<T = unknown>(kv: Kv): Kv<T, string> {
+  return view<T>('jsonKv', kv, {
+    encode: (value) => jsonText('the value', value),
+    decode: (bytes) => JSON.parse(utf8.decode(bytes)),
+  });
+}
+
+/** Values pass through `codec`. An exception in the codec becomes `KV_INVALID_VALUE`. */
+export function codecKv<V>(kv: Kv, codec: Codec<V>): Kv<V, string> {
+  argument('codecKv: the codec', codec, object<Codec<V>>('an object', 'encode', 'decode'));
+  return view<V>('codecKv', kv, {
+    encode(value) {
+      try {
+        return codec.encode(value);
+      } catch (cause) {
+        const message =
+          'the codec failed to encode the value, so nothing was written; see the cause';
+        throw new KvError('KV_INVALID_VALUE', message, { cause });
+      }
+    },
+    decode: (bytes) => codec.decode(bytes),
+  });
+}
+
+function view<V>(who: string, kv: Kv, { encode, decode }: Codec<V>): Kv<V, string> {
+  argument(`${who}: the store`, kv, anyKv);
+
+  function decodeEntry({ key, value, version, siblings }: Entry): Entry<V, string> {
+    try {
+      const entry = { key: utf8.decode(key), value: decode(value), version };
+      return siblings ? { ...entry, siblings: siblings.map(decode) } : entry;
+    } catch (cause) {
+      throw undecodable(key, version, cause);
+    }
+  }
+
+  function decodeChange(change: Change): Change<V, string> {
+    if (change.type === 'put') return { type: 'put', ...decodeEntry(change) };
+    if (change.type !== 'delete') return change;
+    try {
+      return { type: 'delete', key: utf8.decode(change.key) };
+    } catch (cause) {
+      throw undecodable(change.key, undefined, cause);
+    }
+  }
+
+  const encodeWrite = (write: Write<unknown>): Write =>
+    write?.type === 'put' ? { ...write, value: encode(write.value as V) } : write;
+
+  return {
+    guarantees: kv.guarantees,
+    async get(key, options) {
+      const entry = await kv.get(key, options);
+      return entry && decodeEntry(entry);
+    },
+    async range(bounds, options) {
+      const { entries, more } = await kv.range(bounds, options);
+      return { entries: entries.map(decodeEntry), more };
+    },
+    put: async (key, value, options) => kv.put(key, encode(value as V), options),
+    delete: (key, options) => kv.delete(key, options),
+    // The store reports a batch that is not an array.
+    batch: async (writes, options) =>
+      kv.batch(Array.isArray(writes) ? writes.map(encodeWrite) : (writes as Write[]), options),
+    watch: (prefix, options) => mapChanges(kv.watch(prefix, options), decodeChange),
+    close: () => kv.close(),
+    [Symbol.asyncDispose]: () => kv.close(),
+  };
+}
+
+/** Not a generator, because `return` must reach the source while a `next` is waiting. */
+function mapChanges<T>(
+  source: AsyncIterable<Change>,
+  map: (change: Change) => T,
+): AsyncIterable<T> {
+  return {
+    [Symbol.asyncIterator]() {
+      const iterator = source[Symbol.asyncIterator]();
+      return {
+        async next() {
+          const step = await iterator.next();
+          try {
+            return step.done ? step : { done: false, value: map(step.value) };
+          } catch (error) {
+            await iterator.return?.();
+            throw error;
+          }
+        },
+        async return() {
+          await iterator.return?.();
+          return { done: true, value: undefined };
+        },
+      };
+    },
+  };
+}
+
+function undecodable(key: Uint8Array, version: string | undefined, cause: unknown): KvError {
+  const message = `cannot decode the entry of key ${showKey(key)}; read it without the view, or overwrite it`;
+  return new KvError('KV_INVALID_VALUE', message, { key, version, cause });
+}
