@@ -26,6 +26,17 @@ export {
   type Strength,
   strengthOf,
 } from './checkers/history-quality.ts';
+export { checkKv, type KvCheckOptions, type KvResult, type KvViolation } from './checkers/kv.ts';
+export {
+  type KvBounds,
+  type KvEntry,
+  type KvGuarantees,
+  type KvInput,
+  type KvOutput,
+  type KvWrite,
+  type RecordableKv,
+  recordKv,
+} from './checkers/kv-history.ts';
 export {
   checkLinearizability,
   type LinearizabilityOptions,

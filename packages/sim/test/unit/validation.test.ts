@@ -25,6 +25,18 @@ const OBSERVED = [
   { atMs: 5, node: 'a', state: 'new' },
   { atMs: 5, node: 'b', state: 'new' },
 ];
+const KV_GUARANTEES: sim.KvGuarantees = {
+  reads: ['linearizable'],
+  acks: ['all'],
+  atomic: 'store',
+  conflicts: 'none',
+};
+const KV_READ: sim.Operation<sim.KvInput, sim.KvOutput> = {
+  input: { kind: 'get', key: 'k', consistency: 'linearizable' },
+  output: { entries: [] },
+  callAt: 0,
+  returnAt: 1,
+};
 const floor = { minOperations: 1, minContention: 0, maxAmbiguousShare: 1 };
 const limits = { maxBytes: 1_000_000, maxSteps: 1_000 };
 /** Yields to the event loop, so that a timeout can abort a huge seed count. */
@@ -59,6 +71,11 @@ sweepValidation(sim, {
     args: () => [{ quietAtMs: 0, withinMs: 1, nodes: ['a', 'b'], minStates: 1 }],
     call: (options) => sim.checkConvergence(OBSERVED, options),
   },
+  checkKv: {
+    args: () => [{ settledFrom: 1, floor, ...limits }],
+    call: (options) => sim.checkKv([KV_READ], KV_GUARANTEES, options),
+  },
+  recordKv: 'takes a store of any shape; see check-kv.test.ts',
   checkLinearizability: judging(
     (history, options) => sim.checkLinearizability(sim.registerModel(), history, options),
     { partition: true, floor, ...limits },
