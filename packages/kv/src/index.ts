@@ -31,6 +31,14 @@ export type {
   WriteOptions,
   Written,
 } from './kv.ts';
+export {
+  type ConnectKvOptions,
+  connectKv,
+  createRemoteKv,
+  type RemoteKv,
+  type RemoteKvOptions,
+} from './remote/connect-kv.ts';
+export { type KvServer, type ServeKvOptions, serveKv } from './remote/serve-kv.ts';
 export { scan } from './scan.ts';
 export {
   type OpenKvOptions,

@@ -1,6 +1,7 @@
 import { systemClock } from '@ds/clock';
 import { sweepValidation } from '@ds/internal/sweep';
 import { MemoryStore } from '@ds/storage/memory';
+import { MemoryNetwork } from '@ds/transport/memory';
 import * as exported from '../../src/index.ts';
 
 const open = () => exported.openKv({ store: new MemoryStore() });
@@ -20,8 +21,26 @@ const methods = {
   batch: { args: () => [[{ type: 'put', key: 'a', value: 'one' }], write()] },
 };
 const random = () => 0.5;
+const endpoint = (network: MemoryNetwork, self: string) => {
+  return { transport: network.join(self), name: 'kv', clock: systemClock, random };
+};
+const client = async () => {
+  const network = new MemoryNetwork();
+  exported.serveKv(await open(), endpoint(network, 'a'));
+  return { ...endpoint(network, 'b'), servers: ['a'], timeoutMs: 1000 };
+};
 
 sweepValidation(exported, {
+  serveKv: {
+    args: async () => [await open(), endpoint(new MemoryNetwork(), 'a')],
+    anyKey: ['0'],
+    close: (server: exported.KvServer) => server.close(),
+  },
+  connectKv: { args: async () => [{ ...(await client()), signal: call().signal }], close },
+  createRemoteKv: {
+    args: async () => [{ ...(await client()), guarantees: (await open()).guarantees }],
+    close,
+  },
   KvError: 'constructed only by stores',
   Bookmark: {
     args: () => [''],

@@ -1,0 +1,251 @@
+/**
+ * Sends a client's calls to one server, and moves on to the next when that fails.
+ *
+ * A server must answer a hello before it gets a call, so that an unresponsive one is skipped while
+ * the outcome of a write is still known.
+ *
+ * Invariant: a write is sent again only if the previous attempt is known to have had no effect.
+ * Cost: one round trip per call, plus one per connection.
+ */
+import { type Clock, sleep } from '@ds/clock';
+import { eitherSignal, orAborted } from '@ds/internal';
+import { type NodeId, Requests, type Transport, TransportError } from '@ds/transport';
+import { Bookmark } from '../bookmark.ts';
+import { KvError } from '../errors.ts';
+import { randomId } from './options.ts';
+import {
+  decodeError,
+  decodeRequest,
+  decodeResponse,
+  decodeWelcome,
+  HELLO,
+  PROTOCOL_VERSION,
+  type Request,
+  type Response,
+  type Welcome,
+} from './protocol.ts';
+
+export interface FailoverOptions {
+  readonly transport: Transport;
+  readonly name: string;
+  readonly clock: Clock;
+  readonly random: () => number;
+  readonly timeoutMs: number;
+  readonly servers: () => readonly NodeId[];
+  /** Throws `KV_REJECTED` for a server that must not be used. */
+  readonly verify: (server: NodeId, welcome: Welcome) => void;
+}
+
+export interface RemoteCall<T> {
+  readonly isWrite: boolean;
+  readonly signal: AbortSignal | undefined;
+  readonly bookmark: Bookmark | undefined;
+  /** Called once per attempt. */
+  request(session: string): Request;
+  decode(body: unknown, server: NodeId): T;
+}
+
+const MAX_HELLO_MS = 2_000;
+const MAX_BACKOFF_MS = 250;
+/** Store errors after which another server may succeed. The call had no effect. */
+const SERVER_FAULTS: ReadonlySet<string> = new Set(['KV_UNAVAILABLE', 'KV_FAILED', 'KV_CORRUPT']);
+const NOT_EXECUTED: ReadonlySet<string> = new Set([
+  'REQUEST_UNREACHABLE',
+  'REQUEST_SATURATED',
+  'REQUEST_REFUSED',
+]);
+
+export class Failover {
+  readonly #options: FailoverOptions;
+  readonly #requests: Requests<Request, Response>;
+  readonly #client: string;
+  readonly #welcomes = new Map<NodeId, Welcome>();
+  readonly #hellos = new Map<NodeId, Promise<Welcome>>();
+  readonly #closing = new AbortController();
+  readonly #unsubscribe: () => void;
+  #server: NodeId;
+  #failovers = 0;
+
+  constructor(options: FailoverOptions) {
+    const { transport, name, clock, random, servers } = options;
+    this.#options = options;
+    this.#client = randomId(random);
+    this.#server = servers()[0]!;
+    const codecs = { decodeRequest, decodeResponse };
+    this.#requests = new Requests({ transport, name, clock, random, ...codecs });
+    this.#unsubscribe = transport.onPeer(({ peer }) => this.#welcomes.delete(peer));
+  }
+
+  status(): { server: NodeId; failovers: number; pending: number } {
+    const { pending } = this.#requests.status();
+    return { server: this.#server, failovers: this.#failovers, pending };
+  }
+
+  /** Resolves with the welcome of the first server that answers. */
+  connect(signal: AbortSignal | undefined): Promise<Welcome> {
+    return this.#retry(signal, async (_server, welcome) => welcome);
+  }
+
+  call<T>(call: RemoteCall<T>): Promise<T> {
+    return this.#retry(call.signal, (server, { session }, leftMs) => {
+      // A read leaves time for other servers. A write cannot be repeated, so it may use all of it.
+      const { timeoutMs, servers } = this.#options;
+      const shareMs = call.isWrite ? leftMs : timeoutMs / Math.min(servers().length, 3);
+      return this.send(server, call, session, Math.min(leftMs, shareMs));
+    });
+  }
+
+  /** One attempt. Transport errors that allow a retry are thrown unchanged. */
+  async send<T>(
+    server: NodeId,
+    call: RemoteCall<T>,
+    session: string,
+    timeoutMs: number,
+  ): Promise<T> {
+    const { isWrite, signal, bookmark } = call;
+    signal?.throwIfAborted();
+    let response: Response;
+    try {
+      const options = signal === undefined ? { timeoutMs } : { timeoutMs, signal };
+      response = await this.#requests.request(server, call.request(session), options);
+      if (response[0]) {
+        const result = call.decode(response[1], server);
+        if (response[2] !== null) bookmark?.merge(new Bookmark(response[2]));
+        return result;
+      }
+    } catch (error) {
+      throw this.#explain(server, call, error);
+    }
+    throw decodeError(response[1], isWrite ? 'KV_UNCERTAIN' : 'KV_UNAVAILABLE');
+  }
+
+  /** Moves on from `server`, to `hint` if that is a known server. */
+  skip(server: NodeId, hint?: NodeId): void {
+    this.#welcomes.delete(server);
+    // A concurrent call may have moved on already.
+    if (this.#server !== server) return;
+    const servers = this.#options.servers();
+    const isHinted = hint !== undefined && hint !== server && servers.includes(hint);
+    const next = isHinted ? hint : servers[(servers.indexOf(server) + 1) % servers.length];
+    this.#server = next ?? server;
+    if (this.#server !== server) this.#failovers += 1;
+  }
+
+  /** Waits for an exponentially growing time with jitter. */
+  backOff(round: number, signal: AbortSignal | undefined, maxMs: number = MAX_BACKOFF_MS): Promise<void> {
+    const { clock, random } = this.#options;
+    const delayMs = Math.min(10 * 2 ** round, MAX_BACKOFF_MS) * (0.5 + random() / 2);
+    return sleep(clock, Math.min(delayMs, maxMs), eitherSignal(signal, this.#closing.signal));
+  }
+
+  close(): void {
+    this.#closing.abort(new KvError('KV_CLOSED', 'the client was closed'));
+    this.#unsubscribe();
+    this.#requests.close();
+  }
+
+  async #retry<T>(
+    signal: AbortSignal | undefined,
+    attempt: (server: NodeId, welcome: Welcome, leftMs: number) => Promise<T>,
+  ): Promise<T> {
+    const { clock, timeoutMs, servers } = this.#options;
+    let startMs = clock.monotonic();
+    const deadlineMs = startMs + timeoutMs;
+    /** Servers whose store has failed this call. Each has already waited for its own timeout. */
+    let failed: Set<NodeId> | undefined;
+    let storeError: KvError | undefined;
+    for (let attempts = 1; ; attempts += 1) {
+      const server = this.#server;
+      let isGreeted = false;
+      let cause: unknown = storeError;
+      try {
+        if (!failed?.has(server)) {
+          let welcome = this.#welcomes.get(server);
+          if (welcome === undefined) {
+            welcome = await orAborted(this.#hello(server), signal);
+            startMs = clock.monotonic();
+          }
+          isGreeted = true;
+          if (startMs < deadlineMs) return await attempt(server, welcome, deadlineMs - startMs);
+        }
+        this.skip(server);
+      } catch (error) {
+        if (signal?.aborted) throw error;
+        cause = error;
+        if (error instanceof KvError) {
+          const isFault = SERVER_FAULTS.has(error.code) || !isGreeted;
+          if (isFault || error.code === 'KV_UNCERTAIN') this.skip(server, error.leaderHint);
+          if (!isFault || error.code === 'KV_CLOSED') throw error;
+          storeError = error;
+          failed = (failed ?? new Set()).add(server);
+          // Another attempt as long as this one would time out, and leave the outcome unknown.
+          const isLate = clock.monotonic() - startMs >= deadlineMs - clock.monotonic();
+          if (isLate || servers().every((each) => failed?.has(each))) throw error;
+        } else if (!(error instanceof TransportError)) {
+          throw error;
+        } else if (error.code !== 'REQUEST_SATURATED') {
+          this.skip(server);
+        }
+      }
+      const rounds = attempts / servers().length;
+      const leftMs = deadlineMs - clock.monotonic();
+      if (Number.isInteger(rounds) && leftMs > 0) await this.backOff(rounds, signal, leftMs);
+      startMs = clock.monotonic();
+      if (startMs >= deadlineMs) throw storeError ?? this.#unavailable(cause);
+    }
+  }
+
+  /** Concurrent calls share one hello. */
+  #hello(server: NodeId): Promise<Welcome> {
+    const known = this.#hellos.get(server);
+    if (known !== undefined) return known;
+    const { timeoutMs, servers, verify } = this.#options;
+    const call: RemoteCall<Welcome> = {
+      ...{ isWrite: false, signal: undefined, bookmark: undefined },
+      request: () => [HELLO, PROTOCOL_VERSION, this.#client],
+      decode: decodeWelcome,
+    };
+    const helloMs = Math.min(MAX_HELLO_MS, timeoutMs / (servers().length + 1));
+    const hello = this.send(server, call, '', helloMs)
+      .then((welcome) => {
+        verify(server, welcome);
+        this.#welcomes.set(server, welcome);
+        return welcome;
+      })
+      .finally(() => this.#hellos.delete(server));
+    this.#hellos.set(server, hello);
+    return hello;
+  }
+
+  /** Classifies a failure to get a valid response. */
+  #explain(server: NodeId, { isWrite, signal }: RemoteCall<unknown>, cause: unknown): unknown {
+    const code = cause instanceof TransportError ? cause.code : '';
+    if (code === 'TRANSPORT_MESSAGE_TOO_LARGE') {
+      const message =
+        'the call, with its conditions and fences, does not fit in one message; split it, or ' +
+        'raise the maxMessageBytes of the transport';
+      return new KvError('KV_TOO_LARGE', message, { cause });
+    }
+    if (NOT_EXECUTED.has(code)) return cause;
+    const why = cause instanceof Error ? cause.message : String(cause);
+    if (isWrite) {
+      const message = `the write sent to '${server}' may have been applied: ${why}; read before retrying`;
+      return new KvError('KV_UNCERTAIN', message, { cause });
+    }
+    if (signal?.aborted) return signal.reason;
+    if (code === 'TRANSPORT_CLOSED') {
+      return new KvError('KV_CLOSED', 'the client or its transport was closed', { cause });
+    }
+    if (code === 'REQUEST_TIMED_OUT' || code === 'REQUEST_INTERRUPTED') return cause;
+    return new KvError('KV_CORRUPT', `'${server}' sent an invalid response: ${why}`, { cause });
+  }
+
+  #unavailable(cause: unknown): KvError {
+    const { servers, timeoutMs, name } = this.#options;
+    const why = cause instanceof Error ? ` (${cause.message})` : '';
+    const message =
+      `none of the servers ${servers().join(', ')} answered within ${timeoutMs} ms${why}; ` +
+      `check that they are reachable and call serveKv with the name '${name}'`;
+    return new KvError('KV_UNAVAILABLE', message, { cause });
+  }
+}

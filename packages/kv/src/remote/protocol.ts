@@ -1,0 +1,303 @@
+/**
+ * Messages between `connectKv` and `serveKv`; docs/remote.md lists their fields.
+ *
+ * Messages are arrays, which are smaller and faster to encode than objects. Decoders validate the
+ * shape of every field; the served `Kv` then applies its own limits. The first two fields of a
+ * hello, and the error response, keep their layout in all protocol versions.
+ */
+import { KvError, type KvErrorCode } from '../errors.ts';
+import type { Ack, Change, Condition, Consistency, Entry, Guarantees, Write } from '../kv.ts';
+
+export const PROTOCOL_VERSION = 1;
+export const DEFAULT_CHANNEL = 'kv';
+/** The part of a message that is reserved for a bookmark and the RPC frame. */
+export const ENVELOPE_BYTES = 4_608;
+export const MIN_MESSAGE_BYTES = 16_384;
+
+export const HELLO = 0;
+export const GET = 1;
+export const RANGE = 2;
+export const WRITE = 3;
+export const POLL = 4;
+export const UNWATCH = 5;
+
+type Bytes = Uint8Array;
+export type WireFence = readonly [key: Bytes, version: string];
+type WireCondition = null | 'exists' | 'absent' | readonly [version: string];
+export type WireWrite = readonly [
+  type: Write['type'],
+  key: Bytes,
+  value: Bytes | null,
+  condition: WireCondition,
+  replaces: string | null,
+];
+type Call<Level> = [level: Level, fence: readonly WireFence[], bookmark: string | null];
+
+export type HelloRequest = readonly [kind: typeof HELLO, version: number, client: string];
+export type GetRequest = readonly [
+  kind: typeof GET,
+  ...Call<Consistency>,
+  maxMessageBytes: number,
+  key: Bytes,
+];
+export type RangeRequest = readonly [
+  kind: typeof RANGE,
+  ...Call<Consistency>,
+  maxMessageBytes: number,
+  gte: Bytes,
+  lt: Bytes | null,
+  limit: number,
+  reverse: boolean,
+];
+export type WriteRequest = readonly [
+  kind: typeof WRITE,
+  ...Call<Ack>,
+  session: string,
+  sequence: number,
+  writes: readonly WireWrite[],
+];
+export type PollRequest = readonly [
+  kind: typeof POLL,
+  watch: string,
+  page: number,
+  prefix: Bytes,
+  maxMessageBytes: number,
+  waitMs: number,
+];
+export type Request =
+  | HelloRequest
+  | GetRequest
+  | RangeRequest
+  | WriteRequest
+  | PollRequest
+  | readonly [kind: typeof UNWATCH, watch: string];
+
+type WireError = readonly [
+  code: string,
+  message: string,
+  key: Bytes | null,
+  version: string | null,
+  index: number | null,
+  leaderHint: string | null,
+];
+export type Response =
+  | readonly [ok: true, body: unknown, bookmark: string | null]
+  | readonly [ok: false, error: WireError];
+
+type Check = (value: unknown) => boolean;
+
+const isBytes: Check = (value) => value instanceof Uint8Array;
+const isText: Check = (value) => typeof value === 'string';
+const isId: Check = (value) => typeof value === 'string' && value.length <= 64;
+const isFlag: Check = (value) => typeof value === 'boolean';
+const isCount: Check = (value) => Number.isSafeInteger(value) && (value as number) >= 0;
+const isMessageSize: Check = (value) => isCount(value) && (value as number) >= MIN_MESSAGE_BYTES;
+const anything: Check = () => true;
+
+function oneOf(...allowed: readonly unknown[]): Check {
+  return (value) => allowed.includes(value);
+}
+
+function orNull(check: Check): Check {
+  return (value) => value === null || check(value);
+}
+
+function listOf(check: Check): Check {
+  return (value) => Array.isArray(value) && value.every(check);
+}
+
+function tuple(...checks: readonly Check[]): Check {
+  return (value) => {
+    if (!Array.isArray(value) || value.length !== checks.length) return false;
+    for (let i = 0; i < checks.length; i += 1) if (!checks[i]!(value[i])) return false;
+    return true;
+  };
+}
+
+function either(...checks: readonly Check[]): Check {
+  return (value) => checks.some((check) => check(value));
+}
+
+const isConsistency = oneOf('linearizable', 'quorum', 'session', 'stale');
+const isAck = oneOf('one', 'quorum', 'all');
+const CALL = [listOf(tuple(isBytes, isText)), orNull(isText)];
+const isCondition = either(oneOf('exists', 'absent'), tuple(isText));
+const isWrite = either(
+  tuple(oneOf('put'), isBytes, isBytes, orNull(isCondition), orNull(isText)),
+  tuple(oneOf('delete'), isBytes, oneOf(null), orNull(isCondition), orNull(isText)),
+  tuple(oneOf('check'), isBytes, oneOf(null), isCondition, oneOf(null)),
+);
+const BOUNDS = [isBytes, orNull(isBytes), isCount, isFlag];
+/** By request kind. */
+const REQUESTS: readonly Check[] = [
+  tuple(anything, isCount, isId),
+  tuple(anything, isConsistency, ...CALL, isMessageSize, isBytes),
+  tuple(anything, isConsistency, ...CALL, isMessageSize, ...BOUNDS),
+  tuple(anything, isAck, ...CALL, isId, isCount, listOf(isWrite)),
+  tuple(anything, isId, isCount, isBytes, isMessageSize, isCount),
+  tuple(anything, isId),
+];
+const isResponse = either(
+  tuple(oneOf(true), anything, orNull(isText)),
+  tuple(
+    oneOf(false),
+    tuple(isText, isText, orNull(isBytes), orNull(isText), orNull(isCount), orNull(isText)),
+  ),
+);
+const isEntry = tuple(isBytes, isBytes, isText, orNull(listOf(isBytes)));
+const isPage = tuple(listOf(isEntry), isFlag);
+const isChanges = listOf(either(isEntry, isBytes, oneOf('current', 'reset')));
+const isWelcome = tuple(
+  isId,
+  isMessageSize,
+  tuple(
+    ...[listOf(isConsistency), listOf(isAck), oneOf('store', 'shard', 'key')],
+    ...[oneOf('none', 'last-wins', 'merge', 'siblings'), isFlag, isFlag, isCount, isCount, isCount],
+  ),
+);
+
+function checked<T>(what: string, plain: unknown, check: Check | undefined): T {
+  if (check?.(plain)) return plain as T;
+  throw new TypeError(`malformed ${what}`);
+}
+
+export function decodeRequest(plain: unknown): Request {
+  const [kind, version] = checked<unknown[]>('request', plain, Array.isArray);
+  // The other fields of a foreign version are unknown, but it must get a clear error.
+  if (kind === HELLO && version !== PROTOCOL_VERSION && isCount(version)) {
+    return [HELLO, version as number, ''];
+  }
+  return checked('request', plain, isCount(kind) ? REQUESTS[kind as number] : undefined);
+}
+
+export function decodeResponse(plain: unknown): Response {
+  return checked('response', plain, isResponse);
+}
+
+/** The response to a hello. */
+export interface Welcome {
+  readonly session: string;
+  readonly maxMessageBytes: number;
+  readonly guarantees: Guarantees;
+}
+
+export function encodeWelcome({ session, maxMessageBytes, guarantees }: Welcome): unknown {
+  const { reads, acks, atomic, conflicts, conditions, watch } = guarantees;
+  const limits = [guarantees.maxKeyBytes, guarantees.maxBatchBytes, guarantees.maxBatchWrites];
+  return [session, maxMessageBytes, [reads, acks, atomic, conflicts, conditions, watch, ...limits]];
+}
+
+export function decodeWelcome(plain: unknown): Welcome {
+  type Wire = [string, number, unknown[]];
+  const [session, maxMessageBytes, fields] = checked<Wire>('welcome', plain, isWelcome);
+  const [reads, acks, atomic, conflicts, conditions, watch, ...limits] = fields;
+  const [maxKeyBytes, maxBatchBytes, maxBatchWrites] = limits;
+  const guarantees = {
+    ...{ reads, acks, atomic, conflicts, conditions, watch },
+    ...{ maxKeyBytes, maxBatchBytes, maxBatchWrites },
+  };
+  return { session, maxMessageBytes, guarantees: guarantees as Guarantees };
+}
+
+export function encodeWrite(write: {
+  readonly type: Write['type'];
+  readonly key: Bytes;
+  readonly value?: Bytes | undefined;
+  readonly if?: Condition | undefined;
+  readonly replaces?: string | undefined;
+}): WireWrite {
+  const { type, key, value = null, if: given = null, replaces = null } = write;
+  const condition =
+    given === null || typeof given === 'string' ? given : ([given.version] as const);
+  return [type, key, value, condition, replaces];
+}
+
+export function decodeWrite([type, key, value, condition, replaces]: WireWrite): Write {
+  const write: Record<string, unknown> = value === null ? { type, key } : { type, key, value };
+  if (condition !== null) {
+    write.if = typeof condition === 'string' ? condition : { version: condition[0] };
+  }
+  if (replaces !== null) write.replaces = replaces;
+  return write as Write;
+}
+
+type WireEntry = readonly [Bytes, Bytes, string, readonly Bytes[] | null];
+
+export function encodeEntry({ key, value, version, siblings }: Entry): WireEntry {
+  return [key, value, version, siblings ?? null];
+}
+
+function entryOf([key, value, version, siblings]: WireEntry): Entry {
+  return siblings === null ? { key, value, version } : { key, value, version, siblings };
+}
+
+export function decodeFound(plain: unknown): Entry | undefined {
+  return plain === null ? undefined : entryOf(checked('entry', plain, isEntry));
+}
+
+export function decodePage(plain: unknown): { entries: Entry[]; more: boolean } {
+  const [entries, more] = checked<[WireEntry[], boolean]>('page', plain, isPage);
+  return { entries: entries.map(entryOf), more };
+}
+
+export function decodeVersion(plain: unknown): string {
+  return checked('version', plain, isText);
+}
+
+export function encodeChange(change: Change): unknown {
+  if (change.type === 'put') return encodeEntry(change);
+  return change.type === 'delete' ? change.key : change.type;
+}
+
+/** `undefined` if the server no longer has the watch. */
+export function decodeChanges(plain: unknown): Change[] | undefined {
+  if (plain === null) return undefined;
+  type Wire = WireEntry | Bytes | 'current' | 'reset';
+  return checked<Wire[]>('changes', plain, isChanges).map((change) => {
+    if (typeof change === 'string') return { type: change };
+    if (change instanceof Uint8Array) return { type: 'delete', key: change };
+    return { type: 'put', ...entryOf(change) };
+  });
+}
+
+export function entryTooLarge(key: Bytes | undefined, bytes: number, room: number): KvError {
+  const message =
+    `an entry of ${bytes} bytes exceeds the ${room} bytes that fit in one message; ` +
+    'raise the maxMessageBytes of the transport';
+  return new KvError('KV_TOO_LARGE', message, { key });
+}
+
+/** The codes that a client passes on. */
+const CODES: ReadonlySet<string> = new Set<KvErrorCode>([
+  ...(['KV_UNSUPPORTED', 'KV_CONFLICT', 'KV_FENCED', 'KV_UNCERTAIN', 'KV_UNAVAILABLE'] as const),
+  ...(['KV_TOO_LARGE', 'KV_INVALID_BOOKMARK', 'KV_INVALID_VALUE', 'KV_REJECTED'] as const),
+  ...(['KV_CORRUPT', 'KV_FAILED'] as const),
+]);
+
+export function encodeError(error: unknown): Response {
+  const message = (error instanceof Error ? error.message : String(error))
+    .slice(0, 1_000)
+    .toWellFormed();
+  if (error instanceof KvError) {
+    const { code, key = null, version = null, index = null, leaderHint = null } = error;
+    return [false, [code, message, key, version, index, leaderHint]];
+  }
+  const code =
+    error instanceof RangeError ? 'RangeError' : error instanceof TypeError ? 'TypeError' : 'Error';
+  return [false, [code, message, null, null, null, null]];
+}
+
+/** @param unknownCode replaces a code that says nothing about the outcome */
+export function decodeError(error: WireError, unknownCode: KvErrorCode): Error {
+  const [code, message, key, version, index, leaderHint] = error;
+  if (code === 'RangeError') return new RangeError(message);
+  if (code === 'TypeError') return new TypeError(message);
+  // The server's store is closed, but this client is not.
+  if (code === 'KV_CLOSED') return new KvError('KV_UNAVAILABLE', `on the server, ${message}`);
+  return new KvError(CODES.has(code) ? (code as KvErrorCode) : unknownCode, message, {
+    key: key ?? undefined,
+    version: version ?? undefined,
+    index: index ?? undefined,
+    leaderHint: leaderHint ?? undefined,
+  });
+}

@@ -1,0 +1,226 @@
+import { sleep } from '@ds/clock';
+import { ManualClock } from '@ds/clock/memory';
+import { MemoryStore } from '@ds/storage/memory';
+import { Requests, type Transport } from '@ds/transport';
+import { MemoryNetwork } from '@ds/transport/memory';
+import { describe, expect, it } from 'vitest';
+import {
+  type Change,
+  connectKv,
+  createRemoteKv,
+  type Kv,
+  KvError,
+  openKv,
+  scan,
+  serveKv,
+} from '../../src/index.ts';
+
+const text = (bytes: Uint8Array | undefined) => bytes && new TextDecoder().decode(bytes);
+const turn = () => new Promise((resolve) => setImmediate(resolve));
+
+/** Servers a and b of one store, and a client. `change` replaces methods of the store on a. */
+async function setUp(change: (store: Kv) => Partial<Kv> = () => ({}), maxMessageBytes = 2 ** 20) {
+  const clock = new ManualClock();
+  const network = new MemoryNetwork({ clock, maxMessageBytes });
+  const store = await openKv({ store: new MemoryStore() });
+  const [a, b] = [network.join('a'), network.join('b')];
+  const servers = {
+    a: serveKv({ ...store, ...change(store) }, { transport: a, clock }),
+    b: serveKv(store, { transport: b, clock }),
+  };
+  /** Advances the clock until `promise` settles. */
+  const run = async <T>(promise: Promise<T>): Promise<T> => {
+    let isSettled = false;
+    const settle = () => (isSettled = true);
+    promise.then(settle, settle);
+    while (!isSettled) {
+      await clock.advance(10);
+      await turn();
+    }
+    return promise;
+  };
+  const sent: unknown[] = [];
+  const { transport, resend } = recording(network.join('client'), sent);
+  const kv = await run(connectKv({ transport, servers: ['a', 'b'], clock, timeoutMs: 3_000 }));
+  return { clock, network, store, servers, a, b, kv, run, sent, resend };
+}
+
+/** Records outgoing frames, and can send one to server a again. */
+function recording(inner: Transport, sent: unknown[]) {
+  let resend = (_frame: unknown): unknown => undefined;
+  const transport: Transport = {
+    self: inner.self,
+    maxMessageBytes: inner.maxMessageBytes,
+    peers: () => inner.peers(),
+    onPeer: (listener) => inner.onPeer(listener),
+    status: () => inner.status(),
+    close: () => inner.close(),
+    channel(name, decode) {
+      const channel = inner.channel(name, decode);
+      const send = channel.send.bind(channel);
+      resend = (frame) => send('a', frame as never);
+      channel.send = (to, frame) => {
+        sent.push(frame);
+        return send(to, frame);
+      };
+      return channel;
+    },
+  };
+  return { transport, resend: (frame: unknown) => resend(frame) };
+}
+
+describe('failover', () => {
+  it('a write moves to the next server when the first is disconnected', async () => {
+    const { a, kv, run, store, clock } = await setUp();
+    await a.close();
+    await run(sleep(clock, 10));
+    const version = await run(kv.put('k', 'v'));
+    expect(await store.get('k')).toMatchObject({ version });
+    expect(kv.status()).toEqual({ server: 'b', failovers: 1, pending: 0 });
+  });
+
+  it('a write that a store rejects as unavailable is retried elsewhere', async () => {
+    const batch = () => Promise.reject(new KvError('KV_UNAVAILABLE', 'no quorum'));
+    const { kv, run, store } = await setUp(() => ({ batch }));
+    await run(kv.put('k', 'v'));
+    expect(text((await store.get('k'))?.value)).toBe('v');
+  });
+
+  it.each([
+    ['gets no response', () => new Promise<string>(() => {})],
+    ['fails without a code', () => Promise.reject(new Error('broken'))],
+  ])('a write that %s is uncertain, and is not repeated', async (_, batch) => {
+    const { kv, run, store } = await setUp(() => ({ batch }));
+    await expect(run(kv.put('k', 'v'))).rejects.toMatchObject({ code: 'KV_UNCERTAIN' });
+    expect(await store.get('k')).toBeUndefined();
+    await run(kv.put('k', 'next'));
+  });
+
+  it('an aborted write is uncertain, and an aborted read rejects with the reason', async () => {
+    const never = () => new Promise<never>(() => {});
+    const { kv } = await setUp(() => ({ batch: never, get: never }));
+    const stop = new AbortController();
+    const { signal } = stop;
+    const [read, write] = [kv.get('k', { signal }), kv.put('k', 'v', { signal })];
+    stop.abort('enough');
+    await expect(read).rejects.toBe('enough');
+    await expect(write).rejects.toMatchObject({ code: 'KV_UNCERTAIN', cause: 'enough' });
+  });
+
+  it('a read without a response is repeated on the next server', async () => {
+    const { kv, run, store } = await setUp(() => ({ get: () => new Promise(() => {}) }));
+    await store.put('k', 'v');
+    expect(text((await run(kv.get('k')))?.value)).toBe('v');
+  });
+
+  it('a write that reaches no server is unavailable, not uncertain', async () => {
+    const { a, servers, kv, run, clock } = await setUp();
+    await a.close();
+    servers.b.close();
+    await run(sleep(clock, 10));
+    await expect(run(kv.put('k', 'v'))).rejects.toMatchObject({ code: 'KV_UNAVAILABLE' });
+  });
+
+  it.each([false, true])('a duplicated write is not applied (restart: %s)', async (restarts) => {
+    const { a, servers, kv, run, store, sent, resend, clock } = await setUp();
+    await run(kv.put('k', 'old'));
+    const frame = sent.at(-1);
+    await store.put('k', 'new');
+    if (restarts) {
+      servers.a.close();
+      serveKv(store, { transport: a, clock });
+    }
+    expect(resend(frame)).toBe('queued');
+    await run(sleep(clock, 50));
+    expect(text((await store.get('k'))?.value)).toBe('new');
+  });
+
+  it('a server with weaker guarantees is rejected', async () => {
+    const { network, store, run, clock } = await setUp((store) => ({
+      guarantees: { ...store.guarantees, reads: ['stale'] },
+    }));
+    const { guarantees } = store;
+    const kv = createRemoteKv({ transport: network.join('c'), servers: ['a'], guarantees, clock });
+    await expect(run(kv.get('k'))).rejects.toMatchObject({ code: 'KV_REJECTED' });
+  });
+});
+
+describe('messages', () => {
+  it('pages and batch limits fit the transport', async () => {
+    const { kv, run, store } = await setUp(undefined, 16_384);
+    const { maxBatchBytes } = kv.guarantees;
+    for (const key of 'abc') await run(kv.put(key, new Uint8Array(maxBatchBytes - 1)));
+    expect(await run(kv.range())).toMatchObject({ entries: { length: 1 }, more: true });
+    const keys = async () => {
+      const found = [];
+      for await (const { key } of scan(kv)) found.push(text(key));
+      return found;
+    };
+    expect(await run(keys())).toEqual(['a', 'b', 'c']);
+    await store.put('large', new Uint8Array(20_000));
+    await expect(run(kv.get('large'))).rejects.toMatchObject({ code: 'KV_TOO_LARGE' });
+    const condition = { if: { version: 'x'.repeat(20_000) } };
+    await expect(run(kv.put('a', '', condition))).rejects.toMatchObject({ code: 'KV_TOO_LARGE' });
+  });
+
+  it('other protocol versions and malformed requests are rejected', async () => {
+    const { network, clock, run, store } = await setUp();
+    const same = (plain: unknown) => plain;
+    const codecs = { decodeRequest: same, decodeResponse: same };
+    const raw = new Requests({ transport: network.join('raw'), clock, name: 'kv', ...codecs });
+    const ask = (body: unknown) => run(raw.request('a', body, { timeoutMs: 500, wait: true }));
+    expect(await ask([0, 2, 'x', 'more'])).toEqual([
+      false,
+      expect.arrayContaining(['KV_REJECTED']),
+    ]);
+    const put = ['put', Uint8Array.of(1), null, null, null];
+    for (const body of [null, [], [9], ['length'], [3, 'quorum', [], null, 's', 0, [put]]]) {
+      await expect(ask(body)).rejects.toMatchObject({ remoteCode: 'REQUEST_MALFORMED' });
+    }
+    expect((await store.range()).entries).toEqual([]);
+  });
+});
+
+describe('watch', () => {
+  const label = (change: Change) => ('key' in change ? text(change.key) : change.type);
+
+  it('continues on another server with a reset, and frees its cursor', async () => {
+    const { a, kv, run, store, servers, clock } = await setUp();
+    await store.put('x', '1');
+    const changes = kv.watch('')[Symbol.asyncIterator]();
+    const next = async () => label((await run(changes.next())).value);
+    expect([await next(), await next()]).toEqual(['x', 'current']);
+    await a.close();
+    await store.batch([
+      { type: 'delete', key: 'x' },
+      { type: 'put', key: 'y', value: '2' },
+    ]);
+    expect([await next(), await next(), await next()]).toEqual(['reset', 'y', 'current']);
+    expect(servers.b.status().watches).toBe(1);
+    await changes.return?.();
+    await run(sleep(clock, 50));
+    expect(servers.b.status().watches).toBe(0);
+  });
+
+  it('leaves a server whose store is cut off from its peers', async () => {
+    const get = () => Promise.reject(new KvError('KV_UNAVAILABLE', 'no quorum'));
+    const { kv, run } = await setUp(() => ({ get }));
+    const changes = kv.watch('')[Symbol.asyncIterator]();
+    await run(changes.next());
+    expect((await run(changes.next())).value).toEqual({ type: 'reset' });
+    expect(kv.status().server).toBe('b');
+  });
+
+  it('reads at most two pages ahead of a slow consumer', async () => {
+    let produced = 0;
+    async function* watch(): AsyncGenerator<Change> {
+      for (; produced < 10_000; produced += 1) {
+        yield { type: 'put', key: Uint8Array.of(1), value: new Uint8Array(1_024), version: 'v' };
+      }
+    }
+    const { kv, run, clock } = await setUp(() => ({ watch }));
+    await run(kv.watch('')[Symbol.asyncIterator]().next());
+    await run(sleep(clock, 200));
+    expect(produced).toBeLessThanOrEqual(128);
+  });
+});
