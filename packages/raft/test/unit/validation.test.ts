@@ -5,6 +5,7 @@ import { MemoryNetwork } from '@ds/transport/memory';
 import { afterAll } from 'vitest';
 import * as coordination from '../../src/coordination.ts';
 import * as raft from '../../src/index.ts';
+import * as kv from '../../src/kv.ts';
 import { initialConfiguration } from '../../src/members/configuration.ts';
 import * as memory from '../../src/memory.ts';
 import * as server from '../../src/server.ts';
@@ -184,5 +185,17 @@ sweepValidation(server, {
       await node.close();
       return [{ ...replica(), fileSystem: options.fileSystem }];
     },
+  },
+});
+
+sweepValidation(kv, {
+  raftKvGuarantees: { args: () => [65_536, 'app/'] },
+  createRaftKv: {
+    args: async () => {
+      const machine = await coordination.openCoordinationMachine({ store: new MemoryStore() });
+      const options = { namespace: 'app/', timeoutMs: 100, clock: new ManualClock() };
+      return [{ node: leader, machine, transport: transport(), ...options }];
+    },
+    close: (store: { close(): Promise<void> }) => store.close(),
   },
 });
