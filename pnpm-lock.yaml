@@ -129,6 +129,12 @@ importers:
       '@ds/journal':
         specifier: workspace:*
         version: link:../../packages/journal
+      '@ds/kv':
+        specifier: workspace:*
+        version: link:../../packages/kv
+      '@ds/kv-store':
+        specifier: workspace:*
+        version: link:../kv-store
       '@ds/raft':
         specifier: workspace:*
         version: link:../../packages/raft
@@ -534,6 +540,9 @@ importers:
       '@ds/journal':
         specifier: workspace:*
         version: link:../journal
+      '@ds/kv':
+        specifier: workspace:*
+        version: link:../kv
       '@ds/raft':
         specifier: workspace:*
         version: link:../raft
@@ -777,6 +786,9 @@ importers:
       '@ds/clock':
         specifier: workspace:*
         version: link:../clock
+      '@ds/kv':
+        specifier: workspace:*
+        version: link:../kv
       '@ds/resilience':
         specifier: workspace:*
         version: link:../resilience

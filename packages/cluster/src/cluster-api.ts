@@ -24,6 +24,7 @@ import {
   renameOptions,
   validator,
 } from '@ds/internal';
+import type { Kv } from '@ds/kv';
 import { type RaftClient, RaftError } from '@ds/raft';
 import {
   type CoordinationCommand,
@@ -110,6 +111,7 @@ export abstract class ClusterApi implements ClusterClient {
   #hasWarnedOfLead = false;
   #lease: Promise<Lease> | undefined;
   #journal: ClusterJournal | undefined;
+  #kv: Kv | undefined;
   #closed: Promise<void> | undefined;
 
   constructor(parts: ClusterApiParts) {
@@ -132,6 +134,7 @@ export abstract class ClusterApi implements ClusterClient {
   /** Defined if it is the caller's turn. With a ticket, it first waits for some time. */
   protected abstract due(turn: Turn, signal: AbortSignal): Promise<Due | undefined>;
   protected abstract openJournal(clock: Clock): ClusterJournal;
+  protected abstract openKv(): Kv;
   /** Closes the underlying resources, after all locks are released. */
   protected abstract closeResources(): Promise<void>;
 
@@ -298,6 +301,20 @@ export abstract class ClusterApi implements ClusterClient {
     return this.#journal;
   }
 
+  /** Reopens the handle if the caller closed it, as for `journal`. */
+  get kv(): Kv {
+    if (this.#kv !== undefined) return this.#kv;
+    const kv = this.openKv();
+    const closeHandle = kv.close.bind(kv);
+    const close = (): Promise<void> => {
+      if (this.#kv === kv && !this.isClosed) this.#kv = undefined;
+      return closeHandle();
+    };
+    this.#kv = Object.assign(kv, { close, [Symbol.asyncDispose]: close });
+    if (this.isClosed) void close();
+    return kv;
+  }
+
   close(): Promise<void> {
     this.#closed ??= this.#close();
     return this.#closed;
@@ -322,6 +339,7 @@ export abstract class ClusterApi implements ClusterClient {
     const message = `still pending ${this.#stopTimeoutMs / 1_000} s after the cluster was closed`;
     this.#abandon.abort(new ClusterError('CLUSTER_CLOSED', message));
     await this.#lease?.then((lease) => lease.release()).catch(() => {});
+    await this.#kv?.close();
     client.close();
     await journal;
     await this.closeResources();

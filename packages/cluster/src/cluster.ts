@@ -1,6 +1,7 @@
 /** The public interfaces of cluster members and clients. */
 import type { HashRing } from '@ds/hashring';
 import type { ReplicatedJournal } from '@ds/journal/machine';
+import type { Kv } from '@ds/kv';
 import type { RaftRole, RaftStatus } from '@ds/raft';
 import type { Transport } from '@ds/transport';
 
@@ -181,6 +182,11 @@ export interface ClusterClient extends AsyncDisposable {
 
   /** Closed together with the cluster. */
   readonly journal: ClusterJournal;
+  /**
+   * The cluster as a `Kv` of `@ds/kv`. Its keys are separate from the locks and from the keys of
+   * `get` and `put`. Closed together with the cluster.
+   */
+  readonly kv: Kv;
 
   /** Releases this process's locks and resources; other members continue. Idempotent. */
   close(): Promise<void>;

@@ -8,8 +8,10 @@
 import { type Clock, sleep } from '@ds/clock';
 import type { HashRing } from '@ds/hashring';
 import { argument, checkOptions, eitherSignal, name } from '@ds/internal';
+import { type Kv, type KvServer, serveKv } from '@ds/kv';
 import { RaftClient, type RaftNode } from '@ds/raft';
 import type { CoordinationMachine } from '@ds/raft/coordination';
+import { createRaftKv } from '@ds/raft/kv';
 import type { Transport } from '@ds/transport';
 import { writeBackup } from './backup-format.ts';
 import type {
@@ -29,7 +31,7 @@ import { type Due, LockQueues, type Turn } from './lock-queues.ts';
 import { MemberChanges } from './member-changes.ts';
 import { announceMembers } from './member-discovery.ts';
 import { ReadServer } from './read-server.ts';
-import { decodeValue, keyOf, lockOf, nameOf, ownerOf } from './values.ts';
+import { decodeValue, KV_PREFIX, keyOf, lockOf, nameOf, ownerOf } from './values.ts';
 import { closable, Watcher } from './watcher.ts';
 
 export interface MemberParts {
@@ -55,6 +57,9 @@ export class ClusterMember extends ClusterApi implements Cluster {
   readonly #queues: LockQueues;
   readonly #readServer: ReadServer | undefined;
   readonly #stopAnnouncing: (() => void) | undefined;
+  readonly #client: RaftClient;
+  /** A handle of its own, so that closing `kv` does not affect clients. */
+  readonly #served: { readonly kv: Kv; readonly server: KvServer } | undefined;
   #ring: CurrentRing | undefined;
 
   constructor(parts: MemberParts) {
@@ -81,6 +86,10 @@ export class ClusterMember extends ClusterApi implements Cluster {
     this.#changes = new MemberChanges(parts);
     this.#readServer = readServer;
     this.#stopAnnouncing = clientTransport && announceMembers(node, clientTransport, clock);
+    this.#client = client;
+    if (clientTransport === undefined) return;
+    const kv = this.openKv();
+    this.#served = { kv, server: serveKv(kv, { transport: clientTransport, clock, random }) };
   }
 
   members(): Members {
@@ -202,7 +211,15 @@ export class ClusterMember extends ClusterApi implements Cluster {
     });
   }
 
+  protected openKv(): Kv {
+    const { node, machine, transport, clock } = this.#parts;
+    const client = this.#client;
+    return createRaftKv({ node, machine, transport, clock, client, namespace: KV_PREFIX });
+  }
+
   protected async closeResources(): Promise<void> {
+    await this.#served?.kv.close();
+    this.#served?.server.close();
     this.#stopAnnouncing?.();
     this.#readServer?.close();
     this.#ring?.close();

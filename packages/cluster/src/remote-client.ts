@@ -5,7 +5,9 @@
  * read-server.ts for scans and watches.
  */
 import { type Clock, sleep } from '@ds/clock';
+import { createKv, createRemoteKv, type Kv, KvError } from '@ds/kv';
 import { RaftClient, RaftError } from '@ds/raft';
+import { raftKvGuarantees } from '@ds/raft/kv';
 import { compareBytes } from '@ds/storage';
 import type { Transport } from '@ds/transport';
 import type { Change, ClusterJournal, Entry, LockHolder } from './cluster.ts';
@@ -13,6 +15,7 @@ import { ClusterApi } from './cluster-api.ts';
 import { openClientJournal } from './cluster-journal.ts';
 import type { Due, Turn } from './lock-queues.ts';
 import { decodeDue, decodeEntry, decodePage, encodeQuery, type Page } from './read-messages.ts';
+import { KV_PREFIX } from './values.ts';
 
 export interface RemoteClientOptions {
   /** Members to contact, in order of preference. */
@@ -43,6 +46,7 @@ export class RemoteClient extends ClusterApi {
   readonly #transport: Transport;
   readonly #clock: Clock;
   readonly #random: () => number;
+  #servers: readonly string[];
 
   constructor({ onProblem, leaseMs, ...options }: RemoteClientOptions) {
     const { transport, clock, random = Math.random } = options;
@@ -56,11 +60,13 @@ export class RemoteClient extends ClusterApi {
     this.#transport = transport;
     this.#clock = clock;
     this.#random = random;
+    this.#servers = options.servers;
   }
 
   /** Replaces the members to contact. */
   setServers(servers: readonly string[]): void {
     this.#client.setServers(servers);
+    this.#servers = servers;
   }
 
   protected async find(key: string, signal: AbortSignal): Promise<Entry | undefined> {
@@ -140,6 +146,21 @@ export class RemoteClient extends ClusterApi {
         const question = encodeQuery({ kind: 'journal', question: journal });
         return this.#client.query(question, { signal: this.callSignal(signal) });
       },
+    });
+  }
+
+  protected openKv(): Kv {
+    const transport = this.#transport;
+    const guarantees = raftKvGuarantees(transport.maxMessageBytes, KV_PREFIX);
+    if (this.isClosed) {
+      // A closed transport cannot open a channel.
+      const reject = () => Promise.reject(new KvError('KV_CLOSED', 'the cluster is closed'));
+      const calls = { get: reject, range: reject, write: reject, watch: async function* () {} };
+      return createKv({ guarantees, ...calls, close: async () => {} });
+    }
+    return createRemoteKv({
+      ...{ transport, guarantees, clock: this.#clock, random: this.#random },
+      servers: () => this.#servers,
     });
   }
 

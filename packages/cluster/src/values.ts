@@ -54,6 +54,8 @@ export const leaseOfTicket = (name: string): number =>
   Number.parseInt(name.slice(name.lastIndexOf('\0') + 1), 36);
 /** @param name a queue key without its prefix */
 export const lockOfTicket = (name: string): string => name.slice(0, name.indexOf('\0'));
+/** The prefix of the keys of `cluster.kv`. */
+export const KV_PREFIX = 'v';
 /** The key that lists unresponsive members (current-ring.ts). */
 export const DOWN_MEMBERS_KEY = 'away';
 
