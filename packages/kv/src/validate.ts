@@ -9,7 +9,7 @@ import {
   checkOptions,
   flag,
   integer,
-  object,
+  validator,
   oneOf,
   required,
   show,
@@ -82,7 +82,10 @@ export const conflictPolicy: Validator<Guarantees['conflicts']> = oneOf(
   'merge',
   'siblings',
 );
-export const anyKv: Validator<Kv> = object<Kv>('a Kv', 'get', 'range', 'put', 'batch');
+export const anyKv: Validator<Kv> = validator('a Kv', (value) => {
+const kv = value as Partial<Kv> | undefined;
+return typeof kv?.get === 'function' && Array.isArray(kv.guarantees?.reads);
+});
 const writeType = oneOf('put', 'delete', 'check');
 const pageLimit = integer(1, MAX_PAGE_ENTRIES);
 
