@@ -9,12 +9,12 @@ import {
   checkOptions,
   flag,
   integer,
-  validator,
   oneOf,
   required,
   show,
   unknownKey,
   type Validator,
+  validator,
 } from '@ds/internal';
 import { compareBytes } from '@ds/storage';
 import {
@@ -83,8 +83,8 @@ export const conflictPolicy: Validator<Guarantees['conflicts']> = oneOf(
   'siblings',
 );
 export const anyKv: Validator<Kv> = validator('a Kv', (value) => {
-const kv = value as Partial<Kv> | undefined;
-return typeof kv?.get === 'function' && Array.isArray(kv.guarantees?.reads);
+  const kv = value as Partial<Kv> | undefined;
+  return typeof kv?.get === 'function' && Array.isArray(kv.guarantees?.reads);
 });
 const writeType = oneOf('put', 'delete', 'check');
 const pageLimit = integer(1, MAX_PAGE_ENTRIES);

@@ -22,7 +22,13 @@ const guarantees: Guarantees = {
 type OpenEngine = (disk: SimDisk, previous?: KeyValueStore) => Promise<KeyValueStore>;
 
 const onDisk =
-  (open: (options: { directory: string; fileSystem: FileSystem; logPreallocateBytes: number }) => Promise<KeyValueStore>): OpenEngine =>
+  (
+    open: (options: {
+      directory: string;
+      fileSystem: FileSystem;
+      logPreallocateBytes: number;
+    }) => Promise<KeyValueStore>,
+  ): OpenEngine =>
   async (disk, previous) => {
     await previous?.close();
     return open({ directory: 'kv', fileSystem: disk.fileSystem(), logPreallocateBytes: 32 * 1024 });

@@ -19,7 +19,11 @@ export interface SingleNodeRun {
   readonly conflicts: number;
 }
 
-type OpenEngine = (options: { directory: string; fileSystem: FileSystem; logPreallocateBytes: number }) => Promise<KeyValueStore>;
+type OpenEngine = (options: {
+  directory: string;
+  fileSystem: FileSystem;
+  logPreallocateBytes: number;
+}) => Promise<KeyValueStore>;
 type Text = Kv<string, string>;
 const CHAOS_MS = 1500;
 const DISK_ERRORS = ['KV_FAILED', 'KV_UNCERTAIN', 'KV_UNAVAILABLE', 'STORAGE_IO', 'STORAGE_FULL'];
@@ -31,7 +35,10 @@ export async function runSingleNode(
   plant: (store: KeyValueStore) => KeyValueStore = (store) => store,
 ): Promise<SingleNodeRun> {
   const faults = drawFaults(seededRandom(seed, 'faults'), { staleTails: true, failingDisks: true });
-  const openEngine = drawOne<OpenEngine>(seededRandom(seed, 'engine'), [openLsmStore, openBtreeStore]);
+  const openEngine = drawOne<OpenEngine>(seededRandom(seed, 'engine'), [
+    openLsmStore,
+    openBtreeStore,
+  ]);
   // With a slow disk, power loss is likely to hit a write in flight.
   const world = new World({
     seed,

@@ -5,7 +5,8 @@ import { MemoryNetwork } from '@ds/transport/memory';
 import * as exported from '../../src/index.ts';
 
 /** A class instance, so that the sweep replaces the store as a whole and not member by member. */
-const open = async () => Object.assign(new (class Store {})(), await exported.openKv({ store: new MemoryStore() }));
+const open = async () =>
+  Object.assign(new (class Store {})(), await exported.openKv({ store: new MemoryStore() }));
 const close = (kv: exported.Kv) => kv.close();
 const call = () => ({
   bookmark: new exported.Bookmark(),
