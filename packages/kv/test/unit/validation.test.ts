@@ -1,4 +1,4 @@
-import { systemClock } from '@ds/clock';
+import { ManualClock } from '@ds/clock/memory';
 import { sweepValidation } from '@ds/internal/sweep';
 import { MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
@@ -24,7 +24,7 @@ const methods = {
 };
 const random = () => 0.5;
 const endpoint = (network: MemoryNetwork, self: string) => {
-  return { transport: network.join(self), name: 'kv', clock: systemClock, random };
+  return { transport: network.join(self), name: 'kv', clock: new ManualClock(), random };
 };
 const client = async () => {
   const network = new MemoryNetwork();
@@ -60,7 +60,7 @@ sweepValidation(exported, {
     },
   },
   openKv: {
-    args: () => [{ store: new MemoryStore(), timeoutMs: 1000, clock: systemClock, random }],
+    args: () => [{ store: new MemoryStore(), timeoutMs: 1000, clock: new ManualClock(), random }],
     close,
     methods,
   },
