@@ -16,6 +16,7 @@ import type { CheckedWrite, KvBackend, PageRequest, ReadCall, WriteCall } from '
 import { createKv } from '../create-kv.ts';
 import { KvError } from '../errors.ts';
 import type { Change, Entry, Guarantees, Kv, Version } from '../kv.ts';
+import { checkGuarantees } from '../validate.ts';
 import { Failover, type RemoteCall } from './failover.ts';
 import { ENDPOINT_FIELDS, type EndpointOptions, messageBytesOf, randomId } from './options.ts';
 import {
@@ -103,7 +104,7 @@ export async function connectKv(options: ConnectKvOptions): Promise<RemoteKv> {
 
 /** Like `connectKv`, for a store whose guarantees are known. Connects at the first call. */
 export function createRemoteKv(options: RemoteKvOptions): RemoteKv {
-  const { guarantees } = checkOptions('createRemoteKv', options, CREATE);
+  const guarantees = checkGuarantees(checkOptions('createRemoteKv', options, CREATE).guarantees);
   const client = new Client('createRemoteKv', options);
   try {
     return client.open({ guarantees, maxMessageBytes: Number.POSITIVE_INFINITY });
