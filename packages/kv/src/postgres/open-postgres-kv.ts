@@ -1,0 +1,152 @@
+/** A `Kv` in a schema of a PostgreSQL database. Any number of processes may share it. */
+import { deadline, systemClock } from '@ds/clock';
+import { checkOptions, integer, number, required, validator } from '@ds/internal';
+import type { PageRequest, ReadCall } from '../backend.ts';
+import { successor } from '../bytes.ts';
+import { createKv } from '../create-kv.ts';
+import { KvError } from '../errors.ts';
+import type { Entry, Kv } from '../kv.ts';
+import {
+  type Database,
+  failed,
+  ignoreIdleErrors,
+  type PostgresPool,
+  withSession,
+} from './database.ts';
+import { entryOf, Reader } from './reader.ts';
+import { advanceBookmark, checkBookmark, copyBookmark } from './state.ts';
+import { openTables, type Server, verifyStandbys } from './tables.ts';
+import { Watchers } from './watch.ts';
+import { Writer } from './writer.ts';
+
+export interface PostgresKvOptions {
+  /** A `pg` Pool that connects to the primary. It stays open when the store closes. */
+  readonly pool: PostgresPool;
+  /**
+   * The schema of the tables, which are created if missing. Each schema holds one store.
+   * @default 'kv'
+   */
+  readonly schema?: string | undefined;
+  /**
+   * The longest duration of a call, including the waits for a connection, the lock and a standby.
+   * @default 10_000
+   */
+  readonly timeoutMs?: number | undefined;
+  /**
+   * How often watchers look for writes by other processes.
+   * @default 100
+   */
+  readonly pollIntervalMs?: number | undefined;
+  /**
+   * For how many later writes a delete is remembered. A watcher further behind gets `reset`.
+   * @default 100_000
+   */
+  readonly retainedRevisions?: number | undefined;
+}
+
+/** What the store found at open. */
+export interface PostgresKvStatus {
+  readonly schema: string;
+  /** 'asynchronous' means that a failover can lose acknowledged writes. */
+  readonly replication: 'none' | 'asynchronous' | 'synchronous';
+}
+
+export interface PostgresKv extends Kv {
+  status(): PostgresKvStatus;
+}
+
+const FIELDS = {
+  pool: required(
+    validator<PostgresPool>('a pg Pool', (value) => {
+      const { connect } = (value ?? {}) as { connect?: unknown };
+      // A single `Client` also has `connect`.
+      return typeof connect === 'function' && !('processID' in (value as object));
+    }),
+  ),
+  schema: validator<string>(
+    'a name of 1 to 63 lowercase letters, digits and _, starting with a letter',
+    (value) => typeof value === 'string' && /^[a-z][a-z0-9_]{0,62}$/.test(value),
+    'string',
+  ),
+  timeoutMs: number(1, 2 ** 31 - 1),
+  pollIntervalMs: number(1, 2 ** 31 - 1),
+  retainedRevisions: integer(1),
+};
+
+/**
+ * Opens or creates the store. It offers `ack: 'quorum'` if the server has synchronous standbys.
+ * @throws {KvError} `KV_REJECTED` for a standby, missing privileges or foreign tables;
+ *   `KV_UNAVAILABLE` if the server or its synchronous standbys do not answer
+ */
+export async function openPostgresKv(options: PostgresKvOptions): Promise<PostgresKv> {
+  const given = checkOptions('openPostgresKv', options, FIELDS);
+  const { pool, schema = 'kv', timeoutMs = 10_000 } = given;
+  const database = { pool, schema: `"${schema}"`, timeoutMs };
+  ignoreIdleErrors(pool);
+  const server = await prepare(database);
+  const isSynchronous = server.hasStandbyNames && server.mayWrite;
+  const reader = new Reader(database);
+  const watchers = new Watchers(reader, given.pollIntervalMs ?? 100);
+  const writer = new Writer(database, {
+    isSynchronous,
+    retainedRevisions: given.retainedRevisions ?? 100_000,
+    onCommit: () => watchers.wake(),
+  });
+  const range = async (
+    page: PageRequest,
+    call: ReadCall,
+  ): Promise<{ entries: Entry[]; more: boolean }> => {
+    const seen = copyBookmark(call.bookmark);
+    const { state, rows, more } = await reader.range(page, call);
+    checkBookmark(seen, state);
+    advanceBookmark(call.bookmark, state);
+    return { entries: rows.map(entryOf), more };
+  };
+  const kv = createKv({
+    guarantees: {
+      reads: ['linearizable'],
+      acks: isSynchronous ? ['quorum', 'one'] : ['one'],
+      atomic: 'store',
+      conflicts: 'none',
+      conditions: true,
+      watch: true,
+      // An entry of a B-tree index has at most 2,704 bytes.
+      maxKeyBytes: 2_048,
+      maxBatchBytes: 4 * 2 ** 20,
+      maxBatchWrites: 1_000,
+    },
+    async get(key, call) {
+      const page = { gte: key, lt: successor(key), limit: 1, reverse: false };
+      return (await range(page, call)).entries[0];
+    },
+    range,
+    write: (writes, call) => writer.write(writes, call),
+    watch: (prefix, signal) => watchers.watch(prefix, signal),
+    async close() {
+      watchers.close();
+      await writer.idle();
+    },
+  });
+  const unsynchronized = server.standbys > 0 ? 'asynchronous' : 'none';
+  const replication = server.hasStandbyNames ? 'synchronous' : unsynchronized;
+  return Object.assign(kv, { status: (): PostgresKvStatus => ({ schema, replication }) });
+}
+
+async function prepare(database: Database): Promise<Server> {
+  const limit = deadline(systemClock, database.timeoutMs);
+  try {
+    return await withSession(database, limit.signal, async (session) => {
+      const server = await openTables(session, database);
+      if (server.hasStandbyNames && server.mayWrite) await verifyStandbys(session, database);
+      return server;
+    });
+  } catch (cause) {
+    const error = failed(cause);
+    if (error.code !== 'KV_UNCERTAIN') throw error;
+    const message =
+      'PostgreSQL did not confirm a commit while the store was opening; check its synchronous standbys, and open again';
+    throw new KvError('KV_UNAVAILABLE', message, { cause: error.cause });
+  } finally {
+    limit[Symbol.dispose]();
+  }
+}

@@ -1,0 +1,276 @@
+/**
+ * Writes, with group commit. Each transaction
+ *
+ * 1. locks the `state` row until its commit,
+ * 2. takes the writes that have queued so far, and loads the versions that they depend on,
+ * 3. evaluates their fences and conditions in order, and
+ * 4. stores the result with one statement.
+ *
+ * The single lock covers absent keys, cannot deadlock, and makes revisions visible in order, which
+ * watchers rely on. Its cost is that the commits of all processes are serialized.
+ */
+import { deadline, systemClock } from '@ds/clock';
+import { onAbort } from '@ds/internal';
+import type { CheckedWrite, WriteCall } from '../backend.ts';
+import { toBase64 } from '../base64.ts';
+import { conflict, fenced, holds, KvError } from '../errors.ts';
+import type { Version } from '../kv.ts';
+import {
+  type Database,
+  failed,
+  HAS_STANDBY_NAMES,
+  type Session,
+  uncertain,
+  withSession,
+} from './database.ts';
+import { advanceBookmark, checkBookmark, type Point, type State } from './state.ts';
+
+interface Pending {
+  readonly writes: readonly CheckedWrite[];
+  readonly call: WriteCall;
+  /** Set when the write has been accepted into a transaction, which may then commit. */
+  point?: Point;
+  /** The first call wins. */
+  readonly settle: (outcome: { readonly point: Point } | { readonly error: unknown }) => void;
+}
+
+interface Locked {
+  readonly state: State;
+  /** The timeline that the server is writing to. */
+  readonly timeline: number;
+  readonly hasStandbyNames: boolean;
+}
+
+/** The last write of a key in a transaction. Without `value`, it is a delete. */
+interface Row {
+  readonly key: string;
+  readonly value?: string;
+  readonly version?: Version;
+  readonly revision: number;
+}
+
+export interface WriterOptions {
+  /** Whether 'quorum' is offered. If not, the server's `synchronous_commit` is never lowered. */
+  readonly isSynchronous: boolean;
+  readonly retainedRevisions: number;
+  onCommit(): void;
+}
+
+const MAX_GROUP_WRITES = 4_096;
+const MAX_GROUP_BYTES = 4 * 2 ** 20;
+/** More than a transaction can add, so that removal keeps up. */
+const MAX_EXPIRED_TOMBSTONES = 4 * MAX_GROUP_WRITES;
+
+const versionOf = ({ id, timeline, revision }: Point): Version => `${id}.${timeline}.${revision}`;
+
+export class Writer {
+  readonly #database: Database;
+  readonly #options: WriterOptions;
+  readonly #queue = new Set<Pending>();
+  #running: Promise<void> | undefined;
+
+  constructor(database: Database, options: WriterOptions) {
+    this.#database = database;
+    this.#options = options;
+  }
+
+  async write(writes: readonly CheckedWrite[], call: WriteCall): Promise<Version> {
+    const limit = deadline(systemClock, this.#database.timeoutMs, call.signal);
+    const { signal } = limit;
+    try {
+      const point = await new Promise<Point>((resolve, reject) => {
+        signal.throwIfAborted();
+        const pending: Pending = {
+          writes,
+          call,
+          settle: (outcome) => {
+            this.#queue.delete(pending);
+            if ('point' in outcome) resolve(outcome.point);
+            else reject(outcome.error);
+          },
+        };
+        onAbort(signal, () => {
+          const { reason } = signal;
+          if (pending.point) reject(uncertain('the wait for the commit was ended', reason));
+          else pending.settle({ error: call.signal?.aborted ? reason : failed(reason) });
+        });
+        this.#queue.add(pending);
+        this.#running ??= this.#run();
+      });
+      advanceBookmark(call.bookmark, point);
+      return versionOf(point);
+    } finally {
+      limit[Symbol.dispose]();
+    }
+  }
+
+  async idle(): Promise<void> {
+    await this.#running;
+  }
+
+  async #run(): Promise<void> {
+    while (this.#queue.size > 0) await this.#transact();
+    this.#running = undefined;
+  }
+
+  async #transact(): Promise<void> {
+    const { schema, timeoutMs } = this.#database;
+    const limit = deadline(systemClock, timeoutMs);
+    let group = [...this.#queue];
+    try {
+      const refusals = await withSession(this.#database, limit.signal, async (session) => {
+        await session.begin(timeoutMs);
+        const locked = await session.json<Locked>(`
+          SELECT json_build_object('state', to_json(s), 'hasStandbyNames', ${HAS_STANDBY_NAMES},
+            'timeline', ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::bigint
+          )::text AS result FROM (SELECT * FROM ${schema}.state FOR UPDATE) AS s`);
+        group = this.#nextGroup();
+        return this.#apply(session, locked, group);
+      });
+      for (const pending of group) {
+        const { point } = pending;
+        pending.settle(point ? { point } : { error: refusals.get(pending) });
+      }
+      this.#options.onCommit();
+    } catch (cause) {
+      const error = failed(cause);
+      // A refusal may rest on a write of the same group, whose outcome is unknown.
+      const harmless = error.code === 'KV_UNCERTAIN' ? failed(error.cause) : error;
+      for (const pending of group) pending.settle({ error: pending.point ? error : harmless });
+    } finally {
+      limit[Symbol.dispose]();
+    }
+  }
+
+  /** The oldest writes that have the same `ack`. They stay queued until they are settled. */
+  #nextGroup(): Pending[] {
+    const group: Pending[] = [];
+    let count = 0;
+    let bytes = 0;
+    for (const pending of this.#queue) {
+      count += pending.writes.length + pending.call.fence.length;
+      for (const write of pending.writes) {
+        bytes += write.key.length + (write.type === 'put' ? write.value.length : 0);
+      }
+      const fits = count <= MAX_GROUP_WRITES && bytes <= MAX_GROUP_BYTES;
+      if (group[0] && !(fits && pending.call.ack === group[0].call.ack)) break;
+      group.push(pending);
+    }
+    return group;
+  }
+
+  /** Ends the transaction, and returns the error of each write that was refused. */
+  async #apply(
+    session: Session,
+    { state, timeline, hasStandbyNames }: Locked,
+    group: readonly Pending[],
+  ): Promise<Map<Pending, unknown>> {
+    const isQuorum = group[0]?.call.ack === 'quorum';
+    if (isQuorum && !hasStandbyNames) {
+      const message = `synchronous_standby_names is empty, so a 'quorum' write would not be replicated; configure a standby, or write with ack 'one'`;
+      throw new KvError('KV_UNAVAILABLE', message);
+    }
+    const versions = await this.#loadVersions(session, group);
+    const refusals = new Map<Pending, unknown>();
+    const rows = new Map<string, Row>();
+    let { revision } = state;
+    for (const pending of group) {
+      // The write was aborted or has timed out.
+      if (!this.#queue.has(pending)) continue;
+      try {
+        checkBookmark(pending.call.bookmark, state);
+        checkConditions(pending, versions);
+      } catch (error) {
+        refusals.set(pending, error);
+        continue;
+      }
+      revision += 1;
+      pending.point = { id: state.id, timeline, revision };
+      const version = versionOf(pending.point);
+      for (const write of pending.writes) {
+        const key = toBase64(write.key);
+        if (write.type === 'put') {
+          versions.set(key, version);
+          rows.set(key, { key, value: toBase64(write.value), version, revision });
+        } else if (write.type === 'delete') {
+          versions.delete(key);
+          rows.set(key, { key, revision });
+        }
+      }
+    }
+    if (revision === state.revision) {
+      await session.run('ROLLBACK');
+      return refusals;
+    }
+    await this.#store(session, [...rows.values()], timeline, revision);
+    if (this.#options.isSynchronous) await session.waitFor(isQuorum ? 'on' : 'local');
+    await session.commit(isQuorum);
+    return refusals;
+  }
+
+  async #loadVersions(session: Session, group: readonly Pending[]): Promise<Map<string, Version>> {
+    const keys = group
+      .flatMap(({ writes, call }) => [...call.fence, ...writes.filter((write) => write.if)])
+      .map(({ key }) => toBase64(key));
+    if (keys.length === 0) return new Map();
+    const found = await session.json<[string, Version][]>(
+      `SELECT coalesce(json_agg(json_build_array(k, version)), '[]')::text AS result
+       FROM unnest($1::text[]) AS k
+       JOIN ${this.#database.schema}.entries ON key = decode(k, 'base64')`,
+      [keys],
+    );
+    return new Map(found);
+  }
+
+  /** The parts of the statement touch disjoint rows, because their order is undefined. */
+  async #store(
+    session: Session,
+    rows: readonly Row[],
+    timeline: number,
+    revision: number,
+  ): Promise<void> {
+    const { schema } = this.#database;
+    await session.run(
+      `WITH given AS (
+         SELECT decode(key, 'base64') AS key, decode(value, 'base64') AS value, version, revision
+         FROM json_to_recordset($1::json) AS (key text, value text, version text, revision bigint)
+       ), put AS (
+         INSERT INTO ${schema}.entries SELECT * FROM given WHERE value IS NOT NULL
+         ON CONFLICT (key) DO UPDATE
+         SET value = excluded.value, version = excluded.version, revision = excluded.revision
+       ), revived AS (
+         DELETE FROM ${schema}.tombstones
+         WHERE key = ANY (ARRAY(SELECT key FROM given WHERE value IS NOT NULL))
+       ), deleted AS (
+         DELETE FROM ${schema}.entries
+         WHERE key = ANY (ARRAY(SELECT key FROM given WHERE value IS NULL)) RETURNING key
+       ), buried AS (
+         INSERT INTO ${schema}.tombstones SELECT key, revision FROM given JOIN deleted USING (key)
+       ), expired AS (
+         DELETE FROM ${schema}.tombstones WHERE key = ANY (ARRAY(
+           SELECT key FROM ${schema}.tombstones
+           WHERE revision <= $3::bigint - $4::bigint
+             AND key NOT IN (SELECT key FROM given WHERE value IS NOT NULL)
+           ORDER BY revision LIMIT ${MAX_EXPIRED_TOMBSTONES}
+         )) RETURNING revision
+       )
+       UPDATE ${schema}.state SET timeline = $2::bigint, revision = $3::bigint,
+         compacted = greatest(compacted, (SELECT max(revision) FROM expired)),
+         history = CASE WHEN timeline = $2::bigint THEN history
+           ELSE history || jsonb_build_object(timeline::text, revision) END`,
+      [JSON.stringify(rows), timeline, revision, this.#options.retainedRevisions],
+    );
+  }
+}
+
+function checkConditions({ writes, call }: Pending, versions: Map<string, Version>): void {
+  for (const { key, version } of call.fence) {
+    const current = versions.get(toBase64(key));
+    if (current !== version) throw fenced(key, current);
+  }
+  for (const [index, write] of writes.entries()) {
+    if (write.if === undefined) continue;
+    const current = versions.get(toBase64(write.key));
+    if (!holds(write.if, current)) throw conflict(write.key, current, index);
+  }
+}
