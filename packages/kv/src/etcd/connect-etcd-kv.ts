@@ -1,0 +1,181 @@
+/** A `Kv` under a key prefix of an etcd cluster. */
+import { createSecureContext } from 'node:tls';
+import { checkOptions, integer, name, number, required, validator } from '@ds/internal';
+import { toBase64 } from '../base64.ts';
+import { createKv } from '../create-kv.ts';
+import type { Kv } from '../kv.ts';
+import { type EtcdTls, Gateway } from './gateway.ts';
+import { Keyspace } from './keyspace.ts';
+import { Members } from './members.ts';
+import { watch } from './watch.ts';
+
+export interface EtcdKvOptions {
+  /** Client URLs of members of one cluster, such as `https://etcd-1:2379`. */
+  readonly endpoints: readonly string[];
+  /**
+   * Precedes every key in etcd. It must not be a prefix of another store's prefix.
+   * @default 'kv/'
+   */
+  readonly prefix?: string | undefined;
+  /** Requires `https` endpoints. */
+  readonly tls?: EtcdTls | undefined;
+  readonly user?: string | undefined;
+  readonly password?: string | undefined;
+  /** The expected cluster id in hexadecimal. By default, that of the first member to answer. */
+  readonly clusterId?: string | undefined;
+  /**
+   * The longest duration of a call, including failover.
+   * @default 10_000
+   */
+  readonly timeoutMs?: number | undefined;
+  /**
+   * The cluster's `--max-txn-ops`.
+   * @default 128
+   */
+  readonly maxTxnOps?: number | undefined;
+  /**
+   * The cluster's `--max-request-bytes`.
+   * @default 1_572_864
+   */
+  readonly maxRequestBytes?: number | undefined;
+}
+
+export interface EtcdKvStatus {
+  readonly clusterId: string;
+  /** The member that the next call goes to. */
+  readonly endpoint: string;
+  /** How often the client has given up on a member. */
+  readonly failovers: number;
+}
+
+export interface EtcdKv extends Kv {
+  status(): EtcdKvStatus;
+}
+
+const MAX_KEY_BYTES = 1_024;
+/** Comparisons that a full batch of conditional writes leaves for fences. */
+const RESERVED_FENCES = 8;
+
+function isEndpoint(value: unknown): boolean {
+  if (typeof value !== 'string' || !URL.canParse(value)) return false;
+  const { protocol, origin, href } = new URL(value);
+  return (protocol === 'http:' || protocol === 'https:') && href === `${origin}/`;
+}
+
+const pem = validator<string | Uint8Array>(
+  'PEM text as a string or a Uint8Array',
+  (value) => typeof value === 'string' || value instanceof Uint8Array,
+);
+
+const FIELDS = {
+  endpoints: required(
+    validator<readonly string[]>(
+      'a non-empty array of http or https URLs without path or credentials',
+      (value) => Array.isArray(value) && value.length > 0 && [...value].every(isEndpoint),
+    ),
+  ),
+  prefix: validator<string>(
+    'a string of 1 to 256 characters without lone surrogates',
+    (value) => typeof value === 'string' && /^\P{Surrogate}{1,256}$/u.test(value),
+    'string',
+  ),
+  tls: validator<EtcdTls>('an object', (value) => typeof value === 'object' && value !== null),
+  user: name,
+  password: name,
+  clusterId: validator<string>(
+    'up to 16 lowercase hexadecimal digits',
+    (value) => typeof value === 'string' && /^[0-9a-f]{1,16}$/.test(value),
+    'string',
+  ),
+  timeoutMs: number(1, 2 ** 31 - 1),
+  maxTxnOps: integer(2 * RESERVED_FENCES, 100_000),
+  maxRequestBytes: integer(1, 32 * 2 ** 20),
+};
+
+/**
+ * Resolves when a member has answered a linearizable read.
+ * @throws {KvError} `KV_REJECTED` for wrong credentials, an untrusted certificate or another
+ *   cluster; `KV_UNAVAILABLE` if no member with a quorum answers within `timeoutMs`
+ */
+export async function connectEtcdKv(options: EtcdKvOptions): Promise<EtcdKv> {
+  const given = checkOptions('connectEtcdKv', options, FIELDS);
+  const { endpoints, user, password, timeoutMs = 10_000 } = given;
+  const { maxTxnOps = 128, maxRequestBytes = 1.5 * 2 ** 20 } = given;
+  if ((user === undefined) !== (password === undefined)) {
+    throw new TypeError('connectEtcdKv: user and password must be given together');
+  }
+  const tls = given.tls && checkTls(given.tls, endpoints);
+  const prefix = new TextEncoder().encode(given.prefix ?? 'kv/');
+  // A key may occur in a comparison, an operation, and the read that explains a failure.
+  const overhead = 1_024 + 3 * maxTxnOps * (prefix.length + MAX_KEY_BYTES + 32);
+  if (maxRequestBytes < overhead + 4 * MAX_KEY_BYTES) {
+    throw new RangeError(
+      `connectEtcdKv: maxRequestBytes must be at least ${overhead + 4 * MAX_KEY_BYTES} for ${maxTxnOps} operations, got ${maxRequestBytes}; lower maxTxnOps`,
+    );
+  }
+  const probeKey = toBase64(prefix);
+  const members = new Members({
+    gateways: endpoints.map((endpoint) => new Gateway(endpoint, tls)),
+    credentials: user === undefined ? undefined : { name: user, password: password! },
+    clusterId: given.clusterId?.replace(/^0+(?=.)/, ''),
+    probeKey,
+    timeoutMs,
+  });
+  try {
+    await members.call('/v3/kv/range', { key: probeKey, count_only: true }, 'read', undefined);
+  } catch (error) {
+    members.close();
+    throw error;
+  }
+  const keyspace = new Keyspace(members, prefix, maxTxnOps);
+  // Closing waits for these, so that it does not turn writes in progress into KV_UNCERTAIN.
+  const calls = new Set<Promise<unknown>>();
+  const track = <T>(call: Promise<T>): Promise<T> => {
+    calls.add(call);
+    return call.finally(() => calls.delete(call));
+  };
+  const kv = createKv({
+    guarantees: {
+      reads: ['linearizable'],
+      acks: ['quorum'],
+      atomic: 'store',
+      conflicts: 'none',
+      conditions: true,
+      watch: true,
+      maxKeyBytes: MAX_KEY_BYTES,
+      maxBatchBytes: maxRequestBytes - overhead,
+      maxBatchWrites: maxTxnOps - RESERVED_FENCES,
+    },
+    get: (key, call) => track(keyspace.get(key, call)),
+    async range(page, call) {
+      const { entries, more } = await track(keyspace.range(page, call));
+      return { entries, more };
+    },
+    write: (writes, call) => track(keyspace.write(writes, call)),
+    watch: (watched, signal) => watch({ members, keyspace, timeoutMs }, watched, signal),
+    async close() {
+      await Promise.allSettled(calls);
+      members.close();
+    },
+  });
+  const status = (): EtcdKvStatus => {
+    const { clusterId, endpoint, failovers } = members;
+    return { clusterId: clusterId!, endpoint, failovers };
+  };
+  return Object.assign(kv, { status });
+}
+
+function checkTls(given: EtcdTls, endpoints: readonly string[]): EtcdTls {
+  const fields = { ca: pem, cert: pem, key: pem, servername: name };
+  const tls = checkOptions('connectEtcdKv: tls', given, fields);
+  const plain = endpoints.find((endpoint) => new URL(endpoint).protocol === 'http:');
+  if (plain !== undefined) {
+    throw new RangeError(`connectEtcdKv: with tls, every endpoint must be https, got ${plain}`);
+  }
+  try {
+    createSecureContext(tls as object);
+  } catch (cause) {
+    throw new RangeError('connectEtcdKv: tls.cert and tls.key must be a PEM pair', { cause });
+  }
+  return tls;
+}

@@ -1,0 +1,191 @@
+/**
+ * HTTP requests to the JSON gateway of one etcd member. The gateway encodes bytes as base64 and
+ * 64-bit numbers as strings, and omits fields that are zero or empty.
+ */
+import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from 'node:http';
+import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
+import type { TLSSocket } from 'node:tls';
+import { offAbort, onAbort } from '@ds/internal';
+
+/** Certificates and keys in PEM format. */
+export interface EtcdTls {
+  /** The authority that signed the members' certificates. By default, those that Node trusts. */
+  readonly ca?: string | Uint8Array | undefined;
+  /** The client's certificate, for `--client-cert-auth`. */
+  readonly cert?: string | Uint8Array | undefined;
+  readonly key?: string | Uint8Array | undefined;
+  /** The name to verify in a member's certificate, if it is not the endpoint's host. */
+  readonly servername?: string | undefined;
+}
+
+/** gRPC status codes. etcd's messages differ between releases, so only these classify an error. */
+export const Status = {
+  invalidArgument: 3,
+  permissionDenied: 7,
+  failedPrecondition: 9,
+  outOfRange: 11,
+  unauthenticated: 16,
+} as const;
+
+/**
+ * - `unsent`: no connection was established.
+ * - `lost`: the request may have been received.
+ * - `foreign`: the peer is not trusted, or is not an etcd gateway.
+ * - `oversized`: the response exceeded {@link MAX_RESPONSE_LENGTH}.
+ * - a number: etcd answered with this gRPC status.
+ */
+export type Failure = 'unsent' | 'lost' | 'foreign' | 'oversized' | number;
+
+export class GatewayError extends Error {
+  readonly failure: Failure;
+
+  constructor(failure: Failure, message: string, cause?: unknown) {
+    super(message, { cause });
+    this.failure = failure;
+  }
+}
+
+const MAX_RESPONSE_LENGTH = 64 * 2 ** 20;
+const MAX_SOCKETS = 256;
+
+export class Gateway {
+  readonly origin: string;
+  readonly #request: typeof httpRequest;
+  readonly #calls: HttpAgent;
+  /** Unbounded and separate, because each watch occupies a connection. */
+  readonly #streams: HttpAgent;
+
+  constructor(endpoint: string, tls: EtcdTls | undefined) {
+    this.origin = new URL(endpoint).origin;
+    const isSecure = this.origin.startsWith('https:');
+    const Agent = isSecure ? HttpsAgent : HttpAgent;
+    this.#request = isSecure ? httpsRequest : httpRequest;
+    this.#calls = new Agent({ ...(tls as object), keepAlive: true, maxSockets: MAX_SOCKETS });
+    this.#streams = new Agent({ ...(tls as object) });
+  }
+
+  async call<T>(
+    path: string,
+    body: object,
+    token: string | undefined,
+    signal: AbortSignal,
+  ): Promise<T> {
+    const response = await this.#send(this.#calls, path, body, token, signal);
+    return this.#parse<T>(await this.#text(response), response);
+  }
+
+  /** Yields one message per line. The socket is read only as fast as the caller consumes them. */
+  async *stream<T>(
+    path: string,
+    body: object,
+    token: string | undefined,
+    signal: AbortSignal,
+  ): AsyncGenerator<T> {
+    const response = await this.#send(this.#streams, path, body, token, signal);
+    let line = '';
+    for await (const chunk of this.#chunks(response)) {
+      const [rest, ...further] = chunk.split('\n');
+      line += rest;
+      if (line.length > MAX_RESPONSE_LENGTH) throw this.#oversized();
+      for (const next of further) {
+        if (line !== '') yield this.#parse<{ result: T }>(line, response).result;
+        line = next;
+      }
+    }
+    throw new GatewayError('lost', `${this.origin} ended the stream`);
+  }
+
+  close(): void {
+    this.#calls.destroy();
+    this.#streams.destroy();
+  }
+
+  #send(
+    agent: HttpAgent,
+    path: string,
+    body: object,
+    token: string | undefined,
+    signal: AbortSignal,
+  ): Promise<IncomingMessage> {
+    return new Promise((resolve, reject) => {
+      let isConnected = false;
+      const fail = (cause: unknown): void => {
+        const isUntrusted = Boolean((request.socket as TLSSocket | null)?.authorizationError);
+        const failure = isConnected ? 'lost' : isUntrusted ? 'foreign' : 'unsent';
+        reject(this.#error(failure, cause));
+      };
+      if (signal.aborted) throw this.#error('unsent', signal.reason);
+      const headers = {
+        'content-type': 'application/json',
+        // A member without a leader then fails calls and ends watches, instead of waiting.
+        'grpc-metadata-hasleader': 'true',
+        ...(token === undefined ? {} : { authorization: token }),
+      };
+      const request = this.#request(
+        this.origin + path,
+        { method: 'POST', agent, headers },
+        resolve,
+      );
+      const abort = (): void => {
+        fail(signal.reason);
+        request.destroy();
+      };
+      onAbort(signal, abort);
+      request.on('close', () => offAbort(signal, abort));
+      request.on('error', fail);
+      request.on('socket', (socket) => {
+        isConnected = !socket.connecting;
+        if (isConnected) return;
+        socket.once('encrypted' in socket ? 'secureConnect' : 'connect', () => {
+          isConnected = true;
+        });
+      });
+      request.end(JSON.stringify(body));
+    });
+  }
+
+  async *#chunks(response: IncomingMessage): AsyncGenerator<string> {
+    try {
+      yield* response.setEncoding('utf8');
+    } catch (cause) {
+      throw this.#error('lost', cause);
+    }
+  }
+
+  async #text(response: IncomingMessage): Promise<string> {
+    let text = '';
+    for await (const chunk of this.#chunks(response)) {
+      text += chunk;
+      if (text.length > MAX_RESPONSE_LENGTH) throw this.#oversized();
+    }
+    return text;
+  }
+
+  #parse<T>(text: string, { statusCode = 0 }: IncomingMessage): T {
+    type Fault = { code?: unknown; grpc_code?: unknown; message?: unknown };
+    let json: (Fault & { error?: Fault | string; header?: object; result?: object }) | null = null;
+    let cause: unknown;
+    try {
+      json = JSON.parse(text);
+    } catch (error) {
+      cause = error;
+    }
+    if (statusCode === 200 && (json?.header || json?.result)) return json as T;
+    // A stream nests its error, and names the code differently before etcd 3.6.
+    const fault = typeof json?.error === 'object' ? json.error : json;
+    const code = fault?.grpc_code ?? fault?.code;
+    if (typeof code === 'number') throw new GatewayError(code, `${this.origin}: ${fault?.message}`);
+    const message = `${this.origin} answered HTTP ${statusCode} ${JSON.stringify(text.slice(0, 200))}, which is not a response of etcd's JSON gateway`;
+    // A proxy answers 5xx when it loses the member.
+    throw new GatewayError(statusCode >= 500 ? 'lost' : 'foreign', message, cause);
+  }
+
+  #oversized(): GatewayError {
+    return new GatewayError('oversized', `${this.origin} sent over ${MAX_RESPONSE_LENGTH} bytes`);
+  }
+
+  #error(failure: Failure, cause: unknown): GatewayError {
+    const { message, code } = (cause ?? {}) as Partial<Error & { code: string }>;
+    return new GatewayError(failure, `${this.origin}: ${message || code || 'aborted'}`, cause);
+  }
+}

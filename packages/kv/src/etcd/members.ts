@@ -1,0 +1,227 @@
+/**
+ * Failover between the members of one cluster, and authentication.
+ *
+ * Calls go to one member until it fails. Before a member is used, and again after any failure, a
+ * handshake gets a token and makes a linearizable read. That proves its cluster id and its contact
+ * with a quorum. It matters for writes: etcd reports "no leader" (no effect) with the same status
+ * as a timeout (unknown effect), so a write cannot be retried after either.
+ */
+import { deadline, sleep, systemClock } from '@ds/clock';
+import { orAborted } from '@ds/internal';
+import { closed, KvError } from '../errors.ts';
+import { failover } from './diagnostics.ts';
+import { type Failure, type Gateway, GatewayError, Status } from './gateway.ts';
+
+export interface Header {
+  readonly cluster_id: string;
+  readonly revision: string;
+}
+
+export interface MembersOptions {
+  readonly gateways: readonly Gateway[];
+  readonly credentials: { readonly name: string; readonly password: string } | undefined;
+  /** A key that the user may read, in base64. */
+  readonly probeKey: string;
+  readonly clusterId: string | undefined;
+  readonly timeoutMs: number;
+}
+
+/** A member that has passed the handshake. */
+export interface Link {
+  readonly gateway: Gateway;
+  readonly token: string | undefined;
+}
+
+/** etcd gives these statuses only to requests that it has not applied. */
+const REFUSALS: readonly Failure[] = [
+  Status.invalidArgument,
+  Status.permissionDenied,
+  Status.unauthenticated,
+];
+
+export class Members {
+  /** In hexadecimal, as etcd logs it. Known after the first handshake. */
+  clusterId: string | undefined;
+  failovers = 0;
+  readonly #options: MembersOptions;
+  readonly #closed = new AbortController();
+  /** Leaves time to try other members when one is silent. */
+  readonly #attemptMs: number;
+  #index = 0;
+  #link: Promise<Link> | undefined;
+
+  constructor(options: MembersOptions) {
+    this.#options = options;
+    this.clusterId = options.clusterId;
+    this.#attemptMs = options.timeoutMs / Math.min(options.gateways.length, 3);
+  }
+
+  get endpoint(): string {
+    return this.#options.gateways[this.#index]!.origin;
+  }
+
+  /**
+   * Sends a request, and retries it within the timeout for as long as that is safe.
+   * @throws {GatewayError} for a read that is `oversized`, or of a compacted revision
+   */
+  async call<T extends { readonly header: Header }>(
+    path: string,
+    body: object,
+    kind: 'read' | 'write',
+    signal: AbortSignal | undefined,
+  ): Promise<T> {
+    const limit = deadline(systemClock, this.#options.timeoutMs, signal);
+    let last: GatewayError | undefined;
+    let refusal: Failure | undefined;
+    try {
+      for (let attempt = 0; ; attempt += 1) {
+        const rounds = Math.floor(attempt / this.#options.gateways.length);
+        if (rounds > 0) await sleep(systemClock, Math.min(20 * rounds, 250), limit.signal);
+        const linking = this.link();
+        let link: Link | undefined;
+        try {
+          link = await orAborted(linking, limit.signal);
+          if (kind === 'read') return await this.#read<T>(link, path, body, limit.signal);
+          return this.#checked(
+            link,
+            await link.gateway.call<T>(path, body, link.token, limit.signal),
+          );
+        } catch (error) {
+          if (!(error instanceof GatewayError)) throw error;
+          last = error;
+          if (link === undefined) continue;
+          const { failure } = error;
+          if (REFUSALS.includes(failure)) {
+            // An expired token, or one older than a change of roles, is cured by a handshake.
+            if (failure === refusal && failure !== Status.unauthenticated) throw refused(error);
+            refusal = failure;
+            if (this.#link === linking) this.#link = undefined;
+            continue;
+          }
+          if (kind === 'read' && (failure === 'oversized' || failure === Status.outOfRange)) {
+            throw error;
+          }
+          if (!signal?.aborted) this.abandon(linking);
+          if (kind === 'write' && failure !== 'unsent') {
+            const message = `etcd did not confirm the write (${error.message}); it may have been applied, so read the key before retrying`;
+            const cause = limit.signal.aborted ? limit.signal.reason : error;
+            throw new KvError('KV_UNCERTAIN', message, { cause });
+          }
+          limit.signal.throwIfAborted();
+        }
+      }
+    } catch (error) {
+      if (!limit.signal.aborted || error !== limit.signal.reason || signal?.aborted) throw error;
+      const message = `no etcd member answered within ${this.#options.timeoutMs} ms, and nothing has changed${last ? `: ${last.message}` : ''}`;
+      throw new KvError('KV_UNAVAILABLE', message, { cause: last ?? error });
+    } finally {
+      limit[Symbol.dispose]();
+    }
+  }
+
+  /** The current member. Concurrent callers share one handshake. */
+  link(): Promise<Link> {
+    if (this.#closed.signal.aborted) throw closed();
+    if (this.#link !== undefined) return this.#link;
+    const linking = this.#handshake(this.#options.gateways[this.#index]!);
+    linking.catch(() => this.abandon(linking));
+    this.#link = linking;
+    return linking;
+  }
+
+  /** Moves on to the next member, unless another caller already has. */
+  abandon(linking: Promise<Link>): void {
+    if (this.#link !== linking) return;
+    this.#link = undefined;
+    const from = this.endpoint;
+    this.#index = (this.#index + 1) % this.#options.gateways.length;
+    this.failovers += 1;
+    if (failover.hasSubscribers) failover.publish({ from, to: this.endpoint });
+  }
+
+  /** Makes a linearizable read on the member. */
+  async probe(link: Link, signal: AbortSignal): Promise<void> {
+    const body = { key: this.#options.probeKey, count_only: true };
+    await this.#read(link, '/v3/kv/range', body, signal);
+  }
+
+  close(): void {
+    this.#closed.abort();
+    for (const gateway of this.#options.gateways) gateway.close();
+  }
+
+  async #handshake(gateway: Gateway): Promise<Link> {
+    try {
+      const link = { gateway, token: await this.#authenticate(gateway) };
+      await this.probe(link, this.#closed.signal);
+      return link;
+    } catch (error) {
+      if (!(error instanceof GatewayError)) throw error;
+      const { failure } = error;
+      // `unauthenticated` is retried: the member may not have applied the new token yet.
+      const isRefusal = failure === Status.invalidArgument || failure === Status.permissionDenied;
+      if (!isRefusal && failure !== 'foreign') throw error;
+      const message = `${error.message}; check the endpoint, tls, the user and password, and the user's permissions on the prefix`;
+      throw new KvError('KV_REJECTED', message, { cause: error });
+    }
+  }
+
+  async #authenticate(gateway: Gateway): Promise<string | undefined> {
+    const { credentials } = this.#options;
+    if (credentials === undefined) return undefined;
+    try {
+      const { token } = await this.#read<{ header: Header; token: string }>(
+        { gateway, token: undefined },
+        '/v3/auth/authenticate',
+        credentials,
+        this.#closed.signal,
+      );
+      return token;
+    } catch (error) {
+      // Authentication is not enabled. Clients get their credentials before it is.
+      if (error instanceof GatewayError && error.failure === Status.failedPrecondition) return;
+      throw error;
+    }
+  }
+
+  async #read<T extends { readonly header: Header }>(
+    link: Link,
+    path: string,
+    body: object,
+    signal: AbortSignal,
+  ): Promise<T> {
+    const limit = deadline(systemClock, this.#attemptMs, signal);
+    try {
+      return this.#checked(link, await link.gateway.call<T>(path, body, link.token, limit.signal));
+    } finally {
+      limit[Symbol.dispose]();
+    }
+  }
+
+  #checked<T extends { readonly header: Header }>({ gateway }: Link, response: T): T {
+    this.checkCluster(gateway, response.header);
+    return response;
+  }
+
+  /** @throws {GatewayError} if the response is from another cluster */
+  checkCluster({ origin }: Gateway, header: Header | undefined): void {
+    if (!/^\d+$/.test(header?.cluster_id ?? '')) {
+      throw new GatewayError('foreign', `${origin} answered without a cluster id`);
+    }
+    const found = BigInt(header!.cluster_id).toString(16);
+    this.clusterId ??= found;
+    if (found === this.clusterId) return;
+    const message = `${origin} belongs to etcd cluster ${found}, not ${this.clusterId}`;
+    throw new GatewayError('foreign', message);
+  }
+}
+
+/** A request that was refused twice, although the handshake in between succeeded. */
+function refused(cause: GatewayError): KvError {
+  if (cause.failure === Status.permissionDenied) {
+    const message = `${cause.message}; grant the user readwrite permission on the prefix`;
+    return new KvError('KV_REJECTED', message, { cause });
+  }
+  const message = `${cause.message}; set maxTxnOps and maxRequestBytes to the limits of the cluster`;
+  return new KvError('KV_TOO_LARGE', message, { cause });
+}

@@ -1,0 +1,87 @@
+/** A private etcd cluster on loopback. Without `etcd`, tests are skipped, or fail if `CI=true`. */
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe } from 'vitest';
+
+const isInstalled = spawnSync('etcd', ['--version']).status === 0;
+
+export function describeWithEtcd(name: string, tests: () => void): void {
+  describe.skipIf(!isInstalled && process.env.CI !== 'true')(name, tests);
+}
+
+export interface EtcdCluster {
+  readonly endpoints: readonly string[];
+  /** With `tls`, a further endpoint of the first member, which requires a client certificate. */
+  readonly secureEndpoint: string;
+  start(member: number): void;
+  kill(member: number): Promise<void>;
+  signal(member: number, signal: 'SIGSTOP' | 'SIGCONT'): void;
+  ask<T>(path: string, body: object, options?: { member?: number; token?: string }): Promise<T>;
+  stop(): Promise<void>;
+}
+
+export async function freePorts(count: number): Promise<number[]> {
+  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
+  await Promise.all(servers.map((server) => once(server, 'listening')));
+  const ports = servers.map((server) => (server.address() as AddressInfo).port);
+  await Promise.all(servers.map((server) => once(server.close(), 'close')));
+  return ports;
+}
+
+/** Resolves before the members are ready. */
+export async function startEtcd(
+  size: number,
+  tls?: { readonly cert: string; readonly key: string },
+): Promise<EtcdCluster> {
+  if (!isInstalled) throw new Error('install etcd (Debian: apt-get install etcd-server)');
+  const folder = mkdtempSync(join(tmpdir(), 'kv-etcd-'));
+  const urls = (await freePorts(2 * size + 1)).map((port) => `http://127.0.0.1:${port}`);
+  const [endpoints, peers] = [urls.slice(0, size), urls.slice(size, -1)];
+  const secureEndpoint = urls.at(-1)!.replace('http', 'https');
+  const children: ChildProcess[] = [];
+  if (tls) {
+    writeFileSync(join(folder, 'cert'), tls.cert);
+    writeFileSync(join(folder, 'key'), tls.key);
+  }
+  const cluster: EtcdCluster = {
+    endpoints,
+    secureEndpoint,
+    start(member) {
+      const clients = [endpoints[member], ...(tls ? [secureEndpoint] : [])].join(',');
+      const flags = [
+        ...['--name', `e${member}`, '--data-dir', `e${member}`, '--bcrypt-cost', '4'],
+        ...['--heartbeat-interval', '50', '--election-timeout', '500'],
+        ...['--listen-client-urls', clients, '--advertise-client-urls', clients],
+        ...['--listen-peer-urls', peers[member]!, '--initial-advertise-peer-urls', peers[member]!],
+        ...['--initial-cluster', peers.map((peer, at) => `e${at}=${peer}`).join(',')],
+        ...(tls ? ['--cert-file', 'cert', '--key-file', 'key'] : []),
+        ...(tls ? ['--trusted-ca-file', 'cert', '--client-cert-auth'] : []),
+      ];
+      children[member] = spawn('etcd', flags, { cwd: folder, stdio: 'ignore' });
+    },
+    async kill(member) {
+      const child = children[member]!;
+      if (child.kill('SIGKILL')) await once(child, 'exit');
+    },
+    signal: (member, signal) => void children[member]!.kill(signal),
+    async ask<T>(path: string, body: object, { member = 0, token = '' } = {}) {
+      const response = await fetch(`${endpoints[member]}/v3/${path}`, {
+        method: 'POST',
+        body: JSON.stringify(body),
+        headers: token ? { authorization: token } : {},
+      });
+      if (!response.ok) throw new Error(await response.text());
+      return (await response.json()) as T;
+    },
+    async stop() {
+      await Promise.all(children.map((_, member) => cluster.kill(member)));
+      rmSync(folder, { recursive: true, force: true });
+    },
+  };
+  for (const member of endpoints.keys()) cluster.start(member);
+  return cluster;
+}
