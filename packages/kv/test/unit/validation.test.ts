@@ -38,7 +38,12 @@ sweepValidation(exported, {
     anyKey: ['0'],
     close: (server: exported.KvServer) => server.close(),
   },
-  connectKv: { args: async () => [{ ...(await client()), signal: call().signal }], close },
+  connectKv: {
+    args: async () => [
+      { ...(await client()), clock: undefined, timeoutMs: 200, signal: call().signal },
+    ],
+    close,
+  },
   createRemoteKv: {
     args: async () => [{ ...(await client()), guarantees: (await open()).guarantees }],
     close,
