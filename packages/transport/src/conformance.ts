@@ -23,6 +23,11 @@ export interface NetworkUnderTest {
   cut(a: NodeId, b: NodeId): void | Promise<void>;
   /** Ends the partition between two nodes. */
   heal(a: NodeId, b: NodeId): void | Promise<void>;
+  /**
+   * Returns the address at which `from` dials `to`, or undefined if `to` is the one that dials.
+   * Provide it to have `setPeer` and `removePeer` checked (rule 12).
+   */
+  addressOf?(from: NodeId, to: NodeId): string | undefined;
   /** The errors thrown by handlers so far. */
   readonly handlerErrors: readonly unknown[];
   /** Closes all remaining transports. */
@@ -53,6 +58,7 @@ export function transportConformance(options: TransportConformance): void {
     channelRules(rule, options);
     connectionRules(rule, options);
     argumentRules(rule, options);
+    addressRules(rule, options);
   });
 }
 
@@ -365,6 +371,45 @@ function connectionRules(rule: Rule, { expect }: TransportConformance): void {
       await fixture.until(() => received.some(({ message }) => message === 'still here'));
       expect(late.length).toBe(seen);
       expect([...a.peers()]).toEqual([]);
+    },
+  );
+}
+
+function addressRules(rule: Rule, { expect }: TransportConformance): void {
+  rule(
+    'rule 12: setPeer and removePeer, if present, open and close a connection',
+    async (fixture) => {
+      const { a, b } = await fixture.pair();
+      const { network } = fixture;
+      if (network.addressOf === undefined) return;
+      const [from, to] = network.addressOf('a', 'b') === undefined ? [b, a] : [a, b];
+      const address = network.addressOf(from.self, to.self)!;
+      const events: string[] = [];
+      from.onPeer(({ kind }) => events.push(kind));
+      const received = fixture.collect(to.channel('address', asIs));
+      const channel = from.channel('address', asIs);
+      expect(throwsArgumentError(() => from.setPeer?.('', address))).toBe(true);
+      expect(throwsArgumentError(() => from.setPeer?.(to.self, 7 as never))).toBe(true);
+      expect(throwsArgumentError(() => from.removePeer?.(''))).toBe(true);
+
+      from.setPeer?.(to.self, address);
+      from.setPeer?.(from.self, address);
+      from.removePeer?.(from.self);
+      from.removePeer?.('unknown-peer');
+      expect(channel.send(to.self, 1)).toBe('queued');
+      await fixture.until(() => received.length === 1);
+      expect(events).toEqual([]);
+
+      from.removePeer?.(to.self);
+      await fixture.until(() => events.length === 1 && [...to.peers()].length === 0);
+      expect(channel.send(to.self, 2)).toBe('unreachable');
+
+      from.setPeer?.(to.self, address);
+      await fixture.until(() => events.length === 2);
+      expect(events).toEqual(['down', 'up']);
+      expect(channel.send(to.self, 3)).toBe('queued');
+      await fixture.until(() => received.length === 2);
+      expect(received.map(({ message }) => message)).toEqual([1, 3]);
     },
   );
 }

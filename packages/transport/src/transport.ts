@@ -24,6 +24,9 @@
  * 10. A handler that throws does not stop other handlers or later messages.
  * 11. An invalid argument, such as a missing `decode`, a non-function handler or a malformed name,
  *     throws a `TypeError` or `RangeError` synchronously.
+ * 12. After `setPeer`, the transport connects to that peer; repeating the call changes nothing.
+ *     `removePeer` closes the connection, and `setPeer` restores it. Both ignore `self`, and
+ *     `removePeer` ignores an unknown peer. A transport without addresses omits both.
  */
 import { copyWireData, measureWireData, WireDataError } from '@ds/internal';
 import { TransportError } from './errors.ts';
@@ -115,6 +118,14 @@ export interface Transport {
    * tick, which only adds latency for a protocol that does its own batching. Optional.
    */
   flush?(): void;
+  /**
+   * Adds or updates the address of peer `id` and keeps a connection to it; see rule 12. Optional:
+   * the in-memory and simulated networks connect every node by its id.
+   * @throws {RangeError} for an invalid node id, or an address that this transport cannot dial.
+   */
+  setPeer?(id: NodeId, address: string): void;
+  /** Forgets the address of `id` and closes the connection. That node may still dial this one. */
+  removePeer?(id: NodeId): void;
   status(): TransportStatus;
   /** Closes every connection and channel. */
   close(): Promise<void>;

@@ -90,6 +90,10 @@ export class Cluster {
     return node;
   }
 
+  addressOf(from: NodeId, to: NodeId): string | undefined {
+    return this.#nodes.get(from)?.status().links[to]?.url;
+  }
+
   wire(a: NodeId, b: NodeId): Wire {
     return this.#wires.get(wireName(a, b))!;
   }
