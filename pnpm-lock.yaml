@@ -123,6 +123,9 @@ importers:
       '@ds/eventstore':
         specifier: workspace:*
         version: link:../../packages/eventstore
+      '@ds/gossip':
+        specifier: workspace:*
+        version: link:../../packages/gossip
       '@ds/hashring':
         specifier: workspace:*
         version: link:../../packages/hashring
@@ -673,6 +676,25 @@ importers:
       pg:
         specifier: 8.23.1
         version: 8.23.1
+
+  packages/gossip:
+    dependencies:
+      '@ds/clock':
+        specifier: workspace:*
+        version: link:../clock
+      '@ds/transport':
+        specifier: workspace:*
+        version: link:../transport
+    devDependencies:
+      '@ds/internal':
+        specifier: workspace:*
+        version: link:../internal
+      '@ds/sim':
+        specifier: workspace:*
+        version: link:../sim
+      '@ds/transport-ws':
+        specifier: workspace:*
+        version: link:../transport-ws
 
   packages/hashring:
     devDependencies:

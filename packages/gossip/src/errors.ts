@@ -1,0 +1,16 @@
+import { CodedError } from '@ds/internal';
+
+export type GossipErrorCode =
+  | 'GOSSIP_FOREIGN_CLUSTER'
+  | 'GOSSIP_PROTOCOL_VERSION'
+  | 'GOSSIP_INVALID_MESSAGE'
+  | 'GOSSIP_INVALID_ADDRESS'
+  | 'GOSSIP_TOO_LARGE'
+  | 'GOSSIP_QUEUE_FULL'
+  | 'GOSSIP_CLOSED';
+
+/** A runtime failure; docs/errors.md explains each code. */
+export class GossipError extends CodedError<GossipErrorCode> {
+  protected static override readonly codePrefix = 'GOSSIP_';
+  override readonly name = 'GossipError';
+}

@@ -1,0 +1,140 @@
+import { type Clock, systemClock } from '@ds/clock';
+import {
+  argument,
+  arrayOf,
+  callable,
+  checkOptions,
+  type Fields,
+  flag,
+  integer,
+  number,
+  object,
+  oneOf,
+  recordOf,
+  required,
+  text,
+  validator,
+  word,
+} from '@ds/internal';
+import { checkNodeId, type NodeId, type Transport } from '@ds/transport';
+import type { CoreOptions } from './core.ts';
+import { GossipError } from './errors.ts';
+import { MAX_METADATA_BYTES, type Metadata, metadataShape } from './member-record.ts';
+import { addressText, MAX_MESSAGE_BYTES } from './messages.ts';
+import { type GossipPreset, type GossipSettings, PRESETS } from './settings.ts';
+
+/** Each of the {@link GossipSettings} overrides the preset's value. */
+export interface GossipOptions extends Partial<GossipSettings> {
+  /** The cluster's name. Messages that carry another name are dropped. */
+  readonly cluster: string;
+  /** Gossip opens the channel `gossip` on it, and does not close the transport. */
+  readonly transport: Transport;
+  /**
+   * The members to join through: ids that the transport can already reach, or an address for each
+   * id. This node is ignored, so all nodes can share one list. @default none
+   */
+  readonly seeds?: readonly NodeId[] | Readonly<Record<NodeId, string>>;
+  /** The address that the other members pass to their transport's `setPeer`. @default none */
+  readonly address?: string;
+  /** @default {} */
+  readonly metadata?: Metadata;
+  /** @default 'lan' */
+  readonly preset?: GossipPreset;
+  /** @default systemClock */
+  readonly clock?: Clock;
+  /** Returns a number in [0, 1). Its sequence must differ on each start. @default Math.random */
+  readonly random?: () => number;
+  /** Receives rejected messages and addresses, once a minute per code. @default console.warn */
+  readonly onProblem?: (problem: GossipError) => unknown;
+}
+
+export interface ResolvedOptions extends CoreOptions {
+  readonly transport: Transport;
+  readonly seedAddresses: ReadonlyMap<NodeId, string>;
+  readonly clock: Clock;
+  readonly onProblem: (problem: GossipError) => unknown;
+}
+
+const interval = number(1, 86_400_000);
+
+const FIELDS: Fields<GossipOptions> = {
+  cluster: required(word(128)),
+  transport: required(object<Transport>('a Transport', 'channel', 'onPeer')),
+  seeds: validator(
+    'an array of node ids, or an object of node ids and addresses',
+    (value) => arrayOf(text).accepts(value) || recordOf(addressText).accepts(value),
+  ),
+  address: addressText,
+  metadata: metadataShape,
+  preset: oneOf('lan', 'wan', 'local'),
+  clock: object<Clock>('a Clock', 'monotonic', 'setTimer'),
+  random: callable,
+  onProblem: callable,
+  probeIntervalMs: interval,
+  probeTimeoutMs: interval,
+  indirectProbes: integer(0, 64),
+  suspicionMultiplier: number(1, 1_000),
+  gossipIntervalMs: interval,
+  fanout: integer(1, 64),
+  retransmitMultiplier: integer(1, 64),
+  syncIntervalMs: interval,
+  reconnectIntervalMs: interval,
+  retentionMs: number(0),
+  maxMembers: integer(2, 65_536),
+  lifeguard: flag,
+};
+
+export function resolveOptions(options: GossipOptions): ResolvedOptions {
+  const {
+    cluster,
+    transport,
+    seeds = [],
+    address = null,
+    metadata = {},
+    preset = 'lan',
+    clock = systemClock,
+    random = Math.random,
+    onProblem = ({ message }: GossipError) => console.warn(`@ds/gossip: ${message}`),
+    ...overrides
+  } = checkOptions('openGossip', options, FIELDS);
+  const given = Object.entries(overrides).filter(([, value]) => value !== undefined);
+  const settings: GossipSettings = { ...PRESETS[preset], ...Object.fromEntries(given) };
+  if (settings.probeTimeoutMs >= settings.probeIntervalMs) {
+    throw new RangeError(
+      `openGossip: probeTimeoutMs must be less than probeIntervalMs (${settings.probeIntervalMs}), got ${settings.probeTimeoutMs}`,
+    );
+  }
+  const { self, maxMessageBytes } = transport;
+  argument(
+    "openGossip: the transport's maxMessageBytes",
+    maxMessageBytes,
+    number(MAX_MESSAGE_BYTES),
+  );
+  const seedAddresses = new Map<NodeId, string>(Array.isArray(seeds) ? [] : Object.entries(seeds));
+  const seedIds: readonly NodeId[] = Array.isArray(seeds) ? seeds : [...seedAddresses.keys()];
+  for (const id of seedIds) checkNodeId(id);
+  seedAddresses.delete(self);
+  return {
+    cluster,
+    self,
+    address,
+    metadata: encodeMetadata(metadata),
+    seeds: seedIds.filter((id) => id !== self),
+    settings,
+    random,
+    transport,
+    seedAddresses,
+    clock,
+    onProblem,
+  };
+}
+
+export function encodeMetadata(metadata: Metadata): string {
+  const json = JSON.stringify({ ...argument('metadata', metadata, metadataShape) });
+  const bytes = new TextEncoder().encode(json).length;
+  if (bytes <= MAX_METADATA_BYTES) return json;
+  throw new GossipError(
+    'GOSSIP_TOO_LARGE',
+    `metadata must be at most ${MAX_METADATA_BYTES} bytes as JSON, got ${bytes}; keep larger data in a store`,
+  );
+}
