@@ -113,9 +113,11 @@ export async function connectEtcdKv(options: EtcdKvOptions): Promise<EtcdKv> {
       `connectEtcdKv: maxRequestBytes must be at least ${overhead + 4 * MAX_KEY_BYTES} for ${maxTxnOps} operations, got ${maxRequestBytes}; lower maxTxnOps`,
     );
   }
+  // The largest value must fit, in base64.
+  const maxResponseBytes = Math.max(16 * 2 ** 20, 2 * maxRequestBytes);
   const probeKey = toBase64(prefix);
   const members = new Members({
-    gateways: endpoints.map((endpoint) => new Gateway(endpoint, tls)),
+    gateways: endpoints.map((endpoint) => new Gateway(endpoint, tls, maxResponseBytes)),
     credentials: user === undefined ? undefined : { name: user, password: password! },
     clusterId: given.clusterId?.replace(/^0+(?=.)/, ''),
     probeKey,

@@ -31,7 +31,7 @@ export const Status = {
  * - `unsent`: no connection was established.
  * - `lost`: the request may have been received.
  * - `foreign`: the peer is not trusted, or is not an etcd gateway.
- * - `oversized`: the response exceeded {@link MAX_RESPONSE_LENGTH}.
+ * - `oversized`: the response exceeded the limit of the gateway.
  * - a number: etcd answered with this gRPC status.
  */
 export type Failure = 'unsent' | 'lost' | 'foreign' | 'oversized' | number;
@@ -45,17 +45,18 @@ export class GatewayError extends Error {
   }
 }
 
-const MAX_RESPONSE_LENGTH = 64 * 2 ** 20;
 const MAX_SOCKETS = 256;
 
 export class Gateway {
   readonly origin: string;
   readonly #request: typeof httpRequest;
+  readonly #maxResponseBytes: number;
   readonly #calls: HttpAgent;
   /** Unbounded and separate, because each watch occupies a connection. */
   readonly #streams: HttpAgent;
 
-  constructor(endpoint: string, tls: EtcdTls | undefined) {
+  constructor(endpoint: string, tls: EtcdTls | undefined, maxResponseBytes: number) {
+    this.#maxResponseBytes = maxResponseBytes;
     this.origin = new URL(endpoint).origin;
     const isSecure = this.origin.startsWith('https:');
     const Agent = isSecure ? HttpsAgent : HttpAgent;
@@ -86,7 +87,7 @@ export class Gateway {
     for await (const chunk of this.#chunks(response)) {
       const [rest, ...further] = chunk.split('\n');
       line += rest;
-      if (line.length > MAX_RESPONSE_LENGTH) throw this.#oversized();
+      if (line.length > this.#maxResponseBytes) throw this.#oversized();
       for (const next of further) {
         if (line !== '') yield this.#parse<{ result: T }>(line, response).result;
         line = next;
@@ -156,7 +157,7 @@ export class Gateway {
     let text = '';
     for await (const chunk of this.#chunks(response)) {
       text += chunk;
-      if (text.length > MAX_RESPONSE_LENGTH) throw this.#oversized();
+      if (text.length > this.#maxResponseBytes) throw this.#oversized();
     }
     return text;
   }
@@ -181,7 +182,10 @@ export class Gateway {
   }
 
   #oversized(): GatewayError {
-    return new GatewayError('oversized', `${this.origin} sent over ${MAX_RESPONSE_LENGTH} bytes`);
+    return new GatewayError(
+      'oversized',
+      `${this.origin} sent over ${this.#maxResponseBytes} bytes`,
+    );
   }
 
   #error(failure: Failure, cause: unknown): GatewayError {

@@ -111,6 +111,14 @@ describeWithEtcd('a Kv on etcd', () => {
     expect((await bold.range()).entries).toEqual([]);
   });
 
+  it('returns a page of a range that is too large for one response', async () => {
+    const kv = await connect({ endpoints: single.endpoints });
+    const value = new Uint8Array(2 ** 20);
+    for (let key = 10; key < 23; key += 1) await kv.put(`${key}`, value);
+    const { entries, more } = await textKv(kv).range({ limit: 16, reverse: true });
+    expect([entries.map(({ key }) => key), more]).toEqual([['22'], true]);
+  });
+
   it('rejects another cluster and its versions', async () => {
     const [kv, other] = [await connect(), await connect({ endpoints: single.endpoints })];
     const { clusterId } = other.status();
