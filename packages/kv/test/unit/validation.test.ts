@@ -1,8 +1,14 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { ManualClock } from '@ds/clock/memory';
 import { sweepValidation } from '@ds/internal/sweep';
 import { MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
+import { afterAll, beforeAll } from 'vitest';
+import * as etcd from '../../src/etcd.ts';
 import * as exported from '../../src/index.ts';
+import * as postgres from '../../src/postgres.ts';
 
 /** A class instance, so that the sweep replaces the store as a whole and not member by member. */
 const open = async () =>
@@ -90,4 +96,37 @@ sweepValidation(exported, {
     anyKey: ['0'],
   },
   WatchHub: { args: () => [{ list: () => ({ entries: [], more: false }), maxBufferedBytes: 9 }] },
+});
+
+sweepValidation(postgres, {
+  openPostgresKv: {
+    call: (...args: Parameters<typeof postgres.openPostgresKv>) =>
+      postgres.openPostgresKv(...args).catch((error: exported.KvError) => {
+        if (error.code !== 'KV_UNAVAILABLE') throw error;
+      }),
+    anyKey: ['0.pool'],
+    args: () => {
+      const pool = { connect: () => Promise.reject(new Error('no server')) };
+      return [{ pool, schema: 'a', timeoutMs: 1000, pollIntervalMs: 9, retainedRevisions: 9 }];
+    },
+  },
+});
+
+/** Answers the handshake of an etcd client. */
+const gateway = createServer((_, response) =>
+  response.end('{"header":{"cluster_id":"10","revision":"1"},"token":"t"}'),
+);
+beforeAll(() => once(gateway.listen(0, '127.0.0.1'), 'listening').then(() => {}));
+afterAll(() => void gateway.close());
+
+sweepValidation(etcd, {
+  connectEtcdKv: {
+    args: () => [
+      {
+        endpoints: [`http://127.0.0.1:${(gateway.address() as AddressInfo).port}`],
+        ...{ prefix: 'a/', timeoutMs: 10_000, maxTxnOps: 128, maxRequestBytes: 1_000_000 },
+      },
+    ],
+    close: (kv: exported.Kv) => kv.close(),
+  },
 });
