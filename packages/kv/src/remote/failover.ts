@@ -132,7 +132,11 @@ export class Failover {
   }
 
   /** Waits for an exponentially growing time with jitter. */
-  backOff(round: number, signal: AbortSignal | undefined, maxMs: number = MAX_BACKOFF_MS): Promise<void> {
+  backOff(
+    round: number,
+    signal: AbortSignal | undefined,
+    maxMs: number = MAX_BACKOFF_MS,
+  ): Promise<void> {
     const { clock, random } = this.#options;
     const delayMs = Math.min(10 * 2 ** round, MAX_BACKOFF_MS) * (0.5 + random() / 2);
     return sleep(clock, Math.min(delayMs, maxMs), eitherSignal(signal, this.#closing.signal));
