@@ -135,9 +135,6 @@ importers:
       '@ds/kv':
         specifier: workspace:*
         version: link:../../packages/kv
-      '@ds/kv-store':
-        specifier: workspace:*
-        version: link:../kv-store
       '@ds/raft':
         specifier: workspace:*
         version: link:../../packages/raft
