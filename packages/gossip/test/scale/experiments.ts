@@ -6,7 +6,7 @@ const PERIOD_MS = PRESETS.lan.probeIntervalMs;
 
 /**
  * Measures the periods from a crash until any node first suspects the crashed one. Each trial
- * crashes 2% of the nodes at a period boundary, and revives them once all have been suspected.
+ * crashes 2% of the nodes together, and revives them once all have been suspected.
  */
 export function firstDetection(
   size: number,
@@ -32,13 +32,18 @@ export function firstDetection(
       crashedAt.set(victim.core.self.id, network.now);
     }
     while (crashedAt.size > 0) network.runFor(PERIOD_MS);
-    for (const victim of victims) {
+    const phases = [...victims].map(() => (aligned ? 0 : Math.floor(network.random() * PERIOD_MS)));
+    phases.sort((a, b) => a - b);
+    const revivedAt = network.now;
+    for (const [i, victim] of [...victims].entries()) {
+      // A revived node starts a new period immediately, so its phase must be drawn again.
+      network.runFor(revivedAt + phases[i]! - network.now);
       victim.crashed = false;
       // A new incarnation clears the suspicion.
       victim.core.setMetadata(`{"trial":"${trial}"}`);
       network.flush(victim);
     }
-    network.runFor(3 * PERIOD_MS);
+    network.runFor(revivedAt + 3 * PERIOD_MS - network.now);
   }
   const mean = periods.reduce((sum, each) => sum + each) / periods.length;
   const squares = periods.reduce((sum, each) => sum + (each - mean) ** 2, 0);
