@@ -11,7 +11,7 @@ import {
   signal as signalKind,
   validator,
 } from '@ds/internal';
-import { type NodeId, TransportError } from '@ds/transport';
+import { checkNodeId, type NodeId, TransportError } from '@ds/transport';
 import type { CheckedWrite, KvBackend, PageRequest, ReadCall, WriteCall } from '../backend.ts';
 import { createKv } from '../create-kv.ts';
 import { KvError } from '../errors.ts';
@@ -129,6 +129,7 @@ class Client {
     if (!isServerList(first)) {
       throw new TypeError(`${who}: servers must return a non-empty array of node ids`);
     }
+    for (const server of first) checkNodeId(server);
     this.#random = random;
     this.#timeoutMs = timeoutMs;
     this.#maxMessageBytes = messageBytesOf(who, transport);

@@ -47,6 +47,8 @@ async function run(seed: number): Promise<string[]> {
   const world = new World({ seed, network, disk: faults.disk });
   const history = new History<KvInput, KvOutput>();
   const outcomes: string[] = [];
+  let isOver = false;
+  let hasConverged = false;
   try {
     for (const id of MEMBERS) {
       const disk = new StoreDisk();
@@ -60,17 +62,29 @@ async function run(seed: number): Promise<string[]> {
           servers: [...MEMBERS.slice(first), ...MEMBERS.slice(0, first)],
           guarantees: raftKvGuarantees(transport.maxMessageBytes, NAMESPACE),
         });
-        void runClient(environment, recordKv(kv, history, self), outcomes);
+        void runClient(environment, recordKv(kv, history, self), outcomes, () => isOver);
+        if (first > 0) return;
+        const watched = new Map<string, string>();
+        void mirror(kv, watched).catch((error) => outcomes.push(`watch: ${error}`));
+        void (async () => {
+          while (!hasConverged) {
+            await sleep(clock, 200);
+            // A failed read is repeated in the next round.
+            const page = isOver ? await kv.range().catch(() => undefined) : undefined;
+            hasConverged =
+              page?.entries.length === watched.size &&
+              page.entries.every(({ key, version }) => watched.get(String(key)) === version);
+          }
+        })();
       });
     }
     skewClocks(world, faults.clocks);
     const pace = { crashEveryMs: 400, partitionEveryMs: 500, partitionMs: 300, downMs: 150 };
     chaos(world, { ...faults.chaos, ...pace, nodes: MEMBERS, durationMs: CHAOS_MS });
-    let isOver = false;
     world.after(CHAOS_MS + 1_000, () => {
       isOver = true;
     });
-    await world.runUntil(() => isOver, { withinMs: 3 * CHAOS_MS });
+    await world.runUntil(() => hasConverged, { withinMs: 5 * CHAOS_MS });
     const { verdict, violations } = checkKv(history.operations, raftKvGuarantees(2 ** 20));
     expect({ verdict, violations }).toEqual({ verdict: 'kept', violations: [] });
     expect(outcomes.filter((each) => each !== 'ok' && !EXPECTED.includes(each))).toEqual([]);
@@ -95,7 +109,24 @@ async function openMember(environment: NodeEnvironment, disk: StoreDisk) {
   return node;
 }
 
-async function runClient(environment: NodeEnvironment, kv: Kv, outcomes: string[]): Promise<never> {
+/** Keeps the versions of all keys in `watched`. Between resets, they must not decrease. */
+async function mirror(kv: Kv, watched: Map<string, string>): Promise<void> {
+  for await (const change of kv.watch('')) {
+    if (change.type === 'reset') watched.clear();
+    if (change.type === 'delete') watched.delete(String(change.key));
+    if (change.type !== 'put') continue;
+    const key = String(change.key);
+    expect(Number(change.version)).toBeGreaterThanOrEqual(Number(watched.get(key) ?? 0));
+    watched.set(key, change.version);
+  }
+}
+
+async function runClient(
+  environment: NodeEnvironment,
+  kv: Kv,
+  outcomes: string[],
+  isOver: () => boolean,
+): Promise<void> {
   const { self, clock, random } = environment;
   const bookmark = new Bookmark();
   const seen = new Map<string, string>();
@@ -114,7 +145,7 @@ async function runClient(environment: NodeEnvironment, kv: Kv, outcomes: string[
     if (draw < 0.9) return kv.delete(key, { bookmark });
     return kv.batch([key, other].map((each) => ({ type: 'put', key: each, value })));
   };
-  for (let count = 0; ; count += 1) {
+  for (let count = 0; !isOver(); count += 1) {
     const failure = (error: unknown) => (error instanceof KvError ? error.code : String(error));
     outcomes.push(await step(`${self}.${count}`).then(() => 'ok', failure));
     await sleep(clock, random() * 30);
