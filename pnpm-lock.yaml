@@ -874,6 +874,43 @@ importers:
         specifier: 6.4.0
         version: 6.4.0(@opentelemetry/api@1.10.0)
 
+  packages/replication:
+    dependencies:
+      '@ds/clock':
+        specifier: workspace:*
+        version: link:../clock
+      '@ds/crdt':
+        specifier: workspace:*
+        version: link:../crdt
+      '@ds/hashring':
+        specifier: workspace:*
+        version: link:../hashring
+      '@ds/kv':
+        specifier: workspace:*
+        version: link:../kv
+      '@ds/storage':
+        specifier: workspace:*
+        version: link:../storage
+      '@ds/transport':
+        specifier: workspace:*
+        version: link:../transport
+    devDependencies:
+      '@ds/internal':
+        specifier: workspace:*
+        version: link:../internal
+      '@ds/sim':
+        specifier: workspace:*
+        version: link:../sim
+      '@ds/storage-btree':
+        specifier: workspace:*
+        version: link:../storage-btree
+      '@ds/storage-lsm':
+        specifier: workspace:*
+        version: link:../storage-lsm
+      '@ds/transport-ws':
+        specifier: workspace:*
+        version: link:../transport-ws
+
   packages/resilience:
     dependencies:
       '@ds/clock':
