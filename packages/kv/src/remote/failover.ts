@@ -11,6 +11,7 @@ import { type Clock, sleep } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
 import { type NodeId, Requests, type Transport, TransportError } from '@ds/transport';
 import { Bookmark } from '../bookmark.ts';
+import { failedOver } from '../diagnostics.ts';
 import { KvError } from '../errors.ts';
 import { randomId } from './options.ts';
 import {
@@ -128,7 +129,10 @@ export class Failover {
     const isHinted = hint !== undefined && hint !== server && servers.includes(hint);
     const next = isHinted ? hint : servers[(servers.indexOf(server) + 1) % servers.length];
     this.#server = next ?? server;
-    if (this.#server !== server) this.#failovers += 1;
+    if (this.#server === server) return;
+    this.#failovers += 1;
+    if (!failedOver.hasSubscribers) return;
+    failedOver.publish({ client: this.#options.transport.self, from: server, to: this.#server });
   }
 
   /** Waits for an exponentially growing time with jitter. */

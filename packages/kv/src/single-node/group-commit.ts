@@ -20,10 +20,10 @@ import {
 } from '@ds/storage';
 import type { CheckedWrite, WriteCall } from '../backend.ts';
 import { byteString } from '../bytes.ts';
+import { commitFailed } from '../diagnostics.ts';
 import { conflict, fenced, holds, KvError } from '../errors.ts';
 import type { Version } from '../kv.ts';
 import type { WatchHub } from '../watch-hub.ts';
-import { commitFailed } from './diagnostics.ts';
 import {
   dataKey,
   encodeHeader,

@@ -1,3 +1,4 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { sleep } from '@ds/clock';
 import { ManualClock } from '@ds/clock/memory';
 import { MemoryStore } from '@ds/storage/memory';
@@ -74,7 +75,12 @@ describe('failover', () => {
     const { a, kv, run, store, clock } = await setUp();
     await a.close();
     await run(sleep(clock, 10));
+    const events: unknown[] = [];
+    const record = (event: unknown) => void events.push(event);
+    subscribe('ds:kv:failover', record);
     const version = await run(kv.put('k', 'v'));
+    unsubscribe('ds:kv:failover', record);
+    expect(events).toEqual([{ client: 'client', from: 'a', to: 'b' }]);
     expect(await store.get('k')).toMatchObject({ version });
     expect(kv.status()).toEqual({ server: 'b', failovers: 1, pending: 0 });
   });
