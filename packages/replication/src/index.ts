@@ -1,1 +1,5 @@
-export {};
+export { crdtMerge } from './conflicts/crdt-merge.ts';
+export type { Conflicts, Merge } from './conflicts/resolution.ts';
+export type { ClusterView } from './leaderless/membership.ts';
+export { type Leaderless, type LeaderlessStatus, openLeaderless } from './leaderless/open.ts';
+export type { LeaderlessOptions } from './leaderless/options.ts';

@@ -1,0 +1,116 @@
+/**
+ * The replicated state of one key: a dotted version vector set with explicit exceptions.
+ *
+ * Every write has a dot: its writer and its hybrid timestamp. `vector` holds the latest known dot
+ * of each writer. A dot at or below the vector is superseded unless `siblings` lists it. A writer
+ * must therefore know all its earlier writes to a key, and takes a new id when it may not.
+ *
+ * Source: P. Almeida et al., "Scalable and Accurate Causality Tracking for Eventually Consistent
+ * Stores", DAIS 2014.
+ */
+import { ByteReader, ByteWriter } from '@ds/internal';
+import { KvError } from '@ds/kv';
+
+export interface Dot {
+  readonly writer: number;
+  readonly stamp: number;
+}
+
+export interface Sibling extends Dot {
+  /** Undefined if the write is known not to be superseded, but its value has not arrived. */
+  readonly value: Uint8Array | undefined;
+}
+
+export interface KeyState {
+  /** Sorted by writer. */
+  readonly vector: readonly Dot[];
+  /** Sorted by {@link compareDots}. */
+  readonly siblings: readonly Sibling[];
+}
+
+export const EMPTY: KeyState = { vector: [], siblings: [] };
+
+/** Orders dots by hybrid time, then by writer. */
+export function compareDots(a: Dot, b: Dot): number {
+  return a.stamp - b.stamp || a.writer - b.writer;
+}
+
+/** The values of a state, oldest first. */
+export function valuesOf(state: KeyState): Uint8Array[] {
+  const values: Uint8Array[] = [];
+  for (const { value } of state.siblings) if (value !== undefined) values.push(value);
+  return values;
+}
+
+export function isTombstone(state: KeyState): boolean {
+  return state.siblings.every(({ value }) => value === undefined);
+}
+
+export function latestStamp(state: KeyState): number {
+  let latest = 0;
+  for (const { stamp } of state.vector) if (stamp > latest) latest = stamp;
+  return latest;
+}
+
+/** A state without values that supersedes the values of `state`, or only the one at `only`. */
+export function contextOf(state: KeyState, only?: Dot): KeyState {
+  const siblings = state.siblings
+    .filter((each) => (only ? compareDots(each, only) !== 0 : each.value === undefined))
+    .map(({ writer, stamp }) => ({ writer, stamp, value: undefined }));
+  return { vector: state.vector, siblings };
+}
+
+const scratch = /* @__PURE__ */ new ByteWriter(1024);
+
+/** Equal states have equal encodings. */
+export function encodeState({ vector, siblings }: KeyState): Uint8Array {
+  scratch.clear();
+  scratch.integer(vector.length);
+  for (const { writer, stamp } of vector) {
+    scratch.integer(writer);
+    scratch.integer(stamp);
+  }
+  scratch.integer(siblings.length);
+  for (const { writer, stamp, value } of siblings) {
+    const index = vector.findIndex((dot) => dot.writer === writer);
+    scratch.integer(index);
+    scratch.integer(vector[index]!.stamp - stamp);
+    scratch.integer(value === undefined ? 0 : value.length + 1);
+    if (value !== undefined) scratch.bytes(value);
+  }
+  return scratch.take();
+}
+
+class StateReader extends ByteReader {
+  override error(problem: string): Error {
+    return new KvError('KV_CORRUPT', `the state of a key is malformed: ${problem}`);
+  }
+}
+
+/**
+ * Safe on untrusted input. The values are views of `bytes`.
+ * @throws {KvError} `KV_CORRUPT`
+ */
+export function decodeState(bytes: Uint8Array): KeyState {
+  const reader = new StateReader(bytes);
+  const vector: Dot[] = [];
+  for (let left = reader.integer(); left > 0; left -= 1) {
+    const dot = { writer: reader.integer(), stamp: reader.integer() };
+    if (dot.writer <= (vector.at(-1)?.writer ?? -1)) throw reader.error('unsorted writers');
+    vector.push(dot);
+  }
+  const siblings: Sibling[] = [];
+  for (let left = reader.integer(); left > 0; left -= 1) {
+    const latest = vector[reader.integer()];
+    const age = reader.integer();
+    if (latest === undefined || age > latest.stamp) throw reader.error('a dot is out of range');
+    const size = reader.integer();
+    const value = size === 0 ? undefined : reader.bytes(size - 1);
+    const sibling = { writer: latest.writer, stamp: latest.stamp - age, value };
+    const previous = siblings.at(-1);
+    if (previous && compareDots(previous, sibling) >= 0) throw reader.error('unsorted siblings');
+    siblings.push(sibling);
+  }
+  reader.finish();
+  return { vector, siblings };
+}

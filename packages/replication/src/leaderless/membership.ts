@@ -1,0 +1,119 @@
+/**
+ * What the nodes agree on, and the placement that follows from it. Memberships form a
+ * join-semilattice and travel with every message, so a change needs no coordinator.
+ *
+ * Source: the active configurations of N. Lynch, A. Shvartsman, "RAMBO", DISC 2002.
+ */
+import { preferenceList, Rendezvous, xxh32 } from '@ds/hashring';
+import { arrayOf, checkOptions, type Fields, integer, required, word } from '@ds/internal';
+
+export interface ClusterView {
+  /** Increases with every change. */
+  readonly epoch: number;
+  readonly nodes: readonly string[];
+}
+
+export interface Membership {
+  /** Identifies the founding view. Empty until the node has founded or joined a cluster. */
+  readonly origin: string;
+  /** The settled view, then the views that data is moving to. */
+  readonly views: readonly ClusterView[];
+  /** The last round of tombstone collection that passed its barrier. */
+  readonly collected: number;
+}
+
+export const PARTITIONS = 256;
+
+/** The Merkle leaf of a key, from 0 to 65535. Its high byte is the partition. */
+export function leafOf(key: Uint8Array): number {
+  return xxh32(key) >>> 16;
+}
+
+export function partitionOf(key: Uint8Array): number {
+  return leafOf(key) >>> 8;
+}
+
+const VIEW: Fields<ClusterView> = {
+  epoch: required(integer(0)),
+  nodes: required(arrayOf(word(128))),
+};
+
+/** Validates a view and returns a copy with sorted nodes. */
+export function checkView(view: ClusterView, replicas: number): ClusterView {
+  checkOptions('view', view, VIEW);
+  const nodes = [...new Set(view.nodes)].sort();
+  if (nodes.length !== view.nodes.length || nodes.length < replicas) {
+    throw new RangeError(
+      `a view must list at least ${replicas} nodes (replicas), each once, got [${view.nodes}]`,
+    );
+  }
+  return { epoch: view.epoch, nodes };
+}
+
+/** A total order, so that nodes agree even if two views were given the same epoch. */
+export function compareViews(a: ClusterView, b: ClusterView): number {
+  const [left, right] = [a.nodes.join('\0'), b.nodes.join('\0')];
+  return a.epoch - b.epoch || (left < right ? -1 : left > right ? 1 : 0);
+}
+
+export function joinMemberships(a: Membership, b: Membership): Membership {
+  const settled = compareViews(a.views[0]!, b.views[0]!) >= 0 ? a.views[0]! : b.views[0]!;
+  const views = [...a.views, ...b.views]
+    .filter((view) => compareViews(view, settled) >= 0)
+    .sort(compareViews)
+    .filter((view, at, all) => at === 0 || compareViews(view, all[at - 1]!) !== 0);
+  return { origin: a.origin, views, collected: Math.max(a.collected, b.collected) };
+}
+
+export function formatMembership({ origin, views, collected }: Membership): string {
+  return JSON.stringify([origin, collected, views.map(({ epoch, nodes }) => [epoch, nodes])]);
+}
+
+/** Throws unless `text` is a valid membership. */
+export function parseMembership(text: string, replicas: number): Membership {
+  const [origin, collected, list] = JSON.parse(text) as [string, number, [number, string[]][]];
+  const views = list.map(([epoch, nodes]) => checkView({ epoch, nodes }, replicas));
+  if (typeof origin !== 'string' || !integer(0).accepts(collected) || views.length === 0) {
+    throw new TypeError('malformed membership');
+  }
+  return { origin, collected, views: views.sort(compareViews) };
+}
+
+/** The home replicas of one partition. */
+export interface Homes {
+  /** The preference list in each active view. */
+  readonly lists: readonly (readonly string[])[];
+  readonly all: readonly string[];
+}
+
+export class Placement {
+  /** The nodes of all active views. */
+  readonly nodes: readonly string[];
+  /** Identifies the active views. */
+  readonly id: string;
+  readonly #rings: readonly Rendezvous[];
+  readonly #replicas: number;
+  readonly #homes: Homes[] = [];
+
+  constructor(views: readonly ClusterView[], replicas: number) {
+    this.nodes = [...new Set(views.flatMap(({ nodes }) => nodes))];
+    this.id = JSON.stringify(views);
+    this.#rings = views.map((view) => new Rendezvous(view));
+    this.#replicas = replicas;
+  }
+
+  homes(partition: number): Homes {
+    let homes = this.#homes[partition];
+    if (homes === undefined) {
+      const lists = this.#rings.map((ring) => preferenceList(ring, `${partition}`, this.#replicas));
+      homes = { lists, all: [...new Set(lists.flat())] };
+      this.#homes[partition] = homes;
+    }
+    return homes;
+  }
+
+  /** The homes of every partition, by partition. */
+  partitions(): Homes[] {
+    return Array.from({ length: PARTITIONS }, (_, partition) => this.homes(partition));
+  }
+}

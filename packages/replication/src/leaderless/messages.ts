@@ -1,0 +1,131 @@
+/** The messages between nodes and their decoders, which validate every field. */
+import type { Ack } from '@ds/kv';
+import { decodeState } from '../conflicts/key-state.ts';
+import { MAX_KEY_BYTES } from './options.ts';
+
+export const PROTOCOL = 1;
+
+export type Pair = [key: Uint8Array, value: Uint8Array];
+export type Page = [pairs: Pair[], more: boolean];
+
+/** Results of `apply`. A positive result is the timestamp of a later last-wins write. */
+export const APPLIED = 0;
+export const NOT_HOME = -1;
+export const CLOCK_AHEAD = -2;
+
+/** The argument and the result of each call. */
+export interface Calls {
+  hello: [
+    [protocol: number, configuration: string, nonce: number, remembered: number],
+    [token: number, remembered: number, stamp: number],
+  ];
+  ping: [null, [built: string, fenced: number]];
+  /** The result may cover only the first keys. */
+  read: [Uint8Array[], (Uint8Array | null)[]];
+  apply: [Pair[], number[]];
+  write: [
+    [key: Uint8Array, value: Uint8Array | null, context: Uint8Array | null, Ack, timeoutMs: number],
+    [errorCode: string, versionOrMessage: string],
+  ];
+  range: [[gte: Uint8Array, lt: Uint8Array | null, limit: number, reverse: boolean], Page];
+  hashes: [[level: number, nodes: number[]], Uint8Array];
+  digests: [[leaves: number[], gte: Uint8Array], Page];
+  barrier: [[placement: string, round: number], boolean];
+  seal: [null, null];
+  drop: [[placement: string, tombstones: Pair[]], null];
+}
+
+export type Method = keyof Calls;
+export type Argument<M extends Method> = Calls[M][0];
+export type Result<M extends Method> = Calls[M][1];
+
+/** The sender's state, attached to every message. */
+export type Header = [membership: string, generation: number, wallMs: number, ready: boolean];
+export type Request = [Header, token: number, sequence: number, Method, argument: unknown];
+/** `reset`: the session is unknown. `retry`: the call was not executed. */
+export type Outcome = 'ok' | 'reset' | 'retry';
+export type Response = [Header, Outcome, result: unknown];
+
+type Test = (value: unknown) => boolean;
+
+const any: Test = () => true;
+const none: Test = (value) => value === null;
+const text: Test = (value) => typeof value === 'string';
+const flag: Test = (value) => typeof value === 'boolean';
+const bytes: Test = (value) => value instanceof Uint8Array;
+const within =
+  (least: number, most: number): Test =>
+  (value) =>
+    Number.isInteger(value) && (value as number) >= least && (value as number) <= most;
+const natural = within(0, Number.MAX_SAFE_INTEGER);
+const sized =
+  (least: number, most: number): Test =>
+  (value) =>
+    value instanceof Uint8Array && value.length >= least && value.length <= most;
+const key = sized(1, MAX_KEY_BYTES);
+const state: Test = (value) => value instanceof Uint8Array && decodeState(value).vector.length > 0;
+const optional =
+  (test: Test): Test =>
+  (value) =>
+    value === null || test(value);
+const among =
+  (...values: unknown[]): Test =>
+  (value) =>
+    values.includes(value);
+const list =
+  (test: Test): Test =>
+  (value) =>
+    Array.isArray(value) && value.length <= 16_384 && value.every(test);
+const tuple =
+  (...tests: Test[]): Test =>
+  (value) =>
+    Array.isArray(value) &&
+    value.length === tests.length &&
+    tests.every((test, at) => test(value[at]));
+const pairs = list(tuple(key, state));
+const treeNodes: Test = (value) =>
+  tuple(within(0, 2), any)(value) &&
+  list(within(0, 256 * 16 ** (value as [number])[0] - 1))((value as unknown[])[1]);
+const errorCode = among(
+  ...['', 'KV_UNAVAILABLE', 'KV_UNCERTAIN', 'KV_TOO_LARGE', 'KV_INVALID_VALUE', 'KV_REJECTED'],
+);
+
+const SHAPES: Record<Method, [argument: Test, result: Test]> = {
+  hello: [tuple(natural, text, natural, natural), tuple(natural, natural, natural)],
+  ping: [none, tuple(text, natural)],
+  read: [list(key), list(optional(state))],
+  apply: [pairs, list(within(CLOCK_AHEAD, Number.MAX_SAFE_INTEGER))],
+  write: [
+    tuple(key, optional(bytes), optional(state), among('one', 'quorum', 'all'), natural),
+    tuple(errorCode, text),
+  ],
+  range: [tuple(bytes, optional(bytes), within(1, 16_384), flag), tuple(pairs, flag)],
+  hashes: [treeNodes, bytes],
+  digests: [
+    tuple(list(within(0, 65_535)), bytes),
+    tuple(list(tuple(sized(3, MAX_KEY_BYTES + 2), sized(8, 8))), flag),
+  ],
+  barrier: [tuple(text, natural), flag],
+  seal: [none, none],
+  drop: [tuple(text, pairs), none],
+};
+
+const header = tuple(text, natural, Number.isFinite, flag);
+const request = tuple(header, natural, natural, among(...Object.keys(SHAPES)), any);
+const response = tuple(header, among('ok', 'reset', 'retry'), any);
+
+export function decodeRequest(plain: unknown): Request {
+  const message = plain as Request;
+  if (request(plain) && SHAPES[message[3]][0](message[4])) return message;
+  throw new TypeError('malformed leaderless request');
+}
+
+export function decodeResponse(plain: unknown): Response {
+  if (response(plain)) return plain as Response;
+  throw new TypeError('malformed leaderless response');
+}
+
+export function decodeResult<M extends Method>(method: M, plain: unknown): Result<M> {
+  if (SHAPES[method][1](plain)) return plain as Result<M>;
+  throw new TypeError(`malformed result of ${method}`);
+}

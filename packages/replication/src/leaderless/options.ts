@@ -1,0 +1,136 @@
+/** The options of a leaderless store, their defaults and the limits that follow from them. */
+import { type Clock, systemClock } from '@ds/clock';
+import {
+  callable,
+  checkOptions,
+  type Fields,
+  integer,
+  object,
+  positive,
+  required,
+  syncFunction,
+  validator,
+  word,
+} from '@ds/internal';
+import type { KeyValueStore } from '@ds/storage';
+import type { Transport } from '@ds/transport';
+import type { Conflicts, Merge } from '../conflicts/resolution.ts';
+import { type ClusterView, checkView } from './membership.ts';
+
+export interface LeaderlessOptions {
+  /** The cluster's name. Nodes and stored data of another cluster are rejected. */
+  readonly cluster: string;
+  readonly transport: Transport;
+  /** An engine for this replica alone. It is not closed with the store. */
+  readonly store: KeyValueStore;
+  /** The nodes that hold data. A view newer than the cluster's starts a change, like `setView`. */
+  readonly view: ClusterView;
+  /** @default systemClock */
+  readonly clock?: Clock;
+  /** Returns a number in [0, 1), for ids. Must not repeat after a restart. @default Math.random */
+  readonly random?: () => number;
+  /** The transport channel. @default 'ds.leaderless' */
+  readonly name?: string;
+  /** N, the copies of each key. @default 3 */
+  readonly replicas?: number;
+  /** R. R + W must exceed N. @default N - W + 1 */
+  readonly readQuorum?: number;
+  /** W. @default a majority of N */
+  readonly writeQuorum?: number;
+  /** @default 'siblings' */
+  readonly conflicts?: Conflicts;
+  /** A failure detector, such as gossip's. Calls skip nodes for which it returns false. */
+  readonly isAlive?: (node: string) => boolean;
+  /** The time limit of each call. @default 5000 */
+  readonly timeoutMs?: number;
+  /** The pause between rounds of anti-entropy and tombstone collection. @default 10000 */
+  readonly antiEntropyIntervalMs?: number;
+  /** The total size of the hints on this node. @default 64 MiB */
+  readonly maxHintBytes?: number;
+  /** The concurrent values of one key above which a put is rejected or merged. @default 64 */
+  readonly maxSiblings?: number;
+  /** How far a clock may be ahead of the cluster's median. @default one hour */
+  readonly maxClockOffsetMs?: number;
+}
+
+export interface Settings extends Required<LeaderlessOptions> {
+  readonly self: string;
+  /** The largest state that a write may produce, and the payload of one batch. */
+  readonly maxStateBytes: number;
+  /** The interval of heartbeats and of retried background work. */
+  readonly tickMs: number;
+}
+
+export const MAX_KEY_BYTES = 1024;
+/** A hint's key adds a prefix and a node id. */
+const MIN_ENGINE_KEY_BYTES = MAX_KEY_BYTES + 130;
+const MIN_MESSAGE_BYTES = 2 ** 16;
+
+const FIELDS: Fields<LeaderlessOptions> = {
+  cluster: required(word(128)),
+  transport: required(object<Transport>('a Transport', 'channel', 'onPeer')),
+  store: required(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write')),
+  view: required(object<ClusterView>('a view, { epoch, nodes }')),
+  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  random: callable,
+  name: word(64),
+  replicas: integer(1, 15),
+  readQuorum: integer(1),
+  writeQuorum: integer(1),
+  conflicts: validator<Conflicts>(
+    `'siblings', 'last-wins' or an object with a synchronous merge()`,
+    (value) =>
+      value === 'siblings' ||
+      value === 'last-wins' ||
+      syncFunction.accepts((value as Merge | null)?.merge),
+  ),
+  isAlive: syncFunction,
+  timeoutMs: positive,
+  antiEntropyIntervalMs: positive,
+  maxHintBytes: integer(0),
+  maxSiblings: integer(1, 1024),
+  maxClockOffsetMs: positive,
+};
+
+export function settingsOf(options: LeaderlessOptions): Settings {
+  checkOptions('openLeaderless', options, FIELDS);
+  const { cluster, transport, store, replicas = 3, timeoutMs = 5000 } = options;
+  const { writeQuorum = Math.floor(replicas / 2) + 1 } = options;
+  const { readQuorum = replicas - writeQuorum + 1 } = options;
+  if (Math.max(readQuorum, writeQuorum) > replicas || readQuorum + writeQuorum <= replicas) {
+    throw new RangeError(
+      `readQuorum and writeQuorum must each be at most replicas and together exceed it, got ` +
+        `${readQuorum}, ${writeQuorum} and ${replicas}; for weaker calls use 'stale' and 'one'`,
+    );
+  }
+  const roomBytes = Math.min(2 ** 20, transport.maxMessageBytes, store.maxValueBytes);
+  if (!(roomBytes >= MIN_MESSAGE_BYTES && store.maxKeyBytes >= MIN_ENGINE_KEY_BYTES)) {
+    throw new RangeError(
+      `the transport and engine must accept ${MIN_MESSAGE_BYTES} bytes and keys of ` +
+        `${MIN_ENGINE_KEY_BYTES} bytes, got ${roomBytes} and ${store.maxKeyBytes}`,
+    );
+  }
+  return {
+    cluster,
+    transport,
+    store,
+    replicas,
+    readQuorum,
+    writeQuorum,
+    timeoutMs,
+    self: transport.self,
+    view: checkView(options.view, replicas),
+    clock: options.clock ?? systemClock,
+    random: options.random ?? Math.random,
+    name: options.name ?? 'ds.leaderless',
+    conflicts: options.conflicts ?? 'siblings',
+    isAlive: options.isAlive ?? (() => true),
+    antiEntropyIntervalMs: options.antiEntropyIntervalMs ?? 10_000,
+    maxHintBytes: options.maxHintBytes ?? 64 * 2 ** 20,
+    maxSiblings: options.maxSiblings ?? 64,
+    maxClockOffsetMs: options.maxClockOffsetMs ?? 3_600_000,
+    // Each replica and a hint may reach the limit independently, and their join must fit a message.
+    maxStateBytes: Math.floor((roomBytes * 15) / 16 / (replicas + 1)),
+    tickMs: Math.min(500, timeoutMs / 4),
+  };
+}

@@ -1,0 +1,341 @@
+/**
+ * Sessions with the other nodes.
+ *
+ * A handshake checks the peer's configuration, lets each side detect that its own disk is outdated,
+ * and issues a token. Requests carry the token and a sequence number, so none is executed twice or
+ * after a restart. Reads and writes of one tick share a request per peer.
+ */
+import { KvError } from '@ds/kv';
+import { Requests } from '@ds/transport';
+import {
+  type Argument,
+  decodeRequest,
+  decodeResponse,
+  decodeResult,
+  type Header,
+  type Method,
+  type Pair,
+  PROTOCOL,
+  type Request,
+  type Response,
+  type Result,
+} from './messages.ts';
+import type { LocalNode } from './node.ts';
+import { ReplayWindow } from './safety.ts';
+
+export interface Reply<T> {
+  readonly result: T;
+  /** Whether the replica counted towards quorums while it executed the call. */
+  readonly ready: boolean;
+}
+
+export type Handlers = {
+  [M in Exclude<Method, 'hello' | 'seal'>]: (
+    argument: Argument<M>,
+  ) => Result<M> | Promise<Result<M>>;
+};
+
+/** A call that the peer certainly did not execute. */
+export class NotExecuted extends Error {}
+
+interface Queued<Item, T> {
+  readonly item: Item;
+  readonly bytes: number;
+  readonly life: number;
+  resolve(reply: Reply<T>): void;
+  reject(error: unknown): void;
+}
+
+class Peer {
+  token = 0;
+  sequence = 0;
+  handshake: Promise<void> | undefined;
+  inbound: { nonce: number; token: number; window: ReplayWindow } | undefined;
+  responsive = false;
+  ready = false;
+  probing = false;
+  heardAt = Number.NEGATIVE_INFINITY;
+  problem: unknown;
+  remembered: [string, number] | undefined;
+  read: Queued<Uint8Array, Uint8Array | null>[] = [];
+  apply: Queued<Pair, number>[] = [];
+}
+
+const NOT_SENT = ['REQUEST_UNREACHABLE', 'REQUEST_SATURATED'];
+const MAX_BATCH_ITEMS = 1024;
+
+export class Peers {
+  readonly #node: LocalNode;
+  readonly #requests: Requests<Request, Response>;
+  readonly #peers = new Map<string, Peer>();
+  readonly #unsubscribe: () => void;
+  #flushing = false;
+
+  constructor(node: LocalNode) {
+    const { transport, clock, name, random } = node.settings;
+    this.#node = node;
+    this.#requests = new Requests({
+      transport,
+      clock,
+      name,
+      random,
+      decodeRequest,
+      decodeResponse,
+    });
+    this.#unsubscribe = transport.onPeer(({ kind, peer }) => {
+      const known = this.#peers.get(peer);
+      if (known !== undefined) known.token = 0;
+      if (kind === 'up' && node.placement.nodes.includes(peer)) this.probe(peer);
+    });
+  }
+
+  serve(handlers: Handlers): void {
+    this.#requests.serve((from, request) => this.#handle(handlers, from, request));
+  }
+
+  /** The other nodes of the active views. */
+  others(): string[] {
+    return this.#node.placement.nodes.filter((id) => id !== this.#node.settings.self);
+  }
+
+  isReachable(id: string): boolean {
+    if (id === this.#node.settings.self) return this.#node.usable;
+    const peer = this.#peer(id);
+    return peer.token !== 0 && peer.responsive && this.#node.settings.isAlive(id);
+  }
+
+  isReady(id: string): boolean {
+    if (id === this.#node.settings.self) return this.#node.ready;
+    return this.isReachable(id) && this.#peer(id).ready;
+  }
+
+  heardAt(id: string): number {
+    return this.#peer(id).heardAt;
+  }
+
+  /** Why the last request to the peer failed, if it did. */
+  problem(id: string): unknown {
+    return this.#peers.get(id)?.problem;
+  }
+
+  /** Exchanges headers with the peer, unless that is already under way. */
+  probe(id: string): void {
+    const peer = this.#peer(id);
+    if (peer.probing || id === this.#node.settings.self) return;
+    peer.probing = true;
+    const done = (): void => {
+      peer.probing = false;
+    };
+    // A failure is recorded as the peer's problem.
+    this.call(id, 'ping', null).then(done, done);
+  }
+
+  read(id: string, key: Uint8Array): Promise<Reply<Uint8Array | null>> {
+    return this.#enqueue(this.#peer(id).read, key, key.length + 4);
+  }
+
+  apply(id: string, pair: Pair): Promise<Reply<number>> {
+    return this.#enqueue(this.#peer(id).apply, pair, pair[0].length + pair[1].length + 12);
+  }
+
+  async call<M extends Method>(
+    id: string,
+    method: M,
+    argument: Argument<M>,
+    timeoutMs: number = this.#node.settings.timeoutMs / 2,
+  ): Promise<Reply<Result<M>>> {
+    const node = this.#node;
+    const peer = this.#peer(id);
+    const { life } = node;
+    const wasReachable = peer.token !== 0 && peer.responsive;
+    try {
+      if (peer.token === 0 && method !== 'hello') {
+        peer.handshake ??= this.#shakeHands(id, peer).finally(() => {
+          peer.handshake = undefined;
+        });
+        await peer.handshake;
+      }
+      if (life !== node.life) throw new NotExecuted('the local replica was outdated');
+      const { token } = peer;
+      const sequence = method === 'hello' ? 0 : ++peer.sequence;
+      const request: Request = [this.#header(id, node.ready), token, sequence, method, argument];
+      const [header, outcome, plain] = await this.#requests.request(id, request, { timeoutMs });
+      if (outcome === 'reset') {
+        if (peer.token === token) peer.token = 0;
+        throw new Error(`${id} has restarted or reset the session`);
+      }
+      const result = outcome === 'ok' ? decodeResult(method, plain) : undefined;
+      if (method === 'hello') {
+        if (node.membership.origin !== '') node.learn(id, header[0]);
+        node.witness(id, (result as Result<'hello'>)[1]);
+      }
+      this.#hear(id, peer, header, method !== 'hello');
+      peer.problem = undefined;
+      if (!wasReachable) node.changed();
+      if (outcome === 'retry' || (life !== node.life && method !== 'hello' && method !== 'write')) {
+        throw new NotExecuted(`${id} is not ready for ${method}`);
+      }
+      return { result: result as Result<M>, ready: header[3] };
+    } catch (error) {
+      if (error instanceof NotExecuted) throw error;
+      const { code, remoteCode, message } = error as Record<string, string>;
+      const rejected = remoteCode === 'KV_REJECTED';
+      peer.problem = rejected ? new KvError('KV_REJECTED', message!, { cause: error }) : error;
+      if (node.settings.clock.monotonic() - peer.heardAt >= timeoutMs || rejected) {
+        peer.responsive = false;
+      }
+      throw NOT_SENT.includes(code!) ? new NotExecuted(message, { cause: error }) : peer.problem;
+    }
+  }
+
+  close(): void {
+    this.#unsubscribe();
+    this.#requests.close();
+  }
+
+  #peer(id: string): Peer {
+    let peer = this.#peers.get(id);
+    if (peer === undefined) {
+      peer = new Peer();
+      peer.remembered = this.#node.replica.metadata.peers.find(([node]) => node === id);
+      this.#peers.set(id, peer);
+    }
+    return peer;
+  }
+
+  async #shakeHands(id: string, peer: Peer): Promise<void> {
+    const node = this.#node;
+    const remembered = peer.remembered?.[1] ?? 0;
+    const hello: Argument<'hello'> = [PROTOCOL, node.configuration, node.randomId(), remembered];
+    const { result } = await this.call(id, 'hello', hello, node.settings.tickMs * 4);
+    peer.token = result[0];
+    node.time.observe(result[2]);
+    node.changed();
+  }
+
+  #header(id: string, ready: boolean): Header {
+    const { replica, settings } = this.#node;
+    // Until the peer has reported what it remembers, it must not learn of a later generation.
+    const generation = this.#node.hasWitness(id) ? replica.generation : 0;
+    return [replica.metadata.membership, generation, settings.clock.now(), ready];
+  }
+
+  /** Processes a header, and returns whether the sender's data may be accepted. */
+  #hear(id: string, peer: Peer, header: Header, inSession: boolean): boolean {
+    const node = this.#node;
+    const [membership, generation, wallMs, ready] = header;
+    const current = node.learn(id, membership);
+    node.time.sample(id, wallMs);
+    // Only within a session, because the peer must first compare what is remembered of it.
+    if (inSession && generation > 0 && peer.remembered === undefined) {
+      peer.remembered = [id, generation];
+      node.replica.metadata.peers.push(peer.remembered);
+      void node.replica.save();
+    } else if (inSession && peer.remembered !== undefined) {
+      peer.remembered[1] = Math.max(peer.remembered[1], generation);
+    }
+    const changed = !peer.responsive || peer.ready !== ready;
+    peer.heardAt = node.settings.clock.monotonic();
+    peer.responsive = true;
+    peer.ready = ready;
+    if (changed) node.changed();
+    return current;
+  }
+
+  async #handle(handlers: Handlers, from: string, request: Request): Promise<Response> {
+    const node = this.#node;
+    const [header, token, sequence, method, argument] = request;
+    if (method === 'hello') return this.#greet(from, header, argument as Argument<'hello'>);
+    const peer = this.#peers.get(from);
+    if (peer?.inbound?.token !== token) return [this.#header(from, false), 'reset', null];
+    if (!peer.inbound.window.admit(sequence)) throw new Error('a duplicate or outdated request');
+    const current = this.#hear(from, peer, header, true);
+    if (method === 'seal') {
+      peer.inbound.window.seal(sequence);
+      await node.replica.save();
+      return [this.#header(from, node.ready), 'ok', null];
+    }
+    // Barriers do not cover nodes outside the view, so those must not send key states.
+    const isOutsider = method === 'apply' && !node.placement.nodes.includes(from);
+    if (method !== 'ping' && (!current || !node.usable || isOutsider)) {
+      return [this.#header(from, node.ready), 'retry', null];
+    }
+    const { ready, life } = node;
+    const result = await handlers[method](argument as never);
+    if (life !== node.life && method !== 'write') return [this.#header(from, false), 'retry', null];
+    return [this.#header(from, ready && node.ready), 'ok', result];
+  }
+
+  #greet(from: string, header: Header, hello: Argument<'hello'>): Response {
+    const node = this.#node;
+    const [protocol, configuration, nonce, remembered] = hello;
+    if (protocol !== PROTOCOL || configuration !== node.configuration) {
+      throw new KvError(
+        'KV_REJECTED',
+        `${node.settings.self} runs protocol ${PROTOCOL} with ${node.configuration}, but ${from} ` +
+          `runs protocol ${protocol} with ${configuration}; give all nodes the same settings`,
+      );
+    }
+    const peer = this.#peer(from);
+    // A node of a separately founded cluster must be rejected before it can act as a witness.
+    if (node.membership.origin !== '') node.learn(from, header[0]);
+    // A delayed handshake may predate the loss of the disk, so it never vouches for the disk.
+    if (node.safety.hasLostData(node.openedAt, remembered)) node.witness(from, remembered);
+    if (peer.inbound?.nonce !== nonce) {
+      peer.inbound = { nonce, token: node.randomId(), window: new ReplayWindow() };
+    }
+    const result: Result<'hello'> = [
+      peer.inbound.token,
+      peer.remembered?.[1] ?? 0,
+      node.time.latest,
+    ];
+    this.#hear(from, peer, header, false);
+    if (peer.token === 0) this.probe(from);
+    return [this.#header(from, node.ready), 'ok', result];
+  }
+
+  #enqueue<Item, T>(queue: Queued<Item, T>[], item: Item, bytes: number): Promise<Reply<T>> {
+    return new Promise((resolve, reject) => {
+      queue.push({ item, bytes, life: this.#node.life, resolve, reject });
+      if (this.#flushing) return;
+      this.#flushing = true;
+      this.#node.settings.clock.setTimer(0, () => this.#flush());
+    });
+  }
+
+  #flush(): void {
+    this.#flushing = false;
+    for (const [id, peer] of this.#peers) {
+      if (peer.read.length > 0) this.#send(id, 'read', peer.read.splice(0));
+      if (peer.apply.length > 0) this.#send(id, 'apply', peer.apply.splice(0));
+    }
+  }
+
+  #send(id: string, method: 'read' | 'apply', queue: Queued<unknown, unknown>[]): void {
+    const batches: Queued<unknown, unknown>[][] = [];
+    let bytes = Number.POSITIVE_INFINITY;
+    for (const queued of queue) {
+      if (queued.life !== this.#node.life) {
+        queued.reject(new NotExecuted('the local replica was outdated'));
+        continue;
+      }
+      bytes += queued.bytes;
+      if (bytes > this.#node.settings.maxStateBytes || batches.at(-1)!.length >= MAX_BATCH_ITEMS) {
+        batches.push([]);
+        bytes = queued.bytes;
+      }
+      batches.at(-1)!.push(queued);
+    }
+    for (const batch of batches) {
+      const fail = (error: unknown): void => {
+        for (const { reject } of batch) reject(error);
+      };
+      this.call(id, method, batch.map(({ item }) => item) as never).then(({ result, ready }) => {
+        if (result.length === 0) return fail(new TypeError(`an empty result of ${method}`));
+        const answered = batch.splice(0, result.length);
+        for (const [at, { resolve }] of answered.entries()) resolve({ result: result[at], ready });
+        if (batch.length > 0) this.#send(id, method, batch);
+      }, fail);
+    }
+  }
+}

@@ -1,0 +1,135 @@
+import { describe, expect, it } from 'vitest';
+import { Cluster } from './cluster.ts';
+
+const STALE = { consistency: 'stale' } as const;
+const ALL = { ack: 'all' } as const;
+const keys = Array.from({ length: 40 }, (_, at) => `key-${String(at).padStart(2, '0')}`);
+
+describe('a leaderless store', () => {
+  it('starts without a minority, and hands it the missed writes later', () =>
+    new Cluster('abc').run('ab', async (c) => {
+      await c.text('a').put('k', 'v');
+      expect((await c.text('b').get('k'))?.value).toBe('v');
+      expect(c.node('a').status().hints).toBe(1);
+      await c.start('c');
+      await c.until(() => c.node('a').status().hints === 0);
+      expect((await c.text('c').get('k', STALE))?.value).toBe('v');
+    }));
+
+  it('replaces exactly the given version, through any node', () =>
+    new Cluster('abcde').run('abcde', async (c) => {
+      const versions: string[] = [];
+      for (const id of 'abcde') versions.push(await c.text(id).put('k', id));
+      await c.text('a').put('k', 'f', { replaces: versions[2]! });
+      const entry = (await c.text('e').get('k'))!;
+      expect([...entry.siblings!].sort()).toEqual([...'abdef']);
+      await expect(c.text('a').put('other', 'x', { replaces: entry.version })).rejects.toThrow(
+        RangeError,
+      );
+      const version = await c.text('d').put('k', 'g', { replaces: entry.version });
+      expect(await c.text('b').get('k')).toEqual({ key: 'k', value: 'g', version });
+    }));
+
+  it('bounds siblings', () =>
+    new Cluster('abc', { maxSiblings: 2 }).run('abc', async (c) => {
+      for (const value of 'xy') await c.text('a').put('k', value);
+      await expect(c.text('a').put('k', 'z')).rejects.toMatchObject({ code: 'KV_TOO_LARGE' });
+      expect((await c.text('a').get('k'))?.siblings).toEqual(['x', 'y']);
+    }));
+
+  it('compacts merged values without restoring one whose delete it missed', () => {
+    const merge = (a: Uint8Array, b: Uint8Array) => Uint8Array.from(new Set([...a, ...b])).sort();
+    return new Cluster('abc', { conflicts: { merge }, maxSiblings: 2, maxHintBytes: 0 }).run(
+      'abc',
+      async (c) => {
+        for (const value of 'xy') await c.text('a').put('k', value, ALL);
+        await c.stop('a');
+        await c.text('b').delete('k');
+        await c.start('a');
+        for (const value of '12345') await c.text('a').put('k', value);
+        expect((await c.text('c').get('k'))?.value).toBe('12345');
+      },
+    );
+  });
+
+  it('lets the later write win through a node whose clock is behind', () =>
+    new Cluster('abc', { conflicts: 'last-wins', maxHintBytes: 0 }).run('abc', async (c) => {
+      c.skewMs.set('a', 60_000);
+      c.network.cut('a', 'c');
+      await c.text('a').put('k', 'first');
+      await c.text('c').put('k', 'second');
+      expect((await c.text('a').get('k'))?.value).toBe('second');
+    }));
+
+  it('rejects a write through a node whose clock is years ahead', () =>
+    new Cluster('abc', { conflicts: 'last-wins' }).run('abc', async (c) => {
+      c.skewMs.set('a', 1e11);
+      await expect(c.text('a').put('k', 'x')).rejects.toMatchObject({ code: 'KV_REJECTED' });
+      await c.text('b').put('k', 'y', ALL);
+      expect((await c.text('a').get('k'))?.value).toBe('y');
+    }));
+
+  it('does not count a replica that lost its disk until it is rebuilt', () =>
+    new Cluster('abc', { maxHintBytes: 0 }).run('abc', async (c) => {
+      await c.stop('c');
+      await c.text('a').put('k', 'v');
+      for (const id of 'ab') await c.stop(id);
+      c.stores.delete('a');
+      for (const id of 'ac') await c.start(id);
+      await expect(c.text('c').get('k')).rejects.toMatchObject({ code: 'KV_UNAVAILABLE' });
+      expect(c.node('a').status().state).toBe('rebuilding');
+      await c.start('b');
+      await c.until(() => c.node('a').status().state === 'ready');
+      expect((await c.text('a').get('k', STALE))?.value).toBe('v');
+    }));
+
+  it('collects a tombstone only with every node, and clears a disk from before that', () =>
+    new Cluster('abc').run('abc', async (c) => {
+      for (const key of ['gone', 'kept']) await c.text('a').put(key, 'v', ALL);
+      await c.stop('c');
+      const old = await c.copyOf('c');
+      await c.text('a').delete('gone');
+      await c.node('a').repair();
+      expect(c.node('a').status().tombstones).toBe(1);
+      await c.start('c');
+      await c.until(() => [...'abc'].every((id) => c.node(id).status().unavailable.length === 0));
+      await c.node('a').repair();
+      expect([...'abc'].map((id) => c.node(id).status().tombstones)).toEqual([0, 0, 0]);
+      await c.stop('c');
+      c.stores.set('c', old);
+      await c.start('c');
+      await c.until(() => c.node('c').status().state === 'ready');
+      await c.node('c').repair();
+      expect((await c.text('c').range({}, STALE)).entries.map(({ key }) => key)).toEqual(['kept']);
+    }));
+
+  it('moves data to a new view and pages through it', () =>
+    new Cluster('abc').run('abc', async (c) => {
+      await Promise.all(keys.map((key) => c.text('a').put(key, key)));
+      await Promise.all(keys.slice(0, 10).map((key) => c.text('b').delete(key)));
+      const view = { epoch: 2, nodes: [...'bcde'] };
+      await c.start('d');
+      await c.start('e', { view });
+      await c.node('d').setView(view);
+      await c.until(() => c.node('a').status().keys === 0);
+      expect(c.node('a').status()).toMatchObject({ state: 'removed', epoch: 2 });
+      await c.stop('b');
+      const page = await c.text('e').range({ limit: 5 });
+      expect([page.entries.map(({ key }) => key), page.more]).toEqual([keys.slice(10, 15), true]);
+      const rest = await c.text('d').range({ reverse: true, limit: 30 });
+      expect([rest.entries.map(({ key }) => key), rest.more]).toEqual([
+        keys.slice(10).reverse(),
+        false,
+      ]);
+    }));
+
+  it('rejects a peer and an engine of another cluster', () =>
+    new Cluster('abc').run('ab', async (c) => {
+      await c.start('c', { cluster: 'other' });
+      await expect(c.text('c').put('k', 'v')).rejects.toMatchObject({ code: 'KV_REJECTED' });
+      await c.stop('a');
+      await expect(c.start('a', { cluster: 'other' })).rejects.toMatchObject({
+        code: 'KV_REJECTED',
+      });
+    }));
+});
