@@ -20,6 +20,8 @@ export interface Membership {
   readonly views: readonly ClusterView[];
   /** The last round of tombstone collection that passed its barrier. */
   readonly collected: number;
+  /** The replica ids that founded the cluster; before that, the sender's own. */
+  readonly founders: readonly string[];
 }
 
 export const PARTITIONS = 256;
@@ -62,21 +64,29 @@ export function joinMemberships(a: Membership, b: Membership): Membership {
     .filter((view) => compareViews(view, settled) >= 0)
     .sort(compareViews)
     .filter((view, at, all) => at === 0 || compareViews(view, all[at - 1]!) !== 0);
-  return { origin: a.origin, views, collected: Math.max(a.collected, b.collected) };
+  const founders = [...new Set([...a.founders, ...b.founders])].sort();
+  return { origin: a.origin, views, collected: Math.max(a.collected, b.collected), founders };
 }
 
-export function formatMembership({ origin, views, collected }: Membership): string {
-  return JSON.stringify([origin, collected, views.map(({ epoch, nodes }) => [epoch, nodes])]);
+export function formatMembership({ origin, views, collected, founders }: Membership): string {
+  const list = views.map(({ epoch, nodes }) => [epoch, nodes]);
+  return JSON.stringify([origin, collected, list, founders]);
 }
 
 /** Throws unless `text` is a valid membership. */
 export function parseMembership(text: string, replicas: number): Membership {
-  const [origin, collected, list] = JSON.parse(text) as [string, number, [number, string[]][]];
+  const [origin, collected, list, founders] = JSON.parse(text) as [
+    string,
+    number,
+    [number, string[]][],
+    string[],
+  ];
   const views = list.map(([epoch, nodes]) => checkView({ epoch, nodes }, replicas));
-  if (typeof origin !== 'string' || !integer(0).accepts(collected) || views.length === 0) {
+  const typed = integer(0).accepts(collected) && arrayOf(word(16)).accepts(founders);
+  if (typeof origin !== 'string' || !typed || views.length === 0) {
     throw new TypeError('malformed membership');
   }
-  return { origin, collected, views: views.sort(compareViews) };
+  return { origin, collected, founders, views: views.sort(compareViews) };
 }
 
 /** The home replicas of one partition. */

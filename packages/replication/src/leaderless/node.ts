@@ -55,8 +55,8 @@ export class LocalNode {
   #patient: boolean;
   /** The peers that have reported the generation they remember of this node. */
   readonly #witnesses = new Set<string>();
-  /** The peers that wait to found a cluster with the same view. */
-  readonly #founders = new Set<string>();
+  /** The peers that wait to found a cluster with the same view, and their replica ids. */
+  readonly #founders = new Map<string, readonly string[]>();
   #operations = { count: 0, idle: (): void => {} };
   #drained: Promise<unknown> = Promise.resolve();
 
@@ -72,12 +72,14 @@ export class LocalNode {
     this.configuration = JSON.stringify(shared);
     const stored = readMetadata(settings.store, this.configuration, self);
     const joined = stored && parseMembership(stored.membership, replicas);
-    this.membership = joined?.origin ? joined : { origin: '', views: [view], collected: 0 };
+    const replicaId = stored?.replicaId ?? this.randomId().toString(36);
+    const alone = { origin: '', views: [view], collected: 0, founders: [replicaId] };
+    this.membership = joined?.origin ? joined : alone;
     this.placement = new Placement(this.membership.views, replicas);
     this.replica = new Replica(settings, {
       configuration: this.configuration,
       node: self,
-      replicaId: this.randomId().toString(36),
+      replicaId,
       ...{ generation: 0, rebuilding: false, fenced: 0, cleaned: '', stamp: 0, peers: [] },
       ...{ keys: 0, tombstones: 0, hints: 0, hintBytes: 0 },
       ...stored,
@@ -176,16 +178,23 @@ export class LocalNode {
    */
   learn(peer: string, text: string): boolean {
     const ours = this.membership;
-    if (text === this.replica.metadata.membership) {
-      if (ours.origin !== '') return true;
-      this.#founders.add(peer);
-      this.#review();
+    const { metadata } = this.replica;
+    if (text === metadata.membership) return ours.origin !== '';
+    const theirs = parseMembership(text, this.settings.replicas);
+    if (theirs.origin === '') {
+      if (ours.origin === '' && JSON.stringify(theirs.views) === this.placement.id) {
+        this.#founders.set(peer, theirs.founders);
+        this.#review();
+      }
       return false;
     }
-    const theirs = parseMembership(text, this.settings.replicas);
-    if (theirs.origin === '') return false;
     if (ours.origin === '') {
-      this.replica.metadata.fenced = theirs.collected;
+      metadata.fenced = theirs.collected;
+      // A late node cannot be told from one that lost its disk and that these peers never met.
+      const isLate = !theirs.founders.includes(metadata.replicaId);
+      if (isLate && theirs.views[0]!.nodes.includes(this.settings.self)) {
+        this.#rebuild('the disk is empty');
+      }
       this.adopt(theirs);
       this.propose(this.settings.view);
     } else if (theirs.origin === ours.origin) {
@@ -281,7 +290,8 @@ export class LocalNode {
     this.#verified ||= enough((node) => this.#witnesses.has(node));
     const founding = this.membership.origin === '' && this.isMember && this.#verified;
     if (founding && enough((node) => this.#founders.has(node))) {
-      this.adopt({ ...this.membership, origin: xxh64(this.placement.id).toString(36) });
+      const founders = [this.membership.founders, ...this.#founders.values()].flat().sort();
+      this.adopt({ ...this.membership, origin: xxh64(this.placement.id).toString(36), founders });
     }
     this.changed();
   }

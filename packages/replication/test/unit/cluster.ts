@@ -10,10 +10,10 @@ import { type Leaderless, type LeaderlessOptions, openLeaderless } from '../../s
 type Overrides = Partial<LeaderlessOptions>;
 
 export class Cluster {
-  readonly clock = new ManualClock();
-  readonly network = new MemoryNetwork({ clock: this.clock });
-  readonly stores = new Map<string, MemoryStore>();
-  readonly skewMs = new Map<string, number>();
+  readonly clock: ManualClock = new ManualClock();
+  readonly network: MemoryNetwork = new MemoryNetwork({ clock: this.clock });
+  readonly stores: Map<string, MemoryStore> = new Map();
+  readonly skewMs: Map<string, number> = new Map();
   readonly #running = new Map<string, { kv: Leaderless; transport: Transport }>();
   readonly #nodes: string[];
   readonly #options: Overrides;
