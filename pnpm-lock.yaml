@@ -141,6 +141,9 @@ importers:
       '@ds/ratelimit':
         specifier: workspace:*
         version: link:../../packages/ratelimit
+      '@ds/replication':
+        specifier: workspace:*
+        version: link:../../packages/replication
       '@ds/resilience':
         specifier: workspace:*
         version: link:../../packages/resilience

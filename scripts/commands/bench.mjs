@@ -27,9 +27,10 @@ export async function run([name, ...args]) {
     const manifests = [join(peers, 'package.json')];
     await install({ dir: peers, manifests, args: ['--ignore-workspace'] });
   }
-  // An app is measured in its built form.
-  const isApp = existsSync(join(ROOT, 'apps', name, 'package.json'));
-  await build(['@ds/bench', ...(isApp ? [`@ds/${name}`] : [])]);
+  // An app is measured in its built form. The kv bench has kv-store as a peer.
+  const app = name === 'kv' ? 'kv-store' : name;
+  const isApp = existsSync(join(ROOT, 'apps', app, 'package.json'));
+  await build(['@ds/bench', ...(isApp ? [`@ds/${app}`] : [])]);
   const file = join(BENCH, 'dist/main.js');
   return handOver(process.execPath, [file, name, ...args], { cwd: ROOT });
 }
