@@ -50,15 +50,32 @@ export async function withSession<T>(
     throw error;
   });
   client.on('error', ignore);
+  const session = new Session(client, signal);
   try {
-    const result = await work(new Session(client, signal));
+    const result = await work(session);
     client.removeListener('error', ignore);
     client.release();
     return result;
   } catch (error) {
-    client.release(true);
+    try {
+      // A standby gives the same SQLSTATE, but there a retry may succeed.
+      if (sqlstateOf(error) === READ_ONLY_TRANSACTION) {
+        await session.run('ROLLBACK');
+        await session.checkWritable();
+      }
+    } finally {
+      client.release(true);
+    }
     throw error;
   }
+}
+
+/**
+ * `value` as a SQL literal, for statements that run under the lock. A statement with parameters is
+ * several protocol messages, and no server timeout ends a session that stalls between them.
+ */
+export function jsonLiteral(value: unknown): string {
+  return `$json$${JSON.stringify(value).replaceAll('$', '\\u0024')}$json$::json`;
 }
 
 export class Session {
@@ -98,6 +115,15 @@ export class Session {
       SET LOCAL idle_in_transaction_session_timeout = ${Math.ceil(timeoutMs)};
       SELECT CASE WHEN current_setting('synchronous_commit') = 'off'
         THEN set_config('synchronous_commit', 'local', true) END`);
+  }
+
+  /** @throws {KvError} `KV_REJECTED` if a primary makes transactions read-only by default */
+  async checkWritable(): Promise<void> {
+    const isReadOnly = await this.json<boolean>(`SELECT to_json(NOT pg_is_in_recovery()
+      AND current_setting('default_transaction_read_only') = 'on')::text AS result`);
+    if (!isReadOnly) return;
+    const message = 'default_transaction_read_only is on; turn it off for this role to write';
+    throw new KvError('KV_REJECTED', message);
   }
 
   /** Overrides `synchronous_commit`. `remote_apply` is stronger than `on`, and is kept. */
@@ -148,6 +174,7 @@ export const HAS_STANDBY_NAMES = "current_setting('synchronous_standby_names') <
 const ROLLED_BACK = /^(?!08|53|57|58|XX|40003)./;
 /** Data, constraints, authentication, a missing database or schema, privileges, triggers. */
 const REJECTED = /^(22|23|28|3D|3F|42|P0)/;
+const READ_ONLY_TRANSACTION = '25006';
 const CORRUPT = /^XX00[12]/;
 
 /**

@@ -9,6 +9,7 @@
  * The single lock covers absent keys, cannot deadlock, and makes revisions visible in order, which
  * watchers rely on. Its cost is that the commits of all processes are serialized.
  */
+import { randomBytes } from 'node:crypto';
 import { deadline, systemClock } from '@ds/clock';
 import { onAbort } from '@ds/internal';
 import type { CheckedWrite, WriteCall } from '../backend.ts';
@@ -19,6 +20,7 @@ import {
   type Database,
   failed,
   HAS_STANDBY_NAMES,
+  jsonLiteral,
   type Session,
   uncertain,
   withSession,
@@ -29,9 +31,9 @@ interface Pending {
   readonly writes: readonly CheckedWrite[];
   readonly call: WriteCall;
   /** Set when the write has been accepted into a transaction, which may then commit. */
-  point?: Point;
+  point?: Stamp;
   /** The first call wins. */
-  readonly settle: (outcome: { readonly point: Point } | { readonly error: unknown }) => void;
+  readonly settle: (outcome: { readonly point: Stamp } | { readonly error: unknown }) => void;
 }
 
 interface Locked {
@@ -61,7 +63,14 @@ const MAX_GROUP_BYTES = 4 * 2 ** 20;
 /** More than a transaction can add, so that removal keeps up. */
 const MAX_EXPIRED_TOMBSTONES = 4 * MAX_GROUP_WRITES;
 
-const versionOf = ({ id, timeline, revision }: Point): Version => `${id}.${timeline}.${revision}`;
+/** A restored backup repeats revisions on the same timeline, so versions have a random part. */
+interface Stamp extends Point {
+  readonly nonce: string;
+}
+
+function versionOf({ id, timeline, revision, nonce }: Stamp): Version {
+  return `${id}.${timeline}.${revision}.${nonce}`;
+}
 
 export class Writer {
   readonly #database: Database;
@@ -78,7 +87,7 @@ export class Writer {
     const limit = deadline(systemClock, this.#database.timeoutMs, call.signal);
     const { signal } = limit;
     try {
-      const point = await new Promise<Point>((resolve, reject) => {
+      const point = await new Promise<Stamp>((resolve, reject) => {
         signal.throwIfAborted();
         const pending: Pending = {
           writes,
@@ -173,6 +182,7 @@ export class Writer {
     const versions = await this.#loadVersions(session, group);
     const refusals = new Map<Pending, unknown>();
     const rows = new Map<string, Row>();
+    const nonce = randomBytes(6).toString('hex');
     let { revision } = state;
     for (const pending of group) {
       // The write was aborted or has timed out.
@@ -185,7 +195,7 @@ export class Writer {
         continue;
       }
       revision += 1;
-      pending.point = { id: state.id, timeline, revision };
+      pending.point = { id: state.id, timeline, revision, nonce };
       const version = versionOf(pending.point);
       for (const write of pending.writes) {
         const key = toBase64(write.key);
@@ -213,13 +223,14 @@ export class Writer {
       .flatMap(({ writes, call }) => [...call.fence, ...writes.filter((write) => write.if)])
       .map(({ key }) => toBase64(key));
     if (keys.length === 0) return new Map();
-    const found = await session.json<[string, Version][]>(
-      `SELECT coalesce(json_agg(json_build_array(k, version)), '[]')::text AS result
-       FROM unnest($1::text[]) AS k
-       JOIN ${this.#database.schema}.entries ON key = decode(k, 'base64')`,
-      [keys],
+    // The result omits the keys: a server that is blocked on sending it would keep the lock.
+    const found = await session.json<(Version | null)[]>(
+      `SELECT to_json(ARRAY(
+         SELECT (SELECT version FROM ${this.#database.schema}.entries WHERE key = decode(k, 'base64'))
+         FROM json_array_elements_text(${jsonLiteral(keys)}) WITH ORDINALITY AS given (k, place)
+         ORDER BY place))::text AS result`,
     );
-    return new Map(found);
+    return new Map(found.flatMap((version, at) => (version ? [[keys[at]!, version]] : [])));
   }
 
   /** The parts of the statement touch disjoint rows, because their order is undefined. */
@@ -233,7 +244,8 @@ export class Writer {
     await session.run(
       `WITH given AS (
          SELECT decode(key, 'base64') AS key, decode(value, 'base64') AS value, version, revision
-         FROM json_to_recordset($1::json) AS (key text, value text, version text, revision bigint)
+         FROM json_to_recordset(${jsonLiteral(rows)})
+           AS (key text, value text, version text, revision bigint)
        ), put AS (
          INSERT INTO ${schema}.entries SELECT * FROM given WHERE value IS NOT NULL
          ON CONFLICT (key) DO UPDATE
@@ -249,16 +261,15 @@ export class Writer {
        ), expired AS (
          DELETE FROM ${schema}.tombstones WHERE key = ANY (ARRAY(
            SELECT key FROM ${schema}.tombstones
-           WHERE revision <= $3::bigint - $4::bigint
+           WHERE revision <= ${revision - this.#options.retainedRevisions}
              AND key NOT IN (SELECT key FROM given WHERE value IS NOT NULL)
            ORDER BY revision LIMIT ${MAX_EXPIRED_TOMBSTONES}
          )) RETURNING revision
        )
-       UPDATE ${schema}.state SET timeline = $2::bigint, revision = $3::bigint,
+       UPDATE ${schema}.state SET timeline = ${Number(timeline)}, revision = ${Number(revision)},
          compacted = greatest(compacted, (SELECT max(revision) FROM expired)),
-         history = CASE WHEN timeline = $2::bigint THEN history
+         history = CASE WHEN timeline = ${Number(timeline)} THEN history
            ELSE history || jsonb_build_object(timeline::text, revision) END`,
-      [JSON.stringify(rows), timeline, revision, this.#options.retainedRevisions],
     );
   }
 }

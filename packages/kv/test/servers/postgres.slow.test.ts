@@ -1,5 +1,6 @@
+import { Socket } from 'node:net';
 import pg from 'pg';
-import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 // @boundaries-ignore the journal's tests own the private PostgreSQL server
 import {
   describeWithPostgres,
@@ -201,6 +202,68 @@ describeWithPostgres('a Kv on PostgreSQL', () => {
     holder.release();
     await kv.put('b', '1');
     expect(await kv.get('a')).toBeUndefined();
+  });
+
+  it('works in binary mode on one connection, with another encoding and server timeouts', async () => {
+    await admin.query("CREATE DATABASE latin ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0");
+    const options = '-c statement_timeout=30s -c lock_timeout=1 -c standard_conforming_strings=off';
+    const pool = poolOf({ database: 'latin', max: 1, options, binary: true } as pg.PoolConfig);
+    const kv = textKv(await open({ pool, schema: 'select' }));
+    const key = "鍵'\\$json$\0";
+    const version = await kv.put(key, key, { if: 'absent' });
+    expect((await kv.range()).entries).toEqual([{ key, value: key, version }]);
+    await kv.delete(key, { if: { version } });
+  });
+
+  it('rejects writes, and serves reads, if transactions are read-only by default', async () => {
+    const pool = poolOf({ options: '-c default_transaction_read_only=on' });
+    await expect(open({ pool })).rejects.toMatchObject(code('KV_REJECTED'));
+    const version = await (await open({ schema: 'archive' })).put('a', '1');
+    const kv = await open({ pool, schema: 'archive' });
+    expect(await kv.get('a')).toMatchObject({ version });
+    await expect(kv.put('a', '2')).rejects.toMatchObject(code('KV_REJECTED'));
+  });
+
+  it('never reuses a version after a restore, and ends sessions when the id is changed', async () => {
+    const kv = await open({ schema: 'restored' });
+    const bookmark = new Bookmark();
+    const version = await kv.put('a', 'lost', { bookmark });
+    const next = watching(kv);
+    await next(2);
+    await admin.query('TRUNCATE restored.entries; UPDATE restored.state SET revision = 0');
+    expect(await kv.put('a', 'new')).not.toBe(version);
+    await admin.query('UPDATE restored.state SET id = left(md5(random()::text), 12)');
+    await expect(kv.get('a', { bookmark })).rejects.toMatchObject(code('KV_INVALID_BOOKMARK'));
+    expect(await next(3)).toEqual(['reset', 'a=new', 'current']);
+  });
+
+  it('frees the lock of a client that freezes while it sends a statement', async () => {
+    const kv = await open({ schema: 'frozen', timeoutMs: 5_000 });
+    let isFrozen = false;
+    const stream = () => {
+      const socket = new Socket();
+      const [write, destroy] = [socket.write.bind(socket), socket.destroy.bind(socket)];
+      onTestFinished(() => void destroy());
+      // `connect` restores the socket's own `write`.
+      return socket.once('connect', () => {
+        socket.write = (chunk: Uint8Array) => {
+          if (isFrozen) return true;
+          isFrozen = chunk.length > 50_000;
+          if (isFrozen) socket.destroy = socket.end = () => socket;
+          return write(chunk.subarray(0, 50_000));
+        };
+      });
+    };
+    const pool = new pg.Pool({ ...admin.options, stream });
+    const frozen = await vi.waitFor(
+      () => open({ pool, schema: 'frozen', timeoutMs: 500 }),
+      PATIENT,
+    );
+    await vi.waitFor(async () => {
+      await frozen.put('a', new Uint8Array(50_000)).catch((error) => error);
+      expect(isFrozen).toBe(true);
+    }, PATIENT);
+    await kv.put('a', '1', { if: 'absent' });
   });
 
   it('keeps acknowledged writes and watches across a crash, despite synchronous_commit = off', async () => {
