@@ -22,6 +22,7 @@ export interface EtcdTls {
 export const Status = {
   invalidArgument: 3,
   permissionDenied: 7,
+  resourceExhausted: 8,
   failedPrecondition: 9,
   outOfRange: 11,
   unauthenticated: 16,
@@ -49,11 +50,14 @@ const MAX_SOCKETS = 256;
 
 export class Gateway {
   readonly origin: string;
+  /** How many connections the peer has ended. After each, another process may be listening. */
+  disconnects = 0;
   readonly #request: typeof httpRequest;
   readonly #maxResponseBytes: number;
   readonly #calls: HttpAgent;
   /** Unbounded and separate, because each watch occupies a connection. */
   readonly #streams: HttpAgent;
+  readonly #observed = new WeakSet<object>();
 
   constructor(endpoint: string, tls: EtcdTls | undefined, maxResponseBytes: number) {
     this.#maxResponseBytes = maxResponseBytes;
@@ -136,6 +140,13 @@ export class Gateway {
       request.on('error', fail);
       request.on('socket', (socket) => {
         isConnected = !socket.connecting;
+        if (!this.#observed.has(socket)) {
+          this.#observed.add(socket);
+          const count = (): void => {
+            if (agent === this.#calls) this.disconnects += 1;
+          };
+          socket.once('end', count).once('error', count);
+        }
         if (isConnected) return;
         socket.once('encrypted' in socket ? 'secureConnect' : 'connect', () => {
           isConnected = true;

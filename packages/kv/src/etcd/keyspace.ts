@@ -1,4 +1,4 @@
-/** Reads and writes of the keys under one prefix. Each is one etcd transaction. */
+/** Reads and writes of the keys under one prefix. Each takes effect at one revision. */
 import { createHash } from 'node:crypto';
 import {
   type CheckedWrite,
@@ -8,10 +8,10 @@ import {
   type WriteCall,
 } from '../backend.ts';
 import { fromBase64, toBase64 } from '../base64.ts';
-import { prefixEnd } from '../bytes.ts';
+import { prefixEnd, successor } from '../bytes.ts';
 import { conflict, fenced, holds, KvError } from '../errors.ts';
 import type { Condition, Entry, Version } from '../kv.ts';
-import { GatewayError } from './gateway.ts';
+import { GatewayError, Status } from './gateway.ts';
 import type { Header, Members } from './members.ts';
 
 export interface KeyValue {
@@ -40,7 +40,14 @@ interface Guard {
 
 type Call = Pick<ReadCall, 'fence' | 'bookmark' | 'signal'>;
 
+interface Operation {
+  readonly request_range?: object;
+  readonly request_put?: object;
+  readonly request_delete_range?: object;
+}
+
 const SOURCE = 'etcd';
+const FIRST_REQUEST_KEYS = 32;
 
 export class Keyspace {
   readonly #members: Members;
@@ -70,37 +77,54 @@ export class Keyspace {
     call: Call,
     revision?: string,
   ): Promise<{ entries: Entry[]; more: boolean; revision: string }> {
-    const request_range = {
-      ...this.span(page.gte, page.lt),
-      ...(page.reverse ? { sort_order: 'DESCEND', sort_target: 'KEY' } : {}),
-      limit: page.limit,
-      revision,
-    };
-    let response: TxnResponse;
-    try {
-      response = await this.#transact([], [{ request_range }], 'read', call);
-    } catch (error) {
-      // etcd limits a page only by its number of keys.
-      if (!(error instanceof GatewayError && error.failure === 'oversized')) throw error;
-      if (page.limit === 1) throw new KvError('KV_TOO_LARGE', error.message, { cause: error });
-      return this.range({ ...page, limit: Math.ceil(page.limit / 8) }, call, revision);
-    }
-    const { kvs = [], more = false } = response.responses?.[0]?.response_range ?? {};
+    // etcd limits a response only by its number of keys. So the first request is small, and the
+    // sizes of its entries decide the limit of the next, which reads the same revision.
     const entries: Entry[] = [];
+    let { gte, lt } = page;
+    let limit = Math.min(page.limit, FIRST_REQUEST_KEYS);
+    let at = revision;
     let bytes = 0;
-    for (const found of kvs) {
-      const entry = this.entryOf(found);
-      bytes += entry.key.length + entry.value.length;
-      if (entries.length > 0 && bytes > MAX_PAGE_BYTES) break;
-      entries.push(entry);
+    for (;;) {
+      const request_range = {
+        ...this.span(gte, lt),
+        ...(page.reverse ? { sort_order: 'DESCEND', sort_target: 'KEY' } : {}),
+        limit,
+        revision: at,
+      };
+      let response: TxnResponse;
+      try {
+        const rest = entries.length === 0 ? call : { ...call, fence: [], bookmark: undefined };
+        response = await this.#transact([], [{ request_range }], 'read', rest);
+      } catch (error) {
+        if (!(error instanceof GatewayError)) throw error;
+        // The revision of the first request has been compacted.
+        if (error.failure === Status.outOfRange && at !== revision) return this.range(page, call);
+        if (error.failure !== 'oversized') throw error;
+        if (limit === 1) throw new KvError('KV_TOO_LARGE', error.message, { cause: error });
+        limit = Math.ceil(limit / 8);
+        continue;
+      }
+      at ??= response.header.revision;
+      const { kvs = [], more = false } = response.responses?.[0]?.response_range ?? {};
+      for (const found of kvs) {
+        const entry = this.entryOf(found);
+        bytes += entry.key.length + entry.value.length;
+        if (entries.length > 0 && bytes > MAX_PAGE_BYTES)
+          return { entries, more: true, revision: at };
+        entries.push(entry);
+      }
+      if (!more || entries.length === page.limit) return { entries, more, revision: at };
+      const { key } = entries.at(-1)!;
+      if (page.reverse) lt = key;
+      else gte = successor(key);
+      const fitting = Math.floor((entries.length * (MAX_PAGE_BYTES - bytes)) / bytes);
+      limit = Math.min(page.limit - entries.length, Math.max(fitting, 0) + 1);
     }
-    const isCut = entries.length < kvs.length;
-    return { entries, more: more || isCut, revision: revision ?? response.header.revision };
   }
 
   async write(writes: readonly CheckedWrite[], call: WriteCall): Promise<Version> {
     const guards: Guard[] = [];
-    const operations: object[] = [];
+    const operations: Operation[] = [];
     for (const [index, write] of writes.entries()) {
       if (write.if !== undefined) guards.push({ key: write.key, condition: write.if, index });
       const key = this.#encode(write.key);
@@ -119,7 +143,8 @@ export class Keyspace {
   span(gte: Uint8Array, lt: Uint8Array | undefined): { key: string; range_end: string } {
     // The prefix is UTF-8 and not empty, so it has an upper bound.
     const end = lt ? this.#encode(lt) : toBase64(prefixEnd(this.#prefix)!);
-    return { key: this.#encode(gte), range_end: end };
+    // Another client may have written the prefix itself, which would be the invalid empty key.
+    return { key: this.#encode(gte.length > 0 ? gte : successor(gte)), range_end: end };
   }
 
   entryOf({ key, value = '', mod_revision }: KeyValue): Entry {
@@ -132,7 +157,7 @@ export class Keyspace {
 
   async #transact(
     conditions: readonly Guard[],
-    success: readonly object[],
+    success: readonly Operation[],
     kind: 'read' | 'write',
     { fence, bookmark, signal }: Call,
   ): Promise<TxnResponse> {
@@ -152,7 +177,8 @@ export class Keyspace {
         request_range: { key: this.#encode(key), keys_only: true },
       })),
     };
-    const response = await this.#members.call<TxnResponse>('/v3/kv/txn', body, kind, signal);
+    const only: Operation = guards.length === 0 && success.length <= 1 ? body.success[0]! : {};
+    const response = await this.#send(only, body, kind, signal);
     const position = Number(response.header.revision);
     if (kind === 'read' && seen > position) {
       const message = `the bookmark has seen revision ${seen}, but the cluster is at ${position}; start a new session`;
@@ -167,6 +193,25 @@ export class Keyspace {
       throw index === undefined ? fenced(key, current) : conflict(key, current, index);
     }
     throw new KvError('KV_CORRUPT', 'etcd refused a transaction whose conditions all hold');
+  }
+
+  /** Over its quota, etcd 3.4 refuses every transaction, but serves plain reads and deletes. */
+  async #send(
+    only: Operation,
+    transaction: object,
+    kind: 'read' | 'write',
+    signal: AbortSignal | undefined,
+  ): Promise<TxnResponse> {
+    const plain = only.request_range ?? only.request_delete_range;
+    if (plain === undefined) return this.#members.call('/v3/kv/txn', transaction, kind, signal);
+    const path = only.request_range ? '/v3/kv/range' : '/v3/kv/deleterange';
+    const response = await this.#members.call<RangeResponse & TxnResponse>(
+      path,
+      plain,
+      kind,
+      signal,
+    );
+    return { header: response.header, succeeded: true, responses: [{ response_range: response }] };
   }
 
   /** An absent key has `mod_revision` 0, and no key has -1. */

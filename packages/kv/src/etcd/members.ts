@@ -1,13 +1,14 @@
 /**
  * Failover between the members of one cluster, and authentication.
  *
- * Calls go to one member until it fails. Before a member is used, and again after any failure, a
- * handshake gets a token and makes a linearizable read. That proves its cluster id and its contact
- * with a quorum. It matters for writes: etcd reports "no leader" (no effect) with the same status
- * as a timeout (unknown effect), so a write cannot be retried after either.
+ * Calls go to one member until it fails. Before a member is used, and again after any failure or
+ * lost connection, a handshake gets a token and makes a linearizable read. That proves its cluster
+ * id and its contact with a quorum. It matters for writes: etcd reports "no leader" (no effect)
+ * with the same status as a timeout (unknown effect), so a write cannot be retried after either.
  */
 import { deadline, sleep, systemClock } from '@ds/clock';
 import { orAborted } from '@ds/internal';
+import { fromBase64, toBase64 } from '../base64.ts';
 import { closed, KvError } from '../errors.ts';
 import { failover } from './diagnostics.ts';
 import { type Failure, type Gateway, GatewayError, Status } from './gateway.ts';
@@ -49,6 +50,8 @@ export class Members {
   readonly #attemptMs: number;
   #index = 0;
   #link: Promise<Link> | undefined;
+  /** The gateway's count when the handshake of `#link` began. */
+  #disconnects = 0;
 
   constructor(options: MembersOptions) {
     this.#options = options;
@@ -101,6 +104,9 @@ export class Members {
           if (kind === 'read' && (failure === 'oversized' || failure === Status.outOfRange)) {
             throw error;
           }
+          if (failure === Status.resourceExhausted) {
+            if (await this.#isTooLarge(link, body, limit.signal)) throw refused(error);
+          }
           if (!signal?.aborted) this.abandon(linking);
           if (kind === 'write' && failure !== 'unsent') {
             const message = `etcd did not confirm the write (${error.message}); it may have been applied, so read the key before retrying`;
@@ -122,8 +128,10 @@ export class Members {
   /** The current member. Concurrent callers share one handshake. */
   link(): Promise<Link> {
     if (this.#closed.signal.aborted) throw closed();
-    if (this.#link !== undefined) return this.#link;
-    const linking = this.#handshake(this.#options.gateways[this.#index]!);
+    const gateway = this.#options.gateways[this.#index]!;
+    if (this.#link !== undefined && this.#disconnects === gateway.disconnects) return this.#link;
+    this.#disconnects = gateway.disconnects;
+    const linking = this.#handshake(gateway);
     linking.catch(() => this.abandon(linking));
     this.#link = linking;
     return linking;
@@ -148,6 +156,20 @@ export class Members {
   close(): void {
     this.#closed.abort();
     for (const gateway of this.#options.gateways) gateway.close();
+  }
+
+  /**
+   * gRPC refuses a message over its limit with the status of an exceeded quota, which etcd also
+   * gives to applied writes. Only the former refuses a read that is no larger than `body`.
+   */
+  async #isTooLarge(link: Link, body: object, signal: AbortSignal): Promise<boolean> {
+    const prefix = fromBase64(this.#options.probeKey);
+    const key = new Uint8Array(Math.max(prefix.length, payloadBytes(body)));
+    key.set(prefix);
+    return this.#read(link, '/v3/kv/range', { key: toBase64(key), count_only: true }, signal).then(
+      () => false,
+      (error) => error instanceof GatewayError && error.failure === Status.resourceExhausted,
+    );
   }
 
   async #handshake(gateway: Gateway): Promise<Link> {
@@ -216,7 +238,17 @@ export class Members {
   }
 }
 
-/** A request that was refused twice, although the handshake in between succeeded. */
+/** The size of the keys and values in a request. */
+function payloadBytes(body: object): number {
+  let bytes = 0;
+  for (const [field, value] of Object.entries(body)) {
+    if (field === 'key' || field === 'value') bytes += Buffer.byteLength(value, 'base64');
+    else if (typeof value === 'object') bytes += payloadBytes(value);
+  }
+  return bytes;
+}
+
+/** A refusal that a new handshake does not cure. */
 function refused(cause: GatewayError): KvError {
   if (cause.failure === Status.permissionDenied) {
     const message = `${cause.message}; grant the user readwrite permission on the prefix`;

@@ -17,7 +17,8 @@ export interface EtcdCluster {
   readonly endpoints: readonly string[];
   /** With `tls`, a further endpoint of the first member, which requires a client certificate. */
   readonly secureEndpoint: string;
-  start(member: number): void;
+  /** With another `token`, a single member starts a new, empty cluster. */
+  start(member: number, token?: string): void;
   kill(member: number): Promise<void>;
   signal(member: number, signal: 'SIGSTOP' | 'SIGCONT'): void;
   ask<T>(path: string, body: object, options?: { member?: number; token?: string }): Promise<T>;
@@ -36,6 +37,7 @@ export async function freePorts(count: number): Promise<number[]> {
 export async function startEtcd(
   size: number,
   tls?: { readonly cert: string; readonly key: string },
+  moreFlags: readonly string[] = [],
 ): Promise<EtcdCluster> {
   if (!isInstalled) throw new Error('install etcd (Debian: apt-get install etcd-server)');
   const folder = mkdtempSync(join(tmpdir(), 'kv-etcd-'));
@@ -50,16 +52,18 @@ export async function startEtcd(
   const cluster: EtcdCluster = {
     endpoints,
     secureEndpoint,
-    start(member) {
+    start(member, token = 'first') {
       const clients = [endpoints[member], ...(tls ? [secureEndpoint] : [])].join(',');
       const flags = [
-        ...['--name', `e${member}`, '--data-dir', `e${member}`, '--bcrypt-cost', '4'],
+        ...['--name', `e${member}`, '--data-dir', `${token}${member}`],
+        ...['--initial-cluster-token', token, '--bcrypt-cost', '4'],
         ...['--heartbeat-interval', '50', '--election-timeout', '500'],
         ...['--listen-client-urls', clients, '--advertise-client-urls', clients],
         ...['--listen-peer-urls', peers[member]!, '--initial-advertise-peer-urls', peers[member]!],
         ...['--initial-cluster', peers.map((peer, at) => `e${at}=${peer}`).join(',')],
         ...(tls ? ['--cert-file', 'cert', '--key-file', 'key'] : []),
         ...(tls ? ['--trusted-ca-file', 'cert', '--client-cert-auth'] : []),
+        ...moreFlags,
       ];
       children[member] = spawn('etcd', flags, { cwd: folder, stdio: 'ignore' });
     },

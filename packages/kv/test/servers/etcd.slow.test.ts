@@ -119,6 +119,70 @@ describeWithEtcd('a Kv on etcd', () => {
     expect([entries.map(({ key }) => key), more]).toEqual([['22'], true]);
   });
 
+  it('ignores a foreign key that equals the prefix', async () => {
+    const kv = await connect({ endpoints: single.endpoints, prefix: 'folder/' });
+    const putFolder = () => single.ask('kv/put', { key: btoa('folder/'), value: btoa('x') });
+    await putFolder();
+    expect(await kv.range()).toEqual({ entries: [], more: false });
+    expect(await kv.range({ lt: Uint8Array.of(0) })).toEqual({ entries: [], more: false });
+    const next = watching(kv);
+    expect(await next(1)).toEqual(['current']);
+    await putFolder();
+    await kv.put('a', '1');
+    expect(await next(1)).toEqual(['a=1']);
+  });
+
+  it('joins a page from several requests, in both directions', async () => {
+    const kv = textKv(await connect({ endpoints: single.endpoints }));
+    const keys = Array.from({ length: 100 }, (_, at) => `${100 + at}`);
+    await kv.batch(keys.map((key) => ({ type: 'put', key, value: '' })));
+    const list = async (limit: number, reverse: boolean) => {
+      const { entries, more } = await kv.range({ limit, reverse });
+      return [entries.map(({ key }) => key), more];
+    };
+    expect(await list(100, false)).toEqual([keys, false]);
+    expect(await list(99, true)).toEqual([keys.slice(1).reverse(), true]);
+  });
+
+  describe('with low limits', () => {
+    let small: EtcdCluster;
+    const flags = ['--max-request-bytes', '100000', '--max-txn-ops', '16'];
+    beforeAll(async () => {
+      small = await startEtcd(1, undefined, flags);
+    });
+    afterAll(() => small?.stop());
+
+    it.each([150_000, 1_000_000])('reports a value of %i bytes as too large', async (bytes) => {
+      const kv = await connect({ endpoints: small.endpoints });
+      await expect(kv.put('a', new Uint8Array(bytes))).rejects.toMatchObject(code('KV_TOO_LARGE'));
+    });
+
+    it('reads and deletes when the quota is exceeded', async () => {
+      const kv = await connect({ endpoints: small.endpoints });
+      const version = await kv.put('a', '1');
+      await kv.put('b', '2');
+      await small.kill(0);
+      flags.push('--quota-backend-bytes=1000');
+      small.start(0);
+      flags.pop();
+      await connect({ endpoints: small.endpoints });
+      await expect(kv.put('b', '3')).rejects.toMatchObject(code('KV_UNCERTAIN'));
+      expect(await kv.get('a')).toMatchObject({ version });
+      await kv.delete('b');
+      expect((await kv.range()).entries).toMatchObject([{ version }]);
+    });
+
+    it('writes nothing to another cluster that has taken over the endpoint', async () => {
+      const options = { endpoints: small.endpoints, prefix: 'moved/' };
+      const kv = await connect(options);
+      await small.kill(0);
+      small.start(0, 'second');
+      const successor = await connect(options);
+      await expect(kv.put('a', '1')).rejects.toMatchObject(code('KV_REJECTED'));
+      expect(await successor.get('a')).toBeUndefined();
+    });
+  });
+
   it('rejects another cluster and its versions', async () => {
     const [kv, other] = [await connect(), await connect({ endpoints: single.endpoints })];
     const { clusterId } = other.status();
