@@ -489,6 +489,49 @@ importers:
         specifier: 8.3.8
         version: 8.3.8(@types/node@20.19.25)(esbuild@0.27.7)
 
+  apps/topologies:
+    dependencies:
+      '@ds/gossip':
+        specifier: workspace:*
+        version: link:../../packages/gossip
+      '@ds/kv':
+        specifier: workspace:*
+        version: link:../../packages/kv
+      '@ds/raft':
+        specifier: workspace:*
+        version: link:../../packages/raft
+      '@ds/replication':
+        specifier: workspace:*
+        version: link:../../packages/replication
+      '@ds/storage':
+        specifier: workspace:*
+        version: link:../../packages/storage
+      '@ds/storage-lsm':
+        specifier: workspace:*
+        version: link:../../packages/storage-lsm
+      '@ds/transport':
+        specifier: workspace:*
+        version: link:../../packages/transport
+      '@ds/transport-ws':
+        specifier: workspace:*
+        version: link:../../packages/transport-ws
+      picocolors:
+        specifier: 1.1.1
+        version: 1.1.1
+    devDependencies:
+      '@ds/demo':
+        specifier: workspace:*
+        version: link:../../packages/demo
+      playwright-core:
+        specifier: 1.65.1
+        version: 1.65.1
+      preact:
+        specifier: 11.2.0
+        version: 11.2.0
+      vite:
+        specifier: 8.3.8
+        version: 8.3.8(@types/node@20.19.25)(esbuild@0.27.7)
+
   packages/cache:
     dependencies:
       '@ds/clock':

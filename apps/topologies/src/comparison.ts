@@ -1,0 +1,64 @@
+/** Runs experiments, one cluster at a time, and keeps their results. */
+import { Experiment } from './experiment.ts';
+import { runScenario } from './scenario.ts';
+import type { Topology } from './topology.ts';
+import type { Result } from './verdict.ts';
+
+export class Comparison {
+  readonly topologies: readonly Topology[];
+  /** The results of the scripted scenario, by topology. */
+  readonly results: Map<string, Result> = new Map();
+  experiment: Experiment | undefined;
+  narration = '';
+  readonly #say: (line: string) => void;
+
+  constructor(topologies: readonly Topology[], say: (line: string) => void) {
+    this.topologies = topologies;
+    this.#say = say;
+  }
+
+  async measureAll(signal: AbortSignal): Promise<Result[]> {
+    this.results.clear();
+    for (const [index, topology] of this.topologies.entries()) {
+      this.#say(`[${index + 1}/${this.topologies.length}] ${topology.title}`);
+      this.results.set(topology.name, await this.run(topology, signal, runScenario));
+    }
+    return [...this.results.values()];
+  }
+
+  /** Starts a cluster, lets `injectFaults` act on it, measures it, and always removes it. */
+  async run(
+    topology: Topology,
+    signal: AbortSignal,
+    injectFaults: (experiment: Experiment) => Promise<void>,
+  ): Promise<Result> {
+    signal.throwIfAborted();
+    const experiment = new Experiment(topology, (line) => {
+      this.narration = line;
+      this.#say(`      ${line}`);
+    });
+    this.experiment = experiment;
+    const interrupted = Promise.race([rejection(signal), rejection(experiment.supervisor.signal)]);
+    const steps = async (): Promise<Result> => {
+      await experiment.open();
+      await injectFaults(experiment);
+      return experiment.finish();
+    };
+    try {
+      return await Promise.race([interrupted, steps()]);
+    } finally {
+      await experiment.close();
+    }
+
+    /** Rejects when `source` aborts. Closing the experiment removes the listener. */
+    function rejection(source: AbortSignal): Promise<never> {
+      return new Promise((_, reject) => {
+        const listener = (): void => reject(source.reason);
+        source.addEventListener('abort', listener, { once: true });
+        experiment.supervisor.signal.addEventListener('abort', () =>
+          source.removeEventListener('abort', listener),
+        );
+      });
+    }
+  }
+}

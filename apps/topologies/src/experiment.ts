@@ -1,0 +1,134 @@
+/** One run of one topology: the cluster, its workload, the faults so far, and the final reads. */
+import { isDeepStrictEqual } from 'node:util';
+import { DemoError } from '@ds/demo';
+import type { FaultPeriod, History } from './history.ts';
+import { measure } from './measurement.ts';
+import { SLOW_DELAY_MS } from './node/faulty-transport.ts';
+import type { ReadLevel } from './node/protocol.ts';
+import { retry } from './retry.ts';
+import { ADDED_NODE, Supervisor } from './supervisor.ts';
+import type { Topology } from './topology.ts';
+import { type Declared, findViolations, type Result } from './verdict.ts';
+import { Workload } from './workload.ts';
+
+export class Experiment {
+  readonly supervisor: Supervisor;
+  readonly workload: Workload;
+  readonly faults: FaultPeriod[] = [];
+  readonly #narrate: (line: string) => void;
+  #declared: Declared | undefined;
+  #startMs = 0;
+
+  constructor(topology: Topology, narrate: (line: string) => void) {
+    this.supervisor = new Supervisor(topology);
+    this.workload = new Workload(this.supervisor);
+    this.#narrate = narrate;
+  }
+
+  async open(): Promise<void> {
+    this.#narrate('Starting three node processes');
+    this.#declared = await this.supervisor.open();
+    this.supervisor.signal.throwIfAborted();
+    this.#startMs = performance.now();
+    this.workload.start();
+    this.#narrate('Shoppers edit shared carts through every node');
+  }
+
+  async kill(node: string): Promise<void> {
+    this.#narrate(`${node} is killed with kill -9`);
+    await this.supervisor.kill(node);
+    this.#begin('kill', node);
+  }
+
+  async restart(node: string): Promise<void> {
+    this.#narrate(`${node} restarts from its disk`);
+    await this.supervisor.start(node);
+    this.#end('kill', node);
+  }
+
+  /** Cuts `node` off from the others, or heals the partition. */
+  async isolate(node: string | undefined): Promise<void> {
+    this.#narrate(node ? `A partition cuts ${node} off from the others` : 'The partition heals');
+    this.#end('partition');
+    await this.supervisor.setFaults({ isolated: node });
+    if (node) this.#begin('partition', node);
+  }
+
+  /** Delays the messages of `node`, or of no node. */
+  async slowDown(node: string | undefined): Promise<void> {
+    const slow = `${node} is slow: messages to and from it take ${SLOW_DELAY_MS} ms`;
+    this.#narrate(node ? slow : 'The slow node recovers');
+    this.#end('slow');
+    await this.supervisor.setFaults({ slow: node });
+    if (node) this.#begin('slow', node);
+  }
+
+  async addNode(): Promise<void> {
+    this.#narrate(`${ADDED_NODE} joins the cluster`);
+    this.#begin('add', ADDED_NODE);
+    try {
+      await this.supervisor.addNode();
+    } finally {
+      this.#end('add');
+    }
+  }
+
+  /** Stops the shoppers, heals all faults, and judges the history. */
+  async finish(): Promise<Result> {
+    const { supervisor, workload, faults } = this;
+    const endMs = performance.now();
+    this.#narrate('Waiting for the replicas to converge, then checking every cart');
+    await workload.stop();
+    for (const fault of faults) fault.endMs = Math.min(fault.endMs, performance.now());
+    await supervisor.setFaults({ isolated: undefined, slow: undefined });
+    await Promise.all([...supervisor.nodes.keys()].map((node) => supervisor.start(node)));
+    const { operations } = workload;
+    const final = await this.#readFinalCarts();
+    const measured = measure({ startMs: this.#startMs, endMs, operations, faults, ...final });
+    const { name: topology, title } = supervisor.topology;
+    const declared = this.#declared!;
+    const violations = findViolations(measured, declared);
+    return { topology, title, declared, ...measured, violations };
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.workload.stop(), this.supervisor.close()]);
+  }
+
+  /** Reads until the strongest read agrees with the weakest read of every node. */
+  async #readFinalCarts(): Promise<Pick<History, 'finalCarts' | 'converged'>> {
+    const { members, signal } = this.supervisor;
+    const nodes = members.map((id) => this.supervisor.nodes.get(id)!);
+    const carts = [...new Set(this.workload.operations.map(({ cart }) => cart))];
+    const readAll = async (node: (typeof nodes)[number], level: ReadLevel) => {
+      const read = async (cart: string) => [cart, await node.call('read', cart, level, 5_000)];
+      return Object.fromEntries(await Promise.all(carts.map(read))) as History['finalCarts'];
+    };
+    let finalCarts: History['finalCarts'] | undefined;
+    try {
+      return await retry(signal, async () => {
+        await Promise.all(nodes.map((node) => node.call('repair')));
+        const strongest = await readAll(nodes[0]!, 'strongest');
+        finalCarts = strongest;
+        const copies = await Promise.all(nodes.map((node) => readAll(node, 'weakest')));
+        const converged = copies.every((copy) => isDeepStrictEqual(copy, strongest));
+        if (!converged) throw new DemoError('The replicas differ.');
+        return { finalCarts: strongest, converged };
+      });
+    } catch (error) {
+      if (signal.aborted || finalCarts === undefined) throw error;
+      return { finalCarts, converged: false };
+    }
+  }
+
+  #begin(kind: FaultPeriod['kind'], node: string): void {
+    this.faults.push({ kind, node, startMs: performance.now(), endMs: Infinity });
+  }
+
+  #end(kind: FaultPeriod['kind'], node?: string): void {
+    for (const fault of this.faults) {
+      if (fault.kind !== kind || (node !== undefined && fault.node !== node)) continue;
+      fault.endMs = Math.min(fault.endMs, performance.now());
+    }
+  }
+}

@@ -1,0 +1,75 @@
+#!/usr/bin/env node
+/**
+ * Entry point of `npm run demo -- topologies`.
+ *
+ * Exit codes: 0 on success, and 1 if a topology broke a guarantee that it declares. `@ds/demo`
+ * defines the others.
+ */
+import { type DemoOptions, runDemo, type Terminal } from '@ds/demo';
+import colors from 'picocolors';
+import { Comparison } from './comparison.ts';
+import { InteractiveDemo } from './interactive.ts';
+import { COLUMNS, formatTable } from './table.ts';
+import { TOPOLOGIES } from './topologies/index.ts';
+import { exitCodeOf, type Result } from './verdict.ts';
+
+const NAMES = TOPOLOGIES.map(({ name }) => name).join(', ');
+const OPTIONS = { topology: 'text' } as const;
+const HELP = `Runs the same shopping carts and the same faults on each replication topology.
+
+Usage: npm run demo -- topologies [options]
+
+  --headless       print the table and exit: 0 only if every declared guarantee held
+  --topology NAME  run only one of: ${NAMES}
+  --json           print the results as one JSON document, as the last line
+  --port PORT      the page's port (default: a free one)
+  --help           show this text
+`;
+
+async function run(
+  options: DemoOptions<typeof OPTIONS>,
+  { say, signal }: Terminal,
+): Promise<number> {
+  const topologies = TOPOLOGIES.filter(({ name }) => name === (options.topology ?? name));
+  if (topologies.length === 0) {
+    const problem = `--topology must be one of ${NAMES}, got '${options.topology}'.`;
+    process.stderr.write(`${colors.red('The demo failed:')} ${problem}\n`);
+    return 2;
+  }
+  const comparison = new Comparison(topologies, say);
+  const print = (results: readonly Result[]): void => {
+    for (const line of summary(results)) say(line);
+    if (options.json) process.stdout.write(`${JSON.stringify({ results })}\n`);
+  };
+  if (options.headless) {
+    const results = await comparison.measureAll(signal);
+    print(results);
+    return exitCodeOf(results);
+  }
+  await new InteractiveDemo(comparison).run({
+    port: options.port,
+    signal,
+    onListening: (url) => say(`Live view: ${colors.bold(colors.cyan(url))}`),
+    onMeasured(results) {
+      print(results);
+      say('The demo keeps running: inject your own faults on the page. Press Ctrl-C to stop.');
+    },
+  });
+  return 0;
+}
+
+function summary(results: readonly Result[]): string[] {
+  const broken = results.flatMap(({ topology, violations }) =>
+    violations.map((violation) => colors.red(`${topology} broke a guarantee: ${violation}`)),
+  );
+  return [
+    '',
+    ...formatTable(results),
+    '',
+    ...COLUMNS.map(({ heading, meaning }) => colors.dim(`${heading.padEnd(12)} ${meaning}`)),
+    '',
+    ...(broken.length > 0 ? broken : [colors.green('Every declared guarantee held.')]),
+  ];
+}
+
+await runDemo({ help: HELP, options: OPTIONS, run });

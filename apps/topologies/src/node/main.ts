@@ -1,0 +1,82 @@
+/** A node process: one member of the store, gossip, and the cart application on top. */
+import { rmSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { openGossip } from '@ds/gossip';
+import { nodeFileSystem } from '@ds/storage/node';
+import { openWebSocketTransport } from '@ds/transport-ws';
+import { TOPOLOGIES } from '../topologies/index.ts';
+import { Carts } from './carts.ts';
+import { faultyTransport } from './faulty-transport.ts';
+import type { Call, NodeCalls, NodeSettings, Reply } from './protocol.ts';
+
+let calls: Partial<NodeCalls> = { open };
+let clusterDirectory: string | undefined;
+
+async function open(settings: NodeSettings): ReturnType<NodeCalls['open']> {
+  const { self, view, ports, directory } = settings;
+  clusterDirectory = dirname(directory);
+  const urls = Object.entries(ports).map(([id, port]) => [id, `ws://127.0.0.1:${port}`]);
+  const sockets = await openWebSocketTransport({
+    self,
+    listen: { port: ports[self]! },
+    peers: Object.fromEntries(urls),
+    key: Buffer.from(settings.key, 'hex'),
+  });
+  const transport = faultyTransport(sockets, settings.faults);
+  const gossip = await openGossip({
+    cluster: 'carts',
+    transport,
+    seeds: view.nodes,
+    preset: 'local',
+  });
+  const disk = { fileSystem: nodeFileSystem(), directory };
+  const topology = TOPOLOGIES.find(({ name }) => name === settings.topology)!;
+  const member = await topology.open({ self, view, transport, disk, isAlive: gossip.isAlive });
+
+  const { reads, acks, conflicts } = member.kv.guarantees;
+  const levels = { consistency: reads[0]!, ack: acks[0]!, ...member.levels };
+  const readLevels = { app: levels.consistency, strongest: reads[0]!, weakest: reads.at(-1)! };
+  const carts = new Carts(member.kv, levels);
+  calls = {
+    add: (cart, item, timeoutMs) => carts.add(cart, item, AbortSignal.timeout(timeoutMs)),
+    read: (cart, level, timeoutMs) =>
+      carts.read(cart, AbortSignal.timeout(timeoutMs), readLevels[level]),
+    setFaults: async (faults) => {
+      transport.faults = faults;
+    },
+    grow: async (node, next) => void (await member.grow?.(node, next)),
+    repair: async () => void (await member.repair?.()),
+    report: async () => ({
+      ...member.status(),
+      received: transport.received,
+      suspected: gossip
+        .members({ all: true })
+        .flatMap(({ id, state }) => (state === 'alive' ? [] : [id])),
+    }),
+  };
+  return { ...levels, conflicts };
+}
+
+async function answer({ id, method, args }: Call): Promise<Reply> {
+  try {
+    const call = calls[method] as ((...args: readonly unknown[]) => unknown) | undefined;
+    if (call === undefined) throw new Error('the node is starting');
+    return { id, result: await call(...args) };
+  } catch (error) {
+    return { id, error: String(error) };
+  }
+}
+
+process.on('message', async (call: Call) => {
+  // A send fails only if the supervisor is gone, which `disconnect` handles.
+  process.send!(await answer(call), undefined, undefined, () => {});
+});
+
+// The supervisor was killed before it could clean up.
+process.once('disconnect', () => {
+  try {
+    if (clusterDirectory) rmSync(clusterDirectory, { recursive: true, force: true, maxRetries: 3 });
+  } finally {
+    process.exit(1);
+  }
+});

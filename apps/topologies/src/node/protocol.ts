@@ -1,0 +1,50 @@
+/** The messages between the supervisor and a node process, over the IPC channel. */
+
+import type { MemberStatus, View } from '../topology.ts';
+import type { Declared } from '../verdict.ts';
+import type { LinkFaults } from './faulty-transport.ts';
+
+export interface NodeSettings {
+  readonly topology: string;
+  readonly self: string;
+  readonly view: View;
+  /** The loopback ports of this node and its peers. */
+  readonly ports: Readonly<Record<string, number>>;
+  /** The cluster key, in hex. */
+  readonly key: string;
+  readonly directory: string;
+  readonly faults: LinkFaults;
+}
+
+export interface NodeReport extends MemberStatus {
+  /** Messages received since the process started, by sender. */
+  readonly received: Readonly<Record<string, number>>;
+  /** The peers that gossip suspects or has declared dead. */
+  readonly suspected: readonly string[];
+}
+
+/** `app` is the level that the carts use; `weakest` shows the local replica, if there is one. */
+export type ReadLevel = 'app' | 'strongest' | 'weakest';
+
+export interface NodeCalls {
+  open(settings: NodeSettings): Promise<Declared>;
+  /** Resolves with whether the write met a conflict. */
+  add(cart: string, item: number, timeoutMs: number): Promise<boolean>;
+  read(cart: string, level: ReadLevel, timeoutMs: number): Promise<number[]>;
+  setFaults(faults: LinkFaults): Promise<void>;
+  grow(node: string, view: View): Promise<void>;
+  repair(): Promise<void>;
+  report(): Promise<NodeReport>;
+}
+
+export interface Call {
+  readonly id: number;
+  readonly method: keyof NodeCalls;
+  readonly args: readonly unknown[];
+}
+
+export interface Reply {
+  readonly id: number;
+  readonly result?: unknown;
+  readonly error?: string;
+}

@@ -1,0 +1,118 @@
+/** Runs one topology as node processes in a temporary directory, and injects faults. */
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { DemoError, freePorts } from '@ds/demo';
+import type { LinkFaults } from './node/faulty-transport.ts';
+import { NodeProcess } from './node-process.ts';
+import { retry } from './retry.ts';
+import type { Topology } from './topology.ts';
+import type { Declared } from './verdict.ts';
+
+export const INITIAL_NODES: readonly string[] = ['n1', 'n2', 'n3'];
+export const ADDED_NODE = 'n4';
+
+export class Supervisor {
+  readonly topology: Topology;
+  /** The latest process of each node, running or not. */
+  readonly nodes: Map<string, NodeProcess> = new Map();
+  /** The nodes that receive requests. A killed node stays listed. */
+  readonly members: string[] = [];
+  faults: LinkFaults = {};
+  readonly #stop = new AbortController();
+  readonly #directory = mkdtempSync(join(tmpdir(), 'ds-topologies-'));
+  readonly #key = randomBytes(32).toString('hex');
+  readonly #ports: Record<string, number> = {};
+  readonly #starts = new Map<string, Promise<Declared>>();
+
+  constructor(topology: Topology) {
+    this.topology = topology;
+  }
+
+  /** Aborts on {@link close}, and when a node crashes by itself. */
+  get signal(): AbortSignal {
+    return this.#stop.signal;
+  }
+
+  /** Starts the initial nodes. Resolves with the store's guarantees once each node can write. */
+  async open(): Promise<Declared> {
+    const ports = await freePorts(INITIAL_NODES.length);
+    for (const [index, id] of INITIAL_NODES.entries()) this.#ports[id] = ports[index]!;
+    const [declared] = await Promise.all(INITIAL_NODES.map((id) => this.start(id)));
+    await Promise.all(INITIAL_NODES.map((id) => this.untilWritable(id)));
+    this.members.push(...INITIAL_NODES);
+    return declared!;
+  }
+
+  /** Starts a node on its existing data, unless it is running. */
+  async start(id: string): Promise<Declared> {
+    this.signal.throwIfAborted();
+    if (this.nodes.get(id)?.isRunning) return this.#starts.get(id)!;
+    const node = new NodeProcess(id, (error) => this.#stop.abort(error));
+    this.nodes.set(id, node);
+    const opened = node.call('open', {
+      topology: this.topology.name,
+      self: id,
+      view: { epoch: 1, nodes: [...INITIAL_NODES] },
+      ports: this.#ports,
+      key: this.#key,
+      directory: join(this.#directory, id),
+      faults: this.faults,
+    });
+    this.#starts.set(id, opened);
+    return opened;
+  }
+
+  async untilWritable(id: string): Promise<void> {
+    await retry(this.signal, () => this.nodes.get(id)!.call('add', `probe/${id}`, 0, 2_000));
+  }
+
+  async kill(id: string): Promise<void> {
+    await this.nodes.get(id)?.kill();
+  }
+
+  /** Resolves when every running node applies the changed faults. */
+  async setFaults(change: LinkFaults): Promise<void> {
+    this.faults = { ...this.faults, ...change };
+    const running = [...this.nodes].filter(([, node]) => node.isRunning);
+    await Promise.all(
+      running.map(async ([id, node]) => {
+        await this.#starts.get(id);
+        await node.call('setFaults', this.faults);
+      }),
+    );
+  }
+
+  /** Starts a fourth node, and resolves when it is a member. Idempotent. */
+  async addNode(): Promise<void> {
+    if (this.members.includes(ADDED_NODE)) return;
+    this.#ports[ADDED_NODE] ??= (await freePorts(1))[0]!;
+    await this.start(ADDED_NODE);
+    const view = { epoch: 2, nodes: [...INITIAL_NODES, ADDED_NODE] };
+    await retry(this.signal, async () =>
+      this.nodes.get(await this.leader())!.call('grow', ADDED_NODE, view),
+    );
+    await this.untilWritable(ADDED_NODE);
+    if (!this.members.includes(ADDED_NODE)) this.members.push(ADDED_NODE);
+  }
+
+  /** The leader or server. Without one, the first node that is running and not isolated. */
+  async leader(): Promise<string> {
+    const reachable = this.members.filter(
+      (id) => this.nodes.get(id)!.isRunning && id !== this.faults.isolated,
+    );
+    const reports = await Promise.all(reachable.map((id) => this.nodes.get(id)!.call('report')));
+    const index = reports.findIndex(({ role }) => role === 'leader' || role === 'server');
+    const id = reachable[Math.max(index, 0)];
+    if (id === undefined) throw new DemoError('No node is reachable: restart one.');
+    return id;
+  }
+
+  /** Kills all nodes and removes their data. Idempotent. */
+  async close(): Promise<void> {
+    this.#stop.abort(new DemoError('The cluster was stopped.'));
+    await Promise.all([...this.nodes.values()].map((node) => node.kill()));
+    rmSync(this.#directory, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,48 @@
+/** The contract of a file in `topologies/`: how one node opens its part of the store. */
+import type { Ack, Consistency, Kv } from '@ds/kv';
+import type { FileSystem } from '@ds/storage';
+import type { Transport } from '@ds/transport';
+
+export interface Topology {
+  /** The value of `--topology`, and the name of the file. */
+  readonly name: string;
+  readonly title: string;
+  /** One or two sentences for the page. */
+  readonly summary: string;
+  /** Runs in every node process, also after a restart. */
+  open(context: NodeContext): Promise<Member>;
+}
+
+export interface View {
+  readonly epoch: number;
+  readonly nodes: string[];
+}
+
+export interface NodeContext {
+  readonly self: string;
+  /** The initial members. A node that is added later is not among them. */
+  readonly view: View;
+  readonly transport: Transport;
+  /** This node's data directory, which survives `kill -9`. */
+  readonly disk: { readonly fileSystem: FileSystem; readonly directory: string };
+  /** Liveness according to gossip. */
+  isAlive(node: string): boolean;
+}
+
+export interface Member {
+  readonly kv: Kv;
+  /** The levels that the carts use. @default the store's strongest */
+  readonly levels?: { readonly consistency?: Consistency; readonly ack?: Ack };
+  status(): MemberStatus;
+  /** Admits `node`, which `view` includes. Called on the leader, if any, until it succeeds. */
+  grow?(node: string, view: View): Promise<unknown>;
+  /** Speeds up convergence before the final read. */
+  repair?(): Promise<unknown>;
+}
+
+export interface MemberStatus {
+  /** Shown on the page. Scripted faults hit a `leader` or `server`; a `client` holds no data. */
+  readonly role: string;
+  /** Shown on the page under their names, such as `hints`. */
+  readonly counters?: Readonly<Record<string, number>>;
+}

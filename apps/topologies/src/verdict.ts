@@ -1,0 +1,52 @@
+/** Compares a measurement with the guarantees that the store itself declares. */
+import type { Ack, Consistency, Guarantees } from '@ds/kv';
+import type { Measurement } from './measurement.ts';
+
+/** The store's conflict rule, and the levels at which the carts use it. */
+export interface Declared {
+  readonly consistency: Consistency;
+  readonly ack: Ack;
+  readonly conflicts: Guarantees['conflicts'];
+}
+
+export interface Result extends Measurement {
+  readonly topology: string;
+  readonly title: string;
+  readonly declared: Declared;
+  /** The guarantees that were broken. */
+  readonly violations: readonly string[];
+}
+
+export function promisesNoLoss({ ack, conflicts }: Declared): boolean {
+  return ack !== 'one' && conflicts !== 'last-wins';
+}
+
+export function promisesFreshReads(declared: Declared): boolean {
+  const { consistency } = declared;
+  return consistency === 'linearizable' || (consistency === 'quorum' && promisesNoLoss(declared));
+}
+
+export function findViolations(measured: Measurement, declared: Declared): string[] {
+  const { lostWrites, staleReads, phantomItems } = measured;
+  const checks: [isBroken: boolean, message: string][] = [
+    [
+      promisesNoLoss(declared) && lostWrites > 0,
+      `writes acknowledged with '${declared.ack}' were lost: ${lostWrites}`,
+    ],
+    [
+      promisesFreshReads(declared) && staleReads > 0,
+      `'${declared.consistency}' reads were stale: ${staleReads}`,
+    ],
+    [phantomItems > 0, `items were read that no shopper added: ${phantomItems}`],
+    [!measured.converged, 'the replicas did not converge after the faults were healed'],
+    [
+      measured.acknowledgedWrites === 0 || measured.reads === 0,
+      'no write or no read succeeded, so nothing was verified',
+    ],
+  ];
+  return checks.filter(([isBroken]) => isBroken).map(([, message]) => message);
+}
+
+export function exitCodeOf(results: readonly Result[]): number {
+  return results.some(({ violations }) => violations.length > 0) ? 1 : 0;
+}

@@ -1,0 +1,90 @@
+/** The built demo with real processes: from the command line, and in Chromium. */
+import { fileURLToPath } from 'node:url';
+import { BuiltDemo, requireChromium } from '@ds/demo/built';
+import { chromium } from 'playwright-core';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { PROGRAMS } from '../../programs.ts';
+import { TOPOLOGIES } from '../../src/topologies/index.ts';
+import type { Result } from '../../src/verdict.ts';
+
+const executablePath = requireChromium();
+const WITHIN = { timeout: 60_000, interval: 50 };
+
+let built: BuiltDemo;
+beforeAll(async () => {
+  const root = fileURLToPath(new URL('../..', import.meta.url));
+  built = await BuiltDemo.build({ root, programs: PROGRAMS });
+});
+afterAll(() => built?.remove());
+
+// The runs mostly wait on timers, so they overlap. No assertion depends on their speed.
+it.concurrent.for(TOPOLOGIES.map(({ name }) => name))(
+  '%s keeps its guarantees under the scripted faults, and leaves no files',
+  async (name, { onTestFinished }) => {
+    const demo = built.run(['--headless', '--json', '--topology', name]);
+    onTestFinished(async () => void (await demo.close()));
+    expect(await demo.exited, demo.output).toBe(0);
+    const { results } = demo.result<{ results: Result[] }>();
+    expect(results).toMatchObject([{ topology: name, violations: [], converged: true }]);
+    expect(demo.output).toMatch(/kill -9.*partition.*is slow.*n4 joins.*Lost writes/s);
+    if (name === 'last-write-wins') expect(results[0]!.lostWrites).toBeGreaterThan(0);
+    if (name === 'raft') expect(results[0]!.minorityAvailability ?? 0).toBe(0);
+    expect(demo.leftovers()).toEqual([]);
+  },
+);
+
+it('rejects an unknown topology, and lists the known ones', async () => {
+  const demo = built.run(['--topology', 'ring']);
+  expect(await demo.exited).toBe(2);
+  await demo.close();
+  expect(demo.output).toMatch(/must be one of single, raft, .*got 'ring'/);
+});
+
+it.skipIf(executablePath === undefined)(
+  'the page injects faults, shows their effect and measures the run',
+  async ({ onTestFinished }) => {
+    const demo = built.run([]);
+    onTestFinished(async () => void (await demo.close()));
+    const browser = await chromium.launch({
+      executablePath: executablePath!,
+      args: ['--no-sandbox'],
+    });
+    onTestFinished(() => browser.close());
+    const page = await browser.newPage({ reducedMotion: 'reduce' });
+    page.setDefaultTimeout(WITHIN.timeout);
+    const url = await demo.url();
+    const complaints: string[] = [];
+    page.on('request', (sent) => sent.url().startsWith(url) || complaints.push(sent.url()));
+    page.on('pageerror', ({ message }) => complaints.push(message));
+    page.on('console', (line) => line.type() === 'error' && complaints.push(line.text()));
+    await page.goto(url);
+    const press = (name: string) => page.getByRole('button', { name, exact: true }).click();
+    const shows = (selector: string, pattern: RegExp) =>
+      expect.poll(() => page.locator(selector).textContent(), WITHIN).toMatch(pattern);
+    const appears = (selector: string) => page.locator(selector).first().waitFor();
+
+    await press('Leaderless, quorum');
+    await appears('[data-topology=leaderless][data-mode=manual]');
+    await shows('pre', /openLeaderless\(.*'siblings'/s);
+    await shows('.picture svg', /[1-9]\d* messages\/s/);
+    await appears('[data-lane=n1] .ok');
+
+    await press('Cut off n1');
+    await appears('[data-lane=n1] .failed');
+    await shows('[data-node=n1]', /cut off.*lag [1-9]/);
+    await shows('[data-node=n2]', /gossip suspects n1/);
+    await press('Reconnect n1');
+    await press('Kill n3');
+    await shows('[data-node=n3]', /dead/);
+    await press('Restart n3');
+    await press('Slow n2');
+    await shows('[data-node=n2]', /replica slow/);
+    await press('Heal and measure');
+    await shows('[data-row=manual]', /quorum0 of [1-9].*✓ no loss, fresh reads/);
+    expect(complaints).toEqual([]);
+
+    expect((await fetch(`${url}kill/n9`, { method: 'POST' })).status).toBe(404);
+    demo.signal('SIGINT');
+    expect([await demo.exited, demo.leftovers()]).toEqual([0, []]);
+  },
+);

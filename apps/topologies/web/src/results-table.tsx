@@ -1,0 +1,92 @@
+import type { Snapshot } from '../../src/snapshot.ts';
+import { COLUMNS } from '../../src/table.ts';
+import { promisesFreshReads, promisesNoLoss, type Result } from '../../src/verdict.ts';
+
+const GROUPS = [...new Set(COLUMNS.map(({ group }) => group))];
+
+export function ResultsTable({ snapshot }: { snapshot: Snapshot }) {
+  const { topologies, results, manualResult, current, mode } = snapshot;
+  const placeholder = (name: string): string => {
+    if (mode !== 'scripted') return 'not measured: run the comparison again';
+    return name === current ? 'measuring now, see below…' : 'waiting';
+  };
+  return (
+    <section class="card results">
+      <table>
+        <thead>
+          <tr class="groups">
+            <td />
+            {GROUPS.map((name) => (
+              <th key={name} colSpan={COLUMNS.filter(({ group }) => group === name).length}>
+                {name}
+              </th>
+            ))}
+            <td />
+          </tr>
+          <tr>
+            <th>Topology</th>
+            {COLUMNS.map(({ heading, meaning }) => (
+              <th key={heading}>
+                <span>{heading}</span>
+                <small>{meaning}</small>
+              </th>
+            ))}
+            <th>
+              Guarantees<small>as the store declares them</small>
+            </th>
+          </tr>
+        </thead>
+        <tbody>
+          {topologies.map(({ name, title }) => {
+            const result = results.find(({ topology }) => topology === name);
+            return (
+              <tr key={name} data-row={name}>
+                <th>{title}</th>
+                {result ? (
+                  <Figures result={result} />
+                ) : (
+                  <td class="pending" colSpan={COLUMNS.length + 1}>
+                    {placeholder(name)}
+                  </td>
+                )}
+              </tr>
+            );
+          })}
+          {manualResult && (
+            <tr data-row="manual">
+              <th>
+                Your run<small>{manualResult.title}</small>
+              </th>
+              <Figures result={manualResult} />
+            </tr>
+          )}
+        </tbody>
+      </table>
+      <small>
+        <mark>Highlighted</mark> figures are the price of a topology. During a partition a store
+        gives up either consistency or availability (CAP); otherwise it trades consistency against
+        latency (PACELC).
+      </small>
+    </section>
+  );
+}
+
+function Figures({ result }: { result: Result }) {
+  const { violations, declared } = result;
+  const held = [
+    ...(promisesNoLoss(declared) ? ['no loss'] : []),
+    ...(promisesFreshReads(declared) ? ['fresh reads'] : []),
+  ];
+  return (
+    <>
+      {COLUMNS.map(({ heading, text, isCost }) => (
+        <td key={heading}>{isCost?.(result) ? <mark>{text(result)}</mark> : text(result)}</td>
+      ))}
+      {violations.length > 0 ? (
+        <td class="broken">✗ {violations.join('; ')}</td>
+      ) : (
+        <td class="held">✓ {held.join(', ') || 'convergence only'}</td>
+      )}
+    </>
+  );
+}
