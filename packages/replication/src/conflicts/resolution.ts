@@ -50,7 +50,7 @@ export class Resolution {
   write(state: KeyState, dot: Dot, value: Uint8Array | undefined): KeyState {
     const added = value === undefined ? [] : [{ writer: dot.writer, stamp: dot.stamp, value }];
     if (this.kind === 'last-wins') return { vector: [dot], siblings: added };
-    if (value === undefined) return state;
+    // A delete has a dot too, or the remaining siblings would keep their former version.
     return { vector: joinVectors(state.vector, [dot]), siblings: [...state.siblings, ...added] };
   }
 
