@@ -8,7 +8,7 @@ export const PROTOCOL = 1;
 export type Pair = [key: Uint8Array, value: Uint8Array];
 export type Page = [pairs: Pair[], more: boolean];
 
-/** Results of `apply`. A positive result is the timestamp of a later last-wins write. */
+/** Results of `apply`. */
 export const APPLIED = 0;
 export const NOT_HOME = -1;
 export const CLOCK_AHEAD = -2;
@@ -94,7 +94,7 @@ const SHAPES: Record<Method, [argument: Test, result: Test]> = {
   hello: [tuple(natural, text, natural, natural), tuple(natural, natural, natural)],
   ping: [none, tuple(text, natural)],
   read: [list(key), list(optional(state))],
-  apply: [pairs, list(within(CLOCK_AHEAD, Number.MAX_SAFE_INTEGER))],
+  apply: [pairs, list(within(CLOCK_AHEAD, APPLIED))],
   write: [
     tuple(key, optional(bytes), optional(state), among('one', 'quorum', 'all'), natural),
     tuple(errorCode, text),

@@ -139,8 +139,7 @@ export class LocalNode {
     if (before === undefined || compareBytes(before, after) !== 0) {
       void this.store(key, before, after);
     }
-    const lost = this.resolution.kind === 'last-wins' && joined !== incoming;
-    return lost ? latestStamp(joined) : APPLIED;
+    return APPLIED;
   }
 
   store(key: Uint8Array, before: Uint8Array | undefined, after: Uint8Array): Promise<void> {

@@ -68,7 +68,6 @@ export class Writes {
       if (isVoid && node.resolution.kind !== 'last-wins') return formatVersion(key, EMPTY);
       if (node.isHome(key)) {
         if (refreshed || !this.#mustRefresh(mutation)) return this.#coordinate(mutation, call);
-        // Completed deletes must be known here, or merging siblings would bring their values back.
         const state = await this.#reads.get(key, false, call);
         if (state !== EMPTY) node.apply(key, encodeState(state));
         refreshed = true;
@@ -92,8 +91,14 @@ export class Writes {
     return ack === 'all' ? this.#node.settings.replicas : this.#node.settings.writeQuorum;
   }
 
-  #mustRefresh({ key, value, context }: Mutation): boolean {
+  /**
+   * Whether a quorum read must precede the write. Under last-wins, the timestamp must exceed those
+   * of all completed writes, whatever the clocks say. Folding siblings must know of completed
+   * deletes, or it would bring their values back.
+   */
+  #mustRefresh({ key, value, context, ack }: Mutation): boolean {
     const { resolution, replica } = this.#node;
+    if (resolution.kind === 'last-wins') return ack !== 'one';
     if (resolution.kind !== 'merge' || value === undefined) return false;
     const stored = replica.get(DATA, key);
     return !!stored && this.#isFull(resolution.join(decodeState(stored), context), value);
@@ -108,7 +113,7 @@ export class Writes {
   }
 
   /** Returns the state after the write and the write's version. Has no effect. */
-  #next(state: KeyState, mutation: Mutation, writer: number, above: number): [Uint8Array, string] {
+  #next(state: KeyState, mutation: Mutation, writer: number): [Uint8Array, string] {
     const { resolution, time, settings } = this.#node;
     const { key, context } = mutation;
     let { value } = mutation;
@@ -128,39 +133,31 @@ export class Writes {
     }
     const dot = {
       writer,
-      stamp: time.next(Math.max(above, latestStamp(state), latestStamp(base))),
+      stamp: time.next(Math.max(latestStamp(state), latestStamp(base))),
     };
     const next = resolution.write(base, dot, value);
     return [encodeState(next), formatVersion(key, contextOf(next, dot))];
   }
 
-  #issue(mutation: Mutation, above: number): Issued {
+  #issue(mutation: Mutation): Issued {
     const node = this.#node;
     const before = node.replica.get(DATA, mutation.key);
     const state = before === undefined ? EMPTY : decodeState(before);
-    const [bytes, version] = this.#next(state, mutation, node.writer, above);
+    const [bytes, version] = this.#next(state, mutation, node.writer);
     return { bytes, version, durable: node.store(mutation.key, before, bytes) };
   }
 
   async #coordinate(mutation: Mutation, call: Call): Promise<string> {
-    let issued = this.#issue(mutation, 0);
+    const issued = this.#issue(mutation);
     try {
-      const later = await this.#replicate(mutation, issued, call);
-      if (later > 0) {
-        // The quorum has reported every write acknowledged before this call, so once is enough.
-        if (!(this.#node.usable && this.#node.isHome(mutation.key)))
-          throw new Error('the key moved');
-        issued = this.#issue(mutation, later);
-        await this.#replicate(mutation, issued, call);
-      }
+      await this.#replicate(mutation, issued, call);
       return issued.version;
     } catch (cause) {
       throw uncertain(mutation.key, cause);
     }
   }
 
-  /** Resolves with the highest timestamp that defeated the write under last-wins, or 0. */
-  async #replicate({ key, ack }: Mutation, issued: Issued, call: Call): Promise<number> {
+  async #replicate({ key, ack }: Mutation, issued: Issued, call: Call): Promise<void> {
     const node = this.#node;
     const { self } = node.settings;
     const { life } = node;
@@ -168,13 +165,11 @@ export class Writes {
     const pending: Promise<void>[] = [];
     const counted = (id: string): boolean => sent.get(id) === 'counted';
     const leave = node.enter();
-    let later = 0;
     let durable = false;
     const send = (id: string, reply: Promise<Reply<number>>): void => {
       sent.set(id, 'pending');
       const settle = ({ result, ready }: Reply<number>): void => {
         sent.set(id, result < APPLIED ? 'failed' : ready ? 'counted' : 'stored');
-        later = Math.max(later, result);
         durable ||= result >= APPLIED;
         call.wake();
       };
@@ -204,7 +199,6 @@ export class Writes {
         }
         return ack === 'one' ? durable : node.safety.hasQuorum(homes, this.#needed(ack), counted);
       });
-      return later;
     } finally {
       Promise.all(pending)
         .then(() => {
@@ -228,7 +222,7 @@ export class Writes {
     const homes = node.homesOf(key).all;
     // This node does not keep the key, so it cannot vouch for earlier dots: the writer is new.
     const state = this.#hints.get(homes[0]!, key);
-    const [bytes, version] = this.#next(state, mutation, node.randomId(), 0);
+    const [bytes, version] = this.#next(state, mutation, node.randomId());
     if (!homes.map((id) => this.#hints.add(id, key, bytes)).includes(true)) return undefined;
     await node.replica.flushed().catch((cause) => Promise.reject(uncertain(key, cause)));
     return version;
