@@ -71,8 +71,8 @@ export async function withSession<T>(
 }
 
 /**
- * `value` as a SQL literal, for statements that run under the lock. A statement with parameters is
- * several protocol messages, and no server timeout ends a session that stalls between them.
+ * `value` as a SQL literal. A statement with parameters is several protocol messages, and no server
+ * timeout ends a session that stalls between them, so it must not be used while holding a lock.
  */
 export function jsonLiteral(value: unknown): string {
   return `$json$${JSON.stringify(value).replaceAll('$', '\\u0024')}$json$::json`;
@@ -89,7 +89,9 @@ export class Session {
 
   async run(text: string, values?: unknown[]): Promise<readonly object[]> {
     this.#signal.throwIfAborted();
-    return (await orAborted(this.#client.query(text, values), this.#signal)).rows;
+    const results = await orAborted(this.#client.query(text, values), this.#signal);
+    // For several statements, `pg` returns an array.
+    return [results].flat().at(-1)!.rows;
   }
 
   /** Runs a statement that returns one row with the JSON text `result`. */
@@ -100,6 +102,14 @@ export class Session {
       throw new KvError('KV_CORRUPT', message);
     }
     return JSON.parse(row.result) as T;
+  }
+
+  /**
+   * Like `json`, outside a transaction. A backend that waits for a table lock does not notice a
+   * closed connection, so without the timeout each abandoned read would occupy a connection slot.
+   */
+  read<T>(text: string, timeoutMs: number): Promise<T> {
+    return this.json(`SELECT set_config('lock_timeout', '${Math.ceil(timeoutMs)}', true); ${text}`);
   }
 
   /**

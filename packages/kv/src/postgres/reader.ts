@@ -4,7 +4,7 @@ import { MAX_PAGE_BYTES, type PageRequest, type ReadCall } from '../backend.ts';
 import { fromBase64, toBase64 } from '../base64.ts';
 import { fenced, KvError } from '../errors.ts';
 import type { Entry } from '../kv.ts';
-import { type Database, failed, withSession } from './database.ts';
+import { type Database, failed, jsonLiteral, withSession } from './database.ts';
 import type { State } from './state.ts';
 
 /** Key and value in base64. A tombstone has neither value nor version. */
@@ -23,7 +23,12 @@ export interface Cursor {
 }
 
 const CHANGES_PER_PAGE = 1_000;
-const IN_BOUNDS = `key >= decode($3, 'base64') AND ($4::text IS NULL OR key < decode($4, 'base64'))`;
+
+const literal = (key: Uint8Array): string => `decode('${toBase64(key)}', 'base64')`;
+
+function inBounds({ gte, lt }: Pick<PageRequest, 'gte' | 'lt'>): string {
+  return `key >= ${literal(gte)}${lt ? ` AND key < ${literal(lt)}` : ''}`;
+}
 
 export function entryOf([key, value, version]: Row): Entry {
   return { key: fromBase64(key), value: fromBase64(value!), version: version! };
@@ -37,13 +42,13 @@ export class Reader {
   }
 
   async state(signal: AbortSignal): Promise<State> {
-    return (await this.#read("'more', false", '', [], [], signal)).state;
+    return (await this.#read("'more', false", '', [], signal)).state;
   }
 
   range(page: PageRequest, call: Pick<ReadCall, 'fence' | 'signal'>): Promise<Page> {
     const order = page.reverse ? 'key DESC' : 'key';
-    const source = `SELECT * FROM ${this.#database.schema}.entries WHERE ${IN_BOUNDS}`;
-    return this.#page(source, order, page, [], call);
+    const source = `SELECT * FROM ${this.#database.schema}.entries WHERE ${inBounds(page)}`;
+    return this.#page(source, order, page.limit, call);
   }
 
   /** The current row of each key in `bounds` that has changed since `cursor`. */
@@ -53,56 +58,53 @@ export class Reader {
     signal: AbortSignal,
   ): Promise<Page> {
     const { schema } = this.#database;
-    const newer = `WHERE (revision, key) >= ($5::bigint, decode($6, 'base64')) AND ${IN_BOUNDS}
-      ORDER BY revision, key LIMIT $2::int + 1`;
+    const newer = `WHERE (revision, key) >= (${Number(cursor.revision)}, ${literal(cursor.key)})
+      AND ${inBounds(bounds)} ORDER BY revision, key LIMIT ${CHANGES_PER_PAGE + 1}`;
     const source = `(SELECT key, value, version, revision FROM ${schema}.entries ${newer})
       UNION ALL (SELECT key, NULL, NULL, revision FROM ${schema}.tombstones ${newer})`;
-    const page = { ...bounds, limit: CHANGES_PER_PAGE };
-    const values = [cursor.revision, toBase64(cursor.key)];
-    return this.#page(source, 'revision, key', page, values, { fence: [], signal });
+    return this.#page(source, 'revision, key', CHANGES_PER_PAGE, { fence: [], signal });
   }
 
   /** Cuts the page on the server, where `octet_length` does not have to load a value. */
   #page(
     source: string,
     order: string,
-    { gte, lt, limit }: Omit<PageRequest, 'reverse'>,
-    values: readonly unknown[],
+    limit: number,
     { fence, signal }: Pick<ReadCall, 'fence' | 'signal'>,
   ): Promise<Page> {
     const tables = `WITH found AS (
-      SELECT *, row_number() OVER w = 1 OR (row_number() OVER w <= $2::int AND
+      SELECT *, row_number() OVER w = 1 OR (row_number() OVER w <= ${limit} AND
         sum(octet_length(key) + coalesce(octet_length(value), 0)) OVER w <= ${MAX_PAGE_BYTES}) AS fits
-      FROM (SELECT * FROM (${source}) AS source ORDER BY ${order} LIMIT $2::int + 1) AS page
+      FROM (SELECT * FROM (${source}) AS source ORDER BY ${order} LIMIT ${limit + 1}) AS page
       WINDOW w AS (ORDER BY ${order}))`;
     const fields = `'more', EXISTS (SELECT FROM found WHERE NOT fits),
       'rows', (SELECT coalesce(json_agg(json_build_array(
           encode(key, 'base64'), encode(value, 'base64'), version, revision) ORDER BY ${order}), '[]')
         FROM found WHERE fits)`;
-    const bounds = [limit, toBase64(gte), lt === undefined ? null : toBase64(lt)];
-    return this.#read(fields, tables, [...bounds, ...values], fence, signal);
+    return this.#read(fields, tables, fence, signal);
   }
 
   async #read(
     fields: string,
     tables: string,
-    values: readonly unknown[],
     fence: ReadCall['fence'],
     signal: AbortSignal | undefined,
   ): Promise<Page> {
     const { schema, timeoutMs } = this.#database;
+    const fenceKeys = jsonLiteral(fence.map(({ key }) => toBase64(key)));
     const text = `${tables} SELECT json_build_object(${fields},
         'state', to_json(s), 'isStandby', pg_is_in_recovery(),
         'fences', ARRAY(
           SELECT (SELECT version FROM ${schema}.entries WHERE key = decode(f.key, 'base64'))
-          FROM unnest($1::text[]) WITH ORDINALITY AS f (key, place) ORDER BY place)
+          FROM json_array_elements_text(${fenceKeys}) WITH ORDINALITY AS f (key, place)
+          ORDER BY place)
       )::text AS result FROM ${schema}.state AS s`;
     const limit = deadline(systemClock, timeoutMs, signal);
     try {
       const page = await withSession(this.#database, limit.signal, async (session) => {
-        const found = await session.json<Page & { isStandby: boolean; fences: (string | null)[] }>(
+        const found = await session.read<Page & { isStandby: boolean; fences: (string | null)[] }>(
           text,
-          [fence.map(({ key }) => toBase64(key)), ...values],
+          timeoutMs,
         );
         // Throwing here closes the connection, so the next one may reach the new primary.
         if (found.isStandby) {

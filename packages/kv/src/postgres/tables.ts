@@ -57,8 +57,9 @@ export async function openTables(session: Session, database: Database): Promise<
     const message = `schema ${schema} holds tables that are not those of a ${KIND} store; choose another schema`;
     throw new KvError('KV_REJECTED', message);
   }
-  const format = await session.json<number>(
+  const format = await session.read<number>(
     `SELECT kv_format::text AS result FROM ${schema}.store`,
+    database.timeoutMs,
   );
   if (format !== FORMAT) {
     const message = `the store in schema ${schema} has format ${format}, but this version reads format ${FORMAT}; upgrade ${KIND}`;

@@ -237,6 +237,18 @@ describeWithPostgres('a Kv on PostgreSQL', () => {
     expect(await next(3)).toEqual(['reset', 'a=new', 'current']);
   });
 
+  it('leaves no backend waiting after a read of a locked table has timed out', async () => {
+    await open({ schema: 'locked' });
+    const kv = await vi.waitFor(() => open({ schema: 'locked', timeoutMs: 300 }), PATIENT);
+    const holder = await admin.connect();
+    onTestFinished(() => holder.release(true));
+    await holder.query('BEGIN; LOCK TABLE locked.entries');
+    await expect(kv.get('a')).rejects.toMatchObject(code('KV_UNAVAILABLE'));
+    await vi.waitFor(async () => {
+      expect((await admin.query('SELECT FROM pg_locks WHERE NOT granted')).rowCount).toBe(0);
+    }, PATIENT);
+  });
+
   it('frees the lock of a client that freezes while it sends a statement', async () => {
     const kv = await open({ schema: 'frozen', timeoutMs: 5_000 });
     let isFrozen = false;
