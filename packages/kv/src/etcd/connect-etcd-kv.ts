@@ -5,7 +5,7 @@ import { toBase64 } from '../base64.ts';
 import { createKv } from '../create-kv.ts';
 import type { Kv } from '../kv.ts';
 import { type EtcdTls, Gateway } from './gateway.ts';
-import { Keyspace } from './keyspace.ts';
+import { Keyspace, MAX_KEY_BYTES } from './keyspace.ts';
 import { Members } from './members.ts';
 import { watch } from './watch.ts';
 
@@ -52,7 +52,6 @@ export interface EtcdKv extends Kv {
   status(): EtcdKvStatus;
 }
 
-const MAX_KEY_BYTES = 1_024;
 /** Comparisons that a full batch of conditional writes leaves for fences. */
 const RESERVED_FENCES = 8;
 

@@ -46,6 +46,8 @@ interface Operation {
   readonly request_delete_range?: object;
 }
 
+/** Longer keys, which another client may have written, are not listed or watched. */
+export const MAX_KEY_BYTES = 1_024;
 const SOURCE = 'etcd';
 const FIRST_REQUEST_KEYS = 32;
 
@@ -93,7 +95,7 @@ export class Keyspace {
       };
       let response: TxnResponse;
       try {
-        const rest = entries.length === 0 ? call : { ...call, fence: [], bookmark: undefined };
+        const rest = at === revision ? call : { ...call, fence: [], bookmark: undefined };
         response = await this.#transact([], [{ request_range }], 'read', rest);
       } catch (error) {
         if (!(error instanceof GatewayError)) throw error;
@@ -108,15 +110,17 @@ export class Keyspace {
       const { kvs = [], more = false } = response.responses?.[0]?.response_range ?? {};
       for (const found of kvs) {
         const entry = this.entryOf(found);
+        if (entry.key.length > MAX_KEY_BYTES) continue;
         bytes += entry.key.length + entry.value.length;
         if (entries.length > 0 && bytes > MAX_PAGE_BYTES)
           return { entries, more: true, revision: at };
         entries.push(entry);
       }
       if (!more || entries.length === page.limit) return { entries, more, revision: at };
-      const { key } = entries.at(-1)!;
+      const { key } = this.entryOf(kvs.at(-1)!);
       if (page.reverse) lt = key;
       else gte = successor(key);
+      if (entries.length === 0) continue;
       const fitting = Math.floor((entries.length * (MAX_PAGE_BYTES - bytes)) / bytes);
       limit = Math.min(page.limit - entries.length, Math.max(fitting, 0) + 1);
     }

@@ -9,7 +9,7 @@ import { prefixEnd, successor } from '../bytes.ts';
 import { KvError } from '../errors.ts';
 import type { Change } from '../kv.ts';
 import { GatewayError, Status } from './gateway.ts';
-import type { Keyspace, KeyValue } from './keyspace.ts';
+import { type Keyspace, type KeyValue, MAX_KEY_BYTES } from './keyspace.ts';
 import type { Header, Link, Members } from './members.ts';
 
 interface WatchResponse {
@@ -86,6 +86,7 @@ async function* follow(
           if (BigInt(kv.mod_revision) <= start) continue;
           seen = BigInt(kv.mod_revision);
           const entry = keyspace.entryOf(kv);
+          if (entry.key.length > MAX_KEY_BYTES) continue;
           yield type === 'DELETE' ? { type: 'delete', key: entry.key } : { type: 'put', ...entry };
         }
       }

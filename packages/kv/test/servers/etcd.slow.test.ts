@@ -119,15 +119,16 @@ describeWithEtcd('a Kv on etcd', () => {
     expect([entries.map(({ key }) => key), more]).toEqual([['22'], true]);
   });
 
-  it('ignores a foreign key that equals the prefix', async () => {
+  it('ignores foreign keys that equal the prefix or are too long', async () => {
     const kv = await connect({ endpoints: single.endpoints, prefix: 'folder/' });
-    const putFolder = () => single.ask('kv/put', { key: btoa('folder/'), value: btoa('x') });
-    await putFolder();
-    expect(await kv.range()).toEqual({ entries: [], more: false });
+    const keys = ['', 'x'.repeat(1_025), 'y'.repeat(2_000)].map((key) => btoa(`folder/${key}`));
+    const putForeign = () => Promise.all(keys.map((key) => single.ask('kv/put', { key })));
+    await putForeign();
+    expect(await kv.range({ limit: 1 })).toEqual({ entries: [], more: false });
     expect(await kv.range({ lt: Uint8Array.of(0) })).toEqual({ entries: [], more: false });
     const next = watching(kv);
     expect(await next(1)).toEqual(['current']);
-    await putFolder();
+    await putForeign();
     await kv.put('a', '1');
     expect(await next(1)).toEqual(['a=1']);
   });
