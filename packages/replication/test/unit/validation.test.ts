@@ -1,0 +1,60 @@
+import { systemClock } from '@ds/clock';
+import { gCounter } from '@ds/crdt';
+import { sweepValidation } from '@ds/internal/sweep';
+import { MemoryStore } from '@ds/storage/memory';
+import { MemoryNetwork } from '@ds/transport/memory';
+import { expect, it } from 'vitest';
+import * as exported from '../../src/index.ts';
+
+const options = (): exported.LeaderlessOptions => ({
+  cluster: 'shop',
+  transport: new MemoryNetwork().join('a'),
+  store: new MemoryStore(),
+  view: { epoch: 1, nodes: ['a'] },
+  clock: systemClock,
+  random: Math.random,
+  name: 'carts',
+  replicas: 1,
+  readQuorum: 1,
+  writeQuorum: 1,
+  conflicts: 'siblings',
+  isAlive: () => true,
+  timeoutMs: 1000,
+  antiEntropyIntervalMs: 1000,
+  maxHintBytes: 1000,
+  maxSiblings: 8,
+  maxClockOffsetMs: 1000,
+});
+
+sweepValidation(exported, {
+  crdtMerge: { args: () => [gCounter], anyKey: ['0', '0.mutators'] },
+  openLeaderless: {
+    args: () => [options()],
+    anyKey: ['0.clock'],
+    close: (kv: exported.Leaderless) => kv.close(),
+    methods: {
+      setView: {
+        args: () => [{ epoch: 1, nodes: ['a'] }, { signal: new AbortController().signal }],
+      },
+    },
+  },
+});
+
+const three = { replicas: 3, view: { epoch: 1, nodes: ['a', 'b', 'c'] } };
+
+it.each([
+  ['quorums that do not overlap', { ...three, readQuorum: 1, writeQuorum: 2 }],
+  ['a quorum above the replicas', { ...three, writeQuorum: 4 }],
+  ['fewer nodes than replicas', { replicas: 2, writeQuorum: 2 }],
+  ['a node listed twice', { view: { epoch: 1, nodes: ['a', 'a'] } }],
+])('rejects %s', async (_, overrides) => {
+  await expect(exported.openLeaderless({ ...options(), ...overrides })).rejects.toThrow(RangeError);
+});
+
+it('leaves an engine with other data unchanged', async () => {
+  const given = options();
+  const entry = { key: Uint8Array.of(1), value: Uint8Array.of(2) };
+  await given.store.write([{ type: 'put', ...entry }]);
+  await expect(exported.openLeaderless(given)).rejects.toMatchObject({ code: 'KV_REJECTED' });
+  expect([...given.store.range()]).toEqual([entry]);
+});
