@@ -11,6 +11,8 @@ export const ALL = 'kill -9 until all survivors report the failure';
 export const IDS: readonly string[] = ['n0', 'n1', 'n2', 'n3', 'n4'];
 
 const PROBE_INTERVAL_MS = 1_000;
+/** Lets the join rumors end and every node start probing. */
+const SETTLE_MS = 3_000;
 const TIMEOUT_MS = 40_000;
 
 export interface Agents {
@@ -70,7 +72,7 @@ export async function runDetectionRound(
       ),
     );
     // The kill falls on a random point of the protocol period.
-    await sleep(Math.random() * PROBE_INTERVAL_MS);
+    await sleep(SETTLE_MS + Math.random() * PROBE_INTERVAL_MS);
     const killedAtMs = performance.now();
     agents.at(-1)!.child.kill('SIGKILL');
     const times = await Promise.all(

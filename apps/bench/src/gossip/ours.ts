@@ -12,7 +12,7 @@ await runDetectionRound(
   {
     name: '@ds/gossip',
     version: ownVersion('@ds/gossip'),
-    configuration: '5 processes, lan preset, WebSockets',
+    configuration: '5 processes, lan preset with 4 retransmits, WebSockets',
   },
   {
     commands: IDS.map((id, i) => [process.execPath, MEMBER, id, `${ports[i]}`, `${ports[0]}`, key]),
