@@ -31,7 +31,10 @@ import {
   syncDelayMs,
 } from './settings.ts';
 
+/** Applies separately to this node's broadcasts and to those that it forwards. */
 export const MAX_QUEUED_BROADCASTS = 1_024;
+/** The recent tombstones that may be kept in excess of `maxMembers`. */
+const MAX_EXTRA_TOMBSTONES = 4_096;
 /** The runs of one member whose broadcasts are still told apart. */
 const MAX_BOOTS = 4;
 
@@ -53,6 +56,7 @@ export type Effect =
       readonly previous: MemberRecord | undefined;
     }
   | { readonly type: 'forget'; readonly id: NodeId }
+  | { readonly type: 'table-full'; readonly id: NodeId }
   | { readonly type: 'deliver'; readonly broadcast: BroadcastRecord };
 
 interface Suspicion {
@@ -71,6 +75,8 @@ export class GossipCore {
   readonly #settings: GossipSettings;
   readonly #suspicions = new Map<NodeId, Suspicion>();
   readonly #windows = new Map<NodeId, Map<number, ReplayWindow>>();
+  /** The queued broadcasts that originate here. */
+  readonly #ownBroadcasts = new Set<BroadcastRecord>();
   #self: MemberRecord;
   #effects: Effect[] = [];
   #broadcastSequence = 0;
@@ -156,7 +162,9 @@ export class GossipCore {
     for (const broadcast of broadcasts) {
       if (!this.isNewBroadcast(broadcast)) continue;
       this.#effects.push({ type: 'deliver', broadcast });
-      if (!this.#queueBroadcast(broadcast)) this.counts.droppedBroadcasts += 1;
+      const forwarded = this.broadcasts.size - this.#ownBroadcasts.size;
+      if (forwarded < MAX_QUEUED_BROADCASTS) this.#queueBroadcast(broadcast);
+      else this.counts.droppedBroadcasts += 1;
     }
     if (body.type === 'ping') this.#send(from, { type: 'ack', sequence: body.sequence });
     else if (body.type === 'ack') this.prober.acked(body.sequence);
@@ -185,18 +193,28 @@ export class GossipCore {
     this.#announce({ ...this.#self, metadata, incarnation: this.#self.incarnation + 1 });
   }
 
-  /** Returns false if the queue is full. */
+  /** Returns false if too many of this node's own broadcasts are queued. */
   broadcast(payload: unknown): boolean {
     const { id: origin, boot } = this.#self;
-    const sequence = this.#broadcastSequence;
-    if (!this.#queueBroadcast({ origin, boot, sequence, payload })) return false;
+    if (this.#ownBroadcasts.size >= MAX_QUEUED_BROADCASTS) return false;
+    const broadcast = { origin, boot, sequence: this.#broadcastSequence, payload };
+    this.#queueBroadcast(broadcast);
+    this.#ownBroadcasts.add(broadcast);
     this.#broadcastSequence += 1;
     return true;
   }
 
-  leave(): void {
+  /**
+   * Tells the `connected` members directly. Gossip alone can spend every transmission on members
+   * that are gone or not yet connected, and this node will not be there to repeat it.
+   */
+  leave(connected: Iterable<NodeId> = []): void {
     if (this.#self.state === 'left') return;
     this.#announce({ ...this.#self, state: 'left', incarnation: this.#self.incarnation + 1 });
+    for (const id of connected) {
+      const isMember = isLive(this.table.records.get(id)) || this.#options.seeds.includes(id);
+      if (isMember) this.#emit(id, { type: 'gossip' }, [this.#self], []);
+    }
   }
 
   /** Applies a record, and spreads it if it is new. */
@@ -209,7 +227,7 @@ export class GossipCore {
     const previous = this.table.records.get(id);
     if (previous === undefined) {
       // Accepting bad news of an unknown member would pass expired tombstones around forever.
-      if (record.state !== 'alive' || !this.#makeRoom(now)) return;
+      if (record.state !== 'alive' || !this.#makeRoom(now, id)) return;
     } else if (!this.supersedes(record, previous)) {
       if (record.state === 'suspect' && !supersedes(previous, record)) this.#confirm(record);
       return;
@@ -287,11 +305,9 @@ export class GossipCore {
     this.updates.add(record.id, record, recordBytes(record));
   }
 
-  #queueBroadcast(broadcast: BroadcastRecord): boolean {
-    if (this.broadcasts.size >= MAX_QUEUED_BROADCASTS) return false;
+  #queueBroadcast(broadcast: BroadcastRecord): void {
     const bytes = 64 + 3 * broadcast.origin.length + measurePayload(broadcast.payload);
     this.broadcasts.add(broadcast, broadcast, bytes);
-    return true;
   }
 
   #send(to: NodeId, body: Body): void {
@@ -307,7 +323,11 @@ export class GossipCore {
     if (this.#settings.lifeguard && body.type === 'ping' && target?.state === 'suspect') {
       records.push(target);
     }
-    this.#emit(to, body, records, this.broadcasts.take(PIGGYBACK_BYTES, limit));
+    const broadcasts = this.broadcasts.take(PIGGYBACK_BYTES, limit);
+    for (const broadcast of broadcasts) {
+      if (!this.broadcasts.has(broadcast)) this.#ownBroadcasts.delete(broadcast);
+    }
+    this.#emit(to, body, records, broadcasts);
   }
 
   /** Sends the whole table. With `reply`, the last page asks for the receiver's table. */
@@ -346,15 +366,21 @@ export class GossipCore {
     }
   }
 
-  #makeRoom(now: number): boolean {
-    if (this.table.records.size + 1 < this.#settings.maxMembers) return true;
-    const [oldest] = this.table.tombstones;
-    if (oldest !== undefined && now - oldest[1] >= this.#minRetentionMs()) {
-      this.#forget(oldest[0]);
-      return true;
+  /** Only live members can keep a new one out. Otherwise churn would block every join. */
+  #makeRoom(now: number, id: NodeId): boolean {
+    const { maxMembers } = this.#settings;
+    if (this.#size() >= maxMembers) {
+      this.counts.droppedMembers += 1;
+      this.#effects.push({ type: 'table-full', id });
+      return false;
     }
-    this.counts.droppedMembers += 1;
-    return false;
+    const { records, tombstones } = this.table;
+    for (const [oldest, since] of tombstones) {
+      if (records.size + 1 < maxMembers) break;
+      if (now - since < this.#minRetentionMs() && tombstones.size < MAX_EXTRA_TOMBSTONES) break;
+      this.#forget(oldest);
+    }
+    return true;
   }
 
   #forget(id: NodeId): void {

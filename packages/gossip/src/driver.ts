@@ -10,7 +10,13 @@ import {
   signal,
   text,
 } from '@ds/internal';
-import { type Channel, copyPlain, type NodeId, type Unsubscribe } from '@ds/transport';
+import {
+  type Channel,
+  copyPlain,
+  measurePlain,
+  type NodeId,
+  type Unsubscribe,
+} from '@ds/transport';
 import { type Effect, GossipCore, MAX_QUEUED_BROADCASTS } from './core.ts';
 import { memberChanged, problemFound } from './diagnostics.ts';
 import { GossipError, type GossipErrorCode } from './errors.ts';
@@ -78,6 +84,7 @@ export class GossipDriver implements Gossip {
     });
     this.#unsubscribe = transport.onPeer(({ kind, peer }) => {
       if (kind === 'up') core.connected(peer);
+      else if (core.table.records.get(peer)?.state === 'left') this.#release(peer);
       this.#flush();
     });
     this.#schedule();
@@ -112,11 +119,13 @@ export class GossipDriver implements Gossip {
 
   broadcast(payload: unknown): void {
     this.#checkRunning();
+    // Checked on its own first, so that an error gives a path within the caller's value.
+    measurePlain(payload);
     measurePayload(payload);
     if (!this.#core.broadcast(copyPlain(payload))) {
       throw new GossipError(
         'GOSSIP_QUEUE_FULL',
-        `${MAX_QUEUED_BROADCASTS} broadcasts are waiting to be sent; retry later, or broadcast less often`,
+        `${MAX_QUEUED_BROADCASTS} of this node's broadcasts are waiting to be sent; retry later, or broadcast less often`,
       );
     }
     this.#schedule();
@@ -126,7 +135,7 @@ export class GossipDriver implements Gossip {
     const checked = checkOptions('leave', options, { signal });
     checked.signal?.throwIfAborted();
     if (this.#channel.isClosed()) return this.close();
-    this.#core.leave();
+    this.#core.leave(this.#options.transport.peers());
     this.#schedule(true);
     await orAborted(this.#closed, checked.signal);
   }
@@ -210,7 +219,6 @@ export class GossipDriver implements Gossip {
   }
 
   #perform(effect: Effect): void {
-    const { transport, seeds } = this.#options;
     if (effect.type === 'send') {
       // A saturated or unreachable peer is a lost message, which the protocol tolerates.
       if (this.#channel.send(effect.to, effect.message) === 'queued') this.#counts.sent += 1;
@@ -224,14 +232,27 @@ export class GossipDriver implements Gossip {
       const change = { member: toMember(record), previous: previous && toMember(previous) };
       memberChanged.publish({ self: this.self, ...change });
       notify(this.#changeListeners, change);
-    } else if (this.#dialled.delete(effect.id) && !seeds.includes(effect.id)) {
-      transport.removePeer?.(effect.id);
+    } else if (effect.type === 'table-full') {
+      const message = `member ${JSON.stringify(effect.id)} was ignored because ${this.#options.settings.maxMembers} members are live; raise maxMembers on all nodes`;
+      this.#report(new GossipError('GOSSIP_TOO_MANY_MEMBERS', message));
+    } else {
+      this.#release(effect.id);
     }
+  }
+
+  #release(id: NodeId): void {
+    const { transport, seeds } = this.#options;
+    if (this.#dialled.delete(id) && !seeds.includes(id)) transport.removePeer?.(id);
   }
 
   #dial(record: MemberRecord): void {
     const { transport, seedAddresses } = this.#options;
     const { id } = record;
+    if (record.state === 'left' && !seedAddresses.has(id)) {
+      // An open connection may carry other channels, so it is released when it goes down.
+      if (this.#dialled.has(id) && ![...transport.peers()].includes(id)) this.#release(id);
+      return;
+    }
     // A seed that is down is expected back at its configured address.
     const address = isLive(record) ? record.address : (seedAddresses.get(id) ?? record.address);
     if (address === null) return;

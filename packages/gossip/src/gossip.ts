@@ -39,7 +39,7 @@ export interface GossipStatus {
   readonly rejected: number;
   /** How often this node overrode an accusation or a record of an earlier run. */
   readonly refutations: number;
-  /** Records of new members that were ignored because the table was full. */
+  /** Records of new members that were ignored because `maxMembers` were live. */
   readonly droppedMembers: number;
   /** Broadcasts that were delivered here but not forwarded, because the queue was full. */
   readonly droppedBroadcasts: number;

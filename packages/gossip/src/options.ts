@@ -7,6 +7,7 @@ import {
   type Fields,
   flag,
   integer,
+  isPlainObject,
   number,
   object,
   oneOf,
@@ -44,7 +45,7 @@ export interface GossipOptions extends Partial<GossipSettings> {
   readonly clock?: Clock;
   /** Returns a number in [0, 1). Its sequence must differ on each start. @default Math.random */
   readonly random?: () => number;
-  /** Receives rejected messages and addresses, once a minute per code. @default console.warn */
+  /** Receives rejected messages, addresses and members, once a minute per code. @default console.warn */
   readonly onProblem?: (problem: GossipError) => unknown;
 }
 
@@ -59,13 +60,14 @@ const interval = number(1, 86_400_000);
 
 const FIELDS: Fields<GossipOptions> = {
   cluster: required(word(128)),
-  transport: required(object<Transport>('a Transport', 'channel', 'onPeer')),
+  transport: required(object<Transport>('a Transport', 'channel', 'onPeer', 'peers')),
   seeds: validator(
     'an array of node ids, or an object of node ids and addresses',
     (value) => arrayOf(text).accepts(value) || recordOf(addressText).accepts(value),
   ),
   address: addressText,
-  metadata: metadataShape,
+  // `encodeMetadata` checks the values.
+  metadata: validator('a plain object of strings', isPlainObject),
   preset: oneOf('lan', 'wan', 'local'),
   clock: object<Clock>('a Clock', 'monotonic', 'setTimer'),
   random: callable,
@@ -130,6 +132,9 @@ export function resolveOptions(options: GossipOptions): ResolvedOptions {
 }
 
 export function encodeMetadata(metadata: Metadata): string {
+  for (const [key, value] of Object.entries(isPlainObject(metadata) ? metadata : {})) {
+    argument(`metadata.${key}`, value, text);
+  }
   const json = JSON.stringify({ ...argument('metadata', metadata, metadataShape) });
   const bytes = new TextEncoder().encode(json).length;
   if (bytes <= MAX_METADATA_BYTES) return json;

@@ -21,7 +21,7 @@ export interface GossipSettings {
   readonly reconnectIntervalMs: number;
   /** How long a dead member is remembered and retried. */
   readonly retentionMs: number;
-  /** The capacity of the member table, including dead members and this node. */
+  /** The most live members, including this node. Dead members give way to new ones. */
   readonly maxMembers: number;
   /** Enables local health awareness, dynamic suspicion timeouts and the buddy system. */
   readonly lifeguard: boolean;

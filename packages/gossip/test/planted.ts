@@ -60,6 +60,7 @@ export const plantedBugs: Readonly<Record<string, Mutant>> = {
       ({
         self: transport.self,
         maxMessageBytes: transport.maxMessageBytes,
+        peers: () => transport.peers(),
         onPeer: (listener) => transport.onPeer(listener),
         channel: (name, decode) =>
           transport.channel(name, (plain) => decode({ ...(plain as object), cluster })),

@@ -132,3 +132,95 @@ it('addresses go to the transport, and are removed with their member', async () 
   cluster.run(90_000);
   expect([...peers]).toEqual([]);
 });
+
+it('a flood from other nodes does not block a broadcast of this node', async () => {
+  const cluster = new Cluster();
+  const [a, b, c] = await cluster.startAll(['a', 'b', 'c']);
+  const senders = new Set<string>();
+  a.onBroadcast(({ from }) => senders.add(from));
+  for (let i = 0; i < 1_024; i += 1) for (const node of [a, b]) node.broadcast(i);
+  cluster.run(400);
+  expect(c.status().queuedBroadcasts).toBe(1_024);
+  c.broadcast('quiet');
+  cluster.run(3_000);
+  expect([...senders]).toEqual(['b', 'c']);
+  expect(() => a.broadcast('the queue has drained')).not.toThrow();
+});
+
+it('departed members do not block a join; too many live ones do, and are reported', async () => {
+  const cluster = new Cluster();
+  const options = { maxMembers: 2 };
+  const a = await cluster.start('a', options);
+  for (const id of ['b', 'c', 'd']) {
+    const [node] = await cluster.startAll([id], options);
+    expect(ids(a)).toBe(`a${id}`);
+    const leaving = node.leave();
+    cluster.run(1_000);
+    await leaving;
+  }
+  expect(cluster.problems).toEqual([]);
+  await cluster.startAll(['e', 'f'], options);
+  expect(ids(a)).toBe('ae');
+  expect(cluster.problems).toContainEqual(withCode('GOSSIP_TOO_MANY_MEMBERS'));
+});
+
+it('the member table stays bounded under churn', async () => {
+  const cluster = new Cluster();
+  const a = await cluster.start('a', { maxMembers: 8 });
+  const channel = cluster.network.join('z').channel<unknown>('gossip', String);
+  for (let batch = 0; batch < 10; batch += 1) {
+    const records = Array.from({ length: 500 }, (_, i) => `n${batch}-${i}`).flatMap((id) => [
+      record(id),
+      record(id, { state: 'left' }),
+    ]);
+    channel.send('a', message({ records }));
+    cluster.run(2);
+  }
+  expect(a.status()).toMatchObject({ members: { alive: 1, left: 4_096 }, droppedMembers: 0 });
+});
+
+it.each([
+  ['after', 1_000],
+  ['before', 0],
+])('a departed member is not redialled if it disconnects %s the news', async (_, delayMs) => {
+  const cluster = new Cluster();
+  const removePeer = vi.fn();
+  const transport = Object.assign(cluster.network.join('a'), { setPeer() {}, removePeer });
+  await cluster.start('a', { transport });
+  const b = cluster.network.join('b');
+  const z = cluster.network.join('z').channel<unknown>('gossip', String);
+  const tell = (state: string): void => {
+    z.send('a', message({ records: [record('b', { address: 'host-b', state })] }));
+    cluster.run(10);
+  };
+  tell('alive');
+  if (delayMs > 0) tell('left');
+  cluster.run(delayMs);
+  expect(removePeer).not.toHaveBeenCalled();
+  await b.close();
+  cluster.run(10);
+  tell('left');
+  expect(removePeer.mock.calls).toEqual([['b']]);
+});
+
+it('an invalid value is named in the error', async () => {
+  const cluster = new Cluster();
+  const a = await cluster.start('a');
+  const metadata = { port: 80 } as never;
+  expect(() => a.setMetadata(metadata)).toThrow(/metadata\.port.*80/);
+  await expect(cluster.start('b', { metadata })).rejects.toThrow(/metadata\.port.*80/);
+  expect(() => a.broadcast({ at: undefined })).toThrow('message.at is undefined');
+});
+
+it('a departure is heard although most listed members are unreachable', async () => {
+  const cluster = new Cluster();
+  const [a, b] = await cluster.startAll(['a', 'b'], { suspicionMultiplier: 1_000 });
+  const records = Array.from({ length: 500 }, (_, i) => record(`gone-${i}`));
+  cluster.network.join('z').channel<unknown>('gossip', String).send('b', message({ records }));
+  cluster.run(2);
+  const leaving = b.leave();
+  cluster.run(10);
+  expect(a.isAlive('b')).toBe(false);
+  cluster.run(10_000);
+  await leaving;
+});
