@@ -183,6 +183,8 @@ export class Writes {
     try {
       await call.until((retry) => {
         if (life !== node.life) throw new Error('the local replica turned out to be outdated');
+        // The members refuse the states of a removed node, so waiting longer is futile.
+        if (retry && !node.isMember) throw new Error('this node was removed from the view');
         const homes = node.homesOf(key);
         for (const id of homes.all) {
           const status = sent.get(id);
