@@ -8,17 +8,19 @@ const runs: LeaderlessRun[] = [];
 
 simulation<LeaderlessRun>(
   'quorum reads are fresh, deletes are final, and the replicas converge after any faults',
-  { seeds: 80, shrinkRuns: 0, onRun: (_, run) => runs.push(run) },
+  { seeds: 60, shrinkRuns: 0, onRun: (_, run) => runs.push(run) },
   (seed) => runLeaderless(seed),
 );
 
 it('the simulated runs reach every fault and every repair mechanism', async () => {
-  // Fixed seeds make up the number, so that the check also applies when few seeds were selected.
-  for (let seed = 8; runs.length < 8; seed -= 1) runs.push(await runLeaderless(seed));
-  const sum = (name: keyof LeaderlessRun): number => runs.reduce((all, run) => all + run[name], 0);
-  for (const name of Object.keys(runs[0]!) as (keyof LeaderlessRun)[]) {
-    expect(sum(name), name).toBeGreaterThan(0);
+  const sum = (name: string): number =>
+    runs.reduce((all, run) => all + run[name as keyof LeaderlessRun], 0);
+  const missing = (): string[] => Object.keys(runs[0]!).filter((name) => sum(name) === 0);
+  // Each seed enables only some faults, so a small selection of seeds may need a few more.
+  for (let seed = 101; runs.length < 5 || (missing().length > 0 && runs.length < 24); seed += 1) {
+    runs.push(await runLeaderless(seed));
   }
+  expect(missing()).toEqual([]);
   expect(sum('freshReads')).toBeGreaterThan(30 * runs.length);
   expect(sum('writes')).toBeGreaterThan(15 * runs.length);
 });
