@@ -12,6 +12,8 @@ import type { Declared } from './verdict.ts';
 
 export const INITIAL_NODES: readonly string[] = ['n1', 'n2', 'n3'];
 export const ADDED_NODE = 'n4';
+const WARM_UP_CARTS = 10;
+const WARM_UP_ROUNDS = 8;
 
 export class Supervisor {
   readonly topology: Topology;
@@ -40,7 +42,7 @@ export class Supervisor {
     const ports = await freePorts(INITIAL_NODES.length);
     for (const [index, id] of INITIAL_NODES.entries()) this.#ports[id] = ports[index]!;
     const [declared] = await Promise.all(INITIAL_NODES.map((id) => this.start(id)));
-    await Promise.all(INITIAL_NODES.map((id) => this.untilWritable(id)));
+    await Promise.all(INITIAL_NODES.map((id) => this.#warmUp(id)));
     this.members.push(...INITIAL_NODES);
     return declared!;
   }
@@ -64,8 +66,8 @@ export class Supervisor {
     return opened;
   }
 
-  async untilWritable(id: string): Promise<void> {
-    await retry(this.signal, () => this.nodes.get(id)!.call('add', `probe/${id}`, 0, 2_000));
+  async untilWritable(id: string, cart: string = `probe/${id}`): Promise<void> {
+    await retry(this.signal, () => this.nodes.get(id)!.call('add', cart, 0, 2_000));
   }
 
   async kill(id: string): Promise<void> {
@@ -114,5 +116,13 @@ export class Supervisor {
     this.#stop.abort(new DemoError('The cluster was stopped.'));
     await Promise.all([...this.nodes.values()].map((node) => node.kill()));
     rmSync(this.#directory, { recursive: true, force: true });
+  }
+
+  /** Keeps the first election and code compilation out of the measured latency. */
+  async #warmUp(id: string): Promise<void> {
+    const carts = Array.from({ length: WARM_UP_CARTS }, (_, index) => `warm-up/${id}/${index}`);
+    for (let round = 0; round < WARM_UP_ROUNDS; round++) {
+      await Promise.all(carts.map((cart) => this.untilWritable(id, cart)));
+    }
   }
 }
