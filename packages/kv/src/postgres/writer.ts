@@ -9,7 +9,6 @@
  * The single lock covers absent keys, cannot deadlock, and makes revisions visible in order, which
  * watchers rely on. Its cost is that the commits of all processes are serialized.
  */
-import { randomBytes } from 'node:crypto';
 import { deadline, systemClock } from '@ds/clock';
 import { onAbort } from '@ds/internal';
 import type { CheckedWrite, WriteCall } from '../backend.ts';
@@ -41,6 +40,7 @@ interface Locked {
   /** The timeline that the server is writing to. */
   readonly timeline: number;
   readonly hasStandbyNames: boolean;
+  readonly nonce: string;
 }
 
 /** The last write of a key in a transaction. Without `value`, it is a delete. */
@@ -131,6 +131,7 @@ export class Writer {
         await session.begin(timeoutMs);
         const locked = await session.json<Locked>(`
           SELECT json_build_object('state', to_json(s), 'hasStandbyNames', ${HAS_STANDBY_NAMES},
+            'nonce', left(md5(random()::text || clock_timestamp()::text), 12),
             'timeline', ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::bigint
           )::text AS result FROM (SELECT * FROM ${schema}.state FOR UPDATE) AS s`);
         group = this.#nextGroup();
@@ -171,7 +172,7 @@ export class Writer {
   /** Ends the transaction, and returns the error of each write that was refused. */
   async #apply(
     session: Session,
-    { state, timeline, hasStandbyNames }: Locked,
+    { state, timeline, hasStandbyNames, nonce }: Locked,
     group: readonly Pending[],
   ): Promise<Map<Pending, unknown>> {
     const isQuorum = group[0]?.call.ack === 'quorum';
@@ -182,7 +183,6 @@ export class Writer {
     const versions = await this.#loadVersions(session, group);
     const refusals = new Map<Pending, unknown>();
     const rows = new Map<string, Row>();
-    const nonce = randomBytes(6).toString('hex');
     let { revision } = state;
     for (const pending of group) {
       // The write was aborted or has timed out.
