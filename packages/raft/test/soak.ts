@@ -1,10 +1,11 @@
 /**
- * Soak test: `npm run soak -- raft`. Each seed runs a full cluster simulation, a schedule, and a
- * share of the log's disk faults.
+ * Soak test: `npm run soak -- raft`. Each seed runs a full cluster simulation, a schedule, a
+ * share of the log's disk faults, and a cluster behind the `Kv` port.
  */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { sweepLog } from './log/log-sweep.ts';
 import { runSchedule } from './schedules/run-schedule.ts';
+import { runKv } from './simulation/kv-scenario.ts';
 import { runRaft } from './simulation/scenario.ts';
 
 export function run(options: SoakOptions): Promise<SoakResult> {
@@ -15,6 +16,7 @@ export function run(options: SoakOptions): Promise<SoakResult> {
     const schedule = { actions: actions.length, leaders, committed, configurations };
     const prefixed = Object.entries(schedule).map(([name, count]) => [`schedule ${name}`, count]);
     const points = Object.values(await sweepLog(seed)).reduce((sum, count) => sum + count, 0);
-    return { ...(await runRaft(seed)), ...Object.fromEntries(prefixed), 'log faults': points };
+    const others = { 'log faults': points, 'Kv calls': (await runKv(seed)).length };
+    return { ...(await runRaft(seed)), ...Object.fromEntries(prefixed), ...others };
   });
 }
