@@ -94,7 +94,14 @@ const FIELDS: Fields<LeaderlessOptions> = {
 
 export function settingsOf(options: LeaderlessOptions): Settings {
   checkOptions('openLeaderless', options, FIELDS);
-  const { cluster, transport, store, replicas = 3, timeoutMs = 5000 } = options;
+  const {
+    cluster,
+    transport,
+    store,
+    replicas = 3,
+    timeoutMs = 5000,
+    random = Math.random,
+  } = options;
   const { writeQuorum = Math.floor(replicas / 2) + 1 } = options;
   const { readQuorum = replicas - writeQuorum + 1 } = options;
   if (Math.max(readQuorum, writeQuorum) > replicas || readQuorum + writeQuorum <= replicas) {
@@ -121,7 +128,7 @@ export function settingsOf(options: LeaderlessOptions): Settings {
     self: transport.self,
     view: checkView(options.view, replicas),
     clock: options.clock ?? systemClock,
-    random: options.random ?? Math.random,
+    random,
     name: options.name ?? 'ds.leaderless',
     conflicts: options.conflicts ?? 'siblings',
     isAlive: options.isAlive ?? (() => true),

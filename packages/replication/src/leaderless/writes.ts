@@ -69,7 +69,11 @@ export class Writes {
       if (node.isHome(key)) {
         if (refreshed || !this.#mustRefresh(mutation)) return this.#coordinate(mutation, call);
         const state = await this.#reads.get(key, false, call);
-        if (state !== EMPTY) node.apply(key, encodeState(state));
+        if (state !== EMPTY && node.apply(key, encodeState(state)) === CLOCK_AHEAD) {
+          const message =
+            'a replica holds the key with a timestamp in the future; correct its clock';
+          throw new KvError('KV_REJECTED', message, { key });
+        }
         refreshed = true;
         continue;
       }
