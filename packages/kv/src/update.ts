@@ -1,4 +1,4 @@
-/** Read-modify-write that is correct on every topology. */
+/** Read-modify-write by compare-and-set, or by replacing the siblings that were read. */
 import { type Clock, sleep, systemClock } from '@ds/clock';
 import {
   signal as abortSignal,
@@ -15,7 +15,7 @@ import type { BatchOptions, Input, Kv, ReadOptions, WriteOptions, Written } from
 import { ackLevel, anyKv, consistencyLevel, unsupported } from './validate.ts';
 
 export interface UpdateOptions extends ReadOptions, BatchOptions {
-  /** How long to retry conflicts before rejecting with `KV_CONFLICT`. @default 30000 */
+  /** How long to retry conflicts before rejecting with the last one. @default 30000 */
   readonly timeoutMs?: number | undefined;
   /** @default systemClock */
   readonly clock?: Clock | undefined;
@@ -32,7 +32,8 @@ const checkedByStore = /* @__PURE__ */ validator('any value', () => true);
  * is empty for an absent key. It may run several times, but at most one result is applied.
  *
  * Under conflicts `'none'` this is a compare-and-set loop with jittered exponential backoff. Under
- * `'siblings'` and `'merge'` the write replaces exactly the values read.
+ * `'siblings'` and `'merge'` the write replaces exactly the values read, so under `'siblings'`
+ * `change` must combine its second argument: a sibling that it ignores is lost.
  *
  * @throws {KvError} `KV_UNSUPPORTED` under `'last-wins'`; `KV_UNCERTAIN` if the change was applied
  *   either once or not at all
@@ -94,13 +95,18 @@ export async function update<V, K, R extends Written<V> | undefined = Written<V>
         await write().catch(() => Promise.reject(error));
         return next;
       }
-      if (!hasCode(error, 'KV_CONFLICT') || clock.monotonic() >= deadline) throw error;
+      // Concurrent writers filled the key with siblings. A new read lets this write replace them.
+      // A value that is too large by itself is rejected without `key`.
+      const isCrowded =
+        conflicts === 'siblings' && hasCode(error, 'KV_TOO_LARGE') && error.key !== undefined;
+      if (!(isCrowded || hasCode(error, 'KV_CONFLICT')) || clock.monotonic() >= deadline)
+        throw error;
     }
     if (attempt > 0)
       await sleep(clock, random() * Math.min(2 ** attempt, MAX_BACKOFF_MS), call.signal);
   }
 }
 
-function hasCode(error: unknown, code: KvError['code']): boolean {
+function hasCode(error: unknown, code: KvError['code']): error is KvError {
   return error instanceof KvError && error.code === code;
 }

@@ -113,6 +113,27 @@ describe('update', () => {
     );
   });
 
+  it('reads again if the key is full of siblings, but not if the value is too large', async () => {
+    let reads = 0;
+    const kv = await stub(
+      { conflicts: 'siblings', conditions: false, maxBatchBytes: 2000 },
+      {
+        get: async (key) => ({ key, value: bytes('x'), version: `v${++reads}` }),
+        async write([write]) {
+          if (reads === 2) return 'written';
+          throw new KvError('KV_TOO_LARGE', 'too many siblings', { key: write!.key });
+        },
+      },
+    );
+    expect(await update(kv, 'a', () => 'y')).toBe('y');
+    expect(reads).toBe(2);
+    await expect(update(kv, 'a', () => 'y'.repeat(2000))).rejects.toEqual(code('KV_TOO_LARGE'));
+    expect(reads).toBe(3);
+    await expect(update(kv, 'a', () => 'y', { timeoutMs: 0 })).rejects.toEqual(
+      code('KV_TOO_LARGE'),
+    );
+  });
+
   it('replaces the siblings that it read, and rejects last-wins', async () => {
     const written: unknown[] = [];
     const siblings = [bytes('x'), bytes('y')];
