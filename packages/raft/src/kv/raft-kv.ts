@@ -193,6 +193,8 @@ class RaftBackend {
     let result: Uint8Array | undefined;
     try {
       if (bookmark) await this.#catchUp(bookmark, signal);
+      // Binds the bookmark to this group now, so that advancing it cannot fail after the write.
+      bookmark?.advance(this.#storeId!, SOURCE, { epoch: 0, position: 0 });
       // Without a leader nothing is sent, so that a timeout has a known outcome.
       while (this.#leader === undefined) {
         this.#checkRunning();

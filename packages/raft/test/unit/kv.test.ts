@@ -54,6 +54,16 @@ it('a bookmark of another group or of an uncommitted index is rejected', async (
   await expect(read).rejects.toMatchObject(invalid);
 });
 
+it('a write that is rejected for its bookmark has no effect', async () => {
+  const groups = await Promise.all([open(), open()]);
+  for (const { kv } of groups) await kv.get('x');
+  const bookmark = new Bookmark();
+  const results = await Promise.allSettled(groups.map(({ kv }) => kv.put('x', '', { bookmark })));
+  const written = await Promise.all(groups.map(async ({ kv }) => Boolean(await kv.get('x'))));
+  expect(written).toEqual(results.map(({ status }) => status === 'fulfilled'));
+  expect(written).toContain(false);
+});
+
 it('a batch whose fences exceed the operation limit is rejected', async () => {
   const { kv } = await open();
   const version = await kv.put('x', '1');
