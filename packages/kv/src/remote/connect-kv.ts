@@ -32,6 +32,7 @@ import {
   RANGE,
   type Request,
   UNWATCH,
+  type WatchPage,
   type Welcome,
   type WireFence,
   WRITE,
@@ -247,19 +248,20 @@ class Client {
   async *#watchOneServer(prefix: Uint8Array, signal: AbortSignal): AsyncGenerator<Change> {
     const id = randomId(this.#random);
     const waitMs = Math.ceil(Math.min(MAX_POLL_MS, this.#timeoutMs / 6));
-    const poll = (page: number): RemoteCall<{ server: NodeId; changes: Change[] | undefined }> => ({
+    const poll = (page: number): RemoteCall<{ server: NodeId; found: WatchPage | undefined }> => ({
       ...{ isWrite: false, signal, bookmark: undefined },
       request: () => [POLL, id, page, prefix, this.#maxMessageBytes, waitMs],
-      decode: (body, server) => ({ server, changes: decodeChanges(body) }),
+      decode: (body, server) => ({ server, found: decodeChanges(body) }),
     });
     const first = await this.failover.call(poll(0));
     const { server } = first;
     try {
-      for (let page = 1, { changes } = first; changes !== undefined; page += 1) {
-        yield* changes;
+      for (let page = 1, { found } = first; found !== undefined; page += 1) {
+        if (found.cursor !== first.found?.cursor) break;
+        yield* found.changes;
         const send = () => this.failover.send(server, poll(page), '', 2 * waitMs);
         // One lost message must not cost a new listing.
-        ({ changes } = await send().catch((error) => {
+        ({ found } = await send().catch((error) => {
           if (error instanceof TransportError && error.code === 'REQUEST_TIMED_OUT') return send();
           throw error;
         }));

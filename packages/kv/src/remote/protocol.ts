@@ -249,15 +249,23 @@ export function encodeChange(change: Change): unknown {
   return change.type === 'delete' ? change.key : change.type;
 }
 
+export interface WatchPage {
+  /** Names the server's cursor. Pages of different cursors do not continue each other. */
+  readonly cursor: string;
+  readonly changes: Change[];
+}
+
 /** `undefined` if the server no longer has the watch. */
-export function decodeChanges(plain: unknown): Change[] | undefined {
+export function decodeChanges(plain: unknown): WatchPage | undefined {
   if (plain === null) return undefined;
   type Wire = WireEntry | Bytes | 'current' | 'reset';
-  return checked<Wire[]>('changes', plain, isChanges).map((change) => {
+  const [name, wire] = Array.isArray(plain) ? plain : [];
+  const changes = checked<Wire[]>('changes', wire, isChanges).map((change): Change => {
     if (typeof change === 'string') return { type: change };
     if (change instanceof Uint8Array) return { type: 'delete', key: change };
     return { type: 'put', ...entryOf(change) };
   });
+  return { cursor: checked('cursor', name, isText), changes };
 }
 
 export function entryTooLarge(key: Bytes | undefined, bytes: number, room: number): KvError {

@@ -109,7 +109,7 @@ class Server implements KvServer {
     this.#kv = kv;
     this.#maxMessageBytes = messageBytesOf('serveKv', transport);
     this.#instance = randomId(random);
-    this.#watches = new ServedWatches(kv, clock);
+    this.#watches = new ServedWatches(kv, clock, this.#instance);
     this.#requests = new Requests({
       ...{ transport, name, clock, random, decodeRequest, decodeResponse },
       // `MAX_CALLS` is enforced after deduplication, so that a rejected write stays rejected.
@@ -152,7 +152,7 @@ class Server implements KvServer {
           const [, ack, fence, text, , , writes] = request;
           const options = callOptions({ ack }, fence, text);
           const version = await this.#kv.batch(writes.map(decodeWrite), options);
-          return [true, version, options.bookmark?.toString() ?? null];
+          return [true, version, textAfterWrite(options.bookmark)];
         }
         case GET:
         case RANGE: {
@@ -229,6 +229,16 @@ function callOptions<Level extends object>(
     ...(fence.length > 0 && { fence: fence.map(([key, version]) => ({ key, version })) }),
     ...(bookmark !== null && { bookmark: new Bookmark(bookmark) }),
   };
+}
+
+/** The write has been applied, so a failure must not claim that it had no effect. */
+function textAfterWrite(bookmark: Bookmark | undefined): string | null {
+  try {
+    return bookmark?.toString() ?? null;
+  } catch (cause) {
+    const message = 'the write was applied, but its bookmark is too large; start a new session';
+    throw new KvError('KV_UNCERTAIN', message, { cause });
+  }
 }
 
 /** Encodes the leading entries that fit. @throws {KvError} `KV_TOO_LARGE` if the first does not. */

@@ -8,6 +8,9 @@
  * A replica that is cut off from its peers sees no changes, which looks like an idle store. So
  * empty pages trigger a read at the default level, and all watches end if it is unavailable.
  *
+ * A late duplicate of the first poll can create a second cursor under the same watch id. Each page
+ * therefore names its cursor, and the client starts again when the name changes.
+ *
  * Cost: two pages per watch. A cursor expires `IDLE_MS` after its last poll.
  */
 import type { Clock, Timer } from '@ds/clock';
@@ -30,9 +33,12 @@ export class ServedWatches {
   readonly #kv: Kv;
   readonly #clock: Clock;
   readonly #cursors = new Map<string, Cursor>();
+  readonly #instance: string;
+  #cursorCount = 0;
   #nextProbeMs = Number.NEGATIVE_INFINITY;
 
-  constructor(kv: Kv, clock: Clock) {
+  constructor(kv: Kv, clock: Clock, instance: string) {
+    this.#instance = instance;
     this.#kv = kv;
     this.#clock = clock;
   }
@@ -41,20 +47,26 @@ export class ServedWatches {
     return this.#cursors.size;
   }
 
-  async poll(from: NodeId, request: PollRequest, room: number): Promise<Page> {
+  async poll(
+    from: NodeId,
+    request: PollRequest,
+    room: number,
+  ): Promise<[cursor: string, changes: Page] | null> {
     const [, id, number, prefix, , waitMs] = request;
     const key = keyOf(from, id);
     if (number === 0 && !this.#cursors.has(key)) {
       if (this.#cursors.size >= MAX_WATCHES) {
         throw new KvError('KV_UNAVAILABLE', `the server has ${MAX_WATCHES} open watches`);
       }
-      const cursor = new Cursor(from, this.#clock, () => this.#cursors.delete(key));
+      const name = `${this.#instance}.${this.#cursorCount++}`;
+      const cursor = new Cursor(name, from, this.#clock, () => this.#cursors.delete(key));
       this.#cursors.set(key, cursor);
       void cursor.fill(this.#kv, prefix, room);
     }
-    const page = await this.#cursors.get(key)?.page(number, Math.min(waitMs, MAX_WAIT_MS));
+    const cursor = this.#cursors.get(key);
+    const page = await cursor?.page(number, Math.min(waitMs, MAX_WAIT_MS));
     if (page?.length === 0) void this.#probe();
-    return page ?? null;
+    return cursor && page ? [cursor.name, page] : null;
   }
 
   end(from: NodeId, id: string): void {
@@ -87,6 +99,7 @@ function keyOf(from: NodeId, id: string): string {
 }
 
 class Cursor {
+  readonly name: string;
   readonly client: NodeId;
   readonly #clock: Clock;
   readonly #onClose: () => void;
@@ -100,7 +113,8 @@ class Cursor {
   #onChange: (() => void) | undefined;
   #onTaken: (() => void) | undefined;
 
-  constructor(client: NodeId, clock: Clock, onClose: () => void) {
+  constructor(name: string, client: NodeId, clock: Clock, onClose: () => void) {
+    this.name = name;
     this.client = client;
     this.#clock = clock;
     this.#onClose = onClose;

@@ -6,6 +6,7 @@ import { Requests, type Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it } from 'vitest';
 import {
+  Bookmark,
   type Change,
   connectKv,
   createRemoteKv,
@@ -100,6 +101,17 @@ describe('failover', () => {
     await expect(run(kv.put('k', 'v'))).rejects.toMatchObject({ code: 'KV_UNCERTAIN' });
     expect(await store.get('k')).toBeUndefined();
     await run(kv.put('k', 'next'));
+  });
+
+  it('a write whose bookmark overflows is not reported as having no effect', async () => {
+    const { kv, run } = await setUp((store) => ({
+      async batch(writes, options) {
+        options?.bookmark?.advance('store', 'x'.repeat(4_096), { epoch: 0, position: 1 });
+        return store.batch(writes);
+      },
+    }));
+    const writing = kv.put('k', 'v', { bookmark: new Bookmark() });
+    await expect(run(writing)).rejects.toMatchObject({ code: 'KV_UNCERTAIN' });
   });
 
   it('an aborted write is uncertain, and an aborted read rejects with the reason', async () => {
@@ -206,6 +218,27 @@ describe('watch', () => {
     await changes.return?.();
     await run(sleep(clock, 50));
     expect(servers.b.status().watches).toBe(0);
+  });
+
+  it('resets when a duplicate of the first poll has replaced its cursor', async () => {
+    const { kv, run, store, clock, servers, sent, resend } = await setUp();
+    await store.put('k', 'v');
+    const before = sent.length;
+    const changes = kv.watch('')[Symbol.asyncIterator]();
+    expect((await run(changes.next())).value).toMatchObject({ type: 'put' });
+    const firstPoll = sent[before];
+    expect(sent).toHaveLength(before + 1);
+    await clock.advance(31_000);
+    expect(servers.a.status().watches).toBe(0);
+    await store.delete('k');
+    resend(firstPoll);
+    await run(sleep(clock, 10));
+    expect(servers.a.status().watches).toBe(1);
+    await store.put('later', 'v');
+    let change = (await run(changes.next())).value;
+    if (change.type === 'current') change = (await run(changes.next())).value;
+    expect(change).toEqual({ type: 'reset' });
+    await kv.close();
   });
 
   it('leaves a server whose store is cut off from its peers', async () => {
