@@ -72,12 +72,14 @@ export async function update<V, K, R extends Written<V> | undefined = Written<V>
     );
   }
   const ownKey = typeof key === 'string' ? key : toBytes('the key', key);
+  // A weaker read may miss the key, so its absence is then confirmed by a conditional delete.
+  const trustsAbsence = !isOrdered || (consistency ?? kv.guarantees.reads[0]) === 'linearizable';
   const deadline = clock.monotonic() + timeoutMs;
 
   for (let attempt = 0; ; attempt += 1) {
     const entry = await kv.get(ownKey, { ...call, consistency });
     const next = await change(entry?.value, entry ? (entry.siblings ?? [entry.value]) : []);
-    if (next === undefined && entry === undefined) return next;
+    if (next === undefined && entry === undefined && trustsAbsence) return next;
     const guard: WriteOptions = isOrdered
       ? { if: entry ? { version: entry.version } : 'absent' }
       : { replaces: entry?.version };

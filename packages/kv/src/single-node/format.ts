@@ -5,6 +5,7 @@ import { KvError } from '../errors.ts';
 import type { Entry, Version } from '../kv.ts';
 
 export const HEADER_KEY: Uint8Array = Uint8Array.of(0x00, 0x6b, 0x76);
+export const EPOCH_PREFIX: Uint8Array = Uint8Array.of(0x00, 0x65);
 export const DATA_END: Uint8Array = Uint8Array.of(0x02);
 /** A stamp is a sequence number and an incarnation, of 6 bytes each. */
 export const STAMP_BYTES = 12;
@@ -43,6 +44,33 @@ export function decodeHeader(bytes: Uint8Array): Header {
     throw new KvError('KV_CORRUPT', 'the header of the store is corrupt; restore a backup');
   }
   return { id: getUint48(bytes, 5), sequence: getUint48(bytes, 11) };
+}
+
+export interface Epoch {
+  /** The sequence number of its first write. */
+  readonly first: number;
+  readonly epoch: number;
+}
+
+export function encodeEpoch({ first, epoch }: Epoch): { key: Uint8Array; value: Uint8Array } {
+  const [key, value] = [new Uint8Array(EPOCH_PREFIX.length + 6), new Uint8Array(8)];
+  key.set(EPOCH_PREFIX);
+  setUint48(key, EPOCH_PREFIX.length, first);
+  setUint32(value, 0, Math.floor(epoch / 2 ** 32));
+  setUint32(value, 4, epoch);
+  return { key, value };
+}
+
+export function decodeEpoch({ key, value }: { key: Uint8Array; value: Uint8Array }): Epoch {
+  const epoch = getUint32(value, 0) * 2 ** 32 + getUint32(value, 4);
+  if (
+    key.length !== EPOCH_PREFIX.length + 6 ||
+    value.length !== 8 ||
+    !Number.isSafeInteger(epoch)
+  ) {
+    throw new KvError('KV_CORRUPT', 'an epoch record of the store is corrupt; restore a backup');
+  }
+  return { first: getUint48(key, EPOCH_PREFIX.length), epoch };
 }
 
 export function foreignData(): KvError {

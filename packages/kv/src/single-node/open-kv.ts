@@ -13,6 +13,7 @@ import { createKv } from '../create-kv.ts';
 import { fenced, KvError } from '../errors.ts';
 import type { Guarantees, Kv } from '../kv.ts';
 import { WatchHub } from '../watch-hub.ts';
+import { Epochs } from './epochs.ts';
 import {
   decodeHeader,
   encodeHeader,
@@ -72,7 +73,7 @@ export async function openKv(options: OpenKvOptions): Promise<SingleNodeKv> {
   const draw = (): number =>
     Math.floor(random() * 2 ** 24) * 2 ** 24 + Math.floor(random() * 2 ** 24);
   const incarnation = draw();
-  const header = await claim(store, draw());
+  const { header, epochs } = await claim(store, draw(), incarnation);
   const id = `kv-${header.id.toString(36)}`;
   const hub: WatchHub = new WatchHub({ list: (page) => readPage(log.reader, page) });
   const log: GroupCommit = new GroupCommit({ store, header, incarnation, hub, clock, timeoutMs });
@@ -80,8 +81,9 @@ export async function openKv(options: OpenKvOptions): Promise<SingleNodeKv> {
 
   function checkBookmark(bookmark: Bookmark): void {
     const seen = bookmark.positions(id).get(SOURCE);
-    if (seen === undefined || (seen.epoch === 0 && seen.position <= log.sequence)) return;
-    const message = `the bookmark has seen write ${seen.position}, but the store ends at ${log.sequence}, as after restoring a backup; start a new session`;
+    if (seen === undefined) return;
+    if (seen.position <= log.sequence && seen.epoch === epochs.at(seen.position).epoch) return;
+    const message = `the bookmark has seen write ${seen.position}, which is not in the known history of the store, as after restoring a backup; start a new session`;
     throw new KvError('KV_INVALID_BOOKMARK', message);
   }
 
@@ -91,7 +93,7 @@ export async function openKv(options: OpenKvOptions): Promise<SingleNodeKv> {
       const current = readEntry(log.reader, key)?.version;
       if (current !== version) throw fenced(key, current);
     }
-    bookmark?.advance(id, SOURCE, { epoch: 0, position: log.sequence });
+    bookmark?.advance(id, SOURCE, epochs.at(log.sequence));
   }
 
   const kv = createKv({
@@ -110,7 +112,7 @@ export async function openKv(options: OpenKvOptions): Promise<SingleNodeKv> {
       // Binds the bookmark to this store now, so that advancing it cannot fail after the write.
       bookmark?.advance(id, SOURCE, { epoch: 0, position: 0 });
       const position = await log.submit(writes, call);
-      bookmark?.advance(id, SOURCE, { epoch: 0, position });
+      bookmark?.advance(id, SOURCE, epochs.at(position));
       return versionOf(position, incarnation);
     },
     watch: (prefix, signal) => hub.watch(prefix, signal),
@@ -148,8 +150,12 @@ function guaranteesOn({ maxKeyBytes, maxValueBytes }: KeyValueStore): Guarantees
   };
 }
 
-/** Reserves the engine, and reads or creates its header. */
-async function claim(store: KeyValueStore, newId: number): Promise<Header> {
+/** Reserves the engine, reads or creates its header, and begins an epoch. */
+async function claim(
+  store: KeyValueStore,
+  newId: number,
+  incarnation: number,
+): Promise<{ header: Header; epochs: Epochs }> {
   if (enginesInUse.has(store)) {
     throw new KvError(
       'KV_REJECTED',
@@ -161,11 +167,15 @@ async function claim(store: KeyValueStore, newId: number): Promise<Header> {
     const stored = store.get(HEADER_KEY);
     if (!stored && [...store.range({ limit: 1 })].length > 0) throw foreignData();
     const header = stored ? decodeHeader(stored) : { id: newId, sequence: 0 };
+    const epochs = new Epochs(store, header.sequence, incarnation);
     // Written on every open: after a process crash, the engine may show writes that are not synced.
-    await store.write([{ type: 'put', key: HEADER_KEY, value: encodeHeader(header) }], {
-      durable: true,
-    });
-    return header;
+    await store.write(
+      [{ type: 'put', key: HEADER_KEY, value: encodeHeader(header) }, ...epochs.operations],
+      {
+        durable: true,
+      },
+    );
+    return { header, epochs };
   } catch (error) {
     enginesInUse.delete(store);
     throw engineError(error);

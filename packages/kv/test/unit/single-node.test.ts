@@ -2,7 +2,7 @@ import { ManualClock } from '@ds/clock/memory';
 import { type Batch, StorageError, type WriteOptions } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
-import { Bookmark, openKv, textKv } from '../../src/index.ts';
+import { Bookmark, openKv, textKv, update } from '../../src/index.ts';
 
 /** An engine whose syncs the test completes. A batch is visible before its sync, as on disk. */
 class GatedStore extends MemoryStore {
@@ -113,6 +113,15 @@ describe('group commit', () => {
   });
 });
 
+it('update deletes a key that its stale read has missed', async () => {
+  const kv = await openKv({ store: new MemoryStore() });
+  await kv.put('a', 'old');
+  let reads = 0;
+  const lagging: typeof kv = { ...kv, get: async (key) => (reads++ ? kv.get(key) : undefined) };
+  await update(lagging, 'a', () => undefined, { consistency: 'stale' });
+  expect(await kv.get('a')).toBeUndefined();
+});
+
 describe('the engine', () => {
   const FORMAT_1 = [
     ['006b76', '44534b560180000080000000000000000161f51404'],
@@ -122,7 +131,7 @@ describe('the engine', () => {
   it('format 1 is written and read unchanged', async () => {
     const store = new MemoryStore();
     const version = await (await openKv({ store, random: () => 0.5 })).put('a', 'one');
-    expect(dump(store)).toEqual(FORMAT_1);
+    expect(dump(store)).toEqual([['0065000000000001', '0000000000800001'], ...FORMAT_1]);
     const kv = textKv(await openKv({ store: await load(FORMAT_1) }));
     expect(await kv.get('a')).toEqual({ key: 'a', value: 'one', version });
   });
@@ -150,5 +159,40 @@ describe('the engine', () => {
       code: 'KV_INVALID_BOOKMARK',
     });
     expect(await after.put('a', 'other')).not.toBe(lost);
+  });
+
+  it('rejects a bookmark of a lost history after the sequence has caught up', async () => {
+    const store = new MemoryStore();
+    const [kept, lost] = [new Bookmark(), new Bookmark()];
+    const before = await openKv({ store, random: () => 0.1 });
+    await before.put('a', 'kept', { bookmark: kept });
+    const backup = dump(store);
+    await before.put('a', 'lost', { bookmark: lost });
+    const restored = await load(backup);
+    for (const draw of [0.2, 0.3]) {
+      await using kv = await openKv({ store: restored, random: () => draw });
+      await kv.put('a', 'other');
+      const invalid = { code: 'KV_INVALID_BOOKMARK' };
+      await expect(kv.get('a', { bookmark: lost })).rejects.toMatchObject(invalid);
+      await expect(kv.put('b', '', { bookmark: lost })).rejects.toMatchObject(invalid);
+      expect(await kv.get('b', { bookmark: new Bookmark(`${kept}`) })).toBeUndefined();
+    }
+  });
+
+  it('keeps a bounded table of the opens that wrote', async () => {
+    const store = new MemoryStore();
+    const [active, idle] = [new Bookmark(), new Bookmark()];
+    for (let open = 0; open < 1_030; open += 1) {
+      await using kv = await openKv({ store, random: () => 0.9 });
+      if (open % 500 !== 1) await kv.put('a', '', { bookmark: active });
+      if (open === 0) idle.merge(active);
+      if (open === 2) expect(dump(store)).toHaveLength(4);
+    }
+    expect(dump(store)).toHaveLength(1_024 + 2);
+    const kv = await openKv({ store });
+    expect(await kv.get('a', { bookmark: active })).toBeDefined();
+    await expect(kv.get('a', { bookmark: idle })).rejects.toMatchObject({
+      code: 'KV_INVALID_BOOKMARK',
+    });
   });
 });
