@@ -33,10 +33,10 @@ const checkedByStore = /* @__PURE__ */ validator('any value', () => true);
  *
  * Under conflicts `'none'` this is a compare-and-set loop with jittered exponential backoff. Under
  * `'siblings'` and `'merge'` the write replaces exactly the values read, so under `'siblings'`
- * `change` must combine its second argument: a sibling that it ignores is lost.
+ * `change` must combine its second argument.
  *
- * @throws {KvError} `KV_UNSUPPORTED` under `'last-wins'`; `KV_UNCERTAIN` if the change was applied
- *   either once or not at all
+ * @throws {KvError} `KV_UNSUPPORTED` under `'last-wins'`; `KV_CONFLICT` if there are siblings and
+ *   `change` did not read them; `KV_UNCERTAIN` if the change was applied either once or not at all
  */
 export async function update<V, K, R extends Written<V> | undefined = Written<V> | undefined>(
   kv: Kv<V, K>,
@@ -78,7 +78,9 @@ export async function update<V, K, R extends Written<V> | undefined = Written<V>
 
   for (let attempt = 0; ; attempt += 1) {
     const entry = await kv.get(ownKey, { ...call, consistency });
-    const next = await change(entry?.value, entry ? (entry.siblings ?? [entry.value]) : []);
+    const next = await (entry?.siblings
+      ? combine(entry.value, entry.siblings, change)
+      : change(entry?.value, entry ? [entry.value] : []));
     if (next === undefined && entry === undefined && trustsAbsence) return next;
     const guard: WriteOptions = isOrdered
       ? { if: entry ? { version: entry.version } : 'absent' }
@@ -107,6 +109,27 @@ export async function update<V, K, R extends Written<V> | undefined = Written<V>
     if (attempt > 0)
       await sleep(clock, random() * Math.min(2 ** attempt, MAX_BACKOFF_MS), call.signal);
   }
+}
+
+/** Rejects a result that was computed without the siblings, since writing it would lose them. */
+async function combine<V, R>(
+  value: V,
+  siblings: readonly V[],
+  change: (value: V, siblings: readonly V[]) => R | PromiseLike<R>,
+): Promise<R> {
+  // `change.length` cannot tell: it ignores default and rest parameters.
+  let wereRead = false;
+  const get = (target: readonly V[], name: string | symbol): unknown => {
+    wereRead = true;
+    return Reflect.get(target, name);
+  };
+  const result = await change(value, new Proxy(siblings, { get }));
+  if (wereRead) return result;
+  throw new KvError(
+    'KV_CONFLICT',
+    `the key has ${siblings.length} concurrent values, and the callback of update() did not read ` +
+      'them; combine its second argument, or overwrite them with put() and `replaces`',
+  );
 }
 
 function hasCode(error: unknown, code: KvError['code']): error is KvError {

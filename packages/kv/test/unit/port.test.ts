@@ -134,7 +134,7 @@ describe('update', () => {
     );
   });
 
-  it('replaces the siblings that it read, and rejects last-wins', async () => {
+  it('replaces only siblings that the callback read, and rejects last-wins', async () => {
     const written: unknown[] = [];
     const siblings = [bytes('x'), bytes('y')];
     const kv = await stub(
@@ -145,6 +145,9 @@ describe('update', () => {
       },
     );
     await update(textKv(kv), 'a', (_, all) => all.join('+'));
+    await expect(update(textKv(kv), 'a', (newest = '') => `${newest}+z`)).rejects.toEqual(
+      code('KV_CONFLICT'),
+    );
     expect(written).toMatchObject([{ value: bytes('x+y'), replaces: 'v' }]);
     await expect(update(await stub({ conflicts: 'last-wins' }), 'a', () => '')).rejects.toEqual(
       code('KV_UNSUPPORTED'),
