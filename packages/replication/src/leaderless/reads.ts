@@ -5,7 +5,7 @@ import { decodeState, EMPTY, encodeState, type KeyState } from '../conflicts/key
 import { binaryText } from '../conflicts/version.ts';
 import { publish } from '../diagnostics.ts';
 import type { Call } from './call.ts';
-import type { Homes } from './membership.ts';
+import { type Homes, partitionOf } from './membership.ts';
 import type { Page } from './messages.ts';
 import type { LocalNode } from './node.ts';
 import type { Peers, Reply } from './peers.ts';
@@ -30,11 +30,12 @@ export class Reads {
     if (stale && this.#servesStale() && node.homesOf(key).lists[0]!.includes(self)) {
       return this.#join([local()]);
     }
+    const partition = partitionOf(key);
     const replies = await this.#gather(
       call,
       stale,
-      () => [node.homesOf(key)],
-      () => node.homesOf(key).all,
+      () => [node.placement.homes(partition)],
+      () => node.placement.homes(partition).all,
       (id) => this.#peers.read(id, key),
       local,
       (all) => this.#repair(key, all),

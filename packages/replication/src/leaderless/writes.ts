@@ -20,6 +20,7 @@ import {
 import { formatVersion } from '../conflicts/version.ts';
 import type { Call } from './call.ts';
 import type { HintedHandoff } from './hinted-handoff.ts';
+import { partitionOf } from './membership.ts';
 import { APPLIED, type Argument, CLOCK_AHEAD } from './messages.ts';
 import type { LocalNode } from './node.ts';
 import { NotExecuted, type Peers, type Reply } from './peers.ts';
@@ -69,7 +70,10 @@ export class Writes {
       if (node.isHome(key)) {
         if (refreshed || !this.#mustRefresh(mutation)) return this.#coordinate(mutation, call);
         const state = await this.#reads.get(key, false, call);
-        if (state !== EMPTY && node.apply(key, encodeState(state)) === CLOCK_AHEAD) {
+        // Under last-wins, the write replaces any state whose timestamp this node has passed.
+        const passed =
+          node.resolution.kind === 'last-wins' && latestStamp(state) <= node.time.latest;
+        if (state !== EMPTY && !passed && node.apply(key, encodeState(state)) === CLOCK_AHEAD) {
           const message =
             'a replica holds the key with a timestamp in the future; correct its clock';
           throw new KvError('KV_REJECTED', message, { key });
@@ -165,6 +169,7 @@ export class Writes {
     const node = this.#node;
     const { self } = node.settings;
     const { life } = node;
+    const partition = partitionOf(key);
     const sent = new Map<string, 'pending' | 'failed' | 'stored' | 'counted'>();
     const pending: Promise<void>[] = [];
     const counted = (id: string): boolean => sent.get(id) === 'counted';
@@ -189,7 +194,7 @@ export class Writes {
         if (life !== node.life) throw new Error('the local replica turned out to be outdated');
         // The members refuse the states of a removed node, so waiting longer is futile.
         if (retry && !node.isMember) throw new Error('this node was removed from the view');
-        const homes = node.homesOf(key);
+        const homes = node.placement.homes(partition);
         for (const id of homes.all) {
           const status = sent.get(id);
           const again = retry && (status === 'failed' || status === 'stored');
@@ -209,7 +214,7 @@ export class Writes {
       Promise.all(pending)
         .then(() => {
           if (life !== node.life || node.closing.signal.aborted) return;
-          for (const id of node.homesOf(key).all) {
+          for (const id of node.placement.homes(partition).all) {
             const missed = (sent.get(id) ?? 'failed') === 'failed';
             if (missed && id !== self) this.#hints.add(id, key, issued.bytes);
           }
