@@ -257,12 +257,18 @@ importers:
       '@ds/journal':
         specifier: workspace:*
         version: link:../../packages/journal
+      '@ds/kv':
+        specifier: workspace:*
+        version: link:../../packages/kv
       '@ds/raft':
         specifier: workspace:*
         version: link:../../packages/raft
       '@ds/ratelimit':
         specifier: workspace:*
         version: link:../../packages/ratelimit
+      '@ds/replication':
+        specifier: workspace:*
+        version: link:../../packages/replication
       '@ds/resilience':
         specifier: workspace:*
         version: link:../../packages/resilience

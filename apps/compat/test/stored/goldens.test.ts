@@ -20,6 +20,8 @@ it('every golden has a check, and every format a golden', () => {
 
 describe('libraries', () => testGoldens(formats.LIBRARY_FORMATS, () => undefined));
 
+describe('Kv stores', () => testGoldens(formats.KV_FORMATS, () => undefined));
+
 describe('programs', () => {
   let project: string;
 

@@ -14,6 +14,10 @@ const SEALED: Record<string, { readonly lines: number; readonly sha256: string }
     lines: 299,
     sha256: '42dc5fa4d52f0e17326db27ab66ba00657428b9e0dcfb0198bace4403c42ca6c',
   },
+  '9661ee8f': {
+    lines: 44,
+    sha256: 'f799bfb707512569cf00bbe4225f22f4f94f469a287fce19858cacfad8424f08',
+  },
 };
 
 const manifestOf = (release: string): string[] =>

@@ -1,10 +1,15 @@
-/** Runs `write-goldens.ts` with every `@ds` import resolved to the built checkout in DS_RELEASE. */
+/**
+ * Runs `write-goldens.ts` with every `@ds` import resolved to the built checkout in DS_RELEASE. If
+ * that is this checkout, libraries run from their sources.
+ */
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import { defineConfig, type ViteUserConfig } from 'vitest/config';
 
 const given = process.env.DS_RELEASE ?? '';
-if (!isAbsolute(given) || !existsSync(join(given, 'apps/kv-store/dist/server.js'))) {
+const here = realpathSync(join(import.meta.dirname, '../../../..'));
+const isHere = existsSync(given) && realpathSync(given) === here;
+if (!isAbsolute(given) || !(isHere || existsSync(join(given, 'apps/kv-store/dist/server.js')))) {
   throw new Error(
     `DS_RELEASE must be the absolute path of a built checkout, got '${given}'; see apps/compat/README.md`,
   );
@@ -13,15 +18,21 @@ const checkout = realpathSync(given);
 
 function resolveId(specifier: string): string | undefined {
   const [, name, subpath = ''] = /^@ds\/([^/]+)(\/.+)?$/.exec(specifier) ?? [];
-  if (name === undefined) return undefined;
+  if (isHere || name === undefined) return undefined;
   const directory = join(checkout, 'packages', name);
+  // The formats of a later package are imported, but not written.
+  if (!existsSync(directory)) return undefined;
   const { exports } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'));
   const entry = exports[`.${subpath}`];
   return join(directory, (entry.import ?? entry).default);
 }
 
+const conditions = ['@ds/source', 'node'];
+
 const config: ViteUserConfig = defineConfig({
   root: import.meta.dirname,
+  resolve: { conditions },
+  ssr: { resolve: { conditions } },
   plugins: [{ name: 'release', enforce: 'pre', resolveId }],
   test: {
     include: ['write-goldens.ts'],

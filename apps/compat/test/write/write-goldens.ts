@@ -21,7 +21,9 @@ import {
 const checkout = process.env.DS_RELEASE!;
 const git = (...args: string[]) => execFileSync('git', ['-C', checkout, ...args]).toString();
 const release = git('rev-parse', 'HEAD').slice(0, 8);
-if (git('status', '--porcelain', '--untracked-files=no') !== '') {
+// A new format is defined in apps/compat before its golden exists.
+const product = ['packages', 'apps', ':!apps/compat'];
+if (git('status', '--porcelain', '--untracked-files=no', '--', ...product) !== '') {
   throw new Error(`${checkout} differs from commit ${release}; use a clean checkout`);
 }
 
@@ -42,6 +44,8 @@ function writeAll<Context>(all: readonly Format<Context>[], start: () => Promise
 }
 
 writeAll(formats.LIBRARY_FORMATS, async () => undefined);
+
+if (existsSync(join(checkout, 'packages/kv'))) writeAll(formats.KV_FORMATS, async () => undefined);
 
 writeAll(formats.PROGRAM_FORMATS, async () => ({
   server: join(checkout, 'apps/kv-store/dist/server.js'),
