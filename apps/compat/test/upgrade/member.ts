@@ -5,11 +5,12 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import { type OpenClusterOptions, openCluster } from '@ds/cluster';
 
-export type Kind = 'put' | 'lock' | 'append' | 'batch' | 'ttl';
+export type Kind = 'put' | 'lock' | 'append' | 'batch' | 'ttl' | 'kv';
 
 export interface Replica {
   readonly entries: readonly { key: string; value: unknown; version: number }[];
   readonly journal: readonly { data: unknown }[];
+  readonly kv: readonly string[];
 }
 
 export type Report =
@@ -38,11 +39,17 @@ const WRITES: Record<Kind, (id: string) => Promise<unknown>> = {
     await cluster.put(`short/${id}`, id, { ttlMs: 100 });
     await cluster.put(`long/${id}`, id, { ttlMs: 3_600_000 });
   },
+  // A restart of the leader can fail a call. Repeating this one is harmless.
+  kv: (id) =>
+    cluster.kv.put(id, id).catch((error) => {
+      if (error.code !== 'KV_UNCERTAIN' && error.code !== 'KV_UNAVAILABLE') throw error;
+      return WRITES.kv(id);
+    }),
 };
 
 let isWriting = true;
 const kinds: Kind[] = ['put', 'lock', 'append'];
-if (typeof cluster.batch === 'function') kinds.push('batch', 'ttl');
+if (typeof cluster.batch === 'function') kinds.push('batch', 'ttl', 'kv');
 const writers = kinds.map(async (kind) => {
   for (let serial = 0; isWriting; serial += 1) {
     const id = `${run}-${serial}`;
@@ -62,5 +69,7 @@ process.on('message', async (command: 'read' | 'exit') => {
   }
   const journal: { data: unknown }[] = [];
   for await (const page of cluster.journal.read({})) journal.push(...page);
-  report({ kind: 'replica', replica: { entries: await cluster.entries(''), journal } });
+  const { entries } = await cluster.kv.range({ limit: 10_000 });
+  const kv = entries.map(({ value }) => new TextDecoder().decode(value));
+  report({ kind: 'replica', replica: { entries: await cluster.entries(''), journal, kv } });
 });

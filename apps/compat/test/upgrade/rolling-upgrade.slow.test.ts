@@ -14,7 +14,7 @@ const RELEASE = '3c1e9fa4';
 const NAMES = ['a', 'b', 'c'];
 const KINDS = {
   old: ['put', 'lock', 'append'],
-  new: ['put', 'lock', 'append', 'batch', 'ttl'],
+  new: ['put', 'lock', 'append', 'batch', 'ttl', 'kv'],
 } as const;
 /** Acknowledged writes of each kind that every member adds at each stage of the upgrade. */
 const WRITES_PER_STAGE = 10;
@@ -114,7 +114,7 @@ test(`a rolling upgrade from ${RELEASE} under load loses no acknowledged write`,
   const [replica, ...others] = await readReplicas();
   expect(others).toEqual([replica, replica]);
 
-  const { entries, journal } = replica!;
+  const { entries, journal, kv } = replica!;
   const under = (prefix: string): unknown[] =>
     entries.filter(({ key }) => key.startsWith(prefix)).map(({ value }) => value);
   const stored: [Kind, unknown[]][] = [
@@ -124,6 +124,7 @@ test(`a rolling upgrade from ${RELEASE} under load loses no acknowledged write`,
     ['batch', under('left/')],
     ['batch', under('right/')],
     ['ttl', under('long/')],
+    ['kv', [...kv]],
   ];
   // Members finish their writes before they exit, so each write is acknowledged and stored once.
   for (const [kind, found] of stored) {
