@@ -3,10 +3,11 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Cluster, openCluster, restoreCluster } from '@ds/cluster';
-import { Bookmark, type Kv, openKv, scan, update } from '@ds/kv';
+import { Bookmark, type Kv, openKv, scan } from '@ds/kv';
 import { openLeaderless } from '@ds/replication';
 import { MemoryNetwork } from '@ds/transport/memory';
 import {
+  bytes,
   clockFrom,
   closing,
   defineFormat,
@@ -44,9 +45,11 @@ async function fillKv(kv: Kv, bookmark?: Bookmark): Promise<void> {
 
 /** Overwrites a key by its stored version, which must therefore still be valid. */
 async function overwrite(kv: Kv, before: Entries): Promise<Entries> {
-  await update(kv, 'user/zoë', () => 'later');
+  const stored = before[hex(bytes('user/zoë'))]!.version;
+  const isOrdered = kv.guarantees.conflicts === 'none';
+  await kv.put('user/zoë', 'later', isOrdered ? { if: { version: stored } } : { replaces: stored });
   const { key, value, version } = (await kv.get('user/zoë'))!;
-  assert.notEqual(version, before[hex(key)]!.version);
+  assert.notEqual(version, stored);
   return { ...before, [hex(key)]: { values: [hex(value)], version } };
 }
 
