@@ -92,7 +92,7 @@ describe('waiters', () => {
     }
     await release();
     await settled(Promise.all(calls));
-    // Only the first waiter needs a command of its own; the others are told their token.
+    // Only the first waiter needs a command of its own; the others receive their token.
     expect(claim.mock.calls.map(([due]) => due.token)).toEqual([0, ...tokens.slice(1)]);
   });
 

@@ -169,7 +169,7 @@ export class Peers {
         if (node.membership.origin !== '') node.learn(id, header[0]);
         node.witness(id, (result as Result<'hello'>)[1]);
       }
-      this.#hear(id, peer, header, method !== 'hello');
+      this.#acceptHeader(id, peer, header, method !== 'hello');
       peer.problem = undefined;
       if (!wasReachable) node.changed();
       if (outcome === 'retry' || (life !== node.life && method !== 'hello' && method !== 'write')) {
@@ -221,7 +221,7 @@ export class Peers {
   }
 
   /** Processes a header, and returns whether the sender's data may be accepted. */
-  #hear(id: string, peer: Peer, header: Header, inSession: boolean): boolean {
+  #acceptHeader(id: string, peer: Peer, header: Header, inSession: boolean): boolean {
     const node = this.#node;
     const [membership, generation, wallMs, ready] = header;
     const current = node.learn(id, membership);
@@ -249,7 +249,7 @@ export class Peers {
     const peer = this.#peers.get(from);
     if (peer?.inbound?.token !== token) return [this.#header(from, false), 'reset', null];
     if (!peer.inbound.window.admit(sequence)) throw new Error('a duplicate or outdated request');
-    const current = this.#hear(from, peer, header, true);
+    const current = this.#acceptHeader(from, peer, header, true);
     if (method === 'seal') {
       peer.inbound.window.seal(sequence);
       await node.replica.save();
@@ -289,7 +289,7 @@ export class Peers {
       peer.remembered?.[1] ?? 0,
       node.time.latest,
     ];
-    this.#hear(from, peer, header, false);
+    this.#acceptHeader(from, peer, header, false);
     if (peer.token === 0) this.probe(from);
     return [this.#header(from, node.ready), 'ok', result];
   }

@@ -67,7 +67,7 @@ export class SimulatedCluster {
     this.world.restart(id);
   }
 
-  /** Disconnects a removed node for good. */
+  /** Disconnects a removed node permanently. */
   retire(id: string): void {
     this.world.after(0, () => this.world.restart(id, () => undefined));
     this.#retired.add(id);
