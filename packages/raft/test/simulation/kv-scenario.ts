@@ -68,6 +68,9 @@ export async function runKv(seed: number): Promise<string[]> {
     chaos(world, { ...faults.chaos, ...pace, nodes: MEMBERS, durationMs: CHAOS_MS });
     world.after(CHAOS_MS + 1_000, () => {
       isOver = true;
+      // Raft is live only if a round trip, including syncs, is much shorter than an election timeout.
+      world.configureNetwork({ delay: { minMs: 0.2, meanMs: 0.5, maxMs: 2 } });
+      world.configureDisks({ sync: { minMs: 0.1, meanMs: 0.3, maxMs: 1 } });
     });
     await world.runUntil(() => hasConverged, { withinMs: 5 * CHAOS_MS });
     const { verdict, violations } = checkKv(history.operations, raftKvGuarantees(2 ** 20));
