@@ -32,7 +32,7 @@ export class Supervisor {
     this.topology = topology;
   }
 
-  /** Aborts on {@link close}, and when a node crashes by itself. */
+  /** Aborts on {@link close}, and when a node exits unexpectedly. */
   get signal(): AbortSignal {
     return this.#stop.signal;
   }

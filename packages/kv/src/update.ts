@@ -100,7 +100,7 @@ export async function update<V, K, R extends Written<V> | undefined = Written<V>
         return next;
       }
       // Concurrent writers filled the key with siblings. A new read lets this write replace them.
-      // A value that is too large by itself is rejected without `key`.
+      // A single oversized value is rejected without `key`.
       const isCrowded =
         conflicts === 'siblings' && hasCode(error, 'KV_TOO_LARGE') && error.key !== undefined;
       if (!(isCrowded || hasCode(error, 'KV_CONFLICT')) || clock.monotonic() >= deadline)

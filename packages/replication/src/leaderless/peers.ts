@@ -118,7 +118,7 @@ export class Peers {
     return this.#peers.get(id)?.problem;
   }
 
-  /** Exchanges headers with the peer, unless that is already under way. */
+  /** Exchanges headers with the peer, unless an exchange is in progress. */
   probe(id: string): void {
     const peer = this.#peer(id);
     if (peer.probing || id === this.#node.settings.self) return;

@@ -1,6 +1,6 @@
 /**
  * One seeded run of the leaderless store: clients work under faults, the faults end, and the
- * cluster must recover by itself. Each seed picks its own conflict mode, quorums and faults.
+ * cluster must recover unaided. Each seed picks its own conflict mode, quorums and faults.
  *
  *  1. Every quorum read reflects all quorum writes and deletes acknowledged before it, also during
  *     a membership change. The only exception follows the restore of a backup, which forgets
