@@ -9,6 +9,12 @@ const RELEASE_ONLY = [
   '**/*.slow.test.ts',
   '**/planted*.test.ts',
   '**/test/{browser,release}/**/*.test.ts',
+  // Tests that start outside servers or whole applications.
+  '**/test/{redis,postgres}/**/*.test.ts',
+  '**/gateway/test/gateway/*.test.ts',
+  '**/kv-store/test/{cli,demo,http}/*.test.ts',
+  // These open many clusters on real disks and sockets.
+  '**/cluster/test/unit/{operations,validation}.test.ts',
   // The longest simulations. The release tier's seeds include the quick tier's.
   '**/cache/test/cluster/simulation.test.ts',
   '**/kv-store/test/simulation/store.test.ts',
