@@ -3,3 +3,13 @@ export type { Conflicts, Merge } from './conflicts/resolution.ts';
 export type { ClusterView } from './leaderless/membership.ts';
 export { type Leaderless, type LeaderlessStatus, openLeaderless } from './leaderless/open.ts';
 export type { LeaderlessOptions } from './leaderless/options.ts';
+export type {
+  LeaderLock,
+  LostWrite,
+  OperationOptions,
+  PromoteOptions,
+  ReplicationMode,
+  SingleLeader,
+  SingleLeaderOptions,
+  SingleLeaderStatus,
+} from './single-leader/api.ts';
