@@ -1,5 +1,6 @@
 // The shared runner of `soak` and `planted`, which call `run(options)` of a package's test/soak.ts
-// or test/planted.ts (see CONTRIBUTING.md).
+// or test/planted.ts (see CONTRIBUTING.md). A file that exports a list `scenarios` also receives
+// the one that `--scenario` selects, as the second argument.
 //
 // The file is loaded from source, so no build is needed. `--dist` uses the built packages instead.
 import { existsSync } from 'node:fs';
@@ -27,7 +28,7 @@ const INTERRUPTED = 130;
  * @returns {Promise<number>} the exit code
  */
 export async function evidence({ name, defaultSeeds, defaultFirstSeed, args, report, passed }) {
-  const { member, json, dist, seeds, firstSeed } = parse(
+  const { member, json, dist, seeds, firstSeed, scenario } = parse(
     name,
     defaultSeeds,
     defaultFirstSeed,
@@ -35,6 +36,11 @@ export async function evidence({ name, defaultSeeds, defaultFirstSeed, args, rep
   );
   if (dist) await build([member.manifest.name]);
   const module = await load(join(member.dir, 'test', `${name}.ts`), dist);
+  if (scenario !== undefined && !module.scenarios.includes(scenario)) {
+    await module.close();
+    const list = module.scenarios.join(', ') || 'none';
+    throw new Stop(`${member.name} has no scenario '${scenario}'. Its scenarios: ${list}.`);
+  }
   const progress = new Progress(`${name} ${member.name}, seeds ${firstSeed} and on`);
   const startMs = performance.now();
   const interrupt = new AbortController();
@@ -46,7 +52,7 @@ export async function evidence({ name, defaultSeeds, defaultFirstSeed, args, rep
     signal: interrupt.signal,
     progress: (/** @type {string} */ text) => progress.update(text),
   };
-  const outcome = await module.run(options).finally(module.close);
+  const outcome = await module.run(options, scenario).finally(module.close);
   const result = {
     package: member.name,
     date: new Date().toISOString(),
@@ -65,7 +71,7 @@ function parse(name, defaultSeeds, defaultFirstSeed, args) {
   const known = [...members('packages'), ...members('apps')].filter(({ dir }) =>
     existsSync(join(dir, 'test', `${name}.ts`)),
   );
-  const usage = `usage: npm run ${name} -- PACKAGE [--seeds N] [--first-seed N] [--dist] [--json]`;
+  const usage = `usage: npm run ${name} -- PACKAGE [--seeds N] [--first-seed N] [--scenario NAME] [--dist] [--json]`;
   const list = `Packages with a test/${name}.ts: ${known.map((m) => m.name).join(', ') || 'none'}.`;
   if (args.length === 0 || args.includes('--help')) throw new Stop(`${usage}\n${list}`);
   let parsed;
@@ -76,6 +82,7 @@ function parse(name, defaultSeeds, defaultFirstSeed, args) {
       options: {
         seeds: { type: 'string', default: String(defaultSeeds) },
         'first-seed': { type: 'string', default: String(defaultFirstSeed) },
+        scenario: { type: 'string' },
         dist: { type: 'boolean', default: false },
         json: { type: 'boolean', default: false },
         // Accepted for compatibility. Nothing reads recorded soaks any more.
@@ -97,7 +104,14 @@ function parse(name, defaultSeeds, defaultFirstSeed, args) {
   }
   const seeds = wholeNumber('--seeds', values.seeds, 1);
   const firstSeed = wholeNumber('--first-seed', values['first-seed'], 0);
-  return { member, json: values.json, dist: values.dist, seeds, firstSeed };
+  return {
+    member,
+    json: values.json,
+    dist: values.dist,
+    seeds,
+    firstSeed,
+    scenario: values.scenario,
+  };
 }
 
 function wholeNumber(option, text, least) {
@@ -131,7 +145,7 @@ async function load(file, dist) {
     });
     const module = await import(pathToFileURL(join(outDir, 'run.mjs')).href);
     if (typeof module.run !== 'function') throw new Stop(`${file} exports no function named run.`);
-    return { run: module.run, close: remove };
+    return { run: module.run, scenarios: module.scenarios ?? [], close: remove };
   } catch (error) {
     await remove();
     throw error;

@@ -1,12 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { findBug, PLANTS } from '../planted.ts';
+import { findBug } from '../mutants.ts';
+import { LEADERLESS } from './plants.ts';
 
 const OPTIONS = { firstSeed: 1, seeds: 100, signal: new AbortController().signal, progress() {} };
 
 describe('the tests notice when', () => {
-  for (const [name, plant] of Object.entries(PLANTS)) {
+  for (const name of Object.keys(LEADERLESS.plants)) {
     it(name, async () => {
-      expect((await findBug(name, plant, OPTIONS)).caught).toBe(true);
+      expect((await findBug(LEADERLESS, name, OPTIONS)).caught).toBe(true);
     });
   }
 });
