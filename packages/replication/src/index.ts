@@ -1,3 +1,5 @@
+export type { Chain, ChainRole, ChainStatus } from './chain/chain.ts';
+export type { ChainOptions } from './chain/options.ts';
 export { crdtMerge } from './conflicts/crdt-merge.ts';
 export type { Conflicts, Merge } from './conflicts/resolution.ts';
 export type { ClusterView } from './leaderless/membership.ts';

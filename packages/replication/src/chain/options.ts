@@ -1,0 +1,101 @@
+/** The options of a chain node and their defaults. */
+import { type Clock, systemClock } from '@ds/clock';
+import {
+  arrayOf,
+  callable,
+  checkOptions,
+  type Fields,
+  integer,
+  number,
+  object,
+  positive,
+  required,
+  word,
+} from '@ds/internal';
+import { expectGuarantees, type Kv } from '@ds/kv';
+import type { KeyValueStore } from '@ds/storage';
+import type { NodeId, Transport } from '@ds/transport';
+
+export interface ChainOptions {
+  /** The cluster's name. Nodes and stored data of another cluster are rejected. */
+  readonly cluster: string;
+  readonly transport: Transport;
+  /** An engine for this replica alone. It is not closed with the store. */
+  readonly store: KeyValueStore;
+  /** Holds the view. Needs linearizable reads and conditions. It is not closed with the store. */
+  readonly authority: Kv;
+  /** The nodes of a new chain, head first. Ignored once the authority holds a view. */
+  readonly nodes: readonly NodeId[];
+  /** The authority's key for the view. @default `ds.chain/${cluster}` */
+  readonly viewKey?: string;
+  /** The duration of a read lease. Must be well above the authority's latency. @default 1000 */
+  readonly leaseMs?: number;
+  /** The bound on the rate error of every monotonic clock, as a fraction. @default 0.01 */
+  readonly maxClockDrift?: number;
+  /** How long a node may be silent before it is removed. @default 2 * leaseMs */
+  readonly failureTimeoutMs?: number;
+  /** The fewest copies of an acknowledged write. @default 2, or 1 if `nodes` has one entry */
+  readonly minNodes?: number;
+  /** The log retained for returning nodes, which otherwise copy a snapshot. @default 64 MiB */
+  readonly maxLogBytes?: number;
+  /** The time limit of each read and write. @default 10000 */
+  readonly timeoutMs?: number;
+  /** The prefix of the transport channels. @default 'ds.chain' */
+  readonly name?: string;
+  /** @default systemClock */
+  readonly clock?: Clock;
+  /** Returns a number in [0, 1), for ids. Must not repeat after a restart. @default Math.random */
+  readonly random?: () => number;
+}
+
+export interface Settings extends Required<ChainOptions> {
+  readonly self: NodeId;
+  /** The interval of heartbeats and lease renewals. */
+  readonly tickMs: number;
+}
+
+export const MAX_NODES = 32;
+
+const FIELDS: Fields<ChainOptions> = {
+  cluster: required(word(128)),
+  transport: required(object<Transport>('a Transport', 'channel', 'onPeer')),
+  store: required(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write')),
+  authority: required(object<Kv>('a Kv', 'get', 'put', 'batch')),
+  nodes: required(arrayOf(word(128))),
+  viewKey: word(512),
+  leaseMs: positive,
+  maxClockDrift: number(0, 0.5),
+  failureTimeoutMs: positive,
+  minNodes: integer(1, MAX_NODES),
+  maxLogBytes: integer(1),
+  timeoutMs: positive,
+  name: word(48),
+  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  random: callable,
+};
+
+export function settingsOf(options: ChainOptions): Settings {
+  checkOptions('openChain', options, FIELDS);
+  const { cluster, transport, store, authority, nodes, random = Math.random } = options;
+  const { leaseMs = 1000, failureTimeoutMs = 2 * leaseMs } = options;
+  const { minNodes = Math.min(2, nodes.length) } = options;
+  if (nodes.length === 0 || nodes.length > MAX_NODES || new Set(nodes).size < nodes.length) {
+    throw new RangeError(`nodes must list 1 to ${MAX_NODES} distinct ids, got [${nodes}]`);
+  }
+  if (minNodes > nodes.length) {
+    throw new RangeError(`minNodes must be at most the ${nodes.length} nodes, got ${minNodes}`);
+  }
+  expectGuarantees(authority, { reads: ['linearizable'], conditions: true });
+  return {
+    ...{ cluster, transport, store, authority, random, leaseMs, failureTimeoutMs, minNodes },
+    self: transport.self,
+    nodes: [...nodes],
+    viewKey: options.viewKey ?? `ds.chain/${cluster}`,
+    maxClockDrift: options.maxClockDrift ?? 0.01,
+    maxLogBytes: options.maxLogBytes ?? 64 * 2 ** 20,
+    timeoutMs: options.timeoutMs ?? 10_000,
+    name: options.name ?? 'ds.chain',
+    clock: options.clock ?? systemClock,
+    tickMs: Math.min(leaseMs, failureTimeoutMs) / 4,
+  };
+}
