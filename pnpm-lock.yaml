@@ -937,6 +937,9 @@ importers:
       '@ds/hashring':
         specifier: workspace:*
         version: link:../hashring
+      '@ds/journal':
+        specifier: workspace:*
+        version: link:../journal
       '@ds/kv':
         specifier: workspace:*
         version: link:../kv

@@ -10,7 +10,15 @@ interface Host {
   };
 }
 
-type Event = 'view' | 'rebuild' | 'hint' | 'read-repair' | 'anti-entropy' | 'collect' | 'error';
+type Event =
+  | 'view'
+  | 'rebuild'
+  | 'hint'
+  | 'read-repair'
+  | 'anti-entropy'
+  | 'collect'
+  | 'capture-reset'
+  | 'error';
 
 const channels = new Map<Event, Channel | undefined>();
 

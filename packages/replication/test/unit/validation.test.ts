@@ -1,6 +1,7 @@
 import { systemClock } from '@ds/clock';
 import { gCounter } from '@ds/crdt';
 import { sweepValidation } from '@ds/internal/sweep';
+import { openJournal } from '@ds/journal';
 import { MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it } from 'vitest';
@@ -27,6 +28,21 @@ const options = (): exported.LeaderlessOptions => ({
 });
 
 sweepValidation(exported, {
+  captureChanges: {
+    args: async () => [
+      {
+        source: { async *changes() {} },
+        journal: await openJournal({ store: new MemoryStore() }),
+        stream: 'changes',
+        signal: new AbortController().signal,
+      },
+    ],
+    anyKey: ['0.source'],
+  },
+  decodeChange: {
+    args: () => [{ type: 'current', data: {}, metadata: { cursor: 'c1.1.1.1.-.h' } }],
+    anyKey: ['0', '0.data', '0.metadata'],
+  },
   crdtMerge: { args: () => [gCounter], anyKey: ['0', '0.mutators'] },
   openLeaderless: {
     args: () => [options()],

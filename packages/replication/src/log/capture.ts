@@ -1,0 +1,214 @@
+/**
+ * Change data capture: the committed entries of one replica's log as a resumable stream.
+ *
+ * A cursor names a log entry, so any replica of the same history can continue from it. If the log
+ * cannot, the stream yields `reset` and lists the data. The listing is interleaved with the commits:
+ * each page is read when the stream has reached the commit position. It therefore holds no snapshot,
+ * can resume at any key, and never takes a key back to an older value.
+ */
+import { checkOptions, eitherSignal, signal, text } from '@ds/internal';
+import { KvError, type Version } from '@ds/kv';
+import { binaryText } from '../conflicts/version.ts';
+import type { LogChange, LogId, LogSummary, ReplicaLog } from './replica-log.ts';
+
+/**
+ * Why the stream starts over. `'start'`: it has no cursor, and the log no longer begins with the
+ * first write. `'trimmed'`: the log no longer reaches back to the cursor. `'diverged'`: a failover
+ * discarded changes that the stream has yielded.
+ */
+export type ResetReason = 'start' | 'trimmed' | 'diverged';
+
+/** Pass `cursor` as `after` to continue behind this event. The caller owns the bytes. */
+export type ChangeEvent = { readonly cursor: string } & (
+  | {
+      /** One atomic write or batch. */
+      readonly type: 'commit';
+      readonly epoch: number;
+      readonly position: number;
+      readonly version: Version;
+      readonly changes: readonly LogChange[];
+    }
+  /** Discard the state built so far. `entry` events follow, and then `current`. */
+  | { readonly type: 'reset'; readonly reason: ResetReason }
+  | {
+      readonly type: 'entry';
+      readonly key: Uint8Array;
+      readonly value: Uint8Array;
+      readonly version: Version;
+    }
+  | { readonly type: 'current' }
+);
+
+export interface ChangesOptions {
+  /** The cursor of the last event processed, from any replica. @default the beginning */
+  readonly after?: string | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface ChangeSource {
+  /**
+   * Yields non-empty pages of this replica's committed changes, and waits when there are none. Ends
+   * when the store closes, and throws `signal.reason` on abort.
+   * @throws {KvError} `KV_REJECTED` for a cursor of another store
+   */
+  changes(options?: ChangesOptions): AsyncIterable<readonly ChangeEvent[]>;
+}
+
+interface Cursor extends LogId {
+  readonly history: string;
+  /** Of the epoch. */
+  readonly nonce: number;
+  /** During a listing: the last key listed, in base64; empty before the first. */
+  readonly listed: string | undefined;
+}
+
+const PAGE_BYTES = 256 * 1024;
+const PAGE_ENTRIES = 1000;
+const CURSOR = /^c1\.(\d{1,16})\.(\d{1,16})\.(\d{1,16})\.(?:-|@([A-Za-z0-9+/]*={0,2}))\.(.+)$/;
+
+/** Implements {@link ChangeSource}. `closed` aborts when the store closes. */
+export function followChanges(
+  log: ReplicaLog,
+  options: ChangesOptions | undefined,
+  closed: AbortSignal,
+): AsyncIterable<readonly ChangeEvent[]> {
+  const given = checkOptions('changes', options, { after: text, signal });
+  const after = given.after === undefined ? undefined : parseCursor(given.after);
+  return follow(new ChangeReader(log, after), given.signal, closed);
+}
+
+async function* follow(
+  reader: ChangeReader,
+  signal: AbortSignal | undefined,
+  closed: AbortSignal,
+): AsyncGenerator<readonly ChangeEvent[], void, undefined> {
+  if (closed.aborted) throw new KvError('KV_CLOSED', 'the store is closed');
+  const stop = eitherSignal(signal, closed);
+  try {
+    for (;;) {
+      stop.throwIfAborted();
+      await reader.log.until(() => reader.hasWork(), stop);
+      const events = reader.hasWork() ? reader.read() : [];
+      if (events.length > 0) yield events;
+    }
+  } catch (error) {
+    if (!closed.aborted || signal?.aborted) throw error;
+  }
+}
+
+class ChangeReader {
+  readonly log: ReplicaLog;
+  /** The cursor of the last event. */
+  #yielded: Cursor | undefined;
+  /** Ahead of `#yielded` after entries that change no key. */
+  #scanned: Cursor | undefined;
+
+  constructor(log: ReplicaLog, after: Cursor | undefined) {
+    this.log = log;
+    this.#yielded = this.#scanned = after;
+  }
+
+  hasWork(): boolean {
+    const { ready, committed } = this.log;
+    const at = this.#scanned;
+    if (!ready || committed === 0) return false;
+    if (at === undefined) return true;
+    const place = locate(at, this.log.summary());
+    if (place !== 'held') return place === 'lost';
+    return at.position < committed || at.listed !== undefined;
+  }
+
+  read(): ChangeEvent[] {
+    const summary = this.log.summary();
+    const at = this.#scanned;
+    const events: ChangeEvent[] = [];
+    const emit = (cursor: Cursor): string => {
+      this.#yielded = this.#scanned = cursor;
+      return formatCursor(cursor);
+    };
+    const reset = (reason: ResetReason): ChangeEvent[] => [
+      { type: 'reset', reason, cursor: emit(cursorAt(summary, summary.committed, '')) },
+    ];
+    if (at !== undefined && locate(at, summary) === 'lost') {
+      if (at === this.#yielded) return reset('diverged');
+      this.#scanned = this.#yielded;
+      return events;
+    }
+    let position = at?.position ?? 0;
+    if (position + 1 < summary.first) return reset(at === undefined ? 'start' : 'trimmed');
+
+    const listed = at?.listed;
+    for (const entry of this.log.read(position + 1, PAGE_BYTES)) {
+      if (entry.position > summary.committed) break;
+      position = entry.position;
+      this.#scanned = cursorAt(summary, position, listed);
+      if (entry.changes.length === 0) continue;
+      events.push({
+        type: 'commit',
+        epoch: entry.epoch,
+        position,
+        version: this.log.versionAt(position),
+        changes: entry.changes.map(({ key, value }) => ({
+          key: new Uint8Array(key),
+          value: value && new Uint8Array(value),
+        })),
+        cursor: emit(this.#scanned),
+      });
+    }
+    if (listed === undefined || position < summary.committed) return events;
+
+    const gte = listed === '' ? new Uint8Array() : Uint8Array.from([...fromBase64(listed), 0]);
+    const page = this.log.range({ gte, lt: undefined, limit: PAGE_ENTRIES, reverse: false }, []);
+    for (const { key, value, version } of page.entries) {
+      const cursor = emit(cursorAt(summary, position, toBase64(key)));
+      events.push({ type: 'entry', key, value, version, cursor });
+    }
+    if (!page.more) events.push({ type: 'current', cursor: emit(cursorAt(summary, position)) });
+    return events;
+  }
+}
+
+/**
+ * Whether the cursor's entry is committed in `log`. A replica that is merely behind, such as a
+ * deposed leader, must wait: only a commit of a later or rival epoch proves that the entry is lost.
+ */
+function locate(cursor: Cursor, log: LogSummary): 'held' | 'lost' | 'ahead' {
+  if (cursor.history !== log.history) {
+    const message = `the cursor belongs to history ${cursor.history}, but this store has ${log.history}; capture each store into its own stream`;
+    throw new KvError('KV_REJECTED', message);
+  }
+  const { epoch, nonce } = cursorAt(log, Math.min(cursor.position, log.committed));
+  if (epoch === cursor.epoch && nonce === cursor.nonce) {
+    return cursor.position <= log.committed ? 'held' : 'ahead';
+  }
+  return cursorAt(log, log.committed).epoch >= cursor.epoch ? 'lost' : 'ahead';
+}
+
+function cursorAt(log: LogSummary, position: number, listed?: string): Cursor {
+  const { epoch, nonce } = log.epochs.findLast((start) => start.position <= position)!;
+  return { history: log.history!, epoch, nonce, position, listed };
+}
+
+function formatCursor({ history, epoch, nonce, position, listed }: Cursor): string {
+  return `c1.${epoch}.${nonce}.${position}.${listed === undefined ? '-' : `@${listed}`}.${history}`;
+}
+
+function parseCursor(cursor: string): Cursor {
+  const [, epoch, nonce, position, listed, history] = CURSOR.exec(cursor) ?? [];
+  if (history === undefined || Number(position) < 1 || (listed?.length ?? 0) % 4 !== 0) {
+    const shown = JSON.stringify(cursor.slice(0, 80));
+    throw new RangeError(`changes: after must be the cursor of a change event, got ${shown}`);
+  }
+  return { history, epoch: +epoch!, nonce: +nonce!, position: +position!, listed };
+}
+
+export function toBase64(bytes: Uint8Array): string {
+  return btoa(binaryText(bytes));
+}
+
+export function fromBase64(base64: string): Uint8Array {
+  const binary = atob(base64);
+  const bytes = new Uint8Array(binary.length);
+  for (let at = 0; at < binary.length; at += 1) bytes[at] = binary.charCodeAt(at);
+  return bytes;
+}
