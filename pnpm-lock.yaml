@@ -525,6 +525,9 @@ importers:
         specifier: 1.1.1
         version: 1.1.1
     devDependencies:
+      '@ds/cluster':
+        specifier: workspace:*
+        version: link:../../packages/cluster
       '@ds/demo':
         specifier: workspace:*
         version: link:../../packages/demo

@@ -73,6 +73,22 @@ export class Experiment {
     }
   }
 
+  /** Resolves when every node except `failed` has acknowledged a write that began after this call. */
+  async untilWritableWithout(failed: string): Promise<void> {
+    const sinceMs = performance.now();
+    const { members, signal } = this.supervisor;
+    await retry(signal, async () => {
+      const writes = this.workload.operations.filter(
+        ({ type, ok, startMs }) => type === 'add' && ok && startMs >= sinceMs,
+      );
+      const stuck = members.filter(
+        (id) => id !== failed && !writes.some(({ node }) => node === id),
+      );
+      if (stuck.length === 0) return;
+      throw new DemoError(`Writes through ${stuck.join(', ')} did not resume without ${failed}.`);
+    });
+  }
+
   /** Stops the shoppers, heals all faults, and judges the history. */
   async finish(): Promise<Result> {
     const { supervisor, workload, faults } = this;
@@ -84,7 +100,10 @@ export class Experiment {
     await Promise.all([...supervisor.nodes.keys()].map((node) => supervisor.start(node)));
     const { operations } = workload;
     const final = await this.#readFinalCarts();
-    const measured = measure({ startMs: this.#startMs, endMs, operations, faults, ...final });
+    const lists = [...supervisor.nodes.values()].map((node) => node.call('listedItems'));
+    const listedItems = (await Promise.all(lists)).flat();
+    const startMs = this.#startMs;
+    const measured = measure({ startMs, endMs, operations, faults, listedItems, ...final });
     const { name: topology, title } = supervisor.topology;
     const declared = this.#declared!;
     const violations = findViolations(measured, declared);

@@ -42,6 +42,8 @@ export interface History {
   readonly faults: readonly FaultPeriod[];
   /** The items of each cart after all faults were healed. */
   readonly finalCarts: Readonly<Record<string, readonly number[]>>;
+  /** The items in the writes that the nodes list as lost in a failover. */
+  readonly listedItems: readonly number[];
   /** Whether all nodes returned `finalCarts`. */
   readonly converged: boolean;
 }

@@ -11,6 +11,8 @@ export interface Measurement {
   readonly acknowledgedWrites: number;
   /** Acknowledged items that are missing from the final carts. */
   readonly lostWrites: number;
+  /** The lost items that appear in a node's list of lost writes. */
+  readonly listedLostWrites: number;
   readonly reads: number;
   /** Reads that missed an item acknowledged before they began. Lost items are not counted again. */
   readonly staleReads: number;
@@ -38,9 +40,9 @@ export function measure(history: History): Measurement {
   const acknowledged = adds.filter(({ ok }) => ok);
 
   const survivors = new Map<string, Add[]>();
-  let lostWrites = 0;
+  const lost: number[] = [];
   for (const add of acknowledged) {
-    if (!finalCarts[add.cart]?.includes(add.item)) lostWrites++;
+    if (!finalCarts[add.cart]?.includes(add.item)) lost.push(add.item);
     else survivors.set(add.cart, [...(survivors.get(add.cart) ?? []), add]);
   }
   const staleReads = reads.filter(({ cart, startMs, items }) => {
@@ -61,7 +63,8 @@ export function measure(history: History): Measurement {
   );
   return {
     acknowledgedWrites: acknowledged.length,
-    lostWrites,
+    lostWrites: lost.length,
+    listedLostWrites: lost.filter((item) => history.listedItems.includes(item)).length,
     reads: reads.length,
     staleReads: staleReads.length,
     phantomItems: new Set(phantoms).size,

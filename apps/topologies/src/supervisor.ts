@@ -13,7 +13,9 @@ import type { Declared } from './verdict.ts';
 export const INITIAL_NODES: readonly string[] = ['n1', 'n2', 'n3'];
 export const ADDED_NODE = 'n4';
 const WARM_UP_CARTS = 10;
-const WARM_UP_ROUNDS = 8;
+const WARM_UP_ROUNDS = 4;
+/** The roles that the scripted faults hit. */
+const LEADING_ROLES = ['leader', 'head', 'server'];
 
 export class Supervisor {
   readonly topology: Topology;
@@ -93,22 +95,22 @@ export class Supervisor {
     await this.start(ADDED_NODE);
     const view = { epoch: 2, nodes: [...INITIAL_NODES, ADDED_NODE] };
     await retry(this.signal, async () =>
-      this.nodes.get(await this.leader())!.call('grow', ADDED_NODE, view),
+      this.nodes.get((await this.leader()).id)!.call('grow', ADDED_NODE, view),
     );
     await this.untilWritable(ADDED_NODE);
     if (!this.members.includes(ADDED_NODE)) this.members.push(ADDED_NODE);
   }
 
-  /** The leader or server. Without one, the first node that is running and not isolated. */
-  async leader(): Promise<string> {
+  /** The leader, head or server. Without one, the first node that is running and not isolated. */
+  async leader(): Promise<{ id: string; canFailOver: boolean }> {
     const reachable = this.members.filter(
       (id) => this.nodes.get(id)!.isRunning && id !== this.faults.isolated,
     );
     const reports = await Promise.all(reachable.map((id) => this.nodes.get(id)!.call('report')));
-    const index = reports.findIndex(({ role }) => role === 'leader' || role === 'server');
+    const index = reports.findIndex(({ role }) => LEADING_ROLES.includes(role));
     const id = reachable[Math.max(index, 0)];
     if (id === undefined) throw new DemoError('No node is reachable: restart one.');
-    return id;
+    return { id, canFailOver: reports[index]?.role !== 'server' };
   }
 
   /** Kills all nodes and removes their data. Idempotent. */

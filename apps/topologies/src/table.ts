@@ -20,7 +20,8 @@ export const COLUMNS: readonly Column[] = [
     group: 'Consistency',
     heading: 'Lost writes',
     meaning: 'acknowledged, but missing at the end',
-    text: (row) => `${row.lostWrites} of ${row.acknowledgedWrites}`,
+    text: ({ lostWrites, acknowledgedWrites, listedLostWrites: listed }) =>
+      `${lostWrites} of ${acknowledgedWrites}${listed > 0 ? `, ${listed} listed` : ''}`,
     isCost: (row) => row.lostWrites > 0,
   },
   {

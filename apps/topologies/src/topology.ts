@@ -36,12 +36,16 @@ export interface Member {
   status(): MemberStatus;
   /** Admits `node`, which `view` includes. Called on the leader, if any, until it succeeds. */
   grow?(node: string, view: View): Promise<unknown>;
+  /** The writes that failovers discarded on this node. Required if a failover can lose writes. */
+  lostWrites?(): AsyncIterable<{
+    readonly changes: readonly { readonly value: Uint8Array | undefined }[];
+  }>;
   /** Speeds up convergence before the final read. */
   repair?(): Promise<unknown>;
 }
 
 export interface MemberStatus {
-  /** Shown on the page. Scripted faults hit a `leader` or `server`; a `client` holds no data. */
+  /** Shown on the page. Faults hit a `leader`, `head` or `server`; a `client` holds no data. */
   readonly role: string;
   /** Shown on the page under their names, such as `hints`. */
   readonly counters?: Readonly<Record<string, number>>;

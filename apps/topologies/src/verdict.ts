@@ -17,21 +17,32 @@ export interface Result extends Measurement {
   readonly violations: readonly string[];
 }
 
-export function promisesNoLoss({ ack, conflicts }: Declared): boolean {
-  return ack !== 'one' && conflicts !== 'last-wins';
+/** With one write order and one copy, a failover may discard writes, but must list them. */
+export function promisesListedLoss({ ack, conflicts }: Declared): boolean {
+  return ack === 'one' && conflicts === 'none';
+}
+
+/** No fault destroys a disk, so one copy is enough where concurrent writes are kept. */
+export function promisesNoLoss(declared: Declared): boolean {
+  return declared.conflicts !== 'last-wins' && !promisesListedLoss(declared);
 }
 
 export function promisesFreshReads(declared: Declared): boolean {
-  const { consistency } = declared;
-  return consistency === 'linearizable' || (consistency === 'quorum' && promisesNoLoss(declared));
+  const { consistency, ack } = declared;
+  if (consistency === 'quorum') return ack !== 'one' && promisesNoLoss(declared);
+  return consistency === 'linearizable';
 }
 
 export function findViolations(measured: Measurement, declared: Declared): string[] {
-  const { lostWrites, staleReads, phantomItems } = measured;
+  const { lostWrites, listedLostWrites, staleReads, phantomItems } = measured;
   const checks: [isBroken: boolean, message: string][] = [
     [
       promisesNoLoss(declared) && lostWrites > 0,
       `writes acknowledged with '${declared.ack}' were lost: ${lostWrites}`,
+    ],
+    [
+      promisesListedLoss(declared) && listedLostWrites < lostWrites,
+      `lost writes were not listed: ${lostWrites - listedLostWrites}`,
     ],
     [
       promisesFreshReads(declared) && staleReads > 0,

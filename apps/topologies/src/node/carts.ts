@@ -44,6 +44,11 @@ export class Carts {
   }
 }
 
+/** The items of stored carts. */
+export function itemsOf(values: readonly Uint8Array[]): number[] {
+  return merge(values.map((value) => JSON.parse(Buffer.from(value).toString()) as number[]));
+}
+
 /** The union. Shoppers only add items; removals would need an observed-remove set. */
 function merge(carts: readonly (readonly number[])[]): number[] {
   return [...new Set(carts.flat())].sort((a, b) => a - b);

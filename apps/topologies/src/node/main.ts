@@ -5,7 +5,7 @@ import { openGossip } from '@ds/gossip';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openWebSocketTransport } from '@ds/transport-ws';
 import { TOPOLOGIES } from '../topologies/index.ts';
-import { Carts } from './carts.ts';
+import { Carts, itemsOf } from './carts.ts';
 import { faultyTransport } from './faulty-transport.ts';
 import type { Call, NodeCalls, NodeSettings, Reply } from './protocol.ts';
 
@@ -46,6 +46,13 @@ async function open(settings: NodeSettings): ReturnType<NodeCalls['open']> {
     },
     grow: async (node, next) => void (await member.grow?.(node, next)),
     repair: async () => void (await member.repair?.()),
+    async listedItems() {
+      const values: Uint8Array[] = [];
+      for await (const { changes } of member.lostWrites?.() ?? []) {
+        values.push(...changes.flatMap(({ value }) => (value ? [value] : [])));
+      }
+      return itemsOf(values);
+    },
     report: async () => ({
       ...member.status(),
       received: transport.received,

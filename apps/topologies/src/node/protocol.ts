@@ -34,6 +34,8 @@ export interface NodeCalls {
   setFaults(faults: LinkFaults): Promise<void>;
   grow(node: string, view: View): Promise<void>;
   repair(): Promise<void>;
+  /** The items of the carts in this node's list of lost writes. */
+  listedItems(): Promise<number[]>;
   report(): Promise<NodeReport>;
 }
 

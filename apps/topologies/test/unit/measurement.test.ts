@@ -15,8 +15,8 @@ function read(items: number[], startMs: number, more: Partial<Read> = {}): Read 
 }
 
 function history(operations: Operation[], final: number[], more: Partial<History> = {}): History {
-  const finalCarts = { a: final };
-  return { startMs: 0, endMs: 100, operations, faults: [], finalCarts, converged: true, ...more };
+  const outcome = { finalCarts: { a: final }, listedItems: [], converged: true };
+  return { startMs: 0, endMs: 100, operations, faults: [], ...outcome, ...more };
 }
 
 describe('the measurement', () => {
@@ -116,6 +116,27 @@ describe('the verdict', () => {
       expect(exitCodeOf([judge(correct, declared), result])).toBe(1);
     }
     expect(exitCodeOf([judge(broken, weak)])).toBe(weakExitCode);
+  });
+
+  it('lets an asynchronous leader lose only the writes that it lists', () => {
+    const declared: Declared = { consistency: 'session', ack: 'one', conflicts: 'none' };
+    const run = (listedItems: number[]) =>
+      judge(
+        history([add(1, 0), add(2, 0), add(3, 0), read([], 20)], [1], { listedItems }),
+        declared,
+      );
+    expect(run([1, 2]).violations).toEqual(['lost writes were not listed: 1']);
+    expect(run([1, 2, 3]).violations).toEqual([]);
+    expect(formatTable([run([1, 2, 3])])[1]).toContain('2 of 3, 2 listed');
+  });
+
+  it('lets multiple leaders serve stale reads, but lose no write', () => {
+    const declared: Declared = { consistency: 'session', ack: 'one', conflicts: 'siblings' };
+    const stale = [add(1, 0), read([], 20)];
+    expect(judge(history(stale, [1]), declared).violations).toEqual([]);
+    expect(judge(history(stale, []), declared).violations).toEqual([
+      expect.stringMatching(/were lost: 1/),
+    ]);
   });
 
   it('prints a dash for a figure without samples', () => {

@@ -14,7 +14,7 @@ export function App() {
         <p>
           Shoppers add items to shared carts through three real processes. Each topology then faces
           the same faults: <b>kill -9</b>, a <b>network partition</b>, a <b>slow node</b> and a{' '}
-          <b>new node</b>. Faults hit the leader or server, if there is one. Every figure is
+          <b>new node</b>. Faults hit the leader, head or server, if there is one. Every figure is
           measured on this machine.
         </p>
       </header>
@@ -72,7 +72,8 @@ function Demo({ snapshot, command }: { snapshot: Snapshot; command: Command }) {
           <Timeline nodes={nodes} faults={snapshot.faults} />
           <small class="glossary">
             <b>Lag:</b> items that another replica has and this one lacks. <b>Hints:</b> writes kept
-            for an unreachable replica. <b>Repairs:</b> keys fixed by read repair or anti-entropy.
+            for an unreachable replica. <b>Repairs:</b> keys fixed by read repair or anti-entropy.{' '}
+            <b>Lost:</b> writes that a failover discarded, which this node lists.
           </small>
         </section>
         <section class="card">

@@ -1,6 +1,11 @@
 import type { Snapshot } from '../../src/snapshot.ts';
 import { COLUMNS } from '../../src/table.ts';
-import { promisesFreshReads, promisesNoLoss, type Result } from '../../src/verdict.ts';
+import {
+  promisesFreshReads,
+  promisesListedLoss,
+  promisesNoLoss,
+  type Result,
+} from '../../src/verdict.ts';
 
 const GROUPS = [...new Set(COLUMNS.map(({ group }) => group))];
 
@@ -75,6 +80,7 @@ function Figures({ result }: { result: Result }) {
   const { violations, declared } = result;
   const held = [
     ...(promisesNoLoss(declared) ? ['no loss'] : []),
+    ...(promisesListedLoss(declared) ? ['losses listed'] : []),
     ...(promisesFreshReads(declared) ? ['fresh reads'] : []),
   ];
   return (
