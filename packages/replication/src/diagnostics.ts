@@ -17,6 +17,7 @@ type Event =
   | 'read-repair'
   | 'anti-entropy'
   | 'collect'
+  | 'snapshot'
   | 'capture-reset'
   | 'error';
 
