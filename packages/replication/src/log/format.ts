@@ -139,7 +139,11 @@ export function decodeEntries(bytes: Uint8Array): LogEntry[] {
 }
 
 /** A tag, big-endian numbers of 8 bytes each, and a suffix. */
-export function keyOf(tag: number, numbers: number[] = [], suffix = META_KEY): Uint8Array {
+export function keyOf(
+  tag: number,
+  numbers: number[] = [],
+  suffix: Uint8Array = META_KEY,
+): Uint8Array {
   const key = new Uint8Array(1 + 8 * numbers.length + suffix.length);
   key[0] = tag;
   for (const [i, number] of numbers.entries()) {

@@ -20,7 +20,8 @@ import type {
 } from '@ds/kv';
 import type { KeyValueStore } from '@ds/storage';
 
-export declare function openReplicaLog(options: ReplicaLogOptions): Promise<ReplicaLog>;
+export { commonPrefix } from './epochs.ts';
+export { openReplicaLog } from './stored-log.ts';
 
 export interface ReplicaLogOptions {
   readonly store: KeyValueStore;
@@ -195,19 +196,4 @@ export interface ReplicaLog {
 
   /** Syncs, and rejects the remaining waits with `KV_CLOSED`. Leaves the engine open. */
   close(): Promise<void>;
-}
-
-type Extent = Pick<LogSummary, 'epochs' | 'last'>;
-
-/** The last position at which two logs hold the same entry, or 0. */
-export function commonPrefix(a: Extent, b: Extent): number {
-  let common = 0;
-  for (const [i, start] of a.epochs.entries()) {
-    const other = b.epochs[i];
-    if (other?.nonce !== start.nonce || other.position !== start.position) break;
-    if (other.epoch !== start.epoch) break;
-    const end = (log: Extent): number => (log.epochs[i + 1]?.position ?? Infinity) - 1;
-    common = Math.min(end(a), end(b));
-  }
-  return Math.min(common, a.last.position, b.last.position);
 }

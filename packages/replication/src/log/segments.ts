@@ -1,0 +1,187 @@
+/**
+ * Stores log entries with their before-images, in one engine record per group.
+ *
+ * A segment extends to the first position of the next one, so truncation never rewrites a segment.
+ * Recent entries, including all that are uncommitted or unsynced, are also kept in memory.
+ */
+import type { KeyValueStore, Operation } from '@ds/storage';
+import { corrupt, Decoder, Encoder, keyOf, META_KEY, numberInKey, SEGMENT } from './format.ts';
+import type { Image } from './overlay.ts';
+import type { LogChange, LogEntry } from './replica-log.ts';
+
+const MAX_SEGMENT_BYTES = 128 * 1024;
+/** Counted towards the log's size, which therefore also bounds the segment index. */
+const SEGMENT_OVERHEAD_BYTES = 64;
+const MAX_CACHED_BYTES = 1024 * 1024;
+
+export interface Logged {
+  readonly entry: LogEntry;
+  /** One image for each element of `changesOf(entry)`. */
+  readonly before: readonly Image[];
+  readonly bytes: number;
+}
+
+/** The changes to the data, including the one that stores the configuration. */
+export function changesOf({ changes, meta }: LogEntry): readonly LogChange[] {
+  return meta ? [{ key: META_KEY, value: meta }, ...changes] : changes;
+}
+
+export class Segments {
+  last = 0;
+  readonly #store: KeyValueStore;
+  readonly #emit: (operation: Operation) => void;
+  readonly #open = new Encoder();
+  readonly #cache = new Map<number, Logged>();
+  #index: { first: number; bytes: number }[] = [];
+  #bytes = 0;
+  #cachedBytes = 0;
+
+  constructor(store: KeyValueStore, emit: (operation: Operation) => void) {
+    this.#store = store;
+    this.#emit = emit;
+  }
+
+  get first(): number {
+    return this.#index[0]?.first ?? this.last + 1;
+  }
+
+  /** Indexes and verifies the stored segments, and returns the entries after `committed`. */
+  load(first: number, last: number, committed: number): Logged[] {
+    this.last = last;
+    for (const { key } of this.#store.range({ prefix: keyOf(SEGMENT), views: true })) {
+      if (numberInKey(key, 1) === 0) this.#index.push({ first: numberInKey(key, 0), bytes: 0 });
+    }
+    if (this.first !== first) throw corrupt('the log', `entry ${first} is missing`);
+    const tail: Logged[] = [];
+    for (const [i, segment] of this.#index.entries()) {
+      segment.bytes = SEGMENT_OVERHEAD_BYTES;
+      for (const logged of this.#decode(i, last)) {
+        segment.bytes += logged.bytes;
+        if (logged.entry.position > committed) tail.push(logged);
+      }
+      this.#bytes += segment.bytes;
+    }
+    for (const logged of tail) this.#remember(logged);
+    return tail;
+  }
+
+  append(entry: LogEntry, before: readonly Image[]): Logged {
+    const open = this.#open;
+    const start = open.length;
+    if (start === 0) this.#index.push({ first: entry.position, bytes: 0 });
+    open.entry(entry);
+    for (const image of before) open.optional(image);
+    const logged = { entry, before, bytes: open.length - start };
+    this.#remember(logged);
+    this.last = entry.position;
+    if (open.length >= MAX_SEGMENT_BYTES) this.seal();
+    return logged;
+  }
+
+  /** Emits the open segment, in several parts if it exceeds the engine's limit on values. */
+  seal(): void {
+    if (this.#open.length === 0) return;
+    this.#open.seal();
+    const bytes = this.#open.take();
+    const segment = this.#index.at(-1)!;
+    const size = this.#store.maxValueBytes;
+    for (let at = 0, part = 0; at < bytes.length; at += size, part += 1) {
+      const key = keyOf(SEGMENT, [segment.first, part]);
+      this.#emit({ type: 'put', key, value: bytes.subarray(at, at + size) });
+    }
+    segment.bytes = bytes.length + SEGMENT_OVERHEAD_BYTES;
+    this.#bytes += segment.bytes;
+  }
+
+  /** Yields the entries from `from` on. The log must not change during the iteration. */
+  *read(from: number): Generator<Logged> {
+    if (from < this.first) {
+      throw new RangeError(`the log starts at ${this.first}, got ${from}; use a snapshot`);
+    }
+    const stored = this.last - this.#cache.size;
+    for (let i = from <= stored ? this.#find(from) : Infinity; i < this.#index.length; i += 1) {
+      if (this.#index[i]!.first > stored) break;
+      for (const logged of this.#decode(i, stored)) if (logged.entry.position >= from) yield logged;
+    }
+    for (let at = Math.max(from, stored + 1); at <= this.last; at += 1) yield this.#cache.get(at)!;
+  }
+
+  /** Removes the entries after `position`. */
+  truncate(position: number): void {
+    this.seal();
+    while (this.#cache.size > 0 && this.last > position) this.#forget(this.last--);
+    this.last = position;
+    while ((this.#index.at(-1)?.first ?? 0) > position) this.#bytes -= this.#index.pop()!.bytes;
+    this.#emit({
+      type: 'deleteRange',
+      gte: keyOf(SEGMENT, [position + 1]),
+      lt: keyOf(SEGMENT + 1),
+    });
+  }
+
+  /** Enforces the bounds on memory and disk, removing only entries up to `settled`. */
+  trim(settled: number, maxBytes: number): void {
+    let oldest = this.last - this.#cache.size + 1;
+    while (this.#cachedBytes > MAX_CACHED_BYTES && oldest <= settled) this.#forget(oldest++);
+    if (this.#bytes <= maxBytes) return;
+    // Frees an eighth more than required, because engines slow down with many range deletions.
+    let count = 0;
+    while (
+      this.#bytes > maxBytes * 0.875 &&
+      (this.#index[count + 1]?.first ?? NaN) <= settled + 1
+    ) {
+      this.#bytes -= this.#index[count++]!.bytes;
+    }
+    if (count === 0) return;
+    this.#index = this.#index.slice(count);
+    this.#emit({ type: 'deleteRange', gte: keyOf(SEGMENT), lt: keyOf(SEGMENT, [this.first]) });
+  }
+
+  #remember(logged: Logged): void {
+    this.#cache.set(logged.entry.position, logged);
+    this.#cachedBytes += logged.bytes;
+  }
+
+  #forget(position: number): void {
+    this.#cachedBytes -= this.#cache.get(position)!.bytes;
+    this.#cache.delete(position);
+  }
+
+  #find(position: number): number {
+    let [low, high] = [0, this.#index.length - 1];
+    while (low < high) {
+      const middle = (low + high + 1) >> 1;
+      if (this.#index[middle]!.first <= position) low = middle;
+      else high = middle - 1;
+    }
+    return low;
+  }
+
+  #decode(index: number, last: number): Logged[] {
+    const { first } = this.#index[index]!;
+    const end = Math.min(last, (this.#index[index + 1]?.first ?? Infinity) - 1);
+    let bytes = this.#store.get(keyOf(SEGMENT, [first, 0]));
+    // Looks for further parts regardless of size, since the engine's limit may have changed.
+    let joined: Encoder | undefined;
+    for (let part = 1; bytes; part += 1) {
+      const next = this.#store.get(keyOf(SEGMENT, [first, part]));
+      if (!next) break;
+      if (!joined) {
+        joined = new Encoder();
+        joined.bytes(bytes);
+      }
+      joined.bytes(next);
+      bytes = joined.view();
+    }
+    const decoder = Decoder.unseal(`the log segment at position ${first}`, bytes);
+    const entries: Logged[] = [];
+    for (let position = first; position <= end; position += 1) {
+      const { remaining } = decoder;
+      const entry = decoder.entry();
+      if (entry.position !== position) throw decoder.error(`entry ${position} is missing`);
+      const before = changesOf(entry).map(() => decoder.optional());
+      entries.push({ entry, before, bytes: remaining - decoder.remaining });
+    }
+    return entries;
+  }
+}
