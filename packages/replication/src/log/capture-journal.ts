@@ -6,7 +6,16 @@
  * of a retry and a delayed append, only one succeeds. Records have no ids, because a journal skips
  * duplicate ids instead of reporting the conflict.
  */
-import { argument, checkOptions, type Fields, object, required, signal, word } from '@ds/internal';
+import {
+  argument,
+  checkOptions,
+  type Fields,
+  object,
+  required,
+  show,
+  signal,
+  word,
+} from '@ds/internal';
 import type { Journal, JournalRecord, NewRecord } from '@ds/journal';
 import { KvError } from '@ds/kv';
 import { publish } from '../diagnostics.ts';
@@ -58,7 +67,12 @@ async function captureFromLastRecord(options: CaptureOptions): Promise<void> {
   let last: JournalRecord | undefined;
   for await (const page of journal.read({ stream, reverse: true, limit: 1, signal })) [last] = page;
   let expectedVersion = last?.version ?? 0;
-  for await (const events of source.changes({ after: last && cursorOf(last), signal })) {
+  const pages = source.changes({ after: last && cursorOf(last), signal });
+  if (typeof pages?.[Symbol.asyncIterator] !== 'function') {
+    const message = `captureChanges: source.changes() must return an async iterable, got ${show(pages)}`;
+    throw new TypeError(message);
+  }
+  for await (const events of pages) {
     await journal.append([{ stream, records: events.map(toRecord), expectedVersion }], { signal });
     expectedVersion += events.length;
     const [first] = events;
