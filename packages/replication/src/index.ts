@@ -7,6 +7,14 @@ export { type Leaderless, type LeaderlessStatus, openLeaderless } from './leader
 export type { LeaderlessOptions } from './leaderless/options.ts';
 export type { ChangeEvent, ChangeSource, ChangesOptions, ResetReason } from './log/capture.ts';
 export { type CaptureOptions, captureChanges, decodeChange } from './log/capture-journal.ts';
+export { allToAll, ring, star } from './multi-leader/layouts.ts';
+export {
+  type MultiLeader,
+  type MultiLeaderStatus,
+  type NeighborStatus,
+  openMultiLeader,
+} from './multi-leader/open.ts';
+export type { MultiLeaderOptions } from './multi-leader/options.ts';
 export type {
   LeaderLock,
   LostWrite,

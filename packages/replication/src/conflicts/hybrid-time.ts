@@ -29,10 +29,17 @@ export class HybridTime {
     this.#sorted = undefined;
   }
 
-  /** Advances past `stamp`, unless it is implausibly far ahead. Returns whether it did. */
-  observe(stamp: number): boolean {
+  forget(peer: string): void {
+    if (this.#leads.delete(peer)) this.#sorted = undefined;
+  }
+
+  /**
+   * Advances past `stamp`, unless it is implausibly far ahead. Returns whether it did.
+   * @param round picks the median of an even number of clocks
+   */
+  observe(stamp: number, round: (index: number) => number = Math.ceil): boolean {
     if (stamp <= this.latest) return true;
-    if (stamp / PER_MS > this.#median(Math.ceil) + this.#maxOffsetMs) return false;
+    if (stamp / PER_MS > this.#median(round) + this.#maxOffsetMs) return false;
     this.latest = stamp;
     return true;
   }

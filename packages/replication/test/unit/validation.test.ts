@@ -43,6 +43,26 @@ sweepValidation(exported, {
     args: () => [{ type: 'current', data: {}, metadata: { cursor: 'c1.1.1.1.-.h' } }],
     anyKey: ['0', '0.data', '0.metadata'],
   },
+  allToAll: { args: () => [['a', 'b'], 'a'] },
+  ring: { args: () => [['a', 'b'], 'a'] },
+  star: { args: () => [['a', 'b'], 'a'] },
+  openMultiLeader: {
+    args: () => [
+      {
+        ...{ cluster: 'shop', transport: new MemoryNetwork().join('a'), store: new MemoryStore() },
+        ...{ neighbors: [], conflicts: 'siblings' as const, home: () => undefined, name: 'carts' },
+        ...{ maxLogBytes: 1000, maxSiblings: 8, maxClockOffsetMs: 1000, timeoutMs: 1000 },
+        ...{ clock: systemClock, random: Math.random },
+      },
+    ],
+    anyKey: ['0.clock'],
+    close: (kv: exported.MultiLeader) => kv.close(),
+    methods: {
+      setNeighbors: { args: () => [['b']] },
+      sync: { args: () => [{ signal: new AbortController().signal }] },
+      removeLeader: { args: () => ['b'] },
+    },
+  },
   crdtMerge: { args: () => [gCounter], anyKey: ['0', '0.mutators'] },
   openLeaderless: {
     args: () => [options()],

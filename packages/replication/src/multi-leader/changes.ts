@@ -1,0 +1,125 @@
+/** How changes enter and leave a replica: local writes, received batches, and reads of the log. */
+import { KvError } from '@ds/kv';
+import type { Dot } from '../conflicts/key-state.ts';
+import {
+  type Change,
+  covers,
+  coversAll,
+  type Origin,
+  type Value,
+  type Vector,
+} from './causality.ts';
+import { BlockWriter, corrupt, DATA, decodeBlock, keyError, LOG, numberedKey } from './format.ts';
+import { type Replica, sizeOf } from './replica.ts';
+
+export interface Mutation {
+  /** The engine key. */
+  readonly key: Uint8Array;
+  readonly value: Uint8Array | undefined;
+  /** Undefined if the caller named no version. The replica must have received these writes. */
+  readonly replaces: readonly Dot[] | undefined;
+}
+
+/** The segments that one request may scan. */
+const MAX_SCANNED_SEGMENTS = 1024;
+
+/** Executes a write on this leader, and resolves when it is durable. */
+export function issue(replica: Replica, mutation: Mutation): Promise<Origin> {
+  const { writer, resolution, settings } = replica;
+  const { key } = mutation;
+  const kind = key[0] === DATA ? resolution.kind : 'last-wins';
+  const check = (_: Uint8Array, values: readonly Value[]): void => {
+    if (values.length > settings.maxSiblings || sizeOf(values) > 4 * settings.batchBytes) {
+      const problem = `${values.length} siblings of ${sizeOf(values)} bytes exceed the limit`;
+      throw keyError('KV_TOO_LARGE', key, `${problem}; read the key and write with replaces`);
+    }
+    replica.check(key, values);
+  };
+  return replica.write((transaction) => {
+    const current = transaction.get(key);
+    let { value, replaces = value === undefined ? current : [] } = mutation;
+    if (kind === 'last-wins') replaces = current;
+    if (kind === 'merge' && value !== undefined) {
+      // A value that cannot be merged would stop replication at its first conflict.
+      replica.fold(key, [{ value }, { value }]);
+      const isFull = sizeOf(current) > 2 * settings.batchBytes;
+      if (mutation.replaces === undefined && (isFull || current.length >= settings.maxSiblings)) {
+        value = replica.fold(key, [...current, { value }]);
+        replaces = current;
+        if (value.length > 2 * settings.batchBytes) {
+          throw keyError(
+            'KV_TOO_LARGE',
+            key,
+            `its merged value has ${value.length} bytes; split it`,
+          );
+        }
+      }
+    }
+    let latest = 0;
+    for (const { stamp } of transaction.vector.values()) latest = Math.max(latest, stamp);
+    const stamp = replica.time.next(latest);
+    const sequence = (transaction.vector.get(writer)?.sequence ?? 0) + 1;
+    const change = {
+      writer,
+      replica: replica.metadata.replica,
+      sequence,
+      stamp,
+      key,
+      replaces,
+      value,
+    };
+    transaction.add(change, check);
+    return change;
+  });
+}
+
+/** Applies a neighbor's changes in order, skips duplicates, and stops at the first refused one. */
+export function receive(replica: Replica, changes: readonly Change[]): Promise<void> {
+  return replica.write((transaction) => {
+    for (const change of changes) {
+      if (covers(transaction.vector, change)) continue;
+      if (change.sequence !== (transaction.vector.get(change.writer)?.sequence ?? 0) + 1) {
+        throw corrupt(`change ${change.sequence} of writer ${change.writer} follows a gap`);
+      }
+      checkClock(replica, change, change.key);
+      transaction.add(change, replica.check);
+    }
+  });
+}
+
+/** Between two clocks that disagree, the earlier one is trusted: refusing overwrites nothing. */
+export function checkClock(replica: Replica, { stamp }: Dot, key?: Uint8Array): void {
+  if (replica.time.observe(stamp, Math.floor)) return;
+  const problem =
+    `a change has a timestamp of ${Math.floor(stamp / 1024)} ms, in the future ` +
+    `(maxClockOffsetMs is ${replica.settings.maxClockOffsetMs}); correct the clock of its leader`;
+  throw key ? keyError('KV_REJECTED', key, problem) : new KvError('KV_REJECTED', problem);
+}
+
+/**
+ * The next changes that `theirs` lacks, from segment `cursor` on, and the cursor after them. The
+ * log is in the order of local application, which is a causal order. Returns undefined if the log
+ * no longer holds all of them.
+ */
+export function readLog(
+  replica: Replica,
+  theirs: Vector,
+  cursor: number,
+): [block: Uint8Array, cursor: number] | undefined {
+  const { store, batchBytes } = replica.settings;
+  const { floor, vector, logStart, logEnd } = replica.metadata;
+  if (!coversAll(theirs, floor)) return undefined;
+  const block = new BlockWriter();
+  let next = coversAll(theirs, vector) ? logEnd : Math.max(cursor, logStart);
+  const end = Math.min(logEnd, next + MAX_SCANNED_SEGMENTS);
+  for (
+    let bytes = 0;
+    next < end && block.length < batchBytes && bytes < 8 * batchBytes;
+    next += 1
+  ) {
+    const segment = store.get(numberedKey(LOG, next));
+    for (const change of decodeBlock(segment)) if (!covers(theirs, change)) block.add(change);
+    bytes += segment!.length;
+  }
+  return [block.take(), next];
+}

@@ -1,0 +1,192 @@
+/** The engine's tables and the encodings of their records. See docs/multi-leader-format.md. */
+import { ByteReader, ByteWriter, crc32 } from '@ds/internal';
+import { KvError } from '@ds/kv';
+import { type Dot, decodeState, encodeState, type KeyState } from '../conflicts/key-state.ts';
+import type { Change, Origin, Value } from './causality.ts';
+import { MAX_KEY_BYTES, type Settings } from './options.ts';
+
+export const DATA = 0x64;
+/** Replicated like data: one key for each leader that has left or was removed. */
+export const GONE = 0x65;
+export const LOG = 0x6c;
+export const STAGED = 0x73;
+export const METADATA_KEY: Uint8Array = /* @__PURE__ */ new TextEncoder().encode(
+  '\0ds.multi-leader',
+);
+const FORMAT = 1;
+
+export interface Metadata {
+  readonly configuration: string;
+  readonly node: string;
+  readonly replica: number;
+  readonly vector: readonly Origin[];
+  /** The log holds every change above this vector. */
+  readonly floor: readonly Origin[];
+  /** The log's segments are numbered from `logStart` to `logEnd`, exclusive. */
+  readonly logStart: number;
+  readonly logEnd: number;
+  readonly logBytes: number;
+  readonly keys: number;
+  readonly left: boolean;
+  /** A completely staged snapshot whose installation has begun. */
+  readonly installing: { readonly vector: readonly Origin[]; readonly pages: number } | null;
+}
+
+export function tableKey(table: number, key: Uint8Array): Uint8Array {
+  const stored = new Uint8Array(key.length + 1);
+  stored[0] = table;
+  stored.set(key, 1);
+  return stored;
+}
+
+export function numberedKey(table: number, index: number): Uint8Array {
+  const key = new Uint8Array(9);
+  key[0] = table;
+  new DataView(key.buffer).setBigUint64(1, BigInt(index));
+  return key;
+}
+
+export function goneKey(node: string): Uint8Array {
+  return tableKey(GONE, new TextEncoder().encode(node));
+}
+
+/** An error about one engine key, which it names. */
+export function keyError(
+  code: KvError['code'],
+  stored: Uint8Array,
+  problem: string,
+  cause?: unknown,
+): KvError {
+  const key = stored.slice(1);
+  const name = JSON.stringify(new TextDecoder('utf-8', { ignoreBOM: true }).decode(key));
+  return new KvError(code, `key ${name}: ${problem}`, { key, cause });
+}
+
+export function corrupt(problem: string): KvError {
+  const remedy = 'reopen the damaged leader on an empty engine';
+  return new KvError('KV_CORRUPT', `multi-leader data is corrupt: ${problem}; ${remedy}`);
+}
+
+/** A key state that lists exactly these writes, which must be sorted. */
+export function stateOf(siblings: KeyState['siblings']): KeyState {
+  if (siblings.length === 1) return { vector: siblings, siblings };
+  const latest = new Map(siblings.map((each) => [each.writer, each]));
+  return { vector: [...latest.values()].sort((a, b) => a.writer - b.writer), siblings };
+}
+
+export function encodeValues(values: readonly Value[]): Uint8Array {
+  return encodeState(stateOf(values));
+}
+
+export function decodeValues(bytes: Uint8Array | undefined): readonly Value[] {
+  if (bytes === undefined) return [];
+  const { siblings } = decodeState(bytes);
+  if (siblings.length > 0 && siblings.every(({ value }) => value)) return siblings as Value[];
+  throw corrupt('a stored key lacks a value');
+}
+
+/** Encodes changes as a block: a log segment, a batch on the wire or a page of a snapshot. */
+export class BlockWriter {
+  readonly #writer = new ByteWriter(256);
+
+  get length(): number {
+    return this.#writer.length;
+  }
+
+  add({ writer, replica, sequence, stamp, key, replaces, value }: Change): void {
+    const out = this.#writer;
+    out.integer(writer);
+    out.integer(replica);
+    out.integer(sequence);
+    out.integer(stamp);
+    out.integer(key.length);
+    out.bytes(key);
+    out.integer(replaces.length);
+    for (const dot of replaces) {
+      out.integer(dot.writer);
+      out.integer(dot.stamp);
+    }
+    out.integer(value === undefined ? 0 : value.length + 1);
+    if (value !== undefined) out.bytes(value);
+  }
+
+  /** Appends the checksum, returns the block and starts a new one. */
+  take(): Uint8Array {
+    const checksum = crc32(this.#writer.view());
+    for (const shift of [24, 16, 8, 0]) this.#writer.byte((checksum >>> shift) & 0xff);
+    return this.#writer.take();
+  }
+}
+
+class BlockReader extends ByteReader {
+  override error(problem: string): Error {
+    return corrupt(problem);
+  }
+}
+
+/**
+ * Safe on untrusted input. Keys and values are views of `block`.
+ * @throws {KvError} `KV_CORRUPT`
+ */
+export function decodeBlock(block: Uint8Array | undefined): Change[] {
+  if (block === undefined || block.length < 4) throw corrupt('a block of changes is missing');
+  const body = new Uint8Array(block.buffer, block.byteOffset, block.length - 4);
+  if (new DataView(block.buffer, block.byteOffset).getUint32(body.length) !== crc32(body)) {
+    throw corrupt('a block of changes fails its checksum');
+  }
+  const reader = new BlockReader(body);
+  const changes: Change[] = [];
+  while (reader.remaining > 0) {
+    const writer = reader.integer();
+    const replica = reader.integer();
+    const sequence = reader.integer();
+    const stamp = reader.integer();
+    const key = reader.bytes(reader.integer());
+    if (!isReplicatedKey(key)) throw corrupt('a change has an invalid key');
+    const replaces: Dot[] = [];
+    for (let left = reader.integer(); left > 0; left -= 1) {
+      replaces.push({ writer: reader.integer(), stamp: reader.integer() });
+    }
+    const size = reader.integer();
+    const value = size === 0 ? undefined : reader.bytes(size - 1);
+    changes.push({ writer, replica, sequence, stamp, key, replaces, value });
+  }
+  return changes;
+}
+
+function isReplicatedKey(key: Uint8Array): boolean {
+  return key.length > 1 && key.length <= MAX_KEY_BYTES + 1 && (key[0] === DATA || key[0] === GONE);
+}
+
+export function encodeMetadata(metadata: Metadata): Uint8Array {
+  const bytes = new TextEncoder().encode(`     ${JSON.stringify(metadata)}`);
+  bytes[0] = FORMAT;
+  new DataView(bytes.buffer, bytes.byteOffset).setUint32(1, crc32(bytes.subarray(5)));
+  return bytes;
+}
+
+/**
+ * Returns undefined for an empty engine.
+ * @throws {KvError} `KV_REJECTED` for foreign data, `KV_CORRUPT`
+ */
+export function readMetadata({ store, configuration, self }: Settings): Metadata | undefined {
+  const reject = (holds: string): KvError =>
+    new KvError('KV_REJECTED', `the engine holds ${holds}; use its settings or an empty engine`);
+  const bytes = store.get(METADATA_KEY);
+  if (bytes === undefined) {
+    if ([...store.range({ limit: 1 })].length > 0) throw reject('another kind of store');
+    return undefined;
+  }
+  const text = bytes.subarray(5);
+  const view = new DataView(bytes.buffer, bytes.byteOffset);
+  if (text.length === 0 || view.getUint32(1) !== crc32(text)) {
+    throw corrupt('the metadata fails its checksum');
+  }
+  if (bytes[0] !== FORMAT) throw reject(`format ${bytes[0]}, not ${FORMAT}`);
+  const metadata: Metadata = JSON.parse(new TextDecoder('utf-8', { ignoreBOM: true }).decode(text));
+  if (metadata.configuration !== configuration) {
+    throw reject(`data of ${metadata.configuration}, not of ${configuration}`);
+  }
+  if (metadata.node !== self) throw reject(`data of node ${metadata.node}, not of ${self}`);
+  return metadata;
+}

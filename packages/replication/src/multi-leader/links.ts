@@ -1,0 +1,252 @@
+/**
+ * Replication between neighbors. Each end of a link pulls the changes that its vector lacks.
+ *
+ * A response extends the vector of its request in causal order, and a vector only grows within a
+ * session. So lost, duplicated and reordered messages are harmless, and a change stops travelling
+ * at the first leader that already has it.
+ */
+import type { Timer } from '@ds/clock';
+import { KvError } from '@ds/kv';
+import type { NodeId } from '@ds/transport';
+import type { Dot } from '../conflicts/key-state.ts';
+import { publish } from '../diagnostics.ts';
+import { coversAll, joinVectors, type Origin, type Vector } from './causality.ts';
+import { issue, readLog, receive } from './changes.ts';
+import { decodeBlock, goneKey } from './format.ts';
+import type { Argument, Header, Result } from './messages.ts';
+import type { Handlers, Peer, Peers } from './peers.ts';
+import type { Replica } from './replica.ts';
+import { OutgoingSnapshot, receiveSnapshot } from './snapshot.ts';
+
+const PAGE_ATTEMPTS = 4;
+
+export class Links {
+  /** The snapshots installed since the start. */
+  snapshots = 0;
+  readonly #replica: Replica;
+  readonly #peers: Peers;
+  readonly #pulling = new Set<Peer>();
+  readonly #outgoing = new Map<Peer, { id: number; snapshot: OutgoingSnapshot; expiry?: Timer }>();
+  readonly #unsubscribe: () => void;
+  #lastSnapshotId = 0;
+  #isReceivingSnapshot = false;
+
+  constructor(replica: Replica, peers: Peers) {
+    this.#replica = replica;
+    this.#peers = peers;
+    this.#unsubscribe = replica.settings.transport.onPeer(({ kind, peer }) => {
+      const known = peers.all.get(peer);
+      if (kind === 'up' && known) known.progress += 1;
+      replica.changed();
+    });
+  }
+
+  readonly handlers: Pick<Handlers, 'pull' | 'page' | 'level'> = {
+    pull: (peer, argument, header) => this.#servePull(peer, argument, header),
+    page: (peer, [id, index]) => {
+      const outgoing = this.#outgoing.get(peer);
+      if (outgoing?.id !== id) throw new Error(`snapshot ${id} has expired`);
+      const page = outgoing.snapshot.page(index);
+      if (!peer.error) peer.progress += 1;
+      this.#renew(peer);
+      return page;
+    },
+    level: async (_, dots) => {
+      const replica = this.#replica;
+      await replica.until(() => coversAll(replica.vector, dots), replica.settings.tickMs);
+      return null;
+    },
+  };
+
+  linked(): Peer[] {
+    return [...this.#peers.all.values()].filter((peer) => this.#peers.isLinked(peer));
+  }
+
+  setNeighbors(ids: readonly NodeId[]): void {
+    this.#peers.neighbors = new Set(ids.filter((id) => id !== this.#replica.settings.self));
+    for (const id of this.#peers.neighbors) this.#peers.get(id);
+    this.connect();
+  }
+
+  /** Starts pulling from the linked peers that are not being pulled from. */
+  connect(): void {
+    for (const peer of this.#peers.all.values()) {
+      if (this.#pulling.has(peer)) continue;
+      if (this.#isActive(peer)) void this.#pullFrom(peer);
+      else this.#replica.time.forget(peer.id);
+    }
+  }
+
+  /** Resolves when this leader has the changes that `peer` had after the call. */
+  async catchUp(peer: Peer, signal: AbortSignal | undefined): Promise<void> {
+    const replica = this.#replica;
+    let target: readonly Origin[] | undefined;
+    await this.#persist(peer, signal, async () => {
+      target ??= (await this.#peers.call(peer, 'level', [], signal))[1][2];
+      return replica.until(
+        () => coversAll(replica.vector, target!),
+        replica.settings.tickMs,
+        signal,
+      );
+    });
+  }
+
+  /** Resolves with true when `peer` has stored `dots`, or with false when the link ends. */
+  deliver(peer: Peer, dots: readonly Dot[], signal: AbortSignal | undefined): Promise<boolean> {
+    return this.#persist(peer, signal, async () => {
+      const [, header] = await this.#peers.call(peer, 'level', dots, signal);
+      return coversAll(joinVectors(new Map(), header[2]), dots);
+    });
+  }
+
+  close(): void {
+    this.#unsubscribe();
+    for (const peer of this.#outgoing.keys()) this.#release(peer);
+  }
+
+  #isActive(peer: Peer): boolean {
+    const replica = this.#replica;
+    const isRunning = replica.isOpen && !replica.metadata.left && !this.#peers.isClosed;
+    return isRunning && this.#peers.isLinked(peer);
+  }
+
+  /** Repeats `attempt` until it succeeds, the link ends, or `timeoutMs` pass without progress. */
+  async #persist(
+    peer: Peer,
+    signal: AbortSignal | undefined,
+    attempt: () => Promise<boolean>,
+  ): Promise<boolean> {
+    const { clock, timeoutMs, tickMs } = this.#replica.settings;
+    let [progress, since] = [peer.progress, clock.monotonic()];
+    let cause: unknown;
+    while (this.#peers.isLinked(peer)) {
+      try {
+        if (await attempt()) return true;
+      } catch (error) {
+        cause = error;
+        await this.#replica.until(() => false, tickMs / 4, signal);
+      }
+      if (progress !== peer.progress) [progress, since] = [peer.progress, clock.monotonic()];
+      if (clock.monotonic() - since < timeoutMs) continue;
+      const message = `neighbor ${peer.id} made no progress for ${timeoutMs} ms; retry, or remove it`;
+      throw peer.error ?? new KvError('KV_UNAVAILABLE', message, { cause });
+    }
+    return false;
+  }
+
+  async #pullFrom(peer: Peer): Promise<void> {
+    const replica = this.#replica;
+    const { self, tickMs } = replica.settings;
+    let position: Argument<'pull'> = [0, 0];
+    this.#pulling.add(peer);
+    while (this.#isActive(peer)) {
+      try {
+        position = await this.#pull(peer, position);
+        peer.problem = undefined;
+        // A leader that was removed but is still running announces its return.
+        if (replica.gone.has(self) && !replica.isLeaving) {
+          await issue(replica, { key: goneKey(self), value: undefined, replaces: undefined });
+        }
+        this.connect();
+      } catch (error) {
+        if (!replica.isOpen) break;
+        const isRefusal = error instanceof KvError;
+        if (isRefusal && error.message !== peer.error?.message) {
+          publish('error', { node: self, peer: peer.id, error });
+        }
+        peer.problem = error;
+        const { progress } = peer;
+        const pause = replica.until(() => !isRefusal && peer.progress !== progress, tickMs);
+        // It rejects only if the replica has closed or failed, which ends the loop.
+        await Promise.allSettled([pause]);
+      }
+    }
+    this.#pulling.delete(peer);
+    peer.problem = undefined;
+    replica.time.forget(peer.id);
+  }
+
+  async #pull(peer: Peer, position: Argument<'pull'>): Promise<Argument<'pull'>> {
+    const replica = this.#replica;
+    const [[first, second], [session]] = await this.#peers.call(peer, 'pull', position);
+    if (!this.#isActive(peer)) return position;
+    if (typeof first === 'number') {
+      await this.#fetchSnapshot(peer, first, second as Origin[]);
+      return position;
+    }
+    const changes = decodeBlock(first);
+    if (changes.length > 0) await receive(replica, changes);
+    if (changes.length > 0 || second !== position[1]) peer.progress += 1;
+    return [session, second as number];
+  }
+
+  async #fetchSnapshot(peer: Peer, id: number, vector: readonly Origin[]): Promise<void> {
+    const replica = this.#replica;
+    if (this.#isReceivingSnapshot) {
+      // The snapshot of another neighbor may make this one unnecessary.
+      await replica.until(() => !this.#isReceivingSnapshot, replica.settings.tickMs);
+      if (!peer.error) peer.progress += 1;
+      return;
+    }
+    const fetch = async (index: number): Promise<Uint8Array | null> => {
+      for (let attempt = 1; ; attempt += 1) {
+        try {
+          const [page] = await this.#peers.call(peer, 'page', [id, index]);
+          if (!peer.error) peer.progress += 1;
+          return page;
+        } catch (error) {
+          if (attempt === PAGE_ATTEMPTS) throw error;
+        }
+      }
+    };
+    this.#isReceivingSnapshot = true;
+    try {
+      await receiveSnapshot(replica, vector, fetch);
+      this.snapshots += 1;
+      publish('rebuild', { node: replica.settings.self, reason: `a snapshot of ${peer.id}` });
+    } finally {
+      this.#isReceivingSnapshot = false;
+      replica.changed();
+    }
+  }
+
+  async #servePull(
+    peer: Peer,
+    [session, cursor]: Argument<'pull'>,
+    header: Header,
+  ): Promise<Result<'pull'>> {
+    const replica = this.#replica;
+    // Later headers of the same session tell which changes came from the peer or reached it since.
+    const requested = joinVectors(new Map(), header[2]);
+    const theirs = (): Vector => (peer.session === header[0] ? peer.vector : requested);
+    await replica.until(
+      () => !coversAll(theirs(), replica.vector.values()),
+      replica.settings.tickMs,
+    );
+    return replica.read(() => {
+      const batch = readLog(replica, theirs(), session === replica.writer ? cursor : 0);
+      if (batch) return batch;
+      this.#release(peer);
+      const snapshot = new OutgoingSnapshot(replica);
+      // Ids start at the session, so that a request from before a restart matches nothing.
+      const id = replica.writer + ++this.#lastSnapshotId;
+      this.#outgoing.set(peer, { id, snapshot });
+      this.#renew(peer);
+      return [id, snapshot.vector];
+    });
+  }
+
+  /** An abandoned snapshot would keep the engine from reclaiming space. */
+  #renew(peer: Peer): void {
+    const { clock, timeoutMs } = this.#replica.settings;
+    const outgoing = this.#outgoing.get(peer)!;
+    outgoing.expiry?.cancel();
+    outgoing.expiry = clock.setTimer(2 * timeoutMs, () => this.#release(peer));
+  }
+
+  #release(peer: Peer): void {
+    this.#outgoing.get(peer)?.expiry?.cancel();
+    this.#outgoing.get(peer)?.snapshot.release();
+    this.#outgoing.delete(peer);
+  }
+}

@@ -1,0 +1,113 @@
+/** The options of a multi-leader store, their defaults and the limits that follow from them. */
+import { type Clock, systemClock } from '@ds/clock';
+import {
+  arrayOf,
+  callable,
+  checkOptions,
+  type Fields,
+  integer,
+  object,
+  positive,
+  required,
+  syncFunction,
+  type Validator,
+  validator,
+  word,
+} from '@ds/internal';
+import type { KeyValueStore } from '@ds/storage';
+import type { NodeId, Transport } from '@ds/transport';
+import type { Conflicts, Merge } from '../conflicts/resolution.ts';
+
+export interface MultiLeaderOptions {
+  /** The cluster's name. Nodes and stored data of another cluster are rejected. */
+  readonly cluster: string;
+  readonly transport: Transport;
+  /** An engine for this leader alone. It is not closed with the store. */
+  readonly store: KeyValueStore;
+  /** The leaders to exchange changes with. A link works both ways if either end lists the other. */
+  readonly neighbors: readonly NodeId[];
+  /** @default 'siblings' */
+  readonly conflicts?: Conflicts;
+  /** The only leader that executes writes of `key`; the others forward them. Undefined: any. */
+  readonly home?: (key: Uint8Array) => NodeId | undefined;
+  /** The size of the log. A neighbor that needs older changes gets a snapshot. @default 64 MiB */
+  readonly maxLogBytes?: number;
+  /** The concurrent values of one key above which a put is rejected or merged. @default 64 */
+  readonly maxSiblings?: number;
+  /** How far a clock may be ahead of the median of its neighbors. @default one hour */
+  readonly maxClockOffsetMs?: number;
+  /** The time limit of each call. @default 5000 */
+  readonly timeoutMs?: number;
+  /** The transport channel. @default 'ds.multi-leader' */
+  readonly name?: string;
+  /** @default systemClock */
+  readonly clock?: Clock;
+  /** Returns a number in [0, 1), for ids. Must not repeat after a restart. @default Math.random */
+  readonly random?: () => number;
+}
+
+export interface Settings extends Required<MultiLeaderOptions> {
+  readonly self: NodeId;
+  /** The settings that all leaders must share, as JSON. */
+  readonly configuration: string;
+  /** The largest write, and the size at which a batch of changes is closed. */
+  readonly batchBytes: number;
+  /** How long an idle request is held, and the longest pause before a retry. */
+  readonly tickMs: number;
+}
+
+export const MAX_KEY_BYTES = 1024;
+const MIN_MESSAGE_BYTES = 2 ** 16;
+
+export const nodeId: Validator<NodeId> = /* @__PURE__ */ word(128);
+export const nodeIds: Validator<readonly NodeId[]> = /* @__PURE__ */ arrayOf(nodeId);
+
+const FIELDS: Fields<MultiLeaderOptions> = {
+  cluster: required(word(128)),
+  transport: required(object<Transport>('a Transport', 'channel', 'onPeer')),
+  store: required(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write')),
+  neighbors: required(nodeIds),
+  conflicts: validator<Conflicts>(
+    `'siblings', 'last-wins' or an object with a synchronous merge()`,
+    (value) =>
+      value === 'siblings' ||
+      value === 'last-wins' ||
+      syncFunction.accepts((value as Merge | null)?.merge),
+  ),
+  home: syncFunction,
+  maxLogBytes: integer(1),
+  maxSiblings: integer(1, 1024),
+  maxClockOffsetMs: positive,
+  timeoutMs: positive,
+  name: word(64),
+  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  random: callable,
+};
+
+export function settingsOf(options: MultiLeaderOptions): Settings {
+  checkOptions('openMultiLeader', options, FIELDS);
+  const { cluster, transport, store, conflicts = 'siblings' } = options;
+  const { timeoutMs = 5000, random = Math.random } = options;
+  const roomBytes = Math.min(2 ** 20, transport.maxMessageBytes, store.maxValueBytes);
+  if (!(roomBytes >= MIN_MESSAGE_BYTES && store.maxKeyBytes > MAX_KEY_BYTES)) {
+    throw new RangeError(
+      `the transport and engine must accept ${MIN_MESSAGE_BYTES} bytes and keys of ` +
+        `${MAX_KEY_BYTES + 1} bytes, got ${roomBytes} and ${store.maxKeyBytes}`,
+    );
+  }
+  const batchBytes = Math.floor(roomBytes / 8);
+  const kind = typeof conflicts === 'string' ? conflicts : 'merge';
+  return {
+    ...{ cluster, transport, store, conflicts, timeoutMs, random, batchBytes },
+    self: transport.self,
+    neighbors: [...options.neighbors],
+    home: options.home ?? (() => undefined),
+    maxLogBytes: options.maxLogBytes ?? 64 * 2 ** 20,
+    maxSiblings: options.maxSiblings ?? 64,
+    maxClockOffsetMs: options.maxClockOffsetMs ?? 3_600_000,
+    name: options.name ?? 'ds.multi-leader',
+    clock: options.clock ?? systemClock,
+    configuration: JSON.stringify({ cluster, conflicts: kind, batchBytes }),
+    tickMs: Math.min(500, timeoutMs / 8),
+  };
+}

@@ -1,0 +1,176 @@
+/**
+ * Snapshots, for a neighbor that needs changes that the log no longer holds.
+ *
+ * 1. The sender reads one state of its data in pages.
+ * 2. The receiver stages the pages in its engine, and keeps serving calls.
+ * 3. It joins them with its own data, which may hold writes that the sender lacks. Calls wait, since
+ *    a partial join could show an effect before its cause. The join is idempotent, and the next
+ *    start repeats an interrupted one.
+ */
+import { sleep } from '@ds/clock';
+import { compareBytes, type KeyValueStore } from '@ds/storage';
+import { compareDots } from '../conflicts/key-state.ts';
+import {
+  type Change,
+  covers,
+  joinValues,
+  joinVectors,
+  type Origin,
+  type Value,
+  type Vector,
+} from './causality.ts';
+import { checkClock } from './changes.ts';
+import {
+  BlockWriter,
+  corrupt,
+  DATA,
+  decodeBlock,
+  decodeValues,
+  GONE,
+  numberedKey,
+  STAGED,
+} from './format.ts';
+import { type Replica, sizeOf } from './replica.ts';
+import type { Update } from './transaction.ts';
+
+type Staged = Change & Value;
+
+const REPLICATED = { gte: Uint8Array.of(DATA), lte: Uint8Array.of(GONE, 0xff) };
+const CLEAR_STAGED = { type: 'deleteRange', prefix: Uint8Array.of(STAGED) } as const;
+const INSTALL_BATCH_KEYS = 2048;
+const INSTALL_BATCH_BYTES = 2 ** 20;
+
+/** The sender's half. Construct it within `replica.read`. */
+export class OutgoingSnapshot {
+  readonly vector: readonly Origin[];
+  readonly #pages: Generator<Uint8Array, undefined>;
+  #index = 0;
+  #page: Uint8Array | undefined;
+
+  constructor(replica: Replica) {
+    this.vector = replica.metadata.vector;
+    this.#pages = pagesOf(replica.settings.store, replica.settings.batchBytes);
+    // A range reads the state at the start of its iteration.
+    this.#page = this.#pages.next().value;
+  }
+
+  /** The current page again, or the next one. Null after the last. */
+  page(index: number): Uint8Array | null {
+    if (index === this.#index + 1) {
+      this.#page = this.#pages.next().value;
+      this.#index = index;
+    }
+    if (index !== this.#index) throw new RangeError(`page ${index} was requested out of order`);
+    return this.#page ?? null;
+  }
+
+  release(): void {
+    this.#pages.return(undefined);
+  }
+}
+
+function* pagesOf(store: KeyValueStore, pageBytes: number): Generator<Uint8Array, undefined> {
+  const block = new BlockWriter();
+  for (const { key, value } of store.range(REPLICATED)) {
+    for (const each of decodeValues(value)) {
+      block.add({ ...each, replica: 0, sequence: 0, key, replaces: [] });
+      if (block.length >= pageBytes) yield block.take();
+    }
+  }
+  if (block.length > 0) yield block.take();
+}
+
+/** Stages and installs a snapshot. A replica must receive one snapshot at a time. */
+export async function receiveSnapshot(
+  replica: Replica,
+  vector: readonly Origin[],
+  fetch: (index: number) => Promise<Uint8Array | null>,
+): Promise<void> {
+  const { store } = replica.settings;
+  const theirs = joinVectors(new Map(), vector);
+  for (const origin of vector) if (!covers(replica.vector, origin)) checkClock(replica, origin);
+  let pages = 0;
+  let last: Staged | undefined;
+  for (let value = await fetch(0); value !== null; value = await fetch(++pages)) {
+    for (const each of decodeBlock(value)) {
+      const isSorted = !last || (compareBytes(last.key, each.key) || compareDots(last, each)) < 0;
+      if (!isSorted || !each.value || !covers(theirs, each)) throw corrupt('an invalid snapshot');
+      last = each as typeof last;
+    }
+    const put = { type: 'put', key: numberedKey(STAGED, pages), value } as const;
+    await replica.exclusively(() =>
+      store.write([put]).catch((e) => Promise.reject(replica.fail(e))),
+    );
+  }
+  await replica.exclusively(async () => {
+    // A dry run, so that a key that cannot be joined is refused before anything is overwritten.
+    for (const updates of joinStaged(replica, theirs, pages)) {
+      for (const { key, values } of updates) replica.check(key, values);
+      await sleep(replica.settings.clock, 0, replica.closing.signal);
+    }
+    await replica.commit([], [], { ...replica.metadata, installing: { vector, pages } });
+    await finishInstallation(replica);
+  });
+}
+
+/** Completes the installation that the metadata records, if any, and drops all staged pages. */
+export async function finishInstallation(replica: Replica): Promise<void> {
+  const { vector, pages } = replica.metadata.installing ?? { vector: [], pages: 0 };
+  try {
+    if (replica.metadata.installing) {
+      for (const updates of joinStaged(replica, joinVectors(new Map(), vector), pages)) {
+        await replica.commit(updates, [], replica.metadata);
+      }
+    }
+    // The log lacks the changes that arrived in the snapshot.
+    const skipped = vector.filter((origin) => !covers(replica.vector, origin));
+    await replica.commit([], [CLEAR_STAGED], {
+      ...replica.metadata,
+      vector: [...joinVectors(replica.vector, vector).values()],
+      floor: [...joinVectors(new Map(), [...replica.metadata.floor, ...skipped]).values()],
+      installing: null,
+    });
+    replica.watches.reset();
+  } catch (cause) {
+    throw replica.fail(cause);
+  }
+}
+
+/** A merge join of the stored and the staged keys. Yields the changed keys in bounded batches. */
+function* joinStaged(replica: Replica, theirVector: Vector, pages: number): Generator<Update[]> {
+  const { store } = replica.settings;
+  const stored = store.range(REPLICATED)[Symbol.iterator]();
+  const staged = stagedValues(store, pages);
+  try {
+    let [local, remote] = [stored.next(), staged.next()];
+    let [updates, keys, bytes]: [Update[], number, number] = [[], 0, 0];
+    while (!local.done || !remote.done) {
+      const isLocal =
+        remote.done || (!local.done && compareBytes(local.value.key, remote.value.key) <= 0);
+      const key: Uint8Array = isLocal ? local.value.key : remote.value.key;
+      const ours = decodeValues(isLocal ? local.value.value : undefined);
+      if (isLocal) local = stored.next();
+      const theirs: Value[] = [];
+      for (; !remote.done && compareBytes(remote.value.key, key) === 0; remote = staged.next()) {
+        theirs.push(remote.value);
+      }
+      const values = joinValues(ours, replica.vector, theirs, theirVector);
+      if (values.length !== ours.length || values.some((each, at) => each !== ours[at])) {
+        updates.push({ key, existed: ours.length > 0, values });
+      }
+      bytes += sizeOf(values);
+      if (++keys < INSTALL_BATCH_KEYS && bytes < INSTALL_BATCH_BYTES) continue;
+      yield updates;
+      [updates, keys, bytes] = [[], 0, 0];
+    }
+    yield updates;
+  } finally {
+    stored.return?.();
+  }
+}
+
+function* stagedValues(store: KeyValueStore, pages: number): Generator<Staged> {
+  for (let index = 0; index < pages; index += 1) {
+    yield* decodeBlock(store.get(numberedKey(STAGED, index))) as Staged[];
+  }
+}
