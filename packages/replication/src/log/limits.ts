@@ -14,9 +14,8 @@ export function payloadBytes(transport: Pick<Transport, 'maxMessageBytes'>): num
 }
 
 /**
- * Lowers the log's limits to fit the transport. A snapshot chunk can exceed its target by one entry
- * and one value, so a write gets a quarter of a message. The last quarter is for framing and the
- * table of epochs.
+ * Lowers the log's limits to fit the transport. A snapshot chunk can exceed its target by one
+ * entry, so a write gets half of a message. The last quarter is for framing and the epoch table.
  */
 export function limitsOf(
   transport: Pick<Transport, 'maxMessageBytes'>,
@@ -37,7 +36,7 @@ export function limitsOf(
         };
   return {
     maxKeyBytes: Math.min(limits.maxKeyBytes, Math.floor(maxMessageBytes / 32)),
-    maxBatchBytes: Math.min(limits.maxBatchBytes, Math.floor(maxMessageBytes / 4)),
+    maxBatchBytes: Math.min(limits.maxBatchBytes, Math.floor(maxMessageBytes / 2)),
     maxBatchWrites: Math.min(limits.maxBatchWrites, Math.floor(maxMessageBytes / 128)),
   };
 }
