@@ -4,9 +4,9 @@ import { openBtreeStore } from '@ds/storage-btree';
 import { openLsmStore } from '@ds/storage-lsm';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { limitsOf } from '../../src/log/limits.ts';
-import { openReplicaLog } from '../../src/log/replica-log.ts';
 import { Shipping, type ShippingOptions } from '../../src/log/shipping.ts';
 import { SnapshotSender } from '../../src/log/snapshot-sender.ts';
+import { openReplicaLog } from '../../src/log/stored-log.ts';
 import { FaultyNetwork } from './faulty-network.ts';
 
 type Options = Partial<ShippingOptions> & { store?: KeyValueStore; maxLogBytes?: number };
