@@ -542,7 +542,9 @@ export class StoredLog implements ReplicaLog {
   async #install(chunk: Chunk): Promise<number | undefined> {
     this.#checkOpen();
     const { from, next, position, epochs } = chunk;
-    if (this.history !== undefined && this.history !== historyOf(epochs)) {
+    // A log of nothing but uncommitted epoch starts is a failed attempt to found the cluster.
+    const isDisposable = this.committed === 0 && this.epochs.length === this.last.position;
+    if (!isDisposable && this.history !== historyOf(epochs)) {
       const message = `the snapshot is of history ${historyOf(epochs)}, not ${this.history}; start this replica on an empty engine`;
       throw new KvError('KV_REJECTED', message);
     }
