@@ -19,6 +19,8 @@ type Event =
   | 'collect'
   | 'snapshot'
   | 'capture-reset'
+  | 'leader'
+  | 'step-down'
   | 'error';
 
 const channels = new Map<Event, Channel | undefined>();

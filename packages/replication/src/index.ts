@@ -25,3 +25,4 @@ export type {
   SingleLeaderOptions,
   SingleLeaderStatus,
 } from './single-leader/api.ts';
+export { openSingleLeader } from './single-leader/open.ts';

@@ -3,6 +3,7 @@ import type { Clock } from '@ds/clock';
 import type { Kv } from '@ds/kv';
 import type { KeyValueStore } from '@ds/storage';
 import type { NodeId, Transport } from '@ds/transport';
+import type { ChangeSource } from '../log/capture.ts';
 
 export type ReplicationMode = 'semi-synchronous' | 'synchronous' | 'asynchronous';
 
@@ -89,7 +90,7 @@ export interface SingleLeaderStatus {
   readonly error: Error | undefined;
 }
 
-export interface SingleLeader extends Kv {
+export interface SingleLeader extends Kv, ChangeSource {
   /**
    * Makes this voter the leader: fences a quorum and adopts the most recent log in it.
    * @throws {KvError} `KV_UNAVAILABLE` without a quorum, `KV_REJECTED` on a read replica

@@ -64,6 +64,21 @@ sweepValidation(exported, {
     },
   },
   crdtMerge: { args: () => [gCounter], anyKey: ['0', '0.mutators'] },
+  openSingleLeader: {
+    args: () => [
+      {
+        ...{ cluster: 'shop', transport: new MemoryNetwork().join('a'), store: new MemoryStore() },
+        ...{ replicas: ['a'], mode: 'semi-synchronous', writeQuorum: 1, leader: 'a', name: 'db' },
+        ...{ maxLogBytes: 2 ** 20, timeoutMs: 1000, clock: systemClock, random: Math.random },
+      },
+    ],
+    anyKey: ['0.clock'],
+    close: (kv: exported.SingleLeader) => kv.close(),
+    methods: {
+      promote: { args: () => [{ force: false, signal: new AbortController().signal }] },
+      lead: { args: () => [{ token: 1, signal: AbortSignal.abort() }], anyKey: ['0'] },
+    },
+  },
   openLeaderless: {
     args: () => [options()],
     anyKey: ['0.clock'],

@@ -1,0 +1,219 @@
+/**
+ * Reads and writes: served locally where their level allows, otherwise forwarded to the leader.
+ *
+ * Invariant: every result comes from committed state. A linearizable read, and the rejection of a
+ * condition or fence, also waits for a quorum to confirm the epoch.
+ */
+import { eitherSignal } from '@ds/internal';
+import {
+  type Bookmark,
+  type CheckedWrite,
+  type KvBackend,
+  KvError,
+  type ReadCall,
+  type Version,
+  type WriteCall,
+} from '@ds/kv';
+import type { NodeId } from '@ds/transport';
+import { Forwarding } from '../log/forwarding.ts';
+import { hasCode } from './failover.ts';
+import type { Leadership } from './leadership.ts';
+import type { LocalNode } from './node.ts';
+import type { Limit } from './waiters.ts';
+
+type Backend = Pick<KvBackend, 'get' | 'range' | 'write'>;
+
+export class Calls {
+  readonly forwarding: Forwarding;
+  readonly #node: LocalNode;
+
+  constructor(node: LocalNode) {
+    const { transport, cluster, clock, random, timeoutMs, name } = node.settings;
+    this.#node = node;
+    const serve = this.backend(false);
+    this.forwarding = new Forwarding({ transport, cluster, clock, random, timeoutMs, name, serve });
+  }
+
+  /** A call that another node has forwarded is not forwarded again. */
+  backend(forwards: boolean): Backend {
+    const node = this.#node;
+    const { log } = node;
+    const read = <T>(
+      call: ReadCall,
+      local: () => T,
+      remote: (to: NodeId, call: ReadCall) => Promise<T>,
+    ) => {
+      const forward = (to: NodeId) =>
+        remote(to, { ...call, signal: eitherSignal(call.signal, node.leaderChange.signal) });
+      const isLocal = () =>
+        call.consistency === 'linearizable' ? node.leadership !== undefined : node.hasData;
+      return this.#route(
+        call,
+        isLocal,
+        (limit) => this.read(call, local, limit),
+        forwards ? forward : undefined,
+      );
+    };
+    const isLeader = () => node.leadership !== undefined;
+    return {
+      get: (key, call) =>
+        read(
+          call,
+          () => log.get(key, call.fence),
+          (to, each) => this.forwarding.get(to, key, each),
+        ),
+      range: (page, call) =>
+        read(
+          call,
+          () => log.range(page, call.fence),
+          (to, each) => this.forwarding.range(to, page, each),
+        ),
+      write: (writes, call) =>
+        this.#route(
+          call,
+          isLeader,
+          (limit) => this.write(writes, call, limit),
+          forwards ? (to) => this.#forwardWrite(to, writes, call) : undefined,
+        ),
+    };
+  }
+
+  async read<T>(call: ReadCall, local: () => T, limit: Limit): Promise<T> {
+    const { log, leadership } = this.#node;
+    const { bookmark, consistency } = call;
+    if (consistency === 'linearizable') await this.confirm(leadership!, leadership!.start, limit);
+    if (bookmark && consistency !== 'stale') await this.awaitBookmark(bookmark, limit);
+    const result = local();
+    if (bookmark) log.advanceBookmark(bookmark);
+    return result;
+  }
+
+  async write(writes: readonly CheckedWrite[], call: WriteCall, limit: Limit): Promise<Version> {
+    const node = this.#node;
+    const { log, waiters } = node;
+    const leadership = node.leadership!;
+    if (call.bookmark) await this.awaitBookmark(call.bookmark, limit);
+    while (leadership.isOver || !leadership.isServing || leadership.isDraining) {
+      const isOpen = () => leadership.isOver || (leadership.isServing && !leadership.isDraining);
+      if (leadership.isOver || !(await waiters.until(isOpen, limit))) {
+        throw node.unavailable(
+          `${node.settings.self} is not accepting writes in epoch ${leadership.epoch}`,
+        );
+      }
+    }
+    let appended: ReturnType<typeof log.append>;
+    try {
+      appended = log.append(writes, call.fence);
+    } catch (error) {
+      if (hasCode(error, 'KV_CONFLICT') || hasCode(error, 'KV_FENCED')) {
+        await this.confirm(leadership, log.last.position, limit);
+      }
+      throw error;
+    }
+    const { id, version } = appended;
+    const isAcknowledged = () =>
+      leadership.committed >= id.position &&
+      (call.ack !== 'all' || leadership.everywhere >= id.position);
+    let cause: unknown;
+    leadership.pendingWrites += 1;
+    try {
+      await waiters.until(() => isAcknowledged() || leadership.isOver, limit);
+    } catch (error) {
+      cause = error;
+    }
+    leadership.pendingWrites -= 1;
+    if (leadership.isDraining) waiters.wake();
+    if (!isAcknowledged()) {
+      const why =
+        cause !== undefined
+          ? `the write was interrupted (${cause})`
+          : leadership.isOver
+            ? 'the leader was deposed'
+            : `too few replicas synced the write within ${node.settings.timeoutMs} ms`;
+      throw this.#uncertain(why, cause);
+    }
+    if (call.bookmark) log.advanceBookmark(call.bookmark, id);
+    return version;
+  }
+
+  /** Waits until `position` is committed, and a quorum has accepted the epoch since the call. */
+  async confirm(leadership: Leadership, position: number, limit: Limit): Promise<void> {
+    const node = this.#node;
+    const isAccepted = leadership.confirm();
+    const isConfirmed = () => leadership.committed >= position && isAccepted();
+    await node.waiters.until(() => isConfirmed() || leadership.isOver, limit);
+    if (isConfirmed() && !leadership.isOver) return;
+    throw node.unavailable(`too few voters confirmed ${node.settings.self} as the leader`);
+  }
+
+  async awaitBookmark(bookmark: Bookmark, limit: Limit): Promise<void> {
+    const node = this.#node;
+    const timeout = new AbortController();
+    let isSettled = false;
+    const settle = (): void => {
+      isSettled = true;
+      node.waiters.wake();
+    };
+    const reached = node.log.awaitBookmark(bookmark, timeout.signal);
+    reached.then(settle, settle);
+    try {
+      if (await node.waiters.until(() => isSettled, limit)) return await reached;
+    } finally {
+      if (!isSettled) timeout.abort();
+    }
+    throw node.unavailable(`${node.settings.self} has not caught up with the bookmark`);
+  }
+
+  /** Repeats attempts that had no effect until the deadline, following changes of the leader. */
+  async #route<T>(
+    call: ReadCall | WriteCall,
+    isLocal: () => boolean,
+    local: (limit: Limit) => Promise<T>,
+    forward: ((to: NodeId) => Promise<T>) | undefined,
+  ): Promise<T> {
+    const node = this.#node;
+    const { self, tickMs } = node.settings;
+    const limit = node.limit(call.signal);
+    for (;;) {
+      const { leader } = node;
+      let failure: unknown;
+      try {
+        node.check();
+        if (isLocal()) return await local(limit);
+        if (forward && leader !== undefined) return await forward(leader);
+      } catch (error) {
+        // KV_CLOSED and KV_FAILED from the leader concern that node, not this one.
+        const isRemote = leader !== self && !node.closing.signal.aborted && !node.log.failure;
+        if (isRemote && (hasCode(error, 'KV_CLOSED') || hasCode(error, 'KV_FAILED'))) {
+          failure = node.unavailable(`the leader ${leader} has stopped`);
+        } else if (hasCode(error, 'KV_UNAVAILABLE')) failure = error;
+        else throw error;
+      }
+      if (failure === undefined && hasCode(node.error, 'KV_REJECTED') && node.isPast(limit))
+        throw node.error;
+      if (!forward || node.isPast(limit))
+        throw (
+          failure ??
+          node.unavailable(
+            `${self} is not the leader${leader === undefined ? ' and knows of none' : ''}`,
+          )
+        );
+      await node.pause(tickMs / 2, limit, () => node.leader !== leader);
+      if (failure !== undefined && node.isPast(limit)) throw failure;
+    }
+  }
+
+  async #forwardWrite(to: NodeId, writes: readonly CheckedWrite[], call: WriteCall) {
+    try {
+      return await this.forwarding.write(to, writes, call);
+    } catch (error) {
+      if (!call.signal?.aborted || error !== call.signal.reason) throw error;
+      throw this.#uncertain('the write was aborted', error);
+    }
+  }
+
+  #uncertain(why: string, cause: unknown): KvError {
+    const message = `${why}; it may still take effect, so read before retrying`;
+    return new KvError('KV_UNCERTAIN', message, { cause, leaderHint: this.#node.leader });
+  }
+}

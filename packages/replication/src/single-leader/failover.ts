@@ -1,0 +1,280 @@
+/** Decides when this node campaigns: on request, under a lock, in a handover or after a restart. */
+import { KvError } from '@ds/kv';
+import type { NodeId } from '@ds/transport';
+import type { LeaderLock } from './api.ts';
+import type { Candidacy, Election } from './election.ts';
+import type { Leadership } from './leadership.ts';
+import type { Reply, Tenure } from './messages.ts';
+import type { LocalNode } from './node.ts';
+import type { Reports } from './quorums.ts';
+import type { Limit } from './waiters.ts';
+
+const FOREVER = Number.POSITIVE_INFINITY;
+
+export class Failover {
+  readonly #node: LocalNode;
+  readonly #election: Election;
+  #isResuming = false;
+  /** The last leadership that ended in a handover. */
+  #handedOver: Leadership | undefined;
+
+  constructor(node: LocalNode, election: Election) {
+    this.#node = node;
+    this.#election = election;
+  }
+
+  async promote(force: boolean, limit: Limit): Promise<void> {
+    const node = this.#node;
+    await this.#exclusively(limit, async () => {
+      const { leadership } = node;
+      if (leadership?.tenure === 'manual' && !force) {
+        const isConfirmed = leadership.confirm();
+        const isLeading = () => leadership.isServing && isConfirmed();
+        await node.pause(node.settings.silenceMs, limit, () => leadership.isOver || isLeading());
+        if (isLeading()) return;
+      }
+      await this.#win({ tenure: 'manual', token: 0, force }, limit);
+    });
+  }
+
+  /** Campaigns if this node was the last leader, by manual promotion, and has no successor. */
+  async resume(): Promise<void> {
+    const node = this.#node;
+    const { self, quorums } = node.settings;
+    if (this.#isResuming || node.isCampaigning || node.configuration.resumes !== self) return;
+    this.#isResuming = true;
+    try {
+      const { promised } = node;
+      const limit = node.limit(undefined);
+      const reports = await this.#election.probe(limit);
+      if (node.isCampaigning || node.leadership || node.promised !== promised) return;
+      if ([...reports.values()].some(({ role }) => role !== 'follower')) return;
+      if (quorums.mostRecent(reports)?.[1].resumes !== self && node.hasData) return;
+      const candidacy = { tenure: 'manual', token: 0, force: false } as const;
+      await this.#exclusively(limit, () => this.#election.campaign(reports, candidacy, limit));
+    } catch (error) {
+      // A peer's rejection explains more than the missing quorum that follows from it.
+      if (!hasCode(node.error, 'KV_REJECTED')) node.fail(error);
+    } finally {
+      this.#isResuming = false;
+    }
+  }
+
+  async lead({ token, signal }: LeaderLock): Promise<void> {
+    const node = this.#node;
+    const forever = { deadline: FOREVER, signal };
+    node.check();
+    try {
+      for (;;) {
+        const leadership = await this.#acquire(token, forever);
+        if (leadership === undefined) break;
+        await node.waiters.until(() => leadership.isOver, forever);
+        if (this.#handedOver !== leadership) break;
+      }
+      // Keeps a caller that acquires the lock again in a loop from spinning.
+      await node.pause(node.settings.tickMs, forever);
+    } catch (error) {
+      if (!signal.aborted && !node.closing.signal.aborted) throw error;
+    } finally {
+      if (node.leadership?.token === token) node.leadership.stepDown('the lock was released');
+    }
+  }
+
+  async handOver(target: NodeId, limit: Limit): Promise<void> {
+    const node = this.#node;
+    await this.#exclusively(limit, async () => {
+      const leadership = await this.#leading('handOver', limit);
+      if (!leadership.voters.includes(target)) {
+        throw new RangeError(
+          `handOver: the node must be one of the voters [${leadership.voters}], got '${target}'`,
+        );
+      }
+      if (target === node.settings.self) return;
+      const reports = await this.#election.probe(limit, true);
+      const { quorums } = node.settings;
+      if (!quorums.counts(reports.get(target)) || !quorums.elects(reports)) {
+        throw node.unavailable(
+          `${target} or an election quorum is unreachable or still catching up`,
+        );
+      }
+      leadership.isDraining = true;
+      try {
+        const isDrained = () =>
+          leadership.pendingWrites === 0 &&
+          Math.min(leadership.committed, leadership.synced(target)) >= node.log.last.position;
+        await node.waiters.until(() => leadership.isOver || isDrained(), limit);
+        if (leadership.isOver || !isDrained()) throw node.unavailable(`${target} did not catch up`);
+      } finally {
+        leadership.isDraining = false;
+        node.waiters.wake();
+      }
+      this.#handedOver = leadership;
+      leadership.stepDown(`handover to ${target}`);
+      const tenure = leadership.tenure === 'manual' ? 'manual' : 'appointed';
+      let reply: Reply | undefined;
+      void node
+        .ask(target, ['take-over', leadership.epoch, tenure], node.settings.timeoutMs)
+        .then((answer) => {
+          reply = answer;
+          node.waiters.wake();
+        });
+      await node.waiters.until(() => reply !== undefined, node.limit(limit.signal));
+      if (reply?.[0] === 'done') return;
+      throw new KvError(
+        'KV_UNCERTAIN',
+        `${target} did not confirm the handover (${reply?.[1] ?? 'timeout'}); no write is lost, see status() for the leader`,
+      );
+    });
+  }
+
+  /** The target's side of `handOver`. */
+  async takeOver(epoch: number, tenure: Tenure): Promise<Reply> {
+    const node = this.#node;
+    const limit = node.limit(undefined);
+    await this.#exclusively(limit, async () => {
+      // A duplicate of the request finds the epoch over.
+      if (node.promised === epoch) await this.#win({ tenure, token: 0, force: false }, limit);
+    });
+    return node.leadership ? ['done'] : ['declined', `epoch ${epoch} is over`, node.leader ?? null];
+  }
+
+  async setReplicas(voters: readonly NodeId[], limit: Limit): Promise<void> {
+    const node = this.#node;
+    const { self, tickMs } = node.settings;
+    const leadership = await this.#leading('setReplicas', limit);
+    const before = leadership.voters;
+    const [added, ...more] = voters.filter((id) => !before.includes(id));
+    const changes =
+      more.length + (added ? 1 : 0) + before.filter((id) => !voters.includes(id)).length;
+    if (changes > 1 || !voters.includes(self)) {
+      throw new RangeError(
+        `setReplicas must add or remove one voter of [${before}] and keep the leader ${self}, got [${voters}]`,
+      );
+    }
+    // A voter that is far behind would stall writes, so it catches up first.
+    const { position } = node.log.last;
+    const isReady = () =>
+      leadership.committed >= leadership.barrier &&
+      !leadership.isDraining &&
+      (added === undefined || leadership.synced(added) >= position);
+    await node.waiters.until(() => leadership.isOver || isReady(), limit);
+    if (leadership.isOver || leadership.voters !== before)
+      throw node.unavailable('the leader or the voters changed');
+    if (!isReady()) {
+      throw node.unavailable(
+        added
+          ? `${added} has not caught up as a read replica`
+          : 'the previous change is not committed',
+      );
+    }
+    if (changes === 0) return;
+    leadership.setVoters(voters);
+    const { barrier } = leadership;
+    await node.waiters.until(() => leadership.isOver || leadership.committed >= barrier, limit);
+    if (leadership.committed < barrier) {
+      throw new KvError(
+        'KV_UNCERTAIN',
+        `the change to [${voters}] has not reached a quorum and may still commit; see status()`,
+      );
+    }
+    // Until the new voter counts in elections, the cluster tolerates one failure less.
+    const admission = node.limit(limit.signal, node.settings.silenceMs);
+    while (added !== undefined && !node.isPast(admission)) {
+      const reply = await node.ask(added, ['probe']);
+      if (reply[0] === 'report' && reply[1].voting) return;
+      await node.pause(tickMs / 8, admission);
+    }
+  }
+
+  /** Becomes the leader under a lock, or returns undefined if the lock should go to another node. */
+  async #acquire(token: number, forever: Limit): Promise<Leadership | undefined> {
+    const node = this.#node;
+    const { tickMs, silenceMs } = node.settings;
+    let patience = node.limit(forever.signal, 0);
+    for (;;) {
+      await node.waiters.until(() => !node.isCampaigning, forever);
+      const { leadership } = node;
+      if (leadership && leadership.token > token) return undefined;
+      if (leadership?.tenure === 'appointed')
+        return Object.assign(leadership, { tenure: 'lock', token });
+      const reports = await this.#election.probe(forever);
+      const all = [...reports.values()];
+      // This lock has expired, and its successor leads.
+      if (all.some((report) => report.token > token)) return undefined;
+      // The holder stands by while the target of a handover leads, rather than undo the handover.
+      const latest = Math.max(...all.map(({ promised }) => promised));
+      if (all.some(({ role, promised }) => role === 'appointed' && promised === latest)) {
+        patience = node.limit(forever.signal, silenceMs);
+      } else if (node.isPast(patience)) return this.#campaignUnder(token, reports, forever.signal);
+      await node.pause(tickMs, forever);
+    }
+  }
+
+  async #campaignUnder(token: number, reports: Reports, signal: AbortSignal | undefined) {
+    const node = this.#node;
+    const limit = node.limit(signal);
+    const candidacy = { tenure: 'lock', token, force: false } as const;
+    try {
+      return await this.#exclusively(limit, () =>
+        this.#win(candidacy, limit, reports, node.limit(signal, node.settings.silenceMs)),
+      );
+    } catch (error) {
+      if (!hasCode(error, 'KV_UNAVAILABLE') && !hasCode(error, 'KV_REJECTED')) throw error;
+      node.fail(error);
+      return undefined;
+    }
+  }
+
+  /** Campaigns repeatedly. No attempt begins after `retries` has expired. */
+  async #win(
+    candidacy: Candidacy,
+    limit: Limit,
+    probed?: Reports,
+    retries = limit,
+  ): Promise<Leadership> {
+    const node = this.#node;
+    const { tickMs, random } = node.settings;
+    for (let reports = probed; ; reports = undefined) {
+      try {
+        reports ??= await this.#election.probe(limit, candidacy.force);
+        return await this.#election.campaign(reports, candidacy, limit);
+      } catch (error) {
+        if (!hasCode(error, 'KV_UNAVAILABLE')) throw error;
+        await node.pause(tickMs * random(), retries);
+        if (node.isPast(retries)) throw error;
+      }
+    }
+  }
+
+  async #leading(call: string, limit: Limit): Promise<Leadership> {
+    const node = this.#node;
+    await node.waiters.until(() => node.leadership?.isServing ?? true, limit);
+    if (node.leadership?.isServing) return node.leadership;
+    throw node.unavailable(
+      `${call} must be called on the leader, which is ${node.leader ?? 'unknown'}`,
+    );
+  }
+
+  /** Runs one promotion or handover at a time. */
+  async #exclusively<T>(limit: Limit, work: () => Promise<T>): Promise<T> {
+    const node = this.#node;
+    node.check();
+    limit.signal?.throwIfAborted();
+    while (node.isCampaigning) {
+      if (!(await node.waiters.until(() => !node.isCampaigning, limit))) {
+        throw node.unavailable('another promotion or handover is in progress');
+      }
+    }
+    node.isCampaigning = true;
+    try {
+      return await work();
+    } finally {
+      node.isCampaigning = false;
+      node.waiters.wake();
+    }
+  }
+}
+
+export function hasCode(error: unknown, code: KvError['code']): boolean {
+  return error instanceof KvError && error.code === code;
+}

@@ -1,0 +1,142 @@
+/**
+ * Decides whose entries this node accepts, and lets followers attach to a leader.
+ *
+ * A node accepts entries only from a leader to which it has attached. A voter without a record of its
+ * votes may have lost its disk, and with it a promise. A candidate promises its epoch before it asks
+ * others, so the leader admits such a voter only after every other voter has reported no later epoch.
+ * The voter counts in elections again once it holds the log as it was at that moment.
+ */
+import type { NodeId } from '@ds/transport';
+import type { Reply } from './messages.ts';
+import type { LocalNode } from './node.ts';
+
+const MAX_FEEDS = 256;
+
+export class Follower {
+  /** The node from which a candidate is pulling the most recent log. */
+  source: NodeId | undefined;
+  readonly #node: LocalNode;
+  readonly #attaching = new Map<NodeId, Promise<void>>();
+  #admission: { epoch: number; position: number } | undefined;
+
+  constructor(node: LocalNode) {
+    this.#node = node;
+  }
+
+  /** The fence of log shipping. */
+  accepts(from: NodeId, epoch: number): boolean | Promise<boolean> {
+    const node = this.#node;
+    const isKnown = () => epoch === node.promised && (from === node.leader || from === this.source);
+    if (epoch < node.promised || isKnown()) return isKnown();
+    return this.attach(from).then(isKnown);
+  }
+
+  /** Whether no leader or candidate has been heard for several heartbeats. */
+  get isOrphaned(): boolean {
+    const { settings, heardAt } = this.#node;
+    return settings.clock.monotonic() - heardAt > 3 * settings.tickMs;
+  }
+
+  /** Looks for the leader, or asks it for admission as a voter. */
+  tick(): void {
+    const { settings, leader, configuration } = this.#node;
+    if (leader !== undefined && !this.isOrphaned) {
+      if (this.#needsAdmission()) void this.attach(leader);
+      return;
+    }
+    const known = new Set([...configuration.voters, ...settings.replicas, leader ?? settings.self]);
+    for (const id of known) void this.attach(id, true);
+  }
+
+  /** Called when the log has changed. */
+  progress(): void {
+    const node = this.#node;
+    const { log, leader } = node;
+    if (node.voting) return;
+    const admission = this.#admission;
+    if (
+      admission &&
+      log.ready &&
+      log.last.epoch >= admission.epoch &&
+      log.durable >= admission.position
+    ) {
+      node.promise(node.promised, true).catch((error) => node.fail(error));
+    } else if (
+      leader !== undefined &&
+      log.metaPosition === log.last.position &&
+      this.#needsAdmission()
+    ) {
+      void this.attach(leader);
+    }
+  }
+
+  /** Follows `peer` if it is the leader of a current epoch. Never rejects. */
+  attach(peer: NodeId, followsHint = false): Promise<void> {
+    const node = this.#node;
+    if (peer === node.settings.self) return Promise.resolve();
+    const attaching =
+      this.#attaching.get(peer) ??
+      this.#attach(peer, followsHint)
+        .catch((error) => node.fail(error))
+        .finally(() => this.#attaching.delete(peer));
+    this.#attaching.set(peer, attaching);
+    return attaching;
+  }
+
+  /** The leader's side of `attach`. */
+  async admit(from: NodeId, promised: number, voting: boolean): Promise<Reply> {
+    const node = this.#node;
+    const { leadership, log } = node;
+    const decline = (reason: string): Reply => ['declined', reason, node.leader ?? null];
+    if (leadership && promised > leadership.epoch) leadership.fenced(from, promised);
+    if (leadership === undefined || leadership.isOver) return decline('not the leader');
+    const isVoter = leadership.voters.includes(from);
+    const isUnknownVoter = isVoter && !voting;
+    if (isUnknownVoter && !(await this.isLatestEpoch(leadership.epoch, from))) {
+      return decline('a voter on an empty store is admitted when all other voters are reachable');
+    }
+    if (leadership.isOver) return decline('not the leader');
+    if (!leadership.feeds.has(from) && leadership.feeds.size >= MAX_FEEDS) {
+      return ['rejected', `the leader feeds ${MAX_FEEDS} replicas; stop one before adding ${from}`];
+    }
+    leadership.feed(from);
+    return ['attached', leadership.epoch, isUnknownVoter ? log.last.position : 0];
+  }
+
+  /** Whether no voter except `excluded` has promised an epoch after `epoch`. */
+  async isLatestEpoch(epoch: number, excluded: NodeId): Promise<boolean> {
+    const node = this.#node;
+    const others = node.configuration.voters.filter(
+      (id) => id !== excluded && id !== node.settings.self,
+    );
+    const replies = await Promise.all(others.map((id) => node.ask(id, ['probe'])));
+    return replies.every((reply) => reply[0] === 'report' && reply[1].promised <= epoch);
+  }
+
+  #needsAdmission(): boolean {
+    const { voting, configuration, settings, promised, hasData } = this.#node;
+    if (voting || !hasData || this.#admission?.epoch === promised) return false;
+    return configuration.voters.includes(settings.self);
+  }
+
+  async #attach(peer: NodeId, followsHint: boolean): Promise<void> {
+    const node = this.#node;
+    const reply = await node.ask(
+      peer,
+      ['attach', node.promised, node.voting],
+      2 * node.settings.silenceMs,
+    );
+    if (reply[0] === 'declined') {
+      if (node.leader === peer && reply[1] === 'not the leader') node.setLeader(undefined);
+      if (followsHint && reply[2] !== null && reply[2] !== peer) void this.attach(reply[2]);
+    }
+    if (reply[0] !== 'attached') return;
+    const [, epoch, position] = reply;
+    await node.promise(epoch);
+    if (node.promised !== epoch || node.leadership) return;
+    node.setLeader(peer);
+    if (position === 0 || this.#admission?.epoch === epoch) return;
+    this.#admission = { epoch, position };
+    this.progress();
+  }
+}

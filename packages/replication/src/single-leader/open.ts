@@ -1,0 +1,198 @@
+/** A single-leader store: connects the roles of a node to its log and to the ports. */
+import type { Timer } from '@ds/clock';
+import {
+  argument,
+  checkOptions,
+  flag,
+  integer,
+  object,
+  signal as signalKind,
+  word,
+} from '@ds/internal';
+import { createKv, type Guarantees, KvError } from '@ds/kv';
+import type { NodeId } from '@ds/transport';
+import { type ChangesOptions, followChanges } from '../log/capture.ts';
+import { limitsOf } from '../log/limits.ts';
+import { openReplicaLog } from '../log/replica-log.ts';
+import { Shipping } from '../log/shipping.ts';
+import type {
+  LeaderLock,
+  LostWrite,
+  OperationOptions,
+  PromoteOptions,
+  SingleLeader,
+  SingleLeaderOptions,
+  SingleLeaderStatus,
+} from './api.ts';
+import { Calls } from './calls.ts';
+import { Election } from './election.ts';
+import { Failover } from './failover.ts';
+import { Follower } from './follower.ts';
+import { decodeCommand, type Reply, type Request } from './messages.ts';
+import { LocalNode } from './node.ts';
+import { checkVoters, settingsOf } from './options.ts';
+
+/** Leaves room for the epochs that follow a token. */
+const MAX_TOKEN = 2 ** 52;
+const SIGNAL = { signal: signalKind };
+
+/** Opens this node's replica. Resolves without waiting for peers; calls wait for them instead. */
+export async function openSingleLeader(options: SingleLeaderOptions): Promise<SingleLeader> {
+  const settings = settingsOf(options);
+  const { cluster, transport, store, clock, random, name, maxLogBytes, quorums, tickMs } = settings;
+  const log = await openReplicaLog({
+    store,
+    cluster,
+    kind: 'single-leader',
+    clock,
+    random,
+    maxLogBytes,
+  });
+  let node: LocalNode;
+  let limits: ReturnType<typeof limitsOf>;
+  try {
+    limits = limitsOf(transport, log);
+    node = new LocalNode(settings, log);
+  } catch (error) {
+    await log.close();
+    throw error;
+  }
+  const follower = new Follower(node);
+  const shipping = new Shipping({
+    ...{ log, transport, cluster, clock, random, name },
+    heartbeatIntervalMs: tickMs,
+    timeoutMs: settings.silenceMs,
+    accepts: (from, epoch) => follower.accepts(from, epoch),
+    epoch: () => node.promised,
+    onReceive() {
+      node.heardAt = clock.monotonic();
+    },
+  });
+  const election = new Election(node, shipping, follower);
+  const failover = new Failover(node, election);
+  const calls = new Calls(node);
+
+  node.requests.serve(async (from: NodeId, request: Request): Promise<Reply> => {
+    node.check();
+    const objection = node.objection(from, request);
+    if (objection !== undefined) return ['rejected', objection];
+    const command = decodeCommand(request[4]);
+    switch (command[0]) {
+      case 'probe':
+        return ['report', node.report()];
+      case 'prepare':
+        return election.prepare(from, command[1], command[2]);
+      case 'pull':
+        return election.serveLog(from, command[1]);
+      case 'attach':
+        return follower.admit(from, command[1], command[2]);
+      case 'take-over':
+        return failover.takeOver(command[1], command[2]);
+    }
+  });
+
+  const stopListening = log.onChange(() => {
+    if (log.failure) node.leadership?.stepDown(log.failure.message);
+    else if (node.leadership) node.leadership.advance();
+    else follower.progress();
+    node.waiters.wake();
+  });
+  let timer: Timer | undefined;
+  const tick = (): void => {
+    if (log.failure || node.requests.isClosed()) return;
+    timer = clock.setTimer(tickMs, tick);
+    if (node.leadership) node.leadership.tick();
+    else if (!node.isCampaigning) {
+      follower.tick();
+      if (follower.isOrphaned) void failover.resume();
+    }
+  };
+  timer = clock.setTimer(0, tick);
+
+  const isAsynchronous = quorums.mode === 'asynchronous';
+  const guarantees: Guarantees = {
+    reads: isAsynchronous ? ['session', 'stale'] : ['linearizable', 'session', 'stale'],
+    acks: isAsynchronous ? ['one'] : ['quorum', 'all'],
+    ...{ atomic: 'store', conflicts: 'none', conditions: true, watch: true },
+    ...limits,
+  };
+  const kv = createKv({
+    guarantees,
+    ...calls.backend(true),
+    watch: (prefix, signal) => log.watch(prefix, signal),
+    async close() {
+      node.closing.abort(new KvError('KV_CLOSED', 'the store is closed'));
+      timer?.cancel();
+      stopListening();
+      node.leadership?.stepDown('the store was closed');
+      node.waiters.close();
+      node.requests.close();
+      calls.forwarding.close();
+      shipping.close();
+      await log.close();
+    },
+  });
+  const limitOf = (call: string, given: OperationOptions = {}) =>
+    node.limit(checkOptions(call, given, SIGNAL).signal);
+
+  return Object.assign(kv, {
+    async promote(given: PromoteOptions = {}) {
+      const { force = false, signal } = checkOptions('promote', given, { ...SIGNAL, force: flag });
+      await failover.promote(force, node.limit(signal));
+    },
+    async lead(lock: LeaderLock) {
+      argument('lead: the lock', lock, object<LeaderLock>('a lock, { token, signal }'));
+      const token = argument('lead: token', lock.token, integer(1, MAX_TOKEN));
+      await failover.lead({ token, signal: argument('lead: signal', lock.signal, signalKind) });
+    },
+    async handOver(target: NodeId, given?: OperationOptions) {
+      await failover.handOver(
+        argument('handOver: the node', target, word(256)),
+        limitOf('handOver', given),
+      );
+    },
+    async setReplicas(nodes: readonly NodeId[], given?: OperationOptions) {
+      const voters = checkVoters(
+        'setReplicas: the nodes',
+        nodes,
+        Math.min(quorums.writeQuorum ?? 1, node.configuration.voters.length),
+      );
+      await failover.setReplicas(voters, limitOf('setReplicas', given));
+    },
+    async *lostWrites(given?: OperationOptions): AsyncGenerator<LostWrite> {
+      const { signal } = limitOf('lostWrites', given);
+      for (let after: LostWrite | undefined; ; ) {
+        node.check();
+        signal?.throwIfAborted();
+        const page = log.lostWrites({ after });
+        if (page.length === 0) return;
+        after = { ...page.at(-1)! };
+        yield* page;
+      }
+    },
+    async clearLostWrites() {
+      node.check();
+      await log.clearLostWrites();
+    },
+    changes: (given?: ChangesOptions) => followChanges(log, given, node.closing.signal),
+    status: () => statusOf(node, shipping),
+  });
+}
+
+function statusOf(node: LocalNode, shipping: Shipping): SingleLeaderStatus {
+  const { log, leadership, leader, voting } = node;
+  const replicas = [...node.configuration.voters];
+  let role: SingleLeaderStatus['role'] = node.hasData ? 'follower' : 'bootstrapping';
+  if (leadership || node.isCampaigning) role = leadership?.isServing ? 'leader' : 'candidate';
+  const feeds = [...(leadership?.feeds.values() ?? [])];
+  return {
+    ...{ role, leader, replicas },
+    epoch: node.promised,
+    position: log.last.position,
+    committed: log.committed,
+    voting: voting && replicas.includes(node.settings.self),
+    followers: feeds.map(({ peer, state, lag, error }) => ({ id: peer, state, lag, error })),
+    lostWrites: log.lostCount,
+    error: log.failure ?? node.error ?? shipping.error,
+  };
+}
