@@ -45,6 +45,10 @@ export interface Bench {
   readonly settings?: Readonly<Record<string, string>>;
   /** The part that `--syncs` counts. @default the entire program, without a row */
   readonly syncs?: SyncedPart;
+  /** @default 5 */
+  readonly rounds?: number;
+  /** Rows that take too long to repeat, measured after the rounds. `--rows` selects by `name`. */
+  readonly once?: { readonly name: string; measure(context: RunContext): Promise<Row[]> };
   /** Flags that select an alternative mode, whose result is printed. */
   readonly instead?: Readonly<Record<string, (context: RunContext) => Promise<object>>>;
 }

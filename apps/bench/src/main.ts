@@ -17,9 +17,9 @@ if (name === undefined || name.startsWith('-')) {
 }
 const folder = fileURLToPath(new URL(name, import.meta.url));
 const { bench } = (await import(`${folder}/index.js`)) as { bench: Bench };
-const { rounds, syncs, json, flags, settings, peers, rows } = parse(bench);
+const { rounds, syncs, json, flags, settings, peers, rows: rowPrefixes } = parse(bench);
 // The programs inherit it; see runContender.
-process.env.DS_BENCH_ROWS = rows;
+process.env.DS_BENCH_ROWS = rowPrefixes;
 const progress = (text: string): void => console.error(`… ${text}`);
 
 const other = Object.entries(bench.instead ?? {}).find(([flag]) => flags.has(flag));
@@ -43,7 +43,7 @@ function parse({ settings = {}, instead = {}, peers }: Bench): {
   const { values } = understood({
     args,
     options: {
-      rounds: { type: 'string', default: String(DEFAULT_ROUNDS) },
+      rounds: { type: 'string', default: String(bench.rounds ?? DEFAULT_ROUNDS) },
       peers: { type: 'string', default: peers.join() },
       rows: { type: 'string', default: '' },
       syncs: { type: 'boolean', default: false },
@@ -101,6 +101,10 @@ async function measure(): Promise<Result> {
   });
   const counts = syncs ? await syncsOf(given) : undefined;
   const rows = compare(bench, reports);
+  const { once } = bench;
+  if (once && rowPrefixes.split(',').some((prefix) => once.name.startsWith(prefix))) {
+    rows.push(...(await once.measure({ folder, settings, progress })));
+  }
   return {
     package: bench.package,
     date: new Date().toISOString(),

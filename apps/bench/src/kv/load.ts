@@ -7,7 +7,7 @@ import { KEYS, keyName } from '../kv-store/store.ts';
 export const RAFT = 'Raft, put, 64 clients';
 export const LEADERLESS = 'leaderless W=R=2, put, 64 clients';
 
-const CLIENTS = 64;
+export const CLIENTS = 64;
 const WARM_UP_MS = 2_500;
 const DURATION_MS = 2_000;
 
@@ -22,15 +22,22 @@ export interface Client {
 }
 
 export interface Subject {
-  readonly servers: Servers;
+  readonly servers: Pick<Servers, 'cpuUs' | 'check' | 'stop'>;
   connect(client: number): Client | Promise<Client>;
 }
 
-/** Measures the subjects of the selected rows, one after the other, and prints the report. */
+type Subjects = Readonly<Record<string, () => Promise<Subject>>>;
+
+/** Measures the subjects and prints the report. */
 export async function report(
   about: Omit<RoundReport, 'figures'>,
-  subjects: Readonly<Record<string, () => Promise<Subject>>>,
+  subjects: Subjects,
 ): Promise<void> {
+  console.log(JSON.stringify({ ...about, figures: await measure(subjects) } satisfies RoundReport));
+}
+
+/** Measures the subjects of the selected rows, one after the other. */
+export async function measure(subjects: Subjects): Promise<Record<string, number>> {
   const figures: Record<string, number> = {};
   const prefixes = (process.env.DS_BENCH_ROWS ?? '').split(',');
   for (const [name, start] of Object.entries(subjects)) {
@@ -48,12 +55,12 @@ export async function report(
       await servers.stop();
     }
   }
-  console.log(JSON.stringify({ ...about, figures } satisfies RoundReport));
+  return figures;
 }
 
 async function run(
   name: string,
-  servers: Servers,
+  servers: Subject['servers'],
   clients: readonly Client[],
   durationMs: number,
 ): Promise<Record<string, number>> {

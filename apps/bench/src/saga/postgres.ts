@@ -15,18 +15,22 @@ interface User {
   readonly gid?: number;
 }
 
-export async function startPostgres(folder: string): Promise<Postgres> {
+/** @param primary the folder of a running server, of which this one becomes a standby */
+export async function startPostgres(folder: string, primary?: string): Promise<Postgres> {
   const programs = findPrograms();
   if (programs === undefined) throw new Error('no PostgreSQL here: install one, with its initdb');
   const data = join(folder, 'data');
-  mkdirSync(data);
+  mkdirSync(data, { mode: 0o700 });
   // It refuses to run as root.
   const user: User = process.getuid?.() === 0 ? userNamed('postgres') : {};
   if (user.uid !== undefined && user.gid !== undefined) {
     for (const path of [folder, data]) chownSync(path, user.uid, user.gid);
   }
-  const initdb = join(programs, 'initdb');
-  execFileSync(initdb, ['-D', data, '-U', 'postgres', '--auth=trust'], {
+  const [create, ...how] =
+    primary === undefined
+      ? (['initdb', '--auth=trust'] as const)
+      : (['pg_basebackup', '-h', primary, '--write-recovery-conf', '--checkpoint=fast'] as const);
+  execFileSync(join(programs, create), ['-D', data, '-U', 'postgres', ...how], {
     ...user,
     stdio: 'ignore',
   });
@@ -52,7 +56,8 @@ export async function startPostgres(folder: string): Promise<Postgres> {
 /** The server notes its state in a file of its own. */
 function isReady(data: string): boolean {
   const file = join(data, 'postmaster.pid');
-  return existsSync(file) && readFileSync(file, 'utf8').split('\n')[7]?.trim() === 'ready';
+  const state = existsSync(file) && readFileSync(file, 'utf8').split('\n')[7]?.trim();
+  return state === 'ready' || state === 'standby';
 }
 
 /** The directory of initdb, if PostgreSQL is installed. Debian keeps it off the PATH. */
