@@ -68,7 +68,8 @@ export function findPrograms(): string | undefined {
     ...(process.env.PATH ?? '').split(delimiter),
     ...versions.map((version) => join(debian, version, 'bin')),
   ];
-  return folders.find((folder) => existsSync(join(folder, 'initdb')));
+  const required = ['initdb', 'pg_basebackup'];
+  return folders.find((folder) => required.every((name) => existsSync(join(folder, name))));
 }
 
 function userNamed(name: string): User {
