@@ -1,10 +1,12 @@
 /** `npm run planted -- replication [--scenario TOPOLOGY]`: are the planted bugs caught? */
 import type { CaughtBug, SoakOptions } from '@ds/sim';
+import { MULTI_LEADER } from './multi-leader/plants.ts';
 import { findBug, type Mutants } from './mutants.ts';
 import { LEADERLESS } from './simulation/plants.ts';
 
 const TOPOLOGIES: Readonly<Record<string, Mutants>> = {
   leaderless: LEADERLESS,
+  'multi-leader': MULTI_LEADER,
 };
 
 export const scenarios: readonly string[] = Object.keys(TOPOLOGIES);

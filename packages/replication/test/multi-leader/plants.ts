@@ -1,0 +1,115 @@
+/** The planted bugs of the multi-leader store. */
+import { Bookmark } from '@ds/kv';
+import type { Change } from '../../src/multi-leader/causality.ts';
+import { BlockWriter } from '../../src/multi-leader/format.ts';
+import { Links } from '../../src/multi-leader/links.ts';
+import { Replica } from '../../src/multi-leader/replica.ts';
+import { Transaction } from '../../src/multi-leader/transaction.ts';
+import { type Mutants, type Plant, replacing } from '../mutants.ts';
+import { runMultiLeader } from './scenario.ts';
+import { SCHEDULES } from './scripted-faults.ts';
+
+type Add = Transaction['add'];
+
+/** Replaces the way in which a leader applies the changes of other writers. */
+function receiving(mutate: (add: Add, ...args: Parameters<Add>) => void): Plant {
+  return replacing(
+    Replica,
+    'write',
+    (sound) =>
+      function <T>(this: Replica, run: (transaction: Transaction) => T) {
+        return (sound<T>).call(this, (transaction) => {
+          const add = Transaction.prototype.add.bind(transaction);
+          transaction.add = (change, check) =>
+            change.writer === this.writer ? add(change, check) : mutate(add, change, check);
+          return run(transaction);
+        });
+      },
+  );
+}
+
+function withoutEffect(change: Change): Change {
+  return { ...change, value: undefined, replaces: [] };
+}
+
+const PLANTS: Readonly<Record<string, Plant>> = {
+  'a write is acknowledged before its sync': replacing(
+    Replica,
+    'commit',
+    (sound) =>
+      function (this: Replica, ...args) {
+        const { store } = this.settings;
+        store.write = (batch) => Object.getPrototypeOf(store).write.call(store, batch);
+        return sound.apply(this, args);
+      },
+  ),
+  'the checkpoint is stored before the data': replacing(
+    Replica,
+    'commit',
+    (sound) =>
+      async function (this: Replica, updates, batch, next) {
+        await sound.call(this, [], batch, next);
+        await sound.call(this, updates, [], next);
+      },
+  ),
+  'a leader passes on an effect without its cause': receiving((add, change, check) => {
+    const restore = replacing(BlockWriter, 'add', () => () => {})();
+    try {
+      add(change, check);
+    } finally {
+      restore();
+    }
+  }),
+  'a delete is not replicated': receiving((add, change, check) =>
+    add(change.value === undefined ? withoutEffect(change) : change, check),
+  ),
+  'a replicated put keeps the values that it replaces': receiving((add, change, check) =>
+    add(change.value === undefined ? change : { ...change, replaces: [] }, check),
+  ),
+  'a refused change is skipped': receiving((add, change, check) => {
+    try {
+      add(change, check);
+    } catch {
+      add(withoutEffect(change), check);
+    }
+  }),
+  'a snapshot does not remove deleted keys': replacing(
+    Replica,
+    'commit',
+    (sound) =>
+      function (this: Replica, updates, batch, next) {
+        const kept = updates.filter(({ values }) => !next.installing || values.length > 0);
+        return sound.call(this, kept, batch, next);
+      },
+  ),
+  'a trimmed log is served as if it were complete': replacing(
+    Transaction,
+    'finish',
+    (sound) =>
+      function (this: Transaction, metadata) {
+        const [batch, next] = sound.call(this, metadata);
+        return [batch, { ...next, floor: metadata.floor }];
+      },
+  ),
+  'a remote write always defeats a local one': replacing(
+    Replica,
+    'entry',
+    (sound) =>
+      function (this: Replica, key, values) {
+        const isOurs = (writer: number): boolean =>
+          this.vector.get(writer)?.replica === this.metadata.replica;
+        const sorted = [...values].sort((a, b) => +isOurs(b.writer) - +isOurs(a.writer));
+        return sound.call(this, key, this.resolution.kind === 'last-wins' ? sorted : values);
+      },
+  ),
+  'a leader leaves before it has handed over': replacing(Links, 'deliver', () => async () => true),
+  'a bookmark is ignored': replacing(Bookmark, 'positions', () => () => new Map()),
+};
+
+export const MULTI_LEADER: Mutants = {
+  plants: PLANTS,
+  scripted: Object.values(SCHEDULES).map(
+    (schedule) => async () => (await schedule()).world.counts(),
+  ),
+  simulate: runMultiLeader,
+};
