@@ -98,7 +98,7 @@ export interface SingleLeader extends Kv, ChangeSource {
   promote(options?: PromoteOptions): Promise<void>;
   /**
    * Leads while `lock` is held. Resolves when the lock is lost, and when this node is deposed or
-   * cannot win, so that the caller releases the lock. Never forces.
+   * cannot win, so that the caller releases the lock and acquires it again. Never forces.
    */
   lead(lock: LeaderLock): Promise<void>;
   /** On the leader: stops writes, waits until `node` has them all, and makes it the leader. */

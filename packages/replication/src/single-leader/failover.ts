@@ -49,7 +49,7 @@ export class Failover {
       const reports = await this.#election.probe(limit);
       if (node.isCampaigning || node.leadership || node.promised !== promised) return;
       if ([...reports.values()].some(({ role }) => role !== 'follower')) return;
-      if (quorums.mostRecent(reports)?.[1].resumes !== self && node.hasData) return;
+      if (quorums.mostRecent(reports)?.[1].resumes !== self) return;
       const candidacy = { tenure: 'manual', token: 0, force: false } as const;
       await this.#exclusively(limit, () => this.#election.campaign(reports, candidacy, limit));
     } catch (error) {
