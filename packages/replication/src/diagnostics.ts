@@ -18,6 +18,7 @@ type Event =
   | 'anti-entropy'
   | 'collect'
   | 'snapshot'
+  | 'chain-view'
   | 'capture-reset'
   | 'leader'
   | 'step-down'

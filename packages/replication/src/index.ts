@@ -1,4 +1,5 @@
 export type { Chain, ChainRole, ChainStatus } from './chain/chain.ts';
+export { openChain } from './chain/open.ts';
 export type { ChainOptions } from './chain/options.ts';
 export { crdtMerge } from './conflicts/crdt-merge.ts';
 export type { Conflicts, Merge } from './conflicts/resolution.ts';

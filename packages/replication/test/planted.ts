@@ -1,5 +1,6 @@
 /** `npm run planted -- replication [--scenario TOPOLOGY]`: are the planted bugs caught? */
 import type { CaughtBug, SoakOptions } from '@ds/sim';
+import { CHAIN } from './chain/plants.ts';
 import { MULTI_LEADER } from './multi-leader/plants.ts';
 import { findBug, type Mutants } from './mutants.ts';
 import { LEADERLESS } from './simulation/plants.ts';
@@ -7,6 +8,7 @@ import { LEADERLESS } from './simulation/plants.ts';
 const TOPOLOGIES: Readonly<Record<string, Mutants>> = {
   leaderless: LEADERLESS,
   'multi-leader': MULTI_LEADER,
+  chain: CHAIN,
 };
 
 export const scenarios: readonly string[] = Object.keys(TOPOLOGIES);

@@ -3,12 +3,14 @@
  * faults that it tolerates.
  */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
+import { runChain } from './chain/scenario.ts';
 import { runMultiLeader } from './multi-leader/scenario.ts';
 import { runLeaderless } from './simulation/scenario.ts';
 
 const TOPOLOGIES: Readonly<Record<string, (seed: number) => Promise<object>>> = {
   leaderless: runLeaderless,
   'multi-leader': runMultiLeader,
+  chain: runChain,
 };
 
 export const scenarios: readonly string[] = Object.keys(TOPOLOGIES);

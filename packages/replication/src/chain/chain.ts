@@ -1,6 +1,7 @@
 /** The public interface of a chain node. */
 import type { Kv } from '@ds/kv';
 import type { NodeId } from '@ds/transport';
+import type { ChangeSource } from '../log/capture.ts';
 
 /** The only node of a chain is its `'head'`. A node that has read no view yet is `'joining'`. */
 export type ChainRole = 'head' | 'middle' | 'tail' | 'joining' | 'removed';
@@ -27,8 +28,11 @@ export interface ChainStatus {
   readonly error: Error | undefined;
 }
 
-export interface Chain extends Kv {
-  /** Resolves when `id` has caught up and is a member. An abort ends the wait, not the change. */
+export interface Chain extends Kv, ChangeSource {
+  /**
+   * Resolves when `id` has caught up and is a member. An abort ends the wait, not the change.
+   * @throws {KvError} `KV_UNAVAILABLE` if `id` or the authority is silent for `timeoutMs`
+   */
   addNode(id: NodeId, options?: { readonly signal?: AbortSignal }): Promise<void>;
   /** Removes `id` until `addNode`, and resolves when its read lease has expired. */
   removeNode(id: NodeId, options?: { readonly signal?: AbortSignal }): Promise<void>;

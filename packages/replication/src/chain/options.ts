@@ -12,7 +12,7 @@ import {
   required,
   word,
 } from '@ds/internal';
-import { expectGuarantees, type Kv } from '@ds/kv';
+import { type Guarantees, type Kv, KvError } from '@ds/kv';
 import type { KeyValueStore } from '@ds/storage';
 import type { NodeId, Transport } from '@ds/transport';
 
@@ -77,7 +77,7 @@ const FIELDS: Fields<ChainOptions> = {
 export function settingsOf(options: ChainOptions): Settings {
   checkOptions('openChain', options, FIELDS);
   const { cluster, transport, store, authority, nodes, random = Math.random } = options;
-  const { leaseMs = 1000, failureTimeoutMs = 2 * leaseMs } = options;
+  const { timeoutMs = 10_000, leaseMs = 1000, failureTimeoutMs = 2 * leaseMs } = options;
   const { minNodes = Math.min(2, nodes.length) } = options;
   if (nodes.length === 0 || nodes.length > MAX_NODES || new Set(nodes).size < nodes.length) {
     throw new RangeError(`nodes must list 1 to ${MAX_NODES} distinct ids, got [${nodes}]`);
@@ -85,7 +85,12 @@ export function settingsOf(options: ChainOptions): Settings {
   if (minNodes > nodes.length) {
     throw new RangeError(`minNodes must be at most the ${nodes.length} nodes, got ${minNodes}`);
   }
-  expectGuarantees(authority, { reads: ['linearizable'], conditions: true });
+  const { reads, conditions } = (authority.guarantees ?? {}) as Partial<Guarantees>;
+  if (!(Array.isArray(reads) && reads.includes('linearizable') && conditions === true)) {
+    const message =
+      'the authority must offer linearizable reads and conditions; use Raft, etcd or PostgreSQL';
+    throw new KvError('KV_UNSUPPORTED', message);
+  }
   return {
     ...{ cluster, transport, store, authority, random, leaseMs, failureTimeoutMs, minNodes },
     self: transport.self,
@@ -93,9 +98,9 @@ export function settingsOf(options: ChainOptions): Settings {
     viewKey: options.viewKey ?? `ds.chain/${cluster}`,
     maxClockDrift: options.maxClockDrift ?? 0.01,
     maxLogBytes: options.maxLogBytes ?? 64 * 2 ** 20,
-    timeoutMs: options.timeoutMs ?? 10_000,
+    timeoutMs,
     name: options.name ?? 'ds.chain',
     clock: options.clock ?? systemClock,
-    tickMs: Math.min(leaseMs, failureTimeoutMs) / 4,
+    tickMs: Math.min(leaseMs, failureTimeoutMs, timeoutMs) / 4,
   };
 }

@@ -2,6 +2,7 @@ import { systemClock } from '@ds/clock';
 import { gCounter } from '@ds/crdt';
 import { sweepValidation } from '@ds/internal/sweep';
 import { openJournal } from '@ds/journal';
+import { openKv } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it } from 'vitest';
@@ -77,6 +78,22 @@ sweepValidation(exported, {
     methods: {
       promote: { args: () => [{ force: false, signal: new AbortController().signal }] },
       lead: { args: () => [{ token: 1, signal: AbortSignal.abort() }], anyKey: ['0'] },
+    },
+  },
+  openChain: {
+    args: async () => [
+      {
+        ...{ cluster: 'shop', transport: new MemoryNetwork().join('a'), store: new MemoryStore() },
+        ...{ authority: await openKv({ store: new MemoryStore() }), nodes: ['a'], viewKey: 'view' },
+        ...{ leaseMs: 1000, maxClockDrift: 0.01, failureTimeoutMs: 2000, minNodes: 1 },
+        ...{ maxLogBytes: 2 ** 20, timeoutMs: 40, name: 'carts', random: Math.random },
+      },
+    ],
+    anyKey: ['0.authority', '0.authority.guarantees'],
+    close: (kv: exported.Chain) => kv.close(),
+    methods: {
+      addNode: { args: () => ['a', { signal: new AbortController().signal }] },
+      removeNode: { args: () => ['b', { signal: new AbortController().signal }] },
     },
   },
   openLeaderless: {

@@ -1,0 +1,44 @@
+/**
+ * A node's read lease, and its wait for the leases of removed nodes.
+ *
+ * A lease runs from the start of a linearizable call to the authority, so it starts before any
+ * removal that the call did not see. The wait runs from the end of a call that saw the removal.
+ * If every monotonic clock runs at a rate within 1 ± drift, a lease lasts at most
+ * leaseMs / (1 - drift) of real time, and a wait of (1 + drift) times that outlasts it.
+ */
+import type { Clock } from '@ds/clock';
+import type { Settings } from './options.ts';
+import type { View } from './view.ts';
+
+export class Lease {
+  /** The longest that this node's lease lasts, in real time. */
+  readonly realMs: number;
+  readonly #settings: Settings;
+  readonly #clock: Clock;
+  #expiresAt = Number.NEGATIVE_INFINITY;
+  #revocation = { epoch: 0, endsAt: 0 };
+
+  constructor(settings: Settings) {
+    this.#settings = settings;
+    this.#clock = settings.clock;
+    this.realMs = settings.leaseMs / (1 - settings.maxClockDrift);
+  }
+
+  /** Records the view that a call begun at `startedAt` read or wrote. */
+  renew(view: View, startedAt: number): void {
+    const { leaseMs, maxClockDrift } = this.#settings;
+    this.#expiresAt = startedAt + leaseMs;
+    if (view.revokedAt === this.#revocation.epoch) return;
+    const endsAt = this.#clock.monotonic() + view.revokedMs * (1 + maxClockDrift);
+    this.#revocation = { epoch: view.revokedAt, endsAt };
+  }
+
+  isValid(): boolean {
+    return this.#clock.monotonic() < this.#expiresAt;
+  }
+
+  /** Whether the leases that the latest view revokes have expired. */
+  hasWaitedOut(): boolean {
+    return this.#clock.monotonic() >= this.#revocation.endsAt;
+  }
+}
