@@ -3,7 +3,7 @@ import { argument, checkOptions, orAborted, signal as signalKind, word } from '@
 import { createKv, KvError } from '@ds/kv';
 import type { NodeId } from '@ds/transport';
 import { type ChangesOptions, followChanges } from '../log/capture.ts';
-import { limitsOf } from '../log/limits.ts';
+import { checkMessageSize, limitsOf } from '../log/limits.ts';
 import { openReplicaLog } from '../log/replica-log.ts';
 import { Calls } from './calls.ts';
 import type { Chain, ChainStatus } from './chain.ts';
@@ -20,7 +20,7 @@ export async function openChain(options: ChainOptions): Promise<Chain> {
   const settings = settingsOf(options);
   const { store, transport, cluster, clock, random, maxLogBytes, minNodes, timeoutMs } = settings;
   // Rejects a transport with small messages before the store is modified.
-  limitsOf(transport, store);
+  checkMessageSize(transport);
   const log = await openReplicaLog({ store, cluster, kind: 'chain', clock, random, maxLogBytes });
   const node = new ChainNode(settings, log);
   const calls = new Calls(node);

@@ -1,12 +1,17 @@
 /** Size limits that keep every entry, snapshot chunk and forwarded call within one message. */
 import type { Guarantees } from '@ds/kv';
-import type { KeyValueStore } from '@ds/storage';
 import type { Transport } from '@ds/transport';
 import type { ReplicaLog } from './replica-log.ts';
 
 type Limits = Pick<Guarantees, 'maxKeyBytes' | 'maxBatchBytes' | 'maxBatchWrites'>;
 
 const MIN_MESSAGE_BYTES = 32 * 1024;
+
+export function checkMessageSize({ maxMessageBytes }: Pick<Transport, 'maxMessageBytes'>): void {
+  if (maxMessageBytes >= MIN_MESSAGE_BYTES) return;
+  const rule = `the transport's maxMessageBytes must be at least ${MIN_MESSAGE_BYTES}`;
+  throw new RangeError(`${rule}, got ${maxMessageBytes}`);
+}
 
 /** The target size of a batch of entries or a snapshot chunk. */
 export function payloadBytes(transport: Pick<Transport, 'maxMessageBytes'>): number {
@@ -19,21 +24,10 @@ export function payloadBytes(transport: Pick<Transport, 'maxMessageBytes'>): num
  */
 export function limitsOf(
   transport: Pick<Transport, 'maxMessageBytes'>,
-  source: Pick<ReplicaLog, 'limits'> | KeyValueStore,
+  { limits }: Pick<ReplicaLog, 'limits'>,
 ): Limits {
+  checkMessageSize(transport);
   const { maxMessageBytes } = transport;
-  if (maxMessageBytes < MIN_MESSAGE_BYTES) {
-    const rule = `the transport's maxMessageBytes must be at least ${MIN_MESSAGE_BYTES}`;
-    throw new RangeError(`${rule}, got ${maxMessageBytes}`);
-  }
-  const limits =
-    'limits' in source
-      ? source.limits
-      : {
-          maxKeyBytes: source.maxKeyBytes - 32,
-          maxBatchBytes: source.maxValueBytes / 4,
-          maxBatchWrites: 1000,
-        };
   return {
     maxKeyBytes: Math.min(limits.maxKeyBytes, Math.floor(maxMessageBytes / 32)),
     maxBatchBytes: Math.min(limits.maxBatchBytes, Math.floor(maxMessageBytes / 2)),
