@@ -1,6 +1,8 @@
+import { readFileSync } from 'node:fs';
 import { systemClock } from '@ds/clock';
 import { type Journal, JournalError, type JournalRecord, openJournal } from '@ds/journal';
-import { seededRandom } from '@ds/sim';
+import { type Kv, openKv } from '@ds/kv';
+import { type NodeEnvironment, seededRandom, World } from '@ds/sim';
 import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import {
@@ -8,19 +10,22 @@ import {
   type ChangeSource,
   captureChanges,
   decodeChange,
+  openChain,
+  openSingleLeader,
+  type SingleLeader,
 } from '../../src/index.ts';
 import { followChanges } from '../../src/log/capture.ts';
 import { openReplicaLog } from '../../src/log/stored-log.ts';
 
 const stream = 'changes/shop';
-const random = seededRandom(1, 'capture');
+const sharedRandom = seededRandom(1, 'capture');
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const text = (value: Uint8Array | undefined): string => (value ? `${Buffer.from(value)}` : '-');
 
 type Replica = Awaited<ReturnType<typeof openReplica>>;
 
 /** A log that the test leads, ships and commits itself. */
-async function openReplica(maxLogBytes?: number) {
+async function openReplica(maxLogBytes?: number, random = sharedRandom) {
   const settings = { cluster: 'shop', kind: 'test', clock: systemClock, random, maxLogBytes };
   const log = await openReplicaLog({ ...settings, store: new MemoryStore() });
   const closing = new AbortController();
@@ -97,7 +102,9 @@ async function capture(source: ChangeSource, journal: Journal, last: string): Pr
 }
 
 async function newJournal(): Promise<Journal> {
-  const journal = await openJournal({ store: new MemoryStore() });
+  // Simulated nodes call it too, and must not read the system time.
+  const clock = { ...systemClock, now: () => 0 };
+  const journal = await openJournal({ store: new MemoryStore(), clock });
   onTestFinished(() => journal.close());
   return journal;
 }
@@ -143,7 +150,7 @@ describe('changes', () => {
         break;
       }
       if (event?.type === 'current') break;
-      change(`k${Math.floor(random() * 35)}`, random() < 0.3 ? undefined : `${round}`);
+      change(`k${Math.floor(sharedRandom() * 35)}`, sharedRandom() < 0.3 ? undefined : `${round}`);
       await leader.commit();
     }
     expect(copy).toEqual(expected);
@@ -188,7 +195,7 @@ describe('captureChanges', () => {
     const expected = Array.from({ length: 40 }, (_, at) => `k=${at}`);
     for (const at of expected.keys()) {
       await leader.write('k', `${at}`);
-      if (random() < 0.5) await ship(leader, follower);
+      if (sharedRandom() < 0.5) await ship(leader, follower);
     }
     await captured(journal, 'k=39');
     await ship(leader, follower);
@@ -291,6 +298,25 @@ describe('captureChanges', () => {
     expect(await capture(leader, journal, 'entry:b=2')).toEqual([...first, ...second]);
   });
 
+  it('writes and continues the records of format 1', async () => {
+    const [leader, journal] = [await openReplica(64 * 1024, () => 0.5), await newJournal()];
+    leader.log.startEpoch(1);
+    await leader.write('a', '1');
+    await trim(leader);
+    await capture(leader, journal, 'current');
+    const binary = { type: 'put', key: bytes('b'), value: Uint8Array.of(0xff) } as const;
+    leader.log.append([binary, { type: 'delete', key: bytes('a') }], []);
+    await leader.write('end', '1');
+    await capture(leader, journal, 'end=1');
+    const records = (await recordsOf(journal)).map(({ type, data, metadata }) => ({
+      type,
+      data,
+      metadata,
+    }));
+    const golden = readFileSync(new URL('../golden/capture-v1.json', import.meta.url), 'utf8');
+    expect(records).toEqual(JSON.parse(golden));
+  });
+
   it('appends nothing to a stream of another store or of other records', async () => {
     const [leader, other, journal] = [await openLeader(), await openLeader(), await newJournal()];
     await Promise.all([leader.write('a', '1'), other.write('b', '2')]);
@@ -304,5 +330,92 @@ describe('captureChanges', () => {
       rejected,
     );
     expect(await journal.head(stream)).toBe(2);
+  });
+});
+
+describe('with a capturer on every node', () => {
+  const nodes = ['a', 'b', 'c'];
+  type Store = Kv & ChangeSource;
+
+  async function simulate(open: (environment: NodeEnvironment) => Promise<Store>) {
+    const world = new World({ seed: 1 });
+    const journal = await newJournal();
+    const failures: unknown[] = [];
+    onTestFinished(async () => {
+      for (const id of nodes) world.crash(id);
+      await world.close();
+      expect(failures).toEqual([]);
+    });
+    for (const id of nodes) {
+      world.addNode(id, async (environment) => {
+        const source = await open(environment);
+        captureChanges({ source, journal, stream }).catch((error) => failures.push(error));
+        return source;
+      });
+    }
+    await world.runFor(2_000);
+    const run = async (call: Promise<unknown>): Promise<void> => {
+      let isSettled = false;
+      void Promise.allSettled([call]).then(() => (isSettled = true));
+      await world.runUntil(() => isSettled, { withinMs: 30_000 });
+      await call;
+    };
+    const put = (id: string, key: string) => run(world.node<Store>(id).handle.put(key, '1'));
+    const events = async (): Promise<string[]> => {
+      await world.runFor(2_000);
+      return (await recordsOf(journal)).map(decodeChange).map(show);
+    };
+    return { world, run, put, events };
+  }
+
+  function settingsOf({ transport, clock, random }: NodeEnvironment) {
+    return { cluster: 'shop', transport, clock, random, store: new MemoryStore({ clock }) };
+  }
+
+  it('the stream survives the crash of a leader', async () => {
+    const { world, run, put, events } = await simulate((environment) =>
+      openSingleLeader({ ...settingsOf(environment), replicas: nodes, leader: 'a' }),
+    );
+    await put('a', 'before');
+    world.crash('a');
+    await run(world.node<SingleLeader>('b').handle.promote());
+    await put('b', 'after');
+    expect(await events()).toEqual(['before=1', 'after=1']);
+  });
+
+  it('the stream resets once after an asynchronous failover', async () => {
+    const { world, run, put, events } = await simulate((environment) =>
+      openSingleLeader({
+        ...settingsOf(environment),
+        replicas: nodes,
+        leader: 'a',
+        mode: 'asynchronous',
+      }),
+    );
+    await put('a', 'kept');
+    await world.runFor(500);
+    world.partition([['a'], ['b', 'c']]);
+    await put('a', 'lost');
+    expect(await events()).toEqual(['kept=1', 'lost=1']);
+    await run(world.node<SingleLeader>('b').handle.promote());
+    world.heal();
+    await world.runFor(2_000);
+    await put('b', 'after');
+    const listing = ['reset:diverged', 'entry:kept=1', 'current'];
+    expect(await events()).toEqual(['kept=1', 'lost=1', ...listing, 'after=1']);
+  });
+
+  it("the stream survives the crash of a chain's tail", async () => {
+    let authority: Promise<Kv> | undefined;
+    const { world, put, events } = await simulate(async (environment) => {
+      const { clock, random } = environment;
+      // The head starts first, and does not crash.
+      authority ??= openKv({ store: new MemoryStore({ clock }), clock, random });
+      return openChain({ ...settingsOf(environment), authority: await authority, nodes });
+    });
+    await put('a', 'before');
+    world.crash('c');
+    await put('a', 'after');
+    expect(await events()).toEqual(['before=1', 'after=1']);
   });
 });
