@@ -4,10 +4,8 @@ import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { serveKv } from '@ds/kv';
-import { openSingleLeader } from '@ds/replication';
-import { nodeFileSystem } from '@ds/storage/node';
-import { openLsmStore } from '@ds/storage-lsm';
-import { openClientListener, openWebSocketTransport } from '@ds/transport-ws';
+import { openClientListener } from '@ds/transport-ws';
+import { HOST, openReplica } from './replica.ts';
 
 export interface NodeSettings {
   readonly self: string;
@@ -27,34 +25,21 @@ export interface NodeStatus {
   readonly rssBytes: number;
 }
 
-const HOST = '127.0.0.1';
 const VALUE_BYTES = 1000;
 const BATCH = 500;
 
 const settings = JSON.parse(process.argv[2]!) as NodeSettings;
-const { self, folder, secret, peerPorts, port, megabytes } = settings;
-const transport = await openWebSocketTransport({
-  self,
-  listen: { host: HOST, port: peerPorts[self]! },
-  peers: Object.fromEntries(
-    Object.entries(peerPorts).map(([id, at]) => [id, `ws://${HOST}:${at}`]),
-  ),
-  key: new TextEncoder().encode(secret),
-});
-const store = await openLsmStore({ fileSystem: nodeFileSystem(), directory: join(folder, self) });
-const kv = await openSingleLeader({
-  ...{ cluster: 'bench', transport, store, timeoutMs: 60_000 },
-  ...{ replicas: ['n1', 'n2'], leader: 'n1', mode: 'synchronous' },
-});
+const { self, folder, secret, port, megabytes } = settings;
+const { kv } = await openReplica(settings);
 if (port !== undefined) {
-  while (kv.status().role !== 'leader') await setTimeout(20);
   let next = 0;
   const load = async (): Promise<void> => {
     while (next * VALUE_BYTES < megabytes * 1e6) {
+      // These keys sort after the clients' keys, so a copy must also replay the clients' writes.
       const data = randomBytes(BATCH * VALUE_BYTES);
       const writes = Array.from({ length: BATCH }, (_, i) => ({
         type: 'put' as const,
-        key: `data-${String(next++).padStart(9, '0')}`,
+        key: `row-${String(next++).padStart(9, '0')}`,
         value: data.subarray(i * VALUE_BYTES, (i + 1) * VALUE_BYTES),
       }));
       await kv.batch(writes);

@@ -8,7 +8,7 @@ import { measure, type Subject } from '../kv/load.ts';
 import { keyName, VALUE } from '../kv-store/store.ts';
 import { inFolder } from '../saga/load.ts';
 import { startPostgres } from '../saga/postgres.ts';
-import { SYNCHRONOUS } from './names.ts';
+import { EMBEDDED, SYNCHRONOUS } from './names.ts';
 
 interface Client {
   connect(): Promise<unknown>;
@@ -25,6 +25,7 @@ let version = 'unknown';
 
 await inFolder(async (folder) => {
   const figures = await measure({ [SYNCHRONOUS]: () => start(folder) });
+  if (SYNCHRONOUS in figures) figures[EMBEDDED] = figures[SYNCHRONOUS]!;
   const configuration = `one synchronous standby, otherwise defaults, a Unix socket, pg ${peerVersion('pg')}`;
   const report: RoundReport = { name: 'PostgreSQL', version, configuration, figures };
   console.log(JSON.stringify(report));

@@ -9,6 +9,7 @@ import { KEY_BYTES, type Subject } from '../kv/load.ts';
 import { type CommandLine, freePorts, Servers } from '../kv-store/servers.ts';
 import { VALUE } from '../kv-store/store.ts';
 import type { NodeSettings, NodeStatus } from './node.ts';
+import { openReplica } from './replica.ts';
 
 export interface Replicas extends Subject {
   status(id: string): NodeStatus | undefined;
@@ -53,5 +54,25 @@ export async function startReplicas(programs: string, megabytes = 0): Promise<Re
         close: () => kv.close().then(() => transport.close()),
       };
     },
+  };
+}
+
+/** The leader runs in this process, whose callers use it directly. The follower has its own. */
+export async function startEmbedded(programs: string): Promise<Subject> {
+  const servers = new Servers('replication');
+  const [n1, n2] = (await freePorts(2)) as [number, number];
+  const settings: NodeSettings = {
+    ...{ self: 'n2', folder: servers.folder, secret: randomUUID() },
+    ...{ peerPorts: { n1, n2 }, port: undefined, megabytes: 0 },
+  };
+  servers.start([[process.execPath, join(programs, 'node.js'), JSON.stringify(settings)]]);
+  const { kv, close } = await openReplica({ ...settings, self: 'n1' });
+  return {
+    servers: {
+      cpuUs: () => servers.cpuUs(),
+      check: () => servers.check(),
+      stop: () => close().then(() => servers.stop()),
+    },
+    connect: () => ({ put: (key) => kv.put(KEY_BYTES[key]!, VALUE), close: () => undefined }),
   };
 }

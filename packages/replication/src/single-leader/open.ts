@@ -91,11 +91,15 @@ export async function openSingleLeader(options: SingleLeaderOptions): Promise<Si
     }
   });
 
+  let { durable, committed } = log;
   const stopListening = log.onChange(() => {
     if (log.failure) node.leadership?.stepDown(log.failure.message);
     else if (node.leadership) node.leadership.advance();
     else follower.progress();
-    node.waiters.wake();
+    // A leader's own append settles no wait, and testing them all for each append is quadratic.
+    const hasAdvanced = log.durable !== durable || log.committed !== committed;
+    if (hasAdvanced || !node.leadership || log.failure) node.waiters.wake();
+    ({ durable, committed } = log);
   });
   let timer: Timer | undefined;
   const tick = (): void => {
