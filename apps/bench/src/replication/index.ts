@@ -6,7 +6,7 @@
 import type { Bench } from '../bench.ts';
 import { findPrograms } from '../saga/postgres.ts';
 import { measureCopy } from './copy.ts';
-import { SYNCHRONOUS } from './names.ts';
+import { EMBEDDED, SYNCHRONOUS } from './names.ts';
 
 export const bench: Bench = {
   package: 'replication',
@@ -19,6 +19,7 @@ export const bench: Bench = {
     { name: `${SYNCHRONOUS}: p99`, unit: 'ms', better: 'lower' },
     { name: `${SYNCHRONOUS}: server CPU`, unit: 'us', better: 'lower' },
     { name: `${SYNCHRONOUS}: client CPU`, unit: 'us', better: 'lower' },
+    { name: EMBEDDED, unit: '/s', better: 'higher' },
   ],
   once: { name: 'copy', measure: measureCopy },
 };
