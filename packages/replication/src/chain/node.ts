@@ -158,7 +158,7 @@ export class ChainNode {
   /** Reads the view and makes the changes that are due. Calls during a refresh repeat it. */
   async refresh(): Promise<void> {
     this.#isStale = true;
-    if (this.#isRefreshing) return;
+    if (this.#isRefreshing || this.log.failure) return;
     this.#isRefreshing = true;
     try {
       while (this.#isStale) {

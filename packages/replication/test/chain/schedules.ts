@@ -50,6 +50,14 @@ function readAfterWrite(cluster: SimulatedChain, id: string): Promise<string | u
   );
 }
 
+/** Repeats a write that was on its way to a failed head. */
+function retryAt(cluster: SimulatedChain, id: string) {
+  return (error: { code: string }): Promise<string> => {
+    assert.equal(error.code, 'KV_UNCERTAIN');
+    return cluster.node(id).put('k', 'new');
+  };
+}
+
 export const FAULTS: Readonly<Record<string, Schedule>> = {
   'a joining node serves no read before it has caught up': schedule(async (cluster, world) => {
     cluster.start('d');
@@ -120,6 +128,17 @@ export const FAULTS: Readonly<Record<string, Schedule>> = {
       assert.equal((await cluster.run(cluster.node('a').range())).entries.length, 21);
     },
     { maxLogBytes: 2_048 },
+  ),
+
+  'writes resume within 4 s of losing the head, with the default lease': schedule(
+    async (cluster, world) => {
+      const crashedAt = world.now;
+      world.crash('a');
+      await cluster.run(cluster.node('b').put('k', 'new').catch(retryAt(cluster, 'b')));
+      assert.ok(world.now - crashedAt < 4_000, `writes paused for ${world.now - crashedAt} ms`);
+      assert.equal(await read(cluster, 'c'), 'new');
+    },
+    { leaseMs: 1_000, timeoutMs: 10_000 },
   ),
 
   'a head restored from a backup does not roll the chain back': schedule(async (cluster) => {
