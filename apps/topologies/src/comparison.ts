@@ -10,10 +10,13 @@ export class Comparison {
   readonly results: Map<string, Result> = new Map();
   experiment: Experiment | undefined;
   narration = '';
+  readonly #rate: number;
   readonly #say: (line: string) => void;
 
-  constructor(topologies: readonly Topology[], say: (line: string) => void) {
+  /** @param rate requests per second to each node */
+  constructor(topologies: readonly Topology[], rate: number, say: (line: string) => void) {
     this.topologies = topologies;
+    this.#rate = rate;
     this.#say = say;
   }
 
@@ -40,7 +43,7 @@ export class Comparison {
     this.experiment = experiment;
     const interrupted = Promise.race([rejection(signal), rejection(experiment.supervisor.signal)]);
     const steps = async (): Promise<Result> => {
-      await experiment.open();
+      await experiment.open(this.#rate);
       await injectFaults(experiment);
       return experiment.finish();
     };

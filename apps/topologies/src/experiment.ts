@@ -25,12 +25,13 @@ export class Experiment {
     this.#narrate = narrate;
   }
 
-  async open(): Promise<void> {
+  /** @param rate requests per second to each node */
+  async open(rate: number): Promise<void> {
     this.#narrate('Starting three node processes');
     this.#declared = await this.supervisor.open();
     this.supervisor.signal.throwIfAborted();
     this.#startMs = performance.now();
-    this.workload.start();
+    this.workload.start(rate);
     this.#narrate('Shoppers edit shared carts through every node');
   }
 

@@ -14,13 +14,15 @@ import { TOPOLOGIES } from './topologies/index.ts';
 import { exitCodeOf, type Result } from './verdict.ts';
 
 const NAMES = TOPOLOGIES.map(({ name }) => name).join(', ');
-const OPTIONS = { topology: 'text' } as const;
+const OPTIONS = { topology: 'text', rate: [5, 200] } as const;
+const DEFAULT_RATE = 25;
 const HELP = `Runs the same shopping carts and the same faults on each replication topology.
 
 Usage: npm run demo -- topologies [options]
 
   --headless       print the table and exit: 0 only if every declared guarantee held
   --topology NAME  run only one of: ${NAMES}
+  --rate N         requests per second to each node (default: ${DEFAULT_RATE})
   --json           print the results as one JSON document, as the last line
   --port PORT      the page's port (default: a free one)
   --help           show this text
@@ -36,7 +38,7 @@ async function run(
     process.stderr.write(`${colors.red('The demo failed:')} ${problem}\n`);
     return 2;
   }
-  const comparison = new Comparison(topologies, say);
+  const comparison = new Comparison(topologies, options.rate ?? DEFAULT_RATE, say);
   const print = (results: readonly Result[]): void => {
     for (const line of summary(results)) say(line);
     if (options.json) process.stdout.write(`${JSON.stringify({ results })}\n`);

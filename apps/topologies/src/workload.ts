@@ -7,8 +7,6 @@
 import { type Operation, REQUEST_TIMEOUT_MS } from './history.ts';
 import type { Supervisor } from './supervisor.ts';
 
-/** Between two requests to the same node. */
-const INTERVAL_MS = 40;
 const CARTS = 12;
 /** Shoppers move on to new carts after this many requests, which bounds the size of a cart. */
 const REQUESTS_PER_GENERATION = 4_000;
@@ -32,7 +30,8 @@ export class Workload {
     return Array.from({ length: CARTS }, (_, index) => `cart/${first + index}`);
   }
 
-  start(): void {
+  /** @param rate requests per second to each node */
+  start(rate: number): void {
     let tick = 0;
     this.#timer = setInterval(() => {
       tick++;
@@ -41,7 +40,7 @@ export class Workload {
         const request = this.#request(node, isWrite).finally(() => this.#inFlight.delete(request));
         this.#inFlight.add(request);
       }
-    }, INTERVAL_MS);
+    }, 1_000 / rate);
   }
 
   /** Resolves when the requests in flight have finished. */

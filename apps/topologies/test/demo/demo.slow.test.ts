@@ -1,49 +1,77 @@
 /** The built demo with real processes: from the command line, and in Chromium. */
+import { readdirSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { BuiltDemo, requireChromium } from '@ds/demo/built';
 import { chromium } from 'playwright-core';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { PROGRAMS } from '../../programs.ts';
-import { TOPOLOGIES } from '../../src/topologies/index.ts';
 import type { Result } from '../../src/verdict.ts';
+import { measureFailover } from './failover.ts';
 
+/** From the file names, because importing the topologies would compile every package again. */
+const NAMES = readdirSync(new URL('../../src/topologies', import.meta.url))
+  .map((file) => basename(file, '.ts'))
+  .filter((name) => name !== 'index');
 const executablePath = requireChromium();
-const WITHIN = { timeout: 60_000, interval: 50 };
+/** The default of `openCluster`. */
+const LEASE_MS = 5_000;
+const WITHIN = { timeout: 60_000, interval: 100 };
+
+// The runs mostly wait on timers, so they all overlap.
+vi.setConfig({ maxConcurrency: NAMES.length + 3 });
 
 let built: BuiltDemo;
 beforeAll(async () => {
   const root = fileURLToPath(new URL('../..', import.meta.url));
-  built = await BuiltDemo.build({ root, programs: PROGRAMS });
+  built = await BuiltDemo.build({
+    root,
+    programs: { ...PROGRAMS, failover: 'test/demo/failover-node.ts' },
+  });
 });
 afterAll(() => built?.remove());
 
-// The runs mostly wait on timers, so they overlap. No assertion depends on their speed.
-it.concurrent.for(TOPOLOGIES.map(({ name }) => name))(
+it.concurrent.for(NAMES)(
   '%s keeps its guarantees under the scripted faults, and leaves no files',
   async (name, { onTestFinished }) => {
-    const demo = built.run(['--headless', '--json', '--topology', name]);
+    // A low rate saves CPU, but an isolated leader must get writes before its lease ends.
+    const rate = name === 'asynchronous' ? '25' : '10';
+    const demo = built.run(['--headless', '--json', '--topology', name, '--rate', rate]);
     onTestFinished(async () => void (await demo.close()));
     expect(await demo.exited, demo.output).toBe(0);
     const { results } = demo.result<{ results: Result[] }>();
     expect(results).toMatchObject([{ topology: name, violations: [], converged: true }]);
     expect(demo.output).toMatch(/kill -9.*partition.*is slow.*n4 joins.*Lost writes/s);
     if (name === 'last-write-wins') expect(results[0]!.lostWrites).toBeGreaterThan(0);
-    if (name === 'raft') expect(results[0]!.minorityAvailability ?? 0).toBe(0);
+    if (['raft', 'single-leader', 'chain'].includes(name)) {
+      expect(results[0]!.minorityAvailability ?? 0).toBe(0);
+    }
+    if (name === 'asynchronous') expect(results[0]!.listedLostWrites).toBeGreaterThan(0);
+    if (name === 'multi-leader') expect(results[0]!.conflicts).toBeGreaterThan(0);
     expect(demo.leftovers()).toEqual([]);
   },
 );
 
-it('rejects an unknown topology, and lists the known ones', async () => {
+it.concurrent("after kill -9 of a single leader, writes resume within the lock's lease plus 3 s", async ({
+  signal,
+}) => {
+  const failover = await measureFailover(join(built.directory, 'failover.js'), signal);
+  console.log(`failover with default settings: ${JSON.stringify(failover)}`);
+  expect(failover.earlierWrite).toBe('before');
+  expect(failover.pauseMs).toBeLessThan(LEASE_MS + 3_000);
+});
+
+it.concurrent('rejects an unknown topology, and lists the known ones', async () => {
   const demo = built.run(['--topology', 'ring']);
   expect(await demo.exited).toBe(2);
   await demo.close();
   expect(demo.output).toMatch(/must be one of single, raft, .*got 'ring'/);
 });
 
-it.skipIf(executablePath === undefined)(
+it.skipIf(executablePath === undefined).concurrent(
   'the page injects faults, shows their effect and measures the run',
-  async ({ onTestFinished }) => {
-    const demo = built.run([]);
+  async ({ expect, onTestFinished }) => {
+    const demo = built.run(['--rate', '10']);
     onTestFinished(async () => void (await demo.close()));
     const browser = await chromium.launch({
       executablePath: executablePath!,
