@@ -15,6 +15,7 @@ import {
   type WriteCall,
 } from '@ds/kv';
 import type { NodeId } from '@ds/transport';
+import { covers } from '../log/epochs.ts';
 import { Forwarding } from '../log/forwarding.ts';
 import { hasCode } from './failover.ts';
 import type { Leadership } from './leadership.ts';
@@ -83,6 +84,8 @@ export class Calls {
     const { bookmark, consistency } = call;
     if (consistency === 'linearizable') await this.confirm(leadership!, leadership!.start, limit);
     if (bookmark && consistency !== 'stale') await this.awaitBookmark(bookmark, limit);
+    // Throws for a lost write, which advancing the bookmark past the failover would conceal.
+    else if (bookmark) covers(log.summary(), bookmark);
     const result = local();
     if (bookmark) log.advanceBookmark(bookmark);
     return result;
