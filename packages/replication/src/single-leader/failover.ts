@@ -220,7 +220,12 @@ export class Failover {
       );
     } catch (error) {
       if (!hasCode(error, 'KV_UNAVAILABLE') && !hasCode(error, 'KV_REJECTED')) throw error;
-      node.fail(error);
+      // A recorded KV_REJECTED would fail this node's reads and writes, which a lost election must not.
+      if (!hasCode(node.error, 'KV_REJECTED')) {
+        node.fail(
+          hasCode(error, 'KV_REJECTED') ? node.unavailable((error as Error).message) : error,
+        );
+      }
       return undefined;
     }
   }
