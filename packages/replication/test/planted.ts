@@ -4,11 +4,13 @@ import { CHAIN } from './chain/plants.ts';
 import { MULTI_LEADER } from './multi-leader/plants.ts';
 import { findBug, type Mutants } from './mutants.ts';
 import { LEADERLESS } from './simulation/plants.ts';
+import { SINGLE_LEADER } from './single-leader/plants.ts';
 
 const TOPOLOGIES: Readonly<Record<string, Mutants>> = {
   leaderless: LEADERLESS,
   'multi-leader': MULTI_LEADER,
   chain: CHAIN,
+  'single-leader': SINGLE_LEADER,
 };
 
 export const scenarios: readonly string[] = Object.keys(TOPOLOGIES);

@@ -6,11 +6,13 @@ import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { runChain } from './chain/scenario.ts';
 import { runMultiLeader } from './multi-leader/scenario.ts';
 import { runLeaderless } from './simulation/scenario.ts';
+import { runSingleLeader } from './single-leader/scenario.ts';
 
 const TOPOLOGIES: Readonly<Record<string, (seed: number) => Promise<object>>> = {
   leaderless: runLeaderless,
   'multi-leader': runMultiLeader,
   chain: runChain,
+  'single-leader': runSingleLeader,
 };
 
 export const scenarios: readonly string[] = Object.keys(TOPOLOGIES);

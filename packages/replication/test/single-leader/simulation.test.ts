@@ -1,0 +1,26 @@
+import { simulation } from '@ds/sim/vitest';
+import { describe, expect, it } from 'vitest';
+import { runSingleLeader, type SingleLeaderRun } from './scenario.ts';
+import { SCHEDULES } from './scripted-faults.ts';
+
+const REACHED = [
+  ...['crashes', 'partitions', 'lostDisks', 'promotions', 'overlappingLocks', 'twoLeaders'],
+  ...['handovers', 'voterChanges', 'writes', 'reads', 'conflicts', 'listedLostWrites'],
+];
+
+simulation<SingleLeaderRun>(
+  'failovers lose no synchronous write, list the asynchronous ones, and keep sessions intact',
+  {
+    seeds: 40,
+    shrinkRuns: 0,
+    evidence(runs) {
+      const missing = REACHED.filter((name) => runs.every((run) => run[name] === 0));
+      expect(missing).toEqual([]);
+    },
+  },
+  (seed) => runSingleLeader(seed),
+);
+
+describe('scripted faults', () => {
+  for (const [title, schedule] of Object.entries(SCHEDULES)) it(title, schedule);
+});
