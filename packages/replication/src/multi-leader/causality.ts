@@ -3,9 +3,7 @@
  *
  * A leader writes under a new writer id after every start, so a lost or restored disk never reuses
  * a dot. One version vector per leader covers all its keys. A write that the vector covers and that
- * is not stored has been superseded, so deletes need no tombstones.
- *
- * Source: A. Bieniusa et al., "An Optimized Conflict-free Replicated Set", INRIA RR-8083, 2012.
+ * is not stored has been superseded, so deletes need no tombstones, as in an optimized OR-Set.
  */
 import { compareDots, type Dot } from '../conflicts/key-state.ts';
 

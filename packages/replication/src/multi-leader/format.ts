@@ -1,4 +1,4 @@
-/** The engine's tables and the encodings of their records. See docs/multi-leader-format.md. */
+/** The engine's tables and the encodings of their records. See docs/format.md. */
 import { ByteReader, ByteWriter, crc32 } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import { type Dot, decodeState, encodeState, type KeyState } from '../conflicts/key-state.ts';
