@@ -47,7 +47,7 @@ export class Links {
       const outgoing = this.#outgoing.get(peer);
       if (outgoing?.id !== id) throw new Error(`snapshot ${id} has expired`);
       const page = outgoing.snapshot.page(index);
-      if (!peer.error) peer.progress += 1;
+      peer.progress += 1;
       this.#renew(peer);
       return page;
     },
@@ -77,11 +77,11 @@ export class Links {
     }
   }
 
-  /** Resolves when this leader has the changes that `peer` had after the call. */
-  async catchUp(peer: Peer, signal: AbortSignal | undefined): Promise<void> {
+  /** Resolves with true when this leader has the changes that `peer` had after the call. */
+  catchUp(peer: Peer, signal: AbortSignal | undefined): Promise<boolean> {
     const replica = this.#replica;
     let target: readonly Origin[] | undefined;
-    await this.#persist(peer, signal, async () => {
+    return this.#persist(peer, signal, async () => {
       target ??= (await this.#peers.call(peer, 'level', [], signal))[1][2];
       return replica.until(
         () => coversAll(replica.vector, target!),
@@ -126,7 +126,8 @@ export class Links {
         cause = error;
         await this.#replica.until(() => false, tickMs / 4, signal);
       }
-      if (progress !== peer.progress) [progress, since] = [peer.progress, clock.monotonic()];
+      if (progress !== peer.progress && !peer.error)
+        [progress, since] = [peer.progress, clock.monotonic()];
       if (clock.monotonic() - since < timeoutMs) continue;
       const message = `neighbor ${peer.id} made no progress for ${timeoutMs} ms; retry, or remove it`;
       throw peer.error ?? new KvError('KV_UNAVAILABLE', message, { cause });
@@ -185,14 +186,14 @@ export class Links {
     if (this.#isReceivingSnapshot) {
       // The snapshot of another neighbor may make this one unnecessary.
       await replica.until(() => !this.#isReceivingSnapshot, replica.settings.tickMs);
-      if (!peer.error) peer.progress += 1;
+      peer.progress += 1;
       return;
     }
     const fetch = async (index: number): Promise<Uint8Array | null> => {
       for (let attempt = 1; ; attempt += 1) {
         try {
           const [page] = await this.#peers.call(peer, 'page', [id, index]);
-          if (!peer.error) peer.progress += 1;
+          peer.progress += 1;
           return page;
         } catch (error) {
           if (attempt === PAGE_ATTEMPTS) throw error;

@@ -176,11 +176,16 @@ export async function openMultiLeader(options: MultiLeaderOptions): Promise<Mult
         );
       if (members().length === 0) throw alone();
       replica.isLeaving = true;
+      // The neighbors are about to stop listing this leader, so it must keep their links open.
+      links.setNeighbors([...peers.neighbors, ...members().map(({ id }) => id)]);
       await markGone(self);
       const { vector } = replica.metadata;
-      const stored = await Promise.all(
-        members().map((peer) => links.deliver(peer, vector, signal)),
-      );
+      // A neighbor that is leaving too does not count, or both could discard their engines.
+      const handOver = async (peer: Peer): Promise<boolean> =>
+        (await links.deliver(peer, vector, signal)) &&
+        (await links.catchUp(peer, signal)) &&
+        !replica.gone.has(peer.id);
+      const stored = await Promise.all(members().map(handOver));
       if (!stored.includes(true)) throw alone();
       await replica.exclusively(() => replica.commit([], [], { ...replica.metadata, left: true }));
     },

@@ -254,7 +254,10 @@ export class Replica {
         return () => reject(storageFailure(error));
       }
     });
-    const updates = [...transaction.updates.values()];
+    // Engines insert sorted keys faster.
+    const updates = [...transaction.updates.keys()]
+      .sort()
+      .map((id) => transaction.updates.get(id)!);
     try {
       if (updates.length > 0) await this.commit(updates, ...transaction.finish(this.metadata));
       if (!this.watches.isIdle) this.#publish(updates);

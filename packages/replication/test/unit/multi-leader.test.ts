@@ -131,6 +131,12 @@ it('hands over its changes when it leaves, and nobody waits for leaders that are
   expect(b.status().gone).toEqual(['a']);
 });
 
+it('does not let two leaders leave their changes only to each other', async () => {
+  const [a, b] = [await c.start('a', 'b'), await c.start('b', 'a')];
+  const outcomes = await Promise.allSettled([a.leave(), b.leave()]);
+  expect(outcomes).toMatchObject(Array(2).fill({ reason: { code: 'KV_UNAVAILABLE' } }));
+});
+
 it.each([
   ['log', 1e6],
   ['snapshot', 1],
