@@ -221,6 +221,7 @@ export class Receiver {
     const { log, clock } = this.#link.options;
     const startedAt = clock.monotonic();
     session.nextChunk += 1;
+    this.#link.options.beforeChunk?.();
     const isInstalled = await log.installSnapshot(bytes);
     const busyMs = clock.monotonic() - startedAt;
     this.#link.send(session.from, isInstalled ? ['installed', id, index, busyMs] : ['reset', id]);

@@ -177,7 +177,7 @@ export class Election {
     if (quorums.elects(reports) && voters.includes(self)) return { source, best, voters };
     if (!force) {
       const missing = voters.filter((id) =>
-        best.position === 0 ? !reports.has(id) : !quorums.counts(reports.get(id)),
+        best.position === 0 ? !reports.has(id) : !quorums.counts(reports.get(id), best),
       );
       throw node.unavailable(`no election quorum among [${voters}], without [${missing}]`);
     }

@@ -92,7 +92,8 @@ export class Failover {
       if (target === node.settings.self) return;
       const reports = await this.#election.probe(limit, true);
       const { quorums } = node.settings;
-      if (!quorums.counts(reports.get(target)) || !quorums.elects(reports)) {
+      const report = reports.get(target);
+      if (!report?.ready || !report.voting || !quorums.elects(reports)) {
         throw node.unavailable(
           `${target} or an election quorum is unreachable or still catching up`,
         );

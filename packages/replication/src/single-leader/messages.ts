@@ -35,6 +35,8 @@ export interface Vote {
   readonly rule: string;
   readonly promised: number;
   readonly voting: boolean;
+  /** The last entry of the log that a snapshot most recently replaced. */
+  readonly discarded?: readonly [epoch: number, position: number] | undefined;
 }
 
 /** A node's state, as a candidate needs it. */
@@ -44,7 +46,7 @@ export interface Report extends Configuration {
   readonly promised: number;
   readonly ready: boolean;
   readonly voting: boolean;
-  /** The id of the last entry. */
+  /** The id of the last entry. Unless `ready`, that of the log which the snapshot replaces. */
   readonly epoch: number;
   readonly position: number;
   readonly role: Tenure | 'candidate' | 'follower';
@@ -129,7 +131,8 @@ export function decodeConfiguration(bytes: Uint8Array): Configuration {
 }
 
 export function decodeVote(bytes: Uint8Array): Vote {
-  return decodeRecord(bytes, { rule: text, promised: natural, voting: flag });
+  const discarded: Shape = (value) => value === undefined || tuple(natural, natural)(value);
+  return decodeRecord(bytes, { rule: text, promised: natural, voting: flag, discarded });
 }
 
 function decodeRecord<T>(bytes: Uint8Array, fields: Record<string, Shape>): T {

@@ -16,6 +16,7 @@ import {
   type Reply,
   type Report,
   type Request,
+  type Vote,
 } from './messages.ts';
 import type { Settings } from './options.ts';
 import { type Limit, Waiters } from './waiters.ts';
@@ -43,6 +44,7 @@ export class LocalNode {
   heardAt: number = Number.NEGATIVE_INFINITY;
   error: Error | undefined;
   #saved: Promise<void> = Promise.resolve();
+  #discarded: Vote['discarded'];
   #meta: Uint8Array | undefined;
   #configuration: Configuration;
 
@@ -59,6 +61,7 @@ export class LocalNode {
     this.log = log;
     this.promised = Math.max(vote?.promised ?? 0, log.last.epoch);
     this.voting = vote?.voting ?? false;
+    this.#discarded = vote?.discarded;
     this.#meta = log.meta;
     this.#configuration = this.#decode();
     this.waiters = new Waiters(clock, () => this.check());
@@ -108,9 +111,15 @@ export class LocalNode {
       this.setLeader(undefined);
     }
     this.voting = voting;
-    const rule = `${this.settings.quorums}`;
-    this.#saved = this.log.saveState(encodeRecord({ rule, promised: this.promised, voting }));
-    return this.#saved;
+    return this.#save();
+  }
+
+  /** Lets this node vote while a snapshot replaces its log. Durable no later than the first chunk. */
+  recordDiscardedLog(): void {
+    const { ready, last } = this.log;
+    if (!ready) return;
+    this.#discarded = [last.epoch, last.position];
+    this.#save().catch((error) => this.fail(error));
   }
 
   setLeader(leader: NodeId | undefined): void {
@@ -135,9 +144,13 @@ export class LocalNode {
 
   report(): Report {
     const { log, promised, voting, leadership } = this;
+    const [epoch, position] = (!log.ready && this.#discarded) || [
+      log.last.epoch,
+      log.last.position,
+    ];
     return {
       ...{ ...this.configuration, promised, voting, ready: log.ready },
-      ...{ epoch: log.last.epoch, position: log.last.position },
+      ...{ epoch, position },
       replicaId: log.replicaId,
       history: log.history ?? null,
       role: leadership?.tenure ?? (this.isCampaigning ? 'candidate' : 'follower'),
@@ -188,6 +201,13 @@ export class LocalNode {
   unavailable(cause: string): KvError {
     const message = `${cause}; the call had no effect and may be retried`;
     return new KvError('KV_UNAVAILABLE', message, { leaderHint: this.leader, cause: this.error });
+  }
+
+  #save(): Promise<void> {
+    const { promised, voting, settings } = this;
+    const vote = { rule: `${settings.quorums}`, promised, voting, discarded: this.#discarded };
+    this.#saved = this.log.saveState(encodeRecord(vote));
+    return this.#saved;
   }
 
   #decode(): Configuration {

@@ -64,6 +64,7 @@ export async function openSingleLeader(options: SingleLeaderOptions): Promise<Si
     timeoutMs: settings.silenceMs,
     accepts: (from, epoch) => follower.accepts(from, epoch),
     epoch: () => node.promised,
+    beforeChunk: () => node.recordDiscardedLog(),
     onReceive() {
       node.heardAt = clock.monotonic();
     },

@@ -42,18 +42,17 @@ export class Quorums {
   mostRecent(reports: Reports): [NodeId, Report] | undefined {
     let best: [NodeId, Report] | undefined;
     for (const [id, report] of reports) {
-      if (!report.ready) continue;
-      const other = best?.[1];
-      if (!other || (report.epoch - other.epoch || report.position - other.position) > 0) {
-        best = [id, report];
-      }
+      if (report.ready && (!best || compareLogs(report, best[1]) > 0)) best = [id, report];
     }
     return best;
   }
 
-  /** Whether a report counts towards an election: the node remembers its promises and entries. */
-  counts(report: Report | undefined): boolean {
-    return report?.ready === true && report.voting;
+  /**
+   * Whether a report counts towards adopting the log `best`. The node must remember its votes, and
+   * `best` must be as recent as a log that the node has discarded for a snapshot.
+   */
+  counts(report: Report | undefined, best: Report): boolean {
+    return report?.voting === true && (report.ready || compareLogs(report, best) <= 0);
   }
 
   /** Whether `reports` form an election quorum under the configuration of their most recent log. */
@@ -63,11 +62,15 @@ export class Quorums {
     const { voters } = best;
     // A blank disk may have been wiped, so only all voters together show that the cluster is new.
     if (best.position === 0) return voters.every((id) => reports.get(id)?.ready);
-    const votes = voters.filter((id) => this.counts(reports.get(id)));
+    const votes = voters.filter((id) => this.counts(reports.get(id), best));
     return votes.length >= this.election(voters.length);
   }
 }
 
 function majority(voters: number): number {
   return Math.floor(voters / 2) + 1;
+}
+
+function compareLogs(a: Report, b: Report): number {
+  return a.epoch - b.epoch || a.position - b.position;
 }

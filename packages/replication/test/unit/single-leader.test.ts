@@ -7,6 +7,7 @@ import {
   decodeConfiguration,
   decodeResponse,
   decodeVote,
+  type Report,
 } from '../../src/single-leader/messages.ts';
 import { Quorums } from '../../src/single-leader/quorums.ts';
 import { LeaderCluster } from './single-leader-cluster.ts';
@@ -81,6 +82,40 @@ describe('promotion', () => {
     await c.start('c');
     await c.node('c').promote();
     expect((await c.node('c').range()).entries).toHaveLength(41);
+  });
+
+  it('counts a voter whose snapshot the failure of the leader interrupted', async () => {
+    await start('abc', { maxLogBytes: 4096 });
+    await c.stop('c');
+    for (let i = 0; i < 40; i += 1) await c.node('a').put(`k${i}`, 'x'.repeat(100_000));
+    await c.start('c');
+    const store = c.stores.get('c')!;
+    const write = store.write.bind(store);
+    // The disk fails once it holds the first of the copied values.
+    store.write = async (...args) => {
+      if ([...store.range()].some(({ value }) => value.length >= 100_000)) throw new Error('crash');
+      return write(...args);
+    };
+    await c.until(() => c.node('c').status().error !== undefined);
+    await c.stop('ac');
+    store.write = write;
+    await c.start('c');
+    expect(c.node('c').status().role).toBe('bootstrapping');
+    await c.node('b').promote();
+    expect(await c.read('c', 'k39')).toHaveLength(100_000);
+  });
+
+  it('does not count a voter that discarded a more recent log than the one on offer', () => {
+    const report = (position: number, ready: boolean) =>
+      ({ epoch: 1, position, ready, voting: true, voters: ['a', 'b', 'c'] }) as unknown as Report;
+    const elects = (discarded: number) =>
+      new Quorums('semi-synchronous', undefined).elects(
+        new Map([
+          ['b', report(5, true)],
+          ['c', report(discarded, false)],
+        ]),
+      );
+    expect([elects(5), elects(6)]).toEqual([true, false]);
   });
 
   it('leaves a deposed leader unable to read, write or report a conflict', async () => {
