@@ -34,7 +34,9 @@ export interface CaptureOptions {
 type JsonBytes = string | { readonly base64: string };
 
 const FIELDS: Fields<CaptureOptions> = {
-  source: /* @__PURE__ */ required(/* @__PURE__ */ object<ChangeSource>('a store', 'changes')),
+  source: /* @__PURE__ */ required(
+    /* @__PURE__ */ object<ChangeSource>('a single-leader or chain store', 'changes'),
+  ),
   journal: /* @__PURE__ */ required(/* @__PURE__ */ object<Journal>('a Journal', 'append', 'read')),
   stream: /* @__PURE__ */ required(/* @__PURE__ */ word(256)),
   signal,

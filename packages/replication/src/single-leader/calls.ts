@@ -194,16 +194,25 @@ export class Calls {
       }
       if (failure === undefined && hasCode(node.error, 'KV_REJECTED') && node.isPast(limit))
         throw node.error;
-      if (!forward || node.isPast(limit))
-        throw (
-          failure ??
-          node.unavailable(
-            `${self} is not the leader${leader === undefined ? ' and knows of none' : ''}`,
-          )
-        );
+      if (!forward || node.isPast(limit)) throw failure ?? this.#notLeader(leader);
       await node.pause(tickMs / 2, limit, () => node.leader !== leader);
       if (failure !== undefined && node.isPast(limit)) throw failure;
     }
+  }
+
+  #notLeader(leader: NodeId | undefined): KvError {
+    const node = this.#node;
+    const cause = `${node.settings.self} is not the leader`;
+    if (leader !== undefined) return node.unavailable(cause);
+    const { voters, resumes } = node.configuration;
+    let remedy = `call promote() or lead(lock) on one of [${voters}]`;
+    if (node.log.last.position > 0) remedy = `check the connections, or ${remedy}`;
+    else {
+      const start = `a new cluster needs all of [${voters}] running and reachable`;
+      remedy =
+        resumes === null ? `${start}, and the leader option, promote() or lead(lock)` : start;
+    }
+    return node.unavailable(`${cause} and knows of none (${remedy})`);
   }
 
   async #forwardWrite(to: NodeId, writes: readonly CheckedWrite[], call: WriteCall) {

@@ -379,3 +379,21 @@ it('election quorums intersect write quorums and those of the next configuration
     }
   }
 });
+
+describe('a call without a leader', () => {
+  it.each([
+    [{ leader: 'a' }, 'a new cluster needs all of [a,b,c] running and reachable)'],
+    [{}, 'and the leader option, promote() or lead(lock))'],
+  ])('says what a new cluster with %j lacks', async (options, remedy) => {
+    c = new LeaderCluster('abc', options);
+    await c.start('ab');
+    await expect(c.node('a').put('k', 'v')).rejects.toThrow(remedy);
+  });
+
+  it('suggests a promotion once the cluster has data', async () => {
+    await start('abc');
+    await c.stop('abc');
+    await c.start('b');
+    await expect(c.node('b').put('k', 'v')).rejects.toThrow('promote() or lead(lock) on one of');
+  });
+});
