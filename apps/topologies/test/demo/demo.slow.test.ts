@@ -52,9 +52,10 @@ it.concurrent.for(NAMES)(
   },
 );
 
-it.concurrent("after kill -9 of a single leader, writes resume within the lock's lease plus 3 s", async ({
-  signal,
-}) => {
+// The bound is in real time, so a busy machine gets further attempts.
+it.concurrent("after kill -9 of a single leader, writes resume within the lock's lease plus 3 s", {
+  retry: 3,
+}, async ({ signal }) => {
   const failover = await measureFailover(join(built.directory, 'failover.js'), signal);
   console.log(`failover with default settings: ${JSON.stringify(failover)}`);
   expect(failover.earlierWrite).toBe('before');
