@@ -1,12 +1,12 @@
 /**
  * Reads a snapshot's chunks within a window, and paces them. While the log is being written, the
- * time that both nodes spend on chunks is held to a third of the elapsed time.
+ * time that both nodes spend on chunks is held to a fifth of the elapsed time.
  */
 import type { Clock } from '@ds/clock';
 import type { ReplicaLog, SnapshotCursor } from './replica-log.ts';
 
 const WINDOW_CHUNKS = 4;
-const DUTY_CYCLE = 1 / 3;
+const DUTY_CYCLE = 0.2;
 const MAX_PAUSE_MS = 250;
 /** The log counts as idle after this long without an append. */
 const IDLE_MS = 50;

@@ -265,6 +265,6 @@ describe('log shipping', () => {
     expect(sender.delayMs()).toBe(0);
     a.put('k');
     sender.sendNext(() => true);
-    expect(sender.delayMs()).toBe(7.5);
+    expect(sender.delayMs()).toBe(12.5);
   });
 });
