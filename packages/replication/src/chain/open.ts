@@ -22,8 +22,16 @@ export async function openChain(options: ChainOptions): Promise<Chain> {
   // Rejects a transport with small messages before the store is modified.
   checkMessageSize(transport);
   const log = await openReplicaLog({ store, cluster, kind: 'chain', clock, random, maxLogBytes });
-  const node = new ChainNode(settings, log);
-  const calls = new Calls(node);
+  let node!: ChainNode;
+  let calls: Calls;
+  try {
+    node = new ChainNode(settings, log);
+    calls = new Calls(node);
+  } catch (error) {
+    node?.close();
+    await log.close();
+    throw error;
+  }
   node.start();
   const kv = createKv({
     guarantees: {

@@ -75,10 +75,27 @@ async function captureFromLastRecord(options: CaptureOptions): Promise<void> {
     throw new TypeError(message);
   }
   for await (const events of pages) {
-    await journal.append([{ stream, records: events.map(toRecord), expectedVersion }], { signal });
+    await appendInParts(options, events.map(toRecord), expectedVersion);
     expectedVersion += events.length;
     const [first] = events;
     if (first?.type === 'reset') publish('capture-reset', { stream, reason: first.reason });
+  }
+}
+
+/** Halves an append that exceeds the journal's size limit, which it reports as a `RangeError`. */
+async function appendInParts(
+  options: CaptureOptions,
+  records: readonly NewRecord[],
+  expectedVersion: number,
+): Promise<void> {
+  const { journal, stream, signal } = options;
+  try {
+    await journal.append([{ stream, records, expectedVersion }], { signal });
+  } catch (error) {
+    if (!(error instanceof RangeError) || records.length < 2) throw error;
+    const half = records.length >> 1;
+    await appendInParts(options, records.slice(0, half), expectedVersion);
+    await appendInParts(options, records.slice(half), expectedVersion + half);
   }
 }
 

@@ -5,11 +5,19 @@ import type { NodeId } from '@ds/transport';
 import type { Dot } from '../conflicts/key-state.ts';
 import { parseVersion } from '../conflicts/version.ts';
 import { storageFailure } from '../leaderless/replica.ts';
+import { claimEngine } from '../log/engines.ts';
 import { type Origin, surplus } from './causality.ts';
 import { issue } from './changes.ts';
 import { DATA, decodeValues, goneKey, tableKey } from './format.ts';
 import { Links } from './links.ts';
-import { MAX_KEY_BYTES, type MultiLeaderOptions, nodeId, nodeIds, settingsOf } from './options.ts';
+import {
+  MAX_KEY_BYTES,
+  type MultiLeaderOptions,
+  nodeId,
+  nodeIds,
+  type Settings,
+  settingsOf,
+} from './options.ts';
 import { type Peer, Peers } from './peers.ts';
 import { Replica, versionOf } from './replica.ts';
 import { finishInstallation } from './snapshot.ts';
@@ -63,6 +71,16 @@ export interface MultiLeader extends Kv {
 /** Opens this node's leader. Resolves without waiting for its neighbors. */
 export async function openMultiLeader(options: MultiLeaderOptions): Promise<MultiLeader> {
   const settings = settingsOf(options);
+  const release = claimEngine(settings.store);
+  try {
+    return await start(settings, release);
+  } catch (error) {
+    release();
+    throw error;
+  }
+}
+
+async function start(settings: Settings, release: () => void): Promise<MultiLeader> {
   const { self, store } = settings;
   let replica: Replica;
   try {
@@ -77,7 +95,7 @@ export async function openMultiLeader(options: MultiLeaderOptions): Promise<Mult
     const closing = replica.close();
     peers.close();
     links.close();
-    await closing;
+    await closing.finally(release);
   };
   // The first commit also claims an empty engine. Requests that arrive meanwhile wait for it.
   const recovered = replica.exclusively(() => finishInstallation(replica));

@@ -12,7 +12,7 @@ import {
 import { createKv, type Guarantees, KvError } from '@ds/kv';
 import type { NodeId } from '@ds/transport';
 import { type ChangesOptions, followChanges } from '../log/capture.ts';
-import { limitsOf } from '../log/limits.ts';
+import { checkMessageSize, limitsOf } from '../log/limits.ts';
 import { openReplicaLog } from '../log/replica-log.ts';
 import { Shipping } from '../log/shipping.ts';
 import type {
@@ -40,6 +40,8 @@ const SIGNAL = { signal: signalKind };
 export async function openSingleLeader(options: SingleLeaderOptions): Promise<SingleLeader> {
   const settings = settingsOf(options);
   const { cluster, transport, store, clock, random, name, maxLogBytes, quorums, tickMs } = settings;
+  // Rejects a transport with small messages before the store is modified.
+  checkMessageSize(transport);
   const log = await openReplicaLog({
     store,
     cluster,

@@ -1,9 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { systemClock } from '@ds/clock';
 import { type Journal, JournalError, type JournalRecord, openJournal } from '@ds/journal';
+import { connectJournal, serveJournal } from '@ds/journal/remote';
 import { type Kv, openKv } from '@ds/kv';
 import { type NodeEnvironment, seededRandom, World } from '@ds/sim';
 import { MemoryStore } from '@ds/storage/memory';
+import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import {
   type ChangeEvent,
@@ -183,6 +185,20 @@ describe('captureChanges', () => {
     const [batch, end] = await recordsOf(journal);
     expect(decodeChange(batch!)).toMatchObject({ epoch: 1, position: 2, version, changes });
     expect(end!.data).toMatchObject({ changes: [{ key: 'end', value: '1' }] });
+  });
+
+  it('splits a page that exceeds one append of a remote journal', async () => {
+    const [leader, journal] = [await openLeader(), await newJournal()];
+    const network = new MemoryNetwork({ maxMessageBytes: 32_768 });
+    await serveJournal({ journal, transport: network.join('server') });
+    const remote = await connectJournal({ transport: network.join('client'), to: 'server' });
+    onTestFinished(() => remote.close());
+    const keys = Array.from({ length: 400 }, (_, i) => `k${i}`);
+    for (const key of keys) leader.log.append([{ type: 'delete', key: bytes(key) }], []);
+    await leader.write('end', '1');
+    const capturing = captureChanges({ source: leader, journal: remote, stream });
+    const seen = await Promise.race([capturing, captured(journal, 'end=1')]);
+    expect(seen).toEqual([...keys.map((key) => `${key}=-`), 'end=1']);
   });
 
   it('stores each change once when two capturers compete', async () => {

@@ -1,0 +1,17 @@
+/** Keeps two replicas in one process from writing to the same engine. */
+import { KvError } from '@ds/kv';
+import type { KeyValueStore } from '@ds/storage';
+
+const owners = new WeakMap<KeyValueStore, object>();
+
+/** Returns a function that releases the claim. @throws {KvError} `KV_REJECTED` if it is taken */
+export function claimEngine(store: KeyValueStore): () => void {
+  if (owners.has(store)) {
+    throw new KvError('KV_REJECTED', 'the engine is in use by another replica; close that first');
+  }
+  const owner = {};
+  owners.set(store, owner);
+  return () => {
+    if (owners.get(store) === owner) owners.delete(store);
+  };
+}
