@@ -22,6 +22,7 @@ import {
 } from '@ds/kv';
 import { compareBytes, type KeyValueStore, StorageError } from '@ds/storage';
 import { publish } from '../diagnostics.ts';
+import { claimEngine } from './engines.ts';
 import { commonPrefix, covers, epochAt, historyOf, recordSeen } from './epochs.ts';
 import {
   corrupt,
@@ -61,22 +62,17 @@ import { type Chunk, decodeChunk, readChunk } from './snapshot-chunks.ts';
 
 const DEFAULT_MAX_LOG_BYTES = 64 * 1024 * 1024;
 const FIRST_USER_KEY = /* @__PURE__ */ Uint8Array.of(0);
-const enginesInUse = new WeakSet<KeyValueStore>();
 
 /** @throws {KvError} `KV_REJECTED` for a foreign engine or one in use, `KV_CORRUPT` */
 export async function openReplicaLog(options: ReplicaLogOptions): Promise<ReplicaLog> {
-  const { store } = options;
-  if (enginesInUse.has(store)) {
-    throw new KvError('KV_REJECTED', 'the engine is in use by another replica; close that first');
-  }
-  enginesInUse.add(store);
+  const release = claimEngine(options.store);
   try {
-    const log = new StoredLog(options);
+    const log = new StoredLog(options, release);
     // After a process crash, the engine may show writes that are not synced.
     await log.sync();
     return log;
   } catch (error) {
-    enginesInUse.delete(store);
+    release();
     throw engineError(error);
   }
 }
@@ -97,6 +93,7 @@ export class StoredLog implements ReplicaLog {
   epochs: readonly EpochStart[] = [];
 
   readonly #store: KeyValueStore;
+  readonly #release: (() => void) | undefined;
   readonly #random: () => number;
   readonly #maxLogBytes: number;
   readonly #overlay: Overlay;
@@ -116,9 +113,10 @@ export class StoredLog implements ReplicaLog {
   #isNotifying = false;
   #closing: Promise<void> | undefined;
 
-  constructor(options: ReplicaLogOptions) {
+  constructor(options: ReplicaLogOptions, release?: () => void) {
     const { store, clock, random, maxLogBytes = DEFAULT_MAX_LOG_BYTES } = options;
     this.#store = store;
+    this.#release = release;
     this.#random = random;
     this.#maxLogBytes = maxLogBytes;
     this.limits = {
@@ -414,7 +412,7 @@ export class StoredLog implements ReplicaLog {
       await this.#groups.close();
       this.failure = closed();
       this.#notify();
-      enginesInUse.delete(this.#store);
+      this.#release?.();
     })();
     return this.#closing;
   }
