@@ -98,10 +98,14 @@ export class Operator {
     throw deployment.stalled(`no node can be promoted${errors.join('')}`);
   }
 
-  /** An election that needs every voter cannot succeed while one of them has lost its disk. */
+  /** An election that needs every voter fails while a wiped or new one has not been admitted. */
   #mayNeedForce(): boolean {
-    const { mode, replicas } = this.#deployment.settings;
-    return this.counts.lostDisks > 0 && (mode === 'synchronous' || replicas.length === 2);
+    const deployment = this.#deployment;
+    return deployment.ids.some((id) => {
+      const { replicas, voting } = deployment.node(id).status();
+      const needsAll = deployment.settings.mode === 'synchronous' || replicas.length === 2;
+      return needsAll && replicas.includes(id) && !voting;
+    });
   }
 
   #voters(id: string): readonly string[] {

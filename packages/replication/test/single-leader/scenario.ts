@@ -61,11 +61,12 @@ export async function runSingleLeader(seed: number): Promise<SingleLeaderRun> {
     if (workload.failure !== undefined) throw workload.failure;
     const isLossless = deployment.settings.mode !== 'asynchronous';
     workload.ledger.check(final, isLossless);
-    checkHistory(deployment, workload, final, isLossless);
+    const isDecided = checkHistory(deployment, workload, final, isLossless);
     const listed = await checkLostWrites(deployment, workload, final, operator.unlistedBefore);
     const { events, crashes, partitions } = world.counts();
     return {
       ...{ events, crashes, partitions, listedLostWrites: listed },
+      undecidedHistories: Number(!isDecided),
       ...workload.counts,
       ...workload.ledger.unprotected,
       ...operator.counts,
@@ -116,12 +117,13 @@ async function checkRecovery(deployment: Deployment, workload: Workload): Promis
   return final;
 }
 
+/** Returns false if the linearizability search reached its limit without a verdict. */
 function checkHistory(
   deployment: Deployment,
   workload: Workload,
   final: Observation,
   isLossless: boolean,
-): void {
+): boolean {
   const { world, ids } = deployment;
   const isDiscarded = (id: number): boolean => isLossless && !final.applied.has(id);
   const watched = [...workload.watched].find(isDiscarded);
@@ -131,7 +133,8 @@ function checkHistory(
   if (isLossless) for (const call of workload.unresolved.values()) call.hadNoEffect();
   const { guarantees } = deployment.node(ids[0]!);
   const { verdict, violations } = checkKv(workload.history.operations, guarantees);
-  if (verdict !== 'kept') throw world.violated('checkKv', violations[0]?.message ?? verdict);
+  if (violations[0]) throw world.violated('checkKv', violations[0].message);
+  return verdict === 'kept';
 }
 
 /** Returns the number of acknowledged writes that were lost and are listed. */

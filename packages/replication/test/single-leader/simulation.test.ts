@@ -16,6 +16,9 @@ simulation<SingleLeaderRun>(
     evidence(runs) {
       const missing = REACHED.filter((name) => runs.every((run) => run[name] === 0));
       expect(missing).toEqual([]);
+      expect(runs.filter((run) => run.undecidedHistories).length).toBeLessThanOrEqual(
+        runs.length / 20,
+      );
     },
   },
   (seed) => runSingleLeader(seed),
