@@ -14,7 +14,6 @@ export const bench: Bench = {
   package: 'replication',
   ours: 'ours',
   peers: findPrograms() === undefined ? ['pouchdb'] : ['postgres', 'pouchdb'],
-  rounds: 3,
   settings: { megabytes: '1000', 'pouchdb-changes': '20000' },
   measures: [
     { name: SYNCHRONOUS, unit: '/s', better: 'higher', target: 'ratio >= 2' },
