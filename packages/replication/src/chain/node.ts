@@ -47,6 +47,8 @@ export class ChainNode {
   /** The tail's log position at the previous tick. */
   #recentlyDurable = 0;
   #handoverTicks = 0;
+  /** The consecutive ticks in which entries waited for the disk and none became durable. */
+  #stalledTicks = 0;
   #committed = 0;
   #timer: Timer | undefined;
   #isRefreshing = false;
@@ -211,8 +213,11 @@ export class ChainNode {
     if (this.heartbeats.isClosed || this.log.failure) return;
     this.#timer = this.settings.clock.setTimer(this.settings.tickMs, () => this.#tick());
     this.heartbeats.tick();
+    const { durable, last, ready } = this.log;
+    const isWaiting = ready && durable === this.#recentlyDurable && durable < last.position;
+    this.#stalledTicks = isWaiting ? this.#stalledTicks + 1 : 0;
     this.#sendHeartbeat();
-    this.#recentlyDurable = this.log.durable;
+    this.#recentlyDurable = durable;
     if (this.#handoverAt !== undefined) this.#handoverTicks += 1;
     this.#dropUncommitted().catch((error) => publish('error', { node: this.#self.id, error }));
     void this.refresh();
@@ -231,9 +236,14 @@ export class ChainNode {
     }
   }
 
+  /** A full or hung disk blocks every write, so the node falls silent and the others remove it. */
+  #isStalled(): boolean {
+    return this.#stalledTicks * this.settings.tickMs > this.settings.failureTimeoutMs;
+  }
+
   #sendHeartbeat(): void {
     const { view, log } = this;
-    if (view === undefined) return;
+    if (view === undefined || this.#isStalled()) return;
     const isHolder = view.members[indexOf(view, this.#self.id)]?.replica === this.#self.replica;
     this.heartbeats.send({
       history: log.history ?? '',
@@ -314,6 +324,7 @@ export class ChainNode {
     }
     const member = view.members[indexOf(view, self)];
     if (member === undefined) {
+      if (this.#isStalled()) return undefined;
       const isFree = (view.joining?.id ?? self) === self && !this.#isSelf(view.joining);
       return isFree && view.standby.includes(self) ? { ...view, joining: this.#self } : undefined;
     }

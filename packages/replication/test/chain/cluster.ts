@@ -66,6 +66,10 @@ export class SimulatedChain {
     return this.world.node(id).state === 'running';
   }
 
+  setHung(id: string, isHung: boolean): void {
+    this.#disks.get(id)!.isHung = isHung;
+  }
+
   backUp(id: string): Disk {
     return this.#disks.get(id)!.copy();
   }

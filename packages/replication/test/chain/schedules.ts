@@ -141,6 +141,17 @@ export const FAULTS: Readonly<Record<string, Schedule>> = {
     { leaseMs: 1_000, timeoutMs: 10_000 },
   ),
 
+  'a head whose disk hangs is removed, and rejoins when it recovers': schedule(
+    async (cluster) => {
+      cluster.setHung('a', true);
+      await cluster.run(cluster.node('b').put('k', 'new').catch(retryAt(cluster, 'b')));
+      assert.deepEqual(cluster.node('b').status().nodes, ['b', 'c']);
+      cluster.setHung('a', false);
+      await expectEverywhere(cluster, 'new');
+    },
+    { timeoutMs: 10_000 },
+  ),
+
   'a head restored from a backup does not roll the chain back': schedule(async (cluster) => {
     const backup = cluster.backUp('a');
     await cluster.run(cluster.node('a').put('k', 'new'));

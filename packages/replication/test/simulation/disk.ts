@@ -10,6 +10,8 @@ import { MemoryStore } from '@ds/storage/memory';
 export class Disk {
   readonly batches: Batch[];
   synced: number;
+  /** While set, no sync completes. */
+  isHung = false;
 
   constructor(batches: readonly Batch[] = []) {
     this.batches = [...batches];
@@ -57,10 +59,12 @@ class DiskStore extends MemoryStore {
     const disk = this.#disk;
     const end = disk.batches.length;
     return new Promise((resolve) => {
-      this.#clock.setTimer(this.#syncMs(), () => {
+      const complete = (): void => {
+        if (disk.isHung) return void this.#clock.setTimer(100, complete);
         disk.synced = Math.max(disk.synced, end);
         resolve();
-      });
+      };
+      this.#clock.setTimer(this.#syncMs(), complete);
     });
   }
 }
