@@ -3,6 +3,7 @@ import { KvError } from '@ds/kv';
 import type { NodeId } from '@ds/transport';
 import type { LeaderLock } from './api.ts';
 import type { Candidacy, Election } from './election.ts';
+import type { Follower } from './follower.ts';
 import type { Leadership } from './leadership.ts';
 import type { Reply, Tenure } from './messages.ts';
 import type { LocalNode } from './node.ts';
@@ -14,11 +15,13 @@ const FOREVER = Number.POSITIVE_INFINITY;
 export class Failover {
   readonly #node: LocalNode;
   readonly #election: Election;
+  readonly #follower: Follower;
   #isResuming = false;
   /** The last leadership that ended in a handover. */
   #handedOver: Leadership | undefined;
 
-  constructor(node: LocalNode, election: Election) {
+  constructor(node: LocalNode, election: Election, follower: Follower) {
+    this.#follower = follower;
     this.#node = node;
     this.#election = election;
   }
@@ -141,7 +144,7 @@ export class Failover {
 
   async setReplicas(voters: readonly NodeId[], limit: Limit): Promise<void> {
     const node = this.#node;
-    const { self, tickMs } = node.settings;
+    const { self } = node.settings;
     const leadership = await this.#leading('setReplicas', limit);
     const before = leadership.voters;
     const [added, ...more] = voters.filter((id) => !before.includes(id));
@@ -152,6 +155,7 @@ export class Failover {
         `setReplicas must add or remove one voter of [${before}] and keep the leader ${self}, got [${voters}]`,
       );
     }
+    if (added !== undefined) await this.#admit(added, leadership, limit);
     // A voter that is far behind would stall writes, so it catches up first.
     const { position } = node.log.last;
     const isReady = () =>
@@ -178,12 +182,18 @@ export class Failover {
         `the change to [${voters}] has not reached a quorum and may still commit; see status()`,
       );
     }
-    // Until the new voter counts in elections, the cluster tolerates one failure less.
-    const admission = node.limit(limit.signal, node.settings.silenceMs);
-    while (added !== undefined && !node.isPast(admission)) {
-      const reply = await node.ask(added, ['probe']);
-      if (reply[0] === 'report' && reply[1].voting) return;
-      await node.pause(tickMs / 8, admission);
+  }
+
+  /** A voter that did not count in elections could block them, so it is admitted first. */
+  async #admit(id: NodeId, leadership: Leadership, limit: Limit): Promise<void> {
+    const node = this.#node;
+    while (!leadership.isOver && !(await this.#follower.offerAdmission(id, leadership.epoch))) {
+      if (node.isPast(limit)) {
+        throw node.unavailable(
+          `${id} has not caught up as a read replica, or a voter of [${leadership.voters}] is unreachable and must be removed first`,
+        );
+      }
+      await node.pause(node.settings.tickMs / 8, limit);
     }
   }
 

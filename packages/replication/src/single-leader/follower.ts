@@ -103,6 +103,31 @@ export class Follower {
     return ['attached', leadership.epoch, isUnknownVoter ? log.last.position : 0];
   }
 
+  /**
+   * The leader's side of admitting a read replica. Resolves to whether `id` already counts in
+   * elections; otherwise the caller asks again.
+   */
+  async offerAdmission(id: NodeId, epoch: number): Promise<boolean> {
+    const node = this.#node;
+    const reply = await node.ask(id, ['probe']);
+    if (reply[0] !== 'report') return false;
+    if (!reply[1].voting && (await this.isLatestEpoch(epoch, id)) && node.promised === epoch) {
+      await node.ask(id, ['admit', epoch, node.log.last.position, reply[1].replicaId]);
+    }
+    return reply[1].voting;
+  }
+
+  /** The replica id keeps a delayed offer from admitting a disk that was wiped since. */
+  acceptAdmission(epoch: number, position: number, replicaId: string): Reply {
+    const node = this.#node;
+    if (epoch !== node.promised || replicaId !== node.log.replicaId) {
+      return ['declined', 'the offer is out of date', node.leader ?? null];
+    }
+    if (this.#admission?.epoch !== epoch) this.#admission = { epoch, position };
+    this.progress();
+    return ['done'];
+  }
+
   /** Whether no voter except `excluded` has promised an epoch after `epoch`. */
   async isLatestEpoch(epoch: number, excluded: NodeId): Promise<boolean> {
     const node = this.#node;
@@ -133,7 +158,9 @@ export class Follower {
     if (reply[0] !== 'attached') return;
     const [, epoch, position] = reply;
     await node.promise(epoch);
-    if (node.promised !== epoch || node.leadership) return;
+    if (node.promised !== epoch) return;
+    // Only a forced promotion can give one epoch two leaders. Neither would fence the other.
+    node.leadership?.stepDown(`${peer} also leads epoch ${epoch}`);
     node.setLeader(peer);
     if (position === 0 || this.#admission?.epoch === epoch) return;
     this.#admission = { epoch, position };

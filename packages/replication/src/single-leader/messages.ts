@@ -60,6 +60,8 @@ export type Command =
   | ['prepare', epoch: number, founder: string | null]
   | ['pull', epoch: number]
   | ['attach', promised: number, voting: boolean]
+  /** Admits the read replica that still has `replicaId`, before it is added to the voters. */
+  | ['admit', epoch: number, votesAt: number, replicaId: string]
   | ['take-over', epoch: number, tenure: Tenure];
 
 export type Reply =
@@ -111,6 +113,7 @@ export const decodeCommand: (plain: unknown) => Command = tagged('single-leader 
   prepare: [positive, optional(text)],
   pull: [positive],
   attach: [natural, flag],
+  admit: [positive, positive, text],
   'take-over': [positive, among('manual', 'appointed')],
 });
 

@@ -72,7 +72,7 @@ export async function openSingleLeader(options: SingleLeaderOptions): Promise<Si
     },
   });
   const election = new Election(node, shipping, follower);
-  const failover = new Failover(node, election);
+  const failover = new Failover(node, election, follower);
   const calls = new Calls(node);
 
   node.requests.serve(async (from: NodeId, request: Request): Promise<Reply> => {
@@ -89,6 +89,8 @@ export async function openSingleLeader(options: SingleLeaderOptions): Promise<Si
         return election.serveLog(from, command[1]);
       case 'attach':
         return follower.admit(from, command[1], command[2]);
+      case 'admit':
+        return follower.acceptAdmission(command[1], command[2], command[3]);
       case 'take-over':
         return failover.takeOver(command[1], command[2]);
     }

@@ -98,9 +98,10 @@ export class Operator {
     throw deployment.stalled(`no node can be promoted${errors.join('')}`);
   }
 
-  /** An election that needs every voter fails while a wiped or new one has not been admitted. */
+  /** An election that needs every voter fails while a wiped one has not been admitted. */
   #mayNeedForce(): boolean {
     const deployment = this.#deployment;
+    if (this.counts.lostDisks === 0) return false;
     return deployment.ids.some((id) => {
       const { replicas, voting } = deployment.node(id).status();
       const needsAll = deployment.settings.mode === 'synchronous' || replicas.length === 2;

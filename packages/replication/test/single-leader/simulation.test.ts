@@ -24,6 +24,14 @@ simulation<SingleLeaderRun>(
   (seed) => runSingleLeader(seed),
 );
 
+it.each([
+  ['two leaders that were forced into one epoch become one', 914672221],
+  ['a failover succeeds while the second voter is being added', 914672880],
+  ['a failover succeeds after one voter replaced another', 914673949],
+])('%s', async (_, seed) => {
+  await expect(runSingleLeader(seed)).resolves.toBeDefined();
+});
+
 describe('scripted faults', () => {
   for (const [title, schedule] of Object.entries(SCHEDULES)) it(title, schedule);
 });
