@@ -150,6 +150,9 @@ importers:
       '@ds/saga':
         specifier: workspace:*
         version: link:../../packages/saga
+      '@ds/shard':
+        specifier: workspace:*
+        version: link:../../packages/shard
       '@ds/sim':
         specifier: workspace:*
         version: link:../../packages/sim
@@ -509,6 +512,9 @@ importers:
       '@ds/replication':
         specifier: workspace:*
         version: link:../../packages/replication
+      '@ds/shard':
+        specifier: workspace:*
+        version: link:../../packages/shard
       '@ds/storage':
         specifier: workspace:*
         version: link:../../packages/storage
@@ -1021,6 +1027,31 @@ importers:
       playwright-core:
         specifier: 1.65.1
         version: 1.65.1
+
+  packages/shard:
+    dependencies:
+      '@ds/clock':
+        specifier: workspace:*
+        version: link:../clock
+      '@ds/hashring':
+        specifier: workspace:*
+        version: link:../hashring
+      '@ds/kv':
+        specifier: workspace:*
+        version: link:../kv
+    devDependencies:
+      '@ds/internal':
+        specifier: workspace:*
+        version: link:../internal
+      '@ds/sim':
+        specifier: workspace:*
+        version: link:../sim
+      '@ds/storage':
+        specifier: workspace:*
+        version: link:../storage
+      '@ds/transport':
+        specifier: workspace:*
+        version: link:../transport
 
   packages/sim:
     dependencies:
