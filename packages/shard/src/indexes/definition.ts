@@ -1,0 +1,76 @@
+/** Index definitions, which are code in each process, and index states, which the map lists. */
+import {
+  argument,
+  checkOptions,
+  object,
+  oneOf,
+  recordOf,
+  required,
+  show,
+  syncFunction,
+  word,
+} from '@ds/internal';
+import { type Kv, KvError } from '@ds/kv';
+import { binary, showKey } from './bytes.ts';
+import { encodeIndexKey, type IndexKey } from './encoding.ts';
+
+export interface IndexDefinition {
+  /** @default 'local' */
+  readonly scope?: 'local' | 'global' | undefined;
+  /** Holds the entries of a global index. */
+  readonly store?: Kv | undefined;
+  /** The index keys of a record; none leaves it out. Must be deterministic. */
+  keys(value: Uint8Array, key: Uint8Array): readonly IndexKey[];
+}
+
+/** An index as the map lists it. Writers maintain it unless it is `'dropping'`. */
+export interface ListedIndex {
+  readonly name: string;
+  /** Part of every entry's key. Never reused, so a rebuilt index meets no old entries. */
+  readonly id: number;
+  readonly scope: 'local' | 'global';
+  readonly state: 'building' | 'ready' | 'dropping';
+}
+
+export type Definitions = ReadonlyMap<string, IndexDefinition>;
+
+export function checkDefinitions(who: string, given: unknown = {}): Definitions {
+  const all = argument(`${who}: indexes`, given, recordOf(object<IndexDefinition>('an index')));
+  const definitions = new Map<string, IndexDefinition>();
+  for (const [name, each] of Object.entries(all)) {
+    argument(`${who}: the name of an index`, name, word(100));
+    const definition = checkOptions<IndexDefinition>(`${who}: index '${name}'`, each, {
+      scope: oneOf('local', 'global'),
+      store: object<Kv>('a Kv', 'get', 'range', 'batch'),
+      keys: required(syncFunction),
+    });
+    if ((definition.scope === 'global') !== (definition.store !== undefined)) {
+      throw new TypeError(`${who}: index '${name}' must have a store if and only if it is global`);
+    }
+    definitions.set(name, definition);
+  }
+  return definitions;
+}
+
+/**
+ * Runs the index function on copies of a record, and returns its distinct keys, encoded.
+ * @throws {KvError} `KV_INVALID_VALUE` if the function throws or returns an invalid key
+ */
+export function indexKeysOf(
+  name: string,
+  definition: IndexDefinition,
+  value: Uint8Array,
+  key: Uint8Array,
+): Uint8Array[] {
+  try {
+    const keys = definition.keys(new Uint8Array(value), new Uint8Array(key));
+    if (!Array.isArray(keys)) throw new TypeError(`keys() must return an array, got ${show(keys)}`);
+    const encoded = Array.from(keys, encodeIndexKey);
+    if (encoded.length < 2) return encoded;
+    return [...new Map(encoded.map((bytes) => [binary(bytes), bytes])).values()];
+  } catch (cause) {
+    const reason = cause instanceof Error ? cause.message : show(cause);
+    const message = `the function of index '${name}' failed for key ${showKey(key)}: ${reason}; correct the value or the function`;
+    throw new KvError('KV_INVALID_VALUE', message, { key, cause });
+  }
+}
