@@ -1,0 +1,88 @@
+/** Byte strings and half-open intervals of them. */
+import { show } from '@ds/internal';
+
+/** The keys from `start` up to `end`. Without `end` the span is unbounded. */
+export interface Span {
+  readonly start: Uint8Array;
+  readonly end?: Uint8Array | undefined;
+}
+
+export const EMPTY: Uint8Array = /* @__PURE__ */ new Uint8Array(0);
+const encoder = /* @__PURE__ */ new TextEncoder();
+
+/** Returns a private copy of a string or of bytes. */
+export function toBytes(what: string, input: unknown): Uint8Array {
+  if (input instanceof Uint8Array) return new Uint8Array(input);
+  if (typeof input === 'string' && input.isWellFormed()) return encoder.encode(input);
+  throw new TypeError(`${what} must be a well-formed string or a Uint8Array, got ${show(input)}`);
+}
+
+export function compare(a: Uint8Array, b: Uint8Array): number {
+  const length = Math.min(a.length, b.length);
+  for (let i = 0; i < length; i += 1) if (a[i] !== b[i]) return a[i]! - b[i]!;
+  return a.length - b.length;
+}
+
+/** Compares the ends of spans, where undefined is greater than every key. */
+export function compareEnds(a: Uint8Array | undefined, b: Uint8Array | undefined): number {
+  return a && b ? compare(a, b) : Number(!a) - Number(!b);
+}
+
+export function contains({ start, end }: Span, key: Uint8Array): boolean {
+  return compare(start, key) <= 0 && compareEnds(key, end) < 0;
+}
+
+/** The keys in both spans; undefined if there are none. */
+export function intersect(a: Span, b: Span): Span | undefined {
+  const start = compare(a.start, b.start) > 0 ? a.start : b.start;
+  const end = compareEnds(a.end, b.end) < 0 ? a.end : b.end;
+  return compareEnds(start, end) < 0 ? { start, end } : undefined;
+}
+
+export function startsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {
+  for (let i = 0; i < prefix.length; i += 1) if (bytes[i] !== prefix[i]) return false;
+  return true;
+}
+
+export function concat(...parts: readonly Uint8Array[]): Uint8Array {
+  const joined = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
+  let at = 0;
+  for (const part of parts) {
+    joined.set(part, at);
+    at += part.length;
+  }
+  return joined;
+}
+
+/** The smallest key after `key`. */
+export function successor(key: Uint8Array): Uint8Array {
+  return concat(key, Uint8Array.of(0));
+}
+
+/** The smallest key after all keys with `prefix`; undefined if there is none. */
+export function prefixEnd(prefix: Uint8Array): Uint8Array | undefined {
+  const end = prefix.slice(0, prefix.findLastIndex((byte) => byte !== 0xff) + 1);
+  if (end.length === 0) return undefined;
+  end[end.length - 1]! += 1;
+  return end;
+}
+
+export function toHex(bytes: Uint8Array): string {
+  let hex = '';
+  for (const byte of bytes) hex += byte.toString(16).padStart(2, '0');
+  return hex;
+}
+
+export function fromHex(hex: string): Uint8Array {
+  if (hex.length % 2 !== 0 || /[^0-9a-f]/.test(hex)) throw new RangeError('malformed hex');
+  return new Uint8Array(hex.length / 2).map((_, i) => Number.parseInt(hex.substr(2 * i, 2), 16));
+}
+
+export function toText(bytes: Uint8Array): string {
+  return new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes);
+}
+
+/** A key for an error message: quoted, escaped and truncated. */
+export function showKey(key: Uint8Array): string {
+  return JSON.stringify(toText(key.subarray(0, 80)) + (key.length > 80 ? '...' : ''));
+}

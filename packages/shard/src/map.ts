@@ -1,0 +1,114 @@
+/** The shard map: one value in a linearizable `Kv`, changed only by compare-and-set. */
+import { decodeDocument, encodeDocument, isCount } from './document.ts';
+import { compare, type Span, toBytes } from './keys.ts';
+import { DATA_START, MAX_SLOTS, systemKey } from './layout.ts';
+
+export interface ShardEntry {
+  readonly id: string;
+  /** From `nextId`. Prefixes the shard's versions, so it is never reused. */
+  readonly number: number;
+  readonly state: 'active' | 'draining';
+  /** Passed to `connect` by routers that have no handle of this shard. */
+  readonly address?: string | undefined;
+}
+
+/** The placement keys from `start` up to the start of the next range. */
+export interface MapRange {
+  /** From `nextId`. Names the range's ownership key in its shard. */
+  readonly id: number;
+  readonly start: Uint8Array;
+  readonly shard: string;
+}
+
+export interface IndexEntry {
+  readonly name: string;
+  /** From `nextId`, so that an index that is dropped and built again has other keys. */
+  readonly id: number;
+  readonly scope: 'local' | 'global';
+  /** Writers need the index's definition unless it is `'dropping'`. */
+  readonly state: 'building' | 'ready' | 'dropping';
+}
+
+/** The change in progress. Any JSON, in which a `Uint8Array` may stand anywhere. */
+export type Plan = object;
+
+export interface ShardMap {
+  readonly name: string;
+  /** Random. Tells apart two stores of the same name. */
+  readonly storeId: string;
+  /** Grows by one with every write of the map. */
+  readonly epoch: number;
+  readonly by: 'range' | 'hash';
+  /** 1 by range. */
+  readonly slots: number;
+  /** Whether the store was created with a `partitionKey` function. */
+  readonly partitioned: boolean;
+  /** The shards are too weak for moves: no ownership keys, envelopes or version prefixes. */
+  readonly fixed: boolean;
+  /** Present until the initial shards have their identities and ownership keys. */
+  readonly creating?: true | undefined;
+  /** The next unused number for a shard, range or index. */
+  readonly nextId: number;
+  readonly shards: readonly ShardEntry[];
+  /** Ascending. The first starts at `DATA_START`. */
+  readonly ranges: readonly MapRange[];
+  readonly indexes: readonly IndexEntry[];
+  readonly plan?: Plan | undefined;
+}
+
+export function mapKey(name: string): Uint8Array {
+  return systemKey('map', toBytes('the name', name));
+}
+
+export function encodeMap(map: ShardMap): Uint8Array {
+  return encodeDocument('map', map);
+}
+
+/** @throws {KvError} `KV_CORRUPT` */
+export function decodeMap(stored: Uint8Array): ShardMap {
+  return decodeDocument('map', stored, isValidMap);
+}
+
+export function isValidMap(map: ShardMap): boolean {
+  const { shards, ranges } = map;
+  const ids = new Set(shards.map(({ id }) => id));
+  return (
+    [map.name, map.storeId, ...ids].every((text) => typeof text === 'string') &&
+    [map.epoch, map.nextId, map.slots].every(isCount) &&
+    (map.by === 'range' || map.by === 'hash') &&
+    map.slots >= 1 &&
+    map.slots <= MAX_SLOTS &&
+    ids.size === shards.length &&
+    shards.every(({ number }) => isCount(number)) &&
+    map.indexes.every(({ name }) => typeof name === 'string') &&
+    compare(ranges[0]!.start, DATA_START) === 0 &&
+    ranges.every(
+      ({ id, start, shard }, i) =>
+        isCount(id) &&
+        ids.has(shard) &&
+        start instanceof Uint8Array &&
+        (i === 0 || compare(ranges[i - 1]!.start, start) < 0),
+    )
+  );
+}
+
+/** The position in `ranges` of the range that holds a placement key. Cost: O(log ranges). */
+export function rangeIndex({ ranges }: Pick<ShardMap, 'ranges'>, placed: Uint8Array): number {
+  let low = 0;
+  for (let high = ranges.length - 1; low < high; ) {
+    const middle = (low + high + 1) >> 1;
+    if (compare(ranges[middle]!.start, placed) <= 0) low = middle;
+    else high = middle - 1;
+  }
+  return low;
+}
+
+/** The range at a position, with its end. */
+export function rangeAt({ ranges }: Pick<ShardMap, 'ranges'>, index: number): MapRange & Span {
+  return { ...ranges[index]!, end: ranges[index + 1]?.start };
+}
+
+/** All ranges, with their ends. */
+export function rangesOf(map: Pick<ShardMap, 'ranges'>): (MapRange & Span)[] {
+  return map.ranges.map((_, index) => rangeAt(map, index));
+}
