@@ -1,2 +1,9 @@
-/** The `Kv` port of `@ds/kv` over a coordination machine. */
+/** The `Kv` port of `@ds/kv` over a coordination machine, for one group or many. */
+export {
+  createRaftGroups,
+  type RaftGroup,
+  type RaftGroupOptions,
+  type RaftGroups,
+  type RaftGroupsOptions,
+} from './groups/raft-groups.ts';
 export { createRaftKv, type RaftKvOptions, raftKvGuarantees } from './kv/raft-kv.ts';

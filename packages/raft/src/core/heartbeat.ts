@@ -4,6 +4,7 @@
  */
 import type { DurableWatermark } from '../log/raft-log.ts';
 import { recordWatermarks } from './durable-watermarks.ts';
+import type { Progress } from './progress.ts';
 import type { RaftState } from './raft-state.ts';
 
 const NONE: readonly DurableWatermark[] = [];
@@ -12,12 +13,13 @@ const NONE: readonly DurableWatermark[] = [];
 export function broadcastHeartbeat(
   raft: RaftState,
   watermarks: readonly DurableWatermark[] = NONE,
+  followers: Iterable<Progress> = raft.progress.values(),
 ): void {
   if (raft.options.leaseReads) {
     raft.reads.round += 1;
     raft.lease.sent(raft.reads.round, raft.nowMs);
   }
-  for (const progress of raft.progress.values()) {
+  for (const progress of followers) {
     const sentIndex = progress.nextIndex - 1;
     // As with an append, the follower commits only entries that it has matched with the leader's,
     // so pipelined entries need not be acknowledged first.
@@ -40,6 +42,27 @@ export function broadcastHeartbeat(
 export function periodicHeartbeat(raft: RaftState): void {
   raft.heartbeatDueMs = raft.nowMs + raft.options.heartbeatIntervalMs;
   for (const progress of raft.progress.values()) progress.probeSent = false;
+  const followers = [...raft.progress.values()].filter((progress) => !maySkip(raft, progress));
+  if (followers.length === 0 && raft.progress.size > 0) return;
   recordWatermarks(raft);
-  broadcastHeartbeat(raft, raft.watermarks);
+  for (const progress of followers) {
+    progress.heartbeatSentMs = raft.nowMs;
+    progress.heartbeatCommitIndex = Math.min(raft.commitIndex, progress.matchIndex);
+  }
+  broadcastHeartbeat(raft, raft.watermarks, followers);
+}
+
+/**
+ * Whether a follower is idle and has answered a heartbeat of the current idle interval. A lost
+ * heartbeat is thus repeated at the normal rate. The intervals are aligned to the clock, so that the
+ * groups of one process send together. Skipping affects only liveness, like message loss.
+ */
+function maySkip({ options, nowMs, log, reads }: RaftState, progress: Progress): boolean {
+  const { idleHeartbeatIntervalMs: intervalMs = 0, leaseReads } = options;
+  if (intervalMs === 0 || leaseReads || reads.rounds.length > 0) return false;
+  return (
+    progress.heartbeatCommitIndex === log.lastIndex &&
+    progress.lastContactMs >= progress.heartbeatSentMs &&
+    Math.floor(nowMs / intervalMs) === Math.floor(progress.heartbeatSentMs / intervalMs)
+  );
 }

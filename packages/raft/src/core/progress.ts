@@ -26,6 +26,9 @@ export class Progress {
   nextIndex: number;
   /** A probe is in flight: wait for its response or the next heartbeat. */
   probeSent = false;
+  /** When the last periodic heartbeat was sent, and the commit index that it is known to convey. */
+  heartbeatSentMs: number = Number.NEGATIVE_INFINITY;
+  heartbeatCommitIndex = 0;
   /** Entries for this follower are being read back from the log. */
   loading = false;
   /** Time of the follower's last response, on the core's clock. */

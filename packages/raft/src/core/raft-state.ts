@@ -48,6 +48,8 @@ export interface CoreOptions {
   readonly incarnation: number;
   readonly electionTimeoutMs: number;
   readonly heartbeatIntervalMs: number;
+  /** Heartbeat interval for followers that have committed the whole log; 0 or absent for none. */
+  readonly idleHeartbeatIntervalMs?: number | undefined;
   readonly electionPriority: number;
   readonly leaseReads: boolean;
   readonly maxClockDrift: number;

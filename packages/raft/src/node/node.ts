@@ -52,6 +52,12 @@ export interface RaftNodeOptions {
   /** Interval between heartbeats. Must be at most half of `electionTimeoutMs`. @default 50 */
   readonly heartbeatIntervalMs?: number;
   /**
+   * A longer heartbeat interval for followers that have committed the whole log; at most half of
+   * `electionTimeoutMs`. 0 disables it, as does `leaseReads`.
+   * @default 0
+   */
+  readonly idleHeartbeatIntervalMs?: number;
+  /**
    * From 0 to 1. A lower priority delays campaigning by up to two election timeouts, so that
    * members with a higher priority are usually elected. @default 1
    */

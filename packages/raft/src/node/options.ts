@@ -51,6 +51,7 @@ const FIELDS: Fields<CurrentOptions> = {
   machine: required(object<StateMachine>('a StateMachine', 'apply', 'sync', 'snapshot', 'restore')),
   electionTimeoutMs: limit,
   heartbeatIntervalMs: limit,
+  idleHeartbeatIntervalMs: number(0),
   electionPriority: number(0, 1),
   leaseReads: flag,
   maxClockDrift: number(0, 1),
@@ -82,6 +83,7 @@ export function resolveOptions(passed: RaftNodeOptions): ResolvedOptions {
     random,
     electionTimeoutMs: 500,
     heartbeatIntervalMs: 50,
+    idleHeartbeatIntervalMs: 0,
     electionPriority: 1,
     leaseReads: false,
     maxClockDrift: 0.01,
@@ -101,10 +103,11 @@ export function resolveOptions(passed: RaftNodeOptions): ResolvedOptions {
     maxCommandBytes: room - ENTRY_OVERHEAD_BYTES,
     ...given(options),
   };
-  const { heartbeatIntervalMs, electionTimeoutMs, maxBatchBytes, snapshotChunkBytes } = resolved;
-  if (heartbeatIntervalMs * 2 > electionTimeoutMs) {
+  const { electionTimeoutMs, maxBatchBytes, snapshotChunkBytes } = resolved;
+  for (const interval of ['heartbeatIntervalMs', 'idleHeartbeatIntervalMs'] as const) {
+    if (resolved[interval] * 2 <= electionTimeoutMs) continue;
     throw new RangeError(
-      `heartbeatIntervalMs must be at most half of electionTimeoutMs (${electionTimeoutMs}), got ${heartbeatIntervalMs}`,
+      `${interval} must be at most half of electionTimeoutMs (${electionTimeoutMs}), got ${resolved[interval]}`,
     );
   }
   // Each snapshot chunk is sent together with the configuration.

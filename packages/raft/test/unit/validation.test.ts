@@ -190,6 +190,16 @@ sweepValidation(server, {
 
 sweepValidation(kv, {
   raftKvGuarantees: { args: () => [65_536, 'app/'] },
+  createRaftGroups: {
+    args: () => [
+      {
+        ...{ clusterId: 'app', transport: transport(), clock: new ManualClock() },
+        ...{ fileSystem: new MemoryFileSystem(), directory: '/groups' },
+        openStore: async () => new MemoryStore(),
+      },
+    ],
+    close: (groups: { close(): Promise<void> }) => groups.close(),
+  },
   createRaftKv: {
     args: async () => {
       const machine = await coordination.openCoordinationMachine({ store: new MemoryStore() });

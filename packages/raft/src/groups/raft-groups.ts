@@ -1,0 +1,182 @@
+/**
+ * Many Raft groups in one process, each with a `Kv`. They share a transport and a timer, so that
+ * their heartbeats travel in one frame per peer, and less often while they are idle. Each has its own log and storage engine in
+ * `<directory>/<group>`.
+ */
+import { type Clock, systemClock } from '@ds/clock';
+import {
+  argument,
+  arrayOf,
+  callable,
+  checkOptions,
+  type Fields,
+  name,
+  number,
+  positive,
+  required,
+  validator,
+} from '@ds/internal';
+import type { Kv } from '@ds/kv';
+import type { NodeId, Transport } from '@ds/transport';
+import { openCoordinationMachine } from '../coordination/state-machine.ts';
+import { RaftError } from '../errors.ts';
+import { createRaftKv } from '../kv/raft-kv.ts';
+import type { RaftNode, RaftStatus } from '../node/node.ts';
+import { openReplica, type ReplicaOptions, type StoreLocation } from '../server/replica.ts';
+import { clock as clockKind, fileSystem, nodeId, transport } from '../validators.ts';
+import { sharedTicks } from './shared-ticks.ts';
+import { shareTransport } from './shared-transport.ts';
+
+export interface RaftGroupsOptions extends StoreLocation {
+  /** Identifies the deployment. A group's cluster id is `<clusterId>/<group>`. */
+  readonly clusterId: string;
+  /** Must connect the members of every group. It stays open when the groups close. */
+  readonly transport: Transport;
+  /** Opens the storage engine of a group, for example `openLsmStore`. */
+  readonly openStore: ReplicaOptions['openStore'];
+  /** The interval of the shared timer; at most a quarter of `electionTimeoutMs`. @default 50 */
+  readonly heartbeatIntervalMs?: number | undefined;
+  /** @default 500 */
+  readonly electionTimeoutMs?: number | undefined;
+  /** Timeout of a `Kv` call. @default 5000 */
+  readonly timeoutMs?: number | undefined;
+  /** Receives conditions that need an operator. @default console.warn */
+  readonly onProblem?: ((problem: string, group: string) => void) | undefined;
+  /** @default systemClock */
+  readonly clock?: Clock | undefined;
+  /** Returns a number in [0, 1). @default Math.random */
+  readonly random?: (() => number) | undefined;
+}
+
+export interface RaftGroupOptions {
+  /** The initial voters, including this node; `[]` to wait until a leader adds this node. */
+  readonly members: readonly NodeId[];
+}
+
+/** This node's member of one group. */
+export interface RaftGroup extends AsyncDisposable {
+  readonly kv: Kv;
+  readonly node: RaftNode;
+  /** Closes the `Kv`, the node and the storage engine. The data stays on disk. Idempotent. */
+  close(): Promise<void>;
+}
+
+export interface RaftGroups extends AsyncDisposable {
+  /**
+   * Recovers or creates this node's member of `group`, without waiting for a leader.
+   * @param group 1 to 48 lower-case letters, digits, `-` or `_`; also the name of its directory
+   * @throws {RangeError} if the group is already open
+   */
+  open(group: string, options: RaftGroupOptions): Promise<RaftGroup>;
+  /** The status of each open group, by name. */
+  status(): Record<string, RaftStatus>;
+  /** Closes every group. Idempotent. */
+  close(): Promise<void>;
+}
+
+const FIELDS: Fields<RaftGroupsOptions> = {
+  clusterId: required(name),
+  transport: required(transport),
+  fileSystem: required(fileSystem),
+  directory: required(name),
+  openStore: required(callable),
+  heartbeatIntervalMs: number(2),
+  electionTimeoutMs: number(1),
+  timeoutMs: positive,
+  onProblem: callable,
+  clock: clockKind,
+  random: callable,
+};
+const GROUP_FIELDS: Fields<RaftGroupOptions> = { members: required(arrayOf(nodeId)) };
+/** Lower case only, because some file systems would give `a` and `A` the same directory. */
+const GROUP_NAME = validator<string>(
+  "1 to 48 lower-case letters, digits, '-' or '_'",
+  (value) => typeof value === 'string' && /^[a-z0-9_-]{1,48}$/.test(value),
+  'string',
+);
+
+export function createRaftGroups(options: RaftGroupsOptions): RaftGroups {
+  checkOptions('createRaftGroups', options, FIELDS);
+  const { fileSystem, openStore, timeoutMs, clock = systemClock, random = Math.random } = options;
+  const { heartbeatIntervalMs = 50, electionTimeoutMs = 500 } = options;
+  if (heartbeatIntervalMs * 4 > electionTimeoutMs) {
+    throw new RangeError(
+      `createRaftGroups: heartbeatIntervalMs must be at most a quarter of electionTimeoutMs (${electionTimeoutMs}), got ${heartbeatIntervalMs}`,
+    );
+  }
+  const { self } = options.transport;
+  const { onProblem = (text, group) => console.warn(`@ds/raft: ${self}: ${group}: ${text}`) } =
+    options;
+  const ticks = sharedTicks(clock, heartbeatIntervalMs, random());
+  const transportOf = shareTransport(options.transport);
+  /** Includes the groups that are opening or closing. */
+  const groups = new Map<string, Promise<RaftGroup>>();
+  const nodes = new Map<string, RaftNode>();
+  let closing: Promise<void> | undefined;
+
+  async function openGroup(group: string, members: readonly NodeId[]): Promise<RaftGroup> {
+    const transport = transportOf(group);
+    const { node, machine, store } = await openReplica({
+      ...{ self, fileSystem, openStore, random },
+      clusterId: `${options.clusterId}/${group}`,
+      directory: `${options.directory}/${group}`,
+      openMachine: (store) => openCoordinationMachine({ store }),
+      raft: {
+        ...{ members, transport, electionTimeoutMs, clock: ticks },
+        // Due between two ticks, so sent on the next. A whole interval would just miss it.
+        heartbeatIntervalMs: heartbeatIntervalMs / 2,
+        idleHeartbeatIntervalMs: electionTimeoutMs * 0.4,
+        onProblem: (problem) => onProblem(problem, group),
+      },
+    });
+    const closeReplica = (): Promise<void> => node.close().finally(() => store.close());
+    let kv: Kv;
+    try {
+      kv = createRaftKv({ node, machine, transport, timeoutMs, clock, random });
+    } catch (error) {
+      await closeReplica();
+      throw error;
+    }
+    let closed: Promise<void> | undefined;
+    const close = (): Promise<void> =>
+      (closed ??= kv
+        .close()
+        .finally(closeReplica)
+        .finally(() => {
+          groups.delete(group);
+          nodes.delete(group);
+        }));
+    nodes.set(group, node);
+    return { kv, node, close, [Symbol.asyncDispose]: close };
+  }
+
+  async function closeAll(): Promise<void> {
+    // The failure of an `open` is reported to its caller.
+    const opened = await Promise.allSettled(groups.values());
+    const closed = await Promise.allSettled(
+      opened.map((result) => (result.status === 'fulfilled' ? result.value.close() : undefined)),
+    );
+    for (const result of closed) if (result.status === 'rejected') throw result.reason;
+  }
+
+  const close = (): Promise<void> => (closing ??= closeAll());
+  return {
+    async open(group, groupOptions) {
+      argument('open: the group', group, GROUP_NAME);
+      const { members } = checkOptions('open', groupOptions, GROUP_FIELDS);
+      if (closing) throw new RaftError('RAFT_CLOSED', 'the groups are closed');
+      if (groups.has(group)) throw new RangeError(`open: group '${group}' is already open`);
+      const opening = openGroup(group, [...members]);
+      groups.set(group, opening);
+      try {
+        return await opening;
+      } catch (error) {
+        groups.delete(group);
+        throw error;
+      }
+    },
+    status: () => Object.fromEntries([...nodes].map(([group, node]) => [group, node.status()])),
+    close,
+    [Symbol.asyncDispose]: close,
+  };
+}

@@ -1,0 +1,114 @@
+import { ManualClock } from '@ds/clock/memory';
+import { textKv } from '@ds/kv';
+import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
+import { MemoryNetwork } from '@ds/transport/memory';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { createRaftGroups, type RaftGroup } from '../../src/kv.ts';
+
+const members = ['a', 'b', 'c'];
+
+/** Three nodes with a member of each named group, in virtual time. */
+async function start(names: string[]) {
+  const clock = new ManualClock();
+  const network = new MemoryNetwork({ clock });
+  let seed = 1;
+  const random = () => {
+    seed = (seed * 48_271) % 2_147_483_647;
+    return seed / 2_147_483_647;
+  };
+  const transports = members.map((id) => network.join(id));
+  const hosts = transports.map((transport) =>
+    createRaftGroups({
+      ...{ clusterId: 'test', transport, clock, random, onProblem: () => {} },
+      ...{ fileSystem: new MemoryFileSystem(), directory: '/groups' },
+      openStore: async () => new MemoryStore(),
+    }),
+  );
+  const pass = async (durationMs: number) => {
+    for (let at = 0; at < durationMs; at += 5) {
+      clock.advance(5);
+      await new Promise(setImmediate);
+    }
+  };
+  const run = async <T>(promise: Promise<T>): Promise<T> => {
+    let isSettled = false;
+    void Promise.allSettled([promise]).then(() => (isSettled = true));
+    while (!isSettled) await pass(5);
+    return promise;
+  };
+  onTestFinished(async () => void (await run(Promise.all(hosts.map((host) => host.close())))));
+  const groups: RaftGroup[][] = [];
+  for (const name of names) {
+    groups.push(await run(Promise.all(hosts.map((host) => host.open(name, { members })))));
+  }
+  await run(Promise.all(groups.flat().map(({ node }) => node.readIndex())));
+  return { network, transports, hosts, groups, pass, run };
+}
+
+const leaderOf = (group: RaftGroup[]) => group.find(({ node }) => node.status().role === 'leader')!;
+
+describe('createRaftGroups', () => {
+  it('keeps groups apart, forwards writes, and recovers a reopened group', async () => {
+    const { hosts, groups, run } = await start(['x', 'y']);
+    for (const [i, group] of groups.entries()) {
+      for (const { kv, node } of group) await run(kv.put(node.self, `group ${i}`));
+    }
+    await run(groups[0]![0]!.close());
+    expect(Object.keys(hosts[0]!.status())).toEqual(['y']);
+    const reopened = await run(hosts[0]!.open('x', { members }));
+    for (const [i, { kv }] of [reopened, groups[1]![0]!].entries()) {
+      const { entries } = await run(textKv(kv).range({}));
+      expect(entries.map(({ value }) => value)).toEqual(members.map(() => `group ${i}`));
+    }
+  });
+
+  it('sends a quarter of the heartbeats while idle, in shared frames, and keeps its leaders', async () => {
+    const { transports, hosts, pass } = await start([...'stuvwxyz']);
+    await pass(500);
+    const terms = () => Object.values(hosts[0]!.status()).map(({ term }) => term);
+    const sent = () => transports.reduce((sum, each) => sum + each.status().sent, 0);
+    const before = { terms: terms(), sent: sent() };
+    let flushes = 0;
+    for (const transport of transports) transport.flush = () => void (flushes += 1);
+    await pass(2_000);
+    // 10 rounds of 8 groups, each with two heartbeats and two responses.
+    expect(sent() - before.sent).toBe(10 * 8 * 4);
+    expect(flushes).toBeGreaterThan(0);
+    expect(flushes).toBeLessThan(10 * 8 * 3);
+    expect(terms()).toEqual(before.terms);
+  });
+
+  it('tells the followers of an idle group about a commit on the next tick', async () => {
+    const { groups, pass, run } = await start(['x']);
+    for (const value of '12345') {
+      await pass(430);
+      await run(leaderOf(groups[0]!).kv.put('key', value));
+      await pass(60);
+      for (const { kv } of groups[0]!) {
+        expect((await textKv(kv).get('key', { consistency: 'stale' }))?.value).toBe(value);
+      }
+    }
+  });
+
+  it('replaces the leader of an idle group that is cut off', async () => {
+    const { network, groups, pass, run } = await start(['x']);
+    await pass(1_000);
+    const old = leaderOf(groups[0]!);
+    for (const id of members) if (id !== old.node.self) network.cut(old.node.self, id);
+    await pass(2_500);
+    expect(leaderOf(groups[0]!)).not.toBe(old);
+    await run(leaderOf(groups[0]!).kv.put('key', 'value'));
+  });
+
+  it('rejects a bad name, a second open and an open after close', async () => {
+    const { hosts, run } = await start(['x']);
+    const host = hosts[0]!;
+    for (const name of ['', '../x', 'X', 'x']) {
+      await expect(host.open(name, { members })).rejects.toThrow(RangeError);
+    }
+    await expect(run(host.open('y', { members: ['b'] }))).rejects.toThrow(TypeError);
+    await run(host.open('y', { members: ['a'] }));
+    await run(host.close());
+    await expect(host.open('z', { members })).rejects.toMatchObject({ code: 'RAFT_CLOSED' });
+  });
+});
