@@ -1,0 +1,51 @@
+/** Runs a number of groups on three processes, first idle and then under writes. */
+import { type ChildProcess, fork } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { freePorts } from '../kv-store/servers.ts';
+import type { Command, NodeSettings, Sample } from './node.ts';
+
+const IDS = ['n1', 'n2', 'n3'];
+const WRITERS_PER_PROCESS = 64;
+
+export type Setup = Pick<NodeSettings, 'groups' | 'separate' | 'heartbeatIntervalMs'>;
+
+/** CPU and memory are means per process; the write rate is the sum. */
+export async function measure(program: string, setup: Setup, durationMs: number): Promise<object> {
+  const folder = mkdtempSync(join(tmpdir(), 'ds-raft-groups-'));
+  const free = await freePorts(IDS.length);
+  const ports = Object.fromEntries(IDS.map((id, i) => [id, free[i]!]));
+  const common = { ...setup, folder, ports, secret: randomUUID() };
+  const nodes = IDS.map((self) => fork(program, [JSON.stringify({ ...common, self })]));
+  const exits = nodes.map((node) => once(node, 'exit'));
+  const reply = async (node: ChildProcess, i: number): Promise<Sample> => {
+    const died = exits[i]!.then(([code]) => Promise.reject(new Error(`a node exited: ${code}`)));
+    return (await Promise.race([once(node, 'message'), died]))[0] as Sample;
+  };
+  const run = async (command: Command): Promise<(field: keyof Sample) => number> => {
+    for (const node of nodes) node.send(command);
+    const samples = await Promise.all(nodes.map(reply));
+    return (field) => samples.reduce((sum, sample) => sum + sample[field], 0);
+  };
+  try {
+    await Promise.all(nodes.map(reply));
+    // Warms up the compiler.
+    await run({ durationMs, writers: 0 });
+    const idle = await run({ durationMs, writers: 0 });
+    const busy = await run({ durationMs: durationMs / 2, writers: WRITERS_PER_PROCESS });
+    return {
+      ...setup,
+      idleCpuPercent: Number((idle('cpuPercent') / IDS.length).toFixed(1)),
+      idleRssMiB: Math.round(idle('rssMiB') / IDS.length),
+      writesPerSecond: Math.round(busy('writesPerSecond')),
+      elections: Math.round((idle('elections') + busy('elections')) / IDS.length),
+    };
+  } finally {
+    for (const node of nodes) node.kill('SIGKILL');
+    await Promise.all(exits);
+    rmSync(folder, { recursive: true });
+  }
+}
