@@ -537,6 +537,12 @@ importers:
       '@ds/demo':
         specifier: workspace:*
         version: link:../../packages/demo
+      '@types/pg':
+        specifier: 8.23.1
+        version: 8.23.1
+      pg:
+        specifier: 8.23.1
+        version: 8.23.1
       playwright-core:
         specifier: 1.65.1
         version: 1.65.1
