@@ -531,6 +531,9 @@ importers:
         specifier: 1.1.1
         version: 1.1.1
     devDependencies:
+      '@ds/clock':
+        specifier: workspace:*
+        version: link:../../packages/clock
       '@ds/cluster':
         specifier: workspace:*
         version: link:../../packages/cluster
