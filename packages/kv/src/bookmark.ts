@@ -58,6 +58,11 @@ export class Bookmark {
     for (const [source, at] of other.#positions) this.advance(other.#store!, source, at);
   }
 
+  /** For implementers: the store that the bookmark belongs to; undefined in a new session. */
+  get store(): string | undefined {
+    return this.#store;
+  }
+
   /** For implementers: the positions seen, by source. Rejects a bookmark of another store. */
   positions(store: string): ReadonlyMap<string, Position> {
     this.#checkStore(store);

@@ -47,7 +47,7 @@ export class Layout {
     this.by = by;
     this.slots = slots;
     this.#partitionKey = partitionKey;
-    this.#hash = by === 'hash' ? new Slots({ nodes: ['all'], slots }) : undefined;
+    this.#hash = by === 'hash' ? new Slots({ epoch: 0, nodes: ['all'], slots }) : undefined;
   }
 
   /** The placement key of a user's key. May return `key` itself. */

@@ -1,0 +1,107 @@
+/** The options of `openSharded`. */
+import { type Clock, systemClock } from '@ds/clock';
+import {
+  argument,
+  arrayOf,
+  callable,
+  checkOptions,
+  integer,
+  object,
+  oneOf,
+  positive,
+  recordOf,
+  required,
+  syncFunction,
+  type Validator,
+  validator,
+  word,
+} from '@ds/internal';
+import type { Input, Kv } from '@ds/kv';
+import { checkDefinitions, type IndexDefinition } from './indexes/definition.ts';
+import { MAX_SLOTS } from './layout.ts';
+
+export interface ShardedOptions {
+  /** Identifies this sharded store. Its shards reject every other. */
+  readonly name: string;
+  /** Holds the shard map. Needs linearizable reads and conditions. May be one of the shards. */
+  readonly map: Kv;
+  /** This router's handles by shard id. When the store is created, they are its shards. */
+  readonly shards: Readonly<Record<string, Kv>>;
+  /** Opens a shard that has no handle. The router closes the result. */
+  readonly connect?: ((id: string, address: string | undefined) => Promise<Kv>) | undefined;
+  /** @default 'range', or the choice of an existing store */
+  readonly by?: 'range' | 'hash' | undefined;
+  /** By hash: the number of slots, at most 16,384. A range reads every slot. @default 64 */
+  readonly slots?: number | undefined;
+  /** By range: the ascending boundaries of a new store. The shards take the ranges in turn. */
+  readonly splitAt?: readonly Input[] | undefined;
+  /**
+   * Keys with the same result stay in one shard. Must be the same function on every router. By
+   * range it must return a prefix of the key, including the delimiter that ends it.
+   */
+  readonly partitionKey?: ((key: Uint8Array) => Input) | undefined;
+  readonly indexes?: Readonly<Record<string, IndexDefinition>> | undefined;
+  /** The size of the pieces that a move freezes, one at a time. @default 1 MiB */
+  readonly pieceBytes?: number | undefined;
+  /** @default unlimited */
+  readonly maxMoveBytesPerSecond?: number | undefined;
+  /** How long a call waits for a range to be served. @default 10_000 */
+  readonly timeoutMs?: number | undefined;
+  /** @default systemClock */
+  readonly clock?: Clock | undefined;
+  /** @default Math.random */
+  readonly random?: (() => number) | undefined;
+}
+
+/** Validated options with their defaults. */
+export interface Settings extends ShardedOptions {
+  readonly definitions: ReturnType<typeof checkDefinitions>;
+  readonly pieceBytes: number;
+  readonly timeoutMs: number;
+  readonly clock: Clock;
+  readonly random: () => number;
+}
+
+export const shardId: Validator<string> = /* @__PURE__ */ word(64);
+export const anyKv: Validator<Kv> = /* @__PURE__ */ validator('a Kv', (value) => {
+  const kv = value as Partial<Kv> | undefined;
+  return typeof kv?.get === 'function' && Array.isArray(kv.guarantees?.reads);
+});
+export const anyInput: Validator<Input> = /* @__PURE__ */ validator(
+  'a non-empty string or Uint8Array',
+  (value) => (typeof value === 'string' || value instanceof Uint8Array) && value.length > 0,
+);
+
+export function checkShardedOptions(who: string, given: ShardedOptions): Settings {
+  const options = checkOptions<ShardedOptions>(who, given, {
+    name: required(word(64)),
+    map: required(anyKv),
+    shards: required(recordOf(anyKv)),
+    connect: callable,
+    by: oneOf('range', 'hash'),
+    slots: integer(1, MAX_SLOTS),
+    splitAt: arrayOf(anyInput),
+    partitionKey: syncFunction,
+    indexes: object('an object'),
+    pieceBytes: integer(1),
+    maxMoveBytesPerSecond: positive,
+    timeoutMs: positive,
+    clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+    random: syncFunction,
+  });
+  for (const id of Object.keys(options.shards)) argument(`${who}: a shard id`, id, shardId);
+  if (new Set(Object.values(options.shards)).size < Object.keys(options.shards).length) {
+    throw new RangeError(`${who}: each shard must be a different Kv`);
+  }
+  if (options.by === 'hash' ? options.splitAt : options.slots) {
+    throw new TypeError(`${who}: slots needs by: 'hash', and splitAt needs by: 'range'`);
+  }
+  const {
+    pieceBytes = 1024 * 1024,
+    timeoutMs = 10_000,
+    clock = systemClock,
+    random = Math.random,
+  } = options;
+  const definitions = checkDefinitions(who, options.indexes);
+  return { ...options, definitions, pieceBytes, timeoutMs, clock, random };
+}

@@ -1,0 +1,142 @@
+/** The guarantees and the identity of a shard. */
+import { type Guarantees, type Kv, KvError, type Write } from '@ds/kv';
+import { hasCode, ShardError } from './errors.ts';
+import { type Span, showKey } from './keys.ts';
+import { KEY_OVERHEAD_BYTES, systemKey } from './layout.ts';
+import type { ShardEntry, ShardMap } from './map.ts';
+import { decodeIdentity, encodeIdentity, IDENTITY_KEY } from './ownership.ts';
+
+/** A verified handle. */
+export interface Shard {
+  readonly id: string;
+  readonly number: number;
+  readonly kv: Kv;
+  /** Followed by the shard's own version, it is the version that users see. */
+  readonly versionPrefix: string;
+  /** The requests that this router has sent to it. */
+  requests: number;
+}
+
+/** Space that every record leaves in a batch, for the envelope that a move adds. */
+export const MOVE_RESERVE_BYTES = 512;
+/** An escaped key and the envelope of a value that starts with the magic bytes. */
+const WRITE_OVERHEAD_BYTES = 24;
+
+/** Whether data can be moved to and from a store. */
+export function isMovable({ reads, conditions, atomic }: Guarantees): boolean {
+  return reads.includes('linearizable') && conditions && atomic === 'store';
+}
+
+/** The guarantees that all shards have in common. */
+export function commonGuarantees(all: readonly Guarantees[]): Guarantees {
+  const first = all[0]!;
+  const least = (limit: 'maxKeyBytes' | 'maxBatchBytes' | 'maxBatchWrites'): number =>
+    Math.min(...all.map((each) => each[limit]));
+  const reads = first.reads.filter((level) => all.every((each) => each.reads.includes(level)));
+  const acks = first.acks.filter((level) => all.every((each) => each.acks.includes(level)));
+  if (!reads.length || !acks.length || all.some((each) => each.conflicts !== first.conflicts)) {
+    const message =
+      'the shards have no read level, ack level or conflict policy in common; use stores of one kind';
+    throw new KvError('KV_UNSUPPORTED', message);
+  }
+  return {
+    reads,
+    acks,
+    atomic: all.every(({ atomic }) => atomic === 'store') ? 'store' : 'key',
+    conflicts: first.conflicts,
+    conditions: all.every(({ conditions }) => conditions),
+    watch: all.every(({ watch }) => watch),
+    maxKeyBytes: least('maxKeyBytes'),
+    maxBatchBytes: least('maxBatchBytes'),
+    maxBatchWrites: least('maxBatchWrites'),
+  };
+}
+
+/** What a sharded store offers on shards with the guarantees `limits`. */
+export function shardedGuarantees(limits: Guarantees, isFixed: boolean): Guarantees {
+  const { maxBatchBytes, maxBatchWrites } = limits;
+  const reserve = isFixed
+    ? KEY_OVERHEAD_BYTES * maxBatchWrites
+    : WRITE_OVERHEAD_BYTES * maxBatchWrites + MOVE_RESERVE_BYTES;
+  return {
+    ...limits,
+    atomic: limits.atomic === 'store' ? 'shard' : 'key',
+    maxKeyBytes: limits.maxKeyBytes - KEY_OVERHEAD_BYTES,
+    maxBatchBytes: Math.max(maxBatchBytes - reserve, Math.ceil(maxBatchBytes / 2)),
+  };
+}
+
+/** Rejects a shard that is weaker than the shards that the router was opened with. */
+export function checkGuarantees(id: string, offer: Guarantees, limits: Guarantees): void {
+  const common = commonGuarantees([limits, offer]);
+  for (const field of Object.keys(common) as (keyof Guarantees)[]) {
+    if (`${common[field]}` === `${limits[field]}`) continue;
+    const message = `shard '${id}' offers ${field}: ${offer[field]}, but the other shards offer ${limits[field]}; use a store of the same kind`;
+    throw new KvError('KV_UNSUPPORTED', message);
+  }
+}
+
+/**
+ * Resolves to whether `kv` is the shard `entry`; false if it has no identity.
+ * @throws {ShardError} `SHARD_FOREIGN` if it has another identity
+ */
+export async function hasIdentity(
+  kv: Kv,
+  map: Pick<ShardMap, 'storeId' | 'name'>,
+  entry: Pick<ShardEntry, 'id'> & { readonly number?: number },
+  signal?: AbortSignal,
+): Promise<boolean> {
+  const stored = await kv.get(IDENTITY_KEY, { signal });
+  if (!stored) return false;
+  const { name, storeId, shard, number } = decodeIdentity(stored.value);
+  if (storeId === map.storeId && shard === entry.id && number === (entry.number ?? number))
+    return true;
+  const message = `the store given as shard '${entry.id}' of '${map.name}' is shard '${shard}' (number ${number}) of ${storeId === map.storeId ? 'it' : `another sharded store, '${name}'`}; check the options name, map and shards`;
+  throw new ShardError('SHARD_FOREIGN', message);
+}
+
+/** Rejects a store that has a key outside `owned`, the ascending spans that it will adopt. Maps may stay. */
+export async function checkUnused(
+  id: string,
+  kv: Kv,
+  owned: readonly Span[] = [],
+  signal?: AbortSignal,
+): Promise<void> {
+  const system: Span[] = [
+    { start: IDENTITY_KEY, end: systemKey('identity', Uint8Array.of(0)) },
+    { start: systemKey('map'), end: systemKey('index') },
+  ];
+  let gte: Uint8Array | undefined = new Uint8Array(0);
+  for (const span of [...system, ...owned, undefined]) {
+    if (!gte) return;
+    const [found] = (await kv.range({ gte, lt: span?.start, limit: 1 }, { signal })).entries;
+    if (found) {
+      const message = `the store given as shard '${id}' has the key ${showKey(found.key)}, which it would not serve; use an empty store, or adopt it as the first shard by range`;
+      throw new ShardError('SHARD_FOREIGN', message);
+    }
+    gte = span?.end;
+  }
+}
+
+/** Writes the identity together with `writes`, unless the store has it already. */
+export async function claimShard(
+  kv: Kv,
+  map: ShardMap,
+  entry: ShardEntry,
+  writes: readonly Write[] = [],
+  signal?: AbortSignal,
+): Promise<void> {
+  // A merge function would be handed the identity as if it were a user's value.
+  if (kv.guarantees.conflicts === 'merge') return;
+  const value = encodeIdentity({ ...map, shard: entry.id, number: entry.number });
+  const condition = kv.guarantees.conditions ? 'absent' : undefined;
+  if (await hasIdentity(kv, map, entry, signal)) return;
+  try {
+    await kv.batch([{ type: 'put', key: IDENTITY_KEY, value, if: condition }, ...writes], {
+      signal,
+    });
+  } catch (error) {
+    const mayExist = hasCode(error, 'KV_CONFLICT', 'KV_UNCERTAIN');
+    if (!mayExist || !(await hasIdentity(kv, map, entry, signal))) throw error;
+  }
+}
