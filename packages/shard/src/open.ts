@@ -9,6 +9,7 @@ import { get } from './reads.ts';
 import { Router } from './router.ts';
 import { range } from './scan.ts';
 import { shardedGuarantees } from './shards.ts';
+import { watch } from './watch/watch.ts';
 import { write } from './writes.ts';
 
 export interface MapView {
@@ -68,15 +69,15 @@ export async function openSharded(options: ShardedOptions): Promise<ShardedKv> {
   });
 }
 
-/** The `Kv` of a router. Set `router.watch` first. */
+/** The `Kv` of a router. */
 export function routedKv(router: Router, overrides?: Partial<Guarantees>): Kv {
   const offer = shardedGuarantees(router.limits, router.map.fixed);
   return createKv({
-    guarantees: { ...offer, watch: offer.watch && router.watch !== undefined, ...overrides },
+    guarantees: { ...offer, ...overrides },
     get: (key, call) => get(router, key, call),
     range: (page, call) => range(router, page, call),
     write: (writes, call) => write(router, writes, call),
-    watch: (prefix, signal) => router.watch!(prefix, signal),
+    watch: (prefix, signal) => watch(router, prefix, signal),
     close: () => router.close(),
   });
 }

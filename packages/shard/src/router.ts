@@ -8,7 +8,6 @@ import { sleep } from '@ds/clock';
 import { argument, eitherSignal, orAborted } from '@ds/internal';
 import {
   type Bookmark,
-  type Change,
   type Consistency,
   type Fence,
   type Guarantees,
@@ -85,7 +84,6 @@ export class Router {
   onRequest: ((placed: Uint8Array, shard: Shard) => void) | undefined;
   /** While the map lists an index, each returns attachments for the new state of a record. */
   readonly attachers: ((change: RecordChange) => readonly Attachment[])[] = [];
-  watch: ((prefix: Uint8Array, signal: AbortSignal) => AsyncIterable<Change>) | undefined;
   /** Awaited by `close`, after `signal` has aborted. */
   readonly onClose: (() => unknown)[] = [];
 

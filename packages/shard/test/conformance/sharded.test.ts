@@ -18,7 +18,7 @@ const guarantees: Guarantees = {
   atomic: 'shard',
   conflicts: 'none',
   conditions: true,
-  watch: false,
+  watch: true,
   maxKeyBytes: 1022,
   maxBatchBytes: 1024 * 1024 - 24_512,
   maxBatchWrites: 1000,
