@@ -22,11 +22,15 @@ export function get(router: Router, key: Uint8Array, call: ReadCall): Promise<En
     call.bookmark || call.fence.length > 0 ? undefined : router.cachedRoute(placed, call);
   if (!route) return router.run(call, () => attemptGet(router, placed, call));
   const { shard, fence } = route;
+  const { epoch } = router.map;
   count(router, placed, shard);
   return shard.kv.get(placed, { consistency: call.consistency, fence, signal: call.signal }).then(
     (entry) => entry && userEntry(router, shard, entry),
     (error) =>
-      router.run(call, () => attemptGet(router, placed, call), router.rejected(error, route)),
+      router.run(call, () => attemptGet(router, placed, call), {
+        error: router.rejected(error, route),
+        epoch,
+      }),
   );
 }
 

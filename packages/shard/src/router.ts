@@ -36,6 +36,7 @@ import { sessionEpoch } from './session.ts';
 import { checkGuarantees, commonGuarantees, hasIdentity, isMovable, type Shard } from './shards.ts';
 
 const MAX_BACKOFF_MS = 50;
+const GONE = ['KV_UNAVAILABLE', 'KV_CLOSED', 'KV_FAILED', 'SHARD_UNKNOWN', 'SHARD_FOREIGN'];
 
 /** Where to send calls for the placement keys of a span, while `fence` holds. */
 export interface Route extends Span {
@@ -62,6 +63,11 @@ export interface RecordChange {
   readonly value: Uint8Array | undefined;
   readonly previous: StoredRecord | undefined;
   readonly map: ShardMap;
+}
+
+export interface Failure {
+  readonly error: unknown;
+  readonly epoch: number;
 }
 
 /** Thrown inside {@link Router.run} to have the attempt repeated with fresh routes. */
@@ -246,34 +252,38 @@ export class Router {
 
   /**
    * Repeats `attempt` with a fresh map while it throws {@link Rerouted}, for up to `timeoutMs`.
-   * @param failure the error of an attempt that the caller has already made
+   * @param failed an attempt that the caller has already made, and the epoch that routed it
    */
-  async run<T>(call: RoutedCall, attempt: () => Promise<T>, failure?: unknown): Promise<T> {
+  async run<T>(call: RoutedCall, attempt: () => Promise<T>, failed?: Failure): Promise<T> {
     const { timeoutMs } = this.options;
     const signal = eitherSignal(call.signal, this.signal);
     if (call.bookmark) await this.#catchUp(call.bookmark, signal);
     const startedAt = this.clock.monotonic();
     let changedAt = startedAt;
     let { epoch } = this.map;
-    let { ranges } = this.map;
-    for (let round = 0, error = failure; ; round += 1, error = undefined) {
-      if (error === undefined) {
-        ({ ranges } = this.map);
+    for (let round = 0, failure = failed; ; round += 1, failure = undefined) {
+      if (!failure) {
+        const routedAt = this.map.epoch;
         try {
           return await attempt();
-        } catch (thrown) {
-          error = thrown;
+        } catch (error) {
+          failure = { error, epoch: routedAt };
         }
       }
+      const { error } = failure;
       if (!(error instanceof Rerouted)) {
-        if (await this.#hasMoved(error, ranges, signal)) continue;
-        throw error;
+        const mayRetry = await this.#mayHaveMoved(failure, signal);
+        if (mayRetry && this.clock.monotonic() - startedAt < timeoutMs) continue;
+        if (!hasCode(error, 'KV_CLOSED') || this.signal.aborted) throw error;
+        const message =
+          'the store of a shard or of the map is closed; open it and the router again';
+        throw new KvError('KV_UNAVAILABLE', message, { cause: error });
       }
       this.retries += 1;
       const now = this.clock.monotonic();
       if (now - startedAt >= timeoutMs) {
         const message = `no shard served the key within ${timeoutMs} ms (${error.message}); the call had no effect; check the shards, then retry or call recover()`;
-        throw new KvError('KV_UNAVAILABLE', message, { cause: error.cause });
+        throw new KvError('KV_UNAVAILABLE', message);
       }
       if (this.map.epoch !== epoch) [epoch, changedAt] = [this.map.epoch, now];
       else if (now - changedAt >= timeoutMs / 3) {
@@ -281,7 +291,7 @@ export class Router {
         this.#recover();
       }
       if (round > 0) await sleep(this.clock, Math.min(1.5 ** (round - 1), MAX_BACKOFF_MS), signal);
-      // A lagging replica can serve a stale read later, even while the map is unreachable.
+      // The range may be served again without a new map, so an unreachable map is not final.
       await this.refresh(signal).catch((cause) => {
         if (!hasCode(cause, 'KV_UNAVAILABLE')) throw cause;
       });
@@ -324,7 +334,14 @@ export class Router {
       const message = `this router has no handle of shard '${id}'; pass it in shards, or pass connect`;
       throw new ShardError('SHARD_UNKNOWN', message);
     }
-    const kv = argument('the result of connect', await this.options.connect(id, address), anyKv);
+    let kv: Kv;
+    try {
+      kv = await this.options.connect(id, address);
+    } catch (cause) {
+      const message = `cannot connect to shard '${id}' (${cause}); check its address and retry`;
+      throw new KvError('KV_UNAVAILABLE', message, { cause });
+    }
+    argument('the result of connect', kv, anyKv);
     if (this.signal.aborted) await kv.close();
     this.signal.throwIfAborted();
     this.#connected.set(number, kv);
@@ -435,30 +452,14 @@ export class Router {
     throw new KvError('KV_INVALID_BOOKMARK', message);
   }
 
-  /** Whether a call without effect may have failed because it went to a shard that was removed. */
-  async #hasMoved(
-    error: unknown,
-    ranges: ShardMap['ranges'],
-    signal: AbortSignal,
-  ): Promise<boolean> {
-    if (this.map.fixed || signal.aborted) return false;
-    if (
-      !hasCode(
-        error,
-        'KV_UNAVAILABLE',
-        'KV_CLOSED',
-        'KV_FAILED',
-        'SHARD_UNKNOWN',
-        'KV_UNCERTAIN',
-      ) &&
-      error instanceof KvError
-    )
-      return false;
+  /** Whether a call had no effect and a newer map may route it away from a shard that is gone. */
+  async #mayHaveMoved({ error, epoch }: Failure, signal: AbortSignal): Promise<boolean> {
+    const isUncertain = hasCode(error, 'KV_UNCERTAIN');
+    if (this.map.fixed || signal.aborted || !(isUncertain || hasCode(error, ...GONE))) return false;
     // The first error is the one to report if the map is unreachable too.
     const refreshed = this.refresh(signal).catch(() => this.map);
-    if (hasCode(error, 'KV_UNCERTAIN')) return false;
-    const owners = new Set((await refreshed).ranges.map(({ shard }) => shard));
-    return ranges.some(({ shard }) => !owners.has(shard));
+    // An uncertain write is never repeated. The refresh serves the next call.
+    return !isUncertain && (await refreshed).epoch > epoch;
   }
 
   #recover(): void {

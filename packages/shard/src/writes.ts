@@ -35,7 +35,7 @@ import {
   versionOf,
   withUserKey,
 } from './reads.ts';
-import type { Route, Router } from './router.ts';
+import type { Failure, Route, Router } from './router.ts';
 import { MOVE_RESERVE_BYTES, type Shard } from './shards.ts';
 
 export function write(
@@ -57,10 +57,11 @@ export function write(
   const route = router.cachedRoute(placed, call);
   if (!route) return routeWrite(router, writes, call);
   const { shard, fence } = route;
+  const { epoch } = router.map;
   count(router, placed, shard);
   return shard.kv.put(placed, first.value, { ack: call.ack, fence, signal: call.signal }).then(
     (version) => shard.versionPrefix + version,
-    (error) => routeWrite(router, writes, call, router.rejected(error, route)),
+    (error) => routeWrite(router, writes, call, { error: router.rejected(error, route), epoch }),
   );
 }
 
@@ -68,7 +69,7 @@ function routeWrite(
   router: Router,
   given: readonly CheckedWrite[],
   call: WriteCall,
-  failure?: unknown,
+  failure?: Failure,
 ): Promise<Version> {
   const writes = given.map((each) => ({ ...each, key: router.layout.place(each.key) }));
   const fence = placeFence(router, call.fence);

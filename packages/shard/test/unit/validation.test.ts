@@ -1,4 +1,27 @@
+import { systemClock } from '@ds/clock';
 import { sweepValidation } from '@ds/internal/sweep';
+import { openKv } from '@ds/kv';
+import { MemoryStore } from '@ds/storage/memory';
 import * as exported from '../../src/index.ts';
 
-sweepValidation(exported, {});
+const node = () => openKv({ store: new MemoryStore() });
+
+sweepValidation(exported, {
+  ShardError: 'an error class',
+  openSharded: {
+    args: async () => [
+      {
+        ...{ name: 'shop', map: await node(), shards: { a: await node(), b: await node() } },
+        ...{ by: 'range', splitAt: ['m'], partitionKey: (key: Uint8Array) => key, connect: node },
+        ...{ pieceBytes: 1000, maxMoveBytesPerSecond: 1e9, timeoutMs: 1000 },
+        ...{ clock: systemClock, random: Math.random },
+      },
+    ],
+    anyKey: ['0.map', '0.shards', '0.shards.a', '0.shards.b', '0.clock'],
+    close: (kv: exported.ShardedKv) => kv.close(),
+    methods: {
+      shardOf: { args: () => ['key'] },
+      map: { args: () => [{ signal: new AbortController().signal }] },
+    },
+  },
+});
