@@ -65,7 +65,8 @@ export interface Settings extends ShardedOptions {
 export const shardId: Validator<string> = /* @__PURE__ */ word(64);
 export const anyKv: Validator<Kv> = /* @__PURE__ */ validator('a Kv', (value) => {
   const kv = value as Partial<Kv> | undefined;
-  return typeof kv?.get === 'function' && Array.isArray(kv.guarantees?.reads);
+  const methods = [kv?.get, kv?.range, kv?.put, kv?.batch];
+  return methods.every(callable.accepts) && Array.isArray(kv?.guarantees?.reads);
 });
 export const anyInput: Validator<Input> = /* @__PURE__ */ validator(
   'a non-empty string or Uint8Array',

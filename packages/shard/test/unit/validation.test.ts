@@ -4,7 +4,8 @@ import { openKv } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
 import * as exported from '../../src/index.ts';
 
-const node = () => openKv({ store: new MemoryStore() });
+/** The methods are inherited, so that the sweep treats the store as one value. */
+const node = async () => Object.create(await openKv({ store: new MemoryStore() }));
 
 sweepValidation(exported, {
   ShardError: 'an error class',
