@@ -6,6 +6,8 @@ export type ShardErrorCode =
   | 'SHARD_MISMATCH'
   | 'SHARD_FUTURE_EPOCH'
   | 'SHARD_UNKNOWN'
+  | 'SHARD_INDIVISIBLE'
+  | 'SHARD_LAST'
   | 'SHARD_INDEX_UNDEFINED';
 
 /** A fault of sharding itself. All other faults are a `KvError`. Match on `code`. */

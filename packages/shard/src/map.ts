@@ -29,8 +29,24 @@ export interface IndexEntry {
   readonly state: 'building' | 'ready' | 'dropping';
 }
 
-/** The change in progress. Any JSON, in which a `Uint8Array` may stand anywhere. */
-export type Plan = object;
+export interface Move extends Span {
+  readonly to: string;
+}
+
+/** The change in progress. There is at most one. */
+export interface Plan {
+  /** The epoch at which the current mover took the plan. Its fencing token. */
+  readonly attempt: number;
+  /** The spans that remain to be moved, in order. */
+  readonly moves: readonly Move[];
+}
+
+/** A shard whose ownership keys may differ from the map. Outlives a cancelled plan. */
+export interface Unsettled {
+  readonly shard: string;
+  /** A span that the shard does not own, and of which it may hold records. */
+  readonly garbage?: Span | undefined;
+}
 
 export interface ShardMap {
   readonly name: string;
@@ -54,6 +70,9 @@ export interface ShardMap {
   readonly ranges: readonly MapRange[];
   readonly indexes: readonly IndexEntry[];
   readonly plan?: Plan | undefined;
+  readonly unsettled?: readonly Unsettled[] | undefined;
+  /** The ids of the shards removed last, so that a repeated `drainShard` succeeds. */
+  readonly drained?: readonly string[] | undefined;
 }
 
 export function mapKey(name: string): Uint8Array {
@@ -70,7 +89,9 @@ export function decodeMap(stored: Uint8Array): ShardMap {
 }
 
 export function isValidMap(map: ShardMap): boolean {
-  const { shards, ranges } = map;
+  const { shards, ranges, plan, unsettled = [] } = map;
+  const isSpan = ({ start, end = start }: Span): boolean =>
+    start instanceof Uint8Array && end instanceof Uint8Array;
   const ids = new Set(shards.map(({ id }) => id));
   return (
     [map.name, map.storeId, ...ids].every((text) => typeof text === 'string') &&
@@ -81,6 +102,8 @@ export function isValidMap(map: ShardMap): boolean {
     ids.size === shards.length &&
     shards.every(({ number }) => isCount(number)) &&
     map.indexes.every(({ name }) => typeof name === 'string') &&
+    unsettled.every(({ shard, garbage }) => ids.has(shard) && (!garbage || isSpan(garbage))) &&
+    (!plan || (isCount(plan.attempt) && plan.moves.every((m) => ids.has(m.to) && isSpan(m)))) &&
     compare(ranges[0]!.start, DATA_START) === 0 &&
     ranges.every(
       ({ id, start, shard }, i) =>

@@ -1,9 +1,10 @@
 /** Assembles a sharded store from the router and the features that attach to it. */
 import { signal as abortSignal, checkOptions } from '@ds/internal';
 import { createKv, type Guarantees, type Input, type Kv } from '@ds/kv';
-import { toBytes } from './keys.ts';
-import { slotOf } from './layout.ts';
-import { type Plan, rangeIndex, rangesOf } from './map.ts';
+import { compare, type Span, toBytes } from './keys.ts';
+import { DATA_START, slotOf } from './layout.ts';
+import { rangeIndex, rangesOf } from './map.ts';
+import { type MoveMethods, moveMethods } from './moves/methods.ts';
 import { checkShardedOptions, type ShardedOptions } from './options.ts';
 import { get } from './reads.ts';
 import { Router } from './router.ts';
@@ -11,6 +12,17 @@ import { range } from './scan.ts';
 import { shardedGuarantees } from './shards.ts';
 import { watch } from './watch/watch.ts';
 import { write } from './writes.ts';
+
+export interface SpanView {
+  start: Uint8Array;
+  end?: Uint8Array;
+  slots?: [number, number];
+}
+
+/** The change in progress, with the spans that remain to be moved. */
+export interface PlanView {
+  readonly moves: (SpanView & { to: string })[];
+}
 
 export interface MapView {
   readonly epoch: number;
@@ -22,13 +34,8 @@ export interface MapView {
    * Ascending; the first `start` is empty. By range, the bounds are keys. By hash, they are a slot
    * prefix and a key, and `slots` has the first and last slot that the range touches.
    */
-  readonly ranges: {
-    start: Uint8Array;
-    end?: Uint8Array;
-    shard: string;
-    slots?: [number, number];
-  }[];
-  readonly plan?: Plan;
+  readonly ranges: (SpanView & { shard: string })[];
+  readonly plan?: PlanView;
 }
 
 export interface ShardedStatus {
@@ -36,12 +43,12 @@ export interface ShardedStatus {
   readonly epoch: number;
   /** `requests` counts the reads and writes of this router. */
   readonly shards: { id: string; state: 'active' | 'draining'; ranges: number; requests: number }[];
-  readonly plan?: Plan;
+  readonly plan?: PlanView;
   /** The attempts that were repeated because a range had moved or was frozen. */
   readonly retries: number;
 }
 
-export interface ShardedKv extends Kv {
+export interface ShardedKv extends Kv, MoveMethods {
   /** The shard of a key in the cached map: a hint for grouping batches. */
   shardOf(key: Input): string;
   /** Reads the current map. */
@@ -66,6 +73,7 @@ export async function openSharded(options: ShardedOptions): Promise<ShardedKv> {
       return mapView(router);
     },
     status: () => status(router),
+    ...moveMethods(router),
   });
 }
 
@@ -82,28 +90,39 @@ export function routedKv(router: Router, overrides?: Partial<Guarantees>): Kv {
   });
 }
 
-function mapView({ map, layout }: Router): MapView {
-  const { epoch, by, fixed, plan } = map;
-  const bound = (placed: Uint8Array) => (by === 'hash' ? placed : layout.userKey(placed)).slice();
-  const lastSlot = (end?: Uint8Array) =>
-    end ? slotOf(end) - Number(end.length === 2) : map.slots - 1;
+function mapView(router: Router): MapView {
+  const { epoch, by, fixed, shards } = router.map;
   return {
     epoch,
     by,
     fixed,
-    shards: map.shards.map(({ id, state }) => ({ id, state })),
-    ranges: rangesOf(map).map(({ start, end, shard }, i) => ({
-      start: i === 0 ? new Uint8Array(0) : bound(start),
-      ...(end && { end: bound(end) }),
-      shard,
-      ...(by === 'hash' && { slots: [slotOf(start), lastSlot(end)] as [number, number] }),
+    shards: shards.map(({ id, state }) => ({ id, state })),
+    ranges: rangesOf(router.map).map((range) => ({
+      ...spanView(router, range),
+      shard: range.shard,
     })),
-    ...(plan && { plan: structuredClone(plan) }),
+    ...planView(router),
   };
 }
 
+function spanView({ layout }: Router, { start, end }: Span): SpanView {
+  const isHashed = layout.by === 'hash';
+  const bound = (placed: Uint8Array) => (isHashed ? placed : layout.userKey(placed)).slice();
+  const lastSlot = end ? slotOf(end) - Number(end.length === 2) : layout.slots - 1;
+  return {
+    start: compare(start, DATA_START) === 0 ? new Uint8Array(0) : bound(start),
+    ...(end && { end: bound(end) }),
+    ...(isHashed && { slots: [slotOf(start), lastSlot] as [number, number] }),
+  };
+}
+
+function planView(router: Router): { plan?: PlanView } {
+  const moves = router.map.plan?.moves.map((move) => ({ ...spanView(router, move), to: move.to }));
+  return moves ? { plan: { moves } } : {};
+}
+
 function status(router: Router): ShardedStatus {
-  const { epoch, shards, ranges, plan } = router.map;
+  const { epoch, shards, ranges } = router.map;
   return {
     epoch,
     shards: shards.map((entry) => ({
@@ -112,7 +131,7 @@ function status(router: Router): ShardedStatus {
       ranges: ranges.filter(({ shard }) => shard === entry.id).length,
       requests: router.requests(entry),
     })),
-    ...(plan && { plan: structuredClone(plan) }),
+    ...planView(router),
     retries: router.retries,
   };
 }

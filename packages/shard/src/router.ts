@@ -167,7 +167,7 @@ export class Router {
         throw new RangeError('the new shard map is invalid and was not stored');
       try {
         const options = { if: { version }, signal: eitherSignal(signal, this.signal) };
-        this.#adopt({
+        this.adopt({
           map: next,
           version: await this.options.map.put(mapKey(map.name), encodeMap(next), options),
         });
@@ -381,10 +381,11 @@ export class Router {
       throw new ShardError('SHARD_FOREIGN', message);
     }
     if (stored.map.epoch < known.epoch) throw futureEpoch('this router', known.epoch, stored.map);
-    this.#adopt(stored);
+    this.adopt(stored);
   }
 
-  #adopt(stored: StoredMap): void {
+  /** Caches a map that was just read or written, unless a newer one is known. */
+  adopt(stored: StoredMap): void {
     const { name, epoch, ranges } = stored.map;
     if (epoch < this.map.epoch) return;
     const isNew = epoch > this.map.epoch;

@@ -1,0 +1,257 @@
+/**
+ * One mover's tenure of the plan, and every write that it makes.
+ *
+ * 1. `acquire` writes the attempt's number into the map. Later writes of the map are conditional
+ *    and require that number, so an earlier attempt can no longer commit.
+ * 2. `lock` raises a shard's lock key to that number. Every other write to the shard is fenced on
+ *    the lock, so no write of an earlier attempt applies afterwards, however late it arrives.
+ * 3. `settle` makes a shard agree with the map, whatever earlier attempts left there.
+ *
+ * Any failure ends the attempt. So an uncertain write is never resolved, only fenced off.
+ */
+import { deadline } from '@ds/clock';
+import { orAborted } from '@ds/internal';
+import type { Bounds, Entry, Fence, Kv, Version } from '@ds/kv';
+import { decodeDocument, encodeDocument, isCount } from '../document.ts';
+import { decodeEnvelope } from '../envelope.ts';
+import { hasCode } from '../errors.ts';
+import { compare, compareEnds, prefixEnd, type Span, toBytes, toHex } from '../keys.ts';
+import { systemKey } from '../layout.ts';
+import { decodeMap, encodeMap, mapKey, rangesOf, type ShardMap, type Unsettled } from '../map.ts';
+import { decodeOwnership, encodeOwnership, ownershipKey } from '../ownership.ts';
+import type { Router } from '../router.ts';
+import { type Batch, Batcher, type Change } from './batcher.ts';
+
+/** Small enough that a page or batch does not delay other requests for long. */
+const PAGE_ENTRIES = 256;
+
+/** Another mover has taken the plan. Never reaches the user. */
+export class Superseded extends Error {}
+
+export class Attempt {
+  readonly router: Router;
+  readonly signal: AbortSignal;
+  /** The map as this attempt last read or wrote it. */
+  map!: ShardMap;
+  /** Set by `acquire`, also if that fails. */
+  number: number | undefined;
+  #mapVersion!: Version;
+  #wroteMapAt = 0;
+  readonly #locked = new Map<string, { readonly kv: Kv; readonly lock: Fence }>();
+  readonly #settled = new Set<string>();
+  readonly #used: Set<string>;
+
+  /** @param used receives the shards that the attempt works on */
+  constructor(router: Router, signal: AbortSignal, used: Set<string> = new Set()) {
+    this.router = router;
+    this.signal = signal;
+    this.#used = used;
+  }
+
+  /** Times out early enough to roll back before the requests on a frozen piece do. */
+  async call<T>(run: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    this.signal.throwIfAborted();
+    using limit = deadline(this.router.clock, this.router.options.timeoutMs / 3, this.signal);
+    return await orAborted(run(limit.signal), limit.signal);
+  }
+
+  async readMap(): Promise<ShardMap> {
+    const { map: store, name } = this.router.options;
+    const known = this.router.map;
+    const entry = await this.call((signal) =>
+      store.get(mapKey(name), { consistency: 'linearizable', signal }),
+    );
+    const map = entry && decodeMap(entry.value);
+    if (!map || map.storeId !== known.storeId || map.epoch < known.epoch) {
+      // The router names the fault: a missing, foreign or restored map.
+      await this.call((signal) => this.router.refresh(signal));
+      throw new Superseded();
+    }
+    this.#mapVersion = entry.version;
+    this.map = map;
+    this.router.adopt({ map, version: entry.version });
+    return map;
+  }
+
+  /** Takes the plan of the map last read, or starts one. A piece not committed is rolled back. */
+  async acquire(): Promise<void> {
+    this.number = this.map.epoch + 1;
+    const plan = { attempt: this.number, moves: this.map.plan?.moves ?? [] };
+    if (!(await this.#writeMap({ plan }))) throw new Superseded();
+  }
+
+  /** Changes the map, provided that this attempt still holds the plan. */
+  async update(change: (map: ShardMap) => Partial<ShardMap>): Promise<void> {
+    while (!(await this.#writeMap(change(this.map)))) {
+      if ((await this.readMap()).plan?.attempt !== this.number) throw new Superseded();
+    }
+  }
+
+  async #writeMap(fields: Partial<ShardMap>): Promise<boolean> {
+    const map = { ...this.map, ...fields, epoch: this.map.epoch + 1 };
+    const condition = { version: this.#mapVersion };
+    try {
+      this.#mapVersion = await this.call((signal) =>
+        this.router.options.map.put(mapKey(map.name), encodeMap(map), { if: condition, signal }),
+      );
+    } catch (error) {
+      if (hasCode(error, 'KV_CONFLICT')) return false;
+      throw error;
+    }
+    this.map = map;
+    this.#wroteMapAt = this.router.clock.monotonic();
+    this.router.adopt({ map, version: this.#mapVersion });
+    return true;
+  }
+
+  get heartbeatIntervalMs(): number {
+    return this.router.options.timeoutMs / 16;
+  }
+
+  /** Other movers take over a plan whose map stops changing, so long steps touch the map. */
+  async heartbeat(): Promise<void> {
+    const idleMs = this.router.clock.monotonic() - this.#wroteMapAt;
+    if (idleMs >= this.heartbeatIntervalMs) await this.update(() => ({}));
+  }
+
+  /** Records that settled shards are about to change, and returns an unused range id. */
+  async prepare(...entries: Unsettled[]): Promise<number> {
+    await this.update((map) => ({ nextId: map.nextId + 1, unsettled: this.unsettled(entries) }));
+    return this.map.nextId - 1;
+  }
+
+  /** The map's list of unsettled shards, brought up to date and with `entries` added. */
+  unsettled(entries: readonly Unsettled[] = []): Unsettled[] {
+    const replaced = new Set([...this.#settled, ...entries.map(({ shard }) => shard)]);
+    return [...(this.map.unsettled ?? []).filter(({ shard }) => !replaced.has(shard)), ...entries];
+  }
+
+  /** Locks and settles a shard before its first change, and marks it as changing. */
+  async use(id: string): Promise<void> {
+    this.#used.add(id);
+    if (!this.#settled.has(id)) await this.settle(id);
+    this.#settled.delete(id);
+  }
+
+  async settle(id: string): Promise<void> {
+    if (!this.#locked.has(id)) await this.lock(id, await this.handle(id));
+    await this.sync(id);
+    const garbage = this.map.unsettled?.find(({ shard }) => shard === id)?.garbage;
+    if (garbage) await this.sweep(id, garbage);
+    this.#settled.add(id);
+  }
+
+  async handle(id: string): Promise<Kv> {
+    return (await this.call(async () => this.router.shard(id))).kv;
+  }
+
+  async lock(id: string, kv: Kv): Promise<void> {
+    const key = lockKey(this.map);
+    const value = encodeDocument('lock', { attempt: this.number });
+    for (;;) {
+      const held = await this.call((signal) =>
+        kv.get(key, { consistency: 'linearizable', signal }),
+      );
+      const holder =
+        held && decodeDocument<{ attempt: number }>('lock', held.value, (l) => isCount(l.attempt));
+      if (holder && !this.mayLock(holder.attempt)) throw new Superseded();
+      const condition = held ? { version: held.version } : 'absent';
+      try {
+        const version = await this.call((signal) => kv.put(key, value, { if: condition, signal }));
+        this.#locked.set(id, { kv, lock: { key, version } });
+        return;
+      } catch (error) {
+        if (!hasCode(error, 'KV_CONFLICT')) throw error;
+      }
+    }
+  }
+
+  mayLock(holder: number): boolean {
+    return holder <= this.number!;
+  }
+
+  fence(id: string): Fence[] {
+    return [this.#locked.get(id)!.lock];
+  }
+
+  /** Fenced writes to a locked shard, in batches within its limits. */
+  batcher(id: string): Batcher {
+    const { kv } = this.#locked.get(id)!;
+    return new Batcher(kv.guarantees, PAGE_ENTRIES, async (batch: Batch) => {
+      await this.heartbeat();
+      try {
+        await this.call((signal) => kv.batch(batch, { fence: this.fence(id), signal }));
+      } catch (error) {
+        throw hasCode(error, 'KV_FENCED') ? new Superseded() : error;
+      }
+    });
+  }
+
+  async write(id: string, changes: readonly Change[]): Promise<void> {
+    const batcher = this.batcher(id);
+    await batcher.add(changes);
+    await batcher.flush();
+  }
+
+  /** Reads a span of a shard, linearizably. */
+  async *pages(id: string, { start, end: lt }: Span): AsyncGenerator<Entry[], void> {
+    const kv = this.#locked.get(id)?.kv ?? (await this.handle(id));
+    for (let from: { gte: Uint8Array } | { gt: Uint8Array } = { gte: start }; ; ) {
+      await this.heartbeat();
+      const bounds: Bounds = { ...from, lt, limit: PAGE_ENTRIES };
+      const { entries, more } = await this.call((signal) =>
+        kv.range(bounds, { consistency: 'linearizable', signal }),
+      );
+      yield entries;
+      if (!more) return;
+      from = { gt: entries.at(-1)!.key };
+    }
+  }
+
+  /** The write of a range's ownership key. */
+  own(id: number, { start, end }: Span, state: 'serving' | 'frozen' = 'serving'): Change {
+    const value = encodeOwnership({ state, epoch: this.map.epoch, start, end });
+    return { type: 'put', key: ownershipKey(id), value };
+  }
+
+  /** Makes the shard's ownership keys equal its ranges, and rewrites those before `minEpoch`. */
+  async sync(id: string, minEpoch = 0): Promise<void> {
+    const ranges = rangesOf(this.map).filter(({ shard }) => shard === id);
+    const missing = new Map(ranges.map((range) => [toHex(ownershipKey(range.id)), range]));
+    const obsolete: Change[] = [];
+    const start = systemKey('ownership');
+    for await (const page of this.pages(id, { start, end: prefixEnd(start) })) {
+      for (const { key, value } of page) {
+        const range = missing.get(toHex(key));
+        const held = decodeOwnership(value);
+        if (!range) obsolete.push({ type: 'delete', key });
+        else if (held.state === 'serving' && held.epoch >= minEpoch && isSame(held, range)) {
+          missing.delete(toHex(key));
+        }
+      }
+    }
+    const puts = [...missing.values()].map((range) => this.own(range.id, range));
+    await this.write(id, [...puts, ...obsolete]);
+  }
+
+  /** Deletes the records of a span. Attachments go first, as only their record names them. */
+  async sweep(id: string, span: Span): Promise<void> {
+    const batcher = this.batcher(id);
+    for await (const page of this.pages(id, span)) await batcher.add(page.flatMap(removal));
+    await batcher.flush();
+  }
+}
+
+export function lockKey({ storeId }: ShardMap): Uint8Array {
+  return systemKey('move', toBytes('the store id', storeId));
+}
+
+/** The deletes of a stored record and its attachments. */
+export function removal(record: { key: Uint8Array; value: Uint8Array }): Change[] {
+  const { attachments } = decodeEnvelope(record.value);
+  return [...attachments, record].map(({ key }) => ({ type: 'delete', key }));
+}
+
+function isSame(a: Span, b: Span): boolean {
+  return compare(a.start, b.start) === 0 && compareEnds(a.end, b.end) === 0;
+}

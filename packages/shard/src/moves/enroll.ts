@@ -1,0 +1,83 @@
+/** Adds an empty store to the map. A drained store keeps its identity, and may join again. */
+import { argument } from '@ds/internal';
+import type { Kv, Version } from '@ds/kv';
+import { ShardError } from '../errors.ts';
+import { successor } from '../keys.ts';
+import { DATA_START } from '../layout.ts';
+import type { ShardEntry } from '../map.ts';
+import { anyKv } from '../options.ts';
+import { decodeIdentity, encodeIdentity, IDENTITY_KEY } from '../ownership.ts';
+import type { Router } from '../router.ts';
+import { checkGuarantees, checkUnused, hasIdentity } from '../shards.ts';
+import { type Attempt, lockKey } from './attempt.ts';
+
+export async function openHandle(
+  router: Router,
+  id: string,
+  address: string | undefined,
+): Promise<Kv> {
+  if (router.map.shards.some((shard) => shard.id === id)) return (await router.shard(id)).kv;
+  const { connect } = router.options;
+  const known = router.handles.get(id);
+  if (known) return known;
+  if (!connect)
+    throw new TypeError(`addShard: shard '${id}' has no handle; pass kv, or open with connect`);
+  const kv = argument('the result of connect', await connect(id, address), anyKv);
+  if (router.signal.aborted) await kv.close();
+  else router.onClose.push(() => kv.close());
+  return kv;
+}
+
+/** Does nothing if the map lists `kv` as `id`. Rejects a foreign store before modifying it. */
+export async function enroll(
+  attempt: Attempt,
+  id: string,
+  kv: Kv,
+  address: string | undefined,
+): Promise<void> {
+  const { router } = attempt;
+  checkGuarantees(id, kv.guarantees, router.limits);
+  const listed = attempt.map.shards.find((shard) => shard.id === id);
+  if (listed) {
+    if (!(await attempt.call((signal) => hasIdentity(kv, attempt.map, listed, signal)))) {
+      const message = `the map already has a shard '${id}' in another store; choose another id`;
+      throw new ShardError('SHARD_FOREIGN', message);
+    }
+    if (!router.handles.has(id)) router.handles.set(id, kv);
+    return;
+  }
+  await checkFree(attempt, id, kv);
+  await attempt.lock(id, kv);
+  // Again, because a late write of an earlier attempt may have applied before the lock.
+  const version = await checkFree(attempt, id, kv);
+  const entry: ShardEntry = { id, number: await attempt.prepare(), state: 'active', address };
+  const value = encodeIdentity({ ...attempt.map, shard: id, number: entry.number });
+  await attempt.write(id, [
+    { type: 'put', key: IDENTITY_KEY, value, if: version ? { version } : 'absent' },
+  ]);
+  router.handles.set(id, kv);
+  await attempt.update(({ shards }) => ({
+    shards: [...shards, entry],
+    // A shard that was removed while it was unreachable may have leftovers.
+    unsettled: attempt.unsettled(version ? [{ shard: id, garbage: { start: DATA_START } }] : []),
+  }));
+  if (version) await attempt.settle(id);
+}
+
+/** Returns the version of the store's identity, if it is a former shard of this sharded store. */
+async function checkFree(attempt: Attempt, id: string, kv: Kv): Promise<Version | undefined> {
+  const { map } = attempt;
+  const stored = await attempt.call((signal) =>
+    kv.get(IDENTITY_KEY, { consistency: 'linearizable', signal }),
+  );
+  if (!stored) {
+    const start = lockKey(map);
+    await attempt.call((signal) => checkUnused(id, kv, [{ start, end: successor(start) }], signal));
+    return undefined;
+  }
+  const { name, storeId, shard, number } = decodeIdentity(stored.value);
+  if (storeId === map.storeId && map.shards.every((each) => each.number !== number))
+    return stored.version;
+  const message = `the store given as shard '${id}' is shard '${shard}' of '${name}'; use an empty store`;
+  throw new ShardError('SHARD_FOREIGN', message);
+}

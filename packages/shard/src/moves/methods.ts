@@ -1,0 +1,107 @@
+/** The public methods that change the map. They validate, and translate keys to placement keys. */
+import {
+  argument,
+  arrayOf,
+  callable,
+  checkOptions,
+  integer,
+  signal,
+  text,
+  validator,
+} from '@ds/internal';
+import type { Input } from '@ds/kv';
+import { compareEnds, type Span, toBytes } from '../keys.ts';
+import type { Layout } from '../layout.ts';
+import { anyInput, anyKv, shardId } from '../options.ts';
+import type { Router } from '../router.ts';
+import { type AddShardOptions, type MoveOptions, moverOf, type PlanOptions } from './mover.ts';
+
+/** Keys by range, where an absent bound is open; the first and last slot by hash. */
+export type MoveSpan =
+  | { readonly gte?: Input | undefined; readonly lt?: Input | undefined }
+  | { readonly slots: readonly [first: number, last: number] };
+
+/** A key or, by hash, the start of a slot. It is rounded down to the start of its partition. */
+export type Boundary = Input | { readonly slot: number };
+
+/** Each call waits for the plan in progress, and may be repeated after a failure. */
+export interface MoveMethods {
+  /** Moves keys to a shard, in pieces, while they are served. */
+  move(span: MoveSpan, to: string, options?: MoveOptions): Promise<void>;
+  /** Starts a new range in the same shard. Copies nothing. */
+  split(at: Boundary, options?: PlanOptions): Promise<void>;
+  /** Joins the range that starts at `at` to the one before it, and moves it if necessary. */
+  merge(at: Boundary, options?: MoveOptions): Promise<void>;
+  /** Takes over the plan in progress, if there is one, and finishes it. */
+  recover(options?: MoveOptions): Promise<void>;
+  /** Registers an empty store as a shard, and moves its fair share of the data to it. */
+  addShard(id: string, options?: AddShardOptions): Promise<void>;
+  /** Moves a shard's data to the others, and removes it from the map. */
+  drainShard(id: string, options?: MoveOptions): Promise<void>;
+}
+
+const MOVE_OPTIONS = { signal, onProgress: callable };
+
+export function moveMethods(router: Router): MoveMethods {
+  const { layout } = router;
+  const mover = moverOf(router);
+  router.onStall = () => mover.recover();
+  return {
+    move: async (span, to, options) =>
+      mover.move(
+        placeSpan(layout, span),
+        argument('move: the target', to, shardId),
+        checkOptions('move', options, MOVE_OPTIONS),
+      ),
+    split: async (at, options) =>
+      mover.split(place('split', layout, at), checkOptions('split', options, { signal })),
+    merge: async (at, options) =>
+      mover.merge(place('merge', layout, at), checkOptions('merge', options, MOVE_OPTIONS)),
+    recover: async (options) => mover.recover(checkOptions('recover', options, MOVE_OPTIONS)),
+    addShard: async (id, options) =>
+      mover.addShard(
+        argument('addShard: the id', id, shardId),
+        checkOptions('addShard', options, { ...MOVE_OPTIONS, kv: anyKv, address: text }),
+      ),
+    drainShard: async (id, options) =>
+      mover.drainShard(
+        argument('drainShard: the id', id, shardId),
+        checkOptions('drainShard', options, MOVE_OPTIONS),
+      ),
+  };
+}
+
+function place(who: string, layout: Layout, at: Boundary): Uint8Array {
+  if (layout.by === 'hash' && typeof at === 'object' && at && 'slot' in at) {
+    const slot = argument(`${who}: slot`, at.slot, integer(0, layout.slots - 1));
+    return layout.slotSpan(slot, slot).start;
+  }
+  return layout.place(toBytes(`${who}: the key`, argument(`${who}: the key`, at, anyInput)));
+}
+
+function placeSpan(layout: Layout, given: MoveSpan): Span {
+  const bound = validator(
+    'a string or Uint8Array',
+    (v) => v === '' || v instanceof Uint8Array || anyInput.accepts(v),
+  );
+  const { gte, lt, slots } = checkOptions<{ gte?: Input; lt?: Input; slots?: readonly number[] }>(
+    'move: the span',
+    (given ?? null) as object,
+    { gte: bound, lt: bound, slots: arrayOf(integer(0)) },
+  );
+  if (layout.by === 'hash' ? !slots || gte !== undefined || lt !== undefined : slots) {
+    throw new TypeError('move: the span must be { gte, lt } by range, and { slots } by hash');
+  }
+  if (slots) {
+    const [first, last] = slots as [number, number];
+    if (slots.length === 2 && first <= last && last < layout.slots)
+      return layout.slotSpan(first, last);
+    throw new RangeError(
+      `move: slots must be [first, last] from 0 to ${layout.slots - 1}, got [${slots}]`,
+    );
+  }
+  const end = lt === undefined ? undefined : toBytes('move: lt', lt);
+  const span = layout.spans(toBytes('move: gte', gte ?? ''), end)[0]!;
+  if (compareEnds(span.start, span.end) >= 0) throw new RangeError('move: gte must be below lt');
+  return span;
+}

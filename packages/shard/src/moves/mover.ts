@@ -1,0 +1,376 @@
+/**
+ * Runs changes of the map to their end: waits for the plan, takes it over from a dead mover,
+ * retries after faults, and cancels it on abort. Positions are placement keys.
+ */
+import { sleep } from '@ds/clock';
+import { eitherSignal, invokeSafely } from '@ds/internal';
+import { type Kv, KvError } from '@ds/kv';
+import { channel } from '../diagnostics.ts';
+import { hasCode, ShardError } from '../errors.ts';
+import { compare, compareEnds, type Span, showKey, successor } from '../keys.ts';
+import type { Move, ShardMap } from '../map.ts';
+import type { Router } from '../router.ts';
+import { Attempt, Superseded } from './attempt.ts';
+import { enroll, openHandle } from './enroll.ts';
+import { PieceMove } from './piece.ts';
+import { assign, nextSpan, rangeBefore, rangeOf } from './ranges.ts';
+import { planDrain, planFill } from './shares.ts';
+
+/** Totals of one call, as stored in the source. They count only committed pieces. */
+export interface MoveProgress {
+  readonly movedBytes: number;
+  readonly movedRecords: number;
+  readonly pieces: number;
+}
+
+export interface PlanOptions {
+  /** An abort rolls back the current piece and cancels the plan. Moved pieces stay moved. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface MoveOptions extends PlanOptions {
+  /** Called after each piece. */
+  readonly onProgress?: ((progress: MoveProgress) => void) | undefined;
+}
+
+export interface AddShardOptions extends MoveOptions {
+  /** An empty store. @default the handle in `shards`, or the result of `connect` */
+  readonly kv?: Kv | undefined;
+  /** Stored in the map, and passed to `connect` by routers without a handle. */
+  readonly address?: string | undefined;
+}
+
+/** A change of the map. Both functions may run any number of times. */
+interface Task {
+  /** Whether the map needs the change. Throws if the change is invalid. */
+  isNeeded(map: ShardMap): boolean;
+  run(attempt: Attempt): Promise<void>;
+}
+
+const piecesMoved = channel('ds:shard:piece');
+const plansTaken = channel('ds:shard:takeover');
+const attemptsFailed = channel('ds:shard:move-failed');
+const movers = new WeakMap<Router, Mover>();
+
+export function moverOf(router: Router): Mover {
+  if (!movers.has(router)) movers.set(router, new Mover(router));
+  return movers.get(router)!;
+}
+
+export class Mover {
+  readonly #router: Router;
+
+  constructor(router: Router) {
+    this.#router = router;
+  }
+
+  async move(span: Span, to: string, options?: MoveOptions): Promise<void> {
+    const { layout } = this.#router;
+    const move = {
+      start: layout.boundary(span.start),
+      end: span.end && layout.boundary(span.end),
+      to,
+    };
+    if (compareEnds(move.start, move.end) >= 0) {
+      const message = 'the span lies within a single partition; move the whole partition';
+      throw new ShardError('SHARD_INDIVISIBLE', message);
+    }
+    await this.#run(options, {
+      isNeeded: (map) => checkActive(map, to) && nextSpan(map, move) !== undefined,
+      run: (attempt) => planMoves(attempt, [move]),
+    });
+  }
+
+  async split(placed: Uint8Array, options?: PlanOptions): Promise<void> {
+    const at = this.#router.layout.boundary(placed);
+    await this.#run(options, {
+      isNeeded: (map) => {
+        const { start, end } = rangeOf(map, at);
+        if (compare(start, at) < 0) return true;
+        if (compare(at, placed) === 0 && compareEnds(end, successor(at)) > 0) return false;
+        const message = `a split at ${showKey(this.#router.layout.userKey(placed))} would divide a single key or partition; split at another key, or move it whole`;
+        throw new ShardError('SHARD_INDIVISIBLE', message);
+      },
+      run: (attempt) => split(attempt, at),
+    });
+  }
+
+  /** Removes a boundary. The range after it moves to the shard of the range before it. */
+  async merge(placed: Uint8Array, options?: MoveOptions): Promise<void> {
+    const at = this.#router.layout.boundary(placed);
+    await this.#run(options, {
+      isNeeded: (map) => rangeBefore(map, at) !== undefined,
+      async run(attempt) {
+        const to = rangeBefore(attempt.map, at)!.shard;
+        const { shard, end } = rangeOf(attempt.map, at);
+        await (shard === to ? coalesce(attempt, at) : planMoves(attempt, [{ start: at, end, to }]));
+      },
+    });
+  }
+
+  async addShard(id: string, options: AddShardOptions = {}): Promise<void> {
+    checkMovable(this.#router.map);
+    const kv = options.kv ?? (await openHandle(this.#router, id, options.address));
+    await this.#run(options, {
+      isNeeded: () => true,
+      async run(attempt) {
+        await enroll(attempt, id, kv, options.address);
+        await planMoves(attempt, await planFill(attempt, id));
+      },
+    });
+  }
+
+  async drainShard(id: string, options?: MoveOptions): Promise<void> {
+    const isListed = (map: ShardMap): boolean => map.shards.some((shard) => shard.id === id);
+    let wasListed = false;
+    const task: Task = {
+      isNeeded: (map) => {
+        wasListed = isListed(map);
+        if (!wasListed && !map.drained?.includes(id)) checkActive(map, id);
+        if (!wasListed || map.shards.some((s) => s.id !== id && s.state === 'active'))
+          return wasListed;
+        throw new ShardError('SHARD_LAST', `shard '${id}' is the last one; add another first`);
+      },
+      async run(attempt) {
+        const moves = await planDrain(attempt, id);
+        await attempt.update((map) => ({
+          shards: map.shards.map((s) => (s.id === id ? { ...s, state: 'draining' } : s)),
+          plan: { ...map.plan!, moves },
+        }));
+      },
+    };
+    try {
+      await this.#run(options, task);
+    } catch (error) {
+      // A shard that is unreachable but owns nothing is removed when the plan is cancelled.
+      if (!wasListed || isListed(this.#router.map) || !hasCode(error, 'KV_UNAVAILABLE'))
+        throw error;
+    }
+  }
+
+  /**
+   * Rewrites every ownership key. When it resolves, no call can take effect that was routed by a
+   * map older than the one stored when it was called.
+   */
+  async rewriteOwnership(options?: PlanOptions): Promise<void> {
+    await this.#run(options, {
+      isNeeded: () => true,
+      async run(attempt) {
+        for (const id of new Set(attempt.map.ranges.map(({ shard }) => shard))) {
+          await attempt.use(id);
+          await attempt.sync(id, attempt.number);
+        }
+      },
+    });
+  }
+
+  /** Takes over the plan immediately, and finishes it. */
+  async recover(options?: MoveOptions): Promise<void> {
+    if (!this.#router.map.fixed) await this.#run(options);
+  }
+
+  /** Without a task, recovers. */
+  async #run(options: MoveOptions = {}, task?: Task): Promise<void> {
+    const router = this.#router;
+    const { clock } = router;
+    const { timeoutMs } = router.options;
+    checkMovable(router.map);
+    const signal = eitherSignal(options.signal, router.signal);
+    const used = new Set<string>();
+    let progress: MoveProgress = { movedBytes: 0, movedRecords: 0, pieces: 0 };
+    let failingSince: number | undefined;
+    const onPiece = ({ bytes, records }: PieceMove): void => {
+      failingSince = undefined;
+      progress = {
+        movedBytes: progress.movedBytes + bytes,
+        movedRecords: progress.movedRecords + records,
+        pieces: progress.pieces + 1,
+      };
+      if (options.onProgress) invokeSafely('@ds/shard: onProgress', options.onProgress, progress);
+    };
+    /** The numbers of the latest attempts. The last one may never have reached the map. */
+    let mine: number[] = [];
+    let patienceMs = task ? timeoutMs / 3 : 0;
+    let isPlanned = false;
+    for (let retryMs = timeoutMs / 1000; ; retryMs = Math.min(2 * retryMs, timeoutMs / 16)) {
+      const attempt = new Attempt(router, signal, used);
+      try {
+        const map = await awaitTurn(attempt, mine, patienceMs);
+        const isOwn = map.plan !== undefined && mine.includes(map.plan.attempt);
+        const unsettled = (map.unsettled ?? []).map(({ shard }) => shard);
+        if (!task) for (const id of unsettled) used.add(id);
+        const isIdle = !map.plan && !unsettled.some((id) => used.has(id));
+        if (isIdle && !task?.isNeeded(map)) return;
+        if (map.plan && !isOwn) plansTaken.publish({ name: map.name, epoch: map.epoch });
+        mine = [...(isOwn ? [map.plan!.attempt] : []), map.epoch + 1];
+        await attempt.acquire();
+        await settleAll(attempt, used);
+        await this.#moveAll(attempt, onPiece);
+        if (!(isOwn && isPlanned)) {
+          isPlanned = false;
+          await retire(attempt, attempt.map.plan);
+          if (task?.isNeeded(attempt.map)) await task.run(attempt);
+          isPlanned = true;
+          await this.#moveAll(attempt, onPiece);
+        }
+        await retire(attempt, undefined);
+        return;
+      } catch (error) {
+        if (error instanceof Superseded) {
+          // Grows, so that two slow movers stop taking the plan from each other.
+          if (attempt.map?.plan) patienceMs += timeoutMs / 3;
+        } else {
+          this.#report(error);
+          failingSince ??= clock.monotonic();
+          const isTransient = isTimeout(error) || hasCode(error, 'KV_UNCERTAIN', 'KV_UNAVAILABLE');
+          if (signal.aborted || !isTransient || clock.monotonic() - failingSince >= timeoutMs) {
+            await this.#cancel(mine);
+            signal.throwIfAborted();
+            if (!isTransient) throw error;
+            const message = `the change made no progress for ${timeoutMs} ms (${(error as Error).message}); no data is lost: repeat the call when the map and its shards are reachable`;
+            throw new KvError('KV_UNAVAILABLE', message, { cause: error });
+          }
+        }
+      }
+      // An abort fails the next attempt, which cancels the plan.
+      await sleep(clock, retryMs, router.signal);
+    }
+  }
+
+  async #moveAll(attempt: Attempt, onPiece: (piece: PieceMove) => void): Promise<void> {
+    const pace = pacer(attempt);
+    for (let move = attempt.map.plan!.moves[0]; move; move = attempt.map.plan!.moves[0]) {
+      if (rangeOf(attempt.map, move.start).shard === move.to) await coalesce(attempt, move.start);
+      const span = nextSpan(attempt.map, move);
+      if (!span) {
+        await attempt.update(({ plan }) => ({ plan: { ...plan!, moves: plan!.moves.slice(1) } }));
+        continue;
+      }
+      await split(attempt, span.start);
+      const piece = new PieceMove(attempt, span, move.to);
+      await piece.run(pace, onPiece);
+      const { range, bytes, records, frozenMs } = piece;
+      const { name } = attempt.map;
+      piecesMoved.publish({ name, from: range.shard, to: move.to, bytes, records, frozenMs });
+    }
+  }
+
+  /** If this fails, the plan stays in the map for the next mover. */
+  async #cancel(mine: readonly number[]): Promise<void> {
+    if (mine.length === 0) return;
+    const attempt = new Attempt(this.#router, this.#router.signal);
+    try {
+      const { plan } = await attempt.readMap();
+      if (!plan || !mine.includes(plan.attempt)) return;
+      await attempt.acquire();
+      await settleAll(attempt, new Set());
+      await retire(attempt, undefined);
+    } catch (error) {
+      this.#report(error);
+    }
+  }
+
+  #report(error: unknown): void {
+    if (!this.#router.signal.aborted)
+      attemptsFailed.publish({ name: this.#router.map.name, error });
+  }
+}
+
+/** Returns the map once it has no plan of another mover, or has not changed for `patienceMs`. */
+async function awaitTurn(attempt: Attempt, mine: number[], patienceMs: number): Promise<ShardMap> {
+  const { clock } = attempt.router;
+  let seen = { epoch: -1, at: 0 };
+  for (let pollMs = 2; ; pollMs = Math.min(2 * pollMs, attempt.heartbeatIntervalMs, 100)) {
+    const map = await attempt.readMap();
+    if (!map.plan || mine.includes(map.plan.attempt)) return map;
+    if (map.epoch !== seen.epoch) seen = { epoch: map.epoch, at: clock.monotonic() };
+    if (clock.monotonic() - seen.at >= patienceMs) return map;
+    await sleep(clock, pollMs, attempt.signal);
+  }
+}
+
+/** Concurrently, so that a dead shard delays no other. Only a `required` shard fails the attempt. */
+async function settleAll(attempt: Attempt, required: ReadonlySet<string>): Promise<void> {
+  const ids = (attempt.map.unsettled ?? []).map(({ shard }) => shard);
+  const results = await Promise.allSettled(ids.map((id) => attempt.settle(id)));
+  for (const [i, result] of results.entries()) {
+    if (result.status === 'rejected' && required.has(ids[i]!)) throw result.reason;
+  }
+}
+
+/** Removes the draining shards that are empty, reactivates the others, and sets the plan. */
+async function retire(attempt: Attempt, plan: ShardMap['plan']): Promise<void> {
+  if (plan && attempt.map.shards.every(({ state }) => state === 'active')) return;
+  await attempt.update((map) => {
+    const gone = map.shards
+      .filter(({ id, state }) => state === 'draining' && map.ranges.every((r) => r.shard !== id))
+      .map(({ id }) => id);
+    return {
+      plan,
+      shards: map.shards
+        .filter(({ id }) => !gone.includes(id))
+        .map((s) => ({ ...s, state: 'active' })),
+      unsettled: attempt.unsettled().filter(({ shard }) => !gone.includes(shard)),
+      drained: [...new Set([...(map.drained ?? []), ...gone])].slice(-16),
+    };
+  });
+}
+
+function planMoves(attempt: Attempt, moves: readonly Move[]): Promise<void> {
+  return attempt.update(({ plan }) => ({ plan: { ...plan!, moves } }));
+}
+
+async function split(attempt: Attempt, at: Uint8Array): Promise<void> {
+  const { shard, start, end } = rangeOf(attempt.map, at);
+  if (compare(start, at) < 0) await reshape(attempt, shard, { start: at, end });
+}
+
+async function coalesce(attempt: Attempt, at: Uint8Array): Promise<void> {
+  const before = rangeBefore(attempt.map, at);
+  const { shard, end } = rangeOf(attempt.map, at);
+  if (before?.shard === shard) await reshape(attempt, shard, { start: before.start, end });
+}
+
+/** Makes one range of keys that the shard already serves. The old ownership keys go last. */
+async function reshape(attempt: Attempt, shard: string, span: Span): Promise<void> {
+  await attempt.use(shard);
+  const id = await attempt.prepare({ shard });
+  await attempt.write(shard, [attempt.own(id, span)]);
+  await attempt.update((map) => ({ ranges: assign(map, { id, shard, ...span }) }));
+  await attempt.settle(shard);
+}
+
+/** Delays copying to `maxMoveBytesPerSecond`. Time not spent copying earns no later burst. */
+function pacer(attempt: Attempt): (bytes: number) => Promise<void> {
+  const { clock, options } = attempt.router;
+  const rate = options.maxMoveBytesPerSecond ?? Number.POSITIVE_INFINITY;
+  let dueAt = clock.monotonic();
+  return async (bytes) => {
+    dueAt = Math.max(dueAt + (1000 * bytes) / rate, clock.monotonic());
+    // A timer even when unthrottled, so that a move over local stores yields to requests.
+    do {
+      const delayMs = Math.max(0, dueAt - clock.monotonic());
+      await sleep(clock, Math.min(delayMs, attempt.heartbeatIntervalMs), attempt.signal);
+      await attempt.heartbeat();
+    } while (dueAt - clock.monotonic() >= 1);
+  };
+}
+
+function isTimeout(error: unknown): boolean {
+  return (error as Error | undefined)?.name === 'TimeoutError';
+}
+
+function checkMovable(map: ShardMap): void {
+  if (!map.fixed) return;
+  const message = `the map of '${map.name}' is fixed, because its shards are too weak for moves; use shards with linearizable reads, conditions, atomic batches and writes that survive failover`;
+  throw new KvError('KV_UNSUPPORTED', message);
+}
+
+function checkActive({ shards }: ShardMap, id: string): true {
+  if (shards.some((shard) => shard.id === id && shard.state === 'active')) return true;
+  const ids = shards.map((shard) => shard.id).join(', ');
+  throw new ShardError(
+    'SHARD_UNKNOWN',
+    `the map has no active shard '${id}'; its shards are ${ids}`,
+  );
+}

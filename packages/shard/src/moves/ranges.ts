@@ -1,0 +1,32 @@
+/** Pure queries and edits of the map's ranges. */
+import { compare, intersect, type Span } from '../keys.ts';
+import { type MapRange, type Move, rangeAt, rangeIndex, rangesOf, type ShardMap } from '../map.ts';
+
+/** The first span of `move` that lies in one range and is not yet on its target. */
+export function nextSpan(map: ShardMap, move: Move): Span | undefined {
+  for (const range of rangesOf(map)) {
+    const span = range.shard === move.to ? undefined : intersect(range, move);
+    if (span) return span;
+  }
+  return undefined;
+}
+
+export function rangeOf(map: ShardMap, placed: Uint8Array): MapRange & Span {
+  return rangeAt(map, rangeIndex(map, placed));
+}
+
+/** The range that ends at `placed`, if that is a boundary. */
+export function rangeBefore(map: ShardMap, placed: Uint8Array): (MapRange & Span) | undefined {
+  const index = rangeIndex(map, placed);
+  const isBoundary = index > 0 && compare(map.ranges[index]!.start, placed) === 0;
+  return isBoundary ? rangeAt(map, index - 1) : undefined;
+}
+
+/** The ranges after a new one replaces a span. A range that extends past the span keeps its id. */
+export function assign(map: ShardMap, { id, shard, start, end }: MapRange & Span): MapRange[] {
+  const ranges = map.ranges.filter((range) => compare(range.start, start) < 0);
+  ranges.push({ id, start, shard });
+  if (!end) return ranges;
+  const [next, ...rest] = map.ranges.slice(rangeIndex(map, end));
+  return [...ranges, { ...next!, start: end }, ...rest];
+}
