@@ -33,7 +33,7 @@ export class Attempt {
   readonly signal: AbortSignal;
   /** The map as this attempt last read or wrote it. */
   map!: ShardMap;
-  /** Set by `acquire`, also if that fails. */
+  /** The fencing token. Set by `acquire`. */
   number: number | undefined;
   #mapVersion!: Version;
   #wroteMapAt = 0;
@@ -73,18 +73,26 @@ export class Attempt {
     return map;
   }
 
-  /** Takes the plan of the map last read, or starts one. A piece not committed is rolled back. */
-  async acquire(): Promise<void> {
+  /**
+   * Takes the plan of the map last read, or starts one. This rolls back a piece that is not
+   * committed. Resolves to false if the map has changed since it was read.
+   */
+  async acquire(): Promise<boolean> {
     this.number = this.map.epoch + 1;
     const plan = { attempt: this.number, moves: this.map.plan?.moves ?? [] };
-    if (!(await this.#writeMap({ plan }))) throw new Superseded();
+    return this.#writeMap({ plan });
   }
 
   /** Changes the map, provided that this attempt still holds the plan. */
   async update(change: (map: ShardMap) => Partial<ShardMap>): Promise<void> {
-    while (!(await this.#writeMap(change(this.map)))) {
-      if ((await this.readMap()).plan?.attempt !== this.number) throw new Superseded();
+    for (; this.holdsPlan(); await this.readMap()) {
+      if (await this.#writeMap(change(this.map))) return;
     }
+    throw new Superseded();
+  }
+
+  holdsPlan(): boolean {
+    return this.map.plan?.attempt === this.number;
   }
 
   async #writeMap(fields: Partial<ShardMap>): Promise<boolean> {
@@ -110,8 +118,10 @@ export class Attempt {
 
   /** Other movers take over a plan whose map stops changing, so long steps touch the map. */
   async heartbeat(): Promise<void> {
-    const idleMs = this.router.clock.monotonic() - this.#wroteMapAt;
-    if (idleMs >= this.heartbeatIntervalMs) await this.update(() => ({}));
+    const now = this.router.clock.monotonic();
+    if (now - this.#wroteMapAt < this.heartbeatIntervalMs) return;
+    this.#wroteMapAt = now;
+    await this.update(() => ({}));
   }
 
   /** Records that settled shards are about to change, and returns an unused range id. */

@@ -191,7 +191,6 @@ export class Mover {
     /** The numbers of the latest attempts. The last one may never have reached the map. */
     let mine: number[] = [];
     let patienceMs = task ? timeoutMs / 3 : 0;
-    let isPlanned = false;
     for (let retryMs = timeoutMs / 1000; ; retryMs = Math.min(2 * retryMs, timeoutMs / 16)) {
       const attempt = new Attempt(router, signal, used);
       try {
@@ -203,22 +202,21 @@ export class Mover {
         if (isIdle && !task?.isNeeded(map)) return;
         if (map.plan && !isOwn) plansTaken.publish({ name: map.name, epoch: map.epoch });
         mine = [...(isOwn ? [map.plan!.attempt] : []), map.epoch + 1];
-        await attempt.acquire();
+        if (!(await attempt.acquire())) {
+          mine.pop();
+          continue;
+        }
         await settleAll(attempt, used);
         await this.#moveAll(attempt, onPiece);
-        if (!(isOwn && isPlanned)) {
-          isPlanned = false;
-          await retire(attempt, attempt.map.plan);
-          if (task?.isNeeded(attempt.map)) await task.run(attempt);
-          isPlanned = true;
-          await this.#moveAll(attempt, onPiece);
-        }
+        await retire(attempt, attempt.map.plan);
+        if (task?.isNeeded(attempt.map)) await task.run(attempt);
+        await this.#moveAll(attempt, onPiece);
         await retire(attempt, undefined);
         return;
       } catch (error) {
         if (error instanceof Superseded) {
           // Grows, so that two slow movers stop taking the plan from each other.
-          if (attempt.map?.plan) patienceMs += timeoutMs / 3;
+          patienceMs += timeoutMs / 3;
         } else {
           this.#report(error);
           failingSince ??= clock.monotonic();
@@ -260,9 +258,10 @@ export class Mover {
     if (mine.length === 0) return;
     const attempt = new Attempt(this.#router, this.#router.signal);
     try {
-      const { plan } = await attempt.readMap();
-      if (!plan || !mine.includes(plan.attempt)) return;
-      await attempt.acquire();
+      do {
+        const { plan } = await attempt.readMap();
+        if (!plan || !mine.includes(plan.attempt)) return;
+      } while (!(await attempt.acquire()));
       await settleAll(attempt, new Set());
       await retire(attempt, undefined);
     } catch (error) {

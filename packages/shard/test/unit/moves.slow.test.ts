@@ -173,7 +173,8 @@ describe('moves', () => {
       other.addShard('c'),
       kv.recover(),
     ]);
-    expect(await layoutOf(kv)).toMatch(/:c/);
+    expect(await layoutOf(kv)).toMatch(/ t:/);
+    expect(kv.status().shards.map(({ id }) => id)).toEqual(['a', 'b', 'c']);
     await expectSettled(before);
   });
 
