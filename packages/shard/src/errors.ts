@@ -8,6 +8,7 @@ export type ShardErrorCode =
   | 'SHARD_UNKNOWN'
   | 'SHARD_INDIVISIBLE'
   | 'SHARD_LAST'
+  | 'SHARD_INDEX_NOT_READY'
   | 'SHARD_INDEX_UNDEFINED';
 
 /** A fault of sharding itself. All other faults are a `KvError`. Match on `code`. */

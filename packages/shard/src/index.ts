@@ -1,4 +1,15 @@
 export { ShardError, type ShardErrorCode } from './errors.ts';
+export type { IndexDefinition } from './indexes/definition.ts';
+export type { IndexKey, IndexPart } from './indexes/encoding.ts';
+export type {
+  IndexBuildOptions,
+  IndexCallOptions,
+  IndexReadOptions,
+  IndexReport,
+} from './indexes/lifecycle.ts';
+export type { Index } from './indexes/methods.ts';
+export { type IndexedKv, type IndexedOptions, openIndexed } from './indexes/open-indexed.ts';
+export type { IndexEntry, IndexPage, IndexQuery } from './indexes/query.ts';
 export type { Boundary, MoveMethods, MoveSpan } from './moves/methods.ts';
 export type { AddShardOptions, MoveOptions, MoveProgress, PlanOptions } from './moves/mover.ts';
 export { type MapView, openSharded, type ShardedKv, type ShardedStatus } from './open.ts';

@@ -27,6 +27,8 @@ export interface IndexEntry {
   readonly scope: 'local' | 'global';
   /** Writers need the index's definition unless it is `'dropping'`. */
   readonly state: 'building' | 'ready' | 'dropping';
+  /** The placement key from which an interrupted build or drop resumes. */
+  readonly checkpoint?: Uint8Array | undefined;
 }
 
 export interface Move extends Span {

@@ -1,6 +1,7 @@
 /** Assembles a sharded store from the router and the features that attach to it. */
 import { signal as abortSignal, checkOptions } from '@ds/internal';
 import { createKv, type Guarantees, type Input, type Kv } from '@ds/kv';
+import { type IndexMethods, indexMethods } from './indexes/methods.ts';
 import { compare, type Span, toBytes } from './keys.ts';
 import { DATA_START, slotOf } from './layout.ts';
 import { rangeIndex, rangesOf } from './map.ts';
@@ -48,7 +49,7 @@ export interface ShardedStatus {
   readonly retries: number;
 }
 
-export interface ShardedKv extends Kv, MoveMethods {
+export interface ShardedKv extends Kv, MoveMethods, IndexMethods {
   /** The shard of a key in the cached map: a hint for grouping batches. */
   shardOf(key: Input): string;
   /** Reads the current map. */
@@ -74,6 +75,7 @@ export async function openSharded(options: ShardedOptions): Promise<ShardedKv> {
     },
     status: () => status(router),
     ...moveMethods(router),
+    ...indexMethods(router),
   });
 }
 

@@ -11,7 +11,9 @@ import {
   word,
 } from '@ds/internal';
 import { type Kv, KvError } from '@ds/kv';
-import { binary, showKey } from './bytes.ts';
+import { ShardError } from '../errors.ts';
+import { showKey, toHex } from '../keys.ts';
+import type { IndexEntry as ListedIndex, ShardMap } from '../map.ts';
 import { encodeIndexKey, type IndexKey } from './encoding.ts';
 
 export interface IndexDefinition {
@@ -23,14 +25,7 @@ export interface IndexDefinition {
   keys(value: Uint8Array, key: Uint8Array): readonly IndexKey[];
 }
 
-/** An index as the map lists it. Writers maintain it unless it is `'dropping'`. */
-export interface ListedIndex {
-  readonly name: string;
-  /** Part of every entry's key. Never reused, so a rebuilt index meets no old entries. */
-  readonly id: number;
-  readonly scope: 'local' | 'global';
-  readonly state: 'building' | 'ready' | 'dropping';
-}
+export type { ListedIndex };
 
 export type Definitions = ReadonlyMap<string, IndexDefinition>;
 
@@ -67,10 +62,28 @@ export function indexKeysOf(
     if (!Array.isArray(keys)) throw new TypeError(`keys() must return an array, got ${show(keys)}`);
     const encoded = Array.from(keys, encodeIndexKey);
     if (encoded.length < 2) return encoded;
-    return [...new Map(encoded.map((bytes) => [binary(bytes), bytes])).values()];
+    return [...new Map(encoded.map((bytes) => [toHex(bytes), bytes])).values()];
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : show(cause);
     const message = `the function of index '${name}' failed for key ${showKey(key)}: ${reason}; correct the value or the function`;
     throw new KvError('KV_INVALID_VALUE', message, { key, cause });
   }
+}
+
+export function definitionOf(definitions: Definitions, name: string): IndexDefinition {
+  const definition = definitions.get(name);
+  if (definition) return definition;
+  const message = `this router has no definition of index '${name}'; pass it in indexes`;
+  throw new ShardError('SHARD_INDEX_UNDEFINED', message);
+}
+
+export function notReady(name: string, index: ListedIndex | undefined): ShardError {
+  const message = `index '${name}' is ${index?.state ?? 'not built'}; call index('${name}').build() and wait for it`;
+  return new ShardError('SHARD_INDEX_NOT_READY', message);
+}
+
+/** Call it after reading the routes: their fences then vouch for the state in the cached map. */
+export function assertReady({ indexes }: ShardMap, { name, id }: ListedIndex): void {
+  const index = indexes.find((each) => each.id === id);
+  if (index?.state !== 'ready') throw notReady(name, index);
 }

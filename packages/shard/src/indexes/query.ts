@@ -5,7 +5,7 @@
  */
 import { checkOptions, flag, integer, text, validator } from '@ds/internal';
 import type { Entry } from '@ds/kv';
-import { binary, compare, join } from './bytes.ts';
+import { compare, concat, EMPTY, prefixEnd, successor } from '../keys.ts';
 import { encodeIndexKey, encodeLeadingParts, type IndexKey, type IndexPart } from './encoding.ts';
 
 /** A key matches if it satisfies every field. A bound compares only as many parts as it has. */
@@ -45,7 +45,7 @@ export interface Interval {
 
 const CURSOR_VERSION = 1;
 /** Above every type tag. */
-const LAST = [0xff];
+const LAST = /* @__PURE__ */ Uint8Array.of(0xff);
 /** The encoder validates index keys. */
 const anyKey = /* @__PURE__ */ validator('an index key', () => true);
 
@@ -62,14 +62,11 @@ export function planQuery(index: string, given: IndexQuery | undefined): Interva
     cursor: text,
   });
   const { limit = 100, reverse = false } = query;
-  const lower: Uint8Array[] = [new Uint8Array(0)];
-  const upper: Uint8Array[] = [join(LAST)];
+  const lower: Uint8Array[] = [EMPTY];
+  const upper: Uint8Array[] = [LAST];
   const startsWith = (prefix: Uint8Array) => {
-    const end = prefix.slice(0, prefix.findLastIndex((byte) => byte !== 0xff) + 1);
-    if (end.length === 0) return;
-    end[end.length - 1]! += 1;
     lower.push(prefix);
-    upper.push(end);
+    upper.push(prefixEnd(prefix) ?? LAST);
   };
   if (query.eq !== undefined) startsWith(encodeIndexKey(query.eq));
   if (query.prefix !== undefined) {
@@ -77,13 +74,13 @@ export function planQuery(index: string, given: IndexQuery | undefined): Interva
     startsWith(encodeLeadingParts(query.prefix).subarray(0, isPartial ? -2 : undefined));
   }
   if (query.gte !== undefined) lower.push(encodeLeadingParts(query.gte));
-  if (query.gt !== undefined) lower.push(join(encodeLeadingParts(query.gt), LAST));
+  if (query.gt !== undefined) lower.push(concat(encodeLeadingParts(query.gt), LAST));
   if (query.lt !== undefined) upper.push(encodeLeadingParts(query.lt));
-  if (query.lte !== undefined) upper.push(join(encodeLeadingParts(query.lte), LAST));
+  if (query.lte !== undefined) upper.push(concat(encodeLeadingParts(query.lte), LAST));
   if (query.cursor !== undefined) {
     const position = decodeCursor(index, reverse, query.cursor);
     if (reverse) upper.push(position);
-    else lower.push(join(position, [0]));
+    else lower.push(successor(position));
   }
   return { gte: lower.sort(compare).at(-1)!, lt: upper.sort(compare)[0]!, limit, reverse };
 }
@@ -108,4 +105,9 @@ function decodeCursor(index: string, reverse: boolean, cursor: string): Uint8Arr
     );
   }
   return Uint8Array.from(decoded.slice(header.length), (character) => character.charCodeAt(0));
+}
+
+/** One character per byte. */
+function binary(bytes: Uint8Array): string {
+  return Array.from(bytes, (byte) => String.fromCharCode(byte)).join('');
 }

@@ -112,3 +112,10 @@ it('rejects a malformed cursor, and one of another index or direction', () => {
     expect(() => planQuery('a', { cursor })).toThrow(RangeError);
   }
 });
+
+it('encodes each type as docs/format.md specifies', () => {
+  const key = [null, false, true, 1, -1, -256n, 0n, new Date(2), 'a\0', Uint8Array.of(0xff)];
+  const hex =
+    '10 20 21 30bff0000000000000 30400fffffffffffff 40fdfeff 4100 50c000000000000000 606100ff0001 70ff0001 00';
+  expect(Buffer.from(encodeIndexKey(key)).toString('hex')).toBe(hex.replaceAll(' ', ''));
+});

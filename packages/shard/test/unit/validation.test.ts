@@ -9,6 +9,15 @@ const node = async () => Object.create(await openKv({ store: new MemoryStore() }
 
 sweepValidation(exported, {
   ShardError: 'an error class',
+  openIndexed: {
+    args: async () => [
+      await node(),
+      { indexes: { all: { scope: 'local', keys: () => [1] } }, name: 'shop', timeoutMs: 1000 },
+    ],
+    anyKey: ['0', '1.indexes'],
+    close: (kv: exported.IndexedKv) => kv.close(),
+    methods: { index: { args: () => ['all'] } },
+  },
   openSharded: {
     args: async () => [
       {

@@ -1,0 +1,198 @@
+/**
+ * Builds and drops indexes while writes and moves continue.
+ *
+ * Both change the index's state in the map, rewrite the ownership keys, and then sweep the records.
+ * After the second step no call under the earlier state can take effect, so the sweep only has to
+ * reach the records that nobody writes. It rewrites each by compare-and-set and keeps its version.
+ * Every step is idempotent, so any router resumes, and several may run concurrently.
+ */
+import type { Bookmark, Consistency } from '@ds/kv';
+import { channel } from '../diagnostics.ts';
+import type { Attachment, StoredRecord } from '../envelope.ts';
+import { hasCode, ShardError } from '../errors.ts';
+import { compare } from '../keys.ts';
+import type { ShardMap } from '../map.ts';
+import { moverOf } from '../moves/mover.ts';
+import { send } from '../reads.ts';
+import { Rerouted, type Route, type Router } from '../router.ts';
+import { replaceRecord, unchanged } from '../writes.ts';
+import { definitionOf, type ListedIndex, notReady } from './definition.ts';
+import type { IndexPage, Interval } from './query.ts';
+import { recordPages, settled, withRecord } from './records.ts';
+
+const CHECKPOINT_RECORDS = 1024;
+const stateChanged = /* @__PURE__ */ channel('ds:shard:index');
+
+export interface IndexCallOptions {
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface IndexReadOptions extends IndexCallOptions {
+  readonly consistency?: Consistency | undefined;
+  readonly bookmark?: Bookmark | undefined;
+}
+
+export interface IndexBuildOptions extends IndexCallOptions {
+  /** Receives the number of records that this call has scanned. */
+  readonly onProgress?: ((progress: { readonly records: number }) => void) | undefined;
+}
+
+export interface IndexReport {
+  /** Whether no entry is missing or extra. */
+  readonly ok: boolean;
+  readonly records: number;
+  readonly entries: number;
+  readonly missing: number;
+  readonly extra: number;
+  /** The keys of up to 100 records with a missing or extra entry. */
+  readonly keys: Uint8Array[];
+}
+
+/** The part of an index that depends on its scope. */
+export interface IndexDriver {
+  /** All attachments of a record once the sweep for `index.state` has passed; undefined for no change. */
+  sweep(index: ListedIndex, record: StoredRecord): readonly Attachment[] | undefined;
+  /** Called after the sweep, before the index becomes ready or leaves the map. */
+  finish(index: ListedIndex, call: IndexCallOptions): Promise<void>;
+  query(index: ListedIndex, interval: Interval, call: IndexReadOptions): Promise<IndexPage>;
+  verify(index: ListedIndex, call: IndexCallOptions): Promise<IndexReport>;
+}
+
+export type Drivers = Readonly<Record<ListedIndex['scope'], IndexDriver>>;
+
+export function listed(map: ShardMap, name: string): ListedIndex | undefined {
+  return map.indexes.find((each) => each.name === name);
+}
+
+export async function build(
+  router: Router,
+  drivers: Drivers,
+  name: string,
+  options: IndexBuildOptions,
+): Promise<void> {
+  const { signal } = options;
+  const { scope = 'local' } = definitionOf(router.options.definitions, name);
+  if (listed(await router.refresh(signal), name)?.state === 'dropping')
+    await drop(router, drivers, name, { signal });
+  const index = (await change(router, name, signal, (now, id) =>
+    now ? now : { name, id, scope, state: 'building' },
+  ))!;
+  if (index.scope !== scope) {
+    throw new ShardError(
+      'SHARD_MISMATCH',
+      `index '${name}' was built as ${index.scope}, but is defined as ${scope}; drop it first`,
+    );
+  }
+  if (index.state === 'ready') return;
+  if (index.state === 'building') await sweep(router, drivers[scope], index, options);
+  const built = await change(router, name, signal, (now) =>
+    now?.id === index.id && now.state === 'building'
+      ? { ...now, state: 'ready', checkpoint: undefined }
+      : now,
+  );
+  if (built?.state !== 'ready') throw notReady(name, built);
+}
+
+export async function drop(
+  router: Router,
+  drivers: Drivers,
+  name: string,
+  options: IndexBuildOptions,
+): Promise<void> {
+  const { signal } = options;
+  let index = listed(await router.refresh(signal), name);
+  const id = index?.id;
+  while (index && index.id === id && index.state !== 'dropping') {
+    // Queries under an older map are fenced off while writers still maintain the index.
+    await change(router, name, signal, (now) =>
+      now && now.id === id && now.state === 'ready' ? { ...now, state: 'building' } : now,
+    );
+    await moverOf(router).rewriteOwnership({ signal });
+    index = await change(router, name, signal, (now) =>
+      now && now.id === id && now.state === 'building'
+        ? { ...now, state: 'dropping', checkpoint: undefined }
+        : now,
+    );
+  }
+  if (!index || index.id !== id) return;
+  await sweep(router, drivers[index.scope], index, options);
+  await change(router, name, signal, (now) => (now?.id === id ? undefined : now));
+}
+
+/** Replaces the listing of an index, unless `next` returns its argument. Resolves to the listing. */
+async function change(
+  router: Router,
+  name: string,
+  signal: AbortSignal | undefined,
+  next: (now: ListedIndex | undefined, unusedId: number) => ListedIndex | undefined,
+): Promise<ListedIndex | undefined> {
+  let before: ListedIndex | undefined;
+  const map = await router.updateMap((map) => {
+    before = listed(map, name);
+    const after = next(before, map.nextId);
+    if (after === before) return undefined;
+    const others = map.indexes.filter((each) => each !== before);
+    return {
+      ...map,
+      nextId: map.nextId + (before ? 0 : 1),
+      indexes: after ? [...others, after] : others,
+    };
+  }, signal);
+  const index = listed(map, name);
+  if (index?.state !== before?.state && stateChanged.hasSubscribers) {
+    stateChanged.publish({ name: map.name, index: name, state: index?.state });
+  }
+  return index;
+}
+
+/** Ends early if another router changes the state of the index. */
+async function sweep(
+  router: Router,
+  driver: IndexDriver,
+  index: ListedIndex,
+  { onProgress, signal }: IndexBuildOptions,
+): Promise<void> {
+  const call = { signal };
+  const isSame = (now = listed(router.map, index.name)): boolean =>
+    now?.id === index.id && now.state === index.state;
+  const rewrite = async (record: StoredRecord | undefined, route: Route): Promise<void> => {
+    // The route was read first, so its fence fails if the cached state is out of date.
+    const attachments = record && isSame() ? driver.sweep(index, record) : undefined;
+    if (!record || !attachments) return;
+    const writes = replaceRecord(
+      router,
+      record.key,
+      record,
+      { ...record, attachments },
+      unchanged(record),
+    );
+    try {
+      await send(router, [route], call, (fence) => route.shard.kv.batch(writes, { fence, signal }));
+    } catch (cause) {
+      signal?.throwIfAborted();
+      throw hasCode(cause, 'KV_UNCERTAIN')
+        ? new Rerouted('a rewrite was not acknowledged', { cause })
+        : cause;
+    }
+  };
+  await moverOf(router).rewriteOwnership(call);
+  let scanned = 0;
+  let saved = 0;
+  for await (const { shard, records, next } of recordPages(router, call, index.checkpoint)) {
+    await settled(
+      records.map((record) => withRecord(router, record.key, call, rewrite, { shard, record })),
+    );
+    if (!isSame()) return;
+    scanned += records.length;
+    if (next && scanned - saved >= CHECKPOINT_RECORDS) {
+      saved = scanned;
+      await change(router, index.name, signal, (now) =>
+        now && isSame(now) && (!now.checkpoint || compare(now.checkpoint, next) < 0)
+          ? { ...now, checkpoint: next }
+          : now,
+      );
+    }
+    onProgress?.({ records: scanned });
+  }
+  await driver.finish(index, call);
+}

@@ -1,0 +1,184 @@
+/** Local indexes: each entry is an attachment of its record, with an empty value. */
+import { type Fence, KvError, MAX_PAGE_BYTES } from '@ds/kv';
+import { type Attachment, decodeRecord, type StoredRecord } from '../envelope.ts';
+import { compare, concat, EMPTY, showKey, startsWith, successor, toHex } from '../keys.ts';
+import { read } from '../reads.ts';
+import type { Route, RoutedCall, Router } from '../router.ts';
+import type { Shard } from '../shards.ts';
+import { assertReady, definitionOf, indexKeysOf, type ListedIndex } from './definition.ts';
+import type { IndexCallOptions, IndexDriver, IndexReadOptions, IndexReport } from './lifecycle.ts';
+import {
+  encodeCursor,
+  type IndexEntry,
+  type IndexPage,
+  type Interval,
+  planQuery,
+} from './query.ts';
+import { PAGE_RECORDS, recordPages, settled, withRecord } from './records.ts';
+import { entryPrefix, gather, type Hit } from './scatter.ts';
+
+const MAX_REPORTED_KEYS = 100;
+
+export class LocalIndexes implements IndexDriver {
+  readonly #router: Router;
+
+  /** Joins the router's write path. */
+  constructor(router: Router) {
+    this.#router = router;
+    router.attachers.push(({ map, key, value }) =>
+      map.indexes.flatMap((index) =>
+        index.scope === 'local' ? this.entriesOf(index, key, value) : [],
+      ),
+    );
+  }
+
+  /** The entries that a record must have. */
+  entriesOf(index: ListedIndex, key: Uint8Array, value: Uint8Array | undefined): Attachment[] {
+    if (!value || index.state === 'dropping') return [];
+    const { options, limits } = this.#router;
+    const prefix = entryPrefix(index);
+    const definition = definitionOf(options.definitions, index.name);
+    return indexKeysOf(index.name, definition, value, key).map((indexKey) => {
+      const entryKey = concat(prefix, indexKey, key);
+      if (entryKey.length <= limits.maxKeyBytes) return { key: entryKey, value: EMPTY };
+      const message = `the entry of index '${index.name}' for key ${showKey(key)} has ${entryKey.length} bytes, over maxKeyBytes of ${limits.maxKeyBytes}; shorten the index key`;
+      throw new KvError('KV_TOO_LARGE', message, { key });
+    });
+  }
+
+  sweep(index: ListedIndex, record: StoredRecord): Attachment[] | undefined {
+    const prefix = entryPrefix(index);
+    const others = record.attachments.filter(({ key }) => !startsWith(key, prefix));
+    const isIndexed = others.length < record.attachments.length;
+    if (index.state === 'dropping') return isIndexed ? others : undefined;
+    const entries = isIndexed ? [] : this.#expected(index, record);
+    return entries.length > 0 ? [...others, ...entries] : undefined;
+  }
+
+  /** Deletes the entries of a dropped index that no record names. Its id is never used again. */
+  async finish(index: ListedIndex, { signal }: IndexCallOptions): Promise<void> {
+    if (index.state !== 'dropping') return;
+    const router = this.#router;
+    const bounds = { prefix: entryPrefix(index), limit: PAGE_RECORDS };
+    await router.run({ signal }, async () => {
+      for (const id of new Set(router.map.ranges.map(({ shard }) => shard))) {
+        const { kv } = await router.shard(id);
+        for (let more = true; more; ) {
+          const page = await kv.range(bounds, { signal });
+          await settled(page.entries.map(({ key }) => kv.delete(key, { signal })));
+          more = page.more;
+        }
+      }
+    });
+  }
+
+  async query(index: ListedIndex, interval: Interval, call: IndexReadOptions): Promise<IndexPage> {
+    const router = this.#router;
+    const { limit, reverse } = interval;
+    const entries: IndexEntry[] = [];
+    let bytes = 0;
+    for (let rest = interval; compare(rest.gte, rest.lt) < 0; ) {
+      // One entry more than needed decides whether there is another page.
+      const needed = limit - entries.length;
+      const hits = await gather(router, index, { ...rest, limit: needed + 1 }, call);
+      for (let at = 0; at < Math.min(hits.length, needed); at += PAGE_RECORDS) {
+        const group = hits.slice(at, Math.min(at + PAGE_RECORDS, needed));
+        const records = await settled(
+          group.map(({ placed }) => withRecord(router, placed, call, async (record) => record)),
+        );
+        assertReady(router.map, index);
+        for (const [i, hit] of group.entries()) {
+          const record = records[i];
+          // The record may have changed since its entry was read.
+          if (!record?.value || !has(record.attachments, hit.entryKey)) continue;
+          entries.push({
+            key: hit.key.slice(),
+            value: record.value,
+            version: record.version,
+            indexKey: hit.indexKey,
+          });
+          bytes += hit.key.length + record.value.length;
+          if (hit !== hits.at(-1) && (entries.length === limit || bytes >= MAX_PAGE_BYTES)) {
+            return { entries, cursor: encodeCursor(index.name, reverse, hit.position) };
+          }
+        }
+      }
+      if (hits.length <= needed) break;
+      const { position } = hits[needed - 1]!;
+      rest = reverse ? { ...rest, lt: position } : { ...rest, gte: successor(position) };
+    }
+    return { entries };
+  }
+
+  /** Each finding rests on a read of an entry that is fenced on its record, or the reverse. */
+  async verify(index: ListedIndex, call: IndexCallOptions): Promise<IndexReport> {
+    const router = this.#router;
+    const counts = { records: 0, entries: 0, missing: 0, extra: 0 };
+    const keys = new Map<string, Uint8Array>();
+    const report = (kind: 'missing' | 'extra', count: number, key: Uint8Array): void => {
+      counts[kind] += count;
+      if (count > 0 && keys.size < MAX_REPORTED_KEYS) keys.set(toHex(key), key.slice());
+    };
+    for await (const { shard, records } of recordPages(router, call)) {
+      const live = records.filter(({ value }) => value);
+      const missing = await settled(
+        live.map((record) => this.#countMissing(index, { shard, record }, call)),
+      );
+      counts.records += live.length;
+      for (const [i, { key }] of live.entries())
+        report('missing', missing[i]!, router.layout.userKey(key));
+    }
+    for (let rest = planQuery(index.name, { limit: PAGE_RECORDS }); ; ) {
+      const hits = await gather(router, index, rest, call);
+      const extra = await settled(hits.map((hit) => this.#isExtra(index, hit, call)));
+      counts.entries += hits.length;
+      for (const [i, { key }] of hits.entries()) report('extra', Number(extra[i]), key);
+      if (hits.length < rest.limit) break;
+      rest = { ...rest, gte: successor(hits.at(-1)!.position) };
+    }
+    assertReady(router.map, index);
+    return { ok: counts.missing + counts.extra === 0, ...counts, keys: [...keys.values()] };
+  }
+
+  #countMissing(
+    index: ListedIndex,
+    scanned: { shard: Shard; record: StoredRecord },
+    call: RoutedCall,
+  ): Promise<number> {
+    // The suspects only shrink, so that a record that keeps changing does not stall the check.
+    let suspects = this.#expected(index, scanned.record);
+    const count = async (record: StoredRecord | undefined, route: Route): Promise<number> => {
+      if (!record) return 0;
+      const expected = record === scanned.record ? suspects : this.#expected(index, record);
+      suspects = suspects.filter(({ key }) => has(expected, key));
+      for (const fence of [[], [{ key: record.key, version: record.storedVersion }]]) {
+        const stored = await settled(suspects.map(({ key }) => this.#get(route, key, call, fence)));
+        suspects = suspects.filter(({ key }, i) => !stored[i] || !has(record.attachments, key));
+      }
+      return suspects.length;
+    };
+    return withRecord(this.#router, scanned.record.key, call, count, scanned);
+  }
+
+  #isExtra(index: ListedIndex, { entryKey, placed }: Hit, call: RoutedCall): Promise<boolean> {
+    return withRecord(this.#router, placed, call, async (record, route) => {
+      if (record && has(this.#expected(index, record), entryKey)) return false;
+      const entry = await this.#get(route, entryKey, call);
+      if (!entry) return false;
+      const now = await this.#get(route, placed, call, [{ key: entryKey, version: entry.version }]);
+      return !now || !has(this.#expected(index, decodeRecord(route.shard, now)), entryKey);
+    });
+  }
+
+  #expected(index: ListedIndex, { key, value }: StoredRecord): Attachment[] {
+    return this.entriesOf(index, this.#router.layout.userKey(key), value);
+  }
+
+  #get(route: Route, key: Uint8Array, call: RoutedCall, fence?: readonly Fence[]) {
+    return read(this.#router, [route], call, (options) => route.shard.kv.get(key, options), fence);
+  }
+}
+
+function has(attachments: readonly Attachment[], entryKey: Uint8Array): boolean {
+  return attachments.some(({ key }) => compare(key, entryKey) === 0);
+}

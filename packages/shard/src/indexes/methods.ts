@@ -1,0 +1,123 @@
+/** The public API of indexes: validates arguments and dispatches by scope. */
+import {
+  signal as abortSignal,
+  argument,
+  callable,
+  checkOptions,
+  oneOf,
+  validator,
+  word,
+} from '@ds/internal';
+import { Bookmark, KvError } from '@ds/kv';
+import { hasCode } from '../errors.ts';
+import type { Router } from '../router.ts';
+import { definitionOf, type ListedIndex, notReady } from './definition.ts';
+import {
+  build,
+  type Drivers,
+  drop,
+  type IndexBuildOptions,
+  type IndexCallOptions,
+  type IndexReadOptions,
+  type IndexReport,
+  listed,
+} from './lifecycle.ts';
+import { LocalIndexes } from './local.ts';
+import { type IndexPage, type IndexQuery, planQuery } from './query.ts';
+
+export interface Index {
+  /** Reads one page. Rejects with `SHARD_INDEX_NOT_READY` until the index is built. */
+  query(query?: IndexQuery, options?: IndexReadOptions): Promise<IndexPage>;
+  /** Creates the index while writes continue, or resumes its build. No effect if it is ready. */
+  build(options?: IndexBuildOptions): Promise<void>;
+  /** Compares all entries with all records. Changes nothing. */
+  verify(options?: IndexCallOptions): Promise<IndexReport>;
+  /** Removes the index and its entries, or resumes the removal. */
+  drop(options?: IndexBuildOptions): Promise<void>;
+  /** The state in the current map; undefined if the index is not listed. */
+  state(options?: IndexCallOptions): Promise<ListedIndex['state'] | undefined>;
+}
+
+export interface IndexMethods {
+  index(name: string): Index;
+}
+
+export function indexMethods(router: Router): IndexMethods {
+  const local = new LocalIndexes(router);
+  const drivers: Drivers = { local, global: local };
+  const callOptions = (who: string, given?: IndexCallOptions) =>
+    checkOptions(who, given, { signal: abortSignal });
+  const buildOptions = (who: string, given?: IndexBuildOptions) =>
+    checkOptions(who, given, { signal: abortSignal, onProgress: callable });
+
+  /** The cached listing may be out of date, which the fences of the reads then reveal. */
+  async function ready(name: string, signal: AbortSignal | undefined): Promise<ListedIndex> {
+    router.signal.throwIfAborted();
+    signal?.throwIfAborted();
+    let index = listed(router.map, name);
+    if (index?.state !== 'ready') index = listed(await router.refresh(signal), name);
+    if (index?.state !== 'ready') throw notReady(name, index);
+    return index;
+  }
+
+  /** Repeats `use` if the index has been dropped and built again. */
+  async function whenReady<T>(
+    name: string,
+    signal: AbortSignal | undefined,
+    use: (index: ListedIndex) => Promise<T>,
+  ): Promise<T> {
+    for (;;) {
+      const index = await ready(name, signal);
+      try {
+        return await use(index);
+      } catch (error) {
+        if (!hasCode(error, 'SHARD_INDEX_NOT_READY') || listed(router.map, name) === index)
+          throw error;
+      }
+    }
+  }
+
+  return {
+    index(given) {
+      const name = argument('index: the name', given, word(100));
+      return {
+        async query(query, options) {
+          const interval = planQuery(name, query);
+          const { reads } = router.limits;
+          const { consistency = reads[0]!, ...rest } = checkOptions('query', options, {
+            consistency: oneOf('linearizable', 'quorum', 'session', 'stale'),
+            bookmark: validator('a Bookmark', (value) => value instanceof Bookmark),
+            signal: abortSignal,
+          });
+          if (!reads.includes(consistency)) {
+            throw new KvError(
+              'KV_UNSUPPORTED',
+              `this store does not offer '${consistency}' reads; use ${reads.join(' or ')}`,
+            );
+          }
+          return whenReady(name, rest.signal, (index) =>
+            drivers[index.scope].query(index, interval, { ...rest, consistency }),
+          );
+        },
+        async build(options) {
+          const checked = buildOptions('build', options);
+          if (router.map.fixed) {
+            throw new KvError(
+              'KV_UNSUPPORTED',
+              'indexes need shards with linearizable reads, conditions and atomic batches; use stronger stores',
+            );
+          }
+          await build(router, drivers, name, checked);
+        },
+        async verify(options) {
+          const call = callOptions('verify', options);
+          definitionOf(router.options.definitions, name);
+          return whenReady(name, call.signal, (index) => drivers[index.scope].verify(index, call));
+        },
+        drop: async (options) => drop(router, drivers, name, buildOptions('drop', options)),
+        state: async (options) =>
+          listed(await router.refresh(callOptions('state', options).signal), name)?.state,
+      };
+    },
+  };
+}

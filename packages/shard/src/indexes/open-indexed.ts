@@ -1,0 +1,55 @@
+/** Indexes on an unsharded `Kv`: a sharded store with one shard, which also holds the map. */
+import { argument, checkOptions, object, required, validator } from '@ds/internal';
+import { type Kv, KvError } from '@ds/kv';
+import { openSharded } from '../open.ts';
+import { anyKv, checkShardedOptions, type ShardedOptions } from '../options.ts';
+import { isMovable } from '../shards.ts';
+import type { IndexMethods } from './methods.ts';
+
+export interface IndexedOptions extends Pick<ShardedOptions, 'timeoutMs' | 'clock' | 'random'> {
+  readonly indexes: NonNullable<ShardedOptions['indexes']>;
+  /** @default 'indexed' */
+  readonly name?: string | undefined;
+}
+
+export interface IndexedKv extends Kv, IndexMethods {}
+
+/**
+ * Adds secondary indexes to a store, which may hold data. From then on it must be used only through
+ * `openIndexed`. Closing the result leaves `kv` open.
+ * @throws {KvError} `KV_UNSUPPORTED` without linearizable reads, conditions and atomic batches
+ */
+export async function openIndexed(kv: Kv, options: IndexedOptions): Promise<IndexedKv> {
+  argument('openIndexed: the store', kv, anyKv);
+  const checkedBelow = validator('', () => true);
+  const { name = 'indexed', ...rest } = checkOptions<IndexedOptions>('openIndexed', options, {
+    indexes: required(object('an object')),
+    name: checkedBelow,
+    timeoutMs: checkedBelow,
+    clock: checkedBelow,
+    random: checkedBelow,
+  });
+  const sharded = { ...rest, name, map: kv, shards: { main: kv } };
+  checkShardedOptions('openIndexed', sharded);
+  if (!isMovable(kv.guarantees)) {
+    const message =
+      'indexes need linearizable reads, conditions and batches that span the store; use a stronger store, or pass indexes to openSharded';
+    throw new KvError('KV_UNSUPPORTED', message);
+  }
+  const {
+    guarantees,
+    get,
+    range,
+    put,
+    delete: remove,
+    batch,
+    watch,
+    close,
+    index,
+  } = await openSharded(sharded);
+  return {
+    guarantees: Object.freeze({ ...guarantees, atomic: 'store' }),
+    ...{ get, range, put, delete: remove, batch, watch, close, index },
+    [Symbol.asyncDispose]: close,
+  };
+}
