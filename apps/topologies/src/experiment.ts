@@ -5,7 +5,9 @@ import type { FaultPeriod, History } from './history.ts';
 import { measure } from './measurement.ts';
 import { SLOW_DELAY_MS } from './node/faulty-transport.ts';
 import type { ReadLevel } from './node/protocol.ts';
+import { applyChange, describeChange, describeMap } from './resharding.ts';
 import { retry } from './retry.ts';
+import type { ShardChange } from './shards.ts';
 import { ADDED_NODE, Supervisor } from './supervisor.ts';
 import type { Topology } from './topology.ts';
 import { type Declared, findViolations, type Result } from './verdict.ts';
@@ -15,6 +17,7 @@ export class Experiment {
   readonly supervisor: Supervisor;
   readonly workload: Workload;
   readonly faults: FaultPeriod[] = [];
+  isResharding = false;
   readonly #narrate: (line: string) => void;
   #declared: Declared | undefined;
   #startMs = 0;
@@ -70,7 +73,22 @@ export class Experiment {
     try {
       await this.supervisor.addNode();
     } finally {
-      this.#end('add');
+      this.#end('add', ADDED_NODE);
+    }
+  }
+
+  /** Resolves when the map shows `change`. `interrupt` runs first, as part of the change. */
+  async reshard(change: ShardChange, interrupt?: () => Promise<void>): Promise<void> {
+    if (this.isResharding) throw new DemoError('The map is being changed: wait until that ends.');
+    this.isResharding = true;
+    this.#narrate(describeChange(change));
+    this.#begin(change.type, change.shard);
+    try {
+      await interrupt?.();
+      this.#narrate(describeMap(await applyChange(this.supervisor, change)));
+    } finally {
+      this.isResharding = false;
+      this.#end(change.type, change.shard);
     }
   }
 

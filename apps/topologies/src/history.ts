@@ -27,7 +27,8 @@ export interface Read extends Request {
 export type Operation = Add | Read;
 
 export interface FaultPeriod {
-  readonly kind: 'kill' | 'partition' | 'slow' | 'add';
+  readonly kind: 'kill' | 'partition' | 'slow' | 'add' | 'drain' | 'move';
+  /** A node, or the shard that is added, drained or moved to. */
   readonly node: string;
   readonly startMs: number;
   /** Infinity while the fault lasts. */

@@ -5,12 +5,15 @@ import { DemoError, PageServer, type Send } from '@ds/demo';
 import type { Comparison } from './comparison.ts';
 import type { Experiment } from './experiment.ts';
 import { Sampler } from './sampler.ts';
+import { SHARDS, SLOTS } from './shards.ts';
 import { BUCKET_MS, type Snapshot } from './snapshot.ts';
 import type { Topology } from './topology.ts';
 import type { Result } from './verdict.ts';
 
 /** A manual run is measured and restarted after this long, which bounds its history. */
 const MANUAL_RUN_MS = 600_000;
+/** These commands can wait for another fault to heal, so they must not block the other buttons. */
+const WAITING_VERBS = ['add', 'restart', 'add-shard', 'drain', 'move'];
 
 export interface InteractiveOptions {
   readonly port: number;
@@ -87,7 +90,7 @@ export class InteractiveDemo {
     }
   }
 
-  /** `/compare`, `/try/raft`, `/finish`, or a fault such as `/kill/n1`. */
+  /** `/compare`, `/try/raft`, `/finish`, a fault such as `/kill/n1`, or `/move/7/s2`. */
   #obey(path: string): Promise<unknown> | undefined {
     const [, verb = '', target = ''] = path.split('/');
     const topology = this.#comparison.topologies.find(({ name }) => name === target);
@@ -110,13 +113,21 @@ export class InteractiveDemo {
       commands.set(`/isolate/${node}`, () => experiment.isolate(node));
       commands.set(`/slow/${node}`, () => experiment.slowDown(node));
     }
+    for (const shard of experiment.supervisor.topology.isSharded ? SHARDS : []) {
+      commands.set(`/add-shard/${shard}`, () => experiment.reshard({ type: 'add', shard }));
+      commands.set(`/drain/${shard}`, () => experiment.reshard({ type: 'drain', shard }));
+      for (let slot = 0; slot < SLOTS; slot++) {
+        commands.set(`/move/${slot}/${shard}`, () =>
+          experiment.reshard({ type: 'move', shard, slot }),
+        );
+      }
+    }
     const command = commands.get(path);
     if (command === undefined) return undefined;
     if (this.#manual === undefined) {
       return Promise.reject(new DemoError('No manual run is active: choose a topology first.'));
     }
-    // Joining can wait for a partition to heal, so it must not block the other buttons.
-    if (verb === 'add') return this.#faults.then(command);
+    if (WAITING_VERBS.includes(verb)) return this.#faults.then(command);
     const done = this.#faults.then(command);
     this.#faults = Promise.allSettled([done]);
     return done;

@@ -1,6 +1,7 @@
 /** Samples a running experiment for the page. */
 import type { Experiment } from './experiment.ts';
 import type { NodeReport } from './node/protocol.ts';
+import { ShardSampler } from './shard-sampler.ts';
 import { BUCKET_MS, type ClusterSnapshot, type NodeSnapshot, TIMELINE_MS } from './snapshot.ts';
 
 const PEEK_TIMEOUT_MS = 200;
@@ -12,10 +13,12 @@ export class Sampler {
   readonly #reports = new Map<string, { report: NodeReport; atMs: number }>();
   /** The items last seen in each node's replica. A dead node keeps its entry, so its lag grows. */
   readonly #items = new Map<string, Set<number>>();
+  readonly #shards: ShardSampler | undefined;
   #samples = 0;
 
   constructor(experiment: Experiment) {
     this.#experiment = experiment;
+    if (experiment.supervisor.topology.isSharded) this.#shards = new ShardSampler(experiment);
   }
 
   async sample(): Promise<ClusterSnapshot> {
@@ -25,7 +28,11 @@ export class Sampler {
     const sampled = await Promise.all(ids.map((id) => this.#sampleNode(id, peeks)));
     const known = new Set([...this.#items.values()].flatMap((items) => [...items]));
     const nowMs = Math.ceil(performance.now() / BUCKET_MS) * BUCKET_MS;
+    const up = sampled.filter(({ state }) => state === 'up');
     return {
+      sharding: this.#shards?.sample(
+        new Map(up.map(({ id }) => [id, this.#reports.get(id)!.report])),
+      ),
       nodes: sampled.map((node) => ({
         ...node,
         lag: known.size - (this.#items.get(node.id)?.size ?? 0),

@@ -4,6 +4,8 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Experiment } from './experiment.ts';
+import { retry } from './retry.ts';
+import { INITIAL_SHARDS, SPARE_SHARD } from './shards.ts';
 
 export async function runScenario(experiment: Experiment): Promise<void> {
   const { supervisor } = experiment;
@@ -31,5 +33,20 @@ export async function runScenario(experiment: Experiment): Promise<void> {
   await experiment.slowDown(undefined);
 
   await experiment.addNode();
+  await wait(200);
+  if (!supervisor.topology.isSharded) return;
+
+  await experiment.reshard({ type: 'add', shard: SPARE_SHARD });
+
+  // The drained shard's leader coordinates the drain and dies during it. Another node finishes it.
+  const drain = { type: 'drain', shard: INITIAL_SHARDS[0]! } as const;
+  await experiment.reshard(drain, async () => {
+    const { id } = await supervisor.leader();
+    await retry(supervisor.signal, () =>
+      supervisor.nodes.get(id)!.call('reshard', drain, 'started'),
+    );
+    await experiment.kill(id);
+    await experiment.restart(id);
+  });
   await wait(200);
 }

@@ -1,5 +1,6 @@
 /** The state that the page receives several times per second. */
 import type { FaultPeriod } from './history.ts';
+import type { SlotMap } from './shards.ts';
 import type { Result } from './verdict.ts';
 
 export const TIMELINE_MS = 15_000;
@@ -22,7 +23,24 @@ export interface NodeSnapshot {
   readonly timeline: readonly { readonly ok: number; readonly failed: number }[];
 }
 
+export interface ShardSnapshot {
+  readonly id: string;
+  /** A `spare` shard is not in the map. */
+  readonly state: 'active' | 'draining' | 'spare';
+  /** The replicas that are up. */
+  readonly replicas: readonly { readonly node: string; readonly leads: boolean }[];
+  /** Summed over the routers of all nodes. */
+  readonly requestsPerSecond: number;
+}
+
+export interface ShardingSnapshot {
+  readonly map: SlotMap;
+  readonly shards: readonly ShardSnapshot[];
+  readonly isChanging: boolean;
+}
+
 export interface ClusterSnapshot {
+  readonly sharding?: ShardingSnapshot | undefined;
   readonly nodes: readonly NodeSnapshot[];
   /** Times are in milliseconds before now. */
   readonly faults: readonly (Pick<FaultPeriod, 'kind' | 'node'> & {

@@ -15,7 +15,7 @@ export const ADDED_NODE = 'n4';
 const WARM_UP_CARTS = 10;
 const WARM_UP_ROUNDS = 4;
 /** The roles that the scripted faults hit. */
-const LEADING_ROLES = ['leader', 'head', 'server'];
+const LEADING_ROLES = ['leader', 'head', 'server', 's1 leader'];
 
 export class Supervisor {
   readonly topology: Topology;
@@ -28,7 +28,6 @@ export class Supervisor {
   readonly #directory = mkdtempSync(join(tmpdir(), 'ds-topologies-'));
   readonly #key = randomBytes(32).toString('hex');
   readonly #ports: Record<string, number> = {};
-  readonly #starts = new Map<string, Promise<Declared>>();
 
   constructor(topology: Topology) {
     this.topology = topology;
@@ -52,10 +51,10 @@ export class Supervisor {
   /** Starts a node on its existing data, unless it is running. */
   async start(id: string): Promise<Declared> {
     this.signal.throwIfAborted();
-    if (this.nodes.get(id)?.isRunning) return this.#starts.get(id)!;
-    const node = new NodeProcess(id, (error) => this.#stop.abort(error));
-    this.nodes.set(id, node);
-    const opened = node.call('open', {
+    if (!this.nodes.get(id)?.isRunning) {
+      this.nodes.set(id, new NodeProcess(id, (error) => this.#stop.abort(error)));
+    }
+    return this.nodes.get(id)!.call('open', {
       topology: this.topology.name,
       self: id,
       view: { epoch: 1, nodes: [...INITIAL_NODES] },
@@ -64,8 +63,6 @@ export class Supervisor {
       directory: join(this.#directory, id),
       faults: this.faults,
     });
-    this.#starts.set(id, opened);
-    return opened;
   }
 
   async untilWritable(id: string, cart: string = `probe/${id}`): Promise<void> {
@@ -79,13 +76,8 @@ export class Supervisor {
   /** Resolves when every running node applies the changed faults. */
   async setFaults(change: LinkFaults): Promise<void> {
     this.faults = { ...this.faults, ...change };
-    const running = [...this.nodes].filter(([, node]) => node.isRunning);
-    await Promise.all(
-      running.map(async ([id, node]) => {
-        await this.#starts.get(id);
-        await node.call('setFaults', this.faults);
-      }),
-    );
+    const running = [...this.nodes.values()].filter((node) => node.isRunning);
+    await Promise.all(running.map((node) => node.call('setFaults', this.faults)));
   }
 
   /** Starts a fourth node, and resolves when it is a member. Idempotent. */
@@ -101,15 +93,21 @@ export class Supervisor {
     if (!this.members.includes(ADDED_NODE)) this.members.push(ADDED_NODE);
   }
 
-  /** The leader, head or server. Without one, the first node that is running and not isolated. */
-  async leader(): Promise<{ id: string; canFailOver: boolean }> {
-    const reachable = this.members.filter(
+  /** The members that are running and not isolated. Throws if there is none. */
+  reachable(): string[] {
+    const ids = this.members.filter(
       (id) => this.nodes.get(id)!.isRunning && id !== this.faults.isolated,
     );
+    if (ids.length === 0) throw new DemoError('No node is reachable: restart one.');
+    return ids;
+  }
+
+  /** The leader, head or server. Without one, the first node that is running and not isolated. */
+  async leader(): Promise<{ id: string; canFailOver: boolean }> {
+    const reachable = this.reachable();
     const reports = await Promise.all(reachable.map((id) => this.nodes.get(id)!.call('report')));
     const index = reports.findIndex(({ role }) => LEADING_ROLES.includes(role));
-    const id = reachable[Math.max(index, 0)];
-    if (id === undefined) throw new DemoError('No node is reachable: restart one.');
+    const id = reachable[Math.max(index, 0)]!;
     return { id, canFailOver: reports[index]?.role !== 'server' };
   }
 

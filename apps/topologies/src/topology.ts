@@ -2,6 +2,7 @@
 import type { Ack, Consistency, Kv } from '@ds/kv';
 import type { FileSystem } from '@ds/storage';
 import type { Transport } from '@ds/transport';
+import type { ShardChange, SlotMap } from './shards.ts';
 
 export interface Topology {
   /** The value of `--topology`, and the name of the file. */
@@ -9,6 +10,8 @@ export interface Topology {
   readonly title: string;
   /** One or two sentences for the page. */
   readonly summary: string;
+  /** Whether its members have `sharding`. The scenario then also adds and drains a shard. */
+  readonly isSharded?: boolean;
   /** Runs in every node process, also after a restart. */
   open(context: NodeContext): Promise<Member>;
 }
@@ -42,6 +45,13 @@ export interface Member {
   }>;
   /** Speeds up convergence before the final read. */
   repair?(): Promise<unknown>;
+  readonly sharding?: Sharding;
+}
+
+export interface Sharding {
+  map(signal: AbortSignal): Promise<SlotMap>;
+  /** Finishes any interrupted plan first. Idempotent. */
+  change(change: ShardChange, onProgress: () => void): Promise<void>;
 }
 
 export interface MemberStatus {
@@ -49,4 +59,8 @@ export interface MemberStatus {
   readonly role: string;
   /** Shown on the page under their names, such as `hints`. */
   readonly counters?: Readonly<Record<string, number>>;
+  /** By shard: the role of this node's replica, if it has one, and the requests that it has routed. */
+  readonly shards?: Readonly<
+    Record<string, { readonly role: string | undefined; readonly requests: number }>
+  >;
 }

@@ -16,12 +16,11 @@ export interface LinkFaults {
 export const SLOW_DELAY_MS = 25;
 
 export interface FaultyTransport extends Transport {
-  faults: LinkFaults;
   /** Messages delivered so far, by sender. */
   readonly received: Readonly<Record<string, number>>;
 }
 
-export function faultyTransport(inner: Transport, faults: LinkFaults): FaultyTransport {
+export function faultyTransport(inner: Transport, faults: () => LinkFaults): FaultyTransport {
   const { self, maxMessageBytes } = inner;
   const received: Record<string, number> = {};
 
@@ -36,7 +35,7 @@ export function faultyTransport(inner: Transport, faults: LinkFaults): FaultyTra
       onMessage: (handle) =>
         opened.onMessage((from, message) => {
           if (from === self) return handle(from, message);
-          const { isolated, slow } = transport.faults;
+          const { isolated, slow } = faults();
           if (isolated === self || isolated === from) return;
           received[from] = (received[from] ?? 0) + 1;
           if (slow !== self && slow !== from) return handle(from, message);
@@ -45,13 +44,12 @@ export function faultyTransport(inner: Transport, faults: LinkFaults): FaultyTra
     };
   }
 
-  const transport: FaultyTransport = {
-    ...{ self, maxMessageBytes, faults, received, channel },
+  return {
+    ...{ self, maxMessageBytes, received, channel },
     peers: () => inner.peers(),
     onPeer: (listener) => inner.onPeer(listener),
     flush: () => inner.flush?.(),
     status: () => inner.status(),
     close: () => inner.close(),
   };
-  return transport;
 }

@@ -6,15 +6,24 @@ import { nodeFileSystem } from '@ds/storage/node';
 import { openWebSocketTransport } from '@ds/transport-ws';
 import { TOPOLOGIES } from '../topologies/index.ts';
 import { Carts, itemsOf } from './carts.ts';
-import { faultyTransport } from './faulty-transport.ts';
+import { faultyTransport, type LinkFaults } from './faulty-transport.ts';
 import type { Call, NodeCalls, NodeSettings, Reply } from './protocol.ts';
 
-let calls: Partial<NodeCalls> = { open };
+let opened: ReturnType<NodeCalls['open']> | undefined;
+let faults: LinkFaults = {};
+const calls: Partial<NodeCalls> = {
+  open: (settings) => (opened ??= open(settings)),
+  // Available during `open`, which may be waiting for a partition to heal.
+  setFaults: async (next) => {
+    faults = next;
+  },
+};
 let clusterDirectory: string | undefined;
 
 async function open(settings: NodeSettings): ReturnType<NodeCalls['open']> {
   const { self, view, ports, directory } = settings;
   clusterDirectory = dirname(directory);
+  faults = settings.faults;
   const urls = Object.entries(ports).map(([id, port]) => [id, `ws://127.0.0.1:${port}`]);
   const sockets = await openWebSocketTransport({
     self,
@@ -22,7 +31,7 @@ async function open(settings: NodeSettings): ReturnType<NodeCalls['open']> {
     peers: Object.fromEntries(urls),
     key: Buffer.from(settings.key, 'hex'),
   });
-  const transport = faultyTransport(sockets, settings.faults);
+  const transport = faultyTransport(sockets, () => faults);
   const gossip = await openGossip({
     cluster: 'carts',
     transport,
@@ -37,13 +46,17 @@ async function open(settings: NodeSettings): ReturnType<NodeCalls['open']> {
   const levels = { consistency: reads[0]!, ack: acks[0]!, ...member.levels };
   const readLevels = { app: levels.consistency, strongest: reads[0]!, weakest: reads.at(-1)! };
   const carts = new Carts(member.kv, levels);
-  calls = {
+  Object.assign(calls, {
     add: (cart, item, timeoutMs) => carts.add(cart, item, AbortSignal.timeout(timeoutMs)),
     read: (cart, level, timeoutMs) =>
       carts.read(cart, AbortSignal.timeout(timeoutMs), readLevels[level]),
-    setFaults: async (faults) => {
-      transport.faults = faults;
-    },
+    shardMap: (timeoutMs) => member.sharding!.map(AbortSignal.timeout(timeoutMs)),
+    reshard: (change, until) =>
+      new Promise((resolve, reject) => {
+        member
+          .sharding!.change(change, () => until === 'started' && resolve())
+          .then(resolve, reject);
+      }),
     grow: async (node, next) => void (await member.grow?.(node, next)),
     repair: async () => void (await member.repair?.()),
     async listedItems() {
@@ -60,7 +73,7 @@ async function open(settings: NodeSettings): ReturnType<NodeCalls['open']> {
         .members({ all: true })
         .flatMap(({ id, state }) => (state === 'alive' ? [] : [id])),
     }),
-  };
+  } satisfies Omit<NodeCalls, 'open' | 'setFaults'>);
   return { ...levels, conflicts };
 }
 

@@ -1,5 +1,6 @@
 /** The messages between the supervisor and a node process, over the IPC channel. */
 
+import type { ShardChange, SlotMap } from '../shards.ts';
 import type { MemberStatus, View } from '../topology.ts';
 import type { Declared } from '../verdict.ts';
 import type { LinkFaults } from './faulty-transport.ts';
@@ -27,12 +28,16 @@ export interface NodeReport extends MemberStatus {
 export type ReadLevel = 'app' | 'strongest' | 'weakest';
 
 export interface NodeCalls {
+  /** Idempotent. A router opens only when it can reach the shard map. */
   open(settings: NodeSettings): Promise<Declared>;
   /** Resolves with whether the write met a conflict. */
   add(cart: string, item: number, timeoutMs: number): Promise<boolean>;
   read(cart: string, level: ReadLevel, timeoutMs: number): Promise<number[]>;
   setFaults(faults: LinkFaults): Promise<void>;
   grow(node: string, view: View): Promise<void>;
+  shardMap(timeoutMs: number): Promise<SlotMap>;
+  /** With `'started'`, resolves at the first progress, and the change continues. */
+  reshard(change: ShardChange, until: 'started' | 'done'): Promise<void>;
   repair(): Promise<void>;
   /** The items of the carts in this node's list of lost writes. */
   listedItems(): Promise<number[]>;

@@ -5,6 +5,8 @@ import { lastWriteWins } from './last-write-wins.ts';
 import { leaderless } from './leaderless.ts';
 import { multiLeader } from './multi-leader.ts';
 import { raft } from './raft.ts';
+import { shardedRaft } from './sharded-raft.ts';
+import { shardedSynchronous } from './sharded-synchronous.ts';
 import { single } from './single.ts';
 import { singleLeader } from './single-leader.ts';
 
@@ -18,4 +20,6 @@ export const TOPOLOGIES: readonly Topology[] = [
   multiLeader,
   leaderless,
   lastWriteWins,
+  shardedSynchronous,
+  shardedRaft,
 ];

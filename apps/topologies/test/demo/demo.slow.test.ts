@@ -48,6 +48,11 @@ it.concurrent.for(NAMES)(
     }
     if (name === 'asynchronous') expect(results[0]!.listedLostWrites).toBeGreaterThan(0);
     if (name === 'multi-leader') expect(results[0]!.conflicts).toBeGreaterThan(0);
+    if (name.startsWith('sharded')) {
+      expect(demo.output).toMatch(
+        /s4 is being added.*s4 \d.*s1 is being drained.*kill -9.*per shard: s2 \d+, s3/s,
+      );
+    }
     expect(demo.leftovers()).toEqual([]);
   },
 );
@@ -110,6 +115,17 @@ it.skipIf(executablePath === undefined).concurrent(
     await shows('[data-node=n2]', /replica slow/);
     await press('Heal and measure');
     await shows('[data-row=manual]', /quorum0 of [1-9].*✓ no loss, fresh reads/);
+
+    await press('Sharded Raft');
+    await appears('[data-topology=sharded-raft][data-mode=manual]');
+    await shows('[data-shard=s2] .load', /[1-9]/);
+    await press('Add s4');
+    await appears('[data-slot] span[data-owner=s4]');
+    await press('Slot 1');
+    await press('Move slot 1 to s3');
+    await appears('[data-slot="1"] span[data-owner=s3]');
+    await press('Drain s2');
+    await shows('[data-shard=s2]', /spare/);
     expect(complaints).toEqual([]);
 
     expect((await fetch(`${url}kill/n9`, { method: 'POST' })).status).toBe(404);

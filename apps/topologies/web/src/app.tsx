@@ -2,6 +2,7 @@ import type { Snapshot } from '../../src/snapshot.ts';
 import { ClusterPicture } from './cluster-picture.tsx';
 import { type Command, useConnection } from './connection.ts';
 import { ResultsTable } from './results-table.tsx';
+import { ShardMap } from './shard-map.tsx';
 import { Source } from './source.tsx';
 import { Timeline } from './timeline.tsx';
 
@@ -14,8 +15,8 @@ export function App() {
         <p>
           Shoppers add items to shared carts through three real processes. Each topology then faces
           the same faults: <b>kill -9</b>, a <b>network partition</b>, a <b>slow node</b> and a{' '}
-          <b>new node</b>. Faults hit the leader, head or server, if there is one. Every figure is
-          measured on this machine.
+          <b>new node</b>. Faults hit the leader, head or server, if there is one. Sharded
+          topologies also <b>add and drain a shard</b>. Every figure is measured on this machine.
         </p>
       </header>
       {problem && <p role="alert">{problem}</p>}
@@ -25,7 +26,7 @@ export function App() {
 }
 
 function Demo({ snapshot, command }: { snapshot: Snapshot; command: Command }) {
-  const { topologies, current, mode, narration, nodes } = snapshot;
+  const { topologies, current, mode, narration, nodes, sharding } = snapshot;
   const topology = topologies.find(({ name }) => name === current)!;
   const isManual = mode === 'manual';
   return (
@@ -76,11 +77,14 @@ function Demo({ snapshot, command }: { snapshot: Snapshot; command: Command }) {
             <b>Lost:</b> writes that a failover discarded, which this node lists.
           </small>
         </section>
-        <section class="card">
-          <h2>How it works</h2>
-          <p>{topology.summary}</p>
-          <Source name={current} />
-        </section>
+        <div class="stack">
+          {sharding && <ShardMap sharding={sharding} command={isManual ? command : undefined} />}
+          <section class="card">
+            <h2>How it works</h2>
+            <p>{topology.summary}</p>
+            <Source name={current} />
+          </section>
+        </div>
       </div>
     </>
   );

@@ -12,8 +12,8 @@ export function Source({ name }: { name: string }) {
   return (
     <>
       <small>
-        The whole topology is this file, <code>src/topologies/{name}.ts</code>. The cart code is the
-        same for all.
+        The topology is this file, <code>src/topologies/{name}.ts</code>. The cart code is the same
+        for all.
       </small>
       <pre>{parts.map((part, index) => (index % 2 ? <em key={index}>{part}</em> : part))}</pre>
     </>

@@ -1,7 +1,14 @@
 /** The outcome of recent writes through each node, below the faults that caused it. */
 import { type ClusterSnapshot, TIMELINE_MS } from '../../src/snapshot.ts';
 
-const LABELS = { kill: 'dead', partition: 'cut off', slow: 'slow', add: 'joins' } as const;
+const LABELS = {
+  kill: 'dead',
+  partition: 'cut off',
+  slow: 'slow',
+  add: 'joins',
+  drain: 'drains',
+  move: 'imports',
+} as const;
 
 export function Timeline({ nodes, faults }: ClusterSnapshot) {
   const percent = (ms: number): string => `${(100 * ms) / TIMELINE_MS}%`;
