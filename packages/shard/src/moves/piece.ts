@@ -11,7 +11,7 @@
  * Memory: one piece. A partition larger than that is streamed, and compared with the target's copy.
  */
 import type { Entry, Version } from '@ds/kv';
-import { decodeEnvelope, decodeRecord, encodeEnvelope } from '../envelope.ts';
+import { type Attachment, decodeEnvelope, decodeRecord, encodeEnvelope } from '../envelope.ts';
 import { compare, compareEnds, type Span } from '../keys.ts';
 import type { MapRange } from '../map.ts';
 import { ownershipKey } from '../ownership.ts';
@@ -28,6 +28,8 @@ interface Copy {
   readonly value: Uint8Array;
   /** The source's own version of the record, if known. */
   readonly sourceVersion?: Version;
+  /** Present unless the copy was read back from the target. */
+  readonly attachments?: readonly Attachment[];
 }
 
 export class PieceMove {
@@ -133,8 +135,9 @@ export class PieceMove {
 
   /** The record as the target stores it, with the version that users see. */
   encode(entry: Entry): Copy {
-    const value = encodeEnvelope(decodeRecord(this.#source, entry));
-    return { key: entry.key, value, sourceVersion: entry.version };
+    const record = decodeRecord(this.#source, entry);
+    const { key, attachments, storedVersion } = record;
+    return { key, value: encodeEnvelope(record), sourceVersion: storedVersion, attachments };
   }
 
   async freeze(): Promise<void> {
@@ -205,8 +208,7 @@ export class PieceMove {
 }
 
 /** The writes that replace a copy. After any prefix of them, the record names its attachments. */
-function replacement(old: Copy | undefined, { key, value }: Copy): Change[] {
-  const { attachments } = decodeEnvelope(value);
+function replacement(old: Copy | undefined, { key, value, attachments = [] }: Copy): Change[] {
   const changes: Change[] = [];
   for (const was of old ? decodeEnvelope(old.value).attachments : []) {
     const isKept = attachments.some((each) => compare(each.key, was.key) === 0);
