@@ -160,6 +160,74 @@ describe('openIndexed', () => {
   });
 });
 
+describe('a race with a single call', () => {
+  /** Shard `a` has the key a, and shard `b` the key z. `before` delays the next call of `a`. */
+  async function racing() {
+    const [map, a, b] = [await memory(), await memory(), await memory()];
+    const hooks = new Map<string, () => Promise<unknown>>();
+    const hooked = (['range', 'batch'] as const).map((method) => [
+      method,
+      async (...args: unknown[]) => {
+        const hook = hooks.get(method);
+        hooks.delete(method);
+        await hook?.();
+        return Reflect.apply(a[method], a, args);
+      },
+    ]);
+    const options = { name: 's', map, splitAt: ['m'], indexes };
+    const other = await openSharded({ ...options, shards: { a, b } });
+    const kv = await openSharded({
+      ...options,
+      shards: { a: { ...a, ...Object.fromEntries(hooked) }, b },
+    });
+    await kv.put('a', 'x');
+    await kv.put('z', 'x');
+    return { a, b, kv, other, index: kv.index('words'), before: hooks.set.bind(hooks) };
+  }
+
+  it('a query finds a record that moves to a shard that it has already read', async () => {
+    const { other, index, before } = await racing();
+    await index.build();
+    before('range', () => other.move({ lt: 'm' }, 'b'));
+    expect(await all(index)).toEqual(['x:a', 'x:z']);
+    expect(other.shardOf('a')).toBe('b');
+  });
+
+  it('a query ignores the copies of entries that a shard does not own', async () => {
+    const { a, b, index } = await racing();
+    await index.build();
+    await b.put((await a.range(ENTRIES)).entries[0]!.key, '');
+    expect(await all(index)).toEqual(['x:a', 'x:z']);
+  });
+
+  it('a query rejects if the index is dropped under it', async () => {
+    const { other, index, before } = await racing();
+    await index.build();
+    before('range', () => other.index('words').drop());
+    await expect(index.query()).rejects.toMatchObject(failure('SHARD_INDEX_NOT_READY'));
+  });
+
+  it('a write that was routed before a build and arrives after it is indexed', async () => {
+    const { kv, other, index, before } = await racing();
+    before('batch', () => other.index('words').build());
+    await kv.batch([{ type: 'put', key: 'b', value: 'y', if: 'absent' }]);
+    expect(await all(index)).toEqual(['x:a', 'x:z', 'y:b']);
+  });
+
+  it('a build does not overwrite a concurrent write', async () => {
+    const { a, kv, other, index, before } = await racing();
+    const armAtScan = async (): Promise<unknown> =>
+      (await other.index('words').state()) && (await other.map()).plan === undefined
+        ? before('batch', () => other.put('a', 'y'))
+        : before('range', armAtScan);
+    before('range', armAtScan);
+    await index.build();
+    expect(await expected(kv)).toEqual(['x:z', 'y:a']);
+    expect(await all(index)).toEqual(['x:z', 'y:a']);
+    expect((await a.range(ENTRIES)).entries).toHaveLength(1);
+  });
+});
+
 describe.each(['range', 'hash'] as const)('sharded by %s', (by) => {
   it('builds, pages and verifies during writes and moves', async () => {
     const shards = { a: await remote(), b: await remote() };
