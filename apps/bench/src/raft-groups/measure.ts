@@ -19,6 +19,7 @@ export async function measure(program: string, setup: Setup, durationMs: number)
   const free = await freePorts(IDS.length);
   const ports = Object.fromEntries(IDS.map((id, i) => [id, free[i]!]));
   const common = { ...setup, folder, ports, secret: randomUUID() };
+  const startMs = performance.now();
   const nodes = IDS.map((self) => fork(program, [JSON.stringify({ ...common, self })]));
   const exits = nodes.map((node) => once(node, 'exit'));
   const reply = async (node: ChildProcess, i: number): Promise<Sample> => {
@@ -32,15 +33,19 @@ export async function measure(program: string, setup: Setup, durationMs: number)
   };
   try {
     await Promise.all(nodes.map(reply));
+    const startSeconds = Math.round((performance.now() - startMs) / 1_000);
     // Warms up the compiler.
     await run({ durationMs, writers: 0 });
     const idle = await run({ durationMs, writers: 0 });
     const busy = await run({ durationMs: durationMs / 2, writers: WRITERS_PER_PROCESS });
     return {
       ...setup,
+      startSeconds,
       idleCpuPercent: Number((idle('cpuPercent') / IDS.length).toFixed(1)),
       idleRssMiB: Math.round(idle('rssMiB') / IDS.length),
       writesPerSecond: Math.round(busy('writesPerSecond')),
+      busyCpuPercent: Math.round(busy('cpuPercent') / IDS.length),
+      failedWrites: busy('failedWrites'),
       elections: Math.round((idle('elections') + busy('elections')) / IDS.length),
     };
   } finally {

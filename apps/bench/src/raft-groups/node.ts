@@ -1,7 +1,7 @@
 /** One of three processes. It opens its member of every group, then runs the parent's commands. */
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import type { Kv } from '@ds/kv';
+import { type Kv, KvError } from '@ds/kv';
 import type { RaftNode } from '@ds/raft';
 import { openCoordinationMachine } from '@ds/raft/coordination';
 import { createRaftGroups, createRaftKv } from '@ds/raft/kv';
@@ -32,10 +32,12 @@ export interface Sample {
   readonly cpuPercent: number;
   readonly rssMiB: number;
   readonly writesPerSecond: number;
+  readonly failedWrites: number;
   /** Groups whose term changed during the sample. */
   readonly elections: number;
 }
 
+process.on('disconnect', () => process.exit());
 const settings = JSON.parse(process.argv[2]!) as NodeSettings;
 const { self, ports, heartbeatIntervalMs } = settings;
 const timing = heartbeatIntervalMs
@@ -60,7 +62,6 @@ for (let i = 0; i < settings.groups; i += 1) {
 }
 await Promise.all(groups.map(({ node }) => node.readIndex()));
 process.on('message', async (command: Command) => process.send!(await sample(command)));
-process.on('disconnect', () => process.exit());
 process.send!('ready');
 
 async function openSeparate(group: string): Promise<{ kv: Kv; node: RaftNode }> {
@@ -89,10 +90,15 @@ async function sample({ durationMs, writers }: Command): Promise<Sample> {
   const startMs = performance.now();
   const startCpu = process.cpuUsage();
   let writes = 0;
+  let failedWrites = 0;
+  const countFailure = (error: unknown): void => {
+    if (!(error instanceof KvError)) throw error;
+    failedWrites += 1;
+  };
   const write = async (): Promise<void> => {
     while (performance.now() < startMs + durationMs) {
       const i = writes++;
-      await groups[i % groups.length]!.kv.put(`${self}/${i % 10_000}`, value);
+      await groups[i % groups.length]!.kv.put(`${self}/${i % 10_000}`, value).catch(countFailure);
     }
   };
   await Promise.all([setTimeout(durationMs), ...Array.from({ length: writers }, write)]);
@@ -101,7 +107,8 @@ async function sample({ durationMs, writers }: Command): Promise<Sample> {
   return {
     cpuPercent: (user + system) / 10 / elapsedMs,
     rssMiB: process.memoryUsage.rss() / 2 ** 20,
-    writesPerSecond: (writes * 1_000) / elapsedMs,
+    writesPerSecond: ((writes - failedWrites) * 1_000) / elapsedMs,
+    failedWrites,
     elections: groups.filter(({ node }, i) => node.status().term !== terms[i]).length,
   };
 }

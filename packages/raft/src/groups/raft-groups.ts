@@ -10,6 +10,7 @@ import {
   callable,
   checkOptions,
   type Fields,
+  integer,
   name,
   number,
   positive,
@@ -36,8 +37,10 @@ export interface RaftGroupsOptions extends StoreLocation {
   readonly openStore: ReplicaOptions['openStore'];
   /** The interval of the shared timer; at most a quarter of `electionTimeoutMs`. @default 50 */
   readonly heartbeatIntervalMs?: number | undefined;
-  /** @default 500 */
+  /** Twice a single node's default, because groups queue for the disk and the CPU. @default 1000 */
   readonly electionTimeoutMs?: number | undefined;
+  /** Size of a log segment. Each group preallocates one when it is created. @default 1 MiB */
+  readonly segmentBytes?: number | undefined;
   /** Timeout of a `Kv` call. @default 5000 */
   readonly timeoutMs?: number | undefined;
   /** Receives conditions that need an operator. @default console.warn */
@@ -82,6 +85,7 @@ const FIELDS: Fields<RaftGroupsOptions> = {
   openStore: required(callable),
   heartbeatIntervalMs: number(2),
   electionTimeoutMs: number(1),
+  segmentBytes: integer(1),
   timeoutMs: positive,
   onProblem: callable,
   clock: clockKind,
@@ -98,7 +102,7 @@ const GROUP_NAME = validator<string>(
 export function createRaftGroups(options: RaftGroupsOptions): RaftGroups {
   checkOptions('createRaftGroups', options, FIELDS);
   const { fileSystem, openStore, timeoutMs, clock = systemClock, random = Math.random } = options;
-  const { heartbeatIntervalMs = 50, electionTimeoutMs = 500 } = options;
+  const { heartbeatIntervalMs = 50, electionTimeoutMs = 1_000, segmentBytes = 2 ** 20 } = options;
   if (heartbeatIntervalMs * 4 > electionTimeoutMs) {
     throw new RangeError(
       `createRaftGroups: heartbeatIntervalMs must be at most a quarter of electionTimeoutMs (${electionTimeoutMs}), got ${heartbeatIntervalMs}`,
@@ -117,7 +121,7 @@ export function createRaftGroups(options: RaftGroupsOptions): RaftGroups {
   async function openGroup(group: string, members: readonly NodeId[]): Promise<RaftGroup> {
     const transport = transportOf(group);
     const { node, machine, store } = await openReplica({
-      ...{ self, fileSystem, openStore, random },
+      ...{ self, fileSystem, openStore, segmentBytes, random },
       clusterId: `${options.clusterId}/${group}`,
       directory: `${options.directory}/${group}`,
       openMachine: (store) => openCoordinationMachine({ store }),

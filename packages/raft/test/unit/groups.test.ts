@@ -62,7 +62,7 @@ describe('createRaftGroups', () => {
     }
   });
 
-  it('sends a quarter of the heartbeats while idle, in shared frames, and keeps its leaders', async () => {
+  it('sends an eighth of the heartbeats while idle, in shared frames, and keeps its leaders', async () => {
     const { transports, hosts, pass } = await start([...'stuvwxyz']);
     await pass(500);
     const terms = () => Object.values(hosts[0]!.status()).map(({ term }) => term);
@@ -70,7 +70,7 @@ describe('createRaftGroups', () => {
     const before = { terms: terms(), sent: sent() };
     let flushes = 0;
     for (const transport of transports) transport.flush = () => void (flushes += 1);
-    await pass(2_000);
+    await pass(4_000);
     // 10 rounds of 8 groups, each with two heartbeats and two responses.
     expect(sent() - before.sent).toBe(10 * 8 * 4);
     expect(flushes).toBeGreaterThan(0);
@@ -95,7 +95,7 @@ describe('createRaftGroups', () => {
     await pass(1_000);
     const old = leaderOf(groups[0]!);
     for (const id of members) if (id !== old.node.self) network.cut(old.node.self, id);
-    await pass(2_500);
+    await pass(4_000);
     expect(leaderOf(groups[0]!)).not.toBe(old);
     await run(leaderOf(groups[0]!).kv.put('key', 'value'));
   });
