@@ -177,10 +177,14 @@ function checkFence(offer: Guarantees, fence: CallOptions['fence']): readonly Fe
   if (fence.length > offer.maxBatchWrites) {
     throw tooLarge('fence', fence.length, 'maxBatchWrites', offer);
   }
-  const checked = Array.from(fence, (each) => {
+  const checked: Fence[] = [];
+  for (const each of fence) {
     checkFields('a fence', each, FENCE);
-    return { key: checkKey(offer, each.key), version: checkVersion('fence version', each.version) };
-  });
+    checked.push({
+      key: checkKey(offer, each.key),
+      version: checkVersion('fence version', each.version),
+    });
+  }
   if (checked.length > 0 && !offer.conditions) throw unsupported('fences', NEEDS_CONDITIONS);
   return checked;
 }

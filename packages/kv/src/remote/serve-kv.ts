@@ -10,6 +10,7 @@
 import { systemClock } from '@ds/clock';
 import { argument, checkOptions, object } from '@ds/internal';
 import { measurePlain, type NodeId, Requests } from '@ds/transport';
+import type { Fence } from '../backend.ts';
 import { Bookmark } from '../bookmark.ts';
 import { KvError } from '../errors.ts';
 import type { Entry, Kv, ReadOptions } from '../kv.ts';
@@ -223,12 +224,11 @@ function callOptions<Level extends object>(
   fence: readonly WireFence[],
   bookmark: string | null,
 ): Level & { bookmark?: Bookmark } {
-  if (fence.length === 0 && bookmark === null) return level;
-  return {
-    ...level,
-    ...(fence.length > 0 && { fence: fence.map(([key, version]) => ({ key, version })) }),
-    ...(bookmark !== null && { bookmark: new Bookmark(bookmark) }),
-  };
+  // Extended in place: spreading is slow, and every call of a router has a fence.
+  const options: Level & { fence?: Fence[]; bookmark?: Bookmark } = level;
+  if (fence.length > 0) options.fence = fence.map(([key, version]) => ({ key, version }));
+  if (bookmark !== null) options.bookmark = new Bookmark(bookmark);
+  return options;
 }
 
 /** The write has been applied, so a failure must not claim that it had no effect. */

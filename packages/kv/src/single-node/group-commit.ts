@@ -37,6 +37,7 @@ import { engineError, readEntry } from './reads.ts';
 /** A group closes at either limit, so that building it does not block the event loop for long. */
 const MAX_GROUP_OPERATIONS = 2048;
 const MAX_GROUP_BYTES = 4 * 1024 * 1024;
+const MAX_CACHED_FENCES = 1024;
 
 interface Request {
   readonly writes: readonly CheckedWrite[];
@@ -64,6 +65,8 @@ export class GroupCommit {
   failure: KvError | undefined;
   readonly #options: GroupCommitOptions;
   readonly #queue = new Set<Request>();
+  /** The durable versions of keys recently used as fences, by `byteString`. */
+  readonly #fences = new Map<string, Version>();
   #snapshot: Snapshot | undefined;
   #draining: Promise<void> | undefined;
 
@@ -75,6 +78,16 @@ export class GroupCommit {
   /** The durable state. Valid until the caller yields. */
   get reader(): Reader {
     return this.#snapshot ?? this.#options.store;
+  }
+
+  /** The durable version of a fence's key. Cached, as a router sends the same fence on every call. */
+  fenceVersion(key: Uint8Array, id: string = byteString(key)): Version | undefined {
+    const cached = this.#fences.get(id);
+    if (cached !== undefined) return cached;
+    const version = readEntry(this.reader, key)?.version;
+    if (this.#fences.size >= MAX_CACHED_FENCES) this.#fences.clear();
+    if (version !== undefined) this.#fences.set(id, version);
+    return version;
   }
 
   get queued(): number {
@@ -132,16 +145,19 @@ export class GroupCommit {
       stopWatchdog();
     }
     this.#release();
+    for (const { writes } of this.#fences.size > 0 ? group : []) {
+      for (const { key } of writes) this.#fences.delete(byteString(key));
+    }
     this.sequence = sequence;
     this.commits += 1;
     this.#answer(group);
   }
 
   #takeGroup(): { group: Request[]; operations: Operation[]; sequence: number } {
-    const { store, incarnation } = this.#options;
+    const { incarnation } = this.#options;
     const group: Request[] = [];
     const operations: Operation[] = [];
-    const versions = new GroupVersions(store, group, incarnation);
+    const versions = new GroupVersions(this, group, incarnation);
     let { sequence } = this;
     let bytes = 0;
     for (const request of this.#queue) {
@@ -224,14 +240,15 @@ export class GroupCommit {
 
 /** The versions of keys after the requests in a growing group. Unconditional writes cost nothing. */
 class GroupVersions {
-  readonly #store: Reader;
+  readonly #log: GroupCommit;
   readonly #group: readonly Request[];
   readonly #incarnation: number;
-  readonly #written = new Map<string, Version | undefined>();
+  /** The sequence number of each key's last put; undefined after a delete. */
+  readonly #written = new Map<string, number | undefined>();
   #indexed = 0;
 
-  constructor(store: Reader, group: readonly Request[], incarnation: number) {
-    this.#store = store;
+  constructor(log: GroupCommit, group: readonly Request[], incarnation: number) {
+    this.#log = log;
     this.#group = group;
     this.#incarnation = incarnation;
   }
@@ -240,7 +257,7 @@ class GroupVersions {
   check({ writes, call }: Request): KvError | undefined {
     try {
       for (const { key, version } of call.fence) {
-        const current = this.#version(key);
+        const current = this.#version(key, true);
         if (current !== version) return fenced(key, current);
       }
       for (const [index, { key, if: condition }] of writes.entries()) {
@@ -254,18 +271,21 @@ class GroupVersions {
     }
   }
 
-  #version(key: Uint8Array): Version | undefined {
+  #version(key: Uint8Array, isFence = false): Version | undefined {
     for (; this.#indexed < this.#group.length; this.#indexed += 1) {
       const { writes, outcome } = this.#group[this.#indexed]!;
       if (typeof outcome !== 'number') continue;
-      const version = versionOf(outcome, this.#incarnation);
       for (const write of writes) {
         if (write.type === 'check') continue;
-        this.#written.set(byteString(write.key), write.type === 'put' ? version : undefined);
+        this.#written.set(byteString(write.key), write.type === 'put' ? outcome : undefined);
       }
     }
     const id = byteString(key);
-    return this.#written.has(id) ? this.#written.get(id) : readEntry(this.#store, key)?.version;
+    if (!this.#written.has(id)) {
+      return isFence ? this.#log.fenceVersion(key, id) : readEntry(this.#log.reader, key)?.version;
+    }
+    const sequence = this.#written.get(id);
+    return sequence === undefined ? undefined : versionOf(sequence, this.#incarnation);
   }
 }
 

@@ -90,7 +90,7 @@ export async function openKv(options: OpenKvOptions): Promise<SingleNodeKv> {
   function beginRead({ fence, bookmark }: ReadCall): void {
     if (bookmark) checkBookmark(bookmark);
     for (const { key, version } of fence) {
-      const current = readEntry(log.reader, key)?.version;
+      const current = log.fenceVersion(key);
       if (current !== version) throw fenced(key, current);
     }
     bookmark?.advance(id, SOURCE, epochs.at(log.sequence));
