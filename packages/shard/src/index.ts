@@ -1,3 +1,21 @@
+export type {
+  BalanceOptions,
+  BalanceResult,
+  Balancer,
+  BalancerMethods,
+  BalancerOptions,
+  HotKey,
+} from './balancer/methods.ts';
+export {
+  type BalancedMap,
+  type Goal,
+  type Loads,
+  nextStep,
+  type Policy,
+  type Sample,
+  type Step,
+  type StepOptions,
+} from './balancer/next-step.ts';
 export { ShardError, type ShardErrorCode } from './errors.ts';
 export type { IndexDefinition } from './indexes/definition.ts';
 export type { IndexKey, IndexPart } from './indexes/encoding.ts';

@@ -9,7 +9,15 @@ import type { Input } from '@ds/kv';
 import { concat, EMPTY, type Span, showKey, startsWith, toBytes } from './keys.ts';
 
 /** The second byte of each kind of system key. */
-export const TAG = { identity: 1, ownership: 2, map: 3, index: 4, marker: 5, move: 6 } as const;
+export const TAG = {
+  identity: 1,
+  ownership: 2,
+  map: 3,
+  index: 4,
+  marker: 5,
+  move: 6,
+  load: 7,
+} as const;
 /** The smallest placement key, and the start of the first range of every map. */
 export const DATA_START: Uint8Array = /* @__PURE__ */ Uint8Array.of(0, 0xff);
 /** A placement key is at most this much longer than the user's key. */

@@ -1,6 +1,7 @@
 /** Assembles a sharded store from the router and the features that attach to it. */
 import { signal as abortSignal, checkOptions } from '@ds/internal';
 import { createKv, type Guarantees, type Input, type Kv } from '@ds/kv';
+import { type BalancerMethods, balancerMethods } from './balancer/methods.ts';
 import { type IndexMethods, indexMethods } from './indexes/methods.ts';
 import { compare, type Span, toBytes } from './keys.ts';
 import { DATA_START, slotOf } from './layout.ts';
@@ -49,7 +50,7 @@ export interface ShardedStatus {
   readonly retries: number;
 }
 
-export interface ShardedKv extends Kv, MoveMethods, IndexMethods {
+export interface ShardedKv extends Kv, MoveMethods, IndexMethods, BalancerMethods {
   /** The shard of a key in the cached map: a hint for grouping batches. */
   shardOf(key: Input): string;
   /** Reads the current map. */
@@ -76,6 +77,7 @@ export async function openSharded(options: ShardedOptions): Promise<ShardedKv> {
     status: () => status(router),
     ...moveMethods(router),
     ...indexMethods(router),
+    ...balancerMethods(router),
   });
 }
 

@@ -169,6 +169,11 @@ export class Mover {
     if (!this.#router.map.fixed) await this.#run(options);
   }
 
+  /** Waits until there is no plan, and finishes that of a dead mover. */
+  idle(options?: PlanOptions): Promise<void> {
+    return this.#run(options, { isNeeded: () => false, run: async () => {} });
+  }
+
   /** Without a task, recovers. */
   async #run(options: MoveOptions = {}, task?: Task): Promise<void> {
     const router = this.#router;

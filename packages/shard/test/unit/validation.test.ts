@@ -18,6 +18,25 @@ sweepValidation(exported, {
     close: (kv: exported.IndexedKv) => kv.close(),
     methods: { index: { args: () => ['all'] } },
   },
+  nextStep: {
+    args: () => [
+      {
+        shards: [{ id: 'a', state: 'active' }],
+        ranges: [{ start: new Uint8Array(0), shard: 'a' }],
+      },
+      [{ key: Uint8Array.of(1), weight: 1 }],
+      { samples: [{ key: Uint8Array.of(1), weight: 1 }], observedMs: 1 },
+      {
+        startRatio: 1.5,
+        stopRatio: 1.2,
+        minRequestsPerSecond: 1,
+        minBytes: 1,
+        merge: true,
+        started: ['load'],
+      },
+    ],
+    anyKey: ['0', '0.shards.0', '0.ranges.0', '1.0', '2', '2.samples.0'],
+  },
   openSharded: {
     args: async () => [
       {
@@ -30,6 +49,8 @@ sweepValidation(exported, {
     anyKey: ['0.map', '0.shards', '0.shards.a', '0.shards.b', '0.clock'],
     close: (kv: exported.ShardedKv) => kv.close(),
     methods: {
+      balance: { args: () => [{ dryRun: true, maxSteps: 1 }] },
+      startBalancer: { args: () => [{ intervalMs: 1000 }] },
       shardOf: { args: () => ['key'] },
       map: { args: () => [{ signal: new AbortController().signal }] },
     },

@@ -1,0 +1,256 @@
+/** `balance` and `startBalancer`: gather loads and sizes, and carry out the steps of the policy. */
+import { sleep } from '@ds/clock';
+import {
+  signal as abortSignal,
+  callable,
+  checkOptions,
+  eitherSignal,
+  type Fields,
+  flag,
+  integer,
+  invokeSafely,
+  number,
+} from '@ds/internal';
+import { scan } from '@ds/kv';
+import { channel } from '../diagnostics.ts';
+import { decodeEnvelope } from '../envelope.ts';
+import { compare } from '../keys.ts';
+import { rangesOf } from '../map.ts';
+import { moverOf } from '../moves/mover.ts';
+import type { Router } from '../router.ts';
+import {
+  applyStep,
+  type BalancedMap,
+  byRange,
+  nextStep,
+  POLICY,
+  type Policy,
+  type Sample,
+  type Step,
+  sum,
+  withDefaults,
+} from './next-step.ts';
+import { LoadSampler } from './sampler.ts';
+import { SizeHistogram } from './sizes.ts';
+
+interface RunOptions extends Policy {
+  /** Whether to even out sizes. Measuring them reads every record. @default true */
+  readonly bySize?: boolean | undefined;
+  /** How long measured sizes are reused. @default one hour */
+  readonly sizeMaxAgeMs?: number | undefined;
+  /** @default 256 */
+  readonly maxSteps?: number | undefined;
+}
+
+export interface BalanceOptions extends RunOptions {
+  /** Returns the steps without taking them. @default false */
+  readonly dryRun?: boolean | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface BalancerOptions extends RunOptions {
+  /** The pause before each run. @default 60000 */
+  readonly intervalMs?: number | undefined;
+  readonly onBalance?: ((result: BalanceResult) => unknown) | undefined;
+  /** Receives the error of a failed run. The balancer continues. @default logs a warning */
+  readonly onError?: ((error: unknown) => unknown) | undefined;
+}
+
+export interface HotKey {
+  readonly key: Uint8Array;
+  readonly shard: string;
+  readonly requestsPerSecond: number;
+  /** Its part of all requests, from 0 to 1. */
+  readonly share: number;
+}
+
+export interface BalanceResult {
+  readonly steps: Step[];
+  /** Keys with at least a quarter of the mean shard load, hottest first. */
+  readonly hotKeys: HotKey[];
+  /** The estimates after the steps. */
+  readonly shards: { id: string; requestsPerSecond: number; bytes: number }[];
+  /** The period that the loads cover: whole minutes, at most five. */
+  readonly observedMs: number;
+}
+
+export interface Balancer {
+  /** Aborts the current run, and resolves when it has ended. */
+  stop(): Promise<void>;
+}
+
+export interface BalancerMethods {
+  /** Splits, moves and merges ranges until load and size are even. */
+  balance(options?: BalanceOptions): Promise<BalanceResult>;
+  /** Calls `balance` periodically, until it is stopped or the store closes. */
+  startBalancer(options?: BalancerOptions): Balancer;
+}
+
+const RUN: Fields<RunOptions> = {
+  ...POLICY,
+  bySize: flag,
+  sizeMaxAgeMs: /* @__PURE__ */ number(0),
+  maxSteps: /* @__PURE__ */ integer(1),
+};
+const HOT_SHARE = 0.25;
+const MAX_HOT_KEYS = 10;
+const stepTaken = channel('ds:shard:balance');
+const loadFailed = channel('ds:shard:load-error');
+
+export function balancerMethods(router: Router): BalancerMethods {
+  const { clock, layout } = router;
+  const mover = moverOf(router);
+  const { name, storeId } = router.map;
+  const sampler = new LoadSampler({
+    ...{ store: router.options.map, storeId, clock, signal: router.signal },
+    random: router.options.random,
+    onError: (error) => loadFailed.publish({ name, error }),
+  });
+  router.onRequest = (placed) => sampler.record(placed);
+  let measured: { readonly atMs: number; readonly samples: Sample[] } | undefined;
+
+  const inOrder = (samples: readonly Sample[]): Sample[] =>
+    samples.toSorted((a, b) => compare(a.key, b.key));
+  /** Attributes each sample to its partition, which no step may divide. */
+  const byPartition = (samples: readonly Sample[]): Sample[] =>
+    inOrder(samples.map(({ key, weight }) => ({ key: layout.boundary(key), weight })));
+
+  /** A copy of a boundary, as `map()` shows it. */
+  const bound = (placed: Uint8Array): Uint8Array =>
+    (layout.by === 'range' || placed[0] === 0 ? layout.userKey(placed) : placed).slice();
+
+  async function currentMap(signal: AbortSignal): Promise<BalancedMap> {
+    const map = await router.refresh(signal);
+    return { shards: map.shards, ranges: rangesOf(map) };
+  }
+
+  /** Reads the shards without fences: a concurrent move only makes the estimate less exact. */
+  async function measureSizes(maxAgeMs: number, signal: AbortSignal): Promise<Sample[]> {
+    if (measured && clock.monotonic() - measured.atMs < maxAgeMs) return measured.samples;
+    const histogram = new SizeHistogram();
+    for (const { start, end, shard } of (await currentMap(signal)).ranges) {
+      const { kv } = await router.shard(shard);
+      for await (const { key, value } of scan(kv, { gte: start, lt: end }, { signal })) {
+        // Without the envelope, so that a record weighs the same before and after a move.
+        histogram.add({ key, weight: key.length + (decodeEnvelope(value).value?.length ?? 0) });
+      }
+    }
+    measured = { atMs: clock.monotonic(), samples: byPartition(histogram.samples) };
+    return measured.samples;
+  }
+
+  function hotKeysOf(map: BalancedMap, samples: readonly Sample[], least: number): HotKey[] {
+    const total = sum(samples);
+    const threshold = HOT_SHARE * Math.max(total / map.shards.length, least);
+    return byRange('loads', map.ranges, samples)
+      .flatMap((keys, i) =>
+        keys
+          .filter(({ weight }) => weight >= threshold)
+          .map(({ key, weight }) => ({
+            key: layout.userKey(key),
+            shard: map.ranges[i]!.shard,
+            requestsPerSecond: weight,
+            share: weight / total,
+          })),
+      )
+      .sort((a, b) => b.share - a.share)
+      .slice(0, MAX_HOT_KEYS);
+  }
+
+  async function balance(options?: BalanceOptions): Promise<BalanceResult> {
+    const {
+      dryRun,
+      bySize = true,
+      sizeMaxAgeMs = 3_600_000,
+      maxSteps = 256,
+      signal: given,
+      ...rest
+    } = checkOptions<BalanceOptions>('balance', options, {
+      ...RUN,
+      dryRun: flag,
+      signal: abortSignal,
+    });
+    const policy = withDefaults(rest);
+    const signal = eitherSignal(given, router.signal);
+    signal.throwIfAborted();
+    if (!dryRun) await mover.idle({ signal });
+    const sizes = bySize ? await measureSizes(sizeMaxAgeMs, signal) : [];
+    const { samples, observedMs } = await sampler.loads(signal);
+    const loads = { samples: byPartition(samples), observedMs };
+    const steps: Step[] = [];
+    let map = await currentMap(signal);
+    while (steps.length < maxSteps) {
+      const started = steps.map(({ goal }) => goal);
+      const step = nextStep(map, sizes, loads, { ...policy, started });
+      if (!step) break;
+      steps.push(
+        step.type === 'move'
+          ? { ...step, start: bound(step.start), end: step.end && bound(step.end) }
+          : { ...step, at: bound(step.at) },
+      );
+      if (dryRun) {
+        map = applyStep(map, step);
+        // Lets requests through between steps, which take a few milliseconds each.
+        await sleep(clock, 0, signal);
+        continue;
+      }
+      if (step.type === 'move') await mover.move(step, step.to, { signal });
+      else await mover[step.type](step.at, { signal });
+      stepTaken.publish({ name, step: steps.at(-1) });
+      map = await currentMap(signal);
+    }
+    const [load, size] = [
+      byRange('loads', map.ranges, loads.samples),
+      byRange('sizes', map.ranges, sizes),
+    ];
+    const shards = map.shards.map(({ id }) => {
+      const own = (groups: Sample[][]): number =>
+        sum(groups.filter((_, i) => map.ranges[i]!.shard === id).flat());
+      return { id, requestsPerSecond: own(load), bytes: own(size) };
+    });
+    // By hash, the boundary of a partition is its slot, which names no key.
+    const named = layout.by === 'hash' ? inOrder(samples) : loads.samples;
+    return {
+      steps,
+      hotKeys: hotKeysOf(map, named, policy.minRequestsPerSecond),
+      shards,
+      observedMs,
+    };
+  }
+
+  function startBalancer(options?: BalancerOptions): Balancer {
+    const {
+      intervalMs = 60_000,
+      onBalance = () => {},
+      onError = (error) => console.warn(`@ds/shard: balancing ${name} failed:`, error),
+      ...run
+    } = checkOptions<BalancerOptions>('startBalancer', options, {
+      ...RUN,
+      intervalMs: number(1),
+      onBalance: callable,
+      onError: callable,
+    });
+    withDefaults(run);
+    router.signal.throwIfAborted();
+    const stopping = new AbortController();
+    const signal = eitherSignal(stopping.signal, router.signal);
+    const ended = (async () => {
+      while (!signal.aborted) {
+        try {
+          await sleep(clock, intervalMs, signal);
+          invokeSafely('@ds/shard: onBalance', onBalance, await balance({ ...run, signal }));
+        } catch (error) {
+          if (!signal.aborted) invokeSafely('@ds/shard: onError', onError, error);
+        }
+      }
+    })();
+    return {
+      stop() {
+        stopping.abort();
+        return ended;
+      },
+    };
+  }
+
+  return { balance, startBalancer };
+}
