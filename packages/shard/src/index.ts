@@ -17,6 +17,7 @@ export {
   type StepOptions,
 } from './balancer/next-step.ts';
 export { ShardError, type ShardErrorCode } from './errors.ts';
+export type { IndexLag } from './global/global.ts';
 export type { IndexDefinition } from './indexes/definition.ts';
 export type { IndexKey, IndexPart } from './indexes/encoding.ts';
 export type {

@@ -16,7 +16,7 @@ import {
   validator,
   word,
 } from '@ds/internal';
-import type { Input, Kv } from '@ds/kv';
+import { expectGuarantees, type Input, type Kv } from '@ds/kv';
 import { checkDefinitions, type IndexDefinition } from './indexes/definition.ts';
 import { MAX_SLOTS } from './layout.ts';
 
@@ -104,5 +104,12 @@ export function checkShardedOptions(who: string, given: ShardedOptions): Setting
     random = Math.random,
   } = options;
   const definitions = checkDefinitions(who, options.indexes);
+  for (const [name, { store }] of definitions) {
+    if (!store) continue;
+    expectGuarantees(store, { reads: ['linearizable'], conditions: true });
+    if (Object.values(options.shards).includes(store)) {
+      throw new RangeError(`${who}: the store of index '${name}' must not be one of the shards`);
+    }
+  }
   return { ...options, definitions, pieceBytes, timeoutMs, clock, random };
 }

@@ -10,6 +10,7 @@ import {
 } from '@ds/internal';
 import { Bookmark, KvError } from '@ds/kv';
 import { hasCode } from '../errors.ts';
+import { GlobalIndexes, type IndexLag } from '../global/global.ts';
 import type { Router } from '../router.ts';
 import { definitionOf, type ListedIndex, notReady } from './definition.ts';
 import {
@@ -32,6 +33,8 @@ export interface Index {
   build(options?: IndexBuildOptions): Promise<void>;
   /** Compares all entries with all records. Changes nothing. */
   verify(options?: IndexCallOptions): Promise<IndexReport>;
+  /** How far a global index is behind its records. A local index has no lag. */
+  lag(options?: IndexCallOptions): Promise<IndexLag>;
   /** Removes the index and its entries, or resumes the removal. */
   drop(options?: IndexBuildOptions): Promise<void>;
   /** The state in the current map; undefined if the index is not listed. */
@@ -44,7 +47,8 @@ export interface IndexMethods {
 
 export function indexMethods(router: Router): IndexMethods {
   const local = new LocalIndexes(router);
-  const drivers: Drivers = { local, global: local };
+  const global = new GlobalIndexes(router);
+  const drivers: Drivers = { local, global };
   const callOptions = (who: string, given?: IndexCallOptions) =>
     checkOptions(who, given, { signal: abortSignal });
   const buildOptions = (who: string, given?: IndexBuildOptions) =>
@@ -115,6 +119,12 @@ export function indexMethods(router: Router): IndexMethods {
           return whenReady(name, call.signal, (index) => drivers[index.scope].verify(index, call));
         },
         drop: async (options) => drop(router, drivers, name, buildOptions('drop', options)),
+        async lag(options) {
+          const call = callOptions('lag', options);
+          const index = listed(await router.refresh(call.signal), name);
+          if (!index) throw notReady(name, index);
+          return index.scope === 'global' ? global.lag(index, call) : { records: 0, ageMs: 0 };
+        },
         state: async (options) =>
           listed(await router.refresh(callOptions('state', options).signal), name)?.state,
       };

@@ -44,6 +44,8 @@ export class Feed {
   readonly #stop = new AbortController();
   readonly #signal: AbortSignal;
   readonly #hints = new Map<string, Hint>();
+  /** Of the subscribed shards. An id may be reused for another store, and a number is not. */
+  readonly #numbers = new Set<number>();
   #bytes = 0;
   #map: ShardMap | undefined;
   /** The subscriptions that have not finished their listing. */
@@ -108,8 +110,8 @@ export class Feed {
 
   /** Whether a subscribed shard has left the router's map. */
   hasRemovedShard(): boolean {
-    const ids = new Set(this.#router.map.shards.map(({ id }) => id));
-    return this.#lanes.some(({ shards }) => [...shards.keys()].some((id) => !ids.has(id)));
+    const { shards } = this.#router.map;
+    return [...this.#numbers].some((number) => !shards.some((each) => each.number === number));
   }
 
   close(): void {
@@ -129,6 +131,7 @@ export class Feed {
         if (lane.end && compare(start, lane.end) >= 0) break;
         if (lane.shards.has(shard)) continue;
         lane.shards.set(shard, false);
+        this.#numbers.add(map.shards.find(({ id }) => id === shard)!.number);
         this.#listing += 1;
         this.#spawn(this.#subscribe(lane, shard, this.#isLive));
       }
