@@ -9,6 +9,7 @@ export interface Span {
 
 export const EMPTY: Uint8Array = /* @__PURE__ */ new Uint8Array(0);
 const encoder = /* @__PURE__ */ new TextEncoder();
+const decoder = /* @__PURE__ */ new TextDecoder('utf-8', { ignoreBOM: true });
 
 /** Returns a private copy of a string or of bytes. */
 export function toBytes(what: string, input: unknown): Uint8Array {
@@ -79,7 +80,7 @@ export function fromHex(hex: string): Uint8Array {
 }
 
 export function toText(bytes: Uint8Array): string {
-  return new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes);
+  return decoder.decode(bytes);
 }
 
 /** A key for an error message: quoted, escaped and truncated. */

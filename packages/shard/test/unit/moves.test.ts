@@ -1,73 +1,8 @@
-import { Bookmark, type Kv, KvError, openKv, scan, type Write } from '@ds/kv';
-import { MemoryStore } from '@ds/storage/memory';
+import { Bookmark, KvError, type Write } from '@ds/kv';
 import { describe, expect, it } from 'vitest';
-import {
-  type MoveProgress,
-  openSharded,
-  type ShardedKv,
-  type ShardedOptions,
-} from '../../src/index.ts';
+import { type MoveProgress, openSharded, type ShardedKv } from '../../src/index.ts';
 import { toText } from '../../src/keys.ts';
-import { DATA_START, systemKey } from '../../src/layout.ts';
-
-const node = (): Promise<Kv> => openKv({ store: new MemoryStore() });
-const keyOf = (i: number): string => `k${String(i).padStart(4, '0')}`;
-
-/** Passes every write of a store through `around`. */
-function intercept(kv: Kv, around: (write: () => Promise<string>) => Promise<string>): Kv {
-  return {
-    ...kv,
-    put: (key, value, options) =>
-      around(() => kv.put(key, value, { ...options, signal: undefined })),
-    batch: (writes, options) => around(() => kv.batch(writes, { ...options, signal: undefined })),
-  };
-}
-
-async function cluster(records: number, options: Partial<ShardedOptions> = {}) {
-  const stores = { map: await node(), a: await node(), b: await node(), c: await node() };
-  const open = (wrap = (kv: Kv, _id: string) => kv, more: Partial<ShardedOptions> = {}) =>
-    openSharded({
-      name: 'test',
-      map: wrap(stores.map, 'map'),
-      shards: { a: wrap(stores.a, 'a'), b: wrap(stores.b, 'b') },
-      connect: async () => ({ ...wrap(stores.c, 'c'), close: async () => {} }),
-      ...(options.by !== 'hash' && { splitAt: ['m'] }),
-      ...options,
-      ...more,
-    });
-  const kv = await open();
-  await Promise.all(
-    Array.from({ length: records }, (_, i) => kv.put(keyOf(i), `value ${keyOf(i)}`)),
-  );
-  const counts = async () =>
-    Promise.all(
-      [stores.a, stores.b, stores.c].map(async (s) => (await dump(s, DATA_START)).length),
-    );
-  /** Each shard holds exactly the records and ownership keys of its ranges. */
-  const expectSettled = async (expected: string[]) => {
-    expect(await dump(kv)).toEqual(expected);
-    const { ranges, plan } = await kv.map();
-    expect(plan).toBeUndefined();
-    for (const id of ['a', 'b', 'c'] as const) {
-      const held = await dump(stores[id], DATA_START);
-      expect(held).toHaveLength(expected.filter((e) => kv.shardOf(e.split('=')[0]!) === id).length);
-      const owners = await stores[id].range({ prefix: systemKey('ownership') });
-      expect(owners.entries).toHaveLength(ranges.filter(({ shard }) => shard === id).length);
-    }
-  };
-  return { stores, open, kv, counts, expectSettled };
-}
-
-async function dump(kv: Kv, gte?: Uint8Array): Promise<string[]> {
-  const all: string[] = [];
-  for await (const e of scan(kv, { gte }))
-    all.push(`${toText(e.key)}=${toText(e.value)}@${e.version}`);
-  return all;
-}
-
-async function layoutOf(kv: ShardedKv): Promise<string> {
-  return (await kv.map()).ranges.map(({ start, shard }) => `${toText(start)}:${shard}`).join(' ');
-}
+import { cluster, dump, fastClock, intercept, keyOf, layoutOf, node } from './move-cluster.ts';
 
 describe('moves', () => {
   it('keep values and versions, report progress and leave a small map', async () => {
@@ -139,26 +74,13 @@ describe('moves', () => {
   it('are throttled, and an abort rolls back the current piece', async () => {
     const { kv, open, counts, expectSettled } = await cluster(30, { pieceBytes: 160 });
     const before = await dump(kv);
-    let now = 0;
-    const clock = {
-      now: () => now,
-      monotonic: () => now,
-      // Short timers fire immediately, and timeouts never.
-      setTimer(delayMs: number, fire: () => void) {
-        const advance = () => {
-          now += delayMs;
-          fire();
-        };
-        const handle = delayMs < 1000 ? setImmediate(advance) : undefined;
-        return { cancel: () => clearImmediate(handle) };
-      },
-    };
+    const clock = fastClock();
     const abort = new AbortController();
     const mover = await open(undefined, { clock, maxMoveBytesPerSecond: 100 });
     const onProgress = ({ pieces }: MoveProgress) =>
       void (pieces === 2 && abort.abort(new Error('stop')));
     await expect(mover.move({}, 'b', { signal: abort.signal, onProgress })).rejects.toThrow('stop');
-    expect(now).toBeCloseTo(3200);
+    expect(clock.monotonic()).toBeCloseTo(3200);
     expect(await counts()).toEqual([10, 20, 0]);
     await expectSettled(before);
   });
@@ -184,7 +106,9 @@ describe('moves', () => {
     await kv.put('k', 'v');
     const before = await dump(kv);
     const gone = () => Promise.reject(new KvError('KV_UNAVAILABLE', 'gone'));
-    const mover = await open((s, id) => (id === 'c' ? intercept(s, gone) : s), { timeoutMs: 150 });
+    const mover = await open((s, id) => (id === 'c' ? intercept(s, gone) : s), {
+      clock: fastClock(),
+    });
     await expect(mover.move({}, 'c')).rejects.toMatchObject({ code: 'KV_UNAVAILABLE' });
     await kv.recover();
     await expectSettled(before);
@@ -271,51 +195,6 @@ it('rejects bad input and loses nothing', async () => {
   expect(await code(fixed.split('k'))).toBe('KV_UNSUPPORTED');
 });
 
-describe.each([
-  ['move', (kv: ShardedKv) => kv.move({ gte: keyOf(1) }, 'b'), ':a k0001:b'],
-  ['addShard', (kv: ShardedKv) => kv.addShard('c'), ':c k0002:a m:b'],
-  ['drainShard', (kv: ShardedKv) => kv.drainShard('a'), ':b'],
-])('%s with a fault at every write', (_, run, layout) => {
-  it.each(['crash before', 'crash after', 'crash and apply late', 'apply late'])(
-    '%s',
-    async (fault) => {
-      for (let step = 1; ; step += 1) {
-        const { kv, open, expectSettled } = await cluster(6, { pieceBytes: 50 });
-        const before = await dump(kv);
-        const crashes = fault.startsWith('crash');
-        let writes = 0;
-        let late: (() => Promise<unknown>) | undefined;
-        const mover: ShardedKv = await open((store) =>
-          intercept(store, async (write) => {
-            writes += 1;
-            if (writes !== step) return write();
-            if (fault === 'crash after') await write();
-            if (fault.endsWith('late')) late = write;
-            if (crashes) await mover.close();
-            throw new KvError('KV_UNCERTAIN', 'injected');
-          }),
-        );
-        const outcome = await run(mover).catch((error) => error.code);
-        if (writes < step) return expect(step).toBeGreaterThan(8);
-        expect(outcome).toBe(crashes ? 'KV_CLOSED' : undefined);
-        if (crashes) {
-          await kv.recover();
-          await expectSettled(before);
-          await run(kv);
-        }
-        expect(await layoutOf(kv)).toBe(layout);
-        // A late copy would undo these writes, and a late cleanup would delete the records.
-        if (late) await kv.move({ lt: keyOf(4) }, layout === ':b' ? 'b' : 'a');
-        await kv.put(keyOf(1), 'newer');
-        await kv.delete(keyOf(4));
-        const after = await dump(kv);
-        await late?.().catch((error) => expect(error.code).toMatch(/KV_FENCED|KV_CONFLICT/));
-        await expectSettled(after);
-      }
-    },
-  );
-});
-
 it('a request that waits on a frozen piece resumes the move of a dead mover', async () => {
   const { kv, open, stores, expectSettled } = await cluster(4);
   const before = await dump(kv);
@@ -328,7 +207,7 @@ it('a request that waits on a frozen piece resumes the move of a dead mover', as
         },
   );
   await expect(mover.move({}, 'b')).rejects.toMatchObject({ code: 'KV_CLOSED' });
-  const waiting = await open(undefined, { timeoutMs: 600 });
+  const waiting = await open(undefined, { clock: fastClock() });
   expect(toText((await waiting.get(keyOf(0)))!.value)).toBe('value k0000');
   await waiting.split('t');
   await waiting.close();
