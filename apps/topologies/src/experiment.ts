@@ -31,7 +31,7 @@ export class Experiment {
   /** @param rate requests per second to each node */
   async open(rate: number): Promise<void> {
     this.#narrate('Starting three node processes');
-    this.#declared = await this.supervisor.open();
+    this.#declared = await this.supervisor.open(rate);
     this.supervisor.signal.throwIfAborted();
     this.#startMs = performance.now();
     this.workload.start(rate);

@@ -13,7 +13,9 @@ import type { Declared } from './verdict.ts';
 export const INITIAL_NODES: readonly string[] = ['n1', 'n2', 'n3'];
 export const ADDED_NODE = 'n4';
 const WARM_UP_CARTS = 10;
-const WARM_UP_ROUNDS = 4;
+const MAX_WARM_UP_ROUNDS = 4;
+/** A lighter load gets a shorter warm-up: one round per this many requests per second. */
+const RATE_PER_WARM_UP_ROUND = 6;
 /** The roles that the scripted faults hit. */
 const LEADING_ROLES = ['leader', 'head', 'server', 's1 leader'];
 
@@ -39,11 +41,12 @@ export class Supervisor {
   }
 
   /** Starts the initial nodes. Resolves with the store's guarantees once each node can write. */
-  async open(): Promise<Declared> {
+  async open(rate: number): Promise<Declared> {
     const ports = await freePorts(INITIAL_NODES.length);
     for (const [index, id] of INITIAL_NODES.entries()) this.#ports[id] = ports[index]!;
     const [declared] = await Promise.all(INITIAL_NODES.map((id) => this.start(id)));
-    await Promise.all(INITIAL_NODES.map((id) => this.#warmUp(id)));
+    const rounds = Math.min(Math.floor(rate / RATE_PER_WARM_UP_ROUND) || 1, MAX_WARM_UP_ROUNDS);
+    await Promise.all(INITIAL_NODES.map((id) => this.#warmUp(id, rounds)));
     this.members.push(...INITIAL_NODES);
     return declared!;
   }
@@ -119,9 +122,9 @@ export class Supervisor {
   }
 
   /** Keeps the first election and code compilation out of the measured latency. */
-  async #warmUp(id: string): Promise<void> {
+  async #warmUp(id: string, rounds: number): Promise<void> {
     const carts = Array.from({ length: WARM_UP_CARTS }, (_, index) => `warm-up/${id}/${index}`);
-    for (let round = 0; round < WARM_UP_ROUNDS; round++) {
+    for (let round = 0; round < rounds; round++) {
       await Promise.all(carts.map((cart) => this.untilWritable(id, cart)));
     }
   }
