@@ -77,7 +77,7 @@ export function checkShardedOptions(who: string, given: ShardedOptions): Setting
   const options = checkOptions<ShardedOptions>(who, given, {
     name: required(word(64)),
     map: required(anyKv),
-    shards: required(recordOf(anyKv)),
+    shards: required(recordOf(object<Kv>('a Kv'))),
     connect: callable,
     by: oneOf('range', 'hash'),
     slots: integer(1, MAX_SLOTS),
@@ -90,7 +90,10 @@ export function checkShardedOptions(who: string, given: ShardedOptions): Setting
     clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
     random: syncFunction,
   });
-  for (const id of Object.keys(options.shards)) argument(`${who}: a shard id`, id, shardId);
+  for (const [id, kv] of Object.entries(options.shards)) {
+    argument(`${who}: a shard id`, id, shardId);
+    argument(`${who}: shard '${id}'`, kv, anyKv);
+  }
   if (new Set(Object.values(options.shards)).size < Object.keys(options.shards).length) {
     throw new RangeError(`${who}: each shard must be a different Kv`);
   }

@@ -9,7 +9,7 @@ import {
   word,
 } from '@ds/internal';
 import { Bookmark, KvError } from '@ds/kv';
-import { hasCode } from '../errors.ts';
+import { hasCode, ShardError } from '../errors.ts';
 import { GlobalIndexes, type IndexLag } from '../global/global.ts';
 import type { Router } from '../router.ts';
 import { definitionOf, type ListedIndex, notReady } from './definition.ts';
@@ -54,13 +54,22 @@ export function indexMethods(router: Router): IndexMethods {
   const buildOptions = (who: string, given?: IndexBuildOptions) =>
     checkOptions(who, given, { signal: abortSignal, onProgress: callable });
 
+  /** Advises `build()` only if this router could run it. */
+  function unusable(name: string, index: ListedIndex | undefined): ShardError {
+    const { definitions } = router.options;
+    if (index || definitions.has(name)) return notReady(name, index);
+    const known = new Set([...definitions.keys(), ...router.map.indexes.map((each) => each.name)]);
+    const message = `there is no index '${name}' (known: ${[...known].join(', ') || 'none'}); correct the name, or define it in indexes and build it`;
+    return new ShardError('SHARD_INDEX_NOT_READY', message);
+  }
+
   /** The cached listing may be out of date, which the fences of the reads then reveal. */
   async function ready(name: string, signal: AbortSignal | undefined): Promise<ListedIndex> {
     router.signal.throwIfAborted();
     signal?.throwIfAborted();
     let index = listed(router.map, name);
     if (index?.state !== 'ready') index = listed(await router.refresh(signal), name);
-    if (index?.state !== 'ready') throw notReady(name, index);
+    if (index?.state !== 'ready') throw unusable(name, index);
     return index;
   }
 
@@ -122,7 +131,7 @@ export function indexMethods(router: Router): IndexMethods {
         async lag(options) {
           const call = callOptions('lag', options);
           const index = listed(await router.refresh(call.signal), name);
-          if (!index) throw notReady(name, index);
+          if (!index) throw unusable(name, index);
           return index.scope === 'global' ? global.lag(index, call) : { records: 0, ageMs: 0 };
         },
         state: async (options) =>

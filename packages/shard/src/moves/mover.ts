@@ -72,7 +72,7 @@ export class Mover {
       to,
     };
     if (compareEnds(move.start, move.end) >= 0) {
-      const message = 'the span lies within a single partition; move the whole partition';
+      const message = `the span lies within the partition ${showKey(layout.userKey(move.start))}; to move it whole, set lt to a key of a later partition`;
       throw new ShardError('SHARD_INDIVISIBLE', message);
     }
     await this.#run(options, {
@@ -375,6 +375,6 @@ function checkActive({ shards }: ShardMap, id: string): true {
   const ids = shards.map((shard) => shard.id).join(', ');
   throw new ShardError(
     'SHARD_UNKNOWN',
-    `the map has no active shard '${id}'; its shards are ${ids}`,
+    `the map has no active shard '${id}'; its shards are ${ids}; correct the id, or call addShard first`,
   );
 }
