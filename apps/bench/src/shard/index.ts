@@ -12,7 +12,7 @@ export const bench: Bench = {
   package: 'shard',
   ours: 'ours',
   peers: spawnSync('redis-server', ['--version']).status === 0 ? ['redis'] : [],
-  settings: { keys: '15000', 'piece-kib': '64', pipeline: '10', megabytes: '8' },
+  settings: { keys: '60000', 'piece-kib': '1024', pipeline: '10', megabytes: '8' },
   measures: [
     { name: MOVE, unit: 'keys/s', better: 'higher', target: 'ratio >= 1' },
     { name: `${MOVE}: requests served`, unit: '/s', better: 'higher' },
