@@ -1,0 +1,28 @@
+import { simulation } from '@ds/sim/vitest';
+import { describe, it } from 'vitest';
+import { runSharded } from './scenario.ts';
+import {
+  REPORTS,
+  sessionAcrossMoves,
+  staleRouter,
+  stallUntilMoved,
+  stallUntilMovedBack,
+} from './schedules.ts';
+
+simulation(
+  'a sharded store is linearizable, ends every plan and keeps its indexes under any faults',
+  { seeds: 4, shrinkRuns: 0 },
+  (seed) => runSharded(seed),
+);
+
+it('a stale router follows a move and maintains a new index', staleRouter);
+it('a session reads its writes through a stale router after a move', sessionAcrossMoves);
+
+describe('no write of a stalled mover does damage', () => {
+  it('after another mover has finished the move', stallUntilMoved);
+  it('after the keys have moved back', stallUntilMovedBack);
+});
+
+describe('bugs reported against other systems', () => {
+  for (const [title, schedule] of Object.entries(REPORTS)) it(title, schedule);
+});
