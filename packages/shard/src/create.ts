@@ -9,7 +9,15 @@ import { DATA_START, Layout } from './layout.ts';
 import { decodeMap, encodeMap, type MapRange, mapKey, rangesOf, type ShardMap } from './map.ts';
 import type { Settings } from './options.ts';
 import { encodeOwnership, ownershipKey } from './ownership.ts';
-import { checkUnused, claimShard, commonGuarantees, hasIdentity, isMovable } from './shards.ts';
+import {
+  checkAdoptable,
+  checkBoundary,
+  checkUnused,
+  claimShard,
+  commonGuarantees,
+  hasIdentity,
+  isMovable,
+} from './shards.ts';
 
 const DEFAULT_SLOTS = 64;
 
@@ -36,6 +44,7 @@ export async function openMap(options: Settings): Promise<StoredMap> {
         await hasIdentity(options.shards[id]!, map, { id });
         const adopted = map.by === 'range' ? rangesOf(map).filter(({ shard }) => shard === id) : [];
         await checkUnused(id, options.shards[id]!, adopted);
+        await checkAdoptable(id, options.shards[id]!, adopted, map.guarantees!);
       }
       stored = {
         map,
@@ -81,7 +90,7 @@ function initialMap(options: Settings): ShardMap {
       : [
           DATA_START,
           ...(options.splitAt ?? []).map((key) =>
-            layout.boundary(layout.place(toBytes('splitAt', key))),
+            checkBoundary(layout.boundary(layout.place(toBytes('splitAt', key))), limits),
           ),
         ];
   if (starts.some((start, i) => i > 0 && compare(starts[i - 1]!, start) >= 0)) {
@@ -114,6 +123,7 @@ function initialMap(options: Settings): ShardMap {
     slots,
     partitioned: partitionKey !== undefined,
     fixed,
+    guarantees: limits,
     creating: true,
     nextId: ids.length + starts.length + 1,
     shards: ids.map((id, i) => ({ id, number: i + 1, state: 'active' })),

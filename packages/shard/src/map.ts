@@ -1,4 +1,5 @@
 /** The shard map: one value in a linearizable `Kv`, changed only by compare-and-set. */
+import type { Guarantees } from '@ds/kv';
 import { decodeDocument, encodeDocument, isCount } from './document.ts';
 import { compare, type Span, toBytes } from './keys.ts';
 import { DATA_START, MAX_SLOTS, systemKey } from './layout.ts';
@@ -63,6 +64,8 @@ export interface ShardMap {
   readonly partitioned: boolean;
   /** The shards are too weak for moves: no ownership keys, envelopes or version prefixes. */
   readonly fixed: boolean;
+  /** Common to the initial shards. No router offers more, whichever handles it has. */
+  readonly guarantees?: Guarantees | undefined;
   /** Present until the initial shards have their identities and ownership keys. */
   readonly creating?: true | undefined;
   /** The next unused number for a shard, range or index. */

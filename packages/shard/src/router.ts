@@ -309,7 +309,8 @@ export class Router {
     const known = map.shards.filter(({ id }) => this.handles.has(id));
     const sample = known.length > 0 ? known : map.shards.slice(0, 1);
     const stores = await Promise.all(sample.map((entry) => this.#handle(entry)));
-    this.limits = commonGuarantees(stores.map((kv) => kv.guarantees));
+    const offers = stores.map((kv) => kv.guarantees);
+    this.limits = commonGuarantees(map.guarantees ? [map.guarantees, ...offers] : offers);
     if (!map.fixed && !isMovable(this.limits)) {
       const message = `the store '${map.name}' needs shards with linearizable reads, conditions and atomic batches; check the option shards`;
       throw new KvError('KV_UNSUPPORTED', message);

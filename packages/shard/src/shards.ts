@@ -1,5 +1,6 @@
 /** The guarantees and the identity of a shard. */
-import { type Guarantees, type Kv, KvError, type Write } from '@ds/kv';
+import { type Entry, type Guarantees, type Kv, KvError, scan, type Write } from '@ds/kv';
+import { isEnvelope } from './envelope.ts';
 import { hasCode, ShardError } from './errors.ts';
 import { type Span, showKey } from './keys.ts';
 import { KEY_OVERHEAD_BYTES, systemKey } from './layout.ts';
@@ -116,6 +117,39 @@ export async function checkUnused(
     }
     gte = span?.end;
   }
+}
+
+/** Rejects a store to be adopted that has a record which a router could not read or move. */
+export async function checkAdoptable(
+  id: string,
+  kv: Kv,
+  owned: readonly Span[],
+  limits: Guarantees,
+): Promise<void> {
+  const maxKeyBytes = limits.maxKeyBytes - KEY_OVERHEAD_BYTES;
+  const maxBytes = limits.maxBatchBytes - MOVE_RESERVE_BYTES;
+  const faultOf = ({ key, value }: Entry): string | undefined => {
+    if (key[0] === 0) return 'starts with a zero byte';
+    if (key.length > maxKeyBytes) return `is longer than ${maxKeyBytes} bytes`;
+    if (!isMovable(limits)) return undefined;
+    if (key.length + value.length > maxBytes) return `has over ${maxBytes} bytes with its value`;
+    return isEnvelope(value) ? 'has a value that starts like an envelope' : undefined;
+  };
+  for (const { start, end } of owned) {
+    for await (const entry of scan(kv, { gte: start, lt: end })) {
+      const fault = faultOf(entry);
+      if (!fault) continue;
+      const message = `the store given as shard '${id}' cannot be adopted: the key ${showKey(entry.key)} ${fault}; change or delete that record first`;
+      throw new ShardError('SHARD_FOREIGN', message);
+    }
+  }
+}
+
+/** A boundary of the map is sent to the shards as a bound of their ranges, so it must fit a key. */
+export function checkBoundary(placed: Uint8Array, { maxKeyBytes }: Guarantees): Uint8Array {
+  if (placed.length <= maxKeyBytes) return placed;
+  const message = `the boundary has ${placed.length} bytes, over the shards' maxKeyBytes of ${maxKeyBytes}; shorten it`;
+  throw new KvError('KV_TOO_LARGE', message);
 }
 
 /** Writes the identity together with `writes`, unless the store has it already. */

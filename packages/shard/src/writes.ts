@@ -243,6 +243,12 @@ export function replaceRecord(
     const message = `the record and its index entries have ${bytes} bytes, over the shards' limit of ${limits.maxBatchBytes}; shorten the value or index fewer keys`;
     throw new KvError('KV_TOO_LARGE', message);
   }
+  // Entries can be added a few at a time, but a delete removes them all in one batch.
+  const isGrowing = attachments.length > (previous?.attachments.length ?? 0);
+  if (isGrowing && attachments.length >= limits.maxBatchWrites) {
+    const message = `the record has ${attachments.length} index entries, over the shards' limit of ${limits.maxBatchWrites - 1}; index fewer keys`;
+    throw new KvError('KV_TOO_LARGE', message);
+  }
   for (const stale of old.values()) writes.push({ type: 'delete', key: stale.key });
   return writes;
 }

@@ -10,6 +10,7 @@ import { hasCode, ShardError } from '../errors.ts';
 import { compare, compareEnds, type Span, showKey, successor } from '../keys.ts';
 import type { Move, ShardMap } from '../map.ts';
 import type { Router } from '../router.ts';
+import { checkBoundary } from '../shards.ts';
 import { Attempt, Superseded } from './attempt.ts';
 import { enroll, openHandle } from './enroll.ts';
 import { PieceMove } from './piece.ts';
@@ -65,10 +66,10 @@ export class Mover {
   }
 
   async move(span: Span, to: string, options?: MoveOptions): Promise<void> {
-    const { layout } = this.#router;
+    const { layout, limits } = this.#router;
     const move = {
-      start: layout.boundary(span.start),
-      end: span.end && layout.boundary(span.end),
+      start: checkBoundary(layout.boundary(span.start), limits),
+      end: span.end && checkBoundary(layout.boundary(span.end), limits),
       to,
     };
     if (compareEnds(move.start, move.end) >= 0) {
@@ -82,7 +83,7 @@ export class Mover {
   }
 
   async split(placed: Uint8Array, options?: PlanOptions): Promise<void> {
-    const at = this.#router.layout.boundary(placed);
+    const at = checkBoundary(this.#router.layout.boundary(placed), this.#router.limits);
     await this.#run(options, {
       isNeeded: (map) => {
         const { start, end } = rangeOf(map, at);

@@ -11,7 +11,16 @@ import { sleep } from '@ds/clock';
 import { eitherSignal, offAbort, onAbort } from '@ds/internal';
 import { type KeyChange, KvError, scan } from '@ds/kv';
 import { decodeRecord } from '../envelope.ts';
-import { compare, concat, intersect, prefixEnd, type Span, toHex } from '../keys.ts';
+import {
+  compare,
+  concat,
+  EMPTY,
+  intersect,
+  prefixEnd,
+  type Span,
+  startsWith,
+  toHex,
+} from '../keys.ts';
 import { DATA_START, slotOf, slotStart } from '../layout.ts';
 import { decodeMap, mapKey, rangeIndex, rangesOf, type ShardMap } from '../map.ts';
 import type { Router } from '../router.ts';
@@ -32,6 +41,8 @@ interface Lane extends Span {
   readonly shards: Map<string, boolean>;
 }
 
+/** With more slots, whole shards are watched: servers limit their watches, `serveKv` to 10,000. */
+const MAX_LANES = 256;
 const MAX_BUFFERED_BYTES = 1024 * 1024;
 /** An estimate of the memory of a hint, apart from its key and values. */
 const OVERHEAD_BYTES = 256;
@@ -41,6 +52,8 @@ const MAP_POLL_INTERVAL_MS = 1000;
 export class Feed {
   readonly #router: Router;
   readonly #lanes: Lane[];
+  /** The watched prefix, if the only lane has every key. */
+  readonly #filter: Uint8Array | undefined;
   readonly #stop = new AbortController();
   readonly #signal: AbortSignal;
   readonly #hints = new Map<string, Hint>();
@@ -58,11 +71,14 @@ export class Feed {
     const { layout } = router;
     this.#router = router;
     this.#signal = eitherSignal(signal, this.#stop.signal);
-    this.#lanes = layout.spans(prefix, prefixEnd(prefix)).map((span, slot) => ({
-      ...span,
-      prefix: layout.by === 'hash' ? concat(slotStart(slot), prefix) : layout.place(prefix),
-      shards: new Map(),
-    }));
+    this.#filter = layout.slots > MAX_LANES ? prefix : undefined;
+    this.#lanes = this.#filter
+      ? [{ start: DATA_START, prefix: EMPTY, shards: new Map() }]
+      : layout.spans(prefix, prefixEnd(prefix)).map((span, slot) => ({
+          ...span,
+          prefix: layout.by === 'hash' ? concat(slotStart(slot), prefix) : layout.place(prefix),
+          shards: new Map(),
+        }));
     onAbort(this.#signal, this.#notify);
     if (!router.map.fixed) this.#spawn(this.#watchMap());
   }
@@ -95,8 +111,7 @@ export class Feed {
 
   /** Whether every later change of a key in this shard will produce a hint. */
   covers(shard: string, placed: Uint8Array): boolean {
-    const { layout } = this.#router;
-    return this.#lanes[layout.by === 'hash' ? slotOf(placed) : 0]!.shards.get(shard) === true;
+    return this.#lanes[this.#lanes.length > 1 ? slotOf(placed) : 0]!.shards.get(shard) === true;
   }
 
   add(hint: Hint): void {
@@ -197,6 +212,7 @@ export class Feed {
   }
 
   async #offer(hint: Hint): Promise<void> {
+    if (this.#filter && !startsWith(this.#router.layout.userKey(hint.placed), this.#filter)) return;
     while (this.#bytes >= MAX_BUFFERED_BYTES) {
       await this.#until(() => this.#bytes < MAX_BUFFERED_BYTES);
     }
