@@ -2,7 +2,7 @@
 import { type Entry, type Guarantees, type Kv, KvError, scan, type Write } from '@ds/kv';
 import { isEnvelope } from './envelope.ts';
 import { hasCode, ShardError } from './errors.ts';
-import { type Span, showKey } from './keys.ts';
+import { compare, prefixEnd, type Span, showKey } from './keys.ts';
 import { KEY_OVERHEAD_BYTES, systemKey } from './layout.ts';
 import type { ShardEntry, ShardMap } from './map.ts';
 import { decodeIdentity, encodeIdentity, IDENTITY_KEY } from './ownership.ts';
@@ -96,7 +96,7 @@ export async function hasIdentity(
   throw new ShardError('SHARD_FOREIGN', message);
 }
 
-/** Rejects a store that has a key outside `owned`, the ascending spans that it will adopt. Maps may stay. */
+/** Rejects a store that has a key outside `owned`, the spans that it will adopt. Maps and loads may stay. */
 export async function checkUnused(
   id: string,
   kv: Kv,
@@ -106,9 +106,11 @@ export async function checkUnused(
   const system: Span[] = [
     { start: IDENTITY_KEY, end: systemKey('identity', Uint8Array.of(0)) },
     { start: systemKey('map'), end: systemKey('index') },
+    { start: systemKey('load'), end: prefixEnd(systemKey('load')) },
   ];
   let gte: Uint8Array | undefined = new Uint8Array(0);
-  for (const span of [...system, ...owned, undefined]) {
+  const allowed = [...system, ...owned].sort((a, b) => compare(a.start, b.start));
+  for (const span of [...allowed, undefined]) {
     if (!gte) return;
     const [found] = (await kv.range({ gte, lt: span?.start, limit: 1 }, { signal })).entries;
     if (found) {

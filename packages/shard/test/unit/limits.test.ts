@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { encodeEnvelope } from '../../src/envelope.ts';
 import { openIndexed, openSharded } from '../../src/index.ts';
 import { toText } from '../../src/keys.ts';
+import { systemKey } from '../../src/layout.ts';
 
 const TOO_LARGE = { code: 'KV_TOO_LARGE' };
 
@@ -84,4 +85,12 @@ describe('the limits of the shards', () => {
     }
     expect(seen).toEqual(['u1', 'current', 'u2']);
   });
+});
+
+it('the store of the map can become a shard after a balancer has shared its load there', async () => {
+  const map = await node();
+  const kv = await openSharded({ name: 'shop', map, shards: { a: await node() } });
+  await map.put(systemKey('load', Uint8Array.of(0x61)), 'samples');
+  await kv.addShard('b', { kv: map });
+  expect(kv.status().shards.map(({ id }) => id)).toEqual(['a', 'b']);
 });
