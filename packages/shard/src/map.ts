@@ -25,6 +25,8 @@ export interface IndexEntry {
   readonly name: string;
   /** From `nextId`, so that an index that is dropped and built again has other keys. */
   readonly id: number;
+  /** The first epoch of the map that lists the index. */
+  readonly listedAt: number;
   readonly scope: 'local' | 'global';
   /** Writers need the index's definition unless it is `'dropping'`. */
   readonly state: 'building' | 'ready' | 'dropping';

@@ -46,6 +46,8 @@ export interface Route extends Span {
   readonly fence: readonly Fence[];
   /** The epoch of the cached map when the ownership key was read; 0 after a stale read. */
   readonly epoch: number;
+  /** The epoch in the ownership key. Every router that passes `fence` has at least that map. */
+  readonly fencedEpoch: number;
 }
 
 export interface RoutedCall {
@@ -411,6 +413,7 @@ export class Router {
         shard,
         fence: [],
         epoch: Infinity,
+        fencedEpoch: 0,
       });
       return;
     }
@@ -437,6 +440,7 @@ export class Router {
       shard,
       fence,
       epoch: isStale ? 0 : map.epoch,
+      fencedEpoch: epoch,
     });
   }
 

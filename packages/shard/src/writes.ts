@@ -183,13 +183,21 @@ async function evaluate(
     const message = `the store has the index '${missing.name}', which this router cannot maintain; pass its definition in indexes, or drop it`;
     throw new ShardError('SHARD_INDEX_UNDEFINED', message);
   }
+  // Until the ownership keys are rewritten for a new index, a router that lacks it may overwrite a
+  // record blindly, and would orphan its entries. The build adds them after the rewrite.
+  const enforced = {
+    ...map,
+    indexes: map.indexes.filter(({ listedAt }) =>
+      routes.every(({ fencedEpoch }) => fencedEpoch >= listedAt),
+    ),
+  };
   const batch = writes.flatMap((each, index): Write[] => {
     const { key: placed } = each;
     const previous = records[index];
     const condition = isIndexed || each.if ? unchanged(previous) : undefined;
     if (each.type === 'check') return [{ type: 'check', key: placed, if: condition! }];
     const value = each.type === 'put' ? each.value : undefined;
-    const change = { key: router.layout.userKey(placed), placed, value, previous, map };
+    const change = { key: router.layout.userKey(placed), placed, value, previous, map: enforced };
     const attachments = isIndexed
       ? router.attachers.flatMap((attach) => attach(change))
       : NO_ATTACHMENTS;

@@ -74,8 +74,8 @@ export async function build(
   const { scope = 'local' } = definitionOf(router.options.definitions, name);
   if (listed(await router.refresh(signal), name)?.state === 'dropping')
     await drop(router, drivers, name, { signal });
-  const index = (await change(router, name, signal, (now, id) =>
-    now ? now : { name, id, scope, state: 'building' },
+  const index = (await change(router, name, signal, (now, { nextId, epoch }) =>
+    now ? now : { name, id: nextId, listedAt: epoch + 1, scope, state: 'building' },
   ))!;
   if (index.scope !== scope) {
     throw new ShardError(
@@ -124,12 +124,12 @@ async function change(
   router: Router,
   name: string,
   signal: AbortSignal | undefined,
-  next: (now: ListedIndex | undefined, unusedId: number) => ListedIndex | undefined,
+  next: (now: ListedIndex | undefined, map: ShardMap) => ListedIndex | undefined,
 ): Promise<ListedIndex | undefined> {
   let before: ListedIndex | undefined;
   const map = await router.updateMap((map) => {
     before = listed(map, name);
-    const after = next(before, map.nextId);
+    const after = next(before, map);
     if (after === before) return undefined;
     const others = map.indexes.filter((each) => each !== before);
     return {

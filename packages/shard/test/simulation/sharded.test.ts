@@ -1,5 +1,5 @@
 import { simulation } from '@ds/sim/vitest';
-import { describe, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { runSharded } from './scenario.ts';
 import {
   REPORTS,
@@ -16,6 +16,9 @@ simulation(
 );
 
 it('a stale router follows a move and maintains a new index', staleRouter);
+it('a router that has not seen a new index leaves no entry behind', async () => {
+  await expect(runSharded(637922249)).resolves.toBeDefined();
+});
 it('a session reads its writes through a stale router after a move', sessionAcrossMoves);
 
 describe('no write of a stalled mover does damage', () => {
