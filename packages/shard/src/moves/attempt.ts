@@ -7,7 +7,8 @@
  *    the lock, so no write of an earlier attempt applies afterwards, however late it arrives.
  * 3. `settle` makes a shard agree with the map, whatever earlier attempts left there.
  *
- * Any failure ends the attempt. So an uncertain write is never resolved, only fenced off.
+ * A failure ends the attempt, or makes it lock that shard again. So an uncertain write is never
+ * resolved, only fenced off.
  */
 import { deadline } from '@ds/clock';
 import { orAborted } from '@ds/internal';
@@ -149,6 +150,11 @@ export class Attempt {
     const garbage = this.map.unsettled?.find(({ shard }) => shard === id)?.garbage;
     if (garbage) await this.sweep(id, garbage);
     this.#settled.add(id);
+  }
+
+  /** Forgets a shard's lock after a failure. Locking it again fences off the writes in flight. */
+  abandon(id: string): void {
+    this.#locked.delete(id);
   }
 
   async handle(id: string): Promise<Kv> {

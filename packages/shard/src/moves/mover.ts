@@ -299,7 +299,9 @@ async function settleAll(attempt: Attempt, required: ReadonlySet<string>): Promi
   const ids = (attempt.map.unsettled ?? []).map(({ shard }) => shard);
   const results = await Promise.allSettled(ids.map((id) => attempt.settle(id)));
   for (const [i, result] of results.entries()) {
-    if (result.status === 'rejected' && required.has(ids[i]!)) throw result.reason;
+    if (result.status === 'fulfilled') continue;
+    if (required.has(ids[i]!) || result.reason instanceof Superseded) throw result.reason;
+    attempt.abandon(ids[i]!);
   }
 }
 

@@ -61,6 +61,7 @@ export const SHARDED: Mutants = {
     "the mover's cleanup has no fence": stallUntilMovedBack,
     "the mover's ownership writes have no fence": stallUntilMovedBack,
     'the commit is unconditional': stallUntilMovedBack,
+    'a cleanup that timed out keeps its lock': () => runSharded(702611),
     'a session read uses a route from before the move': sessionAcrossMoves,
   },
   plants: {
@@ -111,6 +112,7 @@ export const SHARDED: Mutants = {
       () =>
         ({ key, value, version }) => ({ key, value, sourceVersion: version }),
     ),
+    'a cleanup that timed out keeps its lock': replacing(Attempt, 'abandon', () => () => {}),
     'moved records stay in the source': replacing(Attempt, 'sweep', skipped),
     'a session read uses a route from before the move': replacing(
       Bookmark,

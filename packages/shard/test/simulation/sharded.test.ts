@@ -24,6 +24,9 @@ it('a session reads its writes through a stale router after a move', sessionAcro
 describe('no write of a stalled mover does damage', () => {
   it('after another mover has finished the move', stallUntilMoved);
   it('after the keys have moved back', stallUntilMovedBack);
+  it('after its own cleanup timed out', async () => {
+    await expect(runSharded(702611)).resolves.toBeDefined();
+  });
 });
 
 describe('bugs reported against other systems', () => {
