@@ -174,6 +174,9 @@ importers:
       '@ds/transport-ws':
         specifier: workspace:*
         version: link:../../packages/transport-ws
+      '@ds/txn':
+        specifier: workspace:*
+        version: link:../../packages/txn
       jsdom:
         specifier: 26.1.0
         version: 26.1.0
@@ -527,6 +530,9 @@ importers:
       '@ds/transport-ws':
         specifier: workspace:*
         version: link:../../packages/transport-ws
+      '@ds/txn':
+        specifier: workspace:*
+        version: link:../../packages/txn
       picocolors:
         specifier: 1.1.1
         version: 1.1.1
@@ -1191,6 +1197,34 @@ importers:
       vite:
         specifier: 8.3.8
         version: 8.3.8(@types/node@20.19.25)(esbuild@0.27.7)
+
+  packages/txn:
+    dependencies:
+      '@ds/clock':
+        specifier: workspace:*
+        version: link:../clock
+      '@ds/kv':
+        specifier: workspace:*
+        version: link:../kv
+      '@ds/resilience':
+        specifier: workspace:*
+        version: link:../resilience
+      '@ds/storage':
+        specifier: workspace:*
+        version: link:../storage
+    devDependencies:
+      '@ds/internal':
+        specifier: workspace:*
+        version: link:../internal
+      '@ds/sim':
+        specifier: workspace:*
+        version: link:../sim
+      '@ds/storage-btree':
+        specifier: workspace:*
+        version: link:../storage-btree
+      '@ds/storage-lsm':
+        specifier: workspace:*
+        version: link:../storage-lsm
 
 packages:
 
