@@ -80,6 +80,16 @@ export {
   type SessionViolation,
 } from './checkers/session-guarantees.ts';
 export type { StateMap } from './checkers/state-map.ts';
+export type {
+  RecordedTransaction,
+  TransactionAnomaly,
+  TransactionCheckOptions,
+  TransactionDependency,
+  TransactionLevel,
+  TransactionOperation,
+  TransactionResult,
+  TransactionValue,
+} from './checkers/transactions/history.ts';
 export {
   type VersionedEntry,
   type VersionedInput,
