@@ -27,3 +27,4 @@ export { checkLimits, DEFAULT_LIMITS, type Limits } from './limits.ts';
 export { openDirectory } from './open-directory.ts';
 export type { Transaction } from './transaction.ts';
 export { checkBatch, checkBounds, checkKey, checkKeys, checkValue, isDurable } from './validate.ts';
+export { WriteSet } from './write-set.ts';

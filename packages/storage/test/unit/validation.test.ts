@@ -112,6 +112,7 @@ sweepValidation(storage, {
   prefixBounds: { args: () => [key] },
   withinBounds: FOR_ENGINES,
   checkLimits: FOR_ENGINES,
+  WriteSet: { args: () => [new MemoryStore()] },
   openDirectory: { args: () => [disk(), '/b/c'] },
 });
 
