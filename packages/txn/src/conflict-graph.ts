@@ -1,0 +1,321 @@
+/**
+ * The conflict graph of serializable snapshot isolation: a commit is refused only if it would close
+ * a cycle (Revilak, O'Neil and O'Neil, "Precisely Serializable Snapshot Isolation", ICDE 2011).
+ *
+ * Nodes are committed transactions. An edge A -> B means that A precedes B in every serial order:
+ * B read or overwrote a write of A, or B overwrote a key that A had read. Edges are derived at
+ * commit, so open transactions cost nothing and cannot abort each other. Edges that follow from the
+ * order of a key's writes are omitted.
+ *
+ * Invariant: the graph is acyclic. A node gains an incoming edge only from a transaction whose
+ * snapshot is older than the node's writes. It is pruned when no such snapshot is open and it has no
+ * incoming edge, because no cycle can pass through it any more.
+ *
+ * Cost of a commit: O(keys read and written), plus a search if one of its reads is stale, plus one
+ * pass over the retained range reads. Keys are strings with one character per byte.
+ */
+
+/** The keys from `from` up to, but excluding, `to`. Without `to` the range has no upper bound. */
+export interface ReadRange {
+  readonly from: string;
+  readonly to: string | undefined;
+}
+
+/** The keys and ranges that a transaction has read from the store. */
+export class ReadSet {
+  readonly keys: Set<string> = new Set();
+  readonly ranges: ReadRange[] = [];
+
+  /** Records a read of a key, present or absent. */
+  addKey(key: string): void {
+    this.keys.add(key);
+  }
+
+  /** Records a scan. One that `limit` cut short does not depend on the keys beyond its last. */
+  addRange(from: string, to: string | undefined, cut?: { last: string; reverse: boolean }): void {
+    if (cut) this.ranges.push(cut.reverse ? { from: cut.last, to } : { from, to: `${cut.last}\0` });
+    else if (to === undefined || from < to) this.ranges.push({ from, to });
+  }
+}
+
+/** The retained accesses to one key. */
+interface KeyHistory {
+  readonly key: string;
+  latest: Write | undefined;
+  /** The transactions that read the key since its latest write. */
+  readers: Set<Node> | undefined;
+}
+
+interface Write {
+  readonly node: Node;
+  readonly history: KeyHistory;
+  older: Write | undefined;
+  newer: Write | undefined;
+}
+
+class Node {
+  successors: Node[] = [];
+  readonly writes: Write[] = [];
+  readonly reads: KeyHistory[] = [];
+  /** Incoming edges, plus one while an open snapshot is older than the writes. 0: pruned. */
+  references = 0;
+  /** Whether it had an edge to a node that was dropped to bound memory. */
+  truncated = false;
+  /** The last search that visited it. */
+  visited = 0;
+  /** The next commit, while this one is recent. */
+  next: Node | undefined = undefined;
+  readonly version: number;
+
+  constructor(version: number) {
+    this.version = version;
+  }
+}
+
+/** The other ends of a committing transaction's edges, each with a key that causes the edge. */
+type Edges = Map<Node, string>;
+
+export class ConflictGraph {
+  readonly #maxOld: number;
+  #version = 0;
+  #searches = 0;
+  #size = 0;
+  /** The keys dropped since the last range read. */
+  #dropped = 0;
+  /** The number of open snapshots of each version, oldest first. */
+  readonly #snapshots = new Map<number, number>();
+  readonly #histories = new Map<string, KeyHistory>();
+  /** The keys of `#histories` in order; built on demand for range reads. */
+  #sorted: string[] | undefined;
+  readonly #scans = new Map<Node, { ranges: readonly ReadRange[]; snapshot: number }>();
+  /** The list of recent commits: those after the oldest open snapshot. */
+  #first: Node | undefined;
+  #last: Node | undefined;
+  /** The other nodes, in commit order. Each is reachable from a recent one. */
+  readonly #old = new Set<Node>();
+
+  /**
+   * @param maxOld Overlapping transactions that each miss the previous one's write keep all their
+   * forerunners reachable. Beyond this number the old nodes are dropped, and a commit whose search
+   * would have reached them is refused.
+   */
+  constructor(maxOld = 10_000) {
+    this.#maxOld = maxOld;
+  }
+
+  /** The number of committed transactions that are retained. */
+  get size(): number {
+    return this.#size;
+  }
+
+  /** Whether a snapshot is open. Otherwise the graph is empty and records nothing. */
+  get active(): boolean {
+    return this.#snapshots.size > 0;
+  }
+
+  /** Opens a snapshot of all commits so far. Pass the result to `commit`, and once to `end`. */
+  begin(): number {
+    this.#snapshots.set(this.#version, (this.#snapshots.get(this.#version) ?? 0) + 1);
+    return this.#version;
+  }
+
+  /** Closes a snapshot, and prunes the transactions that only it kept. */
+  end(snapshot: number): void {
+    const count = this.#snapshots.get(snapshot) ?? 0;
+    if (count > 1) {
+      this.#snapshots.set(snapshot, count - 1);
+      return;
+    }
+    this.#snapshots.delete(snapshot);
+    const oldest = this.#snapshots.keys().next().value ?? this.#version;
+    for (let node = this.#first; node && node.version <= oldest; node = this.#first) {
+      this.#first = node.next;
+      node.next = undefined;
+      if (node.writes.length > 0) this.#release(node);
+      if (node.references > 0) this.#old.add(node);
+    }
+    if (!this.#first) this.#last = undefined;
+    if (this.#old.size > this.#maxOld) this.#truncate();
+  }
+
+  /**
+   * Records a commit, or returns keys of the cycle that it would close and records nothing. Without
+   * the snapshot `at`, the reads are current, as under locks, and the commit always succeeds.
+   */
+  commit(
+    reads: ReadSet | undefined,
+    writtenKeys: Iterable<string>,
+    at?: number,
+  ): string[] | undefined {
+    if (!this.active) return undefined;
+    // No other transaction is concurrent with this one, so it would be pruned immediately.
+    const alone = this.#snapshots.size === 1 && this.#snapshots.get(this.#version) === 1;
+    if (alone && at !== undefined) return undefined;
+    const snapshot = at ?? this.#version;
+    const written = [...writtenKeys];
+    const before: Edges = new Map();
+    const after: Edges = new Map();
+    const current: string[] = [];
+    for (const key of reads?.keys ?? []) {
+      if (this.#readEdges(key, snapshot, before, after)) current.push(key);
+    }
+    for (const range of reads?.ranges ?? []) {
+      for (const key of this.#keysIn(range)) this.#readEdges(key, snapshot, before, after);
+    }
+    for (const key of written) this.#writeEdges(key, before);
+    const cycle = after.size > 0 ? this.#findCycle(before, after) : undefined;
+    if (cycle) return cycle;
+    // A read-only transaction never gains an incoming edge.
+    if (written.length === 0 && before.size === 0) return undefined;
+
+    const node = new Node(++this.#version);
+    node.references = before.size + (written.length > 0 ? 1 : 0);
+    for (const predecessor of before.keys()) predecessor.successors.push(node);
+    for (const successor of after.keys()) {
+      node.successors.push(successor);
+      successor.references++;
+    }
+    for (const key of written) {
+      const history = this.#history(key);
+      const write: Write = { node, history, older: history.latest, newer: undefined };
+      if (history.latest) history.latest.newer = write;
+      history.latest = write;
+      history.readers = undefined;
+      node.writes.push(write);
+    }
+    for (const key of current) {
+      const history = this.#history(key);
+      if (history.latest?.node === node) continue;
+      history.readers ??= new Set();
+      history.readers.add(node);
+      node.reads.push(history);
+    }
+    if (reads?.ranges.length) this.#scans.set(node, { ranges: reads.ranges, snapshot });
+    if (this.#last) this.#last.next = node;
+    else this.#first = node;
+    this.#last = node;
+    this.#size++;
+    return undefined;
+  }
+
+  /** A read follows the write it saw and precedes the next. Returns whether it is still current. */
+  #readEdges(key: string, snapshot: number, before: Edges, after: Edges): boolean {
+    let seen = this.#histories.get(key)?.latest;
+    let missed: Write | undefined;
+    for (; seen && seen.node.version > snapshot; seen = seen.older) missed = seen;
+    if (seen) before.set(seen.node, key);
+    if (missed) after.set(missed.node, key);
+    return !missed;
+  }
+
+  /** A write follows the key's latest write and all reads of that write. */
+  #writeEdges(key: string, before: Edges): void {
+    const history = this.#histories.get(key);
+    const latest = history?.latest?.node;
+    if (latest) before.set(latest, key);
+    if (history?.readers) for (const reader of history.readers) before.set(reader, key);
+    if (this.#scans.size === 0) return;
+    for (const [reader, { ranges, snapshot }] of this.#scans) {
+      if (latest && latest.version > snapshot) continue;
+      for (const { from, to } of ranges) {
+        if (from <= key && (to === undefined || key < to)) before.set(reader, key);
+      }
+    }
+  }
+
+  /** Searches for a path from a successor to a predecessor, and returns the keys at its ends. */
+  #findCycle(before: Edges, after: Edges): string[] | undefined {
+    const direct: string[] = [];
+    for (const [node, key] of after)
+      if (before.has(node)) direct.push(key, before.get(node) ?? key);
+    if (direct.length > 0) return [...new Set(direct)];
+    const search = ++this.#searches;
+    for (const [start, staleKey] of after) {
+      const stack = [start];
+      for (let node = stack.pop(); node; node = stack.pop()) {
+        if (node.visited === search) continue;
+        node.visited = search;
+        const key = before.get(node);
+        if (key !== undefined || node.truncated) return [...new Set([staleKey, key ?? staleKey])];
+        for (const successor of node.successors) stack.push(successor);
+      }
+    }
+    return undefined;
+  }
+
+  #history(key: string): KeyHistory {
+    let history = this.#histories.get(key);
+    if (!history) {
+      history = { key, latest: undefined, readers: undefined };
+      this.#histories.set(key, history);
+      this.#sorted?.splice(lowerBound(this.#sorted, key), 0, key);
+    }
+    return history;
+  }
+
+  #keysIn({ from, to }: ReadRange): string[] {
+    if (this.#histories.size === 0) return [];
+    this.#dropped = 0;
+    this.#sorted ??= [...this.#histories.keys()].sort();
+    const end = to === undefined ? undefined : lowerBound(this.#sorted, to);
+    return this.#sorted.slice(lowerBound(this.#sorted, from), end);
+  }
+
+  /** Drops one reference to a node, and prunes all nodes that this leaves without any. */
+  #release(start: Node): void {
+    const stack = [start];
+    for (let node = stack.pop(); node; node = stack.pop()) {
+      if (--node.references > 0) continue;
+      this.#remove(node);
+      for (const successor of node.successors) stack.push(successor);
+    }
+  }
+
+  /** The writers of a key are removed in commit order, since each has an edge to the next. */
+  #remove(node: Node): void {
+    this.#size--;
+    this.#old.delete(node);
+    this.#scans.delete(node);
+    for (const { history, newer } of node.writes) {
+      if (newer) newer.older = undefined;
+      else history.latest = undefined;
+      this.#dropIfUnused(history);
+    }
+    for (const history of node.reads) {
+      if (history.readers?.delete(node)) this.#dropIfUnused(history);
+    }
+  }
+
+  #dropIfUnused({ key, latest, readers }: KeyHistory): void {
+    if (latest || readers?.size) return;
+    this.#histories.delete(key);
+    // When many keys are pruned together, rebuilding the index is cheaper than shrinking it.
+    if (this.#histories.size === 0 || ++this.#dropped > 1024) this.#sorted = undefined;
+    this.#sorted?.splice(lowerBound(this.#sorted, key), 1);
+  }
+
+  /** Drops all old nodes. Any cycle through them must pass a node that is marked here. */
+  #truncate(): void {
+    const old = new Set(this.#old);
+    for (let node = this.#first; node; node = node.next) {
+      const kept = node.successors.filter((successor) => !old.has(successor));
+      if (kept.length < node.successors.length) node.truncated = true;
+      node.successors = kept;
+    }
+    for (const node of old) this.#remove(node);
+    for (const node of old) {
+      for (const successor of node.successors) if (!old.has(successor)) this.#release(successor);
+    }
+  }
+}
+
+/** The index of the first key that is not less than `key`. */
+function lowerBound(keys: readonly string[], key: string): number {
+  let low = 0;
+  for (let high = keys.length; low < high; ) {
+    const middle = (low + high) >>> 1;
+    if ((keys[middle] as string) < key) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
