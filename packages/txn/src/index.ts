@@ -1,1 +1,21 @@
-export {};
+export { TxnError, type TxnErrorCode, type TxnErrorOptions } from './errors.ts';
+export type {
+  CommonOptions,
+  DistributedOptions,
+  DistributedTransactions,
+  Encoding,
+  Entry,
+  Isolation,
+  KeyOf,
+  LocalOptions,
+  LocalStatus,
+  LocalTransactions,
+  RangeOptions,
+  RunOptions,
+  SerialOptions,
+  SerialTransaction,
+  Transaction,
+  Transactions,
+  TransactionsStatus,
+  ValueOf,
+} from './transactions.ts';

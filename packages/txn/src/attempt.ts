@@ -1,0 +1,99 @@
+/** The interface between the retry loop and the two kinds of transactions. */
+import type { Key, Span } from './keys.ts';
+import type { Isolation } from './transactions.ts';
+
+/** A result that is a native promise only if the call has to wait. */
+export type Maybe<T> = T | Promise<T>;
+
+/** A value, or `undefined` for an absent or deleted key. Never modified once created. */
+export type Value = Uint8Array | undefined;
+
+export type Row = readonly [key: Key, value: Uint8Array];
+
+/** A validated range: `span` is not empty, and `limit` is at least 1, possibly `Infinity`. */
+export interface Scan {
+  readonly span: Span;
+  readonly limit: number;
+  readonly reverse: boolean;
+}
+
+/**
+ * One execution of a transaction's function. It buffers its writes, and its reads see them.
+ * Arguments are validated copies. Any error aborts the attempt; after `TXN_CONFLICT` and
+ * `TXN_DEADLOCK` the function runs again.
+ */
+export interface Attempt {
+  get(key: Key): Maybe<Value>;
+  range(scan: Scan): Maybe<Row[]>;
+  write(key: Key, value: Value): Maybe<void>;
+  /** Called when the function has returned and no call is pending. Releases all resources. */
+  commit(): Maybe<void>;
+  /**
+   * Called instead of `commit` when the function has thrown. Its error reaches the caller only if
+   * this succeeds, so that an error derived from invalid reads can become a retry.
+   */
+  rollback(): Maybe<void>;
+  /**
+   * Releases all resources. Called after every error, timeout, cancellation or close, possibly
+   * several times. A pending `commit` still decides the outcome: it must settle promptly, and may
+   * reject with `reason` only if it will never take effect.
+   */
+  abort(reason: unknown): void;
+}
+
+export interface AttemptContext {
+  readonly isolation: Isolation;
+  /** 1 for the first attempt. */
+  readonly attempt: number;
+  /** Unique per `run` and the same for all its attempts. Lower is older. */
+  readonly age: number;
+  /** When the `run` times out, on the monotonic clock. */
+  readonly deadlineMs: number;
+  /** The failed attempt before this one. */
+  readonly previous: Attempt | undefined;
+}
+
+export interface Backend {
+  readonly maxKeyBytes: number;
+  readonly maxValueBytes: number;
+  /** Whether an attempt accepts a call while another is pending. If not, calls are queued. */
+  readonly concurrentCalls: boolean;
+  /** An error, such as `TXN_UNSUPPORTED` for a level, rejects the `run`. */
+  begin(context: AttemptContext): Attempt;
+}
+
+/**
+ * Applies `changes` to `rows`, which are in the order of `scan`, and stops at its limit.
+ * Cost: O(changes), plus sorting those within the span.
+ */
+export function mergeRows(
+  rows: Iterable<Row>,
+  changes: Iterable<readonly [Key, Value]>,
+  { span: { lower, upper }, limit, reverse }: Scan,
+): Row[] {
+  const precedes = (a: Key, b: Key): boolean => (reverse ? a > b : a < b);
+  // Sorted backwards, so that the next change is the last element.
+  const pending: (readonly [Key, Value])[] = [];
+  for (const change of changes) {
+    if (change[0] >= lower && (upper === undefined || change[0] < upper)) pending.push(change);
+  }
+  pending.sort((a, b) => (precedes(a[0], b[0]) ? 1 : -1));
+  const merged: Row[] = [];
+  const add = (row: readonly [Key, Value]): boolean =>
+    row[1] !== undefined && merged.push(row as Row) >= limit;
+  for (const row of rows) {
+    while (pending.length > 0 && precedes(pending.at(-1)![0], row[0])) {
+      if (add(pending.pop()!)) return merged;
+    }
+    if (add(pending.at(-1)?.[0] === row[0] ? pending.pop()! : row)) return merged;
+  }
+  while (pending.length > 0) if (add(pending.pop()!)) break;
+  return merged;
+}
+
+/** The part of the span that determined `rows`: a scan that reached its limit saw no further. */
+export function scannedSpan({ span, limit, reverse }: Scan, rows: readonly Row[]): Span {
+  if (rows.length < limit) return span;
+  const last = rows.at(-1)![0];
+  return reverse ? { lower: last, upper: span.upper } : { lower: span.lower, upper: `${last}\0` };
+}

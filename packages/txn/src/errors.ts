@@ -1,0 +1,42 @@
+import { CodedError } from '@ds/internal';
+
+/** See docs/errors.md. After every code except `TXN_UNCERTAIN`, the transaction had no effect. */
+export type TxnErrorCode =
+  | 'TXN_CONFLICT'
+  | 'TXN_DEADLOCK'
+  | 'TXN_TIMEOUT'
+  | 'TXN_ENDED'
+  | 'TXN_NESTED'
+  | 'TXN_TOO_LARGE'
+  | 'TXN_UNCERTAIN'
+  | 'TXN_UNAVAILABLE'
+  | 'TXN_UNSUPPORTED'
+  | 'TXN_FOREIGN_WRITE'
+  | 'TXN_INVALID_VALUE'
+  | 'TXN_CORRUPT'
+  | 'TXN_FAILED'
+  | 'TXN_CLOSED';
+
+export interface TxnErrorOptions extends ErrorOptions {
+  readonly keys?: readonly (string | Uint8Array)[] | undefined;
+  readonly id?: string | undefined;
+  readonly attempts?: number | undefined;
+}
+
+export class TxnError extends CodedError<TxnErrorCode> {
+  protected static override readonly codePrefix: string = 'TXN_';
+  override readonly name = 'TxnError';
+  /** The keys involved: text for a key that is valid UTF-8, otherwise bytes. */
+  readonly keys: readonly (string | Uint8Array)[];
+  /** With `TXN_UNCERTAIN` across shards, the argument for `resolve`. */
+  readonly id: string | undefined;
+  /** How often the function was started. Set on the errors that end a `run`. */
+  attempts: number | undefined;
+
+  constructor(code: TxnErrorCode, message: string, options?: TxnErrorOptions) {
+    super(code, message, options);
+    this.keys = options?.keys ?? [];
+    this.id = options?.id;
+    this.attempts = options?.attempts;
+  }
+}

@@ -1,0 +1,53 @@
+/** Validation and defaults of the options that both kinds of transactions take. */
+import { type Clock, systemClock } from '@ds/clock';
+import { callable, type Fields, integer, object, oneOf, positive, signal } from '@ds/internal';
+import type {
+  CommonOptions,
+  Encoding,
+  Isolation,
+  RunOptions,
+  SerialOptions,
+} from './transactions.ts';
+
+export interface Settings {
+  readonly encoding: Encoding;
+  readonly isolation: Isolation;
+  readonly timeoutMs: number;
+  readonly maxAttempts: number;
+  readonly maxBytes: number;
+  readonly clock: Clock;
+  readonly random: () => number;
+}
+
+const isolation = oneOf('serializable', 'snapshot', 'read-committed', 'two-phase-locking');
+
+export const SERIAL_FIELDS: Fields<SerialOptions> = { signal, timeoutMs: positive };
+
+export const RUN_FIELDS: Fields<RunOptions> = {
+  ...SERIAL_FIELDS,
+  isolation,
+  maxAttempts: integer(1),
+};
+
+export const COMMON_FIELDS: Fields<CommonOptions<Encoding>> = {
+  encoding: oneOf('bytes', 'text', 'json'),
+  isolation,
+  timeoutMs: positive,
+  maxAttempts: integer(1),
+  maxBytes: integer(1),
+  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  random: callable,
+};
+
+/** Adds the defaults to validated options. */
+export function settingsOf({
+  encoding = 'bytes',
+  isolation = 'serializable',
+  timeoutMs = 10_000,
+  maxAttempts = Number.POSITIVE_INFINITY,
+  maxBytes = 16 * 1024 * 1024,
+  clock = systemClock,
+  random = Math.random,
+}: CommonOptions<Encoding>): Settings {
+  return { encoding, isolation, timeoutMs, maxAttempts, maxBytes, clock, random };
+}
