@@ -1,7 +1,6 @@
 /** A single-member cluster without a log: the minimal state machine for a replicated journal. */
-import type { Bounds } from '@ds/storage';
+import { type Bounds, WriteSet } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
-import { WriteSet } from '../src/embedded/write-set.ts';
 import {
   applyJournal,
   type ConnectReplicatedJournalOptions,

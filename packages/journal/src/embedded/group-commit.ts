@@ -11,11 +11,16 @@
  *
  * Source: Gray and Reuter, "Transaction Processing" (1993), 9.4.
  */
-import { type Bounds, isResourceExhausted, type KeyValueStore, type Operation } from '@ds/storage';
+import {
+  type Bounds,
+  isResourceExhausted,
+  type KeyValueStore,
+  type Operation,
+  WriteSet,
+} from '@ds/storage';
 import { JournalError } from '../errors.ts';
 import { Appender, type Changed, type JournalEnd, readEnd } from './appender.ts';
 import { StreamFilter } from './stream-filter.ts';
-import { WriteSet } from './write-set.ts';
 
 /** State shared by the steps of one group. */
 export interface Group {

@@ -2,7 +2,7 @@
 
 import { type Clock, systemClock } from '@ds/clock';
 import { argument, checkOptions, object, orAborted, required } from '@ds/internal';
-import type { KeyValueStore } from '@ds/storage';
+import type { KeyValueStore, WriteSet } from '@ds/storage';
 import { Yielder } from '@ds/storage/engine';
 import { checkpointConflict, closed } from '../errors.ts';
 import type {
@@ -129,7 +129,7 @@ export class EmbeddedJournal implements Journal {
         if (run === undefined) return appender.append(prepared, this.#clock.now());
         const { data } = group;
         return appender.append(prepared, this.#clock.now(), () => {
-          data.step(() => withUserTransaction(data, this.store, run));
+          atomically(data, () => withUserTransaction(data, this.store, run));
         });
       });
       return orAborted(appended, signal);
@@ -239,7 +239,7 @@ export class EmbeddedJournal implements Journal {
     const moved = this.#writer.commit(({ data }) => {
       const checkpoint = readCheckpoint(data, consumer);
       if (checkpoint !== from) throw checkpointConflict(consumer, from, checkpoint);
-      data.step(() => {
+      atomically(data, () => {
         if (run !== undefined) withUserTransaction(data, this.store, run);
         const key = nameKey(SPACE.consumer, consumer);
         if (to === 0) data.delete(key);
@@ -264,5 +264,16 @@ export class EmbeddedJournal implements Journal {
 
   #checkOpen(): void {
     if (this.#closed) throw closed();
+  }
+}
+
+/** Runs one caller's changes to a commit group's data, and rolls them back if it throws. */
+function atomically(data: WriteSet, run: () => void): void {
+  data.savepoint();
+  try {
+    run();
+  } catch (error) {
+    data.rollBack();
+    throw error;
   }
 }

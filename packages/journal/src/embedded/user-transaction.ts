@@ -66,11 +66,11 @@ class UserTransaction implements Transaction {
     if (argument('put: the value', value, bytes).length > maxValueBytes) {
       throw new RangeError(`a value must have at most ${maxValueBytes} bytes, got ${value.length}`);
     }
-    this.#all.put(new Uint8Array(key), new Uint8Array(value));
+    this.#all.put(key, value);
   }
 
   delete(key: Uint8Array): void {
-    this.#all.delete(new Uint8Array(this.#checked(key)));
+    this.#all.delete(this.#checked(key));
   }
 
   *range(bounds: Bounds = {}): Iterable<Entry> {
