@@ -6,22 +6,22 @@
  * by limits that are equal on all members, and never reach the store. An error from the store is
  * therefore a local failure and stops the node.
  *
- * Cost: one map entry per key written. The first range read sorts the changed keys; later ones cost
- * only the entries they yield, regardless of the batch size.
+ * The buffer is the `WriteSet` of `@ds/storage`. This class adds the key spaces, the limits and the
+ * session records.
  */
 import { argument, bytes } from '@ds/internal';
 import {
   type Bounds,
   checkBounds,
-  compareBytes,
   type Entry,
   halfOpen,
   type KeyValueStore,
   type Operation,
+  WriteSet as PendingWrites,
+  type Reader,
   type Transaction,
 } from '@ds/storage';
 import { copyPlain } from '@ds/transport';
-import { KeyOrder } from './key-order.ts';
 import type { Answer, Session, SessionRecords } from './sessions.ts';
 import { SPACE, storeKey, u64Key, u64Pair } from './store-keys.ts';
 
@@ -31,61 +31,65 @@ export interface RecordLimits {
   readonly maxValueBytes: number;
 }
 
-interface Change {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array | undefined;
-}
-
-type Before = readonly [key: string, change: Change | undefined];
-
 const NOTHING = new Uint8Array(0);
-/** Shared and never mutated. Allocating a map would dominate the cost of a batch without writes. */
-const UNCHANGED = new Map<string, Change>();
-const UNTOUCHED: Before[] = [];
 
-export class WriteSet implements Transaction, SessionRecords {
-  /** The store's error, if it threw. All results of the batch are then invalid. */
+/** Records the store's first error, which must not be mistaken for an error of the command. */
+class MonitoredReader implements Reader {
   failure: { readonly cause: unknown } | undefined;
-  readonly #store: KeyValueStore;
-  readonly #limits: RecordLimits;
-  #changed: Map<string, Change> = UNCHANGED;
-  /** Sorted keys of `#changed`. Built on the first range read, since most batches have none. */
-  #order: KeyOrder | undefined;
-  /** Undo log of the current command. */
-  #before: Before[] = UNTOUCHED;
-  #open = true;
+  readonly #store: Reader;
 
-  constructor(store: KeyValueStore, limits: RecordLimits) {
+  constructor(store: Reader) {
     this.#store = store;
-    this.#limits = limits;
-  }
-
-  /** Starts a new command with an empty undo log. */
-  begin(): void {
-    this.#before = UNTOUCHED;
-  }
-
-  /** Rolls back the changes since the last `begin`. */
-  rollBack(): void {
-    for (const [key, change] of this.#before.reverse()) {
-      if (change === undefined) {
-        this.#order?.remove(this.#changed.get(key)!.key);
-        this.#changed.delete(key);
-      } else this.#changed.set(key, change);
-    }
-    this.#before = UNTOUCHED;
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    const full = this.#userKey(key);
-    const changed = this.#changeOf(full);
-    if (changed !== undefined) return changed.value && ownCopy(changed.value);
     try {
-      return this.#store.get(full);
+      return this.#store.get(key);
     } catch (cause) {
       this.failure ??= { cause };
       throw cause;
     }
+  }
+
+  *range(bounds?: Bounds): Iterable<Entry> {
+    try {
+      yield* this.#store.range(bounds);
+    } catch (cause) {
+      this.failure ??= { cause };
+      throw cause;
+    }
+  }
+}
+
+export class WriteSet implements Transaction, SessionRecords {
+  readonly #stored: MonitoredReader;
+  readonly #pending: PendingWrites;
+  readonly #limits: RecordLimits;
+  #open = true;
+
+  constructor(store: KeyValueStore, limits: RecordLimits) {
+    this.#stored = new MonitoredReader(store);
+    this.#pending = new PendingWrites(this.#stored, ownCopy);
+    this.#limits = limits;
+  }
+
+  /** The store's error, if it threw. All results of the batch are then invalid. */
+  get failure(): { readonly cause: unknown } | undefined {
+    return this.#stored.failure;
+  }
+
+  /** Starts a new command. */
+  begin(): void {
+    this.#pending.savepoint();
+  }
+
+  /** Rolls back the changes since the last `begin`. */
+  rollBack(): void {
+    this.#pending.rollBack();
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    return this.#pending.get(this.#userKey(key));
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
@@ -111,46 +115,8 @@ export class WriteSet implements Transaction, SessionRecords {
   *range(bounds: Bounds = {}): Iterable<Entry> {
     if (!this.#open) throw ended();
     checkBounds(bounds);
-    const { limit = Number.POSITIVE_INFINITY, ...unlimited } = bounds;
-    let left = limit;
-    for (const { key, value } of this.#merged(userBounds(unlimited))) {
-      if (left <= 0) return;
-      left -= 1;
+    for (const { key, value } of this.#pending.range(userBounds(bounds))) {
       yield { key: key.subarray(1), value };
-    }
-  }
-
-  /** Merges the stored entries with the buffered changes, in key order. */
-  *#merged(bounds: Bounds): Iterable<Entry> {
-    const order = bounds.reverse ? -1 : 1;
-    const changed = this.#changedWithin(bounds);
-    let at = 0;
-    for (const entry of this.#stored(bounds)) {
-      for (; at < changed.length; at += 1) {
-        const { key, value } = changed[at]!;
-        if (order * compareBytes(key, entry.key) >= 0) break;
-        if (value !== undefined) yield { key: ownCopy(key), value: ownCopy(value) };
-      }
-      // A changed key is yielded from `changed` instead.
-      if (this.#changeOf(entry.key) === undefined) yield entry;
-    }
-    for (const { key, value } of changed.slice(at)) {
-      if (value !== undefined) yield { key: ownCopy(key), value: ownCopy(value) };
-    }
-  }
-
-  #changedWithin(bounds: Bounds): Change[] {
-    if (this.#changed.size === 0) return [];
-    this.#order ??= new KeyOrder([...this.#changed.values()].map(({ key }) => key));
-    return this.#order.within(bounds).map((key) => this.#changed.get(textOf(key))!);
-  }
-
-  *#stored(bounds: Bounds): Iterable<Entry> {
-    try {
-      yield* this.#store.range(bounds);
-    } catch (cause) {
-      this.failure ??= { cause };
-      throw cause;
     }
   }
 
@@ -171,13 +137,7 @@ export class WriteSet implements Transaction, SessionRecords {
   }
 
   set(key: Uint8Array, value: Uint8Array | undefined): void {
-    if (this.#changed === UNCHANGED) this.#changed = new Map();
-    const text = textOf(key);
-    if (this.#before === UNTOUCHED) this.#before = [];
-    const former = this.#changed.get(text);
-    if (former === undefined) this.#order?.add(key);
-    this.#before.push([text, former]);
-    this.#changed.set(text, { key, value });
+    this.#pending.set(key, value);
   }
 
   /** Ends the batch, so that a transaction retained by the user's function throws when used. */
@@ -186,15 +146,7 @@ export class WriteSet implements Transaction, SessionRecords {
   }
 
   operations(): Operation[] {
-    const operations: Operation[] = [];
-    for (const { key, value } of this.#changed.values()) {
-      operations.push(value === undefined ? { type: 'delete', key } : { type: 'put', key, value });
-    }
-    return operations;
-  }
-
-  #changeOf(key: Uint8Array): Change | undefined {
-    return this.#changed.size === 0 ? undefined : this.#changed.get(textOf(key));
+    return this.#pending.operations();
   }
 
   #userKey(key: Uint8Array): Uint8Array {

@@ -26,3 +26,25 @@ it('a range read costs only the entries it yields, regardless of the batch size'
   }
   expect(looks).toBeLessThan(2_000);
 });
+
+it('a range that writes ahead of itself yields the same entries however commands are batched', async () => {
+  const scan = async (isSameBatch: boolean): Promise<number[]> => {
+    const store = new MemoryStore();
+    const limits = { maxKeyBytes: 10, maxValueBytes: 10 };
+    let changes = new WriteSet(store, limits);
+    for (const n of [1, 2, 3]) changes.put(Uint8Array.of(n), Uint8Array.of(n));
+    if (!isSameBatch) {
+      await store.write(changes.operations());
+      changes = new WriteSet(store, limits);
+    }
+    return Array.from(changes.range(), ({ value }) => {
+      changes.put(Uint8Array.of(2), Uint8Array.of(9));
+      changes.delete(Uint8Array.of(3));
+      return value[0]!;
+    });
+  };
+  expect([await scan(true), await scan(false)]).toEqual([
+    [1, 2, 3],
+    [1, 2, 3],
+  ]);
+});
