@@ -336,10 +336,10 @@ export class ChainNode {
       );
       if (isChecked || member.replica === '') return register(view, this.#self);
     }
-    // A node that hears few members may be the faulty one, so it lets the others act first.
+    // A node with heartbeats from few members may be the faulty one, so it waits longer.
     const heard = view.members.filter(({ id }) => heartbeats.silenceMs(id) <= failureTimeoutMs);
-    const patienceMs = failureTimeoutMs * (2 * heard.length < view.members.length ? 2 : 1);
-    const hasFailed = (id: NodeId): boolean => heartbeats.silenceMs(id) > patienceMs;
+    const silenceLimitMs = failureTimeoutMs * (2 * heard.length < view.members.length ? 2 : 1);
+    const hasFailed = (id: NodeId): boolean => heartbeats.silenceMs(id) > silenceLimitMs;
     const { joining } = view;
     const isStuck = this.#handoverTicks * this.settings.tickMs > failureTimeoutMs;
     if (joining && (hasFailed(joining.id) || isStuck)) return { ...view, joining: undefined };

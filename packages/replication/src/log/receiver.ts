@@ -59,7 +59,7 @@ export class Receiver {
     const session = this.#sessionOf(from, id);
     const fail = (error: unknown): void => this.#refuse(from, id, error);
     try {
-      // A stranger is refused before the topology learns of its epoch.
+      // A foreign node is rejected before the topology learns of its epoch.
       if (tag === 'probe') this.checkIdentity(from, message);
       else if (session === undefined && (tag !== 'open' || !this.isFresh(message[3]))) {
         this.#link.send(from, ['reset', id]);

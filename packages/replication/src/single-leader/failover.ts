@@ -201,7 +201,7 @@ export class Failover {
   async #acquire(token: number, forever: Limit): Promise<Leadership | undefined> {
     const node = this.#node;
     const { tickMs, silenceMs } = node.settings;
-    let patience = node.limit(forever.signal, 0);
+    let campaignAt = node.limit(forever.signal, 0);
     for (;;) {
       await node.waiters.until(() => !node.isCampaigning, forever);
       const { leadership } = node;
@@ -215,8 +215,9 @@ export class Failover {
       // The holder stands by while the target of a handover leads, rather than undo the handover.
       const latest = Math.max(...all.map(({ promised }) => promised));
       if (all.some(({ role, promised }) => role === 'appointed' && promised === latest)) {
-        patience = node.limit(forever.signal, silenceMs);
-      } else if (node.isPast(patience)) return this.#campaignUnder(token, reports, forever.signal);
+        campaignAt = node.limit(forever.signal, silenceMs);
+      } else if (node.isPast(campaignAt))
+        return this.#campaignUnder(token, reports, forever.signal);
       await node.pause(tickMs, forever);
     }
   }

@@ -111,7 +111,7 @@ it('forwards writes to the home leader, and fails without effect while it is unr
   expect(await contents(b)).toEqual({ k: '1' });
 });
 
-it('hands over its changes when it leaves, and nobody waits for leaders that are gone', async () => {
+it('hands over its changes when it leaves, and no leader waits for a removed one', async () => {
   const a = await c.start('a', 'b');
   await a.put('k', 'v');
   await expect(a.leave()).rejects.toMatchObject({ code: 'KV_UNAVAILABLE' });

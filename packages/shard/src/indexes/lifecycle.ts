@@ -3,7 +3,7 @@
  *
  * Both change the index's state in the map, rewrite the ownership keys, and then sweep the records.
  * After the second step no call under the earlier state can take effect, so the sweep only has to
- * reach the records that nobody writes. It rewrites each by compare-and-set and keeps its version.
+ * reach the records that are never written. It rewrites each by compare-and-set and keeps its version.
  * Every step is idempotent, so any router resumes, and several may run concurrently.
  */
 import type { Bookmark, Consistency } from '@ds/kv';

@@ -196,11 +196,11 @@ export class Mover {
     };
     /** The numbers of the latest attempts. The last one may never have reached the map. */
     let mine: number[] = [];
-    let patienceMs = task ? timeoutMs / 3 : 0;
+    let takeoverMs = task ? timeoutMs / 3 : 0;
     for (let retryMs = timeoutMs / 1000; ; retryMs = Math.min(2 * retryMs, timeoutMs / 16)) {
       const attempt = new Attempt(router, signal, used);
       try {
-        const map = await awaitTurn(attempt, mine, patienceMs);
+        const map = await awaitTurn(attempt, mine, takeoverMs);
         const isOwn = map.plan !== undefined && mine.includes(map.plan.attempt);
         const unsettled = (map.unsettled ?? []).map(({ shard }) => shard);
         if (!task) for (const id of unsettled) used.add(id);
@@ -222,7 +222,7 @@ export class Mover {
       } catch (error) {
         if (error instanceof Superseded) {
           // Grows, so that two slow movers stop taking the plan from each other.
-          patienceMs += timeoutMs / 3;
+          takeoverMs += timeoutMs / 3;
         } else {
           this.#report(error);
           failingSince ??= clock.monotonic();
@@ -281,15 +281,15 @@ export class Mover {
   }
 }
 
-/** Returns the map once it has no plan of another mover, or has not changed for `patienceMs`. */
-async function awaitTurn(attempt: Attempt, mine: number[], patienceMs: number): Promise<ShardMap> {
+/** Returns the map once it has no plan of another mover, or has not changed for `takeoverMs`. */
+async function awaitTurn(attempt: Attempt, mine: number[], takeoverMs: number): Promise<ShardMap> {
   const { clock } = attempt.router;
   let seen = { epoch: -1, at: 0 };
   for (let pollMs = 2; ; pollMs = Math.min(2 * pollMs, attempt.heartbeatIntervalMs, 100)) {
     const map = await attempt.readMap();
     if (!map.plan || mine.includes(map.plan.attempt)) return map;
     if (map.epoch !== seen.epoch) seen = { epoch: map.epoch, at: clock.monotonic() };
-    if (clock.monotonic() - seen.at >= patienceMs) return map;
+    if (clock.monotonic() - seen.at >= takeoverMs) return map;
     await sleep(clock, pollMs, attempt.signal);
   }
 }

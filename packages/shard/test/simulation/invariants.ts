@@ -62,7 +62,8 @@ export async function checkIndexes(
       name === 'global' && (await cluster.run(index.lag())).records > 0;
       waits += 1
     ) {
-      if (waits === 50) throw world.violated('indexes equal their data', `${name} lags for ever`);
+      if (waits === 50)
+        throw world.violated('indexes equal their data', `${name} never catches up`);
       await world.runFor(500);
     }
     const found: string[] = [];

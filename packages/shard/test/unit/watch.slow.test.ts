@@ -189,7 +189,7 @@ describe('watch', () => {
     await changes.return?.();
   });
 
-  it('throws the error of a shard that has failed for good', async () => {
+  it('throws the error of a shard that has failed permanently', async () => {
     const failure = new KvError('KV_FAILED', 'the disk has failed');
     const { watcher } = await setUp({}, (each) => ({
       ...each,
