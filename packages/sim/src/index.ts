@@ -80,6 +80,7 @@ export {
   type SessionViolation,
 } from './checkers/session-guarantees.ts';
 export type { StateMap } from './checkers/state-map.ts';
+export { checkTransactions } from './checkers/transactions/check.ts';
 export type {
   RecordedTransaction,
   TransactionAnomaly,

@@ -75,6 +75,10 @@ sweepValidation(sim, {
     args: () => [{ settledFrom: 1, floor, ...limits }],
     call: (options) => sim.checkKv([KV_READ], KV_GUARANTEES, options),
   },
+  checkTransactions: {
+    args: () => [{ level: 'serializable', maxSteps: 1000 }],
+    call: (options) => sim.checkTransactions([], options),
+  },
   recordKv: 'takes a store of any shape; see check-kv.test.ts',
   checkLinearizability: judging(
     (history, options) => sim.checkLinearizability(sim.registerModel(), history, options),
