@@ -1,14 +1,14 @@
 /**
  * The lock table of strict two-phase locking. Pure: requests in, grants and victims out.
  *
- * Keys are binary strings, one character per byte. A key lock is shared or exclusive. A range lock
- * is shared and covers absent keys too. An owner may have several requests waiting, and releases
- * all of its locks and requests together.
+ * Keys are binary strings, one character per byte. A lock on a key or a range is shared or
+ * exclusive, and covers absent keys too. An owner may have several requests waiting, and
+ * releases all of its locks and requests together.
  *
  * 1. Conflicting requests are granted in order of arrival. A request overtakes only requests that
  *    cannot be granted before its owner ends anyway; an upgrade is the usual case.
- * 2. Conflicts on one key are ordered by that key's queue. Conflicts between a range and an
- *    exclusive key are recorded on the later request, in `blockers`.
+ * 2. Conflicts on one key are ordered by that key's queue. Conflicts that involve a range
+ *    are recorded on the later request, in `blockers`.
  * 3. A new request adds wait-for edges only from or to its owner, so every new cycle passes through
  *    that owner. The youngest owner on the shortest cycle is aborted, until no cycle is left. The
  *    oldest owner is therefore never a victim.
@@ -86,6 +86,15 @@ class KeyQueue {
     else next.previous = previous;
   }
 
+  /** The last request that `owner` must queue behind. */
+  lastBefore(owner: LockOwner): LockRequest | undefined {
+    if (!owner.blocked?.size) return this.last;
+    for (let request = this.first; request !== undefined; request = request.next) {
+      if (isWaitingFor(request, owner)) return request.previous;
+    }
+    return this.last;
+  }
+
   /** Whether the holders are compatible with a request. */
   admits({ owner, mode }: LockRequest): boolean {
     if (this.writer !== undefined) return false;
@@ -112,6 +121,26 @@ export interface LockResult {
 
 const GRANTED: LockResult = { deadlocks: [] };
 
+/** Requests of one mode in key order. They are sorted only when a range is requested. */
+class KeyIndex {
+  private readonly sorted = new IntervalTree<LockRequest>();
+  private readonly unsorted = new Set<LockRequest>();
+
+  add(request: LockRequest): void {
+    this.unsorted.add(request);
+  }
+
+  delete(request: LockRequest): void {
+    if (!this.unsorted.delete(request)) this.sorted.delete(request);
+  }
+
+  overlapping(start: string, end: string): LockRequest[] {
+    for (const request of this.unsorted) this.sorted.add(request);
+    this.unsorted.clear();
+    return this.sorted.overlapping(start, end);
+  }
+}
+
 export class LockTable {
   /** Requests, granted or waiting. */
   size = 0;
@@ -120,22 +149,14 @@ export class LockTable {
   private nextId = 0;
   private readonly queues = new Map<string, KeyQueue>();
   private readonly ranges = new IntervalTree<LockRequest>();
-  /** Exclusive requests in key order. They move here from `unindexed` when a range is requested. */
-  private readonly writes = new IntervalTree<LockRequest>();
-  private readonly unindexed = new Set<LockRequest>();
-
-  /** Whether a lock on the key, or on a range around it, is held or awaited. */
-  isLocked(key: string): boolean {
-    if (this.queues.has(key)) return true;
-    return !this.ranges.isEmpty && this.ranges.overlapping(key, `${key}\0`).length > 0;
-  }
+  private readonly keys = { shared: new KeyIndex(), exclusive: new KeyIndex() };
 
   lockKey(owner: LockOwner, key: string, mode: LockMode): LockResult {
     const own = owner.keys.get(key);
-    if (own !== undefined && (own.mode === 'exclusive' || mode === 'shared')) return repeated(own);
-    const ranges = this.ranges.isEmpty ? undefined : this.ranges.overlapping(key, `${key}\0`);
-    const isInOwnRange = ranges?.some((range) => range.owner === owner && range.isGranted);
-    if (isInOwnRange && mode === 'shared') return GRANTED;
+    if (own !== undefined && implies(own, mode)) return repeated(own);
+    const ranges = this.ranges.isEmpty ? [] : this.ranges.overlapping(key, `${key}\0`);
+    const held = ranges.filter((range) => range.owner === owner && range.isGranted);
+    if (held.some((range) => implies(range, mode))) return GRANTED;
 
     let queue = this.queues.get(key);
     if (queue === undefined) {
@@ -144,27 +165,33 @@ export class LockTable {
     }
     const request = new LockRequest(this.nextId++, owner, mode, key, queue);
     owner.keys.set(key, request);
-    if (mode === 'exclusive') {
-      this.unindexed.add(request);
-      if (ranges !== undefined) for (const range of ranges) this.order(range, request, key);
-    }
+    this.keys[mode].add(request);
+    for (const range of ranges) this.order(range, request);
     // An upgrade takes the place of the shared lock that it strengthens.
-    if (own?.isGranted || isInOwnRange) queue.insertAfter(undefined, request);
-    else queue.insertAfter(own ?? queue.last, request);
+    if (own?.isGranted || held.length > 0) queue.insertAfter(undefined, request);
+    else queue.insertAfter(own ?? queue.lastBefore(owner), request);
     return this.submit(request);
   }
 
-  /** Locks `[start, end)` in shared mode; without `end`, all keys from `start` on. */
-  lockRange(owner: LockOwner, start: string, end: string = OPEN_END): LockResult {
+  /** Locks `[start, upper)`; without `upper`, all keys from `start` on. */
+  lockRange(
+    owner: LockOwner,
+    start: string,
+    upper: string | undefined,
+    mode: LockMode,
+  ): LockResult {
+    const end = upper ?? OPEN_END;
     if (start >= end) return GRANTED;
-    for (const range of this.ranges.overlapping(start, `${start}\0`)) {
-      if (range.owner === owner && range.end >= end) return repeated(range);
+    const ranges = this.ranges.overlapping(start, end);
+    for (const range of ranges) {
+      const covers = range.start <= start && range.end >= end && implies(range, mode);
+      if (covers && range.owner === owner) return repeated(range);
     }
-    for (const write of this.unindexed) this.writes.add(write);
-    this.unindexed.clear();
-    const request = new LockRequest(this.nextId++, owner, 'shared', start, end);
-    for (const write of this.writes.overlapping(start, end)) {
-      if (!write.queue?.readers?.has(owner)) this.order(write, request, write.start);
+    const request = new LockRequest(this.nextId++, owner, mode, start, end);
+    for (const range of ranges) this.order(range, request);
+    for (const write of this.keys.exclusive.overlapping(start, end)) this.order(write, request);
+    if (mode === 'exclusive') {
+      for (const read of this.keys.shared.overlapping(start, end)) this.order(read, request);
     }
     this.ranges.add(request);
     return this.submit(request);
@@ -196,14 +223,18 @@ export class LockTable {
     return granted;
   }
 
-  /** Makes `later` wait for the owner of `earlier`, unless `earlier` is waiting for its owner. */
-  order(earlier: LockRequest, later: LockRequest, key: string): void {
-    const { owner } = earlier;
-    if (owner === later.owner || earlier.blockers?.has(later.owner)) return;
-    later.blockers ??= new Map();
-    later.blockers.set(owner, key);
+  /** Decides which of two overlapping requests waits for the other's owner. */
+  order(earlier: LockRequest, later: LockRequest): void {
+    if (earlier.owner === later.owner) return;
+    if (earlier.mode === 'shared' && later.mode === 'shared') return;
+    const [request, { owner }] = isWaitingFor(earlier, later.owner)
+      ? [earlier, later]
+      : [later, earlier];
+    request.blockers ??= new Map();
+    request.blockers.set(owner, (earlier.start > later.start ? earlier : later).start);
     owner.blocked ??= new Set();
-    owner.blocked.add(later);
+    owner.blocked.add(request);
+    owner.isAwaited = true;
   }
 
   /** Finds a shortest cycle of waits through `origin`, by breadth-first search. */
@@ -277,9 +308,12 @@ export class LockTable {
   private remove(request: LockRequest): void {
     const { queue, owner, mode } = request;
     for (const blocker of request.blockers?.keys() ?? []) blocker.blocked?.delete(request);
-    if (mode === 'exclusive' && !this.unindexed.delete(request)) this.writes.delete(request);
-    if (queue === undefined) this.ranges.delete(request);
-    else if (!request.isGranted) queue.link(request.previous, request.next);
+    if (queue === undefined) {
+      this.ranges.delete(request);
+      return;
+    }
+    this.keys[mode].delete(request);
+    if (!request.isGranted) queue.link(request.previous, request.next);
     else if (mode === 'exclusive') queue.writer = undefined;
     else queue.readers?.delete(owner);
   }
@@ -289,6 +323,22 @@ export class LockTable {
 interface Wait {
   readonly owner: LockOwner;
   readonly key: string;
+}
+
+function implies(request: LockRequest, mode: LockMode): boolean {
+  return request.mode === 'exclusive' || mode === 'shared';
+}
+
+/** Whether a request waits for `owner`: directly, or behind a request that `owner` blocks. */
+function isWaitingFor(
+  { isGranted, mode, queue, blockers }: LockRequest,
+  owner: LockOwner,
+): boolean {
+  if (isGranted) return false;
+  if (queue?.writer === owner || blockers?.has(owner)) return true;
+  if (mode === 'exclusive' && queue?.readers?.has(owner)) return true;
+  for (const blocked of owner.blocked ?? []) if (blockers?.has(blocked.owner)) return true;
+  return false;
 }
 
 function repeated(request: LockRequest): LockResult {

@@ -2,14 +2,15 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { IntervalTree } from '../../src/locks/interval-tree.ts';
 import { LockOwner, type LockRequest, LockTable } from '../../src/locks/lock-table.ts';
-import { Locks } from '../../src/locks/locks.ts';
+import { LockWaits } from '../../src/locks/lock-waits.ts';
 
 const SEEDED = { seed: 20_261_226, numRuns: 600 };
 const KEYS = ['a', 'b', 'c', 'd'];
 
 const step = fc.record({
   who: fc.nat(5),
-  action: fc.constantFrom(...['shared', 'shared', 'exclusive', 'exclusive', 'range', 'release']),
+  action: fc.constantFrom('key', 'key', 'key', 'key', 'range', 'release'),
+  mode: fc.constantFrom('shared', 'exclusive'),
   key: fc.constantFrom(...KEYS),
   end: fc.constantFrom(...KEYS, undefined),
 });
@@ -33,11 +34,9 @@ function checkState(table: LockTable, owners: readonly LockOwner[]): void {
     for (const rival of rivals) {
       if (rival.isGranted) throw new Error('conflicting locks are held');
       if (rival.id > request.id) continue;
-      const earlier = request.owner.requests.filter(({ id }) => id < request.id);
-      const isExcused = earlier.some(
-        (own) => conflict(own, rival) || (own.start <= rival.start && rival.end <= own.end),
-      );
-      if (!isExcused) throw new Error('a request was overtaken by a stranger');
+      // Only an owner that was there before, and that someone waited for, may overtake.
+      const { requests, isAwaited } = request.owner;
+      if (requests[0] === request || !isAwaited) throw new Error('a newcomer overtook a request');
     }
   }
 }
@@ -51,7 +50,7 @@ describe('the lock table', () => {
     const property = fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {
       const table = new LockTable();
       const owners = Array.from({ length: 6 }, (_, age) => new LockOwner(age));
-      for (const { who, action, key, end } of steps) {
+      for (const { who, action, mode, key, end } of steps) {
         const owner = owners[who]!;
         if (action === 'release') {
           table.release(owner);
@@ -59,8 +58,8 @@ describe('the lock table', () => {
         } else if (isConcurrent || owner.waiting.size === 0) {
           const { waiting, deadlocks } =
             action === 'range'
-              ? table.lockRange(owner, key, end)
-              : table.lockKey(owner, key, action as 'shared' | 'exclusive');
+              ? table.lockRange(owner, key, end, mode)
+              : table.lockKey(owner, key, mode);
           for (const { victim, keys } of deadlocks) {
             victims += 1;
             if (victim.age === 0 || keys.length === 0) throw new Error('the oldest was aborted');
@@ -72,7 +71,7 @@ describe('the lock table', () => {
             own.isGranted &&
             own.start <= k &&
             k < own.end &&
-            (action !== 'exclusive' || own.mode === action);
+            (mode === 'shared' || own.mode === mode);
           if (!waiting && !covered.every((k) => owner.requests.some(holds(k)))) {
             throw new Error('a granted lock is not held');
           }
@@ -86,7 +85,7 @@ describe('the lock table', () => {
         table.release(owners.splice(running, 1)[0]!);
         checkState(table, owners);
       }
-      return !KEYS.some((key) => table.isLocked(key));
+      return table.lockRange(new LockOwner(0), '', undefined, 'exclusive').waiting === undefined;
     });
     fc.assert(property, SEEDED);
     expect(victims).toBeGreaterThan(100);
@@ -96,10 +95,9 @@ describe('the lock table', () => {
     const property = fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {
       const table = new LockTable();
       const owners = Array.from({ length: 6 }, (_, age) => new LockOwner(age));
-      return steps.every(({ who, action, key }) => {
+      return steps.every(({ who, mode, key }) => {
         const owner = owners[who]!;
         if (owner.waiting.size > 0 || owner.requests.some(({ start }) => start >= key)) return true;
-        const mode = action === 'shared' ? 'shared' : 'exclusive';
         return table.lockKey(owner, key, mode).deadlocks.length === 0;
       });
     });
@@ -127,31 +125,45 @@ describe('the lock table', () => {
 });
 
 describe('waiting for locks', () => {
+  const [first, second, third] = [{ age: 1 }, { age: 2 }, { age: 3 }];
+
   it('aborts the youngest owner of a deadlock and names the keys', async () => {
-    const locks = new Locks();
-    const [older, younger] = [locks.begin(1), locks.begin(2, (keys) => keys.sort())];
-    expect([older.exclusive('a'), younger.range('b', 'c')]).toEqual([undefined, undefined]);
-    const lost = younger.shared('a');
-    await older.exclusive('b1');
-    await expect(lost).rejects.toEqual(['a', 'b1']);
-    await expect(younger.shared('z')).rejects.toEqual(['a', 'b1']);
-    expect(locks.status()).toEqual({ owners: 1, locks: 2, waiting: 0, deadlocks: 1 });
+    const locks = new LockWaits();
+    locks.lockKey(first, 'a', 'exclusive');
+    locks.lockSpan(second, { lower: 'b', upper: 'c' }, 'shared');
+    const lost = locks.lockKey(second, 'a', 'shared');
+    await locks.lockKey(first, 'b1', 'exclusive');
+    await expect(lost).rejects.toMatchObject({ code: 'TXN_DEADLOCK', keys: ['a', 'b1'] });
+    await expect(locks.lockKey(second, 'z', 'shared')).rejects.toThrow('deadlock');
   });
 
   it('lets an upgrade pass the queue, and a cancellation unblock it', async () => {
-    const locks = new Locks();
-    const [holder, writer, reader] = [locks.begin(1), locks.begin(2), locks.begin(3)];
-    holder.shared('a');
-    holder.shared('b');
-    const cancelled = [writer.exclusive('a'), writer.exclusive('b')];
-    const read = reader.shared('a');
+    const locks = new LockWaits();
+    locks.lockKey(first, 'a', 'shared');
+    const cancelled = locks.lockKey(second, 'a', 'exclusive');
+    const read = locks.lockKey(third, 'a', 'shared');
     expect(read).toBeInstanceOf(Promise);
-    expect(holder.exclusive('b')).toBeUndefined();
-    writer.release('cancelled');
-    await expect(cancelled[0]).rejects.toBe('cancelled');
+    locks.release(second, 'cancelled');
+    await expect(cancelled).rejects.toBe('cancelled');
     await read;
-    holder.release();
-    reader.release();
-    expect(locks.idle).toBe(true);
+    const write = locks.lockKey(second, 'a', 'exclusive');
+    locks.release(third);
+    expect(locks.lockKey(first, 'a', 'exclusive')).toBeUndefined();
+    locks.release(first);
+    await write;
+    locks.release(second);
+    expect(locks.size).toBe(0);
+  });
+
+  it('lets a holder pass the requests that wait behind a range that it blocks', async () => {
+    const locks = new LockWaits();
+    locks.lockKey(first, 'a', 'shared');
+    const all = locks.lockSpan(second, { lower: '', upper: undefined }, 'exclusive');
+    const late = locks.lockKey(third, 'b', 'exclusive');
+    expect(locks.lockKey(first, 'b', 'exclusive')).toBeUndefined();
+    locks.release(first);
+    await all;
+    locks.release(second);
+    await late;
   });
 });
