@@ -23,6 +23,8 @@ export interface Scan {
  * `TXN_DEADLOCK` the function runs again.
  */
 export interface Attempt {
+  /** Called before a serial function. Afterwards no read or write may wait. */
+  prepareSerial?(): Promise<void> | undefined;
   get(key: Key): Maybe<Value>;
   range(scan: Scan): Maybe<Row[]>;
   write(key: Key, value: Value): Maybe<void>;

@@ -1,6 +1,6 @@
 /** Validation and defaults of the options that both kinds of transactions take. */
 import { type Clock, systemClock } from '@ds/clock';
-import { callable, type Fields, integer, object, oneOf, positive, signal } from '@ds/internal';
+import { callable, type Fields, flag, integer, object, oneOf, positive, signal } from '@ds/internal';
 import type {
   CommonOptions,
   Encoding,
@@ -15,6 +15,7 @@ export interface Settings {
   readonly timeoutMs: number;
   readonly maxAttempts: number;
   readonly maxBytes: number;
+  readonly asyncContext: boolean;
   readonly clock: Clock;
   readonly random: () => number;
 }
@@ -35,6 +36,7 @@ export const COMMON_FIELDS: Fields<CommonOptions<Encoding>> = {
   timeoutMs: positive,
   maxAttempts: integer(1),
   maxBytes: integer(1),
+  asyncContext: flag,
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
   random: callable,
 };
@@ -46,8 +48,9 @@ export function settingsOf({
   timeoutMs = 10_000,
   maxAttempts = Number.POSITIVE_INFINITY,
   maxBytes = 16 * 1024 * 1024,
+  asyncContext = true,
   clock = systemClock,
   random = Math.random,
 }: CommonOptions<Encoding>): Settings {
-  return { encoding, isolation, timeoutMs, maxAttempts, maxBytes, clock, random };
+  return { encoding, isolation, timeoutMs, maxAttempts, maxBytes, asyncContext, clock, random };
 }

@@ -79,6 +79,11 @@ export interface CommonOptions<E extends Encoding = 'bytes'> extends Omit<RunOpt
    * @default 16777216
    */
   readonly maxBytes?: number | undefined;
+  /**
+   * Whether to detect a nested transaction after an `await` too, with `AsyncLocalStorage`.
+   * @default true
+   */
+  readonly asyncContext?: boolean | undefined;
   /** @default systemClock */
   readonly clock?: Clock | undefined;
   /** Returns numbers in [0, 1). @default Math.random */

@@ -1,0 +1,115 @@
+/** Validates the arguments of `tx` and converts them to and from the internal form. */
+import { checkOptions, flag, integer, jsonText, show, validator } from '@ds/internal';
+import { halfOpen } from '@ds/storage';
+import type { Backend, Row, Scan, Value } from './attempt.ts';
+import {
+  bytesOfKey,
+  bytesOfText,
+  type Key,
+  keyError,
+  keyOfBytes,
+  keyOfText,
+  publicKey,
+  textOfBytes,
+} from './keys.ts';
+import type { Encoding, Entry, RangeOptions } from './transactions.ts';
+
+const bound = validator(
+  'a string or a Uint8Array',
+  (value) => typeof value === 'string' || value instanceof Uint8Array,
+);
+const RANGE_FIELDS = {
+  gt: bound,
+  gte: bound,
+  lt: bound,
+  lte: bound,
+  prefix: bound,
+  limit: integer(0),
+  reverse: flag,
+};
+
+export class Codec {
+  readonly #encoding: Encoding;
+  readonly #maxKeyBytes: number;
+  readonly #maxValueBytes: number;
+
+  constructor(encoding: Encoding, { maxKeyBytes, maxValueBytes }: Backend) {
+    this.#encoding = encoding;
+    this.#maxKeyBytes = maxKeyBytes;
+    this.#maxValueBytes = maxValueBytes;
+  }
+
+  key(given: unknown): Key {
+    let key: Key;
+    if (typeof given === 'string') key = keyOfText(given);
+    else if (given instanceof Uint8Array) key = keyOfBytes(given);
+    else throw new TypeError(`a key must be a string or a Uint8Array, got ${show(given)}`);
+    if (key.length > 0 && key.length <= this.#maxKeyBytes) return key;
+    throw new RangeError(`a key must have 1 to ${this.#maxKeyBytes} bytes, got ${key.length}`);
+  }
+
+  encode(key: Key, given: unknown): Uint8Array {
+    const encoding = this.#encoding;
+    let value: Uint8Array;
+    if (given === undefined) throw new TypeError('put needs a value, got undefined; use delete');
+    if (encoding === 'json') value = bytesOfText(jsonText('put: the value', given));
+    else if (encoding === 'text' && typeof given === 'string') value = bytesOfText(given);
+    else if (encoding === 'bytes' && given instanceof Uint8Array) value = new Uint8Array(given);
+    else {
+      const type = encoding === 'text' ? 'a string' : 'a Uint8Array';
+      const got = typeof given === 'string' ? 'a string' : show(given);
+      throw new TypeError(
+        `a value must be ${type} with the encoding '${encoding}', got ${got}; see the encoding option`,
+      );
+    }
+    if (value.length <= this.#maxValueBytes) return value;
+    const remedy = `the limit is ${this.#maxValueBytes}, so split it`;
+    throw keyError('TXN_TOO_LARGE', `a value has ${value.length} bytes`, [key], remedy);
+  }
+
+  decode(key: Key, value: Value): unknown {
+    if (value === undefined) return undefined;
+    if (this.#encoding === 'bytes') return new Uint8Array(value);
+    const text = textOfBytes(value);
+    if (text === undefined) throw undecodable('the value is not UTF-8', key);
+    if (this.#encoding === 'text') return text;
+    try {
+      return JSON.parse(text);
+    } catch (cause) {
+      throw Object.assign(undecodable('the value is not JSON', key), { cause });
+    }
+  }
+
+  /** Returns `undefined` if the options select nothing. */
+  scan(options: RangeOptions | undefined): Scan | undefined {
+    const {
+      limit = Number.POSITIVE_INFINITY,
+      reverse = false,
+      ...bounds
+    } = checkOptions('range', options, RANGE_FIELDS);
+    if ('gt' in bounds && 'gte' in bounds) throw new TypeError('range takes gt or gte, got both');
+    if ('lt' in bounds && 'lte' in bounds) throw new TypeError('range takes lt or lte, got both');
+    const encoded: Record<string, Uint8Array | undefined> = {};
+    for (const [name, key] of Object.entries(bounds)) {
+      encoded[name] = typeof key === 'string' ? bytesOfText(key) : key;
+    }
+    const range = halfOpen(encoded);
+    const lower = range.lower ? keyOfBytes(range.lower) : '';
+    const upper = range.upper && keyOfBytes(range.upper);
+    if (limit === 0 || (upper !== undefined && lower >= upper)) return undefined;
+    return { span: { lower, upper }, limit, reverse };
+  }
+
+  entries(rows: readonly Row[]): Entry<Encoding>[] {
+    const isBytes = this.#encoding === 'bytes';
+    return rows.map(([stored, value]) => {
+      const key = isBytes ? bytesOfKey(stored) : publicKey(stored);
+      if (!isBytes && typeof key !== 'string') throw undecodable('the key is not UTF-8', stored);
+      return { key, value: this.decode(stored, value) };
+    });
+  }
+}
+
+function undecodable(cause: string, key: Key): Error {
+  return keyError('TXN_INVALID_VALUE', cause, [key], "read it with the encoding 'bytes'");
+}

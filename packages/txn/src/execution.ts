@@ -1,0 +1,233 @@
+/**
+ * One execution of a transaction's function, and the `tx` that the function receives.
+ *
+ * Invariants: calls reach the attempt in call order; the first failure aborts the attempt; no call
+ * is accepted after the function has ended; no returned promise causes an unhandled rejection.
+ */
+import type { Attempt, Maybe, Scan, Value } from './attempt.ts';
+import type { Codec } from './codec.ts';
+import { TxnError } from './errors.ts';
+import type { Key } from './keys.ts';
+import type { Encoding, RangeOptions, SerialTransaction, Transaction } from './transactions.ts';
+
+/** Shared by all executions of one `openTransactions`. */
+export interface Environment {
+  readonly codec: Codec;
+  readonly maxBytes: number;
+  readonly concurrentCalls: boolean;
+}
+
+/** A call of `tx`, after validation. */
+type Operation<A, B> = (execution: Execution, first: A, second: B) => Maybe<unknown>;
+
+export const RESOLVED: Promise<void> = /* @__PURE__ */ Promise.resolve();
+const ignore = (): void => {};
+
+export class Execution {
+  readonly attempt: Attempt;
+  readonly codec: Codec;
+  /** Counts the calls of `tx`. */
+  calls = 0;
+  /** Why the attempt was aborted. Boxed, because any value can be thrown. */
+  failure: { readonly reason: unknown } | undefined = undefined;
+  /** Whether the function has ended or was abandoned. */
+  ended = false;
+  /** Resolves when all calls so far have settled; `undefined` if they have. */
+  pending: Promise<unknown> | undefined = undefined;
+  readonly #environment: Environment;
+  #bytes = 0;
+  #controller: AbortController | undefined;
+
+  constructor(attempt: Attempt, environment: Environment) {
+    this.attempt = attempt;
+    this.codec = environment.codec;
+    this.#environment = environment;
+  }
+
+  /** Created on first use, because a signal costs more than a short transaction. */
+  get signal(): AbortSignal {
+    this.#controller ??= new AbortController();
+    if (this.failure) this.#controller.abort(this.failure.reason);
+    return this.#controller.signal;
+  }
+
+  /** Aborts the attempt and returns `reason`. */
+  fail(reason: unknown): unknown {
+    this.failure ??= { reason };
+    this.attempt.abort(reason);
+    this.#controller?.abort(reason);
+    return reason;
+  }
+
+  get(given: unknown): Maybe<unknown> {
+    const key = this.codec.key(given);
+    this.#count(key.length);
+    return this.#submit(read, key, undefined);
+  }
+
+  range(options: RangeOptions | undefined): Maybe<unknown> {
+    const scan = this.codec.scan(options);
+    if (scan === undefined) return [];
+    this.#count(scan.span.lower.length + (scan.span.upper?.length ?? 1));
+    return this.#submit(readRange, scan, undefined);
+  }
+
+  write(givenKey: unknown, givenValue: unknown, isPut: boolean): Maybe<unknown> {
+    const key = this.codec.key(givenKey);
+    const value = isPut ? this.codec.encode(key, givenValue) : undefined;
+    this.#count(key.length + (value?.length ?? 0));
+    return this.#submit(write, key, value);
+  }
+
+  /** Throws unless the function may still use `tx`. */
+  check(): void {
+    this.calls += 1;
+    if (this.ended) {
+      throw new TxnError(
+        'TXN_ENDED',
+        'the transaction has ended; use tx only inside its function, and await all work there',
+        this.failure && { cause: this.failure.reason },
+      );
+    }
+    if (this.failure) throw this.failure.reason;
+  }
+
+  /** Handles the error of a call. A call after the end must not disturb the commit. */
+  refuse(error: unknown): unknown {
+    return this.ended ? error : this.fail(error);
+  }
+
+  #count(bytes: number): void {
+    this.#bytes += bytes;
+    const { maxBytes } = this.#environment;
+    if (this.#bytes <= maxBytes) return;
+    throw new TxnError(
+      'TXN_TOO_LARGE',
+      `the transaction has ${this.#bytes} bytes, above the limit of ${maxBytes}; split it, or raise maxBytes`,
+    );
+  }
+
+  #submit<A, B>(operation: Operation<A, B>, first: A, second: B): Maybe<unknown> {
+    const earlier = this.pending;
+    const isQueued = earlier !== undefined && !this.#environment.concurrentCalls;
+    const result = isQueued
+      ? this.#after(earlier, operation, first, second)
+      : operation(this, first, second);
+    if (result instanceof Promise) this.#track(result, isQueued ? undefined : earlier);
+    return result;
+  }
+
+  #after<A, B>(earlier: Promise<unknown>, operation: Operation<A, B>, first: A, second: B) {
+    return earlier.then(() => {
+      if (this.failure) throw this.failure.reason;
+      return operation(this, first, second);
+    });
+  }
+
+  #track(result: Promise<unknown>, concurrent: Promise<unknown> | undefined): void {
+    const settle = (): unknown => {
+      if (concurrent === undefined && this.pending === pending) this.pending = undefined;
+      return concurrent;
+    };
+    const pending: Promise<unknown> = result.then(settle, (error) => {
+      this.fail(error);
+      return settle();
+    });
+    this.pending = pending;
+  }
+}
+
+function read({ attempt, codec }: Execution, key: Key): Maybe<unknown> {
+  const value = attempt.get(key);
+  if (value instanceof Promise) return value.then((found) => codec.decode(key, found));
+  return codec.decode(key, value);
+}
+
+function readRange({ attempt, codec }: Execution, scan: Scan): Maybe<unknown> {
+  const rows = attempt.range(scan);
+  return rows instanceof Promise ? rows.then((found) => codec.entries(found)) : codec.entries(rows);
+}
+
+function write({ attempt }: Execution, key: Key, value: Value): Maybe<void> {
+  return attempt.write(key, value);
+}
+
+type Method = 'get' | 'range' | 'put' | 'delete';
+
+function call(execution: Execution, method: Method, first: unknown, second?: unknown): unknown {
+  try {
+    execution.check();
+    if (method === 'get') return execution.get(first);
+    if (method === 'range') return execution.range(first as RangeOptions | undefined);
+    return execution.write(first, second, method === 'put');
+  } catch (error) {
+    throw execution.refuse(error);
+  }
+}
+
+export class AsyncTx implements Transaction<Encoding> {
+  readonly attempt: number;
+  readonly #execution: Execution;
+
+  constructor(execution: Execution, attempt: number) {
+    this.#execution = execution;
+    this.attempt = attempt;
+  }
+
+  get signal(): AbortSignal {
+    return this.#execution.signal;
+  }
+
+  get(key: unknown): Promise<never> {
+    return this.#call('get', key);
+  }
+
+  range(options?: RangeOptions): Promise<never> {
+    return this.#call('range', options);
+  }
+
+  put(key: unknown, value: unknown): Promise<void> {
+    return this.#call('put', key, value);
+  }
+
+  delete(key: unknown): Promise<void> {
+    return this.#call('delete', key);
+  }
+
+  #call(method: Method, first: unknown, second?: unknown): Promise<never> {
+    try {
+      const result = call(this.#execution, method, first, second);
+      return (result === undefined ? RESOLVED : Promise.resolve(result)) as Promise<never>;
+    } catch (error) {
+      // `run` reports the failure, so the function need not await the call.
+      const rejected = Promise.reject(error);
+      rejected.catch(ignore);
+      return rejected;
+    }
+  }
+}
+
+/** Its attempt never waits. */
+export class SerialTx implements SerialTransaction<Encoding> {
+  readonly #execution: Execution;
+
+  constructor(execution: Execution) {
+    this.#execution = execution;
+  }
+
+  get(key: unknown): never {
+    return call(this.#execution, 'get', key) as never;
+  }
+
+  range(options?: RangeOptions): never {
+    return call(this.#execution, 'range', options) as never;
+  }
+
+  put(key: unknown, value: unknown): void {
+    call(this.#execution, 'put', key, value);
+  }
+
+  delete(key: unknown): void {
+    call(this.#execution, 'delete', key);
+  }
+}

@@ -1,0 +1,150 @@
+/**
+ * Multi-version reads over a store that holds one version.
+ *
+ * A commit adds versions in memory. They stay until they are durable and every open snapshot sees
+ * them. Before the store overwrites a value that a snapshot still sees, that value is saved as the
+ * key's oldest version. So a read that finds no version can use the store, and its result is
+ * durable. A snapshot is only a sequence number and costs the engine nothing.
+ */
+import { type Reader, WriteSet } from '@ds/storage';
+import type { Row, Scan, Value } from '../attempt.ts';
+import { boundsOf, bytesOfKey, inSpan, type Key, keyOfBytes } from '../keys.ts';
+
+export interface Version {
+  /** The commit that wrote it; 0 for a value saved from the store. */
+  sequence: number;
+  value: Value;
+  older: Version | undefined;
+}
+
+/** The keys of the commits up to `sequence` that were synced together. */
+interface Synced {
+  readonly sequence: number;
+  readonly keys: readonly Key[];
+  next?: Synced;
+}
+
+export class Versions {
+  /** The latest commit. */
+  sequence = 0;
+  readonly #store: Reader;
+  readonly #latest = new Map<Key, Version>();
+  /** The number of open snapshots of each sequence number, oldest first. */
+  readonly #snapshots = new Map<number, number>();
+  /** No open snapshot is newer. */
+  #newestSnapshot = -1;
+  #firstSynced: Synced | undefined;
+  #lastSynced: Synced | undefined;
+
+  constructor(store: Reader) {
+    this.#store = store;
+  }
+
+  get size(): number {
+    return this.#latest.size;
+  }
+
+  openSnapshot(): number {
+    const { sequence } = this;
+    this.#snapshots.set(sequence, (this.#snapshots.get(sequence) ?? 0) + 1);
+    this.#newestSnapshot = sequence;
+    return sequence;
+  }
+
+  closeSnapshot(snapshot: number): void {
+    const count = this.#snapshots.get(snapshot)!;
+    if (count > 1) this.#snapshots.set(snapshot, count - 1);
+    else this.#snapshots.delete(snapshot);
+    if (this.#snapshots.size === 0) this.#newestSnapshot = -1;
+    if (count === 1) this.#prune();
+  }
+
+  /** The version that `snapshot` sees, or `undefined` if that is the store's. */
+  find(key: Key, snapshot: number): Version | undefined {
+    return versionAt(this.#latest.get(key), snapshot);
+  }
+
+  /** The latest commit that wrote `key`, if its version is still in memory. */
+  lastWrite(key: Key): number | undefined {
+    return this.#latest.get(key)?.sequence;
+  }
+
+  /** Cost: that of the store's range, plus one comparison per key in memory. */
+  range(scan: Scan, snapshot: number, ownWrites: ReadonlyMap<Key, Value>): Row[] {
+    const { span, limit, reverse } = scan;
+    const view = new WriteSet(this.#store, (bytes) => bytes);
+    for (const [key, latest] of this.#latest) {
+      const version = inSpan(key, span) ? versionAt(latest, snapshot) : undefined;
+      if (version) view.set(bytesOfKey(key), version.value);
+    }
+    for (const [key, value] of ownWrites) if (inSpan(key, span)) view.set(bytesOfKey(key), value);
+    const rows: Row[] = [];
+    for (const { key, value } of view.range({ ...boundsOf(span), reverse })) {
+      if (rows.push([keyOfBytes(key), value]) >= limit) break;
+    }
+    return rows;
+  }
+
+  /** Adds a version to the commit `sequence`. */
+  add(key: Key, value: Value): void {
+    const { sequence } = this;
+    const older = this.#latest.get(key);
+    if (older === undefined || older.sequence <= this.#newestSnapshot) {
+      this.#latest.set(key, { sequence, value, older });
+    } else {
+      // No snapshot sees the previous version.
+      older.sequence = sequence;
+      older.value = value;
+    }
+  }
+
+  /** Must be called before the store receives a write of these keys. */
+  preserve(keys: readonly Key[]): void {
+    if (this.#snapshots.size === 0) return;
+    const horizon = this.#horizon();
+    for (const key of keys) {
+      let version = this.#latest.get(key)!;
+      while (version.sequence > horizon) {
+        version.older ??= { sequence: 0, value: this.#store.get(bytesOfKey(key)), older: undefined };
+        version = version.older;
+      }
+    }
+  }
+
+  /** The store has synced the commits up to `sequence`, which wrote `keys`. */
+  synced(sequence: number, keys: readonly Key[]): void {
+    const synced: Synced = { sequence, keys };
+    if (this.#lastSynced) this.#lastSynced.next = synced;
+    else this.#firstSynced = synced;
+    this.#lastSynced = synced;
+    this.#prune();
+  }
+
+  #horizon(): number {
+    return this.#snapshots.keys().next().value ?? this.sequence;
+  }
+
+  #prune(): void {
+    if (this.#firstSynced === undefined) return;
+    const horizon = this.#horizon();
+    for (; this.#firstSynced; this.#firstSynced = this.#firstSynced.next) {
+      const { sequence, keys } = this.#firstSynced;
+      if (sequence > horizon) return;
+      for (const key of keys) {
+        const latest = this.#latest.get(key)!;
+        if (latest.sequence <= sequence) this.#latest.delete(key);
+        else {
+          const oldest = versionAt(latest, horizon);
+          if (oldest) oldest.older = undefined;
+        }
+      }
+    }
+    this.#lastSynced = undefined;
+  }
+}
+
+function versionAt(latest: Version | undefined, snapshot: number): Version | undefined {
+  let version = latest;
+  while (version !== undefined && version.sequence > snapshot) version = version.older;
+  return version;
+}
