@@ -1,4 +1,5 @@
 export { TxnError, type TxnErrorCode, type TxnErrorOptions } from './errors.ts';
+export { openTransactions } from './open.ts';
 export type {
   CommonOptions,
   DistributedOptions,

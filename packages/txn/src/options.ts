@@ -1,6 +1,15 @@
 /** Validation and defaults of the options that both kinds of transactions take. */
 import { type Clock, systemClock } from '@ds/clock';
-import { callable, type Fields, flag, integer, object, oneOf, positive, signal } from '@ds/internal';
+import {
+  callable,
+  type Fields,
+  flag,
+  integer,
+  object,
+  oneOf,
+  positive,
+  signal,
+} from '@ds/internal';
 import type {
   CommonOptions,
   Encoding,

@@ -143,8 +143,8 @@ export class Runner {
     if (signal?.aborted) throw signal.reason;
     const deadlineMs = this.#settings.clock.monotonic() + timeoutMs;
     const call = new Call(body, isSerial, options, this.#start);
-call.age = ++this.#age;
-call.deadlineMs = deadlineMs;
+    call.age = ++this.#age;
+    call.deadlineMs = deadlineMs;
     call.resolve = resolve;
     call.reject = reject;
     this.#calls.add(call);

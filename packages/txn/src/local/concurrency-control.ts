@@ -1,38 +1,5 @@
-/** What the commit path needs from the conflict graph and from the lock table. */
+/** What the commit path needs from the lock table. */
 import type { Key, Span } from '../keys.ts';
-
-/** What a transaction read and wrote. Not modified after the commit, so it may be retained. */
-export interface Footprint {
-  /** Its reads saw exactly the commits with a sequence number up to this one. */
-  readonly snapshot: number;
-  /** Keys read from the snapshot, present or absent. Reads of its own writes are not listed. */
-  readonly reads: ReadonlyMap<Key, unknown>;
-  readonly spans: readonly Span[];
-  /** Keys put or deleted. */
-  readonly writes: ReadonlyMap<Key, unknown>;
-}
-
-/**
- * The dependencies between committed transactions.
- *
- * First committer wins is checked before `admit`. Serial and locking transactions arrive with
- * `snapshot = sequence - 1`, and so do weaker levels, with no reads; neither can close a cycle. A
- * commit that overlaps no other transaction is not passed to the graph.
- */
-export interface Certifier {
-  readonly size: number;
-  /**
-   * Adds a transaction, possibly read-only, unless it would close a cycle.
-   * @param sequence its commit number: increasing, with gaps
-   * @returns the keys on the cycle, in which case nothing was added
-   */
-  admit(footprint: Footprint, sequence: number): Key[] | undefined;
-  /**
-   * Drops the transactions that can join no cycle. Called whenever a transaction ends.
-   * @param horizon no later footprint has a lower `snapshot`
-   */
-  prune(horizon: number): void;
-}
 
 export type LockMode = 'shared' | 'exclusive';
 

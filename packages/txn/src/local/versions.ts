@@ -105,7 +105,11 @@ export class Versions {
     for (const key of keys) {
       let version = this.#latest.get(key)!;
       while (version.sequence > horizon) {
-        version.older ??= { sequence: 0, value: this.#store.get(bytesOfKey(key)), older: undefined };
+        version.older ??= {
+          sequence: 0,
+          value: this.#store.get(bytesOfKey(key)),
+          older: undefined,
+        };
         version = version.older;
       }
     }
