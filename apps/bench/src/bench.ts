@@ -43,6 +43,8 @@ export interface Bench {
   readonly measures: readonly Measure[];
   /** Command-line options and their defaults, passed to the programs as `--name=value`. */
   readonly settings?: Readonly<Record<string, string>>;
+  /** Whether the programs get `--folder`, a temporary folder that lasts for all rounds. */
+  readonly keepsData?: boolean;
   /** The part that `--syncs` counts. @default the entire program, without a row */
   readonly syncs?: SyncedPart;
   /** @default 5 */

@@ -1,5 +1,7 @@
 /** `node dist/main.js PACKAGE [--rounds N] [--syncs] [--json]`, called by `npm run bench`. */
-import { availableParallelism, cpus } from 'node:os';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { availableParallelism, cpus, tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import type { Bench, Result, RoundReport, SyncCounts } from './bench.ts';
@@ -92,6 +94,7 @@ function usage(problem?: string): never {
 
 async function measure(): Promise<Result> {
   const given = Object.entries(settings).map(([key, value]) => `--${key}=${value}`);
+  if (bench.keepsData) given.push(`--folder=${temporaryFolder()}`);
   const reports = await runRounds({
     bench: { ...bench, peers },
     rounds,
@@ -118,6 +121,14 @@ async function measure(): Promise<Result> {
     rows: counts ? [...rows, ...syncRows(reports, counts)] : rows,
     ...(counts && { syncs: counts }),
   };
+}
+
+/** A folder that is removed when this process ends, also by Ctrl-C. */
+function temporaryFolder(): string {
+  const path = mkdtempSync(join(process.env.BENCH_TMP ?? tmpdir(), `${name}-bench-`));
+  process.once('exit', () => rmSync(path, { recursive: true, force: true, maxRetries: 5 }));
+  process.once('SIGINT', () => process.exit(130));
+  return path;
 }
 
 async function syncsOf(given: readonly string[]): Promise<SyncCounts> {

@@ -15,12 +15,16 @@ interface User {
   readonly gid?: number;
 }
 
-/** @param primary the folder of a running server, of which this one becomes a standby */
+/**
+ * Starts a server, with the data of an earlier one if the folder has any.
+ * @param primary the folder of a running server, of which this one becomes a standby
+ */
 export async function startPostgres(folder: string, primary?: string): Promise<Postgres> {
   const programs = findPrograms();
   if (programs === undefined) throw new Error('no PostgreSQL here: install one, with its initdb');
   const data = join(folder, 'data');
-  mkdirSync(data, { mode: 0o700 });
+  const isNew = !existsSync(data);
+  if (isNew) mkdirSync(data, { mode: 0o700 });
   // It refuses to run as root.
   const user: User = process.getuid?.() === 0 ? userNamed('postgres') : {};
   if (user.uid !== undefined && user.gid !== undefined) {
@@ -30,10 +34,12 @@ export async function startPostgres(folder: string, primary?: string): Promise<P
     primary === undefined
       ? (['initdb', '--auth=trust'] as const)
       : (['pg_basebackup', '-h', primary, '--write-recovery-conf', '--checkpoint=fast'] as const);
-  execFileSync(join(programs, create), ['-D', data, '-U', 'postgres', ...how], {
-    ...user,
-    stdio: 'ignore',
-  });
+  if (isNew) {
+    execFileSync(join(programs, create), ['-D', data, '-U', 'postgres', ...how], {
+      ...user,
+      stdio: 'ignore',
+    });
+  }
   const options = ['-D', data, '-k', folder, '-c', 'listen_addresses='];
   const server = spawn(join(programs, 'postgres'), options, { ...user, stdio: 'ignore' });
   const ended = new Promise<void>((resolve) => server.on('exit', () => resolve()));

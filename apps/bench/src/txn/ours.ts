@@ -1,0 +1,55 @@
+/** `@ds/txn` on the LSM engine, at every level. */
+import { openTransactions, type Transaction } from '@ds/txn';
+import type { RoundReport } from '../bench.ts';
+import { ownVersion } from '../contender.ts';
+import { openEngine } from './engine.ts';
+import { AGAINST_LMDB, AGAINST_POSTGRES, abortsOf, LEVELS, type Level } from './names.ts';
+import { add, Clients, SCALE, type Scan, sumsOf, type Transfer, transferSync } from './workload.ts';
+
+const prefixes = (process.env.DS_BENCH_ROWS ?? '').split(',');
+const levels = LEVELS.filter((level) =>
+  prefixes.some((prefix) => level.startsWith(prefix) || prefix.split(/[,:]/)[0] === level),
+);
+const figures: Record<string, number> = {};
+const store = await openEngine();
+const scan: Scan = (gte, lt) => store.range({ gte, lt, views: true });
+
+const before = sumsOf(scan);
+const clients = new Clients();
+for (const level of levels) if (level !== 'read-committed') await measure(level, clients);
+clients.verify(scan, before);
+// Read committed allows lost updates, so its balances need not add up.
+if (levels.includes('read-committed')) await measure('read-committed', new Clients());
+await store.close();
+
+if (figures.serializable !== undefined) {
+  figures[AGAINST_LMDB] = figures[AGAINST_POSTGRES] = figures.serializable;
+}
+const report: RoundReport = {
+  name: '@ds/txn',
+  version: ownVersion('@ds/txn'),
+  configuration: `defaults, on @ds/storage-lsm, scale ${SCALE}`,
+  figures,
+};
+console.log(JSON.stringify(report));
+
+async function measure(level: Level, clients: Clients): Promise<void> {
+  const db = await openTransactions({ store, ...(level !== 'serial' && { isolation: level }) });
+  figures[level] = await clients.measure((transfer) =>
+    level === 'serial'
+      ? db.serial((tx) => transferSync(tx, transfer))
+      : db.run((tx) => transferAsync(tx, transfer)),
+  );
+  const { committed, retries } = db.status();
+  figures[abortsOf(level)] = (100 * retries) / (committed + retries);
+  await db.close();
+}
+
+async function transferAsync(tx: Transaction, transfer: Transfer): Promise<void> {
+  const { account, teller, branch, delta, history } = transfer;
+  await tx.put(account, add(await tx.get(account), delta));
+  await tx.get(account);
+  await tx.put(teller, add(await tx.get(teller), delta));
+  await tx.put(branch, add(await tx.get(branch), delta));
+  await tx.put(history.key, history.value);
+}
