@@ -12,6 +12,7 @@ export type {
   LocalStatus,
   LocalTransactions,
   RangeOptions,
+  RecoverOptions,
   RunOptions,
   SerialOptions,
   SerialTransaction,

@@ -1,3 +1,4 @@
+import { openDistributed } from './distributed/open.ts';
 import { openLocal } from './local/open.ts';
 import type {
   DistributedOptions,
@@ -27,5 +28,5 @@ export async function openTransactions<E extends Encoding>(
   const { store, kv } = (options ?? {}) as Partial<LocalOptions<E> & DistributedOptions<E>>;
   if (kv === undefined) return openLocal(options as LocalOptions<E>);
   if (store !== undefined) throw new TypeError('openTransactions takes store or kv, got both');
-  throw new TypeError('openTransactions needs a store');
+  return openDistributed(options as DistributedOptions<E>);
 }

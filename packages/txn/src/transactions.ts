@@ -98,6 +98,17 @@ export interface LocalOptions<E extends Encoding = 'bytes'> extends CommonOption
 export interface DistributedOptions<E extends Encoding = 'bytes'> extends CommonOptions<E> {
   /** `close` leaves it open. */
   readonly kv: Kv;
+  /**
+   * How long to wait for another process's undecided transaction before aborting it. Should exceed
+   * the duration of a commit.
+   * @default 2000
+   */
+  readonly recoveryMs?: number | undefined;
+}
+
+export interface RecoverOptions extends SerialOptions {
+  /** Keeps the commit records of younger transactions, for `resolve`. @default 7 days */
+  readonly retentionMs?: number | undefined;
 }
 
 export interface TransactionsStatus {
@@ -152,4 +163,9 @@ export interface LocalTransactions<E extends Encoding = 'bytes'> extends Transac
 export interface DistributedTransactions<E extends Encoding = 'bytes'> extends Transactions<E> {
   /** The outcome of the transaction that failed with `TXN_UNCERTAIN` and this `id`. */
   resolve(id: string, options?: SerialOptions): Promise<'committed' | 'aborted'>;
+  /**
+   * Removes what dead coordinators left behind, and counts the intents that it met and the commit
+   * records that it deleted. Cost: a scan of the whole store.
+   */
+  recover(options?: RecoverOptions): Promise<{ intents: number; records: number }>;
 }

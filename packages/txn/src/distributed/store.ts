@@ -1,0 +1,133 @@
+/** The `Kv` as the protocol uses it: linearizable reads, durable conditional writes, batch limits. */
+import { orAborted } from '@ds/internal';
+import {
+  type Ack,
+  type Condition,
+  type Entry,
+  type Kv,
+  KvError,
+  type KvErrorCode,
+  type Version,
+} from '@ds/kv';
+import type { Value } from '../attempt.ts';
+import { TxnError } from '../errors.ts';
+import { boundsOf, keyOfBytes, type Span } from '../keys.ts';
+import { encode } from './format.ts';
+
+export type Step =
+  | { type: 'put'; key: Uint8Array; value: Uint8Array; if: Condition }
+  | { type: 'delete' | 'check'; key: Uint8Array; if: Condition };
+
+const MAX_PARALLEL_CALLS = 32;
+const PAGE_ENTRIES: number = 1000;
+
+export const at = (version: Version | undefined): Condition =>
+  version === undefined ? 'absent' : { version };
+export const hasCode = (error: unknown, ...codes: KvErrorCode[]): error is KvError =>
+  error instanceof KvError && codes.includes(error.code);
+
+/** The step that replaces `version` of a key with a committed value. */
+export function plainStep(key: Uint8Array, value: Value, version: Version | undefined): Step {
+  if (value === undefined) return { type: 'delete', key, if: at(version) };
+  return { type: 'put', key, value: encode({ type: 'value', value }), if: at(version) };
+}
+
+/** Converts the error of a call that cannot have committed a transaction. */
+export function translate(error: unknown): unknown {
+  if (!(error instanceof KvError)) return error;
+  const codes = {
+    KV_TOO_LARGE: 'TXN_TOO_LARGE',
+    KV_CORRUPT: 'TXN_CORRUPT',
+    KV_UNSUPPORTED: 'TXN_UNSUPPORTED',
+    KV_INVALID_VALUE: 'TXN_INVALID_VALUE',
+    KV_UNCERTAIN: 'TXN_UNAVAILABLE',
+    KV_UNAVAILABLE: 'TXN_UNAVAILABLE',
+  } as const;
+  const code = codes[error.code as keyof typeof codes] ?? 'TXN_FAILED';
+  return new TxnError(code, `a call to the store failed: ${error.message}`, { cause: error });
+}
+
+/** Runs a bounded number of calls concurrently. A failure is thrown once none is running. */
+export async function inParallel<T>(
+  items: readonly T[],
+  call: (item: T) => Promise<unknown>,
+): Promise<void> {
+  const errors: unknown[] = [];
+  let next = 0;
+  const work = async (): Promise<void> => {
+    while (next < items.length && errors.length === 0) {
+      await call(items[next++]!).catch((error) => errors.push(error));
+    }
+  };
+  await Promise.all(Array.from({ length: Math.min(items.length, MAX_PARALLEL_CALLS) }, work));
+  if (errors.length > 0) throw errors[0];
+}
+
+export class Store {
+  readonly kv: Kv & { shardOf?(key: Uint8Array): string };
+  readonly #ack: Ack;
+
+  constructor(kv: Kv) {
+    this.kv = kv;
+    // 'one' is all that a store without replicas offers.
+    this.#ack =
+      (['quorum', 'all'] as const).find((ack) => kv.guarantees.acks.includes(ack)) ?? 'one';
+  }
+
+  get(key: Uint8Array, signal: AbortSignal): Promise<Entry | undefined> {
+    return orAborted(this.kv.get(key, { consistency: 'linearizable', signal }), signal);
+  }
+
+  /** Yields a span page by page. `wanted` sets the size of the next page. */
+  async *pages(
+    span: Span,
+    signal: AbortSignal,
+    reverse = false,
+    wanted = () => PAGE_ENTRIES,
+  ): AsyncGenerator<Entry[]> {
+    for (let rest = span; ; ) {
+      const bounds = { ...boundsOf(rest), reverse, limit: Math.min(wanted(), PAGE_ENTRIES) };
+      const page = this.kv.range(bounds, { consistency: 'linearizable', signal });
+      const { entries, more } = await orAborted(page, signal);
+      yield entries;
+      if (!more) return;
+      const last = keyOfBytes(entries.at(-1)!.key);
+      rest = reverse ? { ...rest, upper: last } : { ...rest, lower: `${last}\0` };
+    }
+  }
+
+  async write(steps: readonly Step[], signal: AbortSignal): Promise<Version> {
+    signal.throwIfAborted();
+    return orAborted(this.kv.batch(steps, { ack: this.#ack, signal }), signal);
+  }
+
+  /** Returns undefined if the condition failed. */
+  async swap(step: Step, signal: AbortSignal): Promise<Version | undefined> {
+    try {
+      return await this.write([step], signal);
+    } catch (error) {
+      if (hasCode(error, 'KV_CONFLICT')) return undefined;
+      throw error;
+    }
+  }
+
+  /** Splits steps into batches within the store's limits and, as far as is known, one shard. */
+  group(steps: readonly Step[]): Step[][] {
+    const { atomic, maxBatchBytes, maxBatchWrites } = this.kv.guarantees;
+    const batches: Step[][] = [];
+    const open = new Map<string | undefined, { steps: Step[]; bytes: number }>();
+    for (const step of steps) {
+      const shard = atomic === 'shard' ? this.kv.shardOf?.(step.key) : undefined;
+      const bytes = step.key.length + (step.type === 'put' ? step.value.length : 0);
+      let batch = atomic === 'key' ? undefined : open.get(shard);
+      if (!batch || batch.steps.length === maxBatchWrites || batch.bytes + bytes > maxBatchBytes) {
+        batch = { steps: [], bytes: 0 };
+        open.set(shard, batch);
+        batches.push(batch.steps);
+      }
+      batch.steps.push(step);
+      batch.bytes += bytes;
+    }
+    return batches;
+  }
+}
