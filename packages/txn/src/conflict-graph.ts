@@ -11,9 +11,13 @@
  * snapshot is older than the node's writes. It is pruned when no such snapshot is open and it has no
  * incoming edge, because no cycle can pass through it any more.
  *
- * Cost of a commit: O(keys read and written), plus a search if one of its reads is stale, plus one
- * pass over the retained range reads. Keys are strings with one character per byte.
+ * Cost of a commit: O(keys read and written + edges), plus a search if one of its reads is stale.
+ * Range reads add a logarithmic factor. Keys are strings with one character per byte.
  */
+import { type Interval, IntervalTree } from './locks/interval-tree.ts';
+
+/** Sorts after every key. */
+const OPEN_END = '\uffff';
 
 /** The keys from `from` up to, but excluding, `to`. Without `to` the range has no upper bound. */
 export interface ReadRange {
@@ -38,9 +42,8 @@ export class ReadSet {
   }
 }
 
-/** The retained accesses to one key. */
-interface KeyHistory {
-  readonly key: string;
+/** The retained accesses to one key, which is the interval's start. */
+interface KeyHistory extends Interval {
   latest: Write | undefined;
   /** The transactions that read the key since its latest write. */
   readers: Set<Node> | undefined;
@@ -53,10 +56,16 @@ interface Write {
   newer: Write | undefined;
 }
 
+interface RangeRead extends Interval {
+  readonly node: Node;
+  readonly snapshot: number;
+}
+
 class Node {
   successors: Node[] = [];
   readonly writes: Write[] = [];
   readonly reads: KeyHistory[] = [];
+  readonly ranges: RangeRead[] = [];
   /** Incoming edges, plus one while an open snapshot is older than the writes. 0: pruned. */
   references = 0;
   /** Whether it had an edge to a node that was dropped to bound memory. */
@@ -80,14 +89,13 @@ export class ConflictGraph {
   #version = 0;
   #searches = 0;
   #size = 0;
-  /** The keys dropped since the last range read. */
-  #dropped = 0;
+  #intervals = 0;
   /** The number of open snapshots of each version, oldest first. */
   readonly #snapshots = new Map<number, number>();
   readonly #histories = new Map<string, KeyHistory>();
-  /** The keys of `#histories` in order; built on demand for range reads. */
-  #sorted: string[] | undefined;
-  readonly #scans = new Map<Node, { ranges: readonly ReadRange[]; snapshot: number }>();
+  /** `#histories` in key order, maintained from the first range read until it is empty. */
+  #ordered: IntervalTree<KeyHistory> | undefined;
+  readonly #ranges = new IntervalTree<RangeRead>();
   /** The list of recent commits: those after the oldest open snapshot. */
   #first: Node | undefined;
   #last: Node | undefined;
@@ -160,7 +168,8 @@ export class ConflictGraph {
       if (this.#readEdges(key, snapshot, before, after)) current.push(key);
     }
     for (const range of reads?.ranges ?? []) {
-      for (const key of this.#keysIn(range)) this.#readEdges(key, snapshot, before, after);
+      for (const { start } of this.#historiesIn(range))
+        this.#readEdges(start, snapshot, before, after);
     }
     for (const key of written) this.#writeEdges(key, before);
     const cycle = after.size > 0 ? this.#findCycle(before, after) : undefined;
@@ -190,7 +199,11 @@ export class ConflictGraph {
       history.readers.add(node);
       node.reads.push(history);
     }
-    if (reads?.ranges.length) this.#scans.set(node, { ranges: reads.ranges, snapshot });
+    for (const { from, to = OPEN_END } of reads?.ranges ?? []) {
+      const range = { id: ++this.#intervals, start: from, end: to, node, snapshot };
+      this.#ranges.add(range);
+      node.ranges.push(range);
+    }
     if (this.#last) this.#last.next = node;
     else this.#first = node;
     this.#last = node;
@@ -214,12 +227,9 @@ export class ConflictGraph {
     const latest = history?.latest?.node;
     if (latest) before.set(latest, key);
     if (history?.readers) for (const reader of history.readers) before.set(reader, key);
-    if (this.#scans.size === 0) return;
-    for (const [reader, { ranges, snapshot }] of this.#scans) {
-      if (latest && latest.version > snapshot) continue;
-      for (const { from, to } of ranges) {
-        if (from <= key && (to === undefined || key < to)) before.set(reader, key);
-      }
+    if (this.#ranges.isEmpty) return;
+    for (const { node, snapshot } of this.#ranges.overlapping(key, `${key}\0`)) {
+      if (!latest || latest.version <= snapshot) before.set(node, key);
     }
   }
 
@@ -246,19 +256,21 @@ export class ConflictGraph {
   #history(key: string): KeyHistory {
     let history = this.#histories.get(key);
     if (!history) {
-      history = { key, latest: undefined, readers: undefined };
+      const id = ++this.#intervals;
+      history = { id, start: key, end: `${key}\0`, latest: undefined, readers: undefined };
       this.#histories.set(key, history);
-      this.#sorted?.splice(lowerBound(this.#sorted, key), 0, key);
+      this.#ordered?.add(history);
     }
     return history;
   }
 
-  #keysIn({ from, to }: ReadRange): string[] {
+  #historiesIn({ from, to = OPEN_END }: ReadRange): KeyHistory[] {
     if (this.#histories.size === 0) return [];
-    this.#dropped = 0;
-    this.#sorted ??= [...this.#histories.keys()].sort();
-    const end = to === undefined ? undefined : lowerBound(this.#sorted, to);
-    return this.#sorted.slice(lowerBound(this.#sorted, from), end);
+    if (!this.#ordered) {
+      this.#ordered = new IntervalTree();
+      for (const history of this.#histories.values()) this.#ordered.add(history);
+    }
+    return this.#ordered.overlapping(from, to);
   }
 
   /** Drops one reference to a node, and prunes all nodes that this leaves without any. */
@@ -275,7 +287,7 @@ export class ConflictGraph {
   #remove(node: Node): void {
     this.#size--;
     this.#old.delete(node);
-    this.#scans.delete(node);
+    for (const range of node.ranges) this.#ranges.delete(range);
     for (const { history, newer } of node.writes) {
       if (newer) newer.older = undefined;
       else history.latest = undefined;
@@ -286,12 +298,11 @@ export class ConflictGraph {
     }
   }
 
-  #dropIfUnused({ key, latest, readers }: KeyHistory): void {
-    if (latest || readers?.size) return;
-    this.#histories.delete(key);
-    // When many keys are pruned together, rebuilding the index is cheaper than shrinking it.
-    if (this.#histories.size === 0 || ++this.#dropped > 1024) this.#sorted = undefined;
-    this.#sorted?.splice(lowerBound(this.#sorted, key), 1);
+  #dropIfUnused(history: KeyHistory): void {
+    if (history.latest || history.readers?.size) return;
+    this.#histories.delete(history.start);
+    if (this.#histories.size === 0) this.#ordered = undefined;
+    this.#ordered?.delete(history);
   }
 
   /** Drops all old nodes. Any cycle through them must pass a node that is marked here. */
@@ -307,15 +318,4 @@ export class ConflictGraph {
       for (const successor of node.successors) if (!old.has(successor)) this.#release(successor);
     }
   }
-}
-
-/** The index of the first key that is not less than `key`. */
-function lowerBound(keys: readonly string[], key: string): number {
-  let low = 0;
-  for (let high = keys.length; low < high; ) {
-    const middle = (low + high) >>> 1;
-    if ((keys[middle] as string) < key) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }
