@@ -35,10 +35,9 @@ export class ReadSet {
     this.keys.add(key);
   }
 
-  /** Records a scan. One that `limit` cut short does not depend on the keys beyond its last. */
-  addRange(from: string, to: string | undefined, cut?: { last: string; reverse: boolean }): void {
-    if (cut) this.ranges.push(cut.reverse ? { from: cut.last, to } : { from, to: `${cut.last}\0` });
-    else if (to === undefined || from < to) this.ranges.push({ from, to });
+  /** Records a scan. For one that `limit` cut short, pass only the part that it covered. */
+  addRange(from: string, to: string | undefined): void {
+    if (to === undefined || from < to) this.ranges.push({ from, to });
   }
 }
 
