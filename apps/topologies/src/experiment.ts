@@ -1,6 +1,8 @@
 /** One run of one topology: the cluster, its workload, the faults so far, and the final reads. */
 import { isDeepStrictEqual } from 'node:util';
 import { DemoError } from '@ds/demo';
+import { Bank } from './bank/bank.ts';
+import { findBankViolations, TOTAL } from './bank/ledger.ts';
 import type { FaultPeriod, History } from './history.ts';
 import { measure } from './measurement.ts';
 import { SLOW_DELAY_MS } from './node/faulty-transport.ts';
@@ -18,9 +20,11 @@ export class Experiment {
   readonly workload: Workload;
   readonly faults: FaultPeriod[] = [];
   isResharding = false;
+  bank: Bank | undefined;
   readonly #narrate: (line: string) => void;
   #declared: Declared | undefined;
   #startMs = 0;
+  #rate = 0;
 
   constructor(topology: Topology, narrate: (line: string) => void) {
     this.supervisor = new Supervisor(topology);
@@ -34,8 +38,22 @@ export class Experiment {
     this.#declared = await this.supervisor.open(rate);
     this.supervisor.signal.throwIfAborted();
     this.#startMs = performance.now();
+    this.#rate = rate;
     this.workload.start(rate);
     this.#narrate('Shoppers edit shared carts through every node');
+  }
+
+  async openBank(): Promise<void> {
+    this.#narrate(`The bank opens with a total of ${TOTAL}: every node transfers and audits`);
+    this.bank = new Bank(this.supervisor, this.#rate);
+    await this.bank.open();
+  }
+
+  /** Kills `node` between the two phases of a transfer's commit. */
+  async killDuringCommit(node: string): Promise<void> {
+    this.#narrate(`${node} prepares a transfer, and will die before it decides`);
+    await this.bank!.stallTransfer(node);
+    await this.kill(node);
   }
 
   async kill(node: string): Promise<void> {
@@ -72,6 +90,7 @@ export class Experiment {
     this.#begin('add', ADDED_NODE);
     try {
       await this.supervisor.addNode();
+      this.bank?.startTellers();
     } finally {
       this.#end('add', ADDED_NODE);
     }
@@ -113,12 +132,13 @@ export class Experiment {
     const { supervisor, workload, faults } = this;
     const endMs = performance.now();
     this.#narrate('Waiting for the replicas to converge, then checking every cart');
-    await workload.stop();
+    await Promise.all([workload.stop(), this.bank?.stop()]);
     for (const fault of faults) fault.endMs = Math.min(fault.endMs, performance.now());
     await supervisor.setFaults({ isolated: undefined, slow: undefined });
     await Promise.all([...supervisor.nodes.keys()].map((node) => supervisor.start(node)));
     const { operations } = workload;
     const final = await this.#readFinalCarts();
+    const bank = await this.bank?.finish();
     const lists = [...supervisor.nodes.values()].map((node) => node.call('listedItems'));
     const listedItems = (await Promise.all(lists)).flat();
     const startMs = this.#startMs;
@@ -126,11 +146,12 @@ export class Experiment {
     const { name: topology, title } = supervisor.topology;
     const declared = this.#declared!;
     const violations = findViolations(measured, declared);
-    return { topology, title, declared, ...measured, violations };
+    if (bank) violations.push(...findBankViolations(bank));
+    return { topology, title, declared, ...measured, bank, violations };
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.workload.stop(), this.supervisor.close()]);
+    await Promise.all([this.workload.stop(), this.bank?.stop(), this.supervisor.close()]);
   }
 
   /** Reads until the strongest read agrees with the weakest read of every node. */

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { DemoError, PageServer, type Send } from '@ds/demo';
+import type { AnomalyResult } from './bank/anomalies.ts';
 import type { Comparison } from './comparison.ts';
 import type { Experiment } from './experiment.ts';
 import { Sampler } from './sampler.ts';
@@ -24,6 +25,7 @@ export interface InteractiveOptions {
 
 export class InteractiveDemo {
   readonly #comparison: Comparison;
+  readonly #anomalies: readonly AnomalyResult[];
   readonly #viewers = new Set<Send>();
   /** The topology of the next manual run; undefined to run the scripted comparison. */
   #next: Topology | undefined;
@@ -34,7 +36,8 @@ export class InteractiveDemo {
   /** Faults are applied one at a time, so that a restart cannot overtake its kill. */
   #faults: Promise<unknown> = Promise.resolve();
 
-  constructor(comparison: Comparison) {
+  constructor(comparison: Comparison, anomalies: readonly AnomalyResult[]) {
+    this.#anomalies = anomalies;
     this.#comparison = comparison;
   }
 
@@ -77,6 +80,7 @@ export class InteractiveDemo {
     let timer: NodeJS.Timeout | undefined;
     try {
       this.#manualResult = await comparison.run(this.#next, signal, async (experiment) => {
+        if (experiment.supervisor.topology.hasBank) await experiment.openBank();
         await new Promise<void>((finish) => {
           timer = setTimeout(finish, MANUAL_RUN_MS);
           this.#manual = { experiment, finish };
@@ -149,6 +153,8 @@ export class InteractiveDemo {
         topologies,
         current: experiment.supervisor.topology.name,
         mode: this.#manual?.experiment === experiment ? 'manual' : modeWithoutButtons,
+        bank: experiment.bank?.ledger.audits ? experiment.bank.ledger : undefined,
+        anomalies: this.#anomalies,
         narration: comparison.narration,
         results: [...comparison.results.values()],
         manualResult: this.#manualResult,

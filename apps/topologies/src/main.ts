@@ -2,21 +2,24 @@
 /**
  * Entry point of `npm run demo -- topologies`.
  *
- * Exit codes: 0 on success, and 1 if a topology broke a guarantee that it declares. `@ds/demo`
- * defines the others.
+ * Exit codes: 0 on success, and 1 if a topology or an isolation level broke a guarantee that it
+ * declares. `@ds/demo` defines the others.
  */
 import { type DemoOptions, runDemo, type Terminal } from '@ds/demo';
 import colors from 'picocolors';
+import { type AnomalyResult, findAnomalyViolations, runAnomalies } from './bank/anomalies.ts';
+import { describeLedger, totalOf } from './bank/ledger.ts';
 import { Comparison } from './comparison.ts';
 import { InteractiveDemo } from './interactive.ts';
-import { COLUMNS, formatTable } from './table.ts';
+import { COLUMNS, formatAnomalies, formatTable } from './table.ts';
 import { TOPOLOGIES } from './topologies/index.ts';
 import { exitCodeOf, type Result } from './verdict.ts';
 
 const NAMES = TOPOLOGIES.map(({ name }) => name).join(', ');
 const OPTIONS = { topology: 'text', rate: [5, 200] } as const;
 const DEFAULT_RATE = 25;
-const HELP = `Runs the same shopping carts and the same faults on each replication topology.
+const HELP = `Runs the same shopping carts and the same faults on each replication topology,
+and a bank with transactions across the shards of sharded Raft.
 
 Usage: npm run demo -- topologies [options]
 
@@ -39,16 +42,17 @@ async function run(
     return 2;
   }
   const comparison = new Comparison(topologies, options.rate ?? DEFAULT_RATE, say);
+  const anomalies = await runAnomalies();
   const print = (results: readonly Result[]): void => {
-    for (const line of summary(results)) say(line);
-    if (options.json) process.stdout.write(`${JSON.stringify({ results })}\n`);
+    for (const line of summary(results, anomalies)) say(line);
+    if (options.json) process.stdout.write(`${JSON.stringify({ results, anomalies })}\n`);
   };
   if (options.headless) {
     const results = await comparison.measureAll(signal);
     print(results);
-    return exitCodeOf(results);
+    return findAnomalyViolations(anomalies).length > 0 ? 1 : exitCodeOf(results);
   }
-  await new InteractiveDemo(comparison).run({
+  await new InteractiveDemo(comparison, anomalies).run({
     port: options.port,
     signal,
     onListening: (url) => say(`Live view: ${colors.bold(colors.cyan(url))}`),
@@ -60,15 +64,24 @@ async function run(
   return 0;
 }
 
-function summary(results: readonly Result[]): string[] {
+function summary(results: readonly Result[], anomalies: readonly AnomalyResult[]): string[] {
   const broken = results.flatMap(({ topology, violations }) =>
     violations.map((violation) => colors.red(`${topology} broke a guarantee: ${violation}`)),
+  );
+  broken.push(...findAnomalyViolations(anomalies).map((violation) => colors.red(violation)));
+  const banks = results.flatMap(({ topology, bank }) =>
+    bank
+      ? [`Bank on ${topology}: final total ${totalOf(bank.statement)}; ${describeLedger(bank)}`, '']
+      : [],
   );
   return [
     '',
     ...formatTable(results),
     '',
     ...COLUMNS.map(({ heading, meaning }) => colors.dim(`${heading.padEnd(12)} ${meaning}`)),
+    '',
+    ...banks,
+    ...formatAnomalies(anomalies),
     '',
     ...(broken.length > 0 ? broken : [colors.green('Every declared guarantee held.')]),
   ];

@@ -18,6 +18,7 @@ export class NodeProcess {
   #nextCall = 0;
   #stderrTail = '';
   #wasKilled = false;
+  #hasOpened = false;
 
   /** @param onCrash called if the process exits without {@link kill} */
   constructor(id: string, onCrash: (error: DemoError) => void) {
@@ -42,6 +43,11 @@ export class NodeProcess {
     return !this.#wasKilled && this.#child.connected;
   }
 
+  /** Whether it is running and has opened its store. */
+  get isOpen(): boolean {
+    return this.isRunning && this.#hasOpened;
+  }
+
   /** @throws {DemoError} if the call fails or times out, or the process is not running */
   call<Method extends keyof NodeCalls>(
     method: Method,
@@ -52,6 +58,7 @@ export class NodeProcess {
       const settle = ({ result, error }: Omit<Reply, 'id'>): void => {
         clearTimeout(timer);
         this.#pending.delete(id);
+        this.#hasOpened ||= method === 'open' && error === undefined;
         if (error === undefined) resolve(result as Awaited<ReturnType<NodeCalls[Method]>>);
         else reject(this.#failure(`${method} failed: ${error}`));
       };

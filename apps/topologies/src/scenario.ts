@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Experiment } from './experiment.ts';
 import { retry } from './retry.ts';
 import { INITIAL_SHARDS, SPARE_SHARD } from './shards.ts';
+import { ADDED_NODE } from './supervisor.ts';
 
 export async function runScenario(experiment: Experiment): Promise<void> {
   const { supervisor } = experiment;
@@ -36,6 +37,15 @@ export async function runScenario(experiment: Experiment): Promise<void> {
   await wait(200);
   if (!supervisor.topology.isSharded) return;
 
+  // The bank opens only now, so that its load stays out of the latency and availability figures.
+  if (supervisor.topology.hasBank) {
+    await experiment.openBank();
+    await experiment.bank!.untilTransferred();
+    // The other tellers and the following moves meet the abandoned transfer.
+    await experiment.killDuringCommit(ADDED_NODE);
+    await experiment.restart(ADDED_NODE);
+  }
+
   await experiment.reshard({ type: 'add', shard: SPARE_SHARD });
 
   // The drained shard's leader coordinates the drain and dies during it. Another node finishes it.
@@ -48,5 +58,5 @@ export async function runScenario(experiment: Experiment): Promise<void> {
     await experiment.kill(id);
     await experiment.restart(id);
   });
-  await wait(200);
+  await Promise.all([wait(200), experiment.bank?.untilTransferred()]);
 }

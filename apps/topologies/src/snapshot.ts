@@ -1,4 +1,6 @@
 /** The state that the page receives several times per second. */
+import type { AnomalyResult } from './bank/anomalies.ts';
+import type { Ledger } from './bank/ledger.ts';
 import type { FaultPeriod } from './history.ts';
 import type { SlotMap } from './shards.ts';
 import type { Result } from './verdict.ts';
@@ -54,6 +56,9 @@ export interface Snapshot extends ClusterSnapshot {
   readonly current: string;
   /** `manual`: the fault buttons are enabled. `busy`: a manual run is starting or finishing. */
   readonly mode: 'scripted' | 'manual' | 'busy';
+  /** Present while the bank is open. */
+  readonly bank: Ledger | undefined;
+  readonly anomalies: readonly AnomalyResult[];
   readonly narration: string;
   readonly results: readonly Result[];
   /** The latest run with the user's own faults. */

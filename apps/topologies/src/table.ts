@@ -1,4 +1,5 @@
 /** The columns of the comparison, for the terminal and the page. */
+import type { AnomalyResult } from './bank/anomalies.ts';
 import type { Result } from './verdict.ts';
 
 export interface Column {
@@ -79,10 +80,23 @@ export const COLUMNS: readonly Column[] = [
 ];
 
 export function formatTable(results: readonly Result[]): string[] {
-  const rows = [
+  return align([
     ['Topology', ...COLUMNS.map(({ heading }) => heading)],
     ...results.map((result) => [result.topology, ...COLUMNS.map(({ text }) => text(result))]),
-  ];
+  ]);
+}
+
+export function formatAnomalies(anomalies: readonly AnomalyResult[]): string[] {
+  return align([
+    ['On one store', ...anomalies[0]!.runs.map(({ isolation }) => isolation)],
+    ...anomalies.map(({ name, runs }) => [
+      name,
+      ...runs.map(({ occurred }) => (occurred ? 'occurred' : 'prevented')),
+    ]),
+  ]);
+}
+
+function align(rows: readonly (readonly string[])[]): string[] {
   const pad = (cell: string, column: number): string => {
     const width = Math.max(...rows.map((row) => row[column]!.length));
     return column === 0 ? cell.padEnd(width) : cell.padStart(width);

@@ -12,6 +12,8 @@ export interface Topology {
   readonly summary: string;
   /** Whether its members have `sharding`. The scenario then also adds and drains a shard. */
   readonly isSharded?: boolean;
+  /** Whether it also runs the bank workload. Requires `isSharded`. */
+  readonly hasBank?: boolean;
   /** Runs in every node process, also after a restart. */
   open(context: NodeContext): Promise<Member>;
 }
@@ -49,6 +51,7 @@ export interface Member {
 }
 
 export interface Sharding {
+  shardOf(key: string): string;
   map(signal: AbortSignal): Promise<SlotMap>;
   /** Finishes any interrupted plan first. Idempotent. */
   change(change: ShardChange, onProgress: () => void): Promise<void>;

@@ -1,5 +1,6 @@
 /** Compares a measurement with the guarantees that the store itself declares. */
 import type { Ack, Consistency, Guarantees } from '@ds/kv';
+import type { Ledger } from './bank/ledger.ts';
 import type { Measurement } from './measurement.ts';
 
 /** The store's conflict rule, and the levels at which the carts use it. */
@@ -13,6 +14,8 @@ export interface Result extends Measurement {
   readonly topology: string;
   readonly title: string;
   readonly declared: Declared;
+  /** Present if the topology ran the bank. */
+  readonly bank?: Ledger | undefined;
   /** The guarantees that were broken. */
   readonly violations: readonly string[];
 }

@@ -16,9 +16,9 @@ export class Workload {
   readonly operations: Operation[] = [];
   readonly #supervisor: Supervisor;
   readonly #inFlight = new Set<Promise<void>>();
+  readonly #random = parkMiller();
   #timer: NodeJS.Timeout | undefined;
   #requests = 0;
-  #randomState = 1;
 
   constructor(supervisor: Supervisor) {
     this.#supervisor = supervisor;
@@ -67,10 +67,13 @@ export class Workload {
       this.operations.push({ type: 'read', ...finish(items !== undefined), items: items ?? [] });
     }
   }
+}
 
-  /** The Park-Miller generator, so that every topology gets the same sequence of requests. */
-  #random(): number {
-    this.#randomState = (this.#randomState * 48_271) % 2_147_483_647;
-    return this.#randomState / 2_147_483_647;
-  }
+/** The Park-Miller generator, so that every run gets the same sequence of requests. */
+export function parkMiller(): () => number {
+  let state = 1;
+  return () => {
+    state = (state * 48_271) % 2_147_483_647;
+    return state / 2_147_483_647;
+  };
 }

@@ -8,6 +8,7 @@ import { TOPOLOGIES } from '../topologies/index.ts';
 import { Carts, itemsOf } from './carts.ts';
 import { faultyTransport, type LinkFaults } from './faulty-transport.ts';
 import type { Call, NodeCalls, NodeSettings, Reply } from './protocol.ts';
+import { openTeller, type TellerCalls } from './teller.ts';
 
 let opened: ReturnType<NodeCalls['open']> | undefined;
 let faults: LinkFaults = {};
@@ -46,6 +47,7 @@ async function open(settings: NodeSettings): ReturnType<NodeCalls['open']> {
   const levels = { consistency: reads[0]!, ack: acks[0]!, ...member.levels };
   const readLevels = { app: levels.consistency, strongest: reads[0]!, weakest: reads.at(-1)! };
   const carts = new Carts(member.kv, levels);
+  if (topology.hasBank) Object.assign(calls, await openTeller(member.kv, member.sharding!.shardOf));
   Object.assign(calls, {
     add: (cart, item, timeoutMs) => carts.add(cart, item, AbortSignal.timeout(timeoutMs)),
     read: (cart, level, timeoutMs) =>
@@ -73,7 +75,7 @@ async function open(settings: NodeSettings): ReturnType<NodeCalls['open']> {
         .members({ all: true })
         .flatMap(({ id, state }) => (state === 'alive' ? [] : [id])),
     }),
-  } satisfies Omit<NodeCalls, 'open' | 'setFaults'>);
+  } satisfies Omit<NodeCalls, 'open' | 'setFaults' | keyof TellerCalls>);
   return { ...levels, conflicts };
 }
 

@@ -4,6 +4,7 @@ import type { ShardChange, SlotMap } from '../shards.ts';
 import type { MemberStatus, View } from '../topology.ts';
 import type { Declared } from '../verdict.ts';
 import type { LinkFaults } from './faulty-transport.ts';
+import type { TellerCalls } from './teller.ts';
 
 export interface NodeSettings {
   readonly topology: string;
@@ -27,7 +28,8 @@ export interface NodeReport extends MemberStatus {
 /** `app` is the level that the carts use; `weakest` shows the local replica, if there is one. */
 export type ReadLevel = 'app' | 'strongest' | 'weakest';
 
-export interface NodeCalls {
+/** Only the nodes of a topology with a bank answer the teller's calls. */
+export interface NodeCalls extends TellerCalls {
   /** Idempotent. A router opens only when it can reach the shard map. */
   open(settings: NodeSettings): Promise<Declared>;
   /** Resolves with whether the write met a conflict. */

@@ -50,6 +50,7 @@ export async function openRouter(
 
 function shardingOf(kv: ShardedKv, handle: (id: string) => Kv): Sharding {
   return {
+    shardOf: (key) => kv.shardOf(key),
     map: async (signal) => slotMapOf(await kv.map({ signal })),
     async change(change, onProgress) {
       const { shard } = change;

@@ -11,6 +11,7 @@ export const shardedRaft: Topology = {
     'Each shard is a Raft group with its own leader, and every node routes requests. ' +
     'A crash pauses only the shards that the node led. Slots move while they are served.',
   isSharded: true,
+  hasBank: true,
 
   async open(context) {
     const { self, view, transport, disk } = context;

@@ -53,6 +53,11 @@ it.concurrent.for(NAMES)(
         /s4 is being added.*s4 \d.*s1 is being drained.*kill -9.*per shard: s2 \d+, s3/s,
       );
     }
+    if (name === 'sharded-raft') {
+      expect(demo.output).toMatch(/bank opens.*prepares a transfer.*kill -9.*final total 800;/s);
+      expect(results[0]!.bank).toMatchObject({ wrongTotals: [], errors: [] });
+      expect(results[0]!.bank!.unknown).toBeGreaterThan(0);
+    }
     expect(demo.leftovers()).toEqual([]);
   },
 );
@@ -97,6 +102,8 @@ it.skipIf(executablePath === undefined).concurrent(
       expect.poll(() => page.locator(selector).textContent(), WITHIN).toMatch(pattern);
     const appears = (selector: string) => page.locator(selector).first().waitFor();
 
+    await shows('[data-anomaly="Write skew"]', /(✗ A \+ B ends at -100.*){2}(✓.*){2}/);
+
     await press('Leaderless, quorum');
     await appears('[data-topology=leaderless][data-mode=manual]');
     await shows('pre', /openLeaderless\(.*'siblings'/s);
@@ -126,6 +133,7 @@ it.skipIf(executablePath === undefined).concurrent(
     await appears('[data-slot="1"] span[data-owner=s3]');
     await press('Drain s2');
     await shows('[data-shard=s2]', /spare/);
+    await shows('.bank', /total is 800 ✓.*\([1-9]\d* across shards/);
     expect(complaints).toEqual([]);
 
     expect((await fetch(`${url}kill/n9`, { method: 'POST' })).status).toBe(404);

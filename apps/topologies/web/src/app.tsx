@@ -1,4 +1,5 @@
 import type { Snapshot } from '../../src/snapshot.ts';
+import { Anomalies, BankCard } from './bank.tsx';
 import { ClusterPicture } from './cluster-picture.tsx';
 import { type Command, useConnection } from './connection.ts';
 import { ResultsTable } from './results-table.tsx';
@@ -16,7 +17,8 @@ export function App() {
           Shoppers add items to shared carts through three real processes. Each topology then faces
           the same faults: <b>kill -9</b>, a <b>network partition</b>, a <b>slow node</b> and a{' '}
           <b>new node</b>. Faults hit the leader, head or server, if there is one. Sharded
-          topologies also <b>add and drain a shard</b>. Every figure is measured on this machine.
+          topologies also <b>add and drain a shard</b>, and sharded Raft runs a <b>bank</b> whose
+          total must never change. Every figure is measured on this machine.
         </p>
       </header>
       {problem && <p role="alert">{problem}</p>}
@@ -26,7 +28,7 @@ export function App() {
 }
 
 function Demo({ snapshot, command }: { snapshot: Snapshot; command: Command }) {
-  const { topologies, current, mode, narration, nodes, sharding } = snapshot;
+  const { topologies, current, mode, narration, nodes, sharding, bank } = snapshot;
   const topology = topologies.find(({ name }) => name === current)!;
   const isManual = mode === 'manual';
   return (
@@ -78,6 +80,7 @@ function Demo({ snapshot, command }: { snapshot: Snapshot; command: Command }) {
           </small>
         </section>
         <div class="stack">
+          {bank && <BankCard ledger={bank} />}
           {sharding && <ShardMap sharding={sharding} command={isManual ? command : undefined} />}
           <section class="card">
             <h2>How it works</h2>
@@ -86,6 +89,7 @@ function Demo({ snapshot, command }: { snapshot: Snapshot; command: Command }) {
           </section>
         </div>
       </div>
+      <Anomalies anomalies={snapshot.anomalies} />
     </>
   );
 }

@@ -91,7 +91,10 @@ function Figures({ result }: { result: Result }) {
       {violations.length > 0 ? (
         <td class="broken">✗ {violations.join('; ')}</td>
       ) : (
-        <td class="held">✓ {held.join(', ') || 'convergence only'}</td>
+        <td class="held">
+          ✓ {held.join(', ') || 'convergence only'}
+          {result.bank && <small>bank total constant in {result.bank.audits} audits</small>}
+        </td>
       )}
     </>
   );
