@@ -37,7 +37,7 @@ export async function runScenario(experiment: Experiment): Promise<void> {
   await wait(200);
   if (!supervisor.topology.isSharded) return;
 
-  // The bank opens only now, so that its load stays out of the latency and availability figures.
+  // The bank opens only now, so that its load stays out of the latency and partition figures.
   if (supervisor.topology.hasBank) {
     await experiment.openBank();
     await experiment.bank!.untilTransferred();

@@ -112,12 +112,12 @@ async function runSchedule(
   isolation: Isolation,
 ): Promise<AnomalyResult['runs'][number]> {
   const store = new MemoryStore();
-  const db = await openTransactions<number>({ store, isolation, encoding: 'json' });
+  const db = await openTransactions({ store, isolation, encoding: 'json' });
   const costs = new Set<string>();
   const run = (label: string, body: (accounts: Accounts) => Promise<unknown>) =>
     db.run((tx) => {
       if (tx.attempt > 1) costs.add(`${label} is retried`);
-      return body({ get: async (name) => (await tx.get(name))!, put: (k, v) => tx.put(k, v) });
+      return body({ get: (name) => tx.get(name), put: (k, v) => tx.put(k, v) });
     });
   try {
     await run('setup', ({ put }) => Promise.all([put('A', 100), put('B', 100)]));
@@ -132,14 +132,15 @@ async function runSchedule(
     const second = run('T2', schedule.second);
     const hasEnded = Promise.allSettled([second]).then(() => true);
     while (!(await Promise.race([hasEnded, nextTurn(false)]))) {
-      if (db.status().waiting === 0) continue;
+      // Memory needs no I/O, so a lock owner that outlasts a turn of the event loop is blocked.
+      if (db.status().lockOwners < 2) continue;
       costs.add('T2 waits for a lock');
       break;
     }
     resumed.open();
     const [result] = await Promise.all([first, second]);
     const [a, b] = await db.run((tx) => Promise.all([tx.get('A'), tx.get('B')]));
-    const [occurred, observed] = schedule.judge(a!, b!, result);
+    const [occurred, observed] = schedule.judge(a, b, result);
     const isAllowed = schedule.allowedAt.includes(isolation);
     return { isolation, occurred, isAllowed, observed, cost: [...costs].join('; ') };
   } finally {

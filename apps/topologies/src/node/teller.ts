@@ -30,15 +30,15 @@ export interface TellerCalls {
 
 export async function openTeller(kv: Kv, shardOf: (key: string) => string): Promise<TellerCalls> {
   const open = (over: Kv) =>
-    openTransactions<Account>({ kv: over, encoding: 'json', timeoutMs: TIMEOUT_MS });
+    openTransactions({ kv: over, encoding: 'json', timeoutMs: TIMEOUT_MS });
   const db = await open(kv);
 
   const transferIn = (through: typeof db, { from, to, amount }: Transfer) =>
     through.run(async (tx) => {
-      const [source, target] = await Promise.all([tx.get(from), tx.get(to)]);
-      const paid = Math.min(amount, source!.balance);
-      await tx.put(from, { balance: source!.balance - paid, debits: source!.debits + 1 });
-      await tx.put(to, { ...target!, balance: target!.balance + paid });
+      const [source, target]: [Account, Account] = await Promise.all([tx.get(from), tx.get(to)]);
+      const paid = Math.min(amount, source.balance);
+      await tx.put(from, { balance: source.balance - paid, debits: source.debits + 1 });
+      await tx.put(to, { ...target, balance: target.balance + paid });
       return shardOf(from) !== shardOf(to);
     });
 
@@ -54,7 +54,7 @@ export async function openTeller(kv: Kv, shardOf: (key: string) => string): Prom
     audit: () =>
       outcomeOf(
         db.run(async (tx) => {
-          const accounts = await Promise.all(ACCOUNTS.map((name) => tx.get(name)));
+          const accounts: Account[] = await Promise.all(ACCOUNTS.map((name) => tx.get(name)));
           return ACCOUNTS.map((name, i) => ({ name, shard: shardOf(name), ...accounts[i]! }));
         }),
       ),
