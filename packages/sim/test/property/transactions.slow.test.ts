@@ -24,6 +24,8 @@ describe.each([
           expect.fail(`seed ${seed}, ${level}: ${message ?? 'kept'}\n${JSON.stringify(history)}`);
         if (cycle.some(({ from, to }, index) => from === to || from !== cycle.at(index - 1)!.to))
           expect.fail(`seed ${seed}: ${message}`);
+        // So few steps make the search restart or give up.
+        expect([ok, 'unknown']).toContain(checkTransactions(history, { level, maxSteps: 8 }).ok);
         seen.add(`${level} ${ok}`);
       }
     }

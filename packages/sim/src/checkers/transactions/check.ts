@@ -99,8 +99,18 @@ function checkDependencies(
   const { position, acyclic } = graph.sort(preferred);
   if (!acyclic) return cycleFinding(graph.shortestCycle(position));
   if (snapshotReads) {
-    const search = new VersionOrderSearch(graph, position, budget);
-    const outcome = search.run(open);
+    const edges = graph.from.length;
+    const steps = budget.steps / 2;
+    let search = new VersionOrderSearch(graph, position, { steps });
+    let outcome = search.run(open);
+    if (outcome === 'unknown') {
+      // The recorded order was a poor guess. Start again from the order of the dependencies.
+      graph.truncate(edges);
+      const depths = graph.depths(position);
+      preferred.sort((a, b) => depths[graph.commit(a)]! - depths[graph.commit(b)]!);
+      search = new VersionOrderSearch(graph, graph.sort(preferred).position, { steps });
+      outcome = search.run(open);
+    }
     if (outcome !== false) return outcome;
     return {
       anomaly: 'no-version-order',

@@ -103,6 +103,19 @@ export class Graph {
     return { position, acyclic: components === size };
   }
 
+  /** The length of the longest path to each node, given a topological order. */
+  depths(position: Int32Array): Int32Array {
+    const nodes = new Int32Array(position.length);
+    for (const [node, at] of position.entries()) nodes[at] = node;
+    const depths = new Int32Array(position.length);
+    for (const node of nodes) {
+      for (let edge = this.firstIn[node]!; edge !== NONE; edge = this.nextIn[edge]!) {
+        depths[node] = Math.max(depths[node]!, depths[this.from[edge]!]! + 1);
+      }
+    }
+    return depths;
+  }
+
   /**
    * Searches breadth-first from each transaction on a cycle, for a cycle with fewer dependencies
    * than the best so far. That is quadratic at worst, so it stops after a linear amount of work.
