@@ -16,7 +16,7 @@
  * ordered by wound-wait (Rosenkrantz, Stearns and Lewis, 1978). An optimistic attempt never waits
  * while it has intents, so there is no deadlock.
  */
-import { deadline } from '@ds/clock';
+import { deadline, sleep } from '@ds/clock';
 import { orAborted } from '@ds/internal';
 import { type Entry, KvError, type Version } from '@ds/kv';
 import {
@@ -31,8 +31,9 @@ import {
 import { TxnError } from '../errors.ts';
 import { bytesOfKey, type Key, keyError, keyOfBytes, type Span } from '../keys.ts';
 import type { Settings } from '../options.ts';
-import { DELETIONS, encode, HORIZON_KEY, type Intent, isReserved } from './format.ts';
+import { DELETIONS, encode, HORIZON_KEY, type Intent, isReserved, PRIORITY } from './format.ts';
 import type { Cell, Intents, SentIntent } from './intents.ts';
+import type { PriorityGate } from './priority.ts';
 import type { Records } from './records.ts';
 import { at, hasCode, inParallel, plainStep, type Step, type Store, translate } from './store.ts';
 
@@ -41,6 +42,7 @@ export interface Shared {
   readonly store: Store;
   readonly records: Records;
   readonly intents: Intents;
+  readonly gate: PriorityGate;
   readonly settings: Settings;
   readonly recoveryMs: number;
   /** Runs a cleanup with its own timeout. Never rejects; `close` waits for it. */
@@ -71,6 +73,8 @@ export class Coordinator implements Attempt {
   readonly #firstId: string;
   /** Defined if this attempt locks its reads. */
   readonly #rank: string | undefined;
+  /** When the transaction starts to count as starving, on the monotonic clock. */
+  readonly #starvingMs: number;
   readonly #controller = new AbortController();
   readonly #signal = this.#controller.signal;
   readonly #loads = new Map<Key, Promise<Cell>>();
@@ -78,6 +82,10 @@ export class Coordinator implements Attempt {
   readonly #ranges: ScannedRange[] = [];
   readonly #writes = new Map<Key, Value>();
   readonly #sent = new Map<Key, SentIntent>();
+  /** Whether this or an earlier attempt found a range changed. */
+  #hasLostRange: boolean;
+  #admission: Promise<void> | undefined;
+  #priority: Promise<Cell> | undefined;
   #record: Promise<Version> | undefined;
   /** Whether a commit was sent that may have taken effect. Intents must then not be rolled back. */
   #mayBeCommitted = false;
@@ -85,7 +93,12 @@ export class Coordinator implements Attempt {
   constructor(shared: Shared, id: string, { attempt, previous }: AttemptContext) {
     this.#shared = shared;
     this.#id = id;
-    this.#firstId = previous instanceof Coordinator ? previous.#firstId : id;
+    const isRetry = previous instanceof Coordinator;
+    this.#hasLostRange = isRetry && previous.#hasLostRange;
+    this.#firstId = isRetry ? previous.#firstId : id;
+    this.#starvingMs = isRetry
+      ? previous.#starvingMs
+      : shared.settings.clock.monotonic() + shared.recoveryMs / 2;
     this.#rank = attempt > OPTIMISTIC_ATTEMPTS ? this.#firstId : undefined;
   }
 
@@ -158,8 +171,10 @@ export class Coordinator implements Attempt {
   /** Reads the committed state of a key, and locks it if this attempt has a rank. */
   async #read(key: Key, found?: Entry): Promise<Cell> {
     if (this.#rank === undefined) return this.#settle(key, found);
+    await this.#admit();
     await this.#createRecord();
     for (let entry = found; ; entry = undefined) {
+      if (key !== PRIORITY && this.#isStarving()) await this.#takePriority();
       const cell = await this.#settle(key, entry);
       // `DELETIONS` must never return to an earlier state.
       const value = key === DELETIONS ? bytesOfKey(this.#id) : cell.value;
@@ -170,6 +185,24 @@ export class Coordinator implements Attempt {
     }
   }
 
+  #isStarving(): boolean {
+    return this.#rank !== undefined && this.#shared.settings.clock.monotonic() >= this.#starvingMs;
+  }
+
+  #takePriority(): Promise<Cell> {
+    this.#priority ??= this.#read(PRIORITY);
+    return this.#priority;
+  }
+
+  /** Yields to a starving transaction, once and before the first intent. */
+  #admit(): Promise<void> {
+    const shared = this.#shared;
+    this.#admission ??= this.#isStarving()
+      ? Promise.resolve()
+      : shared.gate.pass(shared, this.#id, this.#signal);
+    return this.#admission;
+  }
+
   async #settle(key: Key, found?: Entry): Promise<Cell> {
     const bytes = bytesOfKey(key);
     const entry = found ?? (await this.#shared.store.get(bytes, this.#signal));
@@ -177,6 +210,11 @@ export class Coordinator implements Attempt {
   }
 
   async #range(scan: Scan, writes: ReadonlyMap<Key, Value>): Promise<Row[]> {
+    if (this.#hasLostRange && this.#isStarving() && this.#ranges.length === 0) {
+      // Gaps cannot be locked, so the scan waits until the writers have noticed the priority.
+      await this.#takePriority();
+      await sleep(this.#shared.settings.clock, this.#shared.recoveryMs / 10, this.#signal);
+    }
     const keys = new Set<Key>();
     const stored: Row[] = [];
     // A pending delete hides a stored row.
@@ -225,6 +263,7 @@ export class Coordinator implements Attempt {
   }
 
   async #commit(): Promise<void> {
+    await this.#admit();
     const written = [...this.#writes.keys()];
     await inParallel(written, (key) => this.#load(key));
     const isDeleted = (key: Key): boolean =>
@@ -307,7 +346,10 @@ export class Coordinator implements Attempt {
           if (isReserved(key)) continue;
           const cell = this.#cells.get(key);
           const isCurrent = version === (this.#sent.get(key)?.version ?? cell?.version);
-          if (!isCurrent || (!keys.has(key) && cell?.value !== undefined)) throw conflict([key]);
+          if (!isCurrent || (!keys.has(key) && cell?.value !== undefined)) {
+            this.#hasLostRange = true;
+            throw conflict([key]);
+          }
           unchanged.push(key);
         }
       }

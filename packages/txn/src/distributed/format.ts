@@ -36,6 +36,7 @@ const startsWith = (bytes: Uint8Array, prefix: ArrayLike<number>): boolean => {
 export const RECORDS: Span = { lower: '\0txn/r/', upper: '\0txn/r0' };
 export const HORIZON_KEY: Uint8Array = /* @__PURE__ */ bytesOfKey('\0txn/horizon');
 export const DELETIONS: Key = '\0txn/deletions';
+export const PRIORITY: Key = '\0txn/priority';
 export const recordKey = (id: string): Uint8Array => bytesOfKey(RECORDS.lower + id);
 export const isReserved = (key: Key): boolean => key.startsWith('\0txn/');
 

@@ -26,6 +26,7 @@ import type {
 import { Coordinator, type Shared } from './coordinator.ts';
 import { INTENT_OVERHEAD_BYTES, isId, newId } from './format.ts';
 import { Intents } from './intents.ts';
+import { PriorityGate } from './priority.ts';
 import { Records } from './records.ts';
 import { Store, translate } from './store.ts';
 
@@ -77,6 +78,7 @@ export async function openDistributed<E extends Encoding = 'bytes'>(
     store,
     records,
     intents,
+    gate: new PriorityGate(),
     settings,
     recoveryMs,
     cleanUp(id, work) {

@@ -19,7 +19,7 @@ export type Step =
   | { type: 'delete' | 'check'; key: Uint8Array; if: Condition };
 
 const MAX_PARALLEL_CALLS = 32;
-const PAGE_ENTRIES: number = 1000;
+const PAGE_ENTRIES = 1000;
 
 export const at = (version: Version | undefined): Condition =>
   version === undefined ? 'absent' : { version };
@@ -83,7 +83,7 @@ export class Store {
     span: Span,
     signal: AbortSignal,
     reverse = false,
-    wanted = () => PAGE_ENTRIES,
+    wanted = (): number => PAGE_ENTRIES,
   ): AsyncGenerator<Entry[]> {
     for (let rest = span; ; ) {
       const bounds = { ...boundsOf(rest), reverse, limit: Math.min(wanted(), PAGE_ENTRIES) };

@@ -10,12 +10,13 @@ import { describeWithEtcd, startEtcd } from '../../../kv/test/servers/etcd-clust
 import { openDistributed } from '../../src/distributed/open.ts';
 import type { Transaction } from '../../src/index.ts';
 
-const TITLE = 'keeps the total of more accounts than fit a batch, under concurrent transfers';
+const TITLE =
+  'keeps the total of more accounts than fit a batch of etcd, under concurrent transfers';
 
 async function bank(stores: readonly Kv[]): Promise<void> {
   const options = { encoding: 'json', timeoutMs: 60_000 } as const;
   const clients = await Promise.all(stores.map((kv) => openDistributed({ kv, ...options })));
-  const accounts = stores[0]!.guarantees.maxBatchWrites + 10;
+  const accounts = 140;
   const name = (i: number): string => `account/${String(i).padStart(4, '0')}`;
   await clients[0]!.run((tx) =>
     Promise.all(Array.from({ length: accounts }, (_, i) => tx.put(name(i), 10))),

@@ -1,0 +1,420 @@
+import { readFileSync } from 'node:fs';
+import { setImmediate } from 'node:timers/promises';
+import { ManualClock } from '@ds/clock/memory';
+import { type Guarantees, type Kv, KvError, openKv, textKv, type Write } from '@ds/kv';
+import { MemoryStore } from '@ds/storage/memory';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { decode } from '../../src/distributed/format.ts';
+import {
+  type DistributedOptions,
+  openTransactions,
+  type Transaction,
+  type TxnError,
+} from '../../src/index.ts';
+import { keyOfBytes } from '../../src/keys.ts';
+
+type Call = { readonly type: 'get' | 'range' | 'batch'; readonly key: string };
+type Intercept = (call: Call, send: () => Promise<unknown>) => Promise<unknown>;
+const shardOf = (key: Uint8Array): string => String(key[0]);
+const failure = (promise: Promise<unknown>): Promise<TxnError | undefined> =>
+  promise.then(
+    () => undefined,
+    (error) => error,
+  );
+
+/** One store, and clients that see a shard per first byte and whose calls can be intercepted. */
+async function cluster(limits: Partial<Guarantees> = {}) {
+  const kv = await openKv({ store: new MemoryStore() });
+  const clock = new ManualClock({ wallMs: 1_000_000 });
+  let isRunning = true;
+  const ticking = (async () => {
+    for (; isRunning; await setImmediate()) clock.advance(1);
+  })();
+  onTestFinished(async () => {
+    isRunning = false;
+    await ticking;
+    await kv.close();
+  });
+  let seed = 1;
+  const random = (): number => {
+    seed = (seed * 48_271) % 0x7fffffff;
+    return seed / 0x7fffffff;
+  };
+  const guarantees: Guarantees = { ...kv.guarantees, atomic: 'shard', ...limits };
+  async function open(
+    intercept?: Intercept,
+    options: Partial<DistributedOptions<'text'>> = {},
+    hint = true,
+  ) {
+    let via: Intercept | undefined;
+    const pass = (call: Call, send: () => Promise<unknown>) => (via ? via(call, send) : send());
+    const client = {
+      guarantees,
+      ...(hint && { shardOf }),
+      get: (key: Uint8Array) => pass({ type: 'get', key: keyOfBytes(key) }, () => kv.get(key)),
+      range: (bounds: object) => pass({ type: 'range', key: '' }, () => kv.range(bounds)),
+      async batch(writes: Write[]) {
+        const keys = writes.map(({ key }) => key as Uint8Array);
+        expect(writes.length).toBeLessThanOrEqual(guarantees.maxBatchWrites);
+        if (guarantees.atomic === 'shard' && new Set(keys.map(shardOf)).size > 1) {
+          throw new KvError('KV_UNSUPPORTED', 'the batch spans shards');
+        }
+        return pass({ type: 'batch', key: keyOfBytes(keys[0]!) }, () => kv.batch(writes));
+      },
+    } as unknown as Kv;
+    const settings = {
+      asyncContext: false,
+      encoding: 'text',
+      clock,
+      random,
+      recoveryMs: 40,
+      timeoutMs: 100_000,
+    } as const;
+    const db = await openTransactions({ kv: client, ...settings, ...options });
+    via = intercept;
+    return db;
+  }
+  /** The raw contents, without the two permanent keys. */
+  async function contents() {
+    const { entries } = await kv.range();
+    const text = entries.map(({ key, value }) => [keyOfBytes(key), keyOfBytes(value)] as const);
+    return Object.fromEntries(text.filter(([key]) => !/^.txn\/(horizon|deletions)/.test(key)));
+  }
+  return { kv, plain: textKv(kv), clock, open, contents };
+}
+
+/** Runs `action` before the nth call that matches. */
+function before(actions: Record<string, () => Promise<unknown>>): Intercept {
+  const counts = new Map<string, number>();
+  return async ({ type, key }, send) => {
+    const name = `${type} ${key}`.trim();
+    counts.set(name, (counts.get(name) ?? 0) + 1);
+    await actions[`${name} ${counts.get(name)}`]?.();
+    return send();
+  };
+}
+
+const OLD = { a: 'old', c: 'old' };
+const NEW = { a: 'new', b: 'new' };
+async function change(tx: Transaction<'text'>): Promise<void> {
+  await tx.get('a');
+  await tx.get('d');
+  await tx.put('a', 'new');
+  await tx.put('b', 'new');
+  await tx.delete('c');
+}
+const readAll = async (tx: Transaction<'text'>) =>
+  Object.fromEntries((await tx.range()).map(({ key, value }) => [key, value]));
+
+describe('a coordinator that dies at any write', () => {
+  const cases = (['shard', 'store', 'key'] as const).flatMap((atomic) =>
+    (['lost', 'applied', 'late', 'after cleanup'] as const).map((fate) => ({ atomic, fate })),
+  );
+  it.each(cases)(
+    'leaves all or nothing: $atomic batches, write $fate',
+    async ({ atomic, fate }) => {
+      const outcomes = new Set<boolean>();
+      for (let step = 1, hasDied = true; hasDied; step += 1) {
+        const { plain, open, contents } = await cluster({ atomic });
+        for (const [key, value] of Object.entries(OLD)) await plain.put(key, value);
+        let writes = 0;
+        let delayed: (() => Promise<unknown>) | undefined;
+        const dying = await open(async ({ type }, send) => {
+          if (writes >= step) throw new KvError('KV_UNAVAILABLE', 'dead');
+          if (type !== 'batch' || ++writes < step) return send();
+          delayed = () => send().catch((error) => expect(error.code).toBe('KV_CONFLICT'));
+          if (fate === 'applied') await delayed();
+          throw new KvError('KV_UNCERTAIN', 'dead');
+        });
+        const error = await failure(dying.run(change));
+        await dying.close();
+        hasDied = delayed !== undefined;
+
+        const db = await open();
+        const outcome = async (): Promise<boolean> =>
+          error?.code === 'TXN_UNCERTAIN' ? (await db.resolve(error.id!)) === 'committed' : !error;
+        const isCommitted = await outcome();
+        if (fate === 'late') await delayed?.();
+        expect(await db.run(readAll)).toEqual(isCommitted ? NEW : OLD);
+        await db.recover();
+        if (fate === 'after cleanup') await delayed?.();
+        expect(await outcome()).toBe(isCommitted);
+        expect(await db.run(readAll)).toEqual(isCommitted ? NEW : OLD);
+        await db.recover({ retentionMs: 0 });
+        expect(await contents()).toEqual(isCommitted ? NEW : OLD);
+        if (error?.id && isCommitted) {
+          await expect(db.resolve(error.id)).rejects.toMatchObject({ code: 'TXN_UNCERTAIN' });
+        }
+        outcomes.add(isCommitted);
+      }
+      expect(outcomes.size).toBe(2);
+    },
+  );
+});
+
+describe('two-phase commit', () => {
+  it('leaves only plain values, with or without a shard hint, beyond the batch limit', async () => {
+    for (const hint of [true, false]) {
+      const { open, contents } = await cluster({ maxBatchWrites: 4 });
+      const db = await open(undefined, {}, hint);
+      const all = Object.fromEntries(
+        Array.from({ length: 30 }, (_, i) => [`${i % 3}-${i}`, `${i}`]),
+      );
+      await db.run((tx) =>
+        Promise.all(Object.entries(all).map(([key, value]) => tx.put(key, value))),
+      );
+      await db.close();
+      expect(await contents()).toEqual(all);
+    }
+  });
+
+  it('commits with one write where the store is atomic, and reads without any', async () => {
+    const { open } = await cluster({ atomic: 'store' });
+    const written: string[] = [];
+    const db = await open((call, send) => {
+      if (call.type === 'batch') written.push(call.key.slice(0, 7));
+      return send();
+    });
+    await db.run((tx) => Promise.all([tx.put('a', '1'), tx.put('b', '2')]));
+    expect(await db.run(readAll)).toEqual({ a: '1', b: '2' });
+    await db.close();
+    expect(written).toEqual(['a', '\0txn/r/']);
+  });
+
+  it.each(['shard', 'store'] as const)('applies once when a reply is lost: %s', async (atomic) => {
+    for (let step = 1; step <= 4; step += 1) {
+      const { plain, open } = await cluster({ atomic });
+      let writes = 0;
+      const db = await open(async ({ type }, send) => {
+        const result = await send();
+        if (type === 'batch' && ++writes === step) throw new KvError('KV_UNCERTAIN', 'no reply');
+        return result;
+      });
+      const error = await failure(
+        db.run(async (tx) => tx.put('a', `${(await tx.get('a')) ?? ''}x`)),
+      );
+      expect(error?.code).toBe(atomic === 'shard' && step <= 2 ? 'TXN_UNAVAILABLE' : undefined);
+      await db.close();
+      expect((await plain.get('a'))?.value).toBe(error ? undefined : 'x');
+    }
+  });
+
+  it('reports a commit that is cancelled in flight as uncertain', async () => {
+    const { open } = await cluster({ atomic: 'store' });
+    const controller = new AbortController();
+    const db = await open(async ({ type }, send) => {
+      if (type !== 'batch') return send();
+      await send();
+      controller.abort();
+      return new Promise(() => {});
+    });
+    const error = await failure(db.run((tx) => tx.put('a', '1'), { signal: controller.signal }));
+    expect(error?.code).toBe('TXN_UNCERTAIN');
+    expect(await (await open()).resolve(error!.id!)).toBe('committed');
+  });
+
+  it('does not commit after a reader has waited recoveryMs and aborted it', async () => {
+    const { open, clock, contents } = await cluster();
+    const other = await open();
+    let waitedMs = 0;
+    const read = async () => {
+      const startMs = clock.monotonic();
+      clock.setWall(9e12);
+      expect(await other.run((tx) => tx.get('a'))).toBeUndefined();
+      waitedMs = clock.monotonic() - startMs;
+    };
+    const slow = await open(before({ 'get d 2': read }), { maxAttempts: 1 });
+    await expect(slow.run(change)).rejects.toMatchObject({ code: 'TXN_CONFLICT' });
+    await slow.close();
+    expect(waitedMs).toBeGreaterThanOrEqual(40);
+    expect(await contents()).toEqual({});
+  });
+});
+
+describe('validation', () => {
+  it.each(['shard', 'store'] as const)('rejects write skew, naming the key: %s', async (atomic) => {
+    const { open } = await cluster({ atomic });
+    const [db, other] = [await open(), await open()];
+    const skew = db.run(
+      async (tx) => {
+        await tx.get('a');
+        await other.run(async (rival) => rival.put('a', (await rival.get('b')) ?? 'mine'));
+        await tx.put('b', 'mine');
+      },
+      { maxAttempts: 1 },
+    );
+    await expect(skew).rejects.toMatchObject({ code: 'TXN_CONFLICT', keys: ['a'] });
+  });
+
+  it('retries a function that throws on an inconsistent state, and reports other errors', async () => {
+    const { open } = await cluster();
+    const other = await open();
+    const write = (value: string) =>
+      other.run((tx) => Promise.all([tx.put('a', value), tx.put('b', value)]));
+    await write('1');
+    const db = await open(before({ 'get b 1': () => write('2') }));
+    const run = db.run(async (tx) => {
+      throw new Error(`${await tx.get('a')} ${await tx.get('b')}`);
+    });
+    await expect(run).rejects.toThrow('2 2');
+  });
+
+  it('never sees a moving token absent from both keys', async () => {
+    const { open, plain } = await cluster();
+    await plain.put('b', 'token');
+    const other = await open();
+    const db = await open(async ({ type, key }, send) => {
+      if (type !== 'get' || key.length !== 1) return send();
+      const turn = queue.then(async () => {
+        await other.run((tx) =>
+          Promise.all([tx.delete(key), tx.put(key === 'a' ? 'b' : 'a', 'token')]),
+        );
+        return send();
+      });
+      queue = turn;
+      return turn;
+    });
+    let queue: Promise<unknown> = Promise.resolve();
+    const run = db.run(async (tx) => [await tx.get('a'), await tx.get('b')], { maxAttempts: 1 });
+    await expect(run).rejects.toMatchObject({ code: 'TXN_CONFLICT' });
+  });
+
+  it('rejects a phantom, also one that it overwrites, but not a key beyond the limit', async () => {
+    for (const [inserted, code] of [
+      ['a1', 'TXN_CONFLICT'],
+      ['a0', 'TXN_CONFLICT'],
+      ['a3', undefined],
+    ] as const) {
+      const { open, plain } = await cluster();
+      await plain.put('a2', 'x');
+      const run = (await open()).run(
+        async (tx) => {
+          await tx.range({ prefix: 'a', limit: 1 });
+          await plain.put(inserted, 'x');
+          await tx.put('a0', 'y');
+        },
+        { maxAttempts: 1 },
+      );
+      expect((await failure(run))?.code).toBe(code);
+    }
+  });
+
+  it('merges its own writes into ranges', async () => {
+    const { open, plain } = await cluster();
+    for (const key of 'abcd') await plain.put(key, 'old');
+    const keys = await (await open()).run(async (tx) => {
+      await Promise.all([tx.delete('d'), tx.delete('c'), tx.put('e', 'new')]);
+      return (await tx.range({ reverse: true, limit: 2 })).map(({ key }) => key);
+    });
+    expect(keys).toEqual(['e', 'b']);
+  });
+
+  it('lets a range reader finish among continuous inserts', async () => {
+    const { open } = await cluster({ atomic: 'store' });
+    const writer = await open(undefined, { recoveryMs: 200 });
+    const slow = await open((_, send) => setImmediate().then(send), {
+      recoveryMs: 200,
+      timeoutMs: 2000,
+    });
+    let isDone = false;
+    const writing = (async () => {
+      for (let i = 1000; !isDone; i += 1) {
+        await writer.run((tx) => tx.put(`log/${i}`, 'x'));
+        await setImmediate();
+      }
+    })();
+    await setImmediate();
+    const attempt = await slow
+      .run((tx) => tx.range({ prefix: 'log/', reverse: true, limit: 1 }).then(() => tx.attempt))
+      .finally(() => {
+        isDone = true;
+      });
+    await writing;
+    expect(attempt).toBeGreaterThan(3);
+  });
+
+  it('lets a slow reader finish among faster writers', async () => {
+    const { open, plain, contents } = await cluster();
+    const keys = [...'abc'];
+    for (const key of keys) await plain.put(key, '0');
+    const [db, slow] = [
+      await open(),
+      await open(async (_, send) => setImmediate().then(send), { recoveryMs: 200 }),
+    ];
+    let isDone = false;
+    const writers = keys.map(async (from, i) => {
+      const writer = await open(undefined, { recoveryMs: 200 });
+      const to = keys[(i + 1) % keys.length]!;
+      for (; !isDone; await setImmediate()) {
+        await writer.run(async (tx) => {
+          await tx.put(from, `${Number(await tx.get(from)) - 1}`);
+          await tx.put(to, `${Number(await tx.get(to)) + 1}`);
+        });
+      }
+      await writer.close();
+    });
+    const [total, attempt] = await slow.run(async (tx) => {
+      let sum = 0;
+      for (const key of keys) sum += Number(await tx.get(key));
+      return [sum, tx.attempt];
+    });
+    isDone = true;
+    await Promise.all([...writers, slow.close(), db.close()]);
+    expect(total).toBe(0);
+    expect(attempt).toBeGreaterThan(3);
+    expect(Object.keys(await contents())).toEqual(keys);
+  });
+});
+
+describe('bad input', () => {
+  it.each<Partial<Guarantees>>([
+    { reads: ['quorum'] },
+    { conditions: false },
+    { conflicts: 'last-wins' },
+  ])('a store with %j is rejected', async (weak) => {
+    await expect((await cluster(weak)).open()).rejects.toMatchObject({ code: 'TXN_UNSUPPORTED' });
+  });
+
+  it('is rejected and leaves nothing behind', async () => {
+    const { open, contents } = await cluster({ maxBatchBytes: 4096 });
+    const db = await open();
+    await expect(open(undefined, { recoveryMs: 0 })).rejects.toThrow(RangeError);
+    await expect(db.run(change, { isolation: 'snapshot' })).rejects.toMatchObject({
+      code: 'TXN_UNSUPPORTED',
+    });
+    await expect(db.run((tx) => tx.put('\0txn/horizon', ''))).rejects.toThrow(/reserved/);
+    await expect(db.run((tx) => tx.put('a', 'x'.repeat(2048)))).rejects.toMatchObject({
+      code: 'TXN_TOO_LARGE',
+    });
+    await expect(db.resolve('nonsense')).rejects.toThrow(/the id/);
+    await expect(db.recover({ retentionMs: -1 })).rejects.toThrow(RangeError);
+    await db.close();
+    await expect(db.recover()).rejects.toMatchObject({ code: 'TXN_CLOSED' });
+    expect(await contents()).toEqual({});
+  });
+});
+
+it('opens the golden store of format 1', async () => {
+  const { kv, open } = await cluster();
+  const golden = JSON.parse(
+    readFileSync(new URL('../golden/txn-v1.json', import.meta.url), 'utf8'),
+  );
+  for (const [key, hex] of Object.entries<string>(golden))
+    await kv.put(key, Buffer.from(hex, 'hex'));
+  const db = await open();
+  const id = (digit: number): string => `000000001000-${`${digit}`.repeat(24)}`;
+  expect(await db.run((tx) => tx.range({ gte: 'f' }))).toEqual([
+    { key: 'of-committed', value: 'new' },
+    { key: 'of-pending', value: 'old' },
+    { key: 'plain', value: 'text' },
+  ]);
+  expect([await db.resolve(id(1)), await db.resolve(id(2))]).toEqual(['committed', 'aborted']);
+  await expect(db.resolve(id(3).replace('1000', '0001'))).rejects.toMatchObject({
+    code: 'TXN_UNCERTAIN',
+  });
+  const escaped = (await kv.get('escaped'))!;
+  expect(decode(escaped.key, escaped.value)).toEqual({
+    type: 'value',
+    value: Uint8Array.of(0xf5, 0x74, 0x78, 0x6e),
+  });
+});
