@@ -546,6 +546,9 @@ importers:
       '@ds/demo':
         specifier: workspace:*
         version: link:../../packages/demo
+      '@ds/sim':
+        specifier: workspace:*
+        version: link:../../packages/sim
       '@types/pg':
         specifier: 8.23.1
         version: 8.23.1
