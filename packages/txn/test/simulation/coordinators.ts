@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { sleep } from '@ds/clock';
-import { type Kv, scan } from '@ds/kv';
+import { type Entry, type Kv, scan } from '@ds/kv';
 import { drawOne, type NodeEnvironment, skewClocks, type World } from '@ds/sim';
 import { type DistributedTransactions, openTransactions } from '../../src/index.ts';
 import { ACROSS_SHARDS, type Attempt } from './ledger.ts';
@@ -30,7 +30,7 @@ export interface Topology {
 
 interface Coordinator {
   readonly kv: Kv;
-  readonly db: DistributedTransactions;
+  readonly db: DistributedTransactions<'text'>;
 }
 
 /** Repeats `call` while it fails for a reason that passes. */
@@ -53,12 +53,19 @@ export async function runCoordinators(world: World, topology: Topology): Promise
   const random = world.fork('coordinators');
   const workload = new Workload(random, stepMs);
   const uncertain: { id: string; attempt: Attempt }[] = [];
+  const recovers = random() < 0.3;
   const working = new Set<string>();
   let phase = 'load' as 'load' | 'work' | 'check';
   let started = 0;
+  let mayForget = false;
 
-  async function resolve(db: DistributedTransactions, { id, attempt }: (typeof uncertain)[0]) {
-    const outcome = await db.resolve(id);
+  async function resolve(db: DistributedTransactions<'text'>, { id, attempt }: (typeof uncertain)[0]) {
+    // Once `recover` has deleted records of its age, the truthful answer is "unknown".
+    const outcome = await db.resolve(id).catch((error) => {
+      if (error.code !== 'TXN_UNCERTAIN' || !mayForget) throw error;
+      workload.count('resolved.forgotten');
+    });
+    if (outcome === undefined) return;
     const known = attempt.outcome;
     assert(known === 'unknown' || known === outcome, `${id} was ${known} and is now ${outcome}`);
     attempt.outcome = outcome;
@@ -80,6 +87,11 @@ export async function runCoordinators(world: World, topology: Topology): Promise
       const latest = uncertain.at(-1);
       if (latest && random() < (failure ? 0.7 : 0.1)) {
         await persist(client, () => resolve(db, latest));
+      }
+      if (recovers && random() < 0.08) {
+        mayForget = true;
+        await persist(client, () => db.recover({ retentionMs: 0 }));
+        workload.count('recoveries');
       }
       await sleep(clock, 8 * stepMs * random());
     }
@@ -109,7 +121,7 @@ export async function runCoordinators(world: World, topology: Topology): Promise
       const kv = await topology.connect(environment);
       const faulty = beforeWrites(kv, () => injectFault(id));
       const db = await persist(environment, () =>
-        openTransactions({ kv: faulty, clock, random, timeoutMs, encoding: 'text' }),
+        openTransactions({ kv: faulty, clock, random, timeoutMs, recoveryMs: timeoutMs / 4, encoding: 'text' }),
       );
       const clients = [1, 2].map(() => work({ db, kv, clock, random, isAlive }));
       void Promise.all(clients).then(() => isAlive() && working.delete(id));
@@ -122,8 +134,7 @@ export async function runCoordinators(world: World, topology: Topology): Promise
     throw world.violated(property, `${started} transactions were started`);
   };
   const isUp = (): boolean => nodes.every(({ state }) => state === 'running');
-  const run = async <T>(call: (coordinator: Coordinator) => Promise<T>): Promise<T> => {
-    const { handle } = drawOne(random, nodes);
+  const run = async <T>(call: (coordinator: Coordinator) => Promise<T>, { handle } = drawOne(random, nodes)): Promise<T> => {
     let isSettled = false;
     const result = persist(handle, () => call(handle));
     const settle = () => (isSettled = true);
@@ -142,16 +153,26 @@ export async function runCoordinators(world: World, topology: Topology): Promise
   await until('every transaction ends', () => isUp() && working.size === 0);
   const final = await run(({ db }) => workload.readAll(db, 'serializable'));
   for (const each of uncertain) await run(({ db }) => resolve(db, each));
-  await run(({ kv, db }) => checkNothingLeft(kv, db, workload.keys));
+  await world.runFor(timeoutMs);
+  // A record expires by the clock of the process that recovers, so the latest clock must do it.
+  const latest = nodes.reduce((a, b) => (a.handle.clock.now() > b.handle.clock.now() ? a : b));
+  mayForget = true;
+  await run(({ db }) => db.recover({ retentionMs: 0 }), latest);
+  await run(async ({ kv }) => {
+    for await (const entry of scan(kv)) assertNothingLeft([entry], workload.keys);
+  });
   for (const each of uncertain) await run(({ db }) => resolve(db, each));
   workload.ledger.check(final, ACROSS_SHARDS);
   return { events: world.counts().events, ...workload.counts };
 }
 
-async function checkNothingLeft(kv: Kv, db: DistributedTransactions, keys: readonly string[]) {
-  for await (const { key, value } of scan(kv)) {
+/** Allows plain values of `keys`, and the two reserved keys that are permanent. */
+export function assertNothingLeft(entries: Iterable<Entry>, keys: readonly string[]): void {
+  for (const { key, value } of entries) {
     const [name, text] = [String.fromCharCode(...key), String.fromCharCode(...value)];
-    assert(keys.includes(name) && /^\[[\d,]*\]$/.test(text), `left behind: ${name} = ${text}`);
+    if (name === '\0txn/horizon') continue;
+    const isPlain = /^[ -~]*$/.test(text) && (keys.includes(name) || name === '\0txn/deletions');
+    assert(isPlain, `left behind: ${JSON.stringify(name)} = ${JSON.stringify(text)}`);
   }
 }
 

@@ -9,7 +9,7 @@ import { drawInteger, drawOne, seededRandom, World } from '@ds/sim';
 import type { FileSystem, KeyValueStore } from '@ds/storage';
 import { openBtreeStore } from '@ds/storage-btree';
 import { openLsmStore } from '@ds/storage-lsm';
-import { openTransactions } from '../../src/index.ts';
+import { type LocalStatus, openTransactions } from '../../src/index.ts';
 import { type Attempt, type Mode, ON_ONE_STORE } from './ledger.ts';
 import { type Client, OWN_KEYS, Workload } from './workload.ts';
 
@@ -120,6 +120,8 @@ export async function runOneStore(seed: number, engine: Engine): Promise<Run> {
   }
 }
 
-function assertIdle(status: object, store: KeyValueStore): void {
-  assert(store.status().snapshots === 0, `a snapshot was left behind: ${JSON.stringify(status)}`);
+function assertIdle(status: LocalStatus, store: KeyValueStore): void {
+  const { active, versionedKeys, graphNodes, lockOwners } = status;
+  const left = { active, versionedKeys, graphNodes, lockOwners, snapshots: store.status().snapshots };
+  assert(Object.values(left).every((count) => count === 0), `left behind: ${JSON.stringify(left)}`);
 }
