@@ -1,5 +1,5 @@
 /**
- * Mutants: a store with one method replaced by a plausible bug, which a scripted schedule or the
+ * Mutants: a class with one method replaced by a plausible bug, which a scripted schedule or the
  * simulation must detect through the public API.
  */
 import { type CaughtBug, findPlantedBug, type SoakOptions } from '@ds/sim';

@@ -59,7 +59,10 @@ export async function runCoordinators(world: World, topology: Topology): Promise
   let started = 0;
   let mayForget = false;
 
-  async function resolve(db: DistributedTransactions<'text'>, { id, attempt }: (typeof uncertain)[0]) {
+  async function resolve(
+    db: DistributedTransactions<'text'>,
+    { id, attempt }: (typeof uncertain)[0],
+  ) {
     // Once `recover` has deleted records of its age, the truthful answer is "unknown".
     const outcome = await db.resolve(id).catch((error) => {
       if (error.code !== 'TXN_UNCERTAIN' || !mayForget) throw error;
@@ -121,7 +124,14 @@ export async function runCoordinators(world: World, topology: Topology): Promise
       const kv = await topology.connect(environment);
       const faulty = beforeWrites(kv, () => injectFault(id));
       const db = await persist(environment, () =>
-        openTransactions({ kv: faulty, clock, random, timeoutMs, recoveryMs: timeoutMs / 4, encoding: 'text' }),
+        openTransactions({
+          kv: faulty,
+          clock,
+          random,
+          timeoutMs,
+          recoveryMs: timeoutMs / 4,
+          encoding: 'text',
+        }),
       );
       const clients = [1, 2].map(() => work({ db, kv, clock, random, isAlive }));
       void Promise.all(clients).then(() => isAlive() && working.delete(id));
@@ -134,7 +144,10 @@ export async function runCoordinators(world: World, topology: Topology): Promise
     throw world.violated(property, `${started} transactions were started`);
   };
   const isUp = (): boolean => nodes.every(({ state }) => state === 'running');
-  const run = async <T>(call: (coordinator: Coordinator) => Promise<T>, { handle } = drawOne(random, nodes)): Promise<T> => {
+  const run = async <T>(
+    call: (coordinator: Coordinator) => Promise<T>,
+    { handle } = drawOne(random, nodes),
+  ): Promise<T> => {
     let isSettled = false;
     const result = persist(handle, () => call(handle));
     const settle = () => (isSettled = true);

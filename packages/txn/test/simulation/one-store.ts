@@ -122,6 +122,15 @@ export async function runOneStore(seed: number, engine: Engine): Promise<Run> {
 
 function assertIdle(status: LocalStatus, store: KeyValueStore): void {
   const { active, versionedKeys, graphNodes, lockOwners } = status;
-  const left = { active, versionedKeys, graphNodes, lockOwners, snapshots: store.status().snapshots };
-  assert(Object.values(left).every((count) => count === 0), `left behind: ${JSON.stringify(left)}`);
+  const left = {
+    active,
+    versionedKeys,
+    graphNodes,
+    lockOwners,
+    snapshots: store.status().snapshots,
+  };
+  assert(
+    Object.values(left).every((count) => count === 0),
+    `left behind: ${JSON.stringify(left)}`,
+  );
 }

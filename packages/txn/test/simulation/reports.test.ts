@@ -163,7 +163,7 @@ describe('bugs reported against other systems', () => {
         }
       });
       await world.runUntil(() => seen.some((found) => found !== ''), { withinMs: 1000 });
-      world.crash('db', { disk: 'unsynced' });
+      world.crash('db', { disk: 'none' });
       world.restart('db');
       await world.runUntil(() => recovered !== undefined, { withinMs: 1000 });
       for (const found of seen) expect(recovered!.slice(0, found.length)).toBe(found);

@@ -44,7 +44,9 @@ export class Scene {
 
   /** The common value of all keys. */
   async read(): Promise<number> {
-    const values = await this.on('b', (db) => db.run((tx) => Promise.all(KEYS.map((key) => tx.get(key)))));
+    const values = await this.on('b', (db) =>
+      db.run((tx) => Promise.all(KEYS.map((key) => tx.get(key)))),
+    );
     assert(new Set(values).size === 1, `a commit is partly visible: ${values}`);
     return Number(values[0]);
   }
@@ -76,7 +78,8 @@ async function atEveryWrite(options: object, interrupt: (at: Interruption) => Pr
         await scene.on('b', increment);
         let writes = 0;
         let deliver: (() => void) | undefined;
-        shards.intercept = (from, write) => from === 'a' && ++writes === step && !!(deliver = write);
+        shards.intercept = (from, write) =>
+          from === 'a' && ++writes === step && !!(deliver = write);
         const result = increment(world.node<Database>('a').handle, options).then(
           () => undefined,
           (error) => error,

@@ -1,0 +1,132 @@
+/** Planted bugs on one store and across shards. */
+import { ConflictGraph, ReadSet } from '../../src/conflict-graph.ts';
+import { Coordinator } from '../../src/distributed/coordinator.ts';
+import { Intents } from '../../src/distributed/intents.ts';
+import { Records } from '../../src/distributed/records.ts';
+import { Execution } from '../../src/execution.ts';
+import { CommitPipeline } from '../../src/local/commit-pipeline.ts';
+import { Versions } from '../../src/local/versions.ts';
+import { LockTable } from '../../src/locks/lock-table.ts';
+import { type Mutants, replacing } from '../mutants.ts';
+import { runModelShards } from './model-shards.ts';
+import { ENGINES, runOneStore } from './one-store.ts';
+import { lateWrite, lostConnection, recoveryDuringCommit } from './schedules.ts';
+
+const GRANTED = { deadlocks: [] };
+const nothing = () => async () => {};
+
+const ONE_STORE: Mutants = {
+  simulate: (seed) => runOneStore(seed, ENGINES.lsm),
+  scripted: {},
+  plants: {
+    'a commit is acknowledged before its sync': replacing(
+      CommitPipeline,
+      'wait',
+      () => () => false,
+    ),
+    'the store overwrites a value that a snapshot sees': replacing(
+      Versions,
+      'preserve',
+      () => () => {},
+    ),
+    'a range reads past its snapshot': replacing(
+      Versions,
+      'range',
+      (sound) =>
+        function (this: Versions, scan, _, writes) {
+          return sound.call(this, scan, this.sequence, writes);
+        },
+    ),
+    'a range misses the writes of its own transaction': replacing(
+      Versions,
+      'range',
+      (sound) =>
+        function (this: Versions, scan, snapshot) {
+          return sound.call(this, scan, snapshot, new Map());
+        },
+    ),
+    'the second committer wins too': replacing(Versions, 'lastWrite', () => () => undefined),
+    'a snapshot is never closed': replacing(Versions, 'closeSnapshot', () => () => {}),
+    'the conflict graph ignores keys that were read': replacing(ReadSet, 'addKey', () => () => {}),
+    'the conflict graph ignores ranges': replacing(ReadSet, 'addRange', () => () => {}),
+    'the conflict graph ignores read-only transactions': replacing(
+      ConflictGraph,
+      'commit',
+      (sound) =>
+        function (this: ConflictGraph, reads, keys, at) {
+          const written = [...keys];
+          return written.length > 0 ? sound.call(this, reads, written, at) : undefined;
+        },
+    ),
+    'a read takes no lock': replacing(
+      LockTable,
+      'lockKey',
+      (sound) =>
+        function (this: LockTable, owner, key, mode) {
+          return mode === 'shared' ? GRANTED : sound.call(this, owner, key, mode);
+        },
+    ),
+    'a range takes no lock': replacing(LockTable, 'lockRange', () => () => GRANTED),
+    'a deadlock is not detected': replacing(LockTable, 'findCycle', () => () => undefined),
+    'an attempt commits after its function has caught a conflict': replacing(
+      Execution,
+      'fail',
+      () => (reason) => reason,
+    ),
+  },
+};
+
+const UNCONDITIONAL_COMMIT = 'the commit overwrites an abort';
+const UNCERTAIN_AS_ABORTED = 'an uncertain commit is reported as aborted';
+const UNFENCED_RESOLVE = 'resolve does not fence off a late commit';
+
+const SHARDS: Mutants = {
+  simulate: runModelShards,
+  scripted: {
+    [UNCONDITIONAL_COMMIT]: recoveryDuringCommit,
+    [UNCERTAIN_AS_ABORTED]: lostConnection,
+    [UNFENCED_RESOLVE]: lateWrite,
+  },
+  plants: {
+    'keys that were read are not validated': replacing(Coordinator, 'checkKeys', nothing),
+    'ranges are not validated': replacing(Coordinator, 'checkRanges', () => async () => []),
+    'a read-only transaction is not validated': replacing(
+      Coordinator,
+      'rollback',
+      () =>
+        async function (this: Coordinator) {
+          this.abort(undefined);
+        },
+    ),
+    [UNCONDITIONAL_COMMIT]: replacing(
+      Coordinator,
+      'commitStep',
+      (sound) =>
+        function (this: Coordinator, pending) {
+          return { ...sound.call(this, pending), if: undefined as never };
+        },
+    ),
+    [UNCERTAIN_AS_ABORTED]: replacing(Coordinator, 'hadNoEffect', () => () => true),
+    [UNFENCED_RESOLVE]: replacing(Records, 'fenceLateCommits', nothing),
+    'resolve reports a forgotten commit as aborted': replacing(
+      Records,
+      'mayBeForgotten',
+      () => async () => false,
+    ),
+    'a reader rolls back an intent without aborting its transaction': replacing(
+      Intents,
+      'abortPending',
+      () => async () => true,
+    ),
+    'an aborted intent is rolled forward': replacing(
+      Intents,
+      'valueAfter',
+      () =>
+        ({ after }) =>
+          after,
+    ),
+    'the record is deleted before its intents': replacing(Intents, 'release', nothing),
+  },
+};
+
+export const MUTANTS: readonly Mutants[] = [ONE_STORE, SHARDS];
