@@ -74,7 +74,7 @@ export async function runOneStore(seed: number, engine: Engine): Promise<Run> {
     const node = world.addNode(NODE, async ({ fileSystem, clock, random, boot }) => {
       const isAlive = (): boolean => world.node(NODE).boot === boot && !!world.node(NODE).life;
       const failed = (error: unknown): void => {
-        const isExpected = /^(TXN|STORAGE)_(FAILED|IO)$/.test(Object(error).code) && isSyncFailing;
+        const isExpected = /^(TXN|STORAGE)_(FAILED|UNCERTAIN|IO)$/.test(Object(error).code) && isSyncFailing;
         if (!isAlive()) return;
         if (!isExpected) throw error;
         world.crash(NODE);

@@ -167,10 +167,12 @@ export class Workload {
     }
     const code = error === THROWN ? 'thrown' : error === CANCELLED ? 'cancelled' : error.code;
     this.count(code);
-    const isUnknown = code === 'TXN_UNCERTAIN' || code === 'TXN_FAILED';
+    const isUnknown = code === 'TXN_UNCERTAIN';
     if (isUnknown) client.ownList = undefined;
     else if (last) Object.assign(last, { outcome: 'aborted', hasThrown: error === THROWN });
-    return PROVOKED[twist]?.includes(code) ? undefined : { error, attempt: last };
+    // On one store, a timeout during the sync leaves the outcome open, with no id to resolve.
+    const provoked = isUnknown && error.id === undefined ? error.cause?.code : code;
+    return PROVOKED[twist]?.includes(provoked) ? undefined : { error, attempt: last };
   }
 
   /** Draws a step, which every attempt of the transaction repeats with new values. */
@@ -249,7 +251,9 @@ function read(attempt: Attempt, key: string, text: unknown): List {
 }
 
 function ownListAfter({ operations }: Attempt, key: string, before: List = []): List {
-  return operations
-    .filter((operation) => operation.key === key)
-    .reduce((list, { type, value }) => (type === 'read' ? value : [...list, value]), before);
+  let list = before;
+  for (const { type, value } of operations.filter((operation) => operation.key === key)) {
+    list = type === 'read' ? value : list.concat(value);
+  }
+  return list;
 }
