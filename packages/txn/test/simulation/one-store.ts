@@ -98,8 +98,9 @@ export async function runOneStore(seed: number, engine: Engine): Promise<Run> {
         isLoaded = true;
         if (isLast) return void (final = await workload.readAll(db, 'serial'));
         await Promise.all(OWN_KEYS.map((ownKey) => work({ db, clock, random, isAlive, ownKey })));
-        if (!isAlive()) return;
-        assertIdle(db.status(), store);
+        // A commit that has timed out may still be syncing.
+        await sleep(clock, 1000);
+        if (db.status().state !== 'failed') assertIdle(db.status(), store);
         world.crash(NODE);
       };
       await sleep(clock, 0);
