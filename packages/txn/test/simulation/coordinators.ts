@@ -9,7 +9,7 @@ import { drawOne, type NodeEnvironment, skewClocks, type World } from '@ds/sim';
 import { type DistributedTransactions, openTransactions } from '../../src/index.ts';
 import { ACROSS_SHARDS, type Attempt } from './ledger.ts';
 import type { Run } from './one-store.ts';
-import { type Client, Workload } from './workload.ts';
+import { type Client, SIMULATED, Workload } from './workload.ts';
 
 export const COORDINATORS: readonly string[] = ['a', 'b', 'c'];
 const TRANSIENT = /^(TXN|KV)_(CONFLICT|TIMEOUT|UNAVAILABLE|UNCERTAIN)$/;
@@ -130,7 +130,7 @@ export async function runCoordinators(world: World, topology: Topology): Promise
           random,
           timeoutMs,
           recoveryMs: timeoutMs / 4,
-          encoding: 'text',
+          ...SIMULATED,
         }),
       );
       const clients = [1, 2].map(() => work({ db, kv, clock, random, isAlive }));

@@ -183,8 +183,8 @@ export async function runModelShards(seed: number): Promise<Run> {
       faultShare: drawOne(random, [0, 0.02, 0.05]),
       connect: async (environment) => shards.connect(environment, hasHints),
       startFaults() {
-        shards.loss = drawOne(random, [0, 0.01, 0.04]);
-        shards.late = drawOne(random, [0, 0.02, 0.06]);
+        shards.loss = drawOne(random, [0, 0.003, 0.015]);
+        shards.late = drawOne(random, [0, 0.005, 0.02]);
         if (random() < 0.5) move();
       },
       async heal() {

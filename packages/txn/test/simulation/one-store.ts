@@ -11,7 +11,7 @@ import { openBtreeStore } from '@ds/storage-btree';
 import { openLsmStore } from '@ds/storage-lsm';
 import { type LocalStatus, openTransactions } from '../../src/index.ts';
 import { type Attempt, type Mode, ON_ONE_STORE } from './ledger.ts';
-import { type Client, OWN_KEYS, Workload } from './workload.ts';
+import { type Client, OWN_KEYS, SIMULATED, Workload } from './workload.ts';
 
 export type Run = Readonly<Record<string, number> & { events: number }>;
 export type Engine = (fileSystem: FileSystem) => Promise<KeyValueStore>;
@@ -49,7 +49,7 @@ export async function runOneStore(seed: number, engine: Engine): Promise<Run> {
   const syncMs = drawOne(random, [0.2, 1, 3]);
   const disk = { sync: { minMs: syncMs / 4, meanMs: syncMs, maxMs: 4 * syncMs } };
   const world = new World({ seed, disk, maxEvents: 100_000 });
-  const workload = new Workload(random, drawOne(random, [0.1, 0.5]));
+  const workload = new Workload(random, syncMs * drawOne(random, [0.3, 1, 2]));
   const faultsAt = [1, 2, 3].map(() => drawInteger(random, 5, TRANSACTIONS - 8));
   let started = 0;
   let isLoaded = false;
@@ -74,7 +74,8 @@ export async function runOneStore(seed: number, engine: Engine): Promise<Run> {
     const node = world.addNode(NODE, async ({ fileSystem, clock, random, boot }) => {
       const isAlive = (): boolean => world.node(NODE).boot === boot && !!world.node(NODE).life;
       const failed = (error: unknown): void => {
-        const isExpected = /^(TXN|STORAGE)_(FAILED|UNCERTAIN|IO)$/.test(Object(error).code) && isSyncFailing;
+        const isExpected =
+          /^(TXN|STORAGE)_(FAILED|UNCERTAIN|IO)$/.test(Object(error).code) && isSyncFailing;
         if (!isAlive()) return;
         if (!isExpected) throw error;
         world.crash(NODE);
@@ -93,7 +94,7 @@ export async function runOneStore(seed: number, engine: Engine): Promise<Run> {
         const isLast = started >= TRANSACTIONS;
         if (isLast) world.node(NODE).disk.clearFaults();
         const store = await engine(fileSystem);
-        const db = await openTransactions({ store, clock, random, encoding: 'text' });
+        const db = await openTransactions({ store, clock, random, ...SIMULATED });
         if (!isLoaded) await workload.load(db);
         isLoaded = true;
         if (isLast) return void (final = await workload.readAll(db, 'serial'));

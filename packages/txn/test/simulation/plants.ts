@@ -6,9 +6,9 @@ import { Records } from '../../src/distributed/records.ts';
 import { Execution } from '../../src/execution.ts';
 import { CommitPipeline } from '../../src/local/commit-pipeline.ts';
 import { LocalAttempt } from '../../src/local/local-attempt.ts';
-import { LockWaits } from '../../src/locks/lock-waits.ts';
 import { Versions } from '../../src/local/versions.ts';
 import { LockTable } from '../../src/locks/lock-table.ts';
+import { LockWaits } from '../../src/locks/lock-waits.ts';
 import { type Mutants, replacing } from '../mutants.ts';
 import { runModelShards } from './model-shards.ts';
 import { ENGINES, runOneStore } from './one-store.ts';
@@ -26,14 +26,22 @@ const ONE_STORE: Mutants = {
       'wait',
       () => () => false,
     ),
-    'an error is thrown from a commit that is not durable': replacing(LocalAttempt, 'rollback', () =>
-      function (this: LocalAttempt) {
-        this.abort(undefined);
-      }),
-    'a serial transaction ignores locks': replacing(LockWaits, 'lockSpan', (sound) =>
-      function (this: LockWaits, owner, span, mode) {
-        return mode === 'exclusive' ? undefined : sound.call(this, owner, span, mode);
-      }),
+    'an error is thrown from a commit that is not durable': replacing(
+      LocalAttempt,
+      'rollback',
+      () =>
+        function (this: LocalAttempt) {
+          this.abort(undefined);
+        },
+    ),
+    'a serial transaction ignores locks': replacing(
+      LockWaits,
+      'lockSpan',
+      (sound) =>
+        function (this: LockWaits, owner, span, mode) {
+          return mode === 'exclusive' ? undefined : sound.call(this, owner, span, mode);
+        },
+    ),
     'the store overwrites a value that a snapshot sees': replacing(
       Versions,
       'preserve',

@@ -7,6 +7,7 @@ import { World } from '@ds/sim';
 import { type DistributedTransactions, openTransactions } from '../../src/index.ts';
 import { assertNothingLeft } from './coordinators.ts';
 import { ModelShards } from './model-shards.ts';
+import { SIMULATED } from './workload.ts';
 
 type Database = DistributedTransactions<'text'>;
 type Outcome = 'committed' | 'aborted';
@@ -22,7 +23,7 @@ export class Scene {
       this.world.addNode(id, (environment) => {
         const { clock, random } = environment;
         const kv = this.shards.connect(environment);
-        return openTransactions({ kv, clock, random, encoding: 'text', recoveryMs: 5 });
+        return openTransactions({ kv, clock, random, ...SIMULATED, recoveryMs: 5 });
       });
     }
   }

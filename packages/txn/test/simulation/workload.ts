@@ -55,6 +55,8 @@ type Program = Generator<unknown, void, unknown>;
 const SHARED = [...'adgknqtwbehlorux'];
 const DELETABLE = ['c', 'j', 'p', 'v'];
 export const OWN_KEYS: readonly string[] = ['f', 'i', 'm', 's', 'y', 'z'];
+/** A crashed node would never remove its promise hooks, which then slow down all later seeds. */
+export const SIMULATED = { encoding: 'text', asyncContext: false } as const;
 const THROWN = new Error('thrown by the function');
 const CANCELLED = new Error('cancelled by the caller');
 
