@@ -1,6 +1,7 @@
 /** Validates the arguments of `tx` and converts them to and from the internal form. */
 import { checkOptions, flag, integer, jsonText, show, validator } from '@ds/internal';
 import { halfOpen } from '@ds/storage';
+import { copyOf } from '@ds/storage/engine';
 import type { Backend, Row, Scan, Value } from './attempt.ts';
 import {
   bytesOfKey,
@@ -54,7 +55,7 @@ export class Codec {
     if (given === undefined) throw new TypeError('put needs a value, got undefined; use delete');
     if (encoding === 'json') value = bytesOfText(jsonText('put: the value', given));
     else if (encoding === 'text' && typeof given === 'string') value = bytesOfText(given);
-    else if (encoding === 'bytes' && given instanceof Uint8Array) value = new Uint8Array(given);
+    else if (encoding === 'bytes' && given instanceof Uint8Array) value = copy(given);
     else {
       const type = encoding === 'text' ? 'a string' : 'a Uint8Array';
       const got = typeof given === 'string' ? 'a string' : show(given);
@@ -69,7 +70,7 @@ export class Codec {
 
   decode(key: Key, value: Value): unknown {
     if (value === undefined) return undefined;
-    if (this.#encoding === 'bytes') return new Uint8Array(value);
+    if (this.#encoding === 'bytes') return copy(value);
     const text = textOfBytes(value);
     if (text === undefined) throw undecodable('the value is not UTF-8', key);
     if (this.#encoding === 'text') return text;
@@ -108,6 +109,11 @@ export class Codec {
       return { key, value: this.decode(stored, value) };
     });
   }
+}
+
+function copy(bytes: Uint8Array): Uint8Array {
+  // For long values `copyOf` uses `slice`, which does not copy a Node `Buffer`.
+  return bytes.length < 2048 ? copyOf(bytes, 0, bytes.length) : new Uint8Array(bytes);
 }
 
 function undecodable(cause: string, key: Key): Error {

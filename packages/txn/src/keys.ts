@@ -24,6 +24,16 @@ export function inSpan(key: Key, { lower, upper }: Span): boolean {
 }
 
 export function keyOfBytes(bytes: Uint8Array): Key {
+  if (bytes.length <= 12) {
+    // Faster than `apply`, and V8 keeps a concatenation this short flat.
+    let key = '';
+    let i = 0;
+    for (; i + 4 <= bytes.length; i += 4) {
+      key += String.fromCharCode(bytes[i]!, bytes[i + 1]!, bytes[i + 2]!, bytes[i + 3]!);
+    }
+    for (; i < bytes.length; i += 1) key += String.fromCharCode(bytes[i]!);
+    return key;
+  }
   // `apply` passes its arguments on the stack, so long keys are converted in pieces.
   if (bytes.length <= 4096) return String.fromCharCode.apply(null, bytes as unknown as number[]);
   return keyOfBytes(bytes.subarray(0, 4096)) + keyOfBytes(bytes.subarray(4096));
