@@ -13,7 +13,7 @@ export const bench: Bench = {
   package: 'txn',
   ours: 'ours',
   peers: ['plain-batches', 'lmdb', ...(findPrograms() === undefined ? [] : ['postgres'])],
-  settings: { scale: '64', seconds: '2' },
+  settings: { scale: '64', seconds: '2', interleave: 'no' },
   keepsData: true,
   measures: [
     { name: AGAINST_LMDB, ...RATE, target: 'ratio >= 1' },

@@ -1,10 +1,20 @@
 /** `@ds/txn` on the LSM engine, at every level. */
+import { setImmediate } from 'node:timers/promises';
 import { openTransactions, type Transaction } from '@ds/txn';
 import type { RoundReport } from '../bench.ts';
 import { ownVersion } from '../contender.ts';
 import { openEngine } from './engine.ts';
 import { AGAINST_LMDB, AGAINST_POSTGRES, abortsOf, LEVELS, type Level } from './names.ts';
-import { add, Clients, SCALE, type Scan, sumsOf, type Transfer, transferSync } from './workload.ts';
+import {
+  add,
+  Clients,
+  INTERLEAVE,
+  SCALE,
+  type Scan,
+  sumsOf,
+  type Transfer,
+  transferSync,
+} from './workload.ts';
 
 const prefixes = (process.env.DS_BENCH_ROWS ?? '').split(',');
 const levels = LEVELS.filter((level) =>
@@ -28,7 +38,7 @@ if (figures.serializable !== undefined) {
 const report: RoundReport = {
   name: '@ds/txn',
   version: ownVersion('@ds/txn'),
-  configuration: `defaults, on @ds/storage-lsm, scale ${SCALE}`,
+  configuration: `defaults, on @ds/storage-lsm, scale ${SCALE}${INTERLEAVE ? ', interleaved' : ''}`,
   figures,
 };
 console.log(JSON.stringify(report));
@@ -50,6 +60,8 @@ async function transferAsync(tx: Transaction, transfer: Transfer): Promise<void>
   await tx.put(account, add(await tx.get(account), delta));
   await tx.get(account);
   await tx.put(teller, add(await tx.get(teller), delta));
-  await tx.put(branch, add(await tx.get(branch), delta));
+  const row = await tx.get(branch);
+  if (INTERLEAVE) await setImmediate();
+  await tx.put(branch, add(row, delta));
   await tx.put(history.key, history.value);
 }

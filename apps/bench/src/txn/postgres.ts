@@ -1,5 +1,5 @@
 /** A private PostgreSQL at SERIALIZABLE, loaded and driven by its own pgbench over a Unix socket. */
-import { execFileSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RoundReport } from '../bench.ts';
@@ -9,6 +9,9 @@ import { CLIENTS, FOLDER, reportLoad, SCALE, SECONDS } from './workload.ts';
 
 /** A sequential scan of a small table would lock all of it, and so conflict with every update. */
 const SETTINGS = '-c default_transaction_isolation=serializable -c enable_seqscan=off';
+/** Covers the connections, and each backend's first plans and catalog reads. */
+const WARM_UP_SECONDS = 2;
+const PROGRESS = /^progress: ([\d.]+) s, ([\d.]+) tps.* (\d+) failed.* (\d+) retries/gm;
 const SUMS = `SELECT (SELECT sum(abalance) FROM pgbench_accounts),
   (SELECT sum(bbalance) FROM pgbench_branches), (SELECT sum(tbalance) FROM pgbench_tellers),
   (SELECT sum(delta) FROM pgbench_history)`;
@@ -25,21 +28,21 @@ try {
     client('psql', ['-Xc', 'CHECKPOINT']);
     reportLoad('PostgreSQL', start);
   }
-  pgbench(1);
-  const output = pgbench(SECONDS);
-  const sums = client('psql', ['-XAtc', SUMS]).trim().split('|');
+  // By default pgbench vacuums the small tables and empties the history, which the check needs.
+  client('psql', ['-Xc', 'VACUUM pgbench_branches, pgbench_tellers']);
+  const how = ['--no-vacuum', '--builtin=tpcb-like', '--protocol=prepared', '--max-tries=0'];
+  const size = [`--client=${CLIENTS}`, `--time=${WARM_UP_SECONDS + SECONDS + 1}`, '--progress=1'];
+  const { rate, abortRate } = afterWarmUp(client('pgbench', [...how, ...size], SETTINGS).stderr);
+  const sums = client('psql', ['-XAtc', SUMS]).stdout.trim().split('|');
   if (new Set(sums).size !== 1) throw new Error(`the balances do not add up: ${sums.join(', ')}`);
 
-  const retries = figure(output, 'total number of retries:');
-  const aborted = retries + figure(output, 'number of failed transactions:');
-  const abortRate = (100 * aborted) / (aborted + figure(output, 'actually processed:'));
   const report: RoundReport = {
     name: 'PostgreSQL',
     version: server.version,
     configuration:
       'a server, at SERIALIZABLE, enable_seqscan off, otherwise defaults; pgbench with prepared statements and unlimited retries over a Unix socket',
     figures: {
-      [AGAINST_POSTGRES]: figure(output, 'tps ='),
+      [AGAINST_POSTGRES]: rate,
       ...Object.fromEntries(LEVELS.map((level) => [abortsOf(level), abortRate])),
     },
   };
@@ -48,30 +51,33 @@ try {
   await server.stop();
 }
 
-function pgbench(seconds: number): string {
-  // By default pgbench vacuums the small tables and empties the history, which the check needs.
-  client('psql', ['-Xc', 'VACUUM pgbench_branches, pgbench_tellers']);
-  const how = ['--no-vacuum', '--builtin=tpcb-like', '--protocol=prepared', '--max-tries=0'];
-  return client('pgbench', [...how, `--client=${CLIENTS}`, `--time=${seconds}`], SETTINGS);
-}
-
 /** Runs a client program without the caller's environment, which could name another server. */
-function client(program: string, args: readonly string[], settings = ''): string {
+function client(program: string, args: readonly string[], settings = '') {
   const env = {
     PGHOST: folder,
     PGPORT: process.env.PGPORT,
     PGUSER: 'postgres',
     PGOPTIONS: settings,
   };
-  return execFileSync(join(findPrograms()!, program), args, {
-    env,
-    encoding: 'utf8',
-    stdio: 'pipe',
-  });
+  const result = spawnSync(join(findPrograms()!, program), args, { env, encoding: 'utf8' });
+  if (result.status !== 0) throw new Error(`${program} failed: ${result.error ?? result.stderr}`);
+  return result;
 }
 
-function figure(output: string, label: string): number {
-  const value = Number.parseFloat(output.split(label)[1] ?? '');
-  if (Number.isNaN(value)) throw new Error(`pgbench printed no "${label}" in:\n${output}`);
-  return value;
+/** Adds up pgbench's progress reports. Its own summary would include the warm-up. */
+function afterWarmUp(progress: string): { rate: number; abortRate: number } {
+  let [previous, seconds, commits, aborts] = [0, 0, 0, 0];
+  for (const [, time, tps, failed, retries] of progress.matchAll(PROGRESS)) {
+    const interval = Number(time) - previous;
+    if (previous >= WARM_UP_SECONDS) {
+      seconds += interval;
+      commits += Number(tps) * interval;
+      aborts += Number(failed) + Number(retries);
+    }
+    previous = Number(time);
+  }
+  if (commits === 0) {
+    throw new Error(`pgbench reported no commit after its warm-up; raise --seconds:\n${progress}`);
+  }
+  return { rate: commits / seconds, abortRate: (100 * aborts) / (aborts + commits) };
 }

@@ -7,7 +7,12 @@
 import { parseArgs } from 'node:util';
 
 const { values } = parseArgs({
-  options: { folder: { type: 'string' }, scale: { type: 'string' }, seconds: { type: 'string' } },
+  options: {
+    folder: { type: 'string' },
+    scale: { type: 'string' },
+    seconds: { type: 'string' },
+    interleave: { type: 'string', default: 'no' },
+  },
 });
 
 function setting(name: 'scale' | 'seconds'): number {
@@ -17,11 +22,16 @@ function setting(name: 'scale' | 'seconds'): number {
 }
 
 if (values.folder === undefined) throw new Error('--folder is missing; use npm run bench -- txn');
+if (values.interleave !== 'yes' && values.interleave !== 'no') {
+  throw new RangeError(`--interleave must be yes or no, got ${values.interleave}`);
+}
 
 /** Lasts for all rounds. */
 export const FOLDER: string = values.folder;
 export const SCALE: number = setting('scale');
 export const SECONDS: number = setting('seconds');
+/** Whether our asynchronous transactions wait for the event loop once, and so overlap. */
+export const INTERLEAVE: boolean = values.interleave === 'yes';
 export const CLIENTS = 64;
 const WARM_UP_MS = 500;
 const LOAD_BATCH_ROWS = 5_000;
