@@ -56,31 +56,33 @@ function Demo({ snapshot, command }: { snapshot: Snapshot; command: Command }) {
         </button>
       </nav>
       <div class="columns">
-        <section class="card" data-mode={mode} data-topology={current}>
-          <h2>
-            {topology.title}: <span role="status">{narration}</span>
-          </h2>
-          <ClusterPicture nodes={nodes} command={isManual ? command : undefined} />
-          {isManual && (
-            <p class="actions">
-              <button type="button" disabled={nodes.length > 3} onClick={() => command('add')}>
-                Add a node
-              </button>
-              <button type="button" class="primary" onClick={() => command('finish')}>
-                Heal and measure
-              </button>
-              <small>adds your run to the table</small>
-            </p>
-          )}
-          <Timeline nodes={nodes} faults={snapshot.faults} />
-          <small class="glossary">
-            <b>Lag:</b> items that another replica has and this one lacks. <b>Hints:</b> writes kept
-            for an unreachable replica. <b>Repairs:</b> keys fixed by read repair or anti-entropy.{' '}
-            <b>Lost:</b> writes that a failover discarded, which this node lists.
-          </small>
-        </section>
         <div class="stack">
+          <section class="card" data-mode={mode} data-topology={current}>
+            <h2>
+              {topology.title}: <span role="status">{narration}</span>
+            </h2>
+            <ClusterPicture nodes={nodes} command={isManual ? command : undefined} />
+            {isManual && (
+              <p class="actions">
+                <button type="button" disabled={nodes.length > 3} onClick={() => command('add')}>
+                  Add a node
+                </button>
+                <button type="button" class="primary" onClick={() => command('finish')}>
+                  Heal and measure
+                </button>
+                <small>adds your run to the table</small>
+              </p>
+            )}
+            <Timeline nodes={nodes} faults={snapshot.faults} />
+            <small class="glossary">
+              <b>Lag:</b> items that another replica has and this one lacks. <b>Hints:</b> writes
+              kept for an unreachable replica. <b>Repairs:</b> keys fixed by read repair or
+              anti-entropy. <b>Lost:</b> writes that a failover discarded, which this node lists.
+            </small>
+          </section>
           {bank && <BankCard ledger={bank} />}
+        </div>
+        <div class="stack">
           {sharding && <ShardMap sharding={sharding} command={isManual ? command : undefined} />}
           <section class="card">
             <h2>How it works</h2>

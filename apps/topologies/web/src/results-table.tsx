@@ -93,7 +93,7 @@ function Figures({ result }: { result: Result }) {
       ) : (
         <td class="held">
           ✓ {held.join(', ') || 'convergence only'}
-          {result.bank && <small>bank total constant in {result.bank.audits} audits</small>}
+          {result.bank && <small>constant bank total</small>}
         </td>
       )}
     </>
