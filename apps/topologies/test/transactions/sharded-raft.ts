@@ -49,7 +49,7 @@ export async function runShardedRaft(seed: number): Promise<Readonly<Record<stri
 
   async function moveRanges(kv: ShardedKv, { clock, random }: NodeEnvironment): Promise<void> {
     while (!isHealed) {
-      await sleep(clock, 700 * random());
+      await sleep(clock, 400 * random());
       if (!isFaulty) continue;
       // The open ranges also move the transaction records.
       const range = drawOne(random, [{ lt: 'h' }, { gte: 'h', lt: 'q' }, { gte: 'q' }]);
@@ -65,8 +65,8 @@ export async function runShardedRaft(seed: number): Promise<Readonly<Record<stri
 
   try {
     const run = await runCoordinators(world, {
-      ...{ stepMs: 3, timeoutMs: TIMEOUT_MS, transactions: 20 },
-      faultShare: drawOne(random, [0.02, 0.05]),
+      ...{ stepMs: 3, timeoutMs: TIMEOUT_MS, transactions: 10 },
+      faultShare: drawOne(random, [0.03, 0.06]),
       async connect(environment) {
         const kv = await openRouter(environment);
         void moveRanges(kv, environment);

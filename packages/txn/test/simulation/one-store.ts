@@ -49,7 +49,7 @@ export async function runOneStore(seed: number, engine: Engine): Promise<Run> {
   const syncMs = drawOne(random, [0.2, 1, 3]);
   const disk = { sync: { minMs: syncMs / 4, meanMs: syncMs, maxMs: 4 * syncMs } };
   const world = new World({ seed, disk, maxEvents: 100_000 });
-  const workload = new Workload(random, syncMs * drawOne(random, [0.3, 1, 2]));
+  const workload = new Workload(random, syncMs * drawOne(random, [0.3, 1, 2]), OWN_KEYS);
   const faultsAt = [1, 2, 3].map(() => drawInteger(random, 5, TRANSACTIONS - 8));
   let started = 0;
   let isLoaded = false;

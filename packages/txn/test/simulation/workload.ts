@@ -70,9 +70,9 @@ export class Workload {
   readonly #readShare: number;
 
   /** `stepMs` is the typical duration of a step, which scales the pauses and the short timeouts. */
-  constructor(random: () => number, stepMs: number) {
+  constructor(random: () => number, stepMs: number, ownKeys: readonly string[] = []) {
     this.#shared = SHARED.slice(0, drawOne(random, [5, 8, 16]));
-    this.keys = [...this.#shared, ...DELETABLE, ...OWN_KEYS].sort();
+    this.keys = [...this.#shared, ...DELETABLE, ...ownKeys].sort();
     this.#thinkMs = stepMs;
     this.#readShare = drawOne(random, [0.4, 0.6, 0.75]);
   }
