@@ -104,6 +104,24 @@ describe('the lock table', () => {
     fc.assert(property, { ...SEEDED, numRuns: 200 });
   });
 
+  it('grants the conflicting requests of newcomers in order of arrival', () => {
+    const property = fc.property(fc.array(step, { maxLength: 20, size: 'max' }), (steps) => {
+      const table = new LockTable();
+      let live: LockRequest[] = [];
+      return steps.every(({ who, action, mode, key, end }, age) => {
+        const owner = new LockOwner(age);
+        if (action === 'release') table.release(live[who]?.owner ?? owner);
+        else if (action === 'range') table.lockRange(owner, key, end, mode);
+        else table.lockKey(owner, key, mode);
+        live = [...live.filter((request) => request.owner.requests.length > 0), ...owner.requests];
+        return live.every(
+          (request, i) => request.isGranted !== live.slice(0, i).some((a) => conflict(a, request)),
+        );
+      });
+    });
+    fc.assert(property, { ...SEEDED, numRuns: 300 });
+  });
+
   it('inspects only logarithmically many unrelated intervals', () => {
     let reads = 0;
     const tree = new IntervalTree();
