@@ -33,6 +33,8 @@ class Call implements Task {
   readonly isSerial: boolean;
   readonly options: RunOptions;
   readonly #start: (call: Call) => void;
+  /** Its position among the unsettled calls. */
+  index = 0;
   age = 0;
   deadlineMs = 0;
   resolve!: (result: never) => void;
@@ -70,7 +72,11 @@ export class Runner {
   readonly #queue: StartQueue | undefined;
   readonly #environment: Environment;
   readonly #nesting: Nesting<Execution>;
-  readonly #calls = new Set<Call>();
+  /**
+   * The unsettled calls, in any order. Not a `Set`: V8 links its outgrown tables to their
+   * successors, which keeps settled calls alive until a full collection.
+   */
+  readonly #calls: Call[] = [];
   readonly #timer: DeadlineTimer;
   readonly #counts = { committed: 0, failed: 0, conflicts: 0, deadlocks: 0, retries: 0 };
   #age = 0;
@@ -101,7 +107,11 @@ export class Runner {
   }
 
   status(): TransactionsStatus {
-    return { state: this.#closing ? 'closed' : 'open', active: this.#calls.size, ...this.#counts };
+    return {
+      state: this.#closing ? 'closed' : 'open',
+      active: this.#calls.length,
+      ...this.#counts,
+    };
   }
 
   checkOpen(): void {
@@ -113,8 +123,8 @@ export class Runner {
     this.#closing = new Promise((resolve) => {
       this.#onIdle = resolve;
     });
-    for (const call of this.#calls) this.#interrupt(call, closed());
-    if (this.#calls.size === 0) this.#onIdle?.();
+    for (const call of this.#oldestFirst()) this.#interrupt(call, closed());
+    if (this.#calls.length === 0) this.#onIdle?.();
     return this.#closing;
   }
 
@@ -147,7 +157,7 @@ export class Runner {
     call.deadlineMs = deadlineMs;
     call.resolve = resolve;
     call.reject = reject;
-    this.#calls.add(call);
+    call.index = this.#calls.push(call) - 1;
     this.#timer.set(deadlineMs);
     if (signal !== undefined) {
       call.cancel = () => this.#interrupt(call, signal.reason);
@@ -268,6 +278,7 @@ export class Runner {
 
   #interrupt(call: Call, reason: unknown): void {
     const { execution, phase } = call;
+    if (phase === 'settled') return;
     if (phase === 'ending') call.interruption ??= { reason };
     else this.#reject(call, reason);
     if (execution === undefined || phase === 'waiting') return;
@@ -277,7 +288,7 @@ export class Runner {
 
   #expire(nowMs: number): number {
     let nextMs = Number.POSITIVE_INFINITY;
-    for (const call of this.#calls) {
+    for (const call of this.#oldestFirst()) {
       if (call.deadlineMs > nowMs) nextMs = Math.min(nextMs, call.deadlineMs);
       else {
         const timeoutMs = call.options.timeoutMs ?? this.#settings.timeoutMs;
@@ -287,7 +298,11 @@ export class Runner {
         this.#interrupt(call, new TxnError('TXN_TIMEOUT', message, details));
       }
     }
-    return this.#calls.size > 0 ? nextMs : Number.POSITIVE_INFINITY;
+    return this.#calls.length > 0 ? nextMs : Number.POSITIVE_INFINITY;
+  }
+
+  #oldestFirst(): Call[] {
+    return this.#calls.toSorted((a, b) => a.age - b.age);
   }
 
   #resolve(call: Call, result: unknown): void {
@@ -307,8 +322,12 @@ export class Runner {
   #remove(call: Call): void {
     call.phase = 'settled';
     if (call.cancel) offAbort(call.options.signal, call.cancel);
-    this.#calls.delete(call);
-    if (this.#calls.size > 0) return;
+    const last = this.#calls.pop()!;
+    if (last !== call) {
+      last.index = call.index;
+      this.#calls[call.index] = last;
+    }
+    if (this.#calls.length > 0) return;
     this.#timer.cancel();
     this.#nesting.pause();
     this.#onIdle?.();

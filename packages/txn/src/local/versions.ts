@@ -28,7 +28,7 @@ export class Versions {
   /** The latest commit. */
   sequence = 0;
   readonly #store: Reader;
-  readonly #latest = new Map<Key, Version>();
+  #latest = new Map<Key, Version>();
   /** The number of open snapshots of each sequence number, oldest first. */
   readonly #snapshots = new Map<number, number>();
   /** No open snapshot is newer. */
@@ -142,6 +142,8 @@ export class Versions {
           if (oldest) oldest.older = undefined;
         }
       }
+      // V8 links a map's outgrown tables, so one long-lived map would keep pruned versions alive.
+      if (this.#latest.size <= keys.length) this.#latest = new Map(this.#latest);
     }
     this.#lastSynced = undefined;
   }
