@@ -82,7 +82,7 @@ export class Intents {
         this.#pendingSince.delete(id);
         return record === undefined ? 'aborted' : 'committed';
       }
-      const patienceMs = this.#recoveryMs / (rank !== undefined && rank < record.rank ? 20 : 1);
+      const patienceMs = this.#patienceMs(rank, record.rank);
       const leftMs = this.#watch(id, clock.monotonic()) + patienceMs - clock.monotonic();
       if (leftMs > 0) await sleep(clock, Math.min(leftMs + 1, pollMs * (0.5 + random())), signal);
       else if (await this.abortPending(id, record, signal)) {
@@ -91,6 +91,12 @@ export class Intents {
         return 'aborted';
       }
     }
+  }
+
+  #patienceMs(waiter: string | undefined, holder: string): number {
+    if (waiter === undefined || waiter >= holder) return this.#recoveryMs;
+    // A younger holder of locks may be waiting for the waiter. An optimistic one is about to finish.
+    return isId(holder) ? 0 : this.#recoveryMs / 20;
   }
 
   /** Returns false if the transaction was decided first. */
