@@ -1,5 +1,6 @@
 /** The interface between the retry loop and the two kinds of transactions. */
 import type { Key, Span } from './keys.ts';
+import type { SortedKeys } from './sorted-keys.ts';
 import type { Isolation } from './transactions.ts';
 
 /** A result that is a native promise only if the call has to wait. */
@@ -9,6 +10,8 @@ export type Maybe<T> = T | Promise<T>;
 export type Value = Uint8Array | undefined;
 
 export type Row = readonly [key: Key, value: Uint8Array];
+
+export type Change = readonly [key: Key, value: Value];
 
 /** A validated range: `span` is not empty, and `limit` is at least 1, possibly `Infinity`. */
 export interface Scan {
@@ -65,32 +68,44 @@ export interface Backend {
 }
 
 /**
- * Applies `changes` to `rows`, which are in the order of `scan`, and stops at its limit.
- * Cost: O(changes), plus sorting those within the span.
+ * Applies `changes` to `rows`, both in the order of `scan`, and stops at its limit. Neither is read
+ * further than one element beyond the result.
  */
 export function mergeRows(
   rows: Iterable<Row>,
-  changes: Iterable<readonly [Key, Value]>,
-  { span: { lower, upper }, limit, reverse }: Scan,
+  changes: Iterator<Change, void>,
+  { limit, reverse }: Scan,
 ): Row[] {
-  const precedes = (a: Key, b: Key): boolean => (reverse ? a > b : a < b);
-  // Sorted backwards, so that the next change is the last element.
-  const pending: (readonly [Key, Value])[] = [];
-  for (const change of changes) {
-    if (change[0] >= lower && (upper === undefined || change[0] < upper)) pending.push(change);
-  }
-  pending.sort((a, b) => (precedes(a[0], b[0]) ? 1 : -1));
   const merged: Row[] = [];
-  const add = (row: readonly [Key, Value]): boolean =>
-    row[1] !== undefined && merged.push(row as Row) >= limit;
+  const add = (row: Change): boolean => row[1] !== undefined && merged.push(row as Row) >= limit;
+  let change = changes.next().value;
   for (const row of rows) {
-    while (pending.length > 0 && precedes(pending.at(-1)![0], row[0])) {
-      if (add(pending.pop()!)) return merged;
+    let isReplaced = false;
+    while (change && (reverse ? change[0] >= row[0] : change[0] <= row[0])) {
+      if (add(change)) return merged;
+      isReplaced = change[0] === row[0];
+      change = changes.next().value;
     }
-    if (add(pending.at(-1)?.[0] === row[0] ? pending.pop()! : row)) return merged;
+    if (!isReplaced && add(row)) return merged;
   }
-  while (pending.length > 0) if (add(pending.pop()!)) break;
+  while (change && !add(change)) change = changes.next().value;
   return merged;
+}
+
+/** The pending writes that can affect `scan`, in its order: those up to its `limit`-th put. */
+export function writesWithin(
+  scan: Scan,
+  writes: ReadonlyMap<Key, Value>,
+  order: SortedKeys,
+): Change[] {
+  const changes: Change[] = [];
+  let puts = 0;
+  for (const key of order.within(scan)) {
+    const value = writes.get(key);
+    changes.push([key, value]);
+    if (value !== undefined && ++puts >= scan.limit) break;
+  }
+  return changes;
 }
 
 /** The part of the span that determined `rows`: a scan that reached its limit saw no further. */

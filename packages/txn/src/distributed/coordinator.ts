@@ -22,15 +22,18 @@ import { type Entry, KvError, type Version } from '@ds/kv';
 import {
   type Attempt,
   type AttemptContext,
+  type Change,
   mergeRows,
   type Row,
   type Scan,
   scannedSpan,
   type Value,
+  writesWithin,
 } from '../attempt.ts';
 import { TxnError } from '../errors.ts';
 import { bytesOfKey, type Key, keyError, keyOfBytes, type Span } from '../keys.ts';
 import type { Settings } from '../options.ts';
+import { SortedKeys } from '../sorted-keys.ts';
 import { DELETIONS, encode, HORIZON_KEY, type Intent, isReserved, PRIORITY } from './format.ts';
 import type { Cell, Intents, SentIntent } from './intents.ts';
 import type { PriorityGate } from './priority.ts';
@@ -84,6 +87,7 @@ export class Coordinator implements Attempt {
   readonly #sent = new Map<Key, SentIntent>();
   /** Whether this or an earlier attempt found a range changed. */
   #hasLostRange: boolean;
+  #writeOrder: SortedKeys | undefined;
   #admission: Promise<void> | undefined;
   #priority: Promise<Cell> | undefined;
   #record: Promise<Version> | undefined;
@@ -109,12 +113,14 @@ export class Coordinator implements Attempt {
   }
 
   range(scan: Scan): Promise<Row[]> {
-    return this.#range(scan, new Map(this.#writes)).catch(rethrow);
+    this.#writeOrder ??= new SortedKeys(this.#writes.keys());
+    return this.#range(scan, writesWithin(scan, this.#writes, this.#writeOrder)).catch(rethrow);
   }
 
   write(key: Key, value: Value): void {
     checkKey(key);
     this.#writes.set(key, value);
+    this.#writeOrder?.add(key);
   }
 
   commit(): Promise<void> {
@@ -209,7 +215,7 @@ export class Coordinator implements Attempt {
     return this.#shared.intents.settle(bytes, entry, this.#signal, this.#rank);
   }
 
-  async #range(scan: Scan, writes: ReadonlyMap<Key, Value>): Promise<Row[]> {
+  async #range(scan: Scan, writes: readonly Change[]): Promise<Row[]> {
     if (this.#hasLostRange && this.#isStarving() && this.#ranges.length === 0) {
       // Gaps cannot be locked, so the scan waits until the writers have noticed the priority.
       await this.#takePriority();
@@ -218,7 +224,7 @@ export class Coordinator implements Attempt {
     const keys = new Set<Key>();
     const stored: Row[] = [];
     // A pending delete hides a stored row.
-    const enough = scan.limit + [...writes.values()].filter((value) => value === undefined).length;
+    const enough = scan.limit + writes.filter(([, value]) => value === undefined).length;
     let skipped = 0;
     const wanted = (): number => Math.max(enough - stored.length, skipped);
     for await (const page of this.#shared.store.pages(
@@ -238,7 +244,7 @@ export class Coordinator implements Attempt {
       }
       if (stored.length >= enough) break;
     }
-    const rows = mergeRows(stored, writes, scan);
+    const rows = mergeRows(stored, writes.values(), scan);
     this.#ranges.push({ span: scannedSpan(scan, rows), keys });
     return rows;
   }

@@ -22,10 +22,12 @@ import {
   type Scan,
   scannedSpan,
   type Value,
+  writesWithin,
 } from '../attempt.ts';
 import { type ConflictGraph, ReadSet } from '../conflict-graph.ts';
 import { TxnError } from '../errors.ts';
 import { ALL_KEYS, bytesOfKey, type Key, keyError } from '../keys.ts';
+import { SortedKeys } from '../sorted-keys.ts';
 import type { Isolation } from '../transactions.ts';
 import type { CommitPipeline, Waiter } from './commit-pipeline.ts';
 import type { Locks } from './concurrency-control.ts';
@@ -51,6 +53,7 @@ export class LocalAttempt implements Attempt, Waiter {
   readonly #expectedWrites: ReadonlySet<Key> | undefined;
   /** The values read from the store itself, for detecting a foreign writer. */
   readonly #stored: { readonly key: Key; readonly bytes: Uint8Array; readonly value: Value }[] = [];
+  #writeOrder: SortedKeys | undefined;
   #level: Isolation | 'serial';
   #reads: ReadSet | undefined;
   /** Opened by the first call. At every level it keeps later commits recognizable as ours. */
@@ -93,7 +96,9 @@ export class LocalAttempt implements Attempt, Waiter {
 
   range(scan: Scan): Maybe<Row[]> {
     const at = this.#enter();
-    const rows = this.#engine.versions.range(scan, at, this.#writes);
+    this.#writeOrder ??= new SortedKeys(this.#writes.keys());
+    const writes = writesWithin(scan, this.#writes, this.#writeOrder);
+    const rows = this.#engine.versions.range(scan, at, writes);
     const span = scannedSpan(scan, rows);
     if (this.#level === 'two-phase-locking') {
       // Only the scanned part is locked. The rows can change during the wait, so scan again.
@@ -108,6 +113,7 @@ export class LocalAttempt implements Attempt, Waiter {
   write(key: Key, value: Value): Maybe<void> {
     this.#enter();
     this.#writes.set(key, value);
+    this.#writeOrder?.add(key);
     if (this.#level !== 'two-phase-locking') return undefined;
     return this.#engine.locks.lockKey(this, key, 'exclusive');
   }

@@ -6,9 +6,10 @@
  * key's oldest version. So a read that finds no version can use the store, and its result is
  * durable. A snapshot is only a sequence number and costs the engine nothing.
  */
-import { type Reader, WriteSet } from '@ds/storage';
-import type { Row, Scan, Value } from '../attempt.ts';
-import { boundsOf, bytesOfKey, inSpan, type Key, keyOfBytes } from '../keys.ts';
+import type { Reader } from '@ds/storage';
+import { type Change, mergeRows, type Row, type Scan, type Value } from '../attempt.ts';
+import { boundsOf, bytesOfKey, type Key, keyOfBytes } from '../keys.ts';
+import { SortedKeys } from '../sorted-keys.ts';
 
 export interface Version {
   /** The commit that wrote it; 0 for a value saved from the store. */
@@ -29,6 +30,8 @@ export class Versions {
   sequence = 0;
   readonly #store: Reader;
   #latest = new Map<Key, Version>();
+  /** The keys of `#latest`, from a range until none is left. */
+  #order: SortedKeys | undefined;
   /** The number of open snapshots of each sequence number, oldest first. */
   readonly #snapshots = new Map<number, number>();
   /** No open snapshot is newer. */
@@ -69,26 +72,34 @@ export class Versions {
     return this.#latest.get(key)?.sequence;
   }
 
-  /** Cost: that of the store's range, plus one comparison per key in memory. */
-  range(scan: Scan, snapshot: number, ownWrites: ReadonlyMap<Key, Value>): Row[] {
-    const { span, limit, reverse } = scan;
-    const view = new WriteSet(this.#store, (bytes) => bytes);
-    for (const [key, latest] of this.#latest) {
-      const version = inSpan(key, span) ? versionAt(latest, snapshot) : undefined;
-      if (version) view.set(bytesOfKey(key), version.value);
+  /** @param ownWrites in the order of `scan` */
+  range(scan: Scan, snapshot: number, ownWrites: readonly Change[]): Row[] {
+    // Each own write hides at most one row.
+    const wider = { ...scan, limit: scan.limit + ownWrites.length };
+    const rows = mergeRows(this.#storedRows(scan), this.#visible(scan, snapshot), wider);
+    return ownWrites.length === 0 ? rows : mergeRows(rows, ownWrites.values(), scan);
+  }
+
+  *#storedRows({ span, reverse }: Scan): Generator<Row> {
+    for (const { key, value } of this.#store.range({ ...boundsOf(span), reverse })) {
+      yield [keyOfBytes(key), value];
     }
-    for (const [key, value] of ownWrites) if (inSpan(key, span)) view.set(bytesOfKey(key), value);
-    const rows: Row[] = [];
-    for (const { key, value } of view.range({ ...boundsOf(span), reverse })) {
-      if (rows.push([keyOfBytes(key), value]) >= limit) break;
+  }
+
+  *#visible(scan: Scan, snapshot: number): Generator<Change, void> {
+    if (this.#latest.size === 0) return;
+    this.#order ??= new SortedKeys(this.#latest.keys());
+    for (const key of this.#order.within(scan)) {
+      const version = this.find(key, snapshot);
+      if (version) yield [key, version.value];
     }
-    return rows;
   }
 
   /** Adds a version to the commit `sequence`. */
   add(key: Key, value: Value): void {
     const { sequence } = this;
     const older = this.#latest.get(key);
+    if (older === undefined) this.#order?.add(key);
     if (older === undefined || older.sequence <= this.#newestSnapshot) {
       this.#latest.set(key, { sequence, value, older });
     } else {
@@ -124,6 +135,12 @@ export class Versions {
     this.#prune();
   }
 
+  #forget(key: Key): void {
+    this.#latest.delete(key);
+    if (this.#latest.size === 0) this.#order = undefined;
+    else this.#order?.delete(key);
+  }
+
   #horizon(): number {
     return this.#snapshots.keys().next().value ?? this.sequence;
   }
@@ -136,7 +153,7 @@ export class Versions {
       if (sequence > horizon) return;
       for (const key of keys) {
         const latest = this.#latest.get(key)!;
-        if (latest.sequence <= sequence) this.#latest.delete(key);
+        if (latest.sequence <= sequence) this.#forget(key);
         else {
           const oldest = versionAt(latest, horizon);
           if (oldest) oldest.older = undefined;

@@ -60,7 +60,7 @@ const ONE_STORE: Mutants = {
       'range',
       (sound) =>
         function (this: Versions, scan, snapshot) {
-          return sound.call(this, scan, snapshot, new Map());
+          return sound.call(this, scan, snapshot, []);
         },
     ),
     'the second committer wins too': replacing(Versions, 'lastWrite', () => () => undefined),
