@@ -123,7 +123,7 @@ export class Runner {
     this.#closing = new Promise((resolve) => {
       this.#onIdle = resolve;
     });
-    for (const call of this.#oldestFirst()) this.#interrupt(call, closed());
+    for (const call of oldestFirst(this.#calls)) this.#interrupt(call, closed());
     if (this.#calls.length === 0) this.#onIdle?.();
     return this.#closing;
   }
@@ -288,21 +288,15 @@ export class Runner {
 
   #expire(nowMs: number): number {
     let nextMs = Number.POSITIVE_INFINITY;
-    for (const call of this.#oldestFirst()) {
+    const expired: Call[] = [];
+    for (const call of this.#calls) {
       if (call.deadlineMs > nowMs) nextMs = Math.min(nextMs, call.deadlineMs);
-      else {
-        const timeoutMs = call.options.timeoutMs ?? this.#settings.timeoutMs;
-        const cause = call.retry?.conflict;
-        const message = `the transaction did not finish within ${timeoutMs} ms; shorten it, or raise timeoutMs`;
-        const details = cause && { cause, keys: cause.keys };
-        this.#interrupt(call, new TxnError('TXN_TIMEOUT', message, details));
-      }
+      else expired.push(call);
+    }
+    for (const call of oldestFirst(expired)) {
+      this.#interrupt(call, timedOut(call, call.options.timeoutMs ?? this.#settings.timeoutMs));
     }
     return this.#calls.length > 0 ? nextMs : Number.POSITIVE_INFINITY;
-  }
-
-  #oldestFirst(): Call[] {
-    return this.#calls.toSorted((a, b) => a.age - b.age);
   }
 
   #resolve(call: Call, result: unknown): void {
@@ -334,10 +328,25 @@ export class Runner {
   }
 }
 
+function oldestFirst(calls: readonly Call[]): Call[] {
+  return calls.toSorted((a, b) => a.age - b.age);
+}
+
 function isRetryable(error: unknown): error is TxnError {
   return (
     error instanceof TxnError && (error.code === 'TXN_CONFLICT' || error.code === 'TXN_DEADLOCK')
   );
+}
+
+/** Says where the time went, because a short function times out when others hold it up. */
+function timedOut(call: Call, timeoutMs: number): TxnError {
+  const cause = call.retry?.conflict;
+  const isWaiting = call.isSerial || call.phase === 'ending' || call.execution?.pending;
+  let detail = '; shorten it';
+  if (isWaiting) detail = ', and was waiting for another transaction or the store; shorten others';
+  else if (cause) detail = ', and conflicts made it run again; reduce the contention';
+  const message = `the transaction did not finish within ${timeoutMs} ms${detail}, or raise timeoutMs`;
+  return new TxnError('TXN_TIMEOUT', message, cause && { cause, keys: cause.keys });
 }
 
 function closed(): TxnError {

@@ -118,6 +118,19 @@ describe.each(LEVELS)('at %s', (isolation) => {
     expectNothingLeft();
   });
 
+  it('a timeout says whether the transaction was slow or held up', async () => {
+    const { db, clock } = await open({ isolation, timeoutMs: 50 });
+    const hold = (tx: Tx) => tx.get('k').then(() => never);
+    const holder = failure(db.run(hold, { isolation: 'two-phase-locking', timeoutMs: 60 }));
+    await turn();
+    const waiters = [db.run((tx) => tx.put('k', 1)), db.serial(() => {})].map(failure);
+    await turn();
+    clock.advance(50);
+    for (const waiter of waiters) expect((await waiter).message).toContain('waiting for another');
+    clock.advance(10);
+    expect((await holder).message).toContain('60 ms; shorten it');
+  });
+
   it('a signal and close abort an open transaction', async () => {
     const { db, expectNothingLeft } = await open({ isolation });
     const controller = new AbortController();
