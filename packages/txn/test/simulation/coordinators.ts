@@ -9,7 +9,7 @@ import { drawOne, type NodeEnvironment, skewClocks, type World } from '@ds/sim';
 import { type DistributedTransactions, openTransactions } from '../../src/index.ts';
 import { ACROSS_SHARDS, type Attempt } from './ledger.ts';
 import type { Run } from './one-store.ts';
-import { type Client, SIMULATED, Workload } from './workload.ts';
+import { type Client, SIMULATED, TOKEN_KEYS, Workload } from './workload.ts';
 
 export const COORDINATORS: readonly string[] = ['a', 'b', 'c'];
 const TRANSIENT = /^(TXN|KV)_(CONFLICT|TIMEOUT|UNAVAILABLE|UNCERTAIN)$/;
@@ -172,7 +172,8 @@ export async function runCoordinators(world: World, topology: Topology): Promise
   mayForget = true;
   await run(({ db }) => db.recover({ retentionMs: 0 }), latest);
   await run(async ({ kv }) => {
-    for await (const entry of scan(kv)) assertNothingLeft([entry], workload.keys);
+    const keys = [...workload.keys, ...TOKEN_KEYS];
+    for await (const entry of scan(kv)) assertNothingLeft([entry], keys);
   });
   for (const each of uncertain) await run(({ db }) => resolve(db, each));
   workload.ledger.check(final, ACROSS_SHARDS);

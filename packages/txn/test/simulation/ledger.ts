@@ -19,6 +19,8 @@ export interface Attempt {
   outcome: 'committed' | 'aborted' | 'unknown';
   /** The caller received the function's own error, which may depend on its reads. */
   hasThrown?: boolean;
+  /** How many copies of the token it found. */
+  tokens?: number;
 }
 
 /** Stands for the only element of a key that was deleted, until the deleter is known. */
@@ -65,8 +67,9 @@ export class Ledger {
     const deleters = this.#settleOutcomes(lists);
     const named = (key: string, list: List): List =>
       list[0] === DELETED ? [deleters.get(key) ?? DELETED] : list;
-    for (const { outcome, hasThrown, operations } of this.attempts) {
+    for (const { outcome, hasThrown, operations, tokens = 1 } of this.attempts) {
       if (outcome !== 'committed' && !hasThrown) continue;
+      assert(tokens === 1, `a transaction found ${tokens} tokens`);
       const written = new Set<string>();
       for (const { type, key, value } of operations) {
         if (type === 'append') written.add(key);

@@ -54,6 +54,8 @@ type Program = Generator<unknown, void, unknown>;
 
 const SHARED = [...'adgknqtwbehlorux'];
 const DELETABLE = ['c', 'j', 'p', 'v'];
+/** Exactly one of these exists. They are not lists, and are outside the random ranges. */
+export const TOKEN_KEYS: readonly string[] = ['0', '1', '~'];
 export const OWN_KEYS: readonly string[] = ['f', 'i', 'm', 's', 'y', 'z'];
 /** A crashed node would never remove its promise hooks, which then slow down all later seeds. */
 export const SIMULATED = { encoding: 'text', asyncContext: false } as const;
@@ -84,6 +86,7 @@ export class Workload {
   load(db: Database): Promise<void> {
     return db.run(async (tx) => {
       for (const key of DELETABLE) await tx.put(key, '[]');
+      await tx.put(TOKEN_KEYS[0]!, '');
     });
   }
 
@@ -94,9 +97,11 @@ export class Workload {
       const values = await Promise.all(this.keys.map((key) => tx.get(key)));
       return { values, all: await tx.range({}) };
     });
+    const lists = rows.all.filter(({ key }) => !TOKEN_KEYS.includes(key));
+    attempt.tokens = rows.all.length - lists.length;
     const found = this.keys.map((key, i) => ({ key, value: rows.values[i] }));
     assert.deepEqual(
-      rows.all,
+      lists,
       found.filter(({ value }) => value !== undefined),
     );
     for (const { key, value } of found) read(attempt, key, value);
@@ -180,6 +185,10 @@ export class Workload {
   /** Draws a step, which every attempt of the transaction repeats with new values. */
   #step(client: Client, mode: Mode): (tx: Tx, attempt: Attempt) => Program {
     const { random, ownKey } = client;
+    if (mode !== 'read-committed' && random() < 0.08) {
+      const to = drawOne(random, TOKEN_KEYS);
+      return (tx, attempt) => moveToken(tx, attempt, to);
+    }
     if (random() < this.#readShare) {
       const [gte, lte] = [drawOne(random, this.keys), drawOne(random, this.keys)].sort() as [
         string,
@@ -250,6 +259,15 @@ function read(attempt: Attempt, key: string, text: unknown): List {
   const value: List = text === undefined ? absent : JSON.parse(text as string);
   attempt.operations.push({ type: 'read', key, value });
   return value;
+}
+
+function* moveToken(tx: Tx, attempt: Attempt, to: string): Program {
+  const found = ((yield tx.range({ lte: TOKEN_KEYS[1]! })) as Row[]).map(({ key }) => key);
+  if ((yield tx.get(TOKEN_KEYS[2]!)) !== undefined) found.push(TOKEN_KEYS[2]!);
+  if ((attempt.tokens ?? 1) === 1) attempt.tokens = found.length;
+  if (found.length !== 1 || found[0] === to) return;
+  yield tx.delete(found[0]!);
+  yield tx.put(to, '');
 }
 
 function ownListAfter({ operations }: Attempt, key: string, before: List = []): List {
