@@ -95,8 +95,10 @@ export class Codec {
       encoded[name] = typeof key === 'string' ? bytesOfText(key) : key;
     }
     const range = halfOpen(encoded);
-    const lower = range.lower ? keyOfBytes(range.lower) : '';
-    const upper = range.upper && keyOfBytes(range.upper);
+    // Further bytes cannot change the order relative to a key, and a `Kv` rejects them.
+    const cut = (bytes: Uint8Array): Key => keyOfBytes(bytes).slice(0, this.#maxKeyBytes + 1);
+    const lower = range.lower ? cut(range.lower) : '';
+    const upper = range.upper && cut(range.upper);
     if (limit === 0 || (upper !== undefined && lower >= upper)) return undefined;
     return { span: { lower, upper }, limit, reverse };
   }

@@ -15,6 +15,8 @@ export interface Environment {
   readonly codec: Codec;
   readonly maxBytes: number;
   readonly concurrentCalls: boolean;
+  /** Times out the transactions that are past their deadline. */
+  expire(): void;
 }
 
 /** A call of `tx`, after validation. */
@@ -22,6 +24,8 @@ type Operation<A, B> = (execution: Execution, first: A, second: B) => Maybe<unkn
 
 export const RESOLVED: Promise<void> = /* @__PURE__ */ Promise.resolve();
 const ignore = (): void => {};
+/** A loop of calls that never wait starves the timers, so calls check the deadline too. */
+const CALLS_PER_CLOCK_READ = 256;
 
 export class Execution {
   readonly attempt: Attempt;
@@ -82,6 +86,7 @@ export class Execution {
   /** Throws unless the function may still use `tx`. */
   check(): void {
     this.calls += 1;
+    if (this.calls % CALLS_PER_CLOCK_READ === 0) this.#environment.expire();
     if (this.ended) {
       throw new TxnError(
         'TXN_ENDED',

@@ -92,6 +92,7 @@ export class Runner {
       codec: new Codec(settings.encoding, backend),
       maxBytes: settings.maxBytes,
       concurrentCalls: backend.concurrentCalls,
+      expire: () => void this.#expire(settings.clock.monotonic()),
     };
     this.#nesting = new Nesting(settings.asyncContext);
     this.#timer = new DeadlineTimer(settings.clock, (nowMs) => this.#expire(nowMs));

@@ -413,7 +413,10 @@ export class Coordinator implements Attempt {
 
   hadNoEffect(error: unknown): boolean {
     const isAbort = this.#signal.aborted && error === this.#signal.reason;
-    return !isAbort && error instanceof KvError && error.code !== 'KV_UNCERTAIN';
+    if (isAbort) return false;
+    if (error instanceof KvError) return error.code !== 'KV_UNCERTAIN';
+    // A `Kv` rejects invalid arguments before it sends anything.
+    return error instanceof TypeError || error instanceof RangeError;
   }
 
   async #resolve(cause: unknown): Promise<'committed' | 'aborted'> {

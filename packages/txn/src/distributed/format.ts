@@ -54,6 +54,10 @@ export function newId(nowMs: number, random: () => number, serial: number): stri
 
 export function encode(stored: Stored): Uint8Array {
   if (stored.type === 'value' && !startsWith(stored.value, MAGIC)) return stored.value;
+  return envelope(stored);
+}
+
+export function envelope(stored: Stored): Uint8Array {
   const writer = new ByteWriter();
   const field = (value: Value): void => {
     writer.integer(value === undefined ? 0 : value.length + 1);
@@ -119,6 +123,9 @@ class EnvelopeReader extends ByteReader {
 
 /** @throws {TxnError} `TXN_CORRUPT` */
 export function decode(key: Uint8Array, bytes: Uint8Array): Stored {
+  if (!(bytes instanceof Uint8Array)) {
+    throw new TypeError(`kv must return bytes, got ${typeof bytes}; pass the Kv, not a view of it`);
+  }
   if (!startsWith(bytes, MAGIC)) return { type: 'value', value: bytes };
   const end = bytes.length - 4;
   const reader = new EnvelopeReader(key, bytes.subarray(0, Math.max(end, MAGIC.length)));

@@ -11,7 +11,7 @@ import type { Value } from '../attempt.ts';
 import { publish } from '../diagnostics.ts';
 import { ALL_KEYS, keyOfBytes } from '../keys.ts';
 import type { Settings } from '../options.ts';
-import { corrupt, decode, type Intent, isId, RECORDS, timeOfId } from './format.ts';
+import { corrupt, decode, envelope, type Intent, isId, RECORDS, timeOfId } from './format.ts';
 import type { Outcome, Records, TransactionRecord } from './records.ts';
 import { hasCode, inParallel, plainStep, type Store } from './store.ts';
 
@@ -61,12 +61,22 @@ export class Intents {
       if (stored.type === 'value') return { value: stored.value, version: found.version };
       if (stored.type !== 'intent') throw corrupt(key, 'it is neither a value nor an intent');
       const outcome = await this.outcomeOf(stored.id, signal, rank);
-      await this.#store.swap(
-        plainStep(key, this.valueAfter(stored, outcome), found.version),
-        signal,
-      );
+      await this.#replace(key, this.valueAfter(stored, outcome), found.version, signal);
     }
     return { value: undefined, version: undefined };
+  }
+
+  /** Replaces an intent with its decided value. Returns undefined if the key has changed. */
+  async #replace(key: Uint8Array, value: Value, version: Version, signal: AbortSignal) {
+    try {
+      return await this.#store.swap(plainStep(key, value, version), signal);
+    } catch (error) {
+      if (!value || !hasCode(error, 'KV_INVALID_VALUE', 'KV_TOO_LARGE')) throw error;
+      // An index that accepted the intent rejects the value. The key must not stay blocked.
+      publish('error', { error });
+      const wrapped = envelope({ type: 'value', value });
+      return this.#store.swap({ type: 'put', key, value: wrapped, if: { version } }, signal);
+    }
   }
 
   valueAfter(intent: Intent, outcome: Outcome): Value {
@@ -128,8 +138,9 @@ export class Intents {
       try {
         await this.#store.write(batch, signal);
       } catch (error) {
-        // A reader has removed one of the intents, or a key has moved.
-        if (!hasCode(error, 'KV_CONFLICT', 'KV_UNSUPPORTED', 'KV_TOO_LARGE')) throw error;
+        // A reader has removed one of the intents, a key has moved, or an index rejects a value.
+        if (!hasCode(error, 'KV_CONFLICT', 'KV_UNSUPPORTED', 'KV_TOO_LARGE', 'KV_INVALID_VALUE'))
+          throw error;
         doubtful.push(...batch.map(({ key }) => key));
       }
     });
@@ -138,8 +149,8 @@ export class Intents {
         const entry = await this.#store.get(key, signal);
         const stored = entry && decode(key, entry.value);
         if (stored?.type !== 'intent' || stored.id !== sent[0]!.intent.id) return;
-        const step = plainStep(key, this.valueAfter(stored, outcome), entry!.version);
-        if (await this.#store.swap(step, signal)) return;
+        if (await this.#replace(key, this.valueAfter(stored, outcome), entry!.version, signal))
+          return;
       }
     });
   }

@@ -36,6 +36,8 @@ const DURABLE = { durable: true };
 export class CommitPipeline {
   /** Set when a batch has failed. The versions in memory are then ahead of the store for good. */
   failure: TxnError | undefined;
+  /** Whether the failure left the store intact and usable, so that a new pipeline can take over. */
+  isReplaceable = false;
   syncs = 0;
   readonly #store: KeyValueStore;
   readonly #versions: Versions;
@@ -122,7 +124,10 @@ export class CommitPipeline {
 
   #fail(cause: unknown, mayBeStored: boolean): void {
     const detail = cause instanceof Error ? ` (${cause.message})` : '';
-    const message = `the store failed${detail}; close the transactions and the store, and reopen both`;
+    this.isReplaceable = isResourceExhausted(cause);
+    const message = this.isReplaceable
+      ? `the store rejected a commit${detail}; free resources, and run the transaction again`
+      : `the store failed${detail}; close the transactions and the store, and reopen both`;
     const failure = new TxnError('TXN_FAILED', message, { cause });
     this.failure = failure;
     for (const [index, { waiters }] of this.#groups.splice(0).entries()) {

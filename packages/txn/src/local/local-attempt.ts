@@ -44,6 +44,9 @@ export interface Engine {
 
 /** Later attempts use locks. The oldest transaction wins every deadlock, so none starves. */
 const OPTIMISTIC_ATTEMPTS = 3;
+/** Limits the memory of the values that an attempt keeps for detecting a foreign writer. */
+const MAX_STORED_BYTES = 4 * 1024 * 1024;
+const ENTRY_OVERHEAD_BYTES = 256;
 
 export class LocalAttempt implements Attempt, Waiter {
   readonly age: number;
@@ -54,6 +57,7 @@ export class LocalAttempt implements Attempt, Waiter {
   /** The values read from the store itself, for detecting a foreign writer. */
   readonly #stored: { readonly key: Key; readonly bytes: Uint8Array; readonly value: Value }[] = [];
   #writeOrder: SortedKeys | undefined;
+  #storedBytes = 0;
   #level: Isolation | 'serial';
   #reads: ReadSet | undefined;
   /** Opened by the first call. At every level it keeps later commits recognizable as ours. */
@@ -175,7 +179,10 @@ export class LocalAttempt implements Attempt, Waiter {
     }
     const bytes = bytesOfKey(key);
     const value = this.#engine.store.get(bytes);
-    if (this.#level !== 'serial') this.#stored.push({ key, bytes, value });
+    if (this.#level !== 'serial' && this.#storedBytes < MAX_STORED_BYTES) {
+      this.#stored.push({ key, bytes, value });
+      this.#storedBytes += key.length + (value?.length ?? 0) + ENTRY_OVERHEAD_BYTES;
+    }
     return value;
   }
 

@@ -21,6 +21,12 @@ function claimedStores(): WeakSet<KeyValueStore> {
   return host[name];
 }
 
+function newEngine(store: KeyValueStore, queue: StartQueue): Engine {
+  const versions = new Versions(store);
+  const pipeline = new CommitPipeline(store, versions, queue);
+  return { store, versions, pipeline, graph: new ConflictGraph(), locks: new LockWaits() };
+}
+
 export async function openLocal<E extends Encoding>(
   given: LocalOptions<E>,
 ): Promise<LocalTransactions<E>> {
@@ -46,23 +52,28 @@ export async function openLocal<E extends Encoding>(
   }
 
   const queue = new StartQueue();
-  const versions = new Versions(store);
-  const pipeline = new CommitPipeline(store, versions, queue);
-  const graph = new ConflictGraph();
-  const locks = new LockWaits();
-  const engine: Engine = { store, versions, pipeline, graph, locks };
+  let engine = newEngine(store, queue);
+  /** After a full disk, new attempts start from the store. Those of the old engine all fail. */
+  const current = (): Engine => {
+    const { isReplaceable, syncs } = engine.pipeline;
+    if (isReplaceable) {
+      engine = newEngine(store, queue);
+      engine.pipeline.syncs = syncs;
+    }
+    return engine;
+  };
   const backend: Backend = {
     maxKeyBytes: store.maxKeyBytes,
     maxValueBytes: store.maxValueBytes,
     concurrentCalls: false,
-    begin: (context) => new LocalAttempt(engine, context),
+    begin: (context) => new LocalAttempt(current(), context),
   };
   const runner = new Runner(settingsOf(options), backend, queue);
   let closing: Promise<void> | undefined;
   const close = (): Promise<void> => {
     closing ??= runner
       .close()
-      .then(() => pipeline.drain())
+      .then(() => engine.pipeline.drain())
       .then(() => void claimed.delete(store));
     return closing;
   };
@@ -71,6 +82,7 @@ export async function openLocal<E extends Encoding>(
     serial: (body, serialOptions) => runner.serial(body, serialOptions),
     status() {
       const status = runner.status();
+      const { pipeline, versions, graph, locks } = current();
       return {
         ...status,
         state: status.state === 'open' && pipeline.failure ? 'failed' : status.state,

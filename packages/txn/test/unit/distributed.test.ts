@@ -394,6 +394,51 @@ describe('bad input', () => {
   });
 });
 
+it('rejects a view of a Kv, and does not call the outcome uncertain', async () => {
+  const { plain, contents } = await cluster();
+  await plain.put('a', 'old');
+  const db = await openTransactions({ kv: plain as unknown as Kv, encoding: 'text' });
+  await expect(db.run((tx) => tx.put('b', 'new'))).rejects.toThrow(TypeError);
+  await expect(db.run((tx) => tx.get('a'))).rejects.toThrow(/not a view/);
+  await db.close();
+  expect(await contents()).toEqual({ a: 'old' });
+});
+
+it('accepts range bounds that are longer than any key', async () => {
+  const { kv, open } = await cluster();
+  const db = await open();
+  const key = 'k'.repeat(kv.guarantees.maxKeyBytes);
+  await db.run((tx) => tx.put(key, ''));
+  const ranges = [{ lt: `${key}\0\0` }, { gte: `${key}\0\0` }, { prefix: `${key}kk` }];
+  const found = await db.run((tx) => Promise.all(ranges.map((range) => tx.range(range))));
+  expect(found).toEqual([[{ key, value: '' }], [], []]);
+  await db.close();
+});
+
+it.each(['coordinator', 'reader'])('a %s installs a value that an index rejects', async (who) => {
+  const { kv } = await cluster();
+  let refusals = who === 'reader' ? 1 : 0;
+  const batch = async (writes: Write[]) => {
+    const values = writes.map((write) => write.type === 'put' && (write.value as Uint8Array));
+    if (!values.some((value) => value && keyOfBytes(value) === 'bad')) return kv.batch(writes);
+    throw new KvError(refusals-- > 0 ? 'KV_UNAVAILABLE' : 'KV_INVALID_VALUE', 'injected');
+  };
+  const indexed = {
+    guarantees: { ...kv.guarantees, atomic: 'key' },
+    get: (key: Uint8Array) => kv.get(key),
+    range: (bounds: object) => kv.range(bounds),
+    batch,
+  } as unknown as Kv;
+  const db = await openTransactions({ kv: indexed, encoding: 'text' });
+  await db.run((tx) => tx.put('a', 'bad'));
+  const { key, value } = (await kv.get('a'))!;
+  expect(decode(key, value).type).toBe(who === 'reader' ? 'intent' : 'value');
+  expect(await db.run((tx) => tx.get('a'))).toBe('bad');
+  await db.run((tx) => tx.put('a', 'good'));
+  expect(await db.run((tx) => tx.get('a'))).toBe('good');
+  await db.close();
+});
+
 it('opens the golden store of format 1', async () => {
   const { kv, open } = await cluster();
   const golden = JSON.parse(

@@ -377,9 +377,52 @@ describe('durability', () => {
     await turn();
     sync();
     expect(await first).toMatchObject({ code: expected, cause });
-    for (const error of [...later, failure(read('n'))])
-      expect((await error).code).toBe('TXN_FAILED');
-    expect([db.status().state, store.batches]).toEqual(['failed', 1]);
+    for (const error of later) expect((await error).code).toBe('TXN_FAILED');
+    if (code === 'STORAGE_FULL') expect(await read('n')).toBeUndefined();
+    else expect((await failure(read('n'))).code).toBe('TXN_FAILED');
+    expect(db.status().state).toBe(code === 'STORAGE_FULL' ? 'open' : 'failed');
+    expect(store.batches).toBe(1);
     await db.close();
+  });
+
+  it.each(LEVELS)('a full store accepts reads, deletes and then writes: %s', async (isolation) => {
+    const store = new MemoryStore({ maxBytes: 100 });
+    const db = await openTransactions({ store, isolation, encoding: 'text' });
+    const value = 'x'.repeat(60);
+    await db.run((tx) => tx.put('a', value));
+    const { open: resume, opened } = latch();
+    const full = failure(db.run((tx) => tx.put('b', value)));
+    const dependent = failure(
+      db.run(async (tx) => {
+        const seen = await tx.get('b');
+        await opened;
+        await tx.put('c', `${seen?.length}`);
+      }),
+    );
+    expect(await full).toMatchObject({ code: 'TXN_FAILED', cause: { code: 'STORAGE_FULL' } });
+    expect(await db.run((tx) => tx.range())).toEqual([{ key: 'a', value }]);
+    resume();
+    expect((await dependent).code).toBe('TXN_FAILED');
+    await db.run((tx) => tx.delete('a'));
+    await db.run((tx) => tx.put('b', value));
+    expect(await db.run((tx) => tx.range())).toEqual([{ key: 'b', value }]);
+    expect(db.status()).toMatchObject({ state: 'open', syncs: 3 });
+    await db.close();
+  });
+
+  it.each(['run', 'serial'] as const)('%s times out a loop that starves timers', async (method) => {
+    let nowMs = 0;
+    const clock = Object.assign(new ManualClock(), { monotonic: () => nowMs });
+    const { db, expectNothingLeft } = await open({ clock, timeoutMs: 10 });
+    const polling =
+      method === 'run'
+        ? db.run(async (tx) => {
+            for (; nowMs < 10_000; nowMs += 1) await tx.put('a', await tx.range({ limit: 0 }));
+          })
+        : db.serial((tx) => {
+            for (; nowMs < 10_000; nowMs += 1) tx.put('a', tx.range({ limit: 0 }));
+          });
+    expect((await failure(polling)).code).toBe('TXN_TIMEOUT');
+    expectNothingLeft();
   });
 });
