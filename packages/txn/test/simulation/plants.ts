@@ -12,7 +12,7 @@ import { LockWaits } from '../../src/locks/lock-waits.ts';
 import { type Mutants, replacing } from '../mutants.ts';
 import { runModelShards } from './model-shards.ts';
 import { ENGINES, runOneStore } from './one-store.ts';
-import { lateWrite, lostConnection, recoveryDuringCommit } from './schedules.ts';
+import { evasiveToken, lateWrite, lostConnection, recoveryDuringCommit } from './schedules.ts';
 
 const GRANTED = { deadlocks: [] };
 const nothing = () => async () => {};
@@ -96,6 +96,7 @@ const ONE_STORE: Mutants = {
 
 const UNCONDITIONAL_COMMIT = 'the commit overwrites an abort';
 const UNCERTAIN_AS_ABORTED = 'an uncertain commit is reported as aborted';
+const SILENT_DELETION = 'a key is created and deleted unnoticed during validation';
 const UNFENCED_RESOLVE = 'resolve does not fence off a late commit';
 
 const SHARDS: Mutants = {
@@ -104,6 +105,7 @@ const SHARDS: Mutants = {
     [UNCONDITIONAL_COMMIT]: recoveryDuringCommit,
     [UNCERTAIN_AS_ABORTED]: lostConnection,
     [UNFENCED_RESOLVE]: lateWrite,
+    [SILENT_DELETION]: evasiveToken,
   },
   plants: {
     'keys that were read are not validated': replacing(Coordinator, 'checkKeys', nothing),
@@ -125,6 +127,7 @@ const SHARDS: Mutants = {
         },
     ),
     [UNCERTAIN_AS_ABORTED]: replacing(Coordinator, 'hadNoEffect', () => () => true),
+    [SILENT_DELETION]: replacing(Coordinator, 'announceDeletion', nothing),
     [UNFENCED_RESOLVE]: replacing(Records, 'fenceLateCommits', nothing),
     'resolve reports a forgotten commit as aborted': replacing(
       Records,

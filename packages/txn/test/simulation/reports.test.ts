@@ -6,6 +6,7 @@ import { type Isolation, openTransactions, type Transaction } from '../../src/in
 import { ENGINES } from './one-store.ts';
 import {
   crashAtEveryWrite,
+  evasiveToken,
   lateWrite,
   lostConnection,
   lostResponse,
@@ -42,6 +43,7 @@ function overlap<T>(
 }
 
 it('a coordinator may crash at any write', crashAtEveryWrite);
+it('two keys that are absent at different times fail validation', evasiveToken);
 
 describe('bugs reported against other systems', () => {
   it('prisma#29762: a call after the timeout is refused, and nothing is left', async () => {

@@ -3,7 +3,9 @@
  * transaction that spans shards and for one that fits a single batch.
  */
 import assert from 'node:assert/strict';
+import { type Kv, openKv } from '@ds/kv';
 import { World } from '@ds/sim';
+import { MemoryStore } from '@ds/storage/memory';
 import { type DistributedTransactions, openTransactions } from '../../src/index.ts';
 import { assertNothingLeft } from './coordinators.ts';
 import { ModelShards } from './model-shards.ts';
@@ -169,3 +171,32 @@ export const recoveryDuringCommit: Schedule = () =>
     at.deliver();
     return (await outcomeOf(at)) === 'committed' ? 1 : 0;
   });
+
+/** One of two keys always exists, but never the one that the reader is about to read. */
+export const evasiveToken: Schedule = async () => {
+  await using kv = await openKv({ store: new MemoryStore() });
+  await using mover = await openTransactions({ kv, ...SIMULATED });
+  let events = 0;
+  let previous: Promise<unknown> = Promise.resolve();
+  const get: Kv['get'] = (key, options) => {
+    const name = String.fromCharCode(...(key as Uint8Array));
+    if (name !== 'a' && name !== 'x') return kv.get(key, options);
+    events += 1;
+    const evade = () =>
+      mover.run((tx) => Promise.all([tx.delete(name), tx.put(name === 'a' ? 'x' : 'a', '')]));
+    const entry = previous.then(evade).then(() => kv.get(key, options));
+    previous = entry;
+    return entry;
+  };
+  const evasive: Kv = {
+    ...kv,
+    get,
+    range: kv.range.bind(kv),
+    batch: kv.batch.bind(kv),
+    guarantees: kv.guarantees,
+  };
+  await using reader = await openTransactions({ kv: evasive, ...SIMULATED, maxAttempts: 1 });
+  const reading = reader.run(async (tx) => [await tx.get('a'), await tx.get('x')]);
+  await assert.rejects(reading, { code: 'TXN_CONFLICT' }, 'the reader found no token');
+  return { events };
+};
