@@ -426,3 +426,15 @@ describe('durability', () => {
     expectNothingLeft();
   });
 });
+
+it('commits after the function has transferred the buffer of a value that it read', async () => {
+  const db = await openTransactions({ store: new MemoryStore() });
+  const value = new Uint8Array(100).fill(7);
+  await db.run(async (tx) => {
+    await tx.put('a', value);
+    const read = (await tx.get('a'))!;
+    structuredClone(read, { transfer: [read.buffer as ArrayBuffer] });
+  });
+  expect(await db.run((tx) => tx.get('a'))).toEqual(value);
+  await db.close();
+});
