@@ -108,6 +108,9 @@ importers:
 
   apps/bench:
     dependencies:
+      '@ds/broker':
+        specifier: workspace:*
+        version: link:../../packages/broker
       '@ds/cache':
         specifier: workspace:*
         version: link:../../packages/cache
@@ -168,6 +171,9 @@ importers:
       '@ds/storage-lsm':
         specifier: workspace:*
         version: link:../../packages/storage-lsm
+      '@ds/streams':
+        specifier: workspace:*
+        version: link:../../packages/streams
       '@ds/transport':
         specifier: workspace:*
         version: link:../../packages/transport
@@ -564,6 +570,34 @@ importers:
       vite:
         specifier: 8.3.8
         version: 8.3.8(@types/node@20.19.25)(esbuild@0.27.7)
+
+  packages/broker:
+    dependencies:
+      '@ds/clock':
+        specifier: workspace:*
+        version: link:../clock
+      '@ds/hashring':
+        specifier: workspace:*
+        version: link:../hashring
+      '@ds/journal':
+        specifier: workspace:*
+        version: link:../journal
+      '@ds/resilience':
+        specifier: workspace:*
+        version: link:../resilience
+      '@ds/storage':
+        specifier: workspace:*
+        version: link:../storage
+    devDependencies:
+      '@ds/internal':
+        specifier: workspace:*
+        version: link:../internal
+      '@ds/sim':
+        specifier: workspace:*
+        version: link:../sim
+      '@ds/storage-lsm':
+        specifier: workspace:*
+        version: link:../storage-lsm
 
   packages/cache:
     dependencies:
@@ -1159,6 +1193,31 @@ importers:
       '@ds/sim':
         specifier: workspace:*
         version: link:../sim
+
+  packages/streams:
+    dependencies:
+      '@ds/clock':
+        specifier: workspace:*
+        version: link:../clock
+      '@ds/hashring':
+        specifier: workspace:*
+        version: link:../hashring
+      '@ds/journal':
+        specifier: workspace:*
+        version: link:../journal
+      '@ds/storage':
+        specifier: workspace:*
+        version: link:../storage
+    devDependencies:
+      '@ds/internal':
+        specifier: workspace:*
+        version: link:../internal
+      '@ds/sim':
+        specifier: workspace:*
+        version: link:../sim
+      '@ds/storage-lsm':
+        specifier: workspace:*
+        version: link:../storage-lsm
 
   packages/transport:
     dependencies:
