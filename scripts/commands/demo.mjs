@@ -1,8 +1,10 @@
 // `npm run demo -- [APP] [ARGUMENTS]`: builds an app and runs the file that its manifest names in
-// `"ds": { "demo": "./dist/demo.js" }`.
+// `"ds": { "demo": "./dist/demo.js" }`. `demoDependencies` names a folder of packages, such as a
+// data set, that are installed here and only here.
 import { join } from 'node:path';
 import { buildApp } from '../setup/build.mjs';
 import { handOver } from '../setup/child.mjs';
+import { install } from '../setup/install.mjs';
 import { Stop } from '../setup/stop.mjs';
 import { members, ROOT } from '../setup/workspace.mjs';
 
@@ -19,6 +21,10 @@ export async function run(args) {
     throw new Stop(`There is no demo named ${name}. There are: ${known}.`);
   }
   await buildApp(app);
+  if (app.manifest.ds.demoDependencies) {
+    const dir = join(app.dir, app.manifest.ds.demoDependencies);
+    await install({ dir, manifests: [join(dir, 'package.json')], args: ['--ignore-workspace'] });
+  }
   const file = join(app.dir, app.manifest.ds.demo);
   return handOver(process.execPath, [file, ...args.slice(named ? 1 : 0)], { cwd: ROOT });
 }

@@ -1,0 +1,4 @@
+/** The entry points of this app, all built into `dist`. */
+export const PROGRAMS: Readonly<Record<string, string>> = {
+  demo: 'src/main.ts',
+};

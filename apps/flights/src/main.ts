@@ -1,0 +1,3 @@
+#!/usr/bin/env node
+/** `npm run demo -- flights`. */
+export {};
