@@ -342,6 +342,40 @@ importers:
         specifier: 0.23.2
         version: 0.23.2(rolldown@1.2.19)(typescript@5.9.3)
 
+  apps/flights:
+    dependencies:
+      '@ds/broker':
+        specifier: workspace:*
+        version: link:../../packages/broker
+      '@ds/cluster':
+        specifier: workspace:*
+        version: link:../../packages/cluster
+      '@ds/journal':
+        specifier: workspace:*
+        version: link:../../packages/journal
+      '@ds/streams':
+        specifier: workspace:*
+        version: link:../../packages/streams
+    devDependencies:
+      '@ds/demo':
+        specifier: workspace:*
+        version: link:../../packages/demo
+      '@ds/internal':
+        specifier: workspace:*
+        version: link:../../packages/internal
+      '@ds/sim':
+        specifier: workspace:*
+        version: link:../../packages/sim
+      '@ds/storage':
+        specifier: workspace:*
+        version: link:../../packages/storage
+      playwright-core:
+        specifier: 1.65.1
+        version: 1.65.1
+      vite:
+        specifier: 8.3.8
+        version: 8.3.8(@types/node@20.19.25)(esbuild@0.27.7)
+
   apps/gateway:
     dependencies:
       '@ds/cache':
