@@ -1,0 +1,148 @@
+/** The public types of the work queue. */
+import type { StreamWrite } from '@ds/journal';
+
+/** These options apply to this process and are not stored. */
+export interface QueueOptions {
+  /** How long a handler may run before its job is redelivered. @default 30_000 */
+  readonly leaseMs?: number | undefined;
+  /** Deliveries before a job becomes a dead letter. @default 5 */
+  readonly maxAttempts?: number | undefined;
+  /** The delay after a handler has thrown. */
+  readonly backoff?: QueueBackoff | undefined;
+  /** Limit for each journal call, and for retries after conflicts. @default 30_000 */
+  readonly timeoutMs?: number | undefined;
+}
+
+/** The bound after attempt n is `initialMs * factor ** (n - 1)`, at most `maxMs`. */
+export interface QueueBackoff {
+  /** @default 1_000 */
+  readonly initialMs?: number | undefined;
+  /** @default 60_000, or `initialMs` if that is greater */
+  readonly maxMs?: number | undefined;
+  /** @default 2 */
+  readonly factor?: number | undefined;
+  /** `full` is uniform between 0 and the bound; `none` is the bound. @default 'full' */
+  readonly jitter?: 'full' | 'none' | undefined;
+}
+
+export interface JobOptions {
+  /** The job is not delivered before this much time has passed. @default 0 */
+  readonly delayMs?: number | undefined;
+  /** An integer. Higher priorities are delivered first. @default 0 */
+  readonly priority?: number | undefined;
+  /** The job is dropped if a waiting, delayed or leased job has the same value. */
+  readonly deduplicationId?: string | undefined;
+  /** Jobs with the same key run one at a time, in the order they were added. */
+  readonly key?: string | undefined;
+}
+
+export interface NewJob<Data = unknown> extends JobOptions {
+  /** JSON data of at most 256 KiB. */
+  readonly data: Data;
+}
+
+/** A topic-style message, so that a queue can be the sink of a stream job. */
+export interface JobMessage<Data = unknown> {
+  /** Becomes the job's data. */
+  readonly value: Data;
+  /** Becomes the job's ordering key. */
+  readonly key?: string | null | undefined;
+  /** Not stored. */
+  readonly timestamp?: number | undefined;
+}
+
+export interface Job<Data = unknown> {
+  readonly id: string;
+  readonly data: Data;
+  readonly key: string | undefined;
+  /** 1 for the first delivery. */
+  readonly attempt: number;
+  /** The fencing token: greater than that of every earlier lease in this queue. */
+  readonly token: number;
+}
+
+export interface JobContext {
+  /** Aborts when the lease expires or the queue closes, before the job is redelivered. */
+  readonly signal: AbortSignal;
+  /** Renews the lease for `leaseMs`. Rejects with `BROKER_LEASE_EXPIRED` if it has ended. */
+  extend(): Promise<void>;
+}
+
+/** Returning acknowledges the job. Throwing schedules a retry. */
+export type JobHandler<Data = unknown> = (job: Job<Data>, context: JobContext) => unknown;
+
+export interface WorkOptions {
+  /** Maximum number of leases held. @default 1 */
+  readonly concurrency?: number | undefined;
+  /** Closes the worker. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface QueueWorker extends AsyncDisposable {
+  /** Resolves when the worker has closed; rejects if it stopped on a permanent failure. */
+  readonly done: Promise<void>;
+  /** Takes no more jobs, and waits until the running ones are committed or their leases expire. */
+  close(): Promise<void>;
+}
+
+export interface QueueCounts {
+  /** Ready, or behind another job with the same key. */
+  readonly waiting: number;
+  readonly delayed: number;
+  readonly leased: number;
+  readonly dead: number;
+  /** Total since the queue was created. */
+  readonly completed: number;
+}
+
+export interface DeadLetter<Data = unknown> {
+  readonly id: string;
+  readonly data: Data;
+  readonly key: string | undefined;
+  readonly attempts: number;
+  /** The message of the last failure. */
+  readonly error: string;
+}
+
+export interface DeadLetterOptions {
+  /** @default 1_000 */
+  readonly limit?: number | undefined;
+  /** The id of the last dead letter of the previous page. */
+  readonly after?: string | undefined;
+}
+
+/** The activity of this process since it opened the queue. */
+export interface QueueStatus {
+  readonly name: string;
+  readonly workers: number;
+  readonly running: number;
+  /** Acknowledgements committed. */
+  readonly acknowledged: number;
+  /** Acknowledgements rejected because the lease had ended. */
+  readonly rejected: number;
+  /** Appends that lost to another process and were decided again. */
+  readonly conflicts: number;
+  readonly lastError: string | undefined;
+}
+
+export interface Queue<Data = unknown> extends AsyncDisposable {
+  readonly name: string;
+  readonly closed: boolean;
+  /** Resolves to the job's id when it is durable; for a duplicate, to the existing job's id. */
+  add(data: Data, options?: JobOptions): Promise<string>;
+  /** Adds all jobs atomically, and resolves to their ids. */
+  addMany(jobs: readonly NewJob<Data>[]): Promise<string[]>;
+  /** Returns the writes that add `jobs` as part of the caller's own append. */
+  writes(jobs: readonly (NewJob<Data> | JobMessage<Data>)[]): StreamWrite[];
+  work(handler: JobHandler<Data>, options?: WorkOptions): QueueWorker;
+  counts(): Promise<QueueCounts>;
+  /** Lists dead letters in the order their jobs were added. */
+  deadLetters(options?: DeadLetterOptions): Promise<DeadLetter<Data>[]>;
+  /** Moves a dead letter to the back of the queue. Resolves to false if there is none. */
+  retry(id: string): Promise<boolean>;
+  /** Deletes a dead letter. Resolves to false if there is none. */
+  discard(id: string): Promise<boolean>;
+  status(): QueueStatus;
+  /** Aborts running handlers, releases their jobs and commits pending calls. Idempotent. */
+  close(): Promise<void>;
+}
