@@ -1,1 +1,22 @@
-export {};
+export type { Aggregator } from './aggregator.ts';
+export { type BatchInput, runBatch } from './batch.ts';
+export { StreamsError, type StreamsErrorCode } from './errors.ts';
+export {
+  type AggregateOptions,
+  Pipeline,
+  type SourceOptions,
+  type Stream,
+  type Table,
+  type TableOptions,
+  type WindowedStream,
+} from './pipeline.ts';
+export { type Input, type Output, type RunOptions, TestDriver } from './test-driver.ts';
+export {
+  hopping,
+  session,
+  sliding,
+  tumbling,
+  type Window,
+  type Windowed,
+  type WindowOptions,
+} from './windows/window.ts';

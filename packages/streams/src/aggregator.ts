@@ -1,0 +1,59 @@
+import { checkOptions, jsonText, required, syncFunction, validator } from '@ds/internal';
+
+/** Folds values into an accumulator, which must be JSON data. */
+export interface Aggregator<V, A> {
+  /** The accumulator of no values, or a function that returns a new one. */
+  readonly initial: A | (() => A);
+  /** Returns the next accumulator. It may modify and return `accumulator`. */
+  readonly add: (accumulator: A, value: V) => A;
+  /**
+   * Combines the accumulators of two time ranges. It must be associative, with `initial` as its
+   * identity, and may modify `earlier` but not `later`. Sessions require it, and it lets hopping
+   * windows share slices.
+   */
+  readonly merge?: ((earlier: A, later: A) => A) | undefined;
+}
+
+/** A validated aggregator. */
+export interface Fold {
+  readonly initial: () => unknown;
+  readonly add: (accumulator: unknown, value: unknown) => unknown;
+  readonly merge: ((earlier: unknown, later: unknown) => unknown) | undefined;
+}
+
+export const COUNT: Aggregator<unknown, number> = {
+  initial: () => 0,
+  add: (count) => count + 1,
+  merge: (earlier, later) => earlier + later,
+};
+
+export function foldOf<V, A>(aggregator: Aggregator<V, A>): Fold {
+  const { initial, add, merge } = checkOptions(
+    'aggregate',
+    aggregator as Aggregator<unknown, unknown>,
+    {
+      initial: required(validator('JSON data or a function', (value) => value !== undefined)),
+      add: required(syncFunction),
+      merge: syncFunction,
+    },
+  );
+  const isFunction = typeof initial === 'function';
+  const json = jsonText('aggregate: initial', isFunction ? initial() : initial);
+  const copy = typeof initial === 'object' ? () => JSON.parse(json) : () => initial;
+  return {
+    initial: isFunction ? (initial as () => unknown) : copy,
+    add: (accumulator, value) => returned('add', add(accumulator, value)),
+    merge: merge && ((earlier, later) => returned('merge', merge(earlier, later))),
+  };
+}
+
+/** Catches a forgotten `return`, which would otherwise be stored as a deletion. */
+export function returned(name: string, result: unknown): unknown {
+  if (result === undefined) throw new TypeError(`${name} must return a value, got undefined`);
+  return result;
+}
+
+/** Copies an accumulator that is emitted while `add` may still modify it. */
+export function snapshot(accumulator: unknown): unknown {
+  return typeof accumulator === 'object' ? structuredClone(accumulator) : accumulator;
+}

@@ -1,0 +1,315 @@
+/** The builder of dataflow graphs. It holds no state, so one pipeline serves any number of runs. */
+import {
+  argument,
+  assertArgument,
+  checkOptions,
+  flag,
+  oneOf,
+  show,
+  syncFunction,
+  validator,
+  word,
+} from '@ds/internal';
+import { type Aggregator, COUNT, foldOf, returned, snapshot } from './aggregator.ts';
+import { type Emit, type GraphNode, mermaidOf, type NodeSpec } from './graph.ts';
+import { fixedWindows, slicedWindows } from './windows/fixed.ts';
+import { sessionWindows } from './windows/session.ts';
+import { slidingWindows } from './windows/sliding.ts';
+import { duration, type Window, type Windowed, type WindowOptions } from './windows/window.ts';
+
+export interface SourceOptions<V> {
+  /** The event time in milliseconds since the Unix epoch. Default: the record's timestamp. */
+  readonly timestamp?: ((value: V) => number) | undefined;
+  /** How far the watermark trails the greatest event time. @default 0 */
+  readonly maxOutOfOrderMs?: number | undefined;
+  /** How far ahead of the clock an event time may be. @default 86_400_000 */
+  readonly maxFutureMs?: number | undefined;
+  /** In a job, the silence after which a partition stops holding back the watermark. */
+  readonly idleMs?: number | undefined;
+  /** The sink for records with a missing or future timestamp. Without it they are an error. */
+  readonly invalid?: string | undefined;
+}
+
+export interface TableOptions<V> extends SourceOptions<V> {
+  /** Whether joins read the table as of the event's time. @default false */
+  readonly versioned?: boolean | undefined;
+}
+
+export interface AggregateOptions {
+  /** The name under which the table can be queried. */
+  readonly name?: string | undefined;
+}
+
+/** The default type of values, which lets JavaScript callers read their fields. */
+// biome-ignore lint/suspicious/noExplicitAny: as the result of JSON.parse
+export type Untyped = any;
+
+const NAME = word(200);
+const SOURCE_FIELDS = {
+  timestamp: syncFunction,
+  maxOutOfOrderMs: duration(0),
+  maxFutureMs: duration(0),
+  idleMs: duration(1),
+  invalid: NAME,
+};
+const WINDOW = validator<Window>('the result of tumbling, hopping, sliding or session', (value) => {
+  const { kind, sizeMs, stepMs } = (value ?? {}) as Window;
+  const isKnown = ['tumbling', 'hopping', 'sliding', 'session'].includes(kind);
+  return isKnown && [sizeMs, stepMs].every(duration(1).accepts);
+});
+
+export class Pipeline {
+  /** @internal The graph, in topological order. */
+  readonly nodes: GraphNode[] = [];
+
+  /** Declares a source of events. */
+  stream<V = Untyped>(name: string, options?: SourceOptions<V>): Stream<V> {
+    const checked = checkOptions('stream', options, SOURCE_FIELDS);
+    return new Stream(this, addSource(this, 'stream', name, checked));
+  }
+
+  /** Declares a source of rows: a record replaces the row of its key, and `null` deletes it. */
+  table<V = Untyped>(name: string, options?: TableOptions<V>): Table<V> {
+    const checked = checkOptions('table', options, { ...SOURCE_FIELDS, versioned: flag });
+    return new Table(this, addSource(this, 'table', name, checked));
+  }
+
+  /** The graph as a Mermaid flowchart. Side outputs are dotted. */
+  toMermaid(): string {
+    return mermaidOf(this.nodes);
+  }
+
+  /** A text that is equal for pipelines of the same shape. It does not cover function bodies. */
+  fingerprint(): string {
+    return JSON.stringify(
+      this.nodes.map(({ label, inputs }) => [label, ...inputs.map(({ id }) => id)]),
+    );
+  }
+}
+
+export function addNode(pipeline: Pipeline, spec: NodeSpec): GraphNode {
+  const { nodes } = pipeline;
+  assertArgument(
+    spec.inputs.every((input) => nodes[input.id] === input),
+    `${spec.kind}: the inputs must belong to the same pipeline`,
+  );
+  const nameOf = (node: NodeSpec): string | undefined => node.source?.name ?? node.name;
+  const name = nameOf(spec);
+  assertArgument(
+    name === undefined || !nodes.some((node) => nameOf(node) === name),
+    `the pipeline already has a source or table named ${show(name)}: choose another name`,
+  );
+  const node = { ...spec, id: nodes.length };
+  nodes.push(node);
+  return node;
+}
+
+function addSource<V>(
+  pipeline: Pipeline,
+  kind: string,
+  name: string,
+  options: TableOptions<V>,
+): GraphNode {
+  argument(`${kind}: name`, name, NAME);
+  const {
+    maxOutOfOrderMs = 0,
+    maxFutureMs = 86_400_000,
+    versioned = false,
+    idleMs,
+    invalid,
+  } = options;
+  const timestamp = options.timestamp as ((value: unknown) => unknown) | undefined;
+  const table = kind === 'table';
+  return addNode(pipeline, {
+    kind,
+    label: `${versioned ? 'versioned ' : ''}${kind} ${name}`,
+    inputs: [],
+    sinks: invalid === undefined ? [] : [invalid],
+    source: { name, table, versioned, timestamp, maxOutOfOrderMs, maxFutureMs, idleMs, invalid },
+    // The task emits valid records itself, and passes invalid ones to this input.
+    create: ({ sink }) => ({ inputs: invalid === undefined ? [] : [sink(invalid)] }),
+  });
+}
+
+/** The output of a node, to which further operators attach. */
+abstract class Flow {
+  /** @internal */
+  readonly pipeline: Pipeline;
+  /** @internal */
+  readonly node: GraphNode;
+
+  constructor(pipeline: Pipeline, node: GraphNode) {
+    this.pipeline = pipeline;
+    this.node = node;
+  }
+
+  /** Sends every record to the named sink. */
+  to(sink: string): void {
+    argument('to: sink', sink, NAME);
+    addNode(this.pipeline, {
+      kind: 'sink',
+      label: `to ${sink}`,
+      inputs: [this.node],
+      sinks: [sink],
+      create: (context) => ({ inputs: [context.sink(sink)] }),
+    });
+  }
+}
+
+function stateless(from: Flow, kind: string, fn: unknown, wrap: (emit: Emit) => Emit): GraphNode {
+  argument(`${kind}: the argument`, fn, syncFunction);
+  return addNode(from.pipeline, {
+    kind,
+    label: kind,
+    inputs: [from.node],
+    repartitions: kind === 'keyBy',
+    create: ({ emit }) => ({ inputs: [wrap(emit)] }),
+  });
+}
+
+/** A sequence of keyed events. Functions must be deterministic and must not modify values. */
+export class Stream<V> extends Flow {
+  map<R>(fn: (value: V, key: string) => R): Stream<R> {
+    const node = stateless(this, 'map', fn, (emit) => (key, value, timestamp) => {
+      emit(key, returned('map', fn(value as V, key)), timestamp);
+    });
+    return new Stream(this.pipeline, node);
+  }
+
+  filter(fn: (value: V, key: string) => unknown): Stream<V> {
+    const node = stateless(this, 'filter', fn, (emit) => (key, value, timestamp) => {
+      if (fn(value as V, key)) emit(key, value, timestamp);
+    });
+    return new Stream(this.pipeline, node);
+  }
+
+  /** Replaces the key. A number becomes its decimal string. A job repartitions here. */
+  keyBy(fn: (value: V, key: string) => string | number): Stream<V> {
+    const node = stateless(this, 'keyBy', fn, (emit) => (key, value, timestamp) => {
+      const next = fn(value as V, key);
+      if (typeof next === 'string') emit(next, value, timestamp);
+      else if (Number.isFinite(next)) emit(String(next), value, timestamp);
+      else throw new TypeError(`keyBy must return a string or a finite number, got ${show(next)}`);
+    });
+    return new Stream(this.pipeline, node);
+  }
+
+  /** Groups the records of each key by event time. */
+  window(window: Window, options?: WindowOptions): WindowedStream<V> {
+    argument('window: the first argument', window, WINDOW);
+    const checked = checkOptions('window', options, {
+      allowedLatenessMs: duration(0),
+      late: NAME,
+      emit: oneOf('close', 'update'),
+    });
+    assertArgument(
+      window.kind !== 'session' || checked.emit !== 'update',
+      "window: sessions merge, so their updates cannot be identified: use emit 'close'",
+    );
+    return new WindowedStream(this, window, checked);
+  }
+
+  /** A table of each key's accumulator, updated by every record. */
+  aggregate<A>(aggregator: Aggregator<V, A>, options?: AggregateOptions): Table<A> {
+    const { initial, add } = foldOf(aggregator);
+    const { name } = checkOptions('aggregate', options, { name: NAME });
+    const node = addNode(this.pipeline, {
+      kind: 'aggregate',
+      label: name === undefined ? 'aggregate' : `aggregate ${name}`,
+      name,
+      inputs: [this.node],
+      create({ emit, state }) {
+        const rows = state<unknown>('rows');
+        const record: Emit = (key, value, timestamp) => {
+          const row = rows.get(key);
+          const next = add(row === undefined ? initial() : row, value);
+          rows.set(key, next);
+          emit(key, snapshot(next), timestamp);
+        };
+        return { inputs: [record] };
+      },
+    });
+    return new Table(this.pipeline, node);
+  }
+
+  /** A table of the number of records per key. */
+  count(options?: AggregateOptions): Table<number> {
+    return this.aggregate(COUNT, options);
+  }
+}
+
+/** The latest value per key. Its records are updates, in which `null` is a deletion. */
+export class Table<V> extends Flow {
+  map<R>(fn: (value: V, key: string) => R): Table<R> {
+    const node = stateless(this, 'map', fn, (emit) => (key, value, timestamp) => {
+      emit(key, value === null ? null : returned('map', fn(value as V, key)), timestamp);
+    });
+    return new Table(this.pipeline, node);
+  }
+
+  /** An update that fails the predicate becomes a deletion. */
+  filter(fn: (value: V, key: string) => unknown): Table<V> {
+    const node = stateless(this, 'filter', fn, (emit) => (key, value, timestamp) => {
+      emit(key, value !== null && fn(value as V, key) ? value : null, timestamp);
+    });
+    return new Table(this.pipeline, node);
+  }
+
+  /** The updates as events. */
+  toStream(): Stream<V | null> {
+    return new Stream(this.pipeline, this.node);
+  }
+}
+
+export class WindowedStream<V> {
+  readonly #stream: Stream<V>;
+  readonly #window: Window;
+  readonly #options: WindowOptions;
+
+  constructor(stream: Stream<V>, window: Window, options: WindowOptions) {
+    this.#stream = stream;
+    this.#window = window;
+    this.#options = options;
+  }
+
+  /** One result per key and non-empty window, timestamped with the window's last millisecond. */
+  aggregate<A>(aggregator: Aggregator<V, A>): Stream<Windowed<A>> {
+    const { kind, sizeMs, stepMs } = this.#window;
+    const { allowedLatenessMs: latenessMs = 0, late, emit } = this.#options;
+    const fold = foldOf(aggregator);
+    const updates = emit === 'update';
+    assertArgument(
+      kind !== 'session' || fold.merge,
+      'aggregate: a record can join two sessions, so the aggregator must have a merge function',
+    );
+    const isSliced = kind === 'hopping' && stepMs < sizeMs && fold.merge && !updates;
+    const fixed = isSliced ? slicedWindows : fixedWindows;
+    const operator = {
+      tumbling: fixed,
+      hopping: fixed,
+      sliding: slidingWindows,
+      session: sessionWindows,
+    }[kind];
+    const label = [
+      `${kind} ${sizeMs} ms`,
+      kind === 'hopping' && `step ${stepMs} ms`,
+      isSliced && 'sliced',
+      latenessMs > 0 && `lateness ${latenessMs} ms`,
+      updates && 'updates',
+    ];
+    const { pipeline, node } = this.#stream;
+    const windows = addNode(pipeline, {
+      kind: 'window',
+      label: label.filter(Boolean).join(', '),
+      inputs: [node],
+      sinks: late === undefined ? [] : [late],
+      create: (context) =>
+        operator({ kind, sizeMs, stepMs, fold, latenessMs, late, updates }, context),
+    });
+    return new Stream(pipeline, windows);
+  }
+
+  count(): Stream<Windowed<number>> {
+    return this.aggregate(COUNT);
+  }
+}

@@ -1,0 +1,195 @@
+/**
+ * Tumbling and hopping windows.
+ *
+ * `fixedWindows` keeps an accumulator per window. `slicedWindows` keeps one per slice, a range that
+ * no window boundary divides (Traub et al., "Efficient Window Aggregation with General Stream
+ * Slicing"), so that a record costs one `add` whatever the overlap.
+ */
+import { snapshot } from '../aggregator.ts';
+import type { Operator, OperatorContext } from '../graph.ts';
+import { Timers } from '../timers.ts';
+import { insert, lowerBound, type WindowSettings } from './window.ts';
+
+/** The accumulators of one key, by ascending start. */
+interface Ranges {
+  readonly starts: number[];
+  readonly values: unknown[];
+}
+
+export function fixedWindows(settings: WindowSettings, context: OperatorContext): Operator {
+  const { sizeMs, stepMs, latenessMs, updates } = settings;
+  const { initial, add } = settings.fold;
+  const { emit } = context;
+  const late = context.late(settings.late);
+  const state = context.state<Ranges>('windows');
+  const timers = new Timers();
+  /** Windows that end at or before this time are closed. */
+  let closed = -Infinity;
+
+  function record(key: string, value: unknown, timestamp: number): void {
+    const last = Math.floor(timestamp / stepMs) * stepMs;
+    if (last + sizeMs <= closed) {
+      late(key, value, timestamp);
+      return;
+    }
+    let ranges = state.get(key);
+    if (ranges === undefined) {
+      ranges = { starts: [], values: [] };
+      state.set(key, ranges);
+    } else state.touch(key);
+    const { starts, values } = ranges;
+    const after = timestamp > closed ? timestamp : closed;
+    let start = stepMs === sizeMs ? last : (Math.floor((after - sizeMs) / stepMs) + 1) * stepMs;
+    for (let at = lowerBound(starts, start); start <= last; start += stepMs, at += 1) {
+      const end = start + sizeMs;
+      if (at === starts.length || starts[at] !== start) {
+        insert(starts, at, start);
+        insert(values, at, initial());
+        timers.add(end, key);
+      }
+      values[at] = add(values[at], value);
+      if (updates) emit(key, { start, end, value: snapshot(values[at]) }, end - 1);
+    }
+  }
+
+  function close(key: string, end: number): void {
+    const { starts, values } = state.get(key)!;
+    const start = starts.shift();
+    const value = values.shift();
+    if (starts.length === 0) state.delete(key);
+    else state.touch(key);
+    if (!updates) emit(key, { start, end, value }, end - 1);
+  }
+
+  return {
+    inputs: [record],
+    advance(watermark) {
+      closed = watermark - latenessMs;
+      timers.fire(closed, close);
+      return closed;
+    },
+    restored() {
+      for (const [key, { starts }] of state.entries()) {
+        for (const start of starts) timers.add(start + sizeMs, key);
+      }
+    },
+  };
+}
+
+/** The slices of one key, and the end of its next window. */
+interface Slices extends Ranges {
+  next: number;
+}
+
+/** Cached merges of a key's slices on both sides of `pivot`. */
+interface Partials {
+  readonly pivot: number;
+  /** A stack: the top merges all slices before the pivot, each entry below it one slice fewer. */
+  readonly suffixes: unknown[];
+  /** The merge of the first `prefixSlices` slices from the pivot on. */
+  prefix: unknown;
+  prefixSlices: number;
+}
+
+/**
+ * Every window contains a multiple of `blockMs`, its pivot, and is the merge of a suffix before
+ * the pivot and a prefix after it (van Herk, Gil and Werman). A window therefore costs a constant
+ * number of merges. The grouping depends only on the window, so floating-point results are the
+ * same with or without the cache, which is not stored.
+ */
+export function slicedWindows(settings: WindowSettings, context: OperatorContext): Operator {
+  const { sizeMs, stepMs, latenessMs } = settings;
+  const { initial, add } = settings.fold;
+  const merge = settings.fold.merge!;
+  const { emit } = context;
+  const late = context.late(settings.late);
+  const state = context.state<Slices>('slices');
+  const cache = new Map<string, Partials>();
+  const timers = new Timers();
+  /** Windows end this long after a start, which divides each step into two slices. */
+  const remainderMs = sizeMs % stepMs;
+  const blockMs = sizeMs - remainderMs;
+  let closed = -Infinity;
+
+  const endAfter = (time: number): number =>
+    (Math.floor((time - sizeMs) / stepMs) + 1) * stepMs + sizeMs;
+
+  function record(key: string, value: unknown, timestamp: number): void {
+    const step = Math.floor(timestamp / stepMs) * stepMs;
+    if (step + sizeMs <= closed) {
+      late(key, value, timestamp);
+      return;
+    }
+    const start = timestamp - step < remainderMs ? step : step + remainderMs;
+    let slices = state.get(key);
+    if (slices === undefined) {
+      slices = { starts: [], values: [], next: Infinity };
+      state.set(key, slices);
+    } else state.touch(key);
+    const { starts, values } = slices;
+    const at = lowerBound(starts, start);
+    if (at === starts.length || starts[at] !== start) {
+      insert(starts, at, start);
+      insert(values, at, initial());
+      const end = endAfter(Math.max(start, closed));
+      if (end < slices.next) {
+        slices.next = end;
+        timers.add(end, key);
+      }
+    }
+    values[at] = add(values[at], value);
+    if (start < closed && endAfter(start) <= closed) cache.delete(key);
+  }
+
+  function close(key: string, end: number): void {
+    const slices = state.get(key);
+    if (slices?.next !== end) return;
+    const { starts, values } = slices;
+    const start = end - sizeMs;
+    const pivot = Math.ceil(start / blockMs) * blockMs;
+    let partials = cache.get(key);
+    if (partials?.pivot !== pivot) {
+      partials = { pivot, suffixes: [], prefix: initial(), prefixSlices: 0 };
+      cache.set(key, partials);
+      let suffix = initial();
+      for (let at = lowerBound(starts, pivot) - 1; at >= 0; at -= 1) {
+        suffix = merge(merge(initial(), values[at]), suffix);
+        partials.suffixes.push(suffix);
+      }
+    }
+    const { suffixes } = partials;
+    let at = suffixes.length + partials.prefixSlices;
+    for (; at < starts.length && starts[at]! < end; at += 1) {
+      partials.prefix = merge(partials.prefix, values[at]);
+      partials.prefixSlices += 1;
+    }
+    const before = suffixes.length === 0 ? initial() : merge(initial(), suffixes.at(-1));
+    const value = snapshot(merge(before, partials.prefix));
+    while (starts.length > 0 && starts[0]! < start + stepMs) {
+      starts.shift();
+      values.shift();
+      suffixes.pop();
+    }
+    if (starts.length === 0) {
+      state.delete(key);
+      cache.delete(key);
+    } else {
+      slices.next = starts[0]! < end ? end + stepMs : endAfter(starts[0]!);
+      state.touch(key);
+      timers.add(slices.next, key);
+    }
+    emit(key, { start, end, value }, end - 1);
+  }
+
+  return {
+    inputs: [record],
+    advance(watermark) {
+      closed = watermark - latenessMs;
+      timers.fire(closed, close);
+      return closed;
+    },
+    restored() {
+      for (const [key, { next }] of state.entries()) timers.add(next, key);
+    },
+  };
+}
