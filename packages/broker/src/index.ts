@@ -1,1 +1,23 @@
-export {};
+export {
+  type AssignOptions,
+  type Broker,
+  type BrokerOptions,
+  type BrokerStatus,
+  openBroker,
+  type TopicInfo,
+  type TopicOptions,
+} from './broker.ts';
+export { BrokerError, type BrokerErrorCode, type BrokerErrorOptions } from './errors.ts';
+export type { PartitionHandler } from './group/member.ts';
+export * from './queue/index.ts';
+export type { ConsumeContext, ConsumeOptions, Consumer, MessageHandler } from './topic/consumer.ts';
+export type { StartPosition } from './topic/log.ts';
+export type { Message, NewMessage } from './topic/messages.ts';
+export type {
+  GroupStatus,
+  PartitionOffsets,
+  Published,
+  Topic,
+  TopicReadOptions,
+  TopicRetention,
+} from './topic/topic.ts';

@@ -1,4 +1,48 @@
 import { sweepValidation } from '@ds/internal/sweep';
+import { openJournal } from '@ds/journal';
+import { MemoryStore } from '@ds/storage/memory';
 import * as exported from '../../src/index.ts';
 
-sweepValidation(exported, {});
+const journal = () => openJournal({ store: new MemoryStore() });
+const close = (opened: { close(): Promise<void> }) => opened.close();
+const broker = await exported.openBroker({ journal: await journal() });
+let topics = 0;
+
+sweepValidation(exported, {
+  BrokerError: 'only the package constructs it',
+  openBroker: {
+    args: async () => [{ journal: await journal(), store: new MemoryStore(), timeoutMs: 1_000 }],
+    close,
+    methods: {
+      topic: { args: () => ['orders', { partitions: 2 }] },
+      assign: {
+        args: () => [
+          { group: 'g', partitions: 2, sessionTimeoutMs: 1_000, signal: AbortSignal.abort() },
+          () => {},
+        ],
+      },
+    },
+  },
+});
+
+const topic = { open: (options: exported.TopicOptions) => broker.topic(`t${topics++}`, options) };
+
+sweepValidation(topic, {
+  open: {
+    args: () => [{ partitions: 2 }],
+    methods: {
+      publish: {
+        args: () => [{ key: 'k', value: 1, timestamp: 5, id: 'a', headers: { a: 'b' } }, {}],
+        anyKey: ['0.headers'],
+      },
+      writes: { args: () => [{ value: 1, partition: 1 }] },
+      read: { args: () => [0, { after: 0, follow: false }] },
+      consume: {
+        args: () => ['g', () => {}, { from: 'latest', batchSize: 5, whenRemoved: 'skip' }],
+        close,
+      },
+      resetGroup: { args: () => ['g', { after: 0 }, { partition: 0 }] },
+      retain: { args: () => [{ maxRecords: 5, maxBytes: 100, maxAgeMs: 5, consumed: true }] },
+    },
+  },
+});

@@ -1,0 +1,268 @@
+/** Opens topics and queues on a journal, and lists them in a catalog stream. */
+import { type Clock, systemClock } from '@ds/clock';
+import {
+  argument,
+  callable,
+  checkOptions,
+  object,
+  positive,
+  required,
+  signal,
+  validator,
+  word,
+} from '@ds/internal';
+import type { Journal } from '@ds/journal';
+import type { KeyValueStore, Transaction } from '@ds/storage';
+import { MemoryStore } from '@ds/storage/memory';
+import { BrokerError } from './errors.ts';
+import { GroupMember, type PartitionHandler, partitionCount } from './group/member.ts';
+import type { Queue, QueueOptions } from './queue/index.ts';
+import { dataOf, FORMAT, link, Session } from './session.ts';
+import { TopicLog } from './topic/log.ts';
+import { Topic } from './topic/topic.ts';
+
+declare const openQueue: (name: string, options: unknown, ports: unknown) => Promise<Queue>;
+const CATALOG = 'ds-broker/catalog';
+const NAME = /* @__PURE__ */ word(100);
+const TOPIC_NAME = /* @__PURE__ */ validator(
+  "a well-formed string of 1 to 100 bytes without '/' or NUL",
+  (value) => NAME.accepts(value) && !(value as string).includes('/'),
+  'string',
+);
+
+export interface BrokerOptions<Tx = Transaction> {
+  /** Holds all state. Any number of brokers may share it. The broker does not close it. */
+  readonly journal: Journal<Tx>;
+  /** Holds the rebuildable index of the queues' backlogs. @default a `MemoryStore` */
+  readonly store?: KeyValueStore | undefined;
+  /** The time limit of a journal call for topics and groups. @default 30000 */
+  readonly timeoutMs?: number | undefined;
+  /** @default systemClock */
+  readonly clock?: Clock | undefined;
+  /** Generates member ids and jitter. Brokers must not share a seed. @default Math.random */
+  readonly random?: (() => number) | undefined;
+}
+
+export interface TopicOptions {
+  /** From 1 to 1024, fixed when the topic is created. @default the existing count, or 1 */
+  readonly partitions?: number | undefined;
+}
+
+export interface AssignOptions {
+  readonly group: string;
+  /** From 1 to 1024, fixed when the group is created. */
+  readonly partitions: number;
+  /** How long the group waits for a heartbeat before it evicts this member. @default 10000 */
+  readonly sessionTimeoutMs?: number | undefined;
+  /** Leaves the group. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface TopicInfo {
+  readonly name: string;
+  readonly partitions: number;
+}
+
+/** The state of this broker instance, not of the journal. */
+export interface BrokerStatus {
+  readonly closed: boolean;
+  /** The names of the topics and queues opened here. */
+  readonly topics: readonly string[];
+  readonly queues: readonly string[];
+  /** The number of running `consume` and `assign` calls. */
+  readonly members: number;
+}
+
+/**
+ * Opens a broker. It writes nothing until a topic, queue or group is used.
+ * @throws {BrokerError} `BROKER_CORRUPT` if the catalog has an unknown format
+ */
+export async function openBroker<Tx = Transaction>(
+  options: BrokerOptions<Tx>,
+): Promise<Broker<Tx>> {
+  const {
+    journal,
+    store,
+    timeoutMs = 30_000,
+    clock = systemClock,
+    random = Math.random,
+  } = checkOptions('openBroker', options, {
+    journal: required(object<Journal>('a Journal', 'append', 'read', 'head', 'retain')),
+    store: object<KeyValueStore>('a KeyValueStore', 'write', 'snapshot'),
+    timeoutMs: positive,
+    clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+    random: callable,
+  });
+  const session = new Session(journal, clock, random, timeoutMs);
+  const newest = await session.last(CATALOG);
+  if (newest) dataOf(newest, 'topic', 'queue');
+  return new Broker(session, store);
+}
+
+export class Broker<Tx = Transaction> implements AsyncDisposable {
+  readonly #session: Session<Tx>;
+  readonly #store: KeyValueStore;
+  readonly #topics = new Map<string, Topic<unknown, Tx>>();
+  readonly #queues = new Map<string, Promise<Queue>>();
+  #closed: Promise<void> | undefined;
+
+  constructor(session: Session<Tx>, store: KeyValueStore = new MemoryStore()) {
+    this.#session = session;
+    this.#store = store;
+  }
+
+  /**
+   * Opens a topic, and creates it if necessary.
+   * @throws {BrokerError} `BROKER_PARTITIONS_CHANGED` if it exists with another partition count
+   */
+  async topic<V = unknown>(name: string, options?: TopicOptions): Promise<Topic<V, Tx>> {
+    argument('topic: the name', name, TOPIC_NAME);
+    const { partitions } = checkOptions('topic', options, { partitions: partitionCount });
+    this.#session.assertOpen();
+    let topic = this.#topics.get(name);
+    if (topic === undefined) {
+      const version = await this.#register('topic', { name, partitions: partitions ?? 1 });
+      const [entry] = await this.#session.records({
+        stream: CATALOG,
+        after: version - 1,
+        limit: 1,
+      });
+      const stored = dataOf<TopicInfo>(entry!, 'topic');
+      topic = new Topic(new TopicLog(this.#session, name, stored.partitions));
+      this.#topics.set(name, topic);
+    }
+    if (partitions !== undefined && partitions !== topic.partitions) {
+      const message = `topic '${name}' has ${topic.partitions} partitions, got ${partitions}; omit the option or use a new topic`;
+      throw new BrokerError('BROKER_PARTITIONS_CHANGED', message, { topic: name });
+    }
+    return topic as Topic<V, Tx>;
+  }
+
+  /** Opens a queue, and creates it if necessary. An open queue is returned with its options. */
+  async queue<Data = unknown>(name: string, options?: QueueOptions): Promise<Queue<Data>> {
+    argument('queue: the name', name, NAME);
+    this.#session.assertOpen();
+    const opening = this.#queues.get(name) ?? this.#openQueue(name, options);
+    this.#queues.set(name, opening);
+    const forget = (): void => {
+      if (this.#queues.get(name) === opening) this.#queues.delete(name);
+    };
+    const queue = await opening.catch((error: unknown) => {
+      forget();
+      throw error;
+    });
+    if (!queue.closed) return queue as Queue<Data>;
+    forget();
+    return this.queue(name, options);
+  }
+
+  async #openQueue(name: string, options: QueueOptions | undefined): Promise<Queue> {
+    const { journal, clock, random } = this.#session;
+    const ports = { journal: journal as Journal<never>, store: this.#store, clock, random };
+    const queue = await openQueue(name, options, ports);
+    try {
+      await this.#register('queue', { name });
+    } catch (error) {
+      await queue.close();
+      throw error;
+    }
+    return queue;
+  }
+
+  /** Returns the version of the name's entry. The record id makes the first registration win. */
+  async #register(type: string, entry: { name: string; partitions?: number }): Promise<number> {
+    const records = [{ type, id: `${type}/${entry.name}`, data: { format: FORMAT, ...entry } }];
+    return (await this.#session.append([{ stream: CATALOG, records }])).versions[0]!;
+  }
+
+  async #list(type: string): Promise<TopicInfo[]> {
+    this.#session.assertOpen();
+    const records = await this.#session.records({ stream: CATALOG });
+    return records.filter((each) => each.type === type).map((each) => dataOf(each, type));
+  }
+
+  /** All topics in the journal, in the order of creation. */
+  async topics(): Promise<TopicInfo[]> {
+    return (await this.#list('topic')).map(({ name, partitions }) => ({ name, partitions }));
+  }
+
+  /** The names of all queues in the journal, in the order of creation. */
+  async queues(): Promise<string[]> {
+    return (await this.#list('queue')).map(({ name }) => name);
+  }
+
+  /**
+   * Joins a group without a topic, and calls `handler` for each partition that this member gets.
+   * A revoked partition moves once its handler has returned, or a session timeout later.
+   *
+   * Resolves after `signal` aborts or the broker closes. If a handler throws before it is revoked,
+   * the member leaves and the call rejects with that error.
+   */
+  async assign(options: AssignOptions, handler: PartitionHandler): Promise<void> {
+    const checked = checkOptions('assign', options, {
+      group: required(word(240)),
+      partitions: required(partitionCount),
+      sessionTimeoutMs: positive,
+      signal,
+    });
+    argument('assign: the handler', handler, callable);
+    const session = this.#session;
+    session.assertOpen();
+    const { group, partitions, sessionTimeoutMs } = checked;
+    const stop = new AbortController();
+    const unlink = link(checked.signal, stop);
+    const stream = `ds-group/${group}`;
+    const membership = { stream, group, partitions, sessionTimeoutMs, handler, stop };
+    const done = new GroupMember(session, membership).run();
+    const close = async (): Promise<void> => {
+      stop.abort(new BrokerError('BROKER_CLOSED', 'the broker is closed'));
+      await Promise.allSettled([done]);
+    };
+    session.tasks.add(close);
+    try {
+      await done;
+    } finally {
+      unlink();
+      session.tasks.delete(close);
+    }
+  }
+
+  status(): BrokerStatus {
+    return {
+      closed: this.#closed !== undefined,
+      topics: [...this.#topics.keys()],
+      queues: [...this.#queues.keys()],
+      members: this.#session.tasks.size,
+    };
+  }
+
+  /** Closes consumers, members and queues. The journal and the store stay open. */
+  close(): Promise<void> {
+    this.#closed ??= this.#close();
+    return this.#closed;
+  }
+
+  async #close(): Promise<void> {
+    const { tasks, closing } = this.#session;
+    const stopTasks = (): Promise<unknown> => Promise.all([...tasks].map((close) => close()));
+    const closeQueues = async (): Promise<void> => {
+      for (const opened of await Promise.allSettled(this.#queues.values())) {
+        if (opened.status === 'fulfilled') await opened.value.close();
+      }
+    };
+    try {
+      // Handlers that are finishing may still use topics and queues.
+      await stopTasks();
+      await closeQueues();
+    } finally {
+      closing.abort(new BrokerError('BROKER_CLOSED', 'the broker is closed'));
+    }
+    // Covers those that were started in the meantime.
+    await stopTasks();
+    await closeQueues();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}

@@ -1,0 +1,32 @@
+import { CodedError } from '@ds/internal';
+
+/** Error codes of this package. Each is described in docs/errors.md. */
+export type BrokerErrorCode =
+  | 'BROKER_CLOSED'
+  | 'BROKER_TIMEOUT'
+  | 'BROKER_TOO_LARGE'
+  | 'BROKER_CORRUPT'
+  | 'BROKER_PARTITIONS_CHANGED'
+  | 'BROKER_OFFSET_REMOVED'
+  | 'BROKER_FENCED'
+  | 'BROKER_HANDLER_FAILED'
+  | 'BROKER_LEASE_EXPIRED';
+
+export interface BrokerErrorOptions extends ErrorOptions {
+  readonly topic?: string | undefined;
+  readonly partition?: number | undefined;
+}
+
+/** The error class of this package. Match on `code`. */
+export class BrokerError extends CodedError<BrokerErrorCode> {
+  protected static override readonly codePrefix = 'BROKER_';
+  override readonly name = 'BrokerError';
+  readonly topic: string | undefined;
+  readonly partition: number | undefined;
+
+  constructor(code: BrokerErrorCode, message: string, options: BrokerErrorOptions = {}) {
+    super(code, message, options);
+    this.topic = options.topic;
+    this.partition = options.partition;
+  }
+}

@@ -1,0 +1,131 @@
+/** The streams of a topic: its partitions, and the committed offsets of its groups. */
+import { integer, isPlainObject, number, type Validator, validator } from '@ds/internal';
+import type { ReadOptions, StreamWrite } from '@ds/journal';
+import { BrokerError } from '../errors.ts';
+import { codeOf, dataOf, FORMAT, link, type Session } from '../session.ts';
+import { decodeMessage, type Message } from './messages.ts';
+
+/** Where a group starts: at either end, after an offset, or at a time of append. */
+export type StartPosition =
+  | 'earliest'
+  | 'latest'
+  | { readonly after: number }
+  | { readonly sinceMs: number };
+
+export const startPosition: Validator<StartPosition> = /* @__PURE__ */ validator(
+  "'earliest', 'latest', { after: offset } or { sinceMs: time }",
+  (value) => {
+    if (!isPlainObject(value)) return value === 'earliest' || value === 'latest';
+    if (Object.keys(value).length !== 1) return false;
+    return integer(0).accepts(value.after) || number(0).accepts(value.sinceMs);
+  },
+);
+
+export class TopicLog<Tx> {
+  readonly session: Session<Tx>;
+  readonly name: string;
+  readonly partitions: number;
+
+  constructor(session: Session<Tx>, name: string, partitions: number) {
+    this.session = session;
+    this.name = name;
+    this.partitions = partitions;
+  }
+
+  stream(partition: number): string {
+    return `ds-topic/${this.name}/${partition}`;
+  }
+
+  membersStream(group: string): string {
+    return `ds-members/${this.name}/${group}`;
+  }
+
+  offsetStream(group: string, partition: number): string {
+    return `ds-offset/${this.name}/${group}/${partition}`;
+  }
+
+  /** Runs `work` concurrently for every partition. */
+  each<T>(work: (partition: number) => Promise<T>): Promise<T[]> {
+    return Promise.all(Array.from({ length: this.partitions }, (_, partition) => work(partition)));
+  }
+
+  async *read<V>(partition: number, options: ReadOptions): AsyncGenerator<readonly Message<V>[]> {
+    const { journal, closing } = this.session;
+    const controller = new AbortController();
+    const links = [link(options.signal, controller), link(closing.signal, controller)];
+    try {
+      const { signal } = controller;
+      for await (const page of journal.read({
+        ...options,
+        stream: this.stream(partition),
+        signal,
+      })) {
+        yield page.map((record) => decodeMessage<V>(partition, record));
+      }
+    } catch (cause) {
+      if (codeOf(cause) !== 'JOURNAL_REMOVED') throw cause;
+      const message = `the next offset of partition ${partition} of topic '${this.name}' is not retained (${(cause as Error).message}); read from the earliest offset or reset the group`;
+      throw new BrokerError('BROKER_OFFSET_REMOVED', message, {
+        cause,
+        topic: this.name,
+        partition,
+      });
+    } finally {
+      for (const unlink of links) unlink();
+    }
+  }
+
+  /** Returns the offset that precedes the first message at `position`. */
+  async resolve(partition: number, position: StartPosition): Promise<number> {
+    const stream = this.stream(partition);
+    // Read first, so that a concurrent publish is not skipped when no message matches.
+    const end = await this.session.head(stream);
+    if (position === 'latest') return end;
+    if (position !== 'earliest' && 'after' in position) {
+      if (position.after <= end) return position.after;
+      throw new RangeError(
+        `after must be at most ${end}, the last offset of partition ${partition} of topic '${this.name}', got ${position.after}`,
+      );
+    }
+    const since = position === 'earliest' ? {} : position;
+    const [first] = await this.session.records({ stream, ...since, limit: 1 });
+    return first === undefined ? end : first.version - 1;
+  }
+
+  /** The last processed offset, and the version that fences the next commit. */
+  async committed(group: string, partition: number): Promise<{ offset: number; version: number }> {
+    const record = await this.session.last(this.offsetStream(group, partition));
+    if (record === undefined) return { offset: 0, version: 0 };
+    return { offset: dataOf<{ offset: number }>(record, 'offset').offset, version: record.version };
+  }
+
+  /** The record has no id, because the journal skips the version check of a duplicate. */
+  commit(group: string, partition: number, offset: number, expectedVersion?: number): StreamWrite {
+    const records = [{ type: 'offset', data: { format: FORMAT, offset } }];
+    return { stream: this.offsetStream(group, partition), records, expectedVersion };
+  }
+
+  /** Creates a group with the offsets of all its partitions, unless it exists. */
+  async createGroup(group: string, from: StartPosition): Promise<void> {
+    if ((await this.session.head(this.offsetStream(group, 0))) > 0) return;
+    const offsets = await this.each(async (partition) =>
+      this.commit(group, partition, await this.resolve(partition, from), 0),
+    );
+    try {
+      await this.session.append([this.registration(group), ...offsets]);
+    } catch (error) {
+      // A conflict means that another member created the group first.
+      if (codeOf(error) !== 'JOURNAL_CONFLICT') throw error;
+    }
+  }
+
+  registration(group: string): StreamWrite {
+    const records = [{ type: 'group-created', id: group, data: { format: FORMAT, name: group } }];
+    return { stream: `ds-groups/${this.name}`, records };
+  }
+
+  async groupNames(): Promise<string[]> {
+    const records = await this.session.records({ stream: `ds-groups/${this.name}` });
+    return records.map((record) => dataOf<{ name: string }>(record, 'group-created').name);
+  }
+}

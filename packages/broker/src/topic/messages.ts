@@ -1,0 +1,99 @@
+/** Messages, and their mapping to partitions and journal records. */
+import { murmur3 } from '@ds/hashring';
+import {
+  checkOptions,
+  type Fields,
+  integer,
+  jsonText,
+  recordOf,
+  required,
+  text,
+  validator,
+  word,
+} from '@ds/internal';
+import type { JournalRecord, NewRecord } from '@ds/journal';
+import { BrokerError } from '../errors.ts';
+
+const MAX_MESSAGE_BYTES = 2 ** 20;
+
+export interface NewMessage<V = unknown> {
+  /** Messages with the same key go to the same partition, and so keep their order. */
+  readonly key?: string | null | undefined;
+  /** JSON data or a Uint8Array. */
+  readonly value: V;
+  /** Event time in ms since the Unix epoch. @default the time of the append */
+  readonly timestamp?: number | undefined;
+  /** Deduplication id of 1 to 128 bytes, unique among a partition's retained messages. */
+  readonly id?: string | undefined;
+  readonly headers?: Readonly<Record<string, string>> | undefined;
+  /** Overrides the choice of partition. */
+  readonly partition?: number | undefined;
+}
+
+export interface Message<V = unknown> {
+  readonly partition: number;
+  /** Consecutive within a partition, starting at 1. */
+  readonly offset: number;
+  readonly key: string | undefined;
+  readonly value: V;
+  readonly timestamp: number;
+  readonly headers: Readonly<Record<string, string>> | undefined;
+}
+
+type Metadata = Partial<Pick<Message, 'key' | 'timestamp' | 'headers'>>;
+
+export class MessageEncoder {
+  readonly #topic: string;
+  readonly #partitions: number;
+  readonly #fields: Fields<NewMessage>;
+  #turn = 0;
+
+  constructor(topic: string, partitions: number) {
+    this.#topic = topic;
+    this.#partitions = partitions;
+    this.#fields = {
+      key: validator('a string', (key) => key === null || typeof key === 'string'),
+      value: required(validator('JSON data or a Uint8Array', (value) => value !== undefined)),
+      timestamp: validator('a finite number of ms', Number.isFinite, 'number'),
+      id: word(128),
+      headers: recordOf(text),
+      partition: integer(0, partitions - 1),
+    };
+  }
+
+  /** Validates a message, and returns its partition and a record that shares no data with it. */
+  encode(message: NewMessage): [number, NewRecord] {
+    const checked = checkOptions('publish: a message', message, this.#fields);
+    const { key, value, timestamp, id, headers } = checked;
+    const metadata: Record<string, unknown> = {};
+    if (key != null) metadata.key = key;
+    if (timestamp !== undefined) metadata.timestamp = timestamp;
+    if (headers !== undefined) metadata.headers = { ...headers };
+    const json = value instanceof Uint8Array ? '' : jsonText('publish: value', value);
+    const texts = json + (key ?? '') + (headers ? JSON.stringify(headers) : '');
+    this.#checkSize(texts, value instanceof Uint8Array ? value.length : 0);
+    let data = value;
+    if (value instanceof Uint8Array) data = new Uint8Array(value);
+    else if (typeof value === 'object') data = JSON.parse(json);
+    const isBare = key == null && timestamp === undefined && headers === undefined;
+    const record = { type: 'message', data, id, metadata: isBare ? undefined : metadata };
+    // A retry must reach the partition that knows its id.
+    const routingKey = key ?? id;
+    const hash = routingKey === undefined ? this.#turn++ : murmur3(routingKey.toWellFormed());
+    return [checked.partition ?? hash % this.#partitions, record];
+  }
+
+  #checkSize(texts: string, binaryBytes: number): void {
+    // A UTF-16 code unit takes at most 3 bytes in UTF-8.
+    if (texts.length * 3 + binaryBytes <= MAX_MESSAGE_BYTES) return;
+    const bytes = new TextEncoder().encode(texts).length + binaryBytes;
+    if (bytes <= MAX_MESSAGE_BYTES) return;
+    const message = `a message must be at most ${MAX_MESSAGE_BYTES} bytes, got ${bytes}; store the payload elsewhere and publish a reference`;
+    throw new BrokerError('BROKER_TOO_LARGE', message, { topic: this.#topic });
+  }
+}
+
+export function decodeMessage<V>(partition: number, record: JournalRecord): Message<V> {
+  const { key, timestamp = record.recordedAt, headers } = (record.metadata ?? {}) as Metadata;
+  return { partition, offset: record.version, key, value: record.data as V, timestamp, headers };
+}

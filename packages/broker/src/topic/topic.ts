@@ -1,0 +1,241 @@
+/** A partitioned log of messages. Each partition is one journal stream. */
+import {
+  argument,
+  callable,
+  checkOptions,
+  flag,
+  integer,
+  number,
+  orAborted,
+  signal,
+  word,
+} from '@ds/internal';
+import type { NewRecord, StreamWrite } from '@ds/journal';
+import type { Transaction } from '@ds/storage';
+import { groupWrite } from '../group/member.ts';
+import { emptyGroup, type GroupState } from '../group/state.ts';
+import { codeOf, dataOf } from '../session.ts';
+import {
+  type ConsumeOptions,
+  type Consumer,
+  GroupConsumer,
+  type MessageHandler,
+} from './consumer.ts';
+import { type StartPosition, startPosition, type TopicLog } from './log.ts';
+import { type Message, MessageEncoder, type NewMessage } from './messages.ts';
+
+const GROUP = /* @__PURE__ */ word(100);
+
+export interface TopicReadOptions {
+  /** Exclusive lower bound of the offsets. @default all retained messages */
+  readonly after?: number | undefined;
+  /** Only messages appended at or after this wall-clock time. Excludes `after`. */
+  readonly sinceMs?: number | undefined;
+  /** Waits for later messages. @default false */
+  readonly follow?: boolean | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Limits per partition. A message is removed if any of them applies; the newest always stays. */
+export interface TopicRetention {
+  readonly maxRecords?: number | undefined;
+  readonly maxBytes?: number | undefined;
+  readonly maxAgeMs?: number | undefined;
+  /** Removes the messages that every group has committed; none if there is no group. */
+  readonly consumed?: boolean | undefined;
+}
+
+export interface Published {
+  /** The number of messages that were not duplicates. */
+  readonly added: number;
+  /** For each partition written, the offset of the last message given. */
+  readonly offsets: readonly { readonly partition: number; readonly offset: number }[];
+}
+
+export interface PartitionOffsets {
+  readonly partition: number;
+  /** The oldest retained offset; 1 in an empty partition. */
+  readonly first: number;
+  /** The newest offset; 0 in an empty partition. */
+  readonly last: number;
+}
+
+export interface GroupStatus {
+  readonly name: string;
+  /** Includes a crashed member until another member evicts it. */
+  readonly members: readonly string[];
+  /** The number of uncommitted messages in all partitions. */
+  readonly lag: number;
+  readonly partitions: readonly {
+    readonly partition: number;
+    readonly owner: string | undefined;
+    readonly committed: number;
+    readonly lag: number;
+  }[];
+}
+
+export class Topic<V = unknown, Tx = Transaction> {
+  readonly name: string;
+  readonly partitions: number;
+  readonly #log: TopicLog<Tx>;
+  readonly #encoder: MessageEncoder;
+
+  constructor(log: TopicLog<Tx>) {
+    this.name = log.name;
+    this.partitions = log.partitions;
+    this.#log = log;
+    this.#encoder = new MessageEncoder(log.name, log.partitions);
+  }
+
+  /** Appends the messages atomically and durably. After an abort, they may still be appended. */
+  async publish(
+    messages: NewMessage<V> | readonly NewMessage<V>[],
+    options?: { readonly signal?: AbortSignal | undefined },
+  ): Promise<Published> {
+    const aborted = checkOptions('publish', options, { signal }).signal;
+    this.#log.session.assertOpen();
+    aborted?.throwIfAborted();
+    const routed = this.#route(messages);
+    if (routed.length === 0) return { added: 0, offsets: [] };
+    const append = this.#log.session.append(routed.map(([, write]) => write));
+    const { added, versions } = await orAborted(append, aborted);
+    const offsets = routed.map(([partition], index) => ({ partition, offset: versions[index]! }));
+    return { added, offsets };
+  }
+
+  /** Returns the writes that publish the messages as part of the caller's own append. */
+  writes(messages: NewMessage<V> | readonly NewMessage<V>[]): StreamWrite[] {
+    return this.#route(messages).map(([, write]) => write);
+  }
+
+  #route(messages: NewMessage | readonly NewMessage[]): [number, StreamWrite][] {
+    const byPartition = new Map<number, NewRecord[]>();
+    for (const message of Array.isArray(messages) ? messages : [messages]) {
+      const [partition, record] = this.#encoder.encode(message);
+      const records = byPartition.get(partition);
+      if (records) records.push(record);
+      else byPartition.set(partition, [record]);
+    }
+    return [...byPartition].map(([partition, records]) => [
+      partition,
+      { stream: this.#log.stream(partition), records },
+    ]);
+  }
+
+  /**
+   * Yields pages of one partition, independently of any group.
+   * @throws {BrokerError} `BROKER_OFFSET_REMOVED` if retention removed the next message
+   */
+  read(partition: number, options?: TopicReadOptions): AsyncIterable<readonly Message<V>[]> {
+    argument('read: the partition', partition, integer(0, this.partitions - 1));
+    const fields = { after: integer(0), sinceMs: number(0), follow: flag, signal };
+    const checked = checkOptions('read', options, fields);
+    this.#log.session.assertOpen();
+    return this.#log.read(partition, checked);
+  }
+
+  /** Joins `group`. Each batch commits its offset and its effects together, exactly once. */
+  consume(group: string, handler: MessageHandler<V, Tx>, options?: ConsumeOptions): Consumer {
+    argument('consume: the group', group, GROUP);
+    argument('consume: the handler', handler, callable);
+    this.#log.session.assertOpen();
+    return new GroupConsumer(this.#log, group, handler, options);
+  }
+
+  /** The retained range of each partition. */
+  async offsets(): Promise<PartitionOffsets[]> {
+    const log = this.#log;
+    log.session.assertOpen();
+    return log.each(async (partition) => ({
+      partition,
+      first: (await log.resolve(partition, 'earliest')) + 1,
+      last: await log.resolve(partition, 'latest'),
+    }));
+  }
+
+  /** The topic's groups, with their members and lag. */
+  async groups(): Promise<GroupStatus[]> {
+    const log = this.#log;
+    log.session.assertOpen();
+    const groups: GroupStatus[] = [];
+    for (const name of await log.groupNames()) {
+      const { state } = await this.#membership(name);
+      const partitions = await log.each(async (partition) => {
+        const { offset: committed } = await log.committed(name, partition);
+        const lag = (await log.resolve(partition, 'latest')) - committed;
+        return { partition, owner: state.owners[partition] ?? undefined, committed, lag };
+      });
+      const lag = partitions.reduce((sum, each) => sum + each.lag, 0);
+      groups.push({ name, members: state.members.map(({ id }) => id), lag, partitions });
+    }
+    return groups;
+  }
+
+  async #membership(group: string): Promise<{ state: GroupState; version: number }> {
+    const record = await this.#log.session.last(this.#log.membersStream(group));
+    if (record === undefined) return { state: emptyGroup(this.partitions), version: 0 };
+    return { state: dataOf<GroupState>(record, 'group'), version: record.version };
+  }
+
+  /**
+   * Moves a group's offsets atomically, creating the group if necessary. Running members restart
+   * at the new offsets, and their batches in flight are rejected.
+   */
+  async resetGroup(
+    group: string,
+    to: StartPosition,
+    options?: { readonly partition?: number | undefined },
+  ): Promise<void> {
+    const log = this.#log;
+    argument('resetGroup: the group', group, GROUP);
+    argument('resetGroup: the position', to, startPosition);
+    const fields = { partition: integer(0, this.partitions - 1) };
+    const { partition: only } = checkOptions('resetGroup', options, fields);
+    log.session.assertOpen();
+    const move = async (partition: number): Promise<StreamWrite> =>
+      log.commit(group, partition, await log.resolve(partition, to));
+    const moves = only === undefined ? await log.each(move) : [await move(only)];
+    if (only !== undefined) await log.createGroup(group, 'earliest');
+    for (let conflicts = 0; ; conflicts += 1) {
+      const { state, version } = await this.#membership(group);
+      const next = { ...state, epoch: state.epoch + 1 };
+      const restart = groupWrite(log.membersStream(group), next, version);
+      try {
+        await log.session.append([log.registration(group), restart, ...moves]);
+        return;
+      } catch (error) {
+        if (codeOf(error) !== 'JOURNAL_CONFLICT' || conflicts === 50) throw error;
+        await log.session.backoff(conflicts, 200);
+      }
+    }
+  }
+
+  /**
+   * Removes old messages once, and resolves to their number. The size and age limits also remove
+   * messages that a group has not read.
+   */
+  async retain(retention: TopicRetention): Promise<number> {
+    const log = this.#log;
+    const { consumed, ...limits } = checkOptions('retain', retention, {
+      maxRecords: integer(1),
+      maxBytes: integer(0),
+      maxAgeMs: number(0),
+      consumed: flag,
+    });
+    if (!consumed && Object.keys(limits).length === 0) {
+      throw new TypeError(
+        'retain: pass at least one of maxRecords, maxBytes, maxAgeMs and consumed',
+      );
+    }
+    log.session.assertOpen();
+    const groups = consumed ? await log.groupNames() : [];
+    const removed = await log.each(async (partition) => {
+      const commits = await Promise.all(groups.map((group) => log.committed(group, partition)));
+      const offsets = commits.map(({ offset }) => offset);
+      const fromVersion = offsets.length === 0 ? 1 : Math.min(...offsets) + 1;
+      const stream = log.stream(partition);
+      return log.session.call(() => log.session.journal.retain(stream, { ...limits, fromVersion }));
+    });
+    return removed.reduce((sum, count) => sum + count, 0);
+  }
+}
