@@ -632,6 +632,12 @@ importers:
       '@ds/storage-lsm':
         specifier: workspace:*
         version: link:../storage-lsm
+      '@types/pg':
+        specifier: 8.23.1
+        version: 8.23.1
+      pg:
+        specifier: 8.23.1
+        version: 8.23.1
 
   packages/cache:
     dependencies:
