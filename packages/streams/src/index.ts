@@ -1,6 +1,7 @@
 export type { Aggregator } from './aggregator.ts';
 export { type BatchInput, runBatch } from './batch.ts';
 export { StreamsError, type StreamsErrorCode } from './errors.ts';
+export type { Joiner, JoinType, StreamJoinOptions, TableJoinOptions } from './joins/join.ts';
 export {
   type AggregateOptions,
   Pipeline,

@@ -12,6 +12,15 @@ import {
 } from '@ds/internal';
 import { type Aggregator, COUNT, foldOf, returned, snapshot } from './aggregator.ts';
 import { type Emit, type GraphNode, mermaidOf, type NodeSpec } from './graph.ts';
+import {
+  type Joiner,
+  type JoinType,
+  lookupJoinSpec,
+  type StreamJoinOptions,
+  streamJoinSpec,
+  type TableJoinOptions,
+  tableJoinSpec,
+} from './joins/join.ts';
 import { fixedWindows, slicedWindows } from './windows/fixed.ts';
 import { sessionWindows } from './windows/session.ts';
 import { slidingWindows } from './windows/sliding.ts';
@@ -194,6 +203,31 @@ export class Stream<V> extends Flow {
     return new Stream(this.pipeline, node);
   }
 
+  /** Pairs records of equal keys that are close in event time, or in the same window. */
+  join<R, O, T extends JoinType = 'inner'>(
+    other: Stream<R>,
+    options: StreamJoinOptions<T>,
+    fn: Joiner<NonNullable<V>, NonNullable<R>, T, O>,
+  ): Stream<O>;
+  /** Pairs each record with the table's row of its key. */
+  join<R, O, T extends 'inner' | 'left' = 'inner'>(
+    other: Table<R>,
+    options: TableJoinOptions<T>,
+    fn: Joiner<NonNullable<V>, R, T, O>,
+  ): Stream<O>;
+  join(other: Flow, options: StreamJoinOptions & TableJoinOptions, fn: unknown): Stream<unknown> {
+    argument(
+      'join: the first argument',
+      other,
+      validator('a stream or a table', (value) => value instanceof Flow),
+    );
+    const spec = other instanceof Table ? lookupJoinSpec : streamJoinSpec;
+    return new Stream(
+      this.pipeline,
+      addNode(this.pipeline, spec([this.node, other.node], options, fn)),
+    );
+  }
+
   /** Groups the records of each key by event time. */
   window(window: Window, options?: WindowOptions): WindowedStream<V> {
     argument('window: the first argument', window, WINDOW);
@@ -253,6 +287,23 @@ export class Table<V> extends Flow {
       emit(key, value !== null && fn(value as V, key) ? value : null, timestamp);
     });
     return new Table(this.pipeline, node);
+  }
+
+  /** A table of the pairs of current rows with equal keys. */
+  join<R, O, T extends JoinType = 'inner'>(
+    other: Table<R>,
+    options: TableJoinOptions<T>,
+    fn: Joiner<V, R, T, O>,
+  ): Table<O> {
+    argument(
+      'join: the first argument',
+      other,
+      validator('a table', (value) => value instanceof Table),
+    );
+    return new Table(
+      this.pipeline,
+      addNode(this.pipeline, tableJoinSpec([this.node, other.node], options, fn)),
+    );
   }
 
   /** The updates as events. */

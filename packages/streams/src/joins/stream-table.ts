@@ -1,0 +1,95 @@
+/**
+ * Joins each record of a stream with a row of a table, on arrival.
+ *
+ * Only the stream produces results, so only its watermark is passed on.
+ */
+import type { Emit, Operator, OperatorContext } from '../graph.ts';
+import { Timers } from '../timers.ts';
+import { insert, lowerBound } from '../windows/window.ts';
+import type { JoinSettings } from './join.ts';
+
+interface Settings extends JoinSettings {
+  readonly historyMs: number;
+}
+
+/** Reads the current row. */
+export function lookupJoin(settings: Settings, { emit, state }: OperatorContext): Operator {
+  const { joiner, keepsUnmatched } = settings;
+  const rows = state<unknown>('rows');
+  const record: Emit = (key, value, timestamp) => {
+    if (value === null) return;
+    const row = rows.get(key) ?? null;
+    if (row !== null || keepsUnmatched[0]) emit(key, joiner(value, row, key), timestamp);
+  };
+  const update: Emit = (key, value) => {
+    if (value === null) rows.delete(key);
+    else if (key !== '') rows.set(key, value);
+  };
+  return { inputs: [record, update], advance: (_, inputs) => inputs[0]! };
+}
+
+/**
+ * Reads the row as of the record's timestamp.
+ *
+ * Invariant: a key's retained versions are a suffix of its history that covers the horizon, so a
+ * version that a lookup finds is the right one.
+ */
+export function versionedLookupJoin(settings: Settings, context: OperatorContext): Operator {
+  const { joiner, keepsUnmatched, historyMs } = settings;
+  const late = context.late(settings.late);
+  /** By `<timestamp>/<key>`. A deletion is a version with the value `null`. */
+  const versions = context.state<unknown>('versions');
+  const timesByKey = new Map<string, number[]>();
+  const timers = new Timers();
+  let horizon = -Infinity;
+
+  function record(key: string, value: unknown, timestamp: number): void {
+    if (value === null) return;
+    const times = timesByKey.get(key) ?? [];
+    const at = lowerBound(times, timestamp + 1) - 1;
+    if (at < 0 && timestamp < horizon) return late(key, value, timestamp);
+    const row = at < 0 ? null : versions.get(`${times[at]}/${key}`);
+    if (row !== null || keepsUnmatched[0]) context.emit(key, joiner(value, row, key), timestamp);
+  }
+
+  function update(key: string, value: unknown, timestamp: number): void {
+    if (key === '') return;
+    if (timestamp < horizon) return late(key, value, timestamp);
+    versions.set(`${timestamp}/${key}`, value);
+    index(key, timestamp);
+  }
+
+  function index(key: string, timestamp: number): void {
+    const times = timesByKey.get(key) ?? [];
+    timesByKey.set(key, times);
+    const at = lowerBound(times, timestamp);
+    if (times[at] === timestamp) return;
+    insert(times, at, timestamp);
+    if (timestamp >= horizon) timers.add(timestamp + 1, key);
+  }
+
+  /** The horizon has passed a version: drops its predecessor, and itself if it is a deletion. */
+  function prune(key: string, due: number): void {
+    const times = timesByKey.get(key)!;
+    const isDeletion = versions.get(`${due - 1}/${key}`) === null;
+    const count = lowerBound(times, isDeletion ? due : due - 1);
+    for (const time of times.splice(0, count)) versions.delete(`${time}/${key}`);
+    if (times.length === 0) timesByKey.delete(key);
+  }
+
+  return {
+    inputs: [record, update],
+    advance(watermark, inputs) {
+      horizon = watermark - historyMs;
+      timers.fire(horizon, prune);
+      return inputs[0]!;
+    },
+    restored(watermark) {
+      horizon = watermark - historyMs;
+      for (const [id] of versions.entries()) {
+        const slash = id.indexOf('/');
+        index(id.slice(slash + 1), Number(id.slice(0, slash)));
+      }
+    },
+  };
+}
