@@ -1,0 +1,73 @@
+#!/usr/bin/env node
+/** The `ds-broker` command: shows topics and lag, tails, resets groups and retries dead letters. */
+import { parseArgs } from 'node:util';
+import { COMMANDS, type Flags } from './bin/commands.ts';
+import { withJournal } from './bin/open-target.ts';
+import { OutputClosed, printable } from './bin/output.ts';
+import { openBroker } from './index.ts';
+
+const USAGE = `usage: ds-broker COMMAND JOURNAL [arguments] [--schema NAME]
+
+JOURNAL is the directory of a store that no process has open, or a postgres:// URL.
+
+  topics JOURNAL              list the topics
+  lag    JOURNAL [TOPIC]      show the offset and lag of each consumer group
+  tail   JOURNAL TOPIC        print the last messages of each partition as JSON Lines
+           --limit N            messages per partition (default: 10)
+           --since TIME         all messages since this time instead
+           --partition N        only this partition
+           --follow             then print new messages as they arrive
+  reset  JOURNAL TOPIC GROUP  move the offsets of a group
+           --to POSITION        earliest, latest, a TIME, or the last offset to skip
+           --partition N        only this partition
+  queues JOURNAL              list the queues and count their jobs
+  dead   JOURNAL QUEUE        print dead letters as JSON Lines
+           --limit N            at most this many (default: all)
+  retry  JOURNAL QUEUE ID...  move dead letters back to their queue
+           --all                every dead letter, instead of IDs
+
+  --json         print a table as JSON Lines
+  --schema NAME  the PostgreSQL schema (default: journal)
+
+TIME is a date or time such as 2026-12-24 or 2026-12-24T18:00Z.`;
+
+const text = { type: 'string' } as const;
+const flag = { type: 'boolean' } as const;
+const OPTIONS = {
+  ...{ limit: text, since: text, partition: text, to: text, schema: text },
+  ...{ follow: flag, all: flag, json: flag, help: flag },
+};
+
+run().catch((error: unknown) => {
+  if (error instanceof OutputClosed) return;
+  const { message, code } = error as NodeJS.ErrnoException;
+  // A failed connection to several addresses has only a code.
+  console.error(printable(message || code || String(error)));
+  process.exitCode = 1;
+});
+
+async function run(): Promise<void> {
+  // The callback of `write` gets the same error.
+  process.stdout.on('error', () => {});
+  const { values, positionals } = parseArgs({ allowPositionals: true, options: OPTIONS });
+  const { help, schema, ...flags } = values;
+  if (help) return console.log(USAGE);
+  const [name = '', place, ...args] = positionals;
+  const command = COMMANDS.get(name);
+  const [min, max] = command?.arity ?? [0, 0];
+  if (command === undefined || place === undefined || args.length < min || args.length > max) {
+    console.error(USAGE);
+    process.exitCode = 1;
+    return;
+  }
+  const unknown = Object.keys(flags).find((flag) => !command.flags.includes(flag as keyof Flags));
+  if (unknown !== undefined) throw new Error(`${name} has no option --${unknown}; see --help`);
+  await withJournal(place, schema, async (journal) => {
+    const broker = await openBroker({ journal });
+    try {
+      await command.run(broker, args, flags);
+    } finally {
+      await broker.close();
+    }
+  });
+}

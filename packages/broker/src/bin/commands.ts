@@ -1,0 +1,187 @@
+/** The subcommands. None creates a topic, group or queue, so a mistyped name changes nothing. */
+import type { Broker, DeadLetter, Queue, StartPosition, Topic } from '../index.ts';
+import { jsonLine, print, table } from './output.ts';
+
+export interface Flags {
+  readonly limit?: string;
+  readonly since?: string;
+  readonly partition?: string;
+  readonly to?: string;
+  readonly follow?: boolean;
+  readonly all?: boolean;
+  readonly json?: boolean;
+}
+
+type AnyBroker = Broker<never>;
+type AnyTopic = Topic<unknown, never>;
+type Args = readonly string[];
+
+interface Command {
+  /** The number of arguments after the journal. */
+  readonly arity: readonly [min: number, max: number];
+  readonly flags: readonly (keyof Flags)[];
+  run(broker: AnyBroker, args: Args, flags: Flags): Promise<void>;
+}
+
+export const COMMANDS: ReadonlyMap<string, Command> = new Map<string, Command>([
+  ['topics', { arity: [0, 0], flags: ['json'], run: topics }],
+  ['lag', { arity: [0, 1], flags: ['json'], run: lag }],
+  ['tail', { arity: [1, 1], flags: ['limit', 'since', 'partition', 'follow'], run: tail }],
+  ['reset', { arity: [2, 2], flags: ['to', 'partition', 'json'], run: reset }],
+  ['queues', { arity: [0, 0], flags: ['json'], run: queues }],
+  ['dead', { arity: [1, 1], flags: ['limit'], run: dead }],
+  ['retry', { arity: [1, Infinity], flags: ['all'], run: retry }],
+]);
+
+const LAG_COLUMNS = ['topic', 'group', 'partition', 'committed', 'lag', 'owner'];
+const PAGE_LETTERS = 1_000;
+
+async function topics(broker: AnyBroker, _: Args, flags: Flags): Promise<void> {
+  const rows = [];
+  for (const { name, partitions } of await broker.topics()) {
+    const topic = await broker.topic(name);
+    const [offsets, groups] = [await topic.offsets(), await topic.groups()];
+    const messages = offsets.reduce((sum, { first, last }) => sum + last - first + 1, 0);
+    const lag = groups.reduce((max, group) => Math.max(max, group.lag), 0);
+    rows.push({ topic: name, partitions, messages, groups: groups.length, lag });
+  }
+  await report(['topic', 'partitions', 'messages', 'groups', 'lag'], rows, flags);
+}
+
+async function lag(broker: AnyBroker, args: Args, flags: Flags): Promise<void> {
+  const names = args.length > 0 ? args : (await broker.topics()).map(({ name }) => name);
+  const rows = [];
+  for (const name of names) rows.push(await lagRows(await existingTopic(broker, name)));
+  await report(LAG_COLUMNS, rows.flat(), flags);
+}
+
+async function lagRows(topic: AnyTopic): Promise<{ topic: string; group: string }[]> {
+  return (await topic.groups()).flatMap(({ name, partitions }) =>
+    partitions.map((partition) => ({ topic: topic.name, group: name, ...partition })),
+  );
+}
+
+async function tail(broker: AnyBroker, [name]: Args, flags: Flags): Promise<void> {
+  if (flags.since !== undefined && flags.limit !== undefined) {
+    throw new Error('--since and --limit exclude each other; pass one of them');
+  }
+  const topic = await existingTopic(broker, name!);
+  const limit = count('--limit', flags.limit ?? '10');
+  const sinceMs = flags.since === undefined ? undefined : timeOf('--since', flags.since);
+  const only = partitionOf(topic, flags);
+  const readers = (await topic.offsets())
+    .filter(({ partition }) => only === undefined || partition === only)
+    .map(({ partition, first, last }) => async () => {
+      const start =
+        sinceMs === undefined ? { after: Math.max(first - 1, last - limit) } : { sinceMs };
+      for await (const page of topic.read(partition, { ...start, follow: flags.follow })) {
+        await print(page.map(jsonLine));
+      }
+    });
+  if (flags.follow) await Promise.all(readers.map((read) => read()));
+  else for (const read of readers) await read();
+}
+
+async function reset(broker: AnyBroker, [name, group]: Args, flags: Flags): Promise<void> {
+  const topic = await existingTopic(broker, name!);
+  const names = (await topic.groups()).map((each) => each.name);
+  assertExists('group', group!, names, 'lag');
+  const partition = partitionOf(topic, flags);
+  const to = positionOf(flags.to);
+  if (typeof to === 'object' && 'after' in to && partition === undefined && topic.partitions > 1) {
+    throw new Error(`each partition has its own offsets; pass --partition with --to ${to.after}`);
+  }
+  await topic.resetGroup(group!, to, { partition });
+  const rows = (await lagRows(topic)).filter((row) => row.group === group);
+  await report(LAG_COLUMNS, rows, flags);
+}
+
+async function queues(broker: AnyBroker, _: Args, flags: Flags): Promise<void> {
+  const rows = [];
+  for (const name of await broker.queues()) {
+    rows.push({ queue: name, ...(await (await broker.queue(name)).counts()) });
+  }
+  await report(['queue', 'waiting', 'delayed', 'leased', 'dead', 'completed'], rows, flags);
+}
+
+async function dead(broker: AnyBroker, [name]: Args, flags: Flags): Promise<void> {
+  const limit = flags.limit === undefined ? Infinity : count('--limit', flags.limit);
+  const queue = await existingQueue(broker, name!);
+  for await (const page of deadLetters(queue, limit)) await print(page.map(jsonLine));
+}
+
+async function retry(broker: AnyBroker, [name, ...given]: Args, { all }: Flags): Promise<void> {
+  if ((all === true) === given.length > 0) throw new Error('retry requires either IDs or --all');
+  const queue = await existingQueue(broker, name!);
+  const ids = [...new Set(given)];
+  // Lists them first, so that a job that fails again meanwhile is not retried twice.
+  if (all) for await (const page of deadLetters(queue)) ids.push(...page.map(({ id }) => id));
+  const missing: string[] = [];
+  for (let at = 0; at < ids.length; at += PAGE_LETTERS) {
+    const page = ids.slice(at, at + PAGE_LETTERS);
+    const results = await Promise.all(page.map((id) => queue.retry(id)));
+    missing.push(...page.filter((_, index) => !results[index]));
+  }
+  console.error(`retried ${ids.length - missing.length} of ${ids.length}`);
+  if (missing.length > 0 && !all) {
+    throw new Error(`there is no dead letter ${missing.join(', ')}; list them with ds-broker dead`);
+  }
+}
+
+async function* deadLetters(queue: Queue, limit = Infinity): AsyncGenerator<DeadLetter[]> {
+  let after: string | undefined;
+  for (let left = limit; left > 0; ) {
+    const page = await queue.deadLetters({ after, limit: Math.min(left, PAGE_LETTERS) });
+    if (page.length === 0) return;
+    yield page;
+    after = page.at(-1)!.id;
+    left -= page.length;
+  }
+}
+
+function report(columns: Args, rows: readonly object[], { json }: Flags): Promise<void> {
+  return print(json ? rows.map(jsonLine) : table(columns, rows));
+}
+
+async function existingTopic(broker: AnyBroker, name: string): Promise<AnyTopic> {
+  const names = (await broker.topics()).map((topic) => topic.name);
+  assertExists('topic', name, names, 'topics');
+  return broker.topic(name);
+}
+
+async function existingQueue(broker: AnyBroker, name: string): Promise<Queue> {
+  assertExists('queue', name, await broker.queues(), 'queues');
+  return broker.queue(name);
+}
+
+function assertExists(kind: string, name: string, names: Args, command: string): void {
+  if (names.includes(name)) return;
+  throw new Error(`there is no ${kind} '${name}'; list them with ds-broker ${command}`);
+}
+
+function count(flag: string, text: string): number {
+  if (/^\d{1,15}$/.test(text)) return Number(text);
+  throw new Error(`${flag} must be a non-negative integer, got '${text}'`);
+}
+
+function partitionOf({ partitions }: AnyTopic, flags: Flags): number | undefined {
+  if (flags.partition === undefined) return undefined;
+  const partition = count('--partition', flags.partition);
+  if (partition < partitions) return partition;
+  throw new Error(`--partition must be less than ${partitions}, got ${partition}`);
+}
+
+/** Accepts ISO 8601 only, because `Date.parse` also reads text such as '-1' as a date. */
+function timeOf(flag: string, text: string, expected = 'a date or time'): number {
+  const [day] = /^\d{4}-\d\d-\d\d(?=T|$)/.exec(text) ?? [];
+  const ms = day === undefined ? Number.NaN : Date.parse(text);
+  // `Date.parse` turns February 30 into a day in March.
+  if (ms >= 0 && new Date(day!).toISOString().startsWith(day!)) return ms;
+  throw new Error(`${flag} must be ${expected} such as 2026-12-24T18:00Z, got '${text}'`);
+}
+
+function positionOf(text = ''): StartPosition {
+  if (text === 'earliest' || text === 'latest') return text;
+  if (/^\d+$/.test(text)) return { after: count('--to', text) };
+  return { sinceMs: timeOf('--to', text, 'earliest, latest, an offset or a time') };
+}

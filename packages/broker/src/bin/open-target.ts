@@ -1,0 +1,82 @@
+/**
+ * Opens the journal named on the command line, and never creates one. Storage engines and the
+ * database client are loaded from the user's project.
+ */
+import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { type Journal, openJournal } from '@ds/journal';
+import { openPostgresJournal, type PostgresPool } from '@ds/journal/postgres';
+import type { KeyValueStore } from '@ds/storage';
+import { nodeFileSystem } from '@ds/storage/node';
+
+type Use = (journal: Journal<never>) => Promise<void>;
+type OpenStore = (options: object) => Promise<KeyValueStore>;
+
+interface Pool extends PostgresPool {
+  query(text: string, values: unknown[]): Promise<{ readonly rows: readonly unknown[] }>;
+  on(event: 'error', listener: () => void): void;
+  end(): Promise<void>;
+}
+
+export async function withJournal(
+  place: string,
+  schema: string | undefined,
+  use: Use,
+): Promise<void> {
+  if (/^postgres(ql)?:/.test(place)) return withDatabase(place, schema ?? 'journal', use);
+  if (schema !== undefined) throw new Error('--schema requires a postgres:// URL');
+  const isBtree = existsSync(join(place, 'tree.data'));
+  if (!isBtree && !existsSync(join(place, 'lsm-current'))) {
+    throw new Error(`there is no store in ${place}; name the directory of the journal`);
+  }
+  const engine = await installed<Record<string, OpenStore>>(
+    isBtree ? '@ds/storage-btree' : '@ds/storage-lsm',
+  );
+  const open = engine[isBtree ? 'openBtreeStore' : 'openLsmStore']!;
+  const store = await open({ directory: place, fileSystem: nodeFileSystem() });
+  try {
+    await useAndClose((await openJournal({ store })) as Journal<never>, use);
+  } finally {
+    await store.close();
+  }
+}
+
+async function withDatabase(connectionString: string, schema: string, use: Use): Promise<void> {
+  const pg = await installed<{ default: { Pool: new (options: object) => Pool } }>('pg');
+  const pool = new pg.default.Pool({ connectionString, connectionTimeoutMillis: 10_000 });
+  // Ignores errors of idle connections. A query reports its own failure.
+  pool.on('error', () => {});
+  try {
+    const { rows } = await pool.query(
+      "SELECT FROM pg_tables WHERE schemaname = $1 AND tablename = 'records'",
+      [schema],
+    );
+    if (rows.length === 0) {
+      throw new Error(`there is no journal in schema ${schema}; name its schema with --schema`);
+    }
+    await useAndClose((await openPostgresJournal({ pool, schema })) as Journal<never>, use);
+  } finally {
+    await pool.end();
+  }
+}
+
+async function useAndClose(journal: Journal<never>, use: Use): Promise<void> {
+  try {
+    await use(journal);
+  } finally {
+    await journal.close();
+  }
+}
+
+/** Imports a package from the project in the working directory. */
+async function installed<T>(name: string): Promise<T> {
+  let file: string;
+  try {
+    file = createRequire(join(process.cwd(), 'package.json')).resolve(name);
+  } catch (cause) {
+    throw new Error(`${name} is not installed; run npm i ${name}`, { cause });
+  }
+  return (await import(pathToFileURL(file).href)) as T;
+}
