@@ -79,6 +79,7 @@ export function checkInput(record: Input): Input {
 export class TestDriver {
   readonly #run: LocalRun;
   #hasEnded = false;
+  #failure: StreamsError | undefined;
 
   constructor(pipeline: Pipeline, options?: RunOptions) {
     this.#run = localRun('TestDriver', pipeline, options);
@@ -97,25 +98,27 @@ export class TestDriver {
     if (this.#hasEnded) {
       throw new StreamsError('STREAMS_CLOSED', 'the input has ended: create a new TestDriver');
     }
-    task.ingest(
-      sources.get(source)!,
-      record.key ?? '',
-      record.value,
-      record.timestamp,
-      clock.now(),
+    this.#step(() =>
+      task.ingest(
+        sources.get(source)!,
+        record.key ?? '',
+        record.value,
+        record.timestamp,
+        clock.now(),
+      ),
     );
   }
 
   /** Raises the watermark of every source to `watermarkMs`. A watermark never falls. */
   advanceTo(watermarkMs: number): void {
     argument('advanceTo: watermarkMs', watermarkMs, number(-8.64e15, 8.64e15));
-    for (const node of this.#run.sources.values()) this.#run.task.advance(node, watermarkMs);
+    this.#advance(watermarkMs);
   }
 
   /** Ends the input, which closes every window. */
   end(): void {
     this.#hasEnded = true;
-    for (const node of this.#run.sources.values()) this.#run.task.advance(node, Infinity);
+    this.#advance(Infinity);
   }
 
   /** Everything that the sink has received. Late records without a sink are under `'late'`. */
@@ -127,5 +130,22 @@ export class TestDriver {
       `output: there is no sink ${show(sink)}; the sinks are ${[...outputs.keys()].join(', ')}`,
     );
     return [...list];
+  }
+
+  #advance(watermark: number): void {
+    const { sources, task } = this.#run;
+    for (const node of sources.values()) this.#step(() => task.advance(node, watermark));
+  }
+
+  /** A failed function may have left half of a record's effects, so its error is permanent. */
+  #step(action: () => void): void {
+    if (this.#failure) throw this.#failure;
+    try {
+      action();
+    } catch (error) {
+      if (error instanceof StreamsError && error.code === 'STREAMS_FUNCTION_FAILED')
+        this.#failure = error;
+      throw error;
+    }
   }
 }

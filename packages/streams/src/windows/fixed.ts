@@ -38,7 +38,7 @@ export function fixedWindows(settings: WindowSettings, context: OperatorContext)
       state.set(key, ranges);
     } else state.touch(key);
     const { starts, values } = ranges;
-    const after = timestamp > closed ? timestamp : closed;
+    const after = Math.max(timestamp, closed);
     let start = stepMs === sizeMs ? last : (Math.floor((after - sizeMs) / stepMs) + 1) * stepMs;
     for (let at = lowerBound(starts, start); start <= last; start += stepMs, at += 1) {
       const end = start + sizeMs;

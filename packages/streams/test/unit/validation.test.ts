@@ -8,7 +8,9 @@ function pipeline(): Pipeline {
   return built;
 }
 
-const clock = { now: () => 0 };
+const clock = new (class {
+  now = (): number => 0;
+})();
 const source = {
   timestamp: () => 0,
   maxOutOfOrderMs: 1,
