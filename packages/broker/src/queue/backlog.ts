@@ -1,0 +1,223 @@
+/**
+ * The local index of a queue's live jobs, built by applying log records in order.
+ *
+ * Invariants: a job is in exactly one of `ready`, `delayed`, `leased`, `dead` and `#blocked`. Of the
+ * live jobs with one key, only the oldest is ready or delayed. A deduplication id is derived from
+ * its job, so it cannot outlive it.
+ */
+import { type Changes, type Counters, type JobState, type Submission, sizeOf } from './records.ts';
+import { type SpillArea, SpillMap, SpillSet } from './spill.ts';
+
+export interface Instant {
+  readonly wallMs: number;
+  readonly monotonicMs: number;
+}
+
+type Place = 'ready' | 'delayed' | 'leased' | 'dead' | 'blocked';
+
+export interface Entry {
+  readonly sequence: number;
+  readonly job: Submission;
+  state: JobState;
+  place: Place;
+  rank: number;
+  /** The record with the latest copy of the job, and the size of the log before that copy. */
+  version: number;
+  offset: number;
+}
+
+/** The jobs with one key. `group` is their rank in `#blocked`. */
+interface KeyGroup {
+  readonly group: number;
+  oldest: number;
+}
+
+/** A lease is timed from when it is observed, unless the wall clock says it ended this long ago. */
+const MAX_SKEW_MS = 60_000;
+const RECORD_OVERHEAD = 200;
+const CHANGE_SIZE = 40;
+const MIN_COMPACTION_SIZE = 2 ** 20;
+
+export class Backlog {
+  version = 0;
+  counters: Counters = { sequence: 0, token: 0, admitted: 0, completed: 0 };
+  readonly jobs: SpillMap<number, Entry>;
+  /** Sequence numbers by deduplication id, and those of dead letters by job id. */
+  readonly duplicates: SpillMap<string, number>;
+  readonly deadIds: SpillMap<string, number>;
+  /** Ranked by negated priority, due time, monotonic expiry time, and not at all. */
+  readonly ready: SpillSet;
+  readonly delayed: SpillSet;
+  readonly leased: SpillSet;
+  readonly dead: SpillSet;
+  /** All jobs, ranked by the version of their latest copy. */
+  readonly copies: SpillSet;
+  readonly #blocked: SpillSet;
+  readonly #keys: SpillMap<string, KeyGroup>;
+  readonly #area: SpillArea;
+  #groups = 0;
+  /** The highest sequence number inserted. Saves a lookup in the store for each new job. */
+  #newest = 0;
+  #logSize = 0;
+  #liveSize = 0;
+
+  constructor(area: SpillArea) {
+    this.#area = area;
+    this.jobs = new SpillMap(area, 'j', (entry) => 200 + sizeOf(entry.job));
+    this.duplicates = new SpillMap(area, 'u');
+    this.deadIds = new SpillMap(area, 'i');
+    this.#keys = new SpillMap(area, 'k');
+    this.ready = new SpillSet(area, 'r');
+    this.delayed = new SpillSet(area, 't');
+    this.leased = new SpillSet(area, 'l');
+    this.dead = new SpillSet(area, 'd');
+    this.copies = new SpillSet(area, 'c');
+    this.#blocked = new SpillSet(area, 'b');
+  }
+
+  /** Returns a job that is known to be live. */
+  entry(sequence: number): Entry {
+    return this.jobs.get(sequence) as Entry;
+  }
+
+  /** Changes to unknown jobs are skipped: their copy was trimmed, and a later record has the rest. */
+  apply(version: number, changes: Changes, now: Instant): void {
+    for (const sequence of changes.remove) this.#remove(sequence, now);
+    for (const [sequence, state] of changes.update) this.#update(sequence, state, now);
+    for (const { sequence, job, state } of changes.put) {
+      const known = sequence <= this.#newest ? this.jobs.get(sequence) : undefined;
+      if (known) {
+        this.copies.delete(known.version, sequence);
+        known.version = version;
+        known.offset = this.#logSize;
+      } else {
+        const offset = this.#logSize;
+        this.#insert({ sequence, job, state, place: 'ready', rank: 0, version, offset }, now);
+      }
+      this.copies.add(version, sequence);
+      this.#logSize += sizeOf(job);
+    }
+    this.#logSize += RECORD_OVERHEAD + CHANGE_SIZE * (changes.remove.length + changes.update.length);
+    this.counters = changes.counters;
+    this.version = version;
+  }
+
+  /** Makes up to `limit` due jobs ready, and returns their number. Needs no record. */
+  promote(now: Instant, limit: number): number {
+    let promoted = 0;
+    for (; promoted < limit; promoted += 1) {
+      const [next] = this.delayed.first(1);
+      if (!next || next.rank > now.wallMs) break;
+      const entry = this.entry(next.sequence);
+      this.#unplace(entry);
+      this.#place(entry, now);
+    }
+    return promoted;
+  }
+
+  /** Whether the log since this job's copy is mostly finished history. */
+  pinsHistory(entry: Entry): boolean {
+    return this.#logSize - entry.offset > 3 * this.#liveSize + MIN_COMPACTION_SIZE;
+  }
+
+  /** Bounds the heap. Entries obtained before the call must not be used after it. */
+  flush(): Promise<void> {
+    for (const map of [this.jobs, this.duplicates, this.deadIds, this.#keys]) map.evict();
+    return this.#area.flush();
+  }
+
+  #insert(entry: Entry, now: Instant): void {
+    this.jobs.add(entry.sequence, entry);
+    this.#newest = Math.max(this.#newest, entry.sequence);
+    this.#liveSize += sizeOf(entry.job);
+    if (entry.state.error === undefined) this.#claim(entry, now);
+    this.#place(entry, now);
+  }
+
+  #update(sequence: number, state: JobState, now: Instant): void {
+    const entry = this.jobs.get(sequence);
+    if (!entry) return;
+    this.#unplace(entry);
+    if (state.error !== undefined) this.#release(entry, now);
+    entry.state = state;
+    this.#place(entry, now);
+  }
+
+  #remove(sequence: number, now: Instant): void {
+    const entry = this.jobs.get(sequence);
+    if (!entry) return;
+    this.#unplace(entry);
+    if (entry.state.error === undefined) this.#release(entry, now);
+    this.copies.delete(entry.version, sequence);
+    this.jobs.delete(sequence);
+    this.#liveSize -= sizeOf(entry.job);
+  }
+
+  /** Takes the job's deduplication id and its place among the jobs with its key. */
+  #claim({ sequence, job: { key, deduplicationId } }: Entry, now: Instant): void {
+    if (deduplicationId !== undefined) this.duplicates.add(deduplicationId, sequence);
+    if (key === undefined) return;
+    const jobs = this.#keys.get(key);
+    if (!jobs) {
+      this.#groups += 1;
+      this.#keys.add(key, { group: this.#groups, oldest: sequence });
+    } else if (sequence < jobs.oldest) {
+      // Only in a replay: compaction has copied this job behind its successors.
+      const successor = this.entry(jobs.oldest);
+      jobs.oldest = sequence;
+      this.#unplace(successor);
+      this.#place(successor, now);
+    }
+  }
+
+  #release({ sequence, job: { key, deduplicationId } }: Entry, now: Instant): void {
+    if (deduplicationId !== undefined) this.duplicates.delete(deduplicationId);
+    const jobs = key === undefined ? undefined : this.#keys.get(key);
+    if (key === undefined || jobs?.oldest !== sequence) return;
+    const [next] = this.#blocked.after(jobs.group, sequence, 1);
+    if (next?.rank !== jobs.group) {
+      this.#keys.delete(key);
+      return;
+    }
+    jobs.oldest = next.sequence;
+    const successor = this.entry(next.sequence);
+    this.#unplace(successor);
+    this.#place(successor, now);
+  }
+
+  #place(entry: Entry, now: Instant): void {
+    const { sequence, job, state } = entry;
+    const jobs = job.key === undefined ? undefined : this.#keys.get(job.key);
+    const dueAt = state.attempts === 0 ? job.dueAt : state.dueAt;
+    if (state.error !== undefined) {
+      this.deadIds.delete(job.id);
+      this.deadIds.add(job.id, sequence);
+      this.#enter(entry, 'dead', 0);
+    } else if (jobs && jobs.oldest !== sequence) {
+      this.#enter(entry, 'blocked', jobs.group);
+    } else if (state.lease) {
+      const { at, ms } = state.lease;
+      const leftMs = Math.min(ms, at + ms + MAX_SKEW_MS - now.wallMs);
+      this.#enter(entry, 'leased', now.monotonicMs + leftMs);
+    } else if (dueAt !== undefined && dueAt > now.wallMs) {
+      this.#enter(entry, 'delayed', dueAt);
+    } else {
+      this.#enter(entry, 'ready', 0 - (job.priority ?? 0));
+    }
+  }
+
+  #enter(entry: Entry, place: Place, rank: number): void {
+    entry.place = place;
+    entry.rank = rank;
+    this.#setOf(place).add(rank, entry.sequence);
+  }
+
+  #unplace({ place, rank, sequence, job }: Entry): void {
+    this.#setOf(place).delete(rank, sequence);
+    if (place === 'dead') this.deadIds.delete(job.id);
+  }
+
+  #setOf(place: Place): SpillSet {
+    return place === 'blocked' ? this.#blocked : this[place];
+  }
+}

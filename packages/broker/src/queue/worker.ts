@@ -1,0 +1,183 @@
+/** Runs handlers under their leases, and collects the outcomes for the next append. */
+import type { Clock } from '@ds/clock';
+import { DeadlineTimer, show } from '@ds/internal';
+import { publish } from '../diagnostics.ts';
+import { BrokerError } from '../errors.ts';
+import type { JobContext, JobHandler } from './api.ts';
+import type { Grant, Outcome } from './decision.ts';
+
+const MAX_ERROR_LENGTH = 500;
+const COMPLETE: Outcome = { type: 'complete' };
+const RELEASE: Outcome = { type: 'release' };
+
+/** One delivery. It occupies a slot of its worker until its outcome is committed or it expires. */
+export interface Run {
+  readonly grant: Grant;
+  readonly worker: Worker;
+  /** Monotonic. Counted from before the append, so it precedes every observer's expiry time. */
+  deadlineMs: number;
+  outcome: Outcome | undefined;
+  /** Created on first use, since it costs more than the rest of a delivery. */
+  controller: AbortController | undefined;
+  abortReason: unknown;
+}
+
+export interface WorkerHost {
+  readonly name: string;
+  readonly clock: Clock;
+  readonly totals: { rejected: number };
+  wake(): void;
+  extend(run: Run): Promise<void>;
+}
+
+export function leaseExpired({ job, token }: Grant): BrokerError {
+  return new BrokerError(
+    'BROKER_LEASE_EXPIRED',
+    `lease ${token} of job '${job.id}' has ended, and the job may run again; raise leaseMs or call extend() earlier`,
+  );
+}
+
+/** Publishes on `ds:broker:job-<event>`. */
+export function announce(
+  event: 'completed' | 'failed' | 'dead' | 'rejected',
+  queue: string,
+  { job, token, attempt }: Grant,
+): void {
+  publish(`job-${event}`, { queue, id: job.id, token, attempt });
+}
+
+function describe(error: unknown): string {
+  try {
+    const message = (error as Error | null)?.message ?? error;
+    return (typeof message === 'string' ? message : show(message)).slice(0, MAX_ERROR_LENGTH);
+  } catch {
+    return 'the handler threw a value that cannot be printed';
+  }
+}
+
+class Context implements JobContext {
+  readonly #run: Run;
+  readonly extend: () => Promise<void>;
+
+  constructor(run: Run, host: WorkerHost) {
+    this.#run = run;
+    this.extend = () => host.extend(run);
+  }
+
+  get signal(): AbortSignal {
+    const run = this.#run;
+    run.controller ??= new AbortController();
+    if (run.abortReason !== undefined) run.controller.abort(run.abortReason);
+    return run.controller.signal;
+  }
+}
+
+export class Worker {
+  readonly done: Promise<void>;
+  readonly concurrency: number;
+  readonly runs: Set<Run> = new Set();
+  isClosing = false;
+  readonly #handler: JobHandler;
+  readonly #host: WorkerHost;
+  readonly #timer: DeadlineTimer;
+  #resolve!: () => void;
+  #reject!: (error: unknown) => void;
+
+  constructor(handler: JobHandler, concurrency: number, host: WorkerHost) {
+    this.#handler = handler;
+    this.concurrency = concurrency;
+    this.#host = host;
+    this.#timer = new DeadlineTimer(host.clock, (nowMs) => this.expire(nowMs));
+    this.done = new Promise((resolve, reject) => {
+      this.#resolve = resolve;
+      this.#reject = reject;
+    });
+    // The failure is also in status() and on the error channel, so awaiting `done` is optional.
+    this.done.catch(() => {});
+  }
+
+  /** Takes a committed lease. The handler starts in a microtask. */
+  deliver(grant: Grant, deadlineMs: number): void {
+    const run: Run = {
+      grant,
+      worker: this,
+      deadlineMs,
+      outcome: undefined,
+      controller: undefined,
+      abortReason: undefined,
+    };
+    this.runs.add(run);
+    this.#timer.set(deadlineMs);
+    void this.#execute(run);
+  }
+
+  /** Aborts the handlers whose lease has expired and frees their slots. Returns the next expiry. */
+  expire(nowMs: number): number {
+    let nextMs = Number.POSITIVE_INFINITY;
+    for (const run of this.runs) {
+      if (run.deadlineMs > nowMs) nextMs = Math.min(nextMs, run.deadlineMs);
+      else if (!run.outcome) this.#abandon(run);
+    }
+    return nextMs;
+  }
+
+  /** Aborts all running handlers and returns their jobs to the queue. */
+  interrupt(reason: unknown): void {
+    this.isClosing = true;
+    for (const run of this.runs) {
+      if (run.outcome) continue;
+      run.outcome = RELEASE;
+      abort(run, reason);
+    }
+  }
+
+  stop(failure?: { readonly error: unknown }): void {
+    if (failure) this.interrupt(failure.error);
+    this.runs.clear();
+    this.#timer.cancel();
+    if (failure) this.#reject(failure.error);
+    else this.#resolve();
+  }
+
+  #abandon(run: Run): void {
+    this.runs.delete(run);
+    abort(run, leaseExpired(run.grant));
+    this.#host.wake();
+  }
+
+  async #execute(run: Run): Promise<void> {
+    await undefined;
+    const { clock, name, totals } = this.#host;
+    const { job, attempt, token } = run.grant;
+    if (run.abortReason !== undefined) return;
+    if (this.isClosing || clock.monotonic() >= run.deadlineMs) {
+      // For example, an earlier handler of the batch blocked the thread. This job is not at fault.
+      run.outcome = RELEASE;
+      this.#host.wake();
+      return;
+    }
+    let outcome = COMPLETE;
+    try {
+      const delivery = { id: job.id, data: JSON.parse(job.json), key: job.key, attempt, token };
+      const handler = this.#handler;
+      const result = handler(delivery, new Context(run, this.#host));
+      if (result !== undefined) await result;
+    } catch (error) {
+      outcome = { type: 'fail', error: describe(error) };
+    }
+    // A handler that blocked the thread finishes before the timer can fire.
+    if (run.abortReason === undefined && clock.monotonic() >= run.deadlineMs) this.#abandon(run);
+    if (run.abortReason === undefined) {
+      run.outcome = outcome;
+      this.#host.wake();
+    } else if (outcome === COMPLETE) {
+      totals.rejected += 1;
+      announce('rejected', name, run.grant);
+    }
+  }
+}
+
+function abort(run: Run, reason: unknown): void {
+  run.abortReason = reason;
+  run.controller?.abort(reason);
+}
