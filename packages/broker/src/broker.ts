@@ -17,11 +17,11 @@ import { MemoryStore } from '@ds/storage/memory';
 import { BrokerError } from './errors.ts';
 import { GroupMember, type PartitionHandler, partitionCount } from './group/member.ts';
 import type { Queue, QueueOptions } from './queue/index.ts';
+import { openQueue } from './queue/queue.ts';
 import { dataOf, FORMAT, link, Session } from './session.ts';
 import { TopicLog } from './topic/log.ts';
 import { Topic } from './topic/topic.ts';
 
-declare const openQueue: (name: string, options: unknown, ports: unknown) => Promise<Queue>;
 const CATALOG = 'ds-broker/catalog';
 const NAME = /* @__PURE__ */ word(100);
 const TOPIC_NAME = /* @__PURE__ */ validator(

@@ -97,7 +97,8 @@ export class Backlog {
       this.copies.add(version, sequence);
       this.#logSize += sizeOf(job);
     }
-    this.#logSize += RECORD_OVERHEAD + CHANGE_SIZE * (changes.remove.length + changes.update.length);
+    this.#logSize +=
+      RECORD_OVERHEAD + CHANGE_SIZE * (changes.remove.length + changes.update.length);
     this.counters = changes.counters;
     this.version = version;
   }

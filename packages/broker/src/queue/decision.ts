@@ -144,7 +144,12 @@ export class Decision {
     if (changes === 0 && counters.admitted === this.#backlog.counters.admitted) return [];
     const puts = chunk(this.#put, ({ job, state }) => sizeOf(job) + (state.error?.length ?? 0));
     // Removals and updates come first, since they free deduplication ids that new jobs may take.
-    const first = { format: FORMAT, counters, remove: [...this.#remove], update: [...this.#update] };
+    const first = {
+      format: FORMAT,
+      counters,
+      remove: [...this.#remove],
+      update: [...this.#update],
+    };
     return puts.map((put, i) =>
       i === 0 ? { ...first, put } : { format: FORMAT, counters, remove: [], update: [], put },
     );

@@ -10,7 +10,7 @@
 import { type Clock, sleep, systemClock } from '@ds/clock';
 import { DeadlineTimer } from '@ds/internal';
 import type { NewRecord } from '@ds/journal';
-import { publish } from '../diagnostics.ts';
+import { emit } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
 import type { Backlog, Instant } from './backlog.ts';
 import { BATCH_JOBS, BATCH_SIZE, Decision, type Policy } from './decision.ts';
@@ -34,7 +34,8 @@ interface Request {
   reject(error: unknown): void;
 }
 
-const PERMANENT = /^(JOURNAL_CLOSED|JOURNAL_CORRUPT|BROKER_CORRUPT|STORAGE_(CLOSED|CORRUPT|FAILED))$/;
+const PERMANENT =
+  /^(JOURNAL_CLOSED|JOURNAL_CORRUPT|BROKER_CORRUPT|STORAGE_(CLOSED|CORRUPT|FAILED))$/;
 const CONFLICTS_BEFORE_YIELD = 3;
 const MAX_PAUSE_MS = 50;
 const MAX_RETRY_MS = 1_000;
@@ -220,7 +221,7 @@ export class Dispatcher {
 
   #report(error: unknown): void {
     this.lastError = error instanceof Error ? error.message : String(error);
-    publish('error', { queue: this.name, error });
+    emit('error', { queue: this.name, error });
   }
 
   async #serve(batch: readonly Request[]): Promise<void> {
@@ -237,7 +238,8 @@ export class Dispatcher {
     for (let conflicts = 1; ; conflicts += 1) {
       const { log } = this;
       try {
-        if (needsSync || this.#isStale || this.#logHead > log.backlog.version) await this.#catchUp();
+        if (needsSync || this.#isStale || this.#logHead > log.backlog.version)
+          await this.#catchUp();
         if ((rebuildsAtConflict ?? log.rebuilds) !== log.rebuilds) {
           // A journal client may have resent a committed append whose records were then trimmed.
           throw this.#timeout('its log was trimmed during an append, which may have taken effect');
@@ -247,7 +249,9 @@ export class Dispatcher {
         while (log.backlog.promote(log.now(), BATCH_JOBS) === BATCH_JOBS) await log.backlog.flush();
         if (batch.length > 0) rebuildsAtConflict = log.rebuilds;
         await this.#commit(true, (decision, now) => {
-          const results = batch.map(({ operation }) => operation.decide(decision, log.backlog, now));
+          const results = batch.map(({ operation }) =>
+            operation.decide(decision, log.backlog, now),
+          );
           return () => {
             for (const [i, request] of batch.entries()) request.resolve(results[i]);
           };

@@ -217,7 +217,10 @@ class WorkQueue<Data> implements Queue<Data> {
       argument(`${who}: each job`, job, NEW_JOB);
       if (who === 'writes' && 'value' in job) {
         const { value, key, timestamp: _, ...rest } = job;
-        return this.#submission(who, value, { ...rest, key: key === '' ? undefined : (key ?? undefined) });
+        return this.#submission(who, value, {
+          ...rest,
+          key: key === '' ? undefined : (key ?? undefined),
+        });
       }
       const { data, ...options } = job as NewJob<Data>;
       return this.#submission(who, data, options);
@@ -225,8 +228,10 @@ class WorkQueue<Data> implements Queue<Data> {
   }
 
   #submission(who: string, data: unknown, options: JobOptions | undefined): Submission {
-    const { delayMs, ...rest } = options === undefined ? NO_OPTIONS : checkOptions(who, options, JOB);
-    if (data === undefined) throw new TypeError(`${who}: the data is undefined; pass null for none`);
+    const { delayMs, ...rest } =
+      options === undefined ? NO_OPTIONS : checkOptions(who, options, JOB);
+    if (data === undefined)
+      throw new TypeError(`${who}: the data is undefined; pass null for none`);
     const json = jsonText(`${who}: the data`, data);
     const bytes = json.length * 3 > MAX_JOB_BYTES ? new TextEncoder().encode(json).length : 0;
     if (bytes > MAX_JOB_BYTES) {

@@ -1,7 +1,7 @@
 /** Runs handlers under their leases, and collects the outcomes for the next append. */
 import type { Clock } from '@ds/clock';
 import { DeadlineTimer, show } from '@ds/internal';
-import { publish } from '../diagnostics.ts';
+import { type Channel, channelOf } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
 import type { JobContext, JobHandler } from './api.ts';
 import type { Grant, Outcome } from './decision.ts';
@@ -37,13 +37,17 @@ export function leaseExpired({ job, token }: Grant): BrokerError {
   );
 }
 
+const channels = new Map<string, Channel | undefined>();
+
 /** Publishes on `ds:broker:job-<event>`. */
 export function announce(
   event: 'completed' | 'failed' | 'dead' | 'rejected',
   queue: string,
   { job, token, attempt }: Grant,
 ): void {
-  publish(`job-${event}`, { queue, id: job.id, token, attempt });
+  if (!channels.has(event)) channels.set(event, channelOf(`job-${event}`));
+  const channel = channels.get(event);
+  if (channel?.hasSubscribers) channel.publish({ queue, id: job.id, token, attempt });
 }
 
 function describe(error: unknown): string {
