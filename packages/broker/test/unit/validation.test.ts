@@ -18,7 +18,10 @@ sweepValidation(exported, {
       assign: {
         args: () => [
           { group: 'g', partitions: 2, sessionTimeoutMs: 1_000, signal: AbortSignal.abort() },
-          () => {},
+          () => {
+            // Ends the calls whose mutation removed the signal.
+            throw new RangeError('the partition must not be assigned');
+          },
         ],
       },
     },
