@@ -14,5 +14,5 @@ await runContender(
     [ROWS.overlap4]: costOfWindows(hopping(4 * HOUR_MS, HOUR_MS)),
     [ROWS.overlap24]: costOfWindows(hopping(24 * HOUR_MS, HOUR_MS)),
   },
-  { durationMs: 600 },
+  { warmUpMs: 600, durationMs: 500 },
 );

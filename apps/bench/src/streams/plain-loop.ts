@@ -21,5 +21,5 @@ function count(): number {
 await runContender(
   { name: 'plain loop', version: process.version, configuration: 'a Map of counts per hour' },
   { [ROWS.hourly]: costOf(1, count) },
-  { durationMs: 600 },
+  { warmUpMs: 600, durationMs: 500 },
 );

@@ -7,5 +7,5 @@ const cost = costOfWindows(tumbling(HOUR_MS));
 await runContender(
   { name: 'tumbling windows', version: ownVersion('@ds/streams'), configuration: 'one hour' },
   { [ROWS.overlap4]: cost, [ROWS.overlap24]: cost },
-  { durationMs: 600 },
+  { warmUpMs: 600, durationMs: 500 },
 );
