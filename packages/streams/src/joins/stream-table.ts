@@ -43,21 +43,21 @@ export function versionedLookupJoin(settings: Settings, context: OperatorContext
   const timers = new Timers();
   let horizon = -Infinity;
 
-  function record(key: string, value: unknown, timestamp: number): void {
+  const record: Emit = (key, value, timestamp) => {
     if (value === null) return;
     const times = timesByKey.get(key) ?? [];
     const at = lowerBound(times, timestamp + 1) - 1;
     if (at < 0 && timestamp < horizon) return late(key, value, timestamp);
     const row = at < 0 ? null : versions.get(`${times[at]}/${key}`);
     if (row !== null || keepsUnmatched[0]) context.emit(key, joiner(value, row, key), timestamp);
-  }
+  };
 
-  function update(key: string, value: unknown, timestamp: number): void {
+  const update: Emit = (key, value, timestamp) => {
     if (key === '') return;
     if (timestamp < horizon) return late(key, value, timestamp);
     versions.set(`${timestamp}/${key}`, value);
     index(key, timestamp);
-  }
+  };
 
   function index(key: string, timestamp: number): void {
     const times = timesByKey.get(key) ?? [];
