@@ -1,6 +1,9 @@
 export type { Aggregator } from './aggregator.ts';
 export { type BatchInput, runBatch } from './batch.ts';
 export { StreamsError, type StreamsErrorCode } from './errors.ts';
+export { type Job, type JobOptions, type JobStatus, openJob } from './job/open-job.ts';
+export type { Groups, Sink, SinkMessage, Source, SourceMessage } from './job/ports.ts';
+export type { TaskStatus } from './job/task-runner.ts';
 export type { Joiner, JoinType, StreamJoinOptions, TableJoinOptions } from './joins/join.ts';
 export {
   type AggregateOptions,

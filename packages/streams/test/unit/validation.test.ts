@@ -1,4 +1,6 @@
 import { sweepValidation } from '@ds/internal/sweep';
+import { openJournal } from '@ds/journal';
+import { MemoryStore } from '@ds/storage/memory';
 import * as exported from '../../src/index.ts';
 import { Pipeline } from '../../src/index.ts';
 
@@ -19,6 +21,12 @@ const source = {
   invalid: 'bad',
 };
 
+const journal = await openJournal({ store: new MemoryStore() });
+const out = new (class {
+  writes = () => [];
+})();
+const limits = { partitions: 1, batchSize: 1, compactAfterBytes: 1, timeoutMs: 1_000 };
+
 sweepValidation(exported, {
   Pipeline: {
     args: () => [],
@@ -32,6 +40,18 @@ sweepValidation(exported, {
     methods: { advanceTo: { args: () => [1] }, output: { args: () => ['out'] } },
   },
   runBatch: { args: () => [pipeline(), { in: [] }, { clock }] },
+  openJob: {
+    args: () => [
+      {
+        name: 'job',
+        pipeline: pipeline(),
+        journal,
+        sources: { in: [] },
+        sinks: { out },
+        ...limits,
+      },
+    ],
+  },
   tumbling: { args: () => [10] },
   hopping: { args: () => [10, 5] },
   sliding: { args: () => [10] },

@@ -1,0 +1,55 @@
+/** The interfaces through which a job reads, writes and shares work. `@ds/broker` fits them. */
+import type { StreamWrite } from '@ds/journal';
+import type { Input } from '../test-driver.ts';
+
+export interface SourceMessage extends Input {
+  /** A positive integer that increases within the partition. */
+  readonly offset: number;
+}
+
+/** A partitioned input that can be read again from any offset. */
+export interface Source {
+  readonly partitions: number;
+  /** Whether the input ends with its last existing message. @default false */
+  readonly bounded?: boolean | undefined;
+  /** Rejects with a `code` that ends in `_REMOVED` if messages after `after` were removed. */
+  read(
+    partition: number,
+    options: { after?: number | undefined; follow?: boolean; signal?: AbortSignal },
+  ): AsyncIterable<readonly SourceMessage[]>;
+}
+
+export interface SinkMessage {
+  readonly key?: string;
+  readonly value: unknown;
+  readonly timestamp: number;
+}
+
+/** An output in the job's journal. */
+export interface Sink {
+  /** Returns the writes that store `messages`. Must have no side effects on stored data. */
+  writes(messages: readonly SinkMessage[]): readonly StreamWrite[];
+}
+
+/** Distributes partitions over workers. Owners may overlap, because every commit is fenced. */
+export interface Groups {
+  assign(
+    options: { group: string; partitions: number; signal: AbortSignal },
+    run: (partition: number, signal: AbortSignal) => Promise<void>,
+  ): Promise<void>;
+}
+
+const PAGE_MESSAGES = 1_000;
+
+export function arraySource(inputs: readonly Input[]): Source {
+  return {
+    partitions: 1,
+    bounded: true,
+    async *read(_partition, { after = 0 }) {
+      for (let start = after; start < inputs.length; start += PAGE_MESSAGES) {
+        const page = inputs.slice(start, start + PAGE_MESSAGES);
+        yield page.map((input, index) => ({ ...input, offset: start + index + 1 }));
+      }
+    },
+  };
+}
