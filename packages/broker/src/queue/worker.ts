@@ -16,6 +16,7 @@ export interface Run {
   readonly worker: Worker;
   /** Monotonic. Counted from before the append, so it precedes every observer's expiry time. */
   deadlineMs: number;
+  isStarted: boolean;
   outcome: Outcome | undefined;
   /** Created on first use, since it costs more than the rest of a delivery. */
   controller: AbortController | undefined;
@@ -106,6 +107,7 @@ export class Worker {
       grant,
       worker: this,
       deadlineMs,
+      isStarted: false,
       outcome: undefined,
       controller: undefined,
       abortReason: undefined,
@@ -120,7 +122,7 @@ export class Worker {
     let nextMs = Number.POSITIVE_INFINITY;
     for (const run of this.runs) {
       if (run.deadlineMs > nowMs) nextMs = Math.min(nextMs, run.deadlineMs);
-      else if (!run.outcome) this.#abandon(run);
+      else if (run.isStarted && !run.outcome) this.#abandon(run);
     }
     return nextMs;
   }
@@ -160,6 +162,7 @@ export class Worker {
       this.#host.wake();
       return;
     }
+    run.isStarted = true;
     let outcome = COMPLETE;
     try {
       const delivery = { id: job.id, data: JSON.parse(job.json), key: job.key, attempt, token };
