@@ -8,7 +8,6 @@ export const bench: Bench = {
   package: 'streams',
   ours: 'ours',
   peers: ['plain-loop', 'tumbling'],
-  rounds: 3,
   measures: [
     { name: ROWS.hourly, ...cost, target: 'ratio >= 0.2' },
     { name: ROWS.overlap4, ...cost, target: 'ratio >= 0.5' },
