@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { openJournal } from '@ds/journal';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it, onTestFinished } from 'vitest';
@@ -89,4 +90,93 @@ it('a reopened job continues its open windows, and answers queries', async () =>
   expect(await out.all()).toEqual([
     { key: 'a', value: { start: 0, end: 10, value: 3 }, timestamp: 9 },
   ]);
+});
+
+it('an idle partition stops holding back windows', async () => {
+  const { input, out, open } = await setUp(2);
+  await input.publish(0, [event('a', 1), event('a', 12)]);
+  await open({ pipeline: counting({ idleMs: 5 }) });
+  await expect.poll(async () => (await out.all()).length, { timeout: 20_000 }).toBe(1);
+});
+
+it('rejects another pipeline or partition count on old state', async () => {
+  const { open } = await setUp();
+  await (await open()).close();
+  const pipeline = counting();
+  pipeline.stream('more').to('out');
+  const code = 'STREAMS_PIPELINE_CHANGED';
+  await expect(open({ pipeline, sources: { in: [], more: [] } })).rejects.toMatchObject({ code });
+  await expect(open({ partitions: 2 })).rejects.toMatchObject({ code });
+});
+
+it('a throwing function stops the job and loses nothing', async () => {
+  const { input, out, open } = await setUp();
+  const mapping = (fn: (value: number) => number) => {
+    const pipeline = new Pipeline();
+    pipeline.stream<number>('in').map(fn).to('out');
+    return pipeline;
+  };
+  await input.publish(0, [event('a', 1)]);
+  const cause = new Error('bad value');
+  const broken = await open({
+    pipeline: mapping(() => {
+      throw cause;
+    }),
+  });
+  await expect(broken.done).rejects.toMatchObject({ code: 'STREAMS_FUNCTION_FAILED', cause });
+  await (await open({ pipeline: mapping((value) => value) })).caughtUp();
+  expect(await out.all()).toEqual([event('a', 1)]);
+});
+
+it('reports unprocessed offsets that retention removed', async () => {
+  const { journal, input, open } = await setUp();
+  await input.publish(0, [event('a', 1)]);
+  const first = await open();
+  await first.caughtUp();
+  await first.close();
+  await input.publish(0, [event('a', 2), event('a', 3)]);
+  await journal.retain('in/0', { maxRecords: 1 });
+  await expect((await open()).done).rejects.toMatchObject({ code: 'STREAMS_OFFSET_REMOVED' });
+});
+
+it('continues a job stored in format 1', async () => {
+  const { journal, input, out, open } = await setUp();
+  const stored = JSON.parse(
+    readFileSync(new URL('../golden/job-v1.json', import.meta.url), 'utf8'),
+  );
+  for (const { stream, type, data, utf8 } of stored) {
+    const record = { type, data: utf8 === undefined ? data : new TextEncoder().encode(utf8) };
+    await journal.append([{ stream, records: [record] }]);
+  }
+  await input.publish(0, [event('a', 25)]);
+  const job = await open();
+  await job.caughtUp();
+  expect(await job.query('totals', 'a')).toBe(4);
+  expect((await out.all()).map(({ value }) => value.value)).toEqual([1, 2]);
+});
+
+it('a cache that a compaction overtook does not revive a closed window', async () => {
+  const { input, out, open } = await setUp();
+  const stale = new MemoryStore();
+  const steps = [
+    [stale, event('a', 1)],
+    [undefined, event('b', 11)],
+    [stale, event('b', 21)],
+  ] as const;
+  for (const [store, message] of steps) {
+    await input.publish(0, [message]);
+    const job = await open({ store, compactAfterBytes: 1 });
+    await job.caughtUp();
+    await job.close();
+    // Restoring fills the cache.
+    const again = await open({ store });
+    await expect
+      .poll(() => again.status().tasks.every(({ state }) => state === 'running'), {
+        interval: 5,
+        timeout: 20_000,
+      })
+      .toBe(true);
+    await again.close();
+  }
+  expect((await out.all()).map(({ key }) => key)).toEqual(['a', 'b']);
 });

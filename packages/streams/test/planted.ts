@@ -1,0 +1,107 @@
+/** `npm run planted -- streams`: bugs that the simulation must detect from outside. */
+import { type CaughtBug, findPlantedBug, type SoakOptions } from '@ds/sim';
+import { Processor } from '../src/job/processor.ts';
+import { Task } from '../src/task.ts';
+import { type Plant, simulate } from './simulation/jobs.ts';
+
+interface Mutant extends Plant {
+  /** Replaces a method, and returns a function that restores it. */
+  readonly patch?: () => () => void;
+}
+
+export const PLANTS: Readonly<Record<string, Mutant>> = {
+  'commits are not fenced': {
+    journal: (journal) => ({
+      ...journal,
+      append: (writes) =>
+        journal.append(
+          writes.map((write) =>
+            write.stream === 'ds-streams/job' ? write : { ...write, expectedVersion: undefined },
+          ),
+        ),
+    }),
+  },
+  'output is appended after the offsets': {
+    journal: (journal) => ({
+      ...journal,
+      async append([changelog, ...output]) {
+        const appended = await journal.append([changelog!]);
+        if (output.length > 0) await journal.append(output);
+        return appended;
+      },
+    }),
+  },
+  'deletions are missing from the changelog': {
+    patch: () =>
+      replace(
+        Task.prototype,
+        'drain',
+        (drain) =>
+          function (this: Task) {
+            return drain.call(this).filter((change) => change[2] !== undefined);
+          },
+      ),
+  },
+  'a compaction removes records that it has not rewritten': {
+    journal: (journal) => ({
+      ...journal,
+      retain: (stream, { fromVersion }) =>
+        journal.retain(stream, { fromVersion: fromVersion! + 2 }),
+    }),
+  },
+  'the merge does not wait for a slower upstream task': {
+    patch: () =>
+      replace(
+        Processor.prototype,
+        'isDrained',
+        () =>
+          ({ buffer }) =>
+            buffer.caughtUp && buffer.peek() === undefined,
+      ),
+  },
+  'the watermark follows the fastest partition': {
+    patch: () =>
+      replace(
+        Processor.prototype,
+        'watermarkOf',
+        () =>
+          function (this: Processor, node) {
+            const own = this.inlets.filter((inlet) => inlet.node === node);
+            return Math.max(...own.map(({ cursor }) => cursor.watermark));
+          },
+      ),
+  },
+};
+
+function replace<T extends object, Name extends keyof T>(
+  prototype: T,
+  name: Name,
+  by: (original: T[Name]) => T[Name],
+): () => void {
+  const original = prototype[name];
+  prototype[name] = by(original);
+  return () => {
+    prototype[name] = original;
+  };
+}
+
+export async function hunt(name: string, options: SoakOptions): Promise<CaughtBug> {
+  const mutant = PLANTS[name]!;
+  const restore = mutant.patch?.();
+  try {
+    return await findPlantedBug(name, options, (seed) =>
+      simulate(seed, mutant).then(
+        () => undefined,
+        (error: Error) => ({ events: 0, message: error.message }),
+      ),
+    );
+  } finally {
+    restore?.();
+  }
+}
+
+export async function run(options: SoakOptions): Promise<{ bugs: CaughtBug[] }> {
+  const bugs: CaughtBug[] = [];
+  for (const name of Object.keys(PLANTS)) bugs.push(await hunt(name, options));
+  return { bugs };
+}

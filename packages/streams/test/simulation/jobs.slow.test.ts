@@ -1,0 +1,20 @@
+import { expect, it } from 'vitest';
+import { hunt, PLANTS } from '../planted.ts';
+import { run } from '../soak.ts';
+
+const { DS_SEED, DS_SEEDS = '1', DS_FIRST_SEED = '1' } = process.env;
+const quiet = { signal: new AbortController().signal, progress: () => {} };
+
+it('a job under faults gives the results of an undisturbed run', async () => {
+  const seeds = DS_SEED === undefined ? Math.ceil(25 * Number(DS_SEEDS)) : 1;
+  const { failed } = await run({ ...quiet, firstSeed: Number(DS_SEED ?? DS_FIRST_SEED), seeds });
+  expect(failed.map(({ seed, message }) => `DS_SEED=${seed}: ${message}`)).toEqual([]);
+}, 600_000);
+
+it.each(Object.keys(PLANTS))(
+  'the simulation detects that %s',
+  async (name) => {
+    expect((await hunt(name, { ...quiet, firstSeed: 1, seeds: 200 })).caught).toBe(true);
+  },
+  600_000,
+);
