@@ -1,5 +1,7 @@
 /** The interfaces through which a job reads, writes and shares work. `@ds/broker` fits them. */
+
 import type { StreamWrite } from '@ds/journal';
+import type { Untyped } from '../pipeline.ts';
 import type { Input } from '../test-driver.ts';
 
 export interface SourceMessage extends Input {
@@ -21,7 +23,8 @@ export interface Source {
 
 export interface SinkMessage {
   readonly key?: string;
-  readonly value: unknown;
+  /** Untyped, so that a topic or queue of any value type is a sink. */
+  readonly value: Untyped;
   readonly timestamp: number;
 }
 
