@@ -1,4 +1,5 @@
 /** The entry points of this app, all built into `dist`. */
 export const PROGRAMS: Readonly<Record<string, string>> = {
   demo: 'src/main.ts',
+  worker: 'src/worker.ts',
 };

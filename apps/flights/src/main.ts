@@ -1,3 +1,113 @@
 #!/usr/bin/env node
-/** `npm run demo -- flights`. */
-export {};
+/**
+ * `npm run demo -- flights`. Exits with 0 if the results are exact and 1 if they are not. See
+ * `@ds/demo` for the other exit codes.
+ */
+import { fileURLToPath } from 'node:url';
+import { DemoError, type DemoOptions, PageServer, runDemo, type Terminal } from '@ds/demo';
+import { checkAnswers } from './answers.ts';
+import { audit, auditAnswers } from './audit.ts';
+import { ANSWERS_FILE, type Dataset, loadDataset, readAnswers, readDataset } from './dataset.ts';
+import { openReplay } from './replay.ts';
+import type { MapView } from './view-model.ts';
+
+const ALL_DAYS = 182;
+const DEFAULT_DAYS = 5;
+/** With a page, the replay is slowed to about three hours of flights a second. */
+const PAGE_FLIGHTS_PER_SECOND = 2_000;
+
+const HELP = `Replays US flights of 2001 in the order they landed, through three worker processes.
+
+Usage: npm run demo -- flights [options]
+
+  --headless    replay at full speed while killing workers, then exit: 0 only if all
+                results are exact
+  --days N      replay the first N days (default: ${DEFAULT_DAYS})
+  --all         replay all 3,000,000 flights
+  --input FILE  replay { flights, airports } from a JSON file instead
+  --answers     check every known answer over all flights with batch runs, then exit
+  --json        print the result as one JSON document, as the last line
+  --port PORT   the page's port (default: a free one)
+  --help        show this text
+`;
+
+const OPTIONS = { days: [1, ALL_DAYS], all: 'switch', input: 'text', answers: 'switch' } as const;
+type Options = DemoOptions<typeof OPTIONS>;
+
+async function run(options: Options, terminal: Terminal): Promise<number> {
+  const modes = (['days', 'all', 'input', 'answers'] as const).filter((name) => options[name]);
+  if (modes.length > 1) throw new DemoError(`--${modes.join(' and --')} conflict: pass only one.`);
+  const result = await (options.answers ? runAnswers(terminal) : runReplay(options, terminal));
+  if (options.json) process.stdout.write(`${JSON.stringify(result)}\n`);
+  return result.faults.length === 0 ? 0 : 1;
+}
+
+async function runAnswers(terminal: Terminal): Promise<{ faults: string[] }> {
+  const answers = readAnswers();
+  if (!answers) throw new DemoError(`${ANSWERS_FILE} does not exist: set DS_DATA to its root.`);
+  const dataset = await loadDataset(ALL_DAYS, terminal.signal);
+  return { faults: await checkAnswers(dataset, answers, terminal) };
+}
+
+async function runReplay(options: Options, { say, signal, interrupted }: Terminal) {
+  const { headless, input, port } = options;
+  const days = options.all ? ALL_DAYS : (options.days ?? DEFAULT_DAYS);
+  const dataset = input === undefined ? await loadDataset(days, signal) : readDataset(input);
+  const answers = input === undefined ? readAnswers() : undefined;
+  const plan = headless
+    ? { flightsPerSecond: Number.POSITIVE_INFINITY, kills: options.all ? 12 : 3 }
+    : { flightsPerSecond: PAGE_FLIGHTS_PER_SECOND, kills: 0 };
+  const replay = await openReplay(dataset, plan);
+  let verdict: string | undefined;
+  let page: PageServer | undefined;
+  const progress = setInterval(() => headless && say(replay.progress()), 5_000);
+  try {
+    const map = mapOf(dataset);
+    page = await PageServer.listen({
+      directory: fileURLToPath(new URL('./web', import.meta.url)),
+      port,
+      reads: { '/map': () => map, '/view': () => ({ ...replay.view(), verdict }) },
+      obey: (path) => {
+        const worker = replay.workers.find(({ name }) => path === `/kill/${name}`);
+        return worker && Promise.resolve(worker.kill());
+      },
+    });
+    say(`Replaying ${dataset.flights.length} flights: ${page.url}`);
+    const startedAt = performance.now();
+    const observed = await replay.run(signal);
+    const result = {
+      flights: dataset.flights.length,
+      seconds: Math.round((performance.now() - startedAt) / 100) / 10,
+      kills: replay.kills,
+      windows: observed.hours.length,
+      sent: observed.sent.length,
+      dead: observed.dead.length,
+      faults: [
+        ...audit(dataset, observed),
+        ...(answers ? auditAnswers(answers, days, observed) : []),
+      ],
+    };
+    const { flights, seconds, kills, windows, sent, dead, faults } = result;
+    verdict =
+      faults.length === 0
+        ? `All results equal a plain computation${answers ? ' and the known answers' : ''}.`
+        : `The audit failed: ${faults.join('; ')}`;
+    say(`${flights} flights in ${seconds} s, ${kills} workers killed.`);
+    say(`${windows} hourly windows, ${sent} notices sent, ${dead} dead letters.`);
+    say(verdict);
+    if (!headless) await interrupted;
+    return result;
+  } finally {
+    clearInterval(progress);
+    await page?.close();
+    await replay.close();
+  }
+}
+
+function mapOf({ flights, airports, borders }: Dataset): MapView {
+  const origins = new Set<string>();
+  for (const { origin } of flights) origins.add(origin);
+  return { borders, airports: airports.filter(({ code }) => origins.has(code)) };
+}
+
+await runDemo({ help: HELP, options: OPTIONS, run });

@@ -1,0 +1,43 @@
+/** The map of the contiguous United States, with one circle per airport. */
+import type { MapView, ViewModel } from '../../src/view-model.ts';
+
+const RED_AT_MINUTES = 30;
+const LABEL_FROM_FLIGHTS = 280;
+
+/** An equirectangular projection, true to scale at 38 degrees north. */
+const project = (longitude: number, latitude: number): [number, number] => [
+  (longitude + 125.5) * 15.2,
+  (50.5 - latitude) * 19.3,
+];
+
+function add(parent: Element, tag: string, attributes: Record<string, number> = {}): Element {
+  const node = document.createElementNS('http://www.w3.org/2000/svg', tag);
+  for (const [name, value] of Object.entries(attributes)) node.setAttribute(name, `${value}`);
+  return parent.appendChild(node);
+}
+
+/** Draws the map, and returns a function that updates its circles. */
+export function drawMap({ borders, airports }: MapView): (delays: ViewModel['delays']) => void {
+  const path = borders
+    .filter((line) => line.every(([x, y]) => x > -126 && x < -66 && y > 24 && y < 50))
+    .map((line) => `M${line.map((point) => project(...point)).join('L')}`);
+  document.getElementById('borders')!.setAttribute('d', path.join(''));
+  const layer = document.getElementById('airports')!;
+  const marks = airports.map(({ code, city, longitude, latitude }) => {
+    const [x, y] = project(longitude, latitude);
+    const circle = add(layer, 'circle', { cx: x, cy: y });
+    return { code, city, x, y, circle, title: add(circle, 'title') };
+  });
+  const labels = marks.map(({ x, y }) => add(layer, 'text', { x, y: y + 4 }));
+  return (delays) => {
+    for (const [index, { code, city, circle, title }] of marks.entries()) {
+      const { flights = 0, delay = 0 } = delays[code] ?? {};
+      const mean = delay / Math.max(flights, 1);
+      const hue = 140 * (1 - Math.min(Math.max(mean / RED_AT_MINUTES, 0), 1));
+      circle.setAttribute('r', `${flights === 0 ? 0 : 1.5 + 0.7 * Math.sqrt(flights)}`);
+      circle.setAttribute('fill', `hsl(${hue} 65% 52%)`);
+      title.textContent = `${city} (${code}): ${flights} flights, mean delay ${mean.toFixed(0)} min`;
+      labels[index]!.textContent = flights >= LABEL_FROM_FLIGHTS ? code : '';
+    }
+  };
+}
