@@ -1,0 +1,50 @@
+import type { Journal } from '@ds/journal';
+import { openPostgresJournal } from '@ds/journal/postgres';
+import pg from 'pg';
+import { beforeAll, expect, it, vi } from 'vitest';
+import { describeWithPostgres, startPostgres } from '../../../journal/test/postgres/server.ts';
+import { openBroker } from '../../src/index.ts';
+import { describeBroker } from '../behaviour.ts';
+
+describeWithPostgres('on the PostgreSQL journal', () => {
+  const journals: Journal<pg.PoolClient>[] = [];
+  let pool: pg.Pool;
+  let turn = 0;
+  beforeAll(async () => {
+    const server = await startPostgres();
+    pool = new pg.Pool({ host: server.folder, user: 'postgres', max: 20 });
+    while (journals.length < 2) journals.push(await openPostgresJournal<pg.PoolClient>({ pool }));
+    return async () => {
+      for (const journal of journals) await journal.close();
+      await pool.end();
+      // The pool's sockets may still be closing when the server stops.
+      pool.on('error', () => {});
+      await server.stop();
+    };
+  });
+
+  describeBroker(() => journals[turn++ % journals.length]!);
+
+  it("commits the caller's rows with the offsets, or not at all", async () => {
+    await pool.query('create table seen (value integer)');
+    const broker = await openBroker({ journal: journals[0]! });
+    const topic = await broker.topic<number>('rows');
+    await topic.publish([{ value: 1 }, { value: 2 }]);
+    let failures = 0;
+    topic.consume(
+      'insert',
+      (messages, context) => {
+        context.with(async (client) => {
+          for (const { value } of messages)
+            await client.query('insert into seen values ($1)', [value]);
+          if (failures++ === 0) throw new Error('failed after inserting');
+        });
+      },
+      { onError: () => {} },
+    );
+    const isCaughtUp = async () => expect(await topic.groups()).toMatchObject([{ lag: 0 }]);
+    await vi.waitFor(isCaughtUp, { timeout: 60_000 });
+    await broker.close();
+    expect((await pool.query('select * from seen')).rows).toEqual([{ value: 1 }, { value: 2 }]);
+  });
+});
