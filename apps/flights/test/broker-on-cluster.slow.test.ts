@@ -1,6 +1,7 @@
 /** The broker's behavioural suite on the replicated journal, which its own package cannot import. */
 import { type MemoryCluster, openMemoryCluster } from '@ds/cluster/memory';
 import { beforeAll, describe } from 'vitest';
+// @boundaries-ignore the suite is shared with the package that it tests
 import { describeBroker } from '../../../packages/broker/test/behaviour.ts';
 
 describe('the broker on the journal of a three-member cluster', () => {

@@ -2,6 +2,7 @@ import type { Journal } from '@ds/journal';
 import { openPostgresJournal } from '@ds/journal/postgres';
 import pg from 'pg';
 import { beforeAll, expect, it, vi } from 'vitest';
+// @boundaries-ignore the journal's tests own the private server
 import { describeWithPostgres, startPostgres } from '../../../journal/test/postgres/server.ts';
 import { openBroker } from '../../src/index.ts';
 import { describeBroker } from '../behaviour.ts';
