@@ -15,7 +15,7 @@ export interface Task {
 }
 
 /** Microtasks without progress that end a turn. Returning from an async helper takes up to 3. */
-const PATIENCE = 12;
+const MAX_IDLE_TURNS = 12;
 
 export class StartQueue {
   #waiting: Task[] = [];
@@ -49,7 +49,7 @@ export class StartQueue {
     const progress = this.#current!.progress;
     this.#idle = progress === this.#progress ? this.#idle + 1 : 0;
     this.#progress = progress;
-    while (this.#idle >= PATIENCE || this.#current!.progress < 0) {
+    while (this.#idle >= MAX_IDLE_TURNS || this.#current!.progress < 0) {
       if (this.#next.length === 0) {
         [this.#next, this.#waiting] = [this.#waiting.reverse(), this.#next];
       }

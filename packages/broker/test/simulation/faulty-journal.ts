@@ -43,7 +43,7 @@ export function connect(journal: Journal, clock: Clock, network: Network): Journ
     append: (writes, options) =>
       ask(async () => {
         const apply = () => journal.append(writes, { with: options?.with });
-        // Nobody receives the result of these copies.
+        // No caller receives the result of these copies.
         const applyLate = (): void => void Promise.allSettled([send(MAX_LATE_MS).then(apply)]);
         if (random() >= network.faultRate) return apply();
         const fault = random();

@@ -34,7 +34,7 @@ const GROUP_BYTES = 1024 * 1024;
 const DURABLE = { durable: true };
 
 export class CommitPipeline {
-  /** Set when a batch has failed. The versions in memory are then ahead of the store for good. */
+  /** Set when a batch has failed. The versions in memory are then ahead of the store. */
   failure: TxnError | undefined;
   /** Whether the failure left the store intact and usable, so that a new pipeline can take over. */
   isReplaceable = false;

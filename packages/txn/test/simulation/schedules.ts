@@ -130,7 +130,7 @@ export const crashAtEveryWrite: Schedule = async () => {
   return { events: (await crash(true)).events + (await crash(false)).events };
 };
 
-/** The coordinator is cut off with a write in flight, which arrives after the outcome is told. */
+/** The coordinator is cut off with a write in flight, which arrives after the outcome is known. */
 export const lateWrite: Schedule = () =>
   atEveryWrite({ maxAttempts: 1, timeoutMs: 100 }, async (at) => {
     at.scene.shards.loss = 1;
@@ -141,7 +141,7 @@ export const lateWrite: Schedule = () =>
     return outcome === 'committed' ? 1 : 0;
   });
 
-/** The write is applied, but the coordinator hears nothing any more. */
+/** The write is applied, but the coordinator receives no further reply. */
 export const lostConnection: Schedule = () =>
   atEveryWrite({ timeoutMs: 100 }, async (at) => {
     at.scene.shards.loss = 1;
