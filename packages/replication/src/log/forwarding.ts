@@ -47,7 +47,7 @@ export interface ForwardingOptions {
   readonly random: () => number;
   /** A call without a result fails within 1.25 times this period. */
   readonly timeoutMs: number;
-  /** Executes the calls of other nodes. Must time out by itself, and should not forward again. */
+  /** Executes the calls of other nodes. Must enforce its own timeout, and should not forward again. */
   readonly serve: Pick<KvBackend, 'get' | 'range' | 'write'>;
   /** The prefix of the channel's name. @default 'ds.log' */
   readonly name?: string | undefined;
