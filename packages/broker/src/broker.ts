@@ -17,7 +17,7 @@ import { MemoryStore } from '@ds/storage/memory';
 import { BrokerError } from './errors.ts';
 import { GroupMember, type PartitionHandler, partitionCount } from './group/member.ts';
 import type { Queue, QueueOptions } from './queue/index.ts';
-import { openQueue } from './queue/queue.ts';
+import { openQueue, type QueueSettings, queueSettings } from './queue/queue.ts';
 import { dataOf, FORMAT, link, Session } from './session.ts';
 import { TopicLog } from './topic/log.ts';
 import { Topic } from './topic/topic.ts';
@@ -66,11 +66,18 @@ export interface TopicInfo {
 /** The state of this broker instance, not of the journal. */
 export interface BrokerStatus {
   readonly closed: boolean;
-  /** The names of the topics and queues opened here. */
+  /** The names of the topics and queues that are open here. */
   readonly topics: readonly string[];
   readonly queues: readonly string[];
   /** The number of running `consume` and `assign` calls. */
   readonly members: number;
+}
+
+interface OpenQueue {
+  readonly queue: Queue;
+  readonly settings: QueueSettings;
+  /** Resolves when the queue is in the catalog. */
+  readonly registered: Promise<unknown>;
 }
 
 /**
@@ -103,7 +110,7 @@ export class Broker<Tx = Transaction> implements AsyncDisposable {
   readonly #session: Session<Tx>;
   readonly #store: KeyValueStore;
   readonly #topics = new Map<string, Topic<unknown, Tx>>();
-  readonly #queues = new Map<string, Promise<Queue>>();
+  readonly #queues = new Map<string, OpenQueue>();
   #closed: Promise<void> | undefined;
 
   constructor(session: Session<Tx>, store: KeyValueStore = new MemoryStore()) {
@@ -138,35 +145,40 @@ export class Broker<Tx = Transaction> implements AsyncDisposable {
     return topic as Topic<V, Tx>;
   }
 
-  /** Opens a queue, and creates it if necessary. An open queue is returned with its options. */
+  /**
+   * Opens a queue, and creates it if necessary. Returns the same object until it is closed.
+   * @throws {TypeError} if `options` are given and differ from those of the open queue
+   */
   async queue<Data = unknown>(name: string, options?: QueueOptions): Promise<Queue<Data>> {
     argument('queue: the name', name, NAME);
+    const settings = queueSettings(options);
     this.#session.assertOpen();
-    const opening = this.#queues.get(name) ?? this.#openQueue(name, options);
-    this.#queues.set(name, opening);
-    const forget = (): void => {
-      if (this.#queues.get(name) === opening) this.#queues.delete(name);
-    };
-    const queue = await opening.catch((error: unknown) => {
-      forget();
-      throw error;
-    });
-    if (!queue.closed) return queue as Queue<Data>;
-    forget();
-    return this.queue(name, options);
+    let open = this.#queues.get(name);
+    if (open === undefined || open.queue.closed) {
+      open = this.#openQueue(name, settings);
+      this.#queues.set(name, open);
+    } else if (options !== undefined) {
+      for (const option of Object.keys(settings) as (keyof QueueSettings)[]) {
+        if (settings[option] === open.settings[option]) continue;
+        throw new TypeError(
+          `queue: '${name}' is already open with ${option} ${open.settings[option]}, got ${settings[option]}; pass the same options or none`,
+        );
+      }
+    }
+    await open.registered;
+    this.#session.assertOpen();
+    return open.queue as Queue<Data>;
   }
 
-  async #openQueue(name: string, options: QueueOptions | undefined): Promise<Queue> {
+  #openQueue(name: string, settings: QueueSettings): OpenQueue {
     const { journal, clock, random } = this.#session;
     const ports = { journal: journal as Journal<never>, store: this.#store, clock, random };
-    const queue = await openQueue(name, options, ports);
-    try {
-      await this.#register('queue', { name });
-    } catch (error) {
+    const queue = openQueue(name, settings, ports);
+    const registered = this.#register('queue', { name }).catch(async (error: unknown) => {
       await queue.close();
       throw error;
-    }
-    return queue;
+    });
+    return { queue, settings, registered };
   }
 
   /** Returns the version of the name's entry. The record id makes the first registration win. */
@@ -231,7 +243,7 @@ export class Broker<Tx = Transaction> implements AsyncDisposable {
     return {
       closed: this.#closed !== undefined,
       topics: [...this.#topics.keys()],
-      queues: [...this.#queues.keys()],
+      queues: [...this.#queues].filter(([, { queue }]) => !queue.closed).map(([name]) => name),
       members: this.#session.tasks.size,
     };
   }
@@ -242,24 +254,18 @@ export class Broker<Tx = Transaction> implements AsyncDisposable {
     return this.#closed;
   }
 
+  /** Closes everything although a part fails to close, and then throws the first failure. */
   async #close(): Promise<void> {
     const { tasks, closing } = this.#session;
-    const stopTasks = (): Promise<unknown> => Promise.all([...tasks].map((close) => close()));
-    const closeQueues = async (): Promise<void> => {
-      for (const opened of await Promise.allSettled(this.#queues.values())) {
-        if (opened.status === 'fulfilled') await opened.value.close();
-      }
-    };
-    try {
-      // Handlers that are finishing may still use topics and queues.
-      await stopTasks();
-      await closeQueues();
-    } finally {
-      closing.abort(new BrokerError('BROKER_CLOSED', 'the broker is closed'));
-    }
+    const stopTasks = () => Promise.allSettled([...tasks].map((close) => close()));
+    const closeQueues = () =>
+      Promise.allSettled([...this.#queues.values()].map(({ queue }) => queue.close()));
+    // Handlers that are finishing may still use topics and queues.
+    const results = [...(await stopTasks()), ...(await closeQueues())];
+    closing.abort(new BrokerError('BROKER_CLOSED', 'the broker is closed'));
     // Covers those that were started in the meantime.
-    await stopTasks();
-    await closeQueues();
+    results.push(...(await stopTasks()), ...(await closeQueues()));
+    for (const result of results) if (result.status === 'rejected') throw result.reason;
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -69,17 +69,23 @@ const JOB: Fields<JobOptions> = {
 const WORK: Fields<WorkOptions> = { concurrency: integer(1, 10_000), signal };
 const DEAD_LETTERS: Fields<DeadLetterOptions> = { limit: integer(1, 100_000), after: identifier };
 
-/** Does no I/O: the backlog is built when a call first needs it. */
-export async function openQueue<Data = unknown>(
-  name: string,
-  options: QueueOptions | undefined,
-  ports: QueuePorts,
-): Promise<Queue<Data>> {
-  argument('queue: the name', name, word(200));
+type Complete<Options> = { readonly [Name in keyof Options]-?: NonNullable<Options[Name]> };
+
+/** The options with their defaults, and with those of `backoff` at the top level. */
+export type QueueSettings = Complete<Omit<QueueOptions, 'backoff'> & QueueBackoff>;
+
+export function queueSettings(options: QueueOptions | undefined): QueueSettings {
   const given = checkOptions('queue', options, QUEUE);
   const { leaseMs = 30_000, maxAttempts = 5, timeoutMs = 30_000 } = given;
   const backoff = checkOptions('queue: backoff', given.backoff, BACKOFF);
-  const { initialMs = 1_000, maxMs = Math.max(60_000, initialMs), factor = 2, jitter } = backoff;
+  const { initialMs = 1_000, maxMs = Math.max(60_000, initialMs), factor = 2 } = backoff;
+  const { jitter = 'full' } = backoff;
+  return { leaseMs, maxAttempts, timeoutMs, initialMs, maxMs, factor, jitter };
+}
+
+/** Does no I/O: the backlog is built when a call first needs it. */
+export function openQueue(name: string, settings: QueueSettings, ports: QueuePorts): Queue {
+  const { leaseMs, maxAttempts, timeoutMs, initialMs, maxMs, factor, jitter } = settings;
   const backoffMs = (attempt: number): number => {
     const boundMs = initialMs && Math.min(maxMs, initialMs * factor ** (attempt - 1));
     return Math.round(jitter === 'none' ? boundMs : boundMs * ports.random());

@@ -1,6 +1,6 @@
 /** Runs handlers under their leases, and collects the outcomes for the next append. */
 import type { Clock } from '@ds/clock';
-import { DeadlineTimer, show } from '@ds/internal';
+import { DeadlineTimer, isPlainObject, show } from '@ds/internal';
 import { type Channel, channelOf } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
 import type { JobContext, JobHandler } from './api.ts';
@@ -51,10 +51,20 @@ export function announce(
   if (channel?.hasSubscribers) channel.publish({ queue, id: job.id, token, attempt });
 }
 
+function messageOf(error: unknown): string {
+  if (typeof error === 'string') return error;
+  const { message, code, name } = (error ?? {}) as Record<string, unknown>;
+  // A refused connection, for example, is an AggregateError with a code and an empty message.
+  const texts = error instanceof Error ? [message, code, name] : [message];
+  for (const text of texts) if (typeof text === 'string' && text !== '') return text;
+  return isPlainObject(error) ? JSON.stringify(error) : show(error);
+}
+
 function describe(error: unknown): string {
   try {
-    const message = (error as Error | null)?.message ?? error;
-    return (typeof message === 'string' ? message : show(message)).slice(0, MAX_ERROR_LENGTH);
+    // Copied, because a slice keeps the whole message in memory and may split a surrogate pair.
+    const bytes = new TextEncoder().encode(messageOf(error).slice(0, MAX_ERROR_LENGTH));
+    return new TextDecoder().decode(bytes);
   } catch {
     return 'the handler threw a value that cannot be printed';
   }

@@ -72,10 +72,18 @@ describe('a work queue', () => {
 
   it('pages and discards dead letters, whatever the handler threw', async () => {
     const { queue, clock } = await setUp({ maxAttempts: 1 });
-    const thrown = [undefined, Object.create(null), 'x'.repeat(1e6)];
-    const ids = await queue.addMany(range(3).map((data) => ({ data })));
-    queue.work((job) => Promise.reject(thrown[job.data as number]));
+    const thrown: [unknown, string][] = [
+      [undefined, 'undefined'],
+      [Object.create(null), '{}'],
+      [{ status: 503 }, '{"status":503}'],
+      [{ size: 1n }, 'the handler threw a value that cannot be printed'],
+      [Object.assign(new AggregateError([]), { code: 'ECONNREFUSED' }), 'ECONNREFUSED'],
+      [`x${'😀'.repeat(1e5)}`, `x${'😀'.repeat(249)}\ufffd`],
+    ];
+    const ids = await queue.addMany(range(thrown.length).map((data) => ({ data })));
+    queue.work((job) => Promise.reject(thrown[job.data as number]?.[0]));
     await clock.run(0);
+    expect(await queue.deadLetters()).toMatchObject(thrown.map(([, error]) => ({ error })));
     expect(await queue.deadLetters({ after: ids[0], limit: 1 })).toMatchObject([{ id: ids[1] }]);
     for (const id of ids) expect(await queue.discard(id)).toBe(true);
     expect(await queue.counts()).toEqual(EMPTY);
@@ -278,6 +286,27 @@ describe('a work queue', () => {
     expect(signals[0]?.reason).toMatchObject({ code: 'BROKER_CLOSED' });
     await expect(queue.add(2)).rejects.toMatchObject({ code: 'BROKER_CLOSED' });
     expect(await (await open()).counts()).toEqual({ ...EMPTY, waiting: 1 });
+  });
+
+  it('is opened once per broker, and rejects other options', async () => {
+    const broker = await openBroker({ journal: (await setUp()).journal });
+    const [queue, same] = await Promise.all([broker.queue('q', OPTIONS), broker.queue('q')]);
+    expect(same).toBe(queue);
+    expect(await broker.queue('q', { ...OPTIONS })).toBe(queue);
+    await expect(broker.queue('q', { leaseMs: 5 })).rejects.toThrow(/leaseMs 1000, got 5/);
+    await queue.close();
+    expect((await broker.queue('q', { leaseMs: 5 })).closed).toBe(false);
+    await broker.close();
+  });
+
+  it('is closed with its broker although another queue fails to close', async () => {
+    const { journal, store } = await setUp();
+    const broker = await openBroker({ journal, store });
+    const queues = [await broker.queue('a'), await broker.queue('b')];
+    await queues[0]?.counts();
+    await store.close();
+    await expect(broker.close()).rejects.toMatchObject({ code: 'STORAGE_CLOSED' });
+    expect(queues.map(({ closed }) => closed)).toEqual([true, true]);
   });
 
   it('rejects oversized and invalid jobs, and adds nothing of their batch', async () => {

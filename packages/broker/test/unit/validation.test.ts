@@ -15,6 +15,7 @@ sweepValidation(exported, {
     close,
     methods: {
       topic: { args: () => ['orders', { partitions: 2 }] },
+      queue: { args: () => ['mail', { leaseMs: 1_000 }], close },
       assign: {
         args: () => [
           { group: 'g', partitions: 2, sessionTimeoutMs: 1_000, signal: AbortSignal.abort() },
@@ -46,6 +47,43 @@ sweepValidation(topic, {
       },
       resetGroup: { args: () => ['g', { after: 0 }, { partition: 0 }] },
       retain: { args: () => [{ maxRecords: 5, maxBytes: 100, maxAgeMs: 5, consumed: true }] },
+    },
+  },
+});
+
+let queues = 0;
+const queue = { open: (options: exported.QueueOptions) => broker.queue(`q${queues++}`, options) };
+const job = () => ({ delayMs: 5, priority: 1, deduplicationId: 'd', key: 'k' });
+
+sweepValidation(queue, {
+  open: {
+    args: () => [
+      {
+        leaseMs: 1_000,
+        maxAttempts: 3,
+        timeoutMs: 1_000,
+        backoff: { initialMs: 1, maxMs: 5, factor: 2, jitter: 'none' },
+      },
+    ],
+    close,
+    methods: {
+      add: { args: () => [1, job()] },
+      addMany: { args: () => [[{ data: 1, ...job() }]] },
+      writes: {
+        args: () => [
+          [
+            { data: 1, ...job() },
+            { value: 1, key: 'k', timestamp: 5 },
+          ],
+        ],
+      },
+      work: {
+        args: () => [() => {}, { concurrency: 2, signal: new AbortController().signal }],
+        close,
+      },
+      deadLetters: { args: () => [{ limit: 5, after: undefined }] },
+      retry: { args: () => ['id'] },
+      discard: { args: () => ['id'] },
     },
   },
 });
