@@ -11,7 +11,7 @@ import {
   validator,
   word,
 } from '@ds/internal';
-import type { Journal } from '@ds/journal';
+import type { Journal, JournalRecord } from '@ds/journal';
 import type { KeyValueStore, Transaction } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { BrokerError } from './errors.ts';
@@ -44,13 +44,13 @@ export interface BrokerOptions<Tx = Transaction> {
 }
 
 export interface TopicOptions {
-  /** From 1 to 1024, fixed when the topic is created. @default the existing count, or 1 */
+  /** From 1 to 256, fixed when the topic is created. @default the existing count, or 1 */
   readonly partitions?: number | undefined;
 }
 
 export interface AssignOptions {
   readonly group: string;
-  /** From 1 to 1024, fixed when the group is created. */
+  /** From 1 to 256, fixed when the group is created. */
   readonly partitions: number;
   /** How long the group waits for a heartbeat before it evicts this member. @default 10000 */
   readonly sessionTimeoutMs?: number | undefined;
@@ -111,6 +111,9 @@ export class Broker<Tx = Transaction> implements AsyncDisposable {
   readonly #store: KeyValueStore;
   readonly #topics = new Map<string, Topic<unknown, Tx>>();
   readonly #queues = new Map<string, OpenQueue>();
+  /** The catalog's records by id. Entries never change. */
+  readonly #catalog = new Map<string, JournalRecord>();
+  #catalogVersion = 0;
   #closed: Promise<void> | undefined;
 
   constructor(session: Session<Tx>, store: KeyValueStore = new MemoryStore()) {
@@ -128,13 +131,7 @@ export class Broker<Tx = Transaction> implements AsyncDisposable {
     this.#session.assertOpen();
     let topic = this.#topics.get(name);
     if (topic === undefined) {
-      const version = await this.#register('topic', { name, partitions: partitions ?? 1 });
-      const [entry] = await this.#session.records({
-        stream: CATALOG,
-        after: version - 1,
-        limit: 1,
-      });
-      const stored = dataOf<TopicInfo>(entry!, 'topic');
+      const stored = await this.#register('topic', { name, partitions: partitions ?? 1 });
       topic = new Topic(new TopicLog(this.#session, name, stored.partitions));
       this.#topics.set(name, topic);
     }
@@ -181,15 +178,34 @@ export class Broker<Tx = Transaction> implements AsyncDisposable {
     return { queue, settings, registered };
   }
 
-  /** Returns the version of the name's entry. The record id makes the first registration win. */
-  async #register(type: string, entry: { name: string; partitions?: number }): Promise<number> {
-    const records = [{ type, id: `${type}/${entry.name}`, data: { format: FORMAT, ...entry } }];
-    return (await this.#session.append([{ stream: CATALOG, records }])).versions[0]!;
+  /**
+   * Returns the stored entry of a name. Writes only if there is none, so that a read-only journal can
+   * be inspected. The record id makes the first registration win.
+   */
+  async #register<Entry extends { name: string }>(type: string, entry: Entry): Promise<Entry> {
+    const id = `${type}/${entry.name}`;
+    if (!this.#catalog.has(id)) await this.#readCatalog();
+    if (!this.#catalog.has(id)) {
+      const records = [{ type, id, data: { format: FORMAT, ...entry } }];
+      await this.#session.append([{ stream: CATALOG, records }]);
+      await this.#readCatalog();
+    }
+    return dataOf(this.#catalog.get(id)!, type);
+  }
+
+  /** Reads the entries that are new since the last call. */
+  async #readCatalog(): Promise<void> {
+    const after = this.#catalogVersion || undefined;
+    for (const record of await this.#session.records({ stream: CATALOG, after })) {
+      this.#catalog.set(record.id ?? '', record);
+      this.#catalogVersion = Math.max(this.#catalogVersion, record.version);
+    }
   }
 
   async #list(type: string): Promise<TopicInfo[]> {
     this.#session.assertOpen();
-    const records = await this.#session.records({ stream: CATALOG });
+    await this.#readCatalog();
+    const records = [...this.#catalog.values()];
     return records.filter((each) => each.type === type).map((each) => dataOf(each, type));
   }
 

@@ -299,6 +299,18 @@ describe('a work queue', () => {
     await broker.close();
   });
 
+  it('is opened and counted without a write if it exists, like a topic', async () => {
+    const { journal } = await setUp();
+    await (await openBroker({ journal })).topic('t', { partitions: 2 });
+    const readOnly = withAppend(journal, () => Promise.reject(new Error('read-only')));
+    const broker = await openBroker({ journal: readOnly });
+    expect(await (await broker.queue('q')).counts()).toEqual(EMPTY);
+    expect((await broker.topic('t')).partitions).toBe(2);
+    await expect(broker.queue('new')).rejects.toThrow('read-only');
+    expect(broker.status().queues).toEqual(['q']);
+    await broker.close();
+  });
+
   it('is closed with its broker although another queue fails to close', async () => {
     const { journal, store } = await setUp();
     const broker = await openBroker({ journal, store });
