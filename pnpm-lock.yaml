@@ -1249,15 +1249,30 @@ importers:
         specifier: workspace:*
         version: link:../storage
     devDependencies:
+      '@ds/broker':
+        specifier: workspace:*
+        version: link:../broker
       '@ds/internal':
         specifier: workspace:*
         version: link:../internal
       '@ds/sim':
         specifier: workspace:*
         version: link:../sim
+      '@ds/storage-btree':
+        specifier: workspace:*
+        version: link:../storage-btree
       '@ds/storage-lsm':
         specifier: workspace:*
         version: link:../storage-lsm
+      '@ds/transport':
+        specifier: workspace:*
+        version: link:../transport
+      '@types/pg':
+        specifier: 8.23.1
+        version: 8.23.1
+      pg:
+        specifier: 8.23.1
+        version: 8.23.1
 
   packages/transport:
     dependencies:

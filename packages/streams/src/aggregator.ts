@@ -1,4 +1,11 @@
-import { checkOptions, jsonText, required, syncFunction, validator } from '@ds/internal';
+import {
+  checkOptions,
+  jsonText,
+  required,
+  requireSync,
+  syncFunction,
+  validator,
+} from '@ds/internal';
 
 /** Folds values into an accumulator, which must be JSON data. */
 export interface Aggregator<V, A> {
@@ -42,15 +49,28 @@ export function foldOf<V, A>(aggregator: Aggregator<V, A>): Fold {
   const copy = typeof initial === 'object' ? () => JSON.parse(json) : () => initial;
   return {
     initial: isFunction ? (initial as () => unknown) : copy,
-    add: (accumulator, value) => returned('add', add(accumulator, value)),
-    merge: merge && ((earlier, later) => returned('merge', merge(earlier, later))),
+    add: (accumulator, value) => accumulated('add', add(accumulator, value)),
+    merge: merge && ((earlier, later) => accumulated('merge', merge(earlier, later))),
   };
+}
+
+/** Catches NaN early, which usually comes from a misspelled field. */
+function accumulated(name: string, result: unknown): unknown {
+  if (typeof result !== 'number') return returned(name, result);
+  if (Number.isFinite(result)) return result;
+  throw new TypeError(`${name} must return JSON data, got ${result}`);
 }
 
 /** Catches a forgotten `return`, which would otherwise be stored as a deletion. */
 export function returned(name: string, result: unknown): unknown {
   if (result === undefined) throw new TypeError(`${name} must return a value, got undefined`);
-  return result;
+  return synchronous(name, result);
+}
+
+/** Catches a promise, which would otherwise count as a value, or as true in a filter. */
+export function synchronous(name: string, result: unknown): unknown {
+  if (typeof result !== 'object') return result;
+  return requireSync(name, result, 'do asynchronous work before or after the pipeline');
 }
 
 /** Copies an accumulator that is emitted while `add` may still modify it. */

@@ -10,7 +10,7 @@ import {
   validator,
   word,
 } from '@ds/internal';
-import { type Aggregator, COUNT, foldOf, returned, snapshot } from './aggregator.ts';
+import { type Aggregator, COUNT, foldOf, returned, snapshot, synchronous } from './aggregator.ts';
 import { type Emit, type GraphNode, mermaidOf, type NodeSpec } from './graph.ts';
 import {
   type Joiner,
@@ -187,7 +187,7 @@ export class Stream<V> extends Flow {
 
   filter(fn: (value: V, key: string) => unknown): Stream<V> {
     const node = stateless(this, 'filter', fn, (emit) => (key, value, timestamp) => {
-      if (fn(value as V, key)) emit(key, value, timestamp);
+      if (synchronous('filter', fn(value as V, key))) emit(key, value, timestamp);
     });
     return new Stream(this.pipeline, node);
   }
@@ -284,7 +284,8 @@ export class Table<V> extends Flow {
   /** An update that fails the predicate becomes a deletion. */
   filter(fn: (value: V, key: string) => unknown): Table<V> {
     const node = stateless(this, 'filter', fn, (emit) => (key, value, timestamp) => {
-      emit(key, value !== null && fn(value as V, key) ? value : null, timestamp);
+      const isKept = value !== null && synchronous('filter', fn(value as V, key));
+      emit(key, isKept ? value : null, timestamp);
     });
     return new Table(this.pipeline, node);
   }

@@ -5,6 +5,7 @@
  * A task that threw STREAMS_FUNCTION_FAILED may hold half of a record's effects: discard it.
  */
 import { show } from '@ds/internal';
+import { synchronous } from './aggregator.ts';
 import { StreamsError } from './errors.ts';
 import type { Emit, GraphNode, Operator, SourceSettings } from './graph.ts';
 import { type StateChange, StateMap } from './state.ts';
@@ -222,7 +223,7 @@ export function eventTime(source: SourceSettings, value: unknown, timestamp: unk
     return timestamp ?? (source.table && !source.versioned ? 0 : undefined);
   }
   try {
-    return source.timestamp(value);
+    return synchronous('timestamp', source.timestamp(value));
   } catch (error) {
     // Reported as a missing timestamp, with this error as the cause.
     return error instanceof Error ? error : new Error(String(error));
@@ -252,7 +253,7 @@ function functionFailed(during: string, cause: unknown): StreamsError {
   const reason = cause instanceof Error ? cause.message : show(cause);
   return new StreamsError(
     'STREAMS_FUNCTION_FAILED',
-    `a pipeline function failed on ${during} (${reason}): correct the function or filter the record out`,
+    `a pipeline function failed on ${during} (${reason}): correct the function so that it handles this input`,
     { cause },
   );
 }

@@ -70,7 +70,7 @@ export function localRun(
 export function checkInput(record: Input): Input {
   if (record?.value === undefined || typeof (record.key ?? '') !== 'string') {
     throw new TypeError(
-      `a record must be { key?: string, value, timestamp? }, got ${show(record)} with key ${show(record?.key)} and value ${show(record?.value)}`,
+      `a record must be { key?: string, value, timestamp? }, got ${show(record)} with key ${show(record?.key)} and value ${show(record?.value)}; wrap plain data as { value }`,
     );
   }
   return record;

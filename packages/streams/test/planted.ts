@@ -1,5 +1,6 @@
 /** `npm run planted -- streams`: bugs that the simulation must detect from outside. */
 import { type CaughtBug, findPlantedBug, type SoakOptions } from '@ds/sim';
+import { StateCache } from '../src/job/cache.ts';
 import { Processor } from '../src/job/processor.ts';
 import { Task } from '../src/task.ts';
 import { type Plant, simulate } from './simulation/jobs.ts';
@@ -48,6 +49,22 @@ export const PLANTS: Readonly<Record<string, Mutant>> = {
       retain: (stream, { fromVersion }) =>
         journal.retain(stream, { fromVersion: fromVersion! + 2 }),
     }),
+  },
+  'a cache that a compaction overtook keeps its entries': {
+    patch: () => replace(StateCache.prototype, 'clear', () => async () => {}),
+  },
+  'the outbox is not delivered after a restore': {
+    patch: () =>
+      replace(
+        StateCache.prototype,
+        'pages',
+        (pages) =>
+          function* (this: StateCache) {
+            for (const page of pages.call(this)) {
+              yield page.filter((text) => !text.startsWith('["outbox"'));
+            }
+          },
+      ),
   },
   'the merge does not wait for a slower upstream task': {
     patch: () =>

@@ -4,18 +4,43 @@
  * Only records read from the journal enter the cache, together with their version and one whole
  * commit at a time. It therefore needs no sync and never holds uncommitted state. It is refreshed
  * on demand: for a query, a restore or a compaction.
+ *
+ * Keys come from the input and may exceed a store's limit, so long ones are hashed. A stored value
+ * is the comma-separated list of the entries that share its key.
  */
-import type { Journal } from '@ds/journal';
+import { murmur3 } from '@ds/hashring';
+import type { Journal, JournalRecord } from '@ds/journal';
 import type { KeyValueStore, Operation } from '@ds/storage';
-import { type Change, type Commit, codeOf, corrupt, parse, toBytes, unpack } from './format.ts';
+import { StreamsError } from '../errors.ts';
+import {
+  byteLength,
+  type Change,
+  type Commit,
+  codeOf,
+  commitOf,
+  parse,
+  toBytes,
+  toText,
+  unpack,
+} from './format.ts';
 
 interface Header {
   /** Identifies the job's manifest, so that the cache of another journal is discarded. */
   readonly id: string;
   readonly version: number;
-  readonly commit?: Commit;
+  readonly commit?: Commit | undefined;
 }
 
+export interface Replayed {
+  /** The changelog's version. It exceeds that of `commit` after an unfinished commit. */
+  readonly head: number;
+  readonly commit: Commit | undefined;
+}
+
+/** The longest key that the cache writes. */
+export const MAX_KEY_BYTES = 256;
+/** Leaves room for the prefix, which holds the job's name. */
+const MAX_UNHASHED_BYTES = 128;
 const PAGE_ENTRIES = 512;
 
 export class StateCache {
@@ -35,7 +60,7 @@ export class StateCache {
   }
 
   /** Applies new commits, then calls `use`. No other refresh runs until `use` has settled. */
-  read<T>(signal: AbortSignal, use: (header: Header) => T | Promise<T>): Promise<T> {
+  read<T>(signal: AbortSignal, use: (replayed: Replayed) => T | Promise<T>): Promise<T> {
     const result = this.#queue.then(async () => use(await this.refresh(signal)));
     // The caller receives the error through `result`.
     this.#queue = result.catch(() => {});
@@ -43,27 +68,38 @@ export class StateCache {
   }
 
   get(map: string, key: string): unknown {
-    const value = this.#store.get(this.#key(map, key));
-    return value && parse<Change>(value)[2];
+    const entries = this.#entries(slotOf(map, key).slot);
+    return entries.find((entry) => entry[0] === map && entry[1] === key)?.[2];
   }
 
-  /** Yields all entries as encoded {@link Change}s, without holding an iterator between pages. */
-  *pages(): Iterable<Uint8Array[]> {
+  /** Yields all stored values, without holding an iterator between pages. */
+  *pages(): Iterable<string[]> {
     const prefix = toBytes(`${this.#prefix}[`);
     for (let gt: Uint8Array | undefined; ; ) {
       const entries = [...this.#store.range({ prefix, gt, limit: PAGE_ENTRIES })];
       if (entries.length === 0) return;
       gt = entries.at(-1)!.key;
-      yield entries.map(({ value }) => value);
+      yield entries.map(({ value }) => toText(value));
     }
   }
 
-  async refresh(signal: AbortSignal): Promise<Header> {
+  /** Rejects an encoded change that could be committed but never restored. */
+  checkSize(change: string): void {
+    const { maxValueBytes } = this.#store;
+    if (change.length * 3 <= maxValueBytes || byteLength(change) <= maxValueBytes) return;
+    const message = `a state entry must fit the store's maxValueBytes (${maxValueBytes}), got ${byteLength(change)} bytes in ${change.slice(0, 60)}...; keep less state per key, or raise the limit`;
+    throw new StreamsError('STREAMS_TOO_LARGE', message);
+  }
+
+  async refresh(signal: AbortSignal): Promise<Replayed> {
     const stored = this.#store.get(toBytes(this.#prefix));
     const header = stored && parse<Header>(stored);
     for (let from = header?.id === this.#id ? header : undefined; ; from = undefined) {
+      // After an abort, the store may belong to a reopened job.
+      signal.throwIfAborted();
       try {
-        return await this.#replay(from ?? (await this.clear()), signal);
+        if (from === undefined) await this.clear();
+        return await this.#replay(from ?? { id: this.#id, version: 0 }, signal);
       } catch (error) {
         // A compaction overtook the cache, which may have missed deletions.
         if (codeOf(error) !== 'JOURNAL_REMOVED') throw error;
@@ -71,40 +107,75 @@ export class StateCache {
     }
   }
 
-  async clear(): Promise<Header> {
+  async clear(): Promise<void> {
     await this.#store.write([{ type: 'deleteRange', prefix: toBytes(this.#prefix) }]);
-    return { id: this.#id, version: 0 };
   }
 
-  async #replay(from: Header, signal: AbortSignal): Promise<Header> {
-    let header = from;
-    let batch: Operation[] = [];
-    const after = from.version === 0 ? undefined : from.version;
+  async #replay(from: Header, signal: AbortSignal): Promise<Replayed> {
+    let { version: head, commit } = from;
+    let staged: JournalRecord[] = [];
+    /** The first version read, if the replay starts without a header. */
+    let first: number | undefined;
+    const after = head === 0 ? undefined : head;
     for await (const page of this.#journal.read({ stream: this.stream, after, signal })) {
       for (const record of page) {
-        if (record.type !== 'commit') {
-          for (const change of unpack<Change>('state', record)) batch.push(this.#operation(change));
+        if (after === undefined) first ??= record.version;
+        head = record.version;
+        const next = commitOf(record);
+        if (next === undefined) {
+          staged.push(record);
           continue;
         }
-        const commit = record.data as Commit | null;
-        if (!Array.isArray(commit?.cursors)) throw corrupt(record);
-        header = { id: this.#id, version: record.version, commit };
-        const value = toBytes(JSON.stringify(header));
-        batch.push({ type: 'put', key: toBytes(this.#prefix), value });
-        await this.#store.write(batch);
-        batch = [];
+        commit = next;
+        // Earlier records belong to unfinished commits. If some of its own are missing, retention
+        // is under way, and a snapshot follows.
+        const start = staged.length - commit.stateRecords;
+        const batch = start < 0 ? [] : this.#operations(unpack('state', staged.slice(start)));
+        staged = [];
+        // Without a header, the next refresh starts over instead of trusting incomplete state.
+        if (commit.snapshotVersion >= (first ?? 0)) {
+          const value = toBytes(JSON.stringify({ id: this.#id, version: head, commit }));
+          batch.push({ type: 'put', key: toBytes(this.#prefix), value });
+        }
+        signal.throwIfAborted();
+        if (batch.length > 0) await this.#store.write(batch);
       }
     }
-    return header;
+    if ((commit?.snapshotVersion ?? 1) < (first ?? 0)) {
+      const message = `records of '${this.stream}' before version ${first} were removed, but hold live state; restore the journal or use another job name, and apply no retention to a job's streams`;
+      throw new StreamsError('STREAMS_CORRUPT', message);
+    }
+    return { head, commit };
   }
 
-  #operation(change: Change): Operation {
-    const key = this.#key(change[0], change[1]);
-    if (change.length < 3) return { type: 'delete', key };
-    return { type: 'put', key, value: toBytes(JSON.stringify(change)) };
+  #operations(changes: readonly Change[]): Operation[] {
+    const slots = new Map<string, Change[]>();
+    for (const change of changes) {
+      const [map, key] = change;
+      const { slot, isHashed } = slotOf(map, key);
+      const shared = isHashed ? (slots.get(slot) ?? this.#entries(slot)) : [];
+      const entries = shared.filter((entry) => entry[0] !== map || entry[1] !== key);
+      if (change.length === 3) entries.push(change);
+      slots.set(slot, entries);
+    }
+    return [...slots].map(([slot, entries]) => {
+      const key = toBytes(this.#prefix + slot);
+      if (entries.length === 0) return { type: 'delete', key };
+      return { type: 'put', key, value: toBytes(JSON.stringify(entries).slice(1, -1)) };
+    });
   }
 
-  #key(map: string, key: string): Uint8Array {
-    return toBytes(this.#prefix + JSON.stringify([map, key]));
+  #entries(slot: string): Change[] {
+    const value = this.#store.get(toBytes(this.#prefix + slot));
+    return value ? entriesOf(toText(value)) : [];
   }
+}
+
+/** Decodes a stored value. */
+export const entriesOf = (text: string): Change[] => JSON.parse(`[${text}]`) as Change[];
+
+function slotOf(map: string, key: string): { slot: string; isHashed: boolean } {
+  const text = JSON.stringify([map, key]);
+  const isHashed = byteLength(text) > MAX_UNHASHED_BYTES;
+  return { slot: isHashed ? `[${murmur3(text)}]` : text, isHashed };
 }

@@ -8,6 +8,8 @@ export interface Layout {
   readonly pipeline: string;
   /** The number of tasks of each stage. */
   readonly partitions: readonly number[];
+  /** The `name` of each source, if it has one, in the pipeline's order. */
+  readonly sources: readonly (string | null)[];
 }
 
 interface Manifest extends Layout {
@@ -52,6 +54,12 @@ function verify(record: JournalRecord, name: string, layout: Layout): string {
   for (const field of ['pipeline', 'partitions'] as const) {
     if (String(stored[field]) === String(layout[field])) continue;
     const message = `the state of job ${show(name)} belongs to the ${field} ${stored[field]}, got ${layout[field]}; use the original ${field}, or a new job name to process the input again`;
+    throw new StreamsError('STREAMS_PIPELINE_CHANGED', message);
+  }
+  for (const [index, source] of layout.sources.entries()) {
+    const original = stored.sources[index];
+    if (source === null || original === null || source === original) continue;
+    const message = `the offsets of job ${show(name)} belong to the source '${original}', got '${source}'; use the original source, or a new job name`;
     throw new StreamsError('STREAMS_PIPELINE_CHANGED', message);
   }
   return stored.id;

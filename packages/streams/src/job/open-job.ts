@@ -8,6 +8,7 @@ import {
   checkOptions,
   eitherSignal,
   integer,
+  invokeSafely,
   object,
   onAbort,
   oneOf,
@@ -24,9 +25,16 @@ import { StreamsError } from '../errors.ts';
 import { sinksOf } from '../graph.ts';
 import type { Pipeline, Untyped } from '../pipeline.ts';
 import type { Input } from '../test-driver.ts';
-import { StateCache } from './cache.ts';
+import { MAX_KEY_BYTES, StateCache } from './cache.ts';
 import { publish } from './diagnostics.ts';
-import { type Commit, changelogStream, codeOf, MAX_TIME, shuffleStream } from './format.ts';
+import {
+  type Commit,
+  changelogStream,
+  codeOf,
+  commitOf,
+  MAX_TIME,
+  shuffleStream,
+} from './format.ts';
 import { claimName, lastRecord } from './manifest.ts';
 import { partitionOf, type Stage, stagesOf, taskName } from './plan.ts';
 import { arraySource, type Groups, type Sink, type Source } from './ports.ts';
@@ -51,10 +59,14 @@ export interface JobOptions {
   readonly partitions?: number | undefined;
   /** The most items that a task consumes per commit. @default 4096 */
   readonly batchSize?: number | undefined;
+  /** A commit with more state and output is split into several appends. @default 512 KiB */
+  readonly maxAppendBytes?: number | undefined;
   /** A changelog is compacted at this size or at twice its live state, if larger. @default 1 MiB */
   readonly compactAfterBytes?: number | undefined;
   /** Limits opening, each query and each append. @default 30_000 */
   readonly timeoutMs?: number | undefined;
+  /** Receives the error that stops the job and rejects `done`. @default logs a warning */
+  readonly onError?: ((error: unknown) => unknown) | undefined;
   /** @default systemClock */
   readonly clock?: Clock | undefined;
   /** @default Math.random */
@@ -63,6 +75,8 @@ export interface JobOptions {
 
 export interface JobStatus {
   readonly state: 'running' | 'ended' | 'failed' | 'closed';
+  /** Why the job failed. */
+  readonly error: unknown;
   /** The tasks that this worker owns. */
   readonly tasks: readonly Readonly<TaskStatus>[];
 }
@@ -110,20 +124,28 @@ export async function openJob(options: JobOptions): Promise<Job> {
     store: object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write'),
     partitions: integer(1, 256),
     batchSize: integer(1, 1_000_000),
+    maxAppendBytes: integer(256),
     compactAfterBytes: integer(1),
     timeoutMs: integer(1, 2 ** 31 - 1),
     clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+    onError: callable,
     random: callable,
   });
   const { name, pipeline, journal, clock = systemClock, random = Math.random } = given;
   const { batchSize = 4_096, compactAfterBytes = 2 ** 20, timeoutMs = 30_000 } = given;
+  const { maxAppendBytes = 2 ** 19, store = new MemoryStore() } = given;
+  if (store.maxKeyBytes < MAX_KEY_BYTES) {
+    throw new RangeError(
+      `openJob: the store's maxKeyBytes must be at least ${MAX_KEY_BYTES}, got ${store.maxKeyBytes}`,
+    );
+  }
   assertArgument(!name.includes('/'), `openJob: name must not contain '/', got '${name}'`);
   const names = pipeline.nodes.flatMap(({ source }) => (source ? [source.name] : []));
   assertArgument(names.length > 0, 'openJob: the pipeline must have a source');
   const fields = (keys: string[], field: unknown) =>
     Object.fromEntries(keys.map((key) => [key, field])) as never;
   checkOptions('openJob: sources', given.sources, fields(names, required(SOURCE)));
-  const sink = required(object<Sink>('a sink with writes, such as a topic', 'writes'));
+  const sink = required(object<Sink>('a topic, a queue or another sink', 'writes'));
   checkOptions('openJob: sinks', given.sinks ?? {}, fields(sinksOf(pipeline.nodes), sink));
   const sinks = new Map(Object.entries(given.sinks ?? {}));
   const sources = new Map(
@@ -140,13 +162,18 @@ export async function openJob(options: JobOptions): Promise<Job> {
   const layout = {
     pipeline: pipeline.fingerprint(),
     partitions: stages.map((it) => it.partitions),
+    sources: names.map((key) => sources.get(key)!.name ?? null),
   };
   const limit = deadline(clock, timeoutMs);
   const newId = `${clock.now()}-${Math.floor(random() * 2 ** 52).toString(36)}`;
   const claim = orAborted(claimName(journal, name, layout, newId, limit.signal), limit.signal);
   const id = await claim.finally(() => limit[Symbol.dispose]());
-  const context = { name, journal, sources, sinks, clock, batchSize, compactAfterBytes, timeoutMs };
-  return new JobWorker(context, stages, id, given.store ?? new MemoryStore(), given.groups);
+  const limits = { batchSize, maxAppendBytes, compactAfterBytes, timeoutMs };
+  const context = { name, journal, sources, sinks, clock, ...limits };
+  const job = new JobWorker(context, stages, id, store, given.groups);
+  const warn = (error: unknown): void => console.warn(`@ds/streams: job '${name}' failed:`, error);
+  job.done.catch((error) => invokeSafely('@ds/streams: onError', given.onError ?? warn, error));
+  return job;
 }
 
 class JobWorker implements Job {
@@ -178,13 +205,15 @@ class JobWorker implements Job {
       );
     }
     this.done = this.#run(groups);
-    // A failure is also reported by `status`, later calls and the diagnostics channel.
-    this.done.catch(() => {});
   }
 
   async query<V>(table: string, key: string, options?: WaitOptions): Promise<V | undefined> {
     const named = this.#stages.flatMap((stage) =>
       stage.nodes.flatMap((node) => (node.name ? [{ stage, node }] : [])),
+    );
+    assertArgument(
+      named.length > 0,
+      "query: the pipeline has no named aggregate; name one, as in count({ name: 'totals' })",
     );
     argument('query: table', table, oneOf(...named.map(({ node }) => node.name!)));
     argument('query: key', key, text);
@@ -206,7 +235,8 @@ class JobWorker implements Job {
 
   status(): JobStatus {
     const tasks = [...this.#runners.keys()].map(({ status }) => ({ ...status }));
-    return { state: this.#state, tasks };
+    const error = this.#state === 'failed' ? this.#closed.signal.reason : undefined;
+    return { state: this.#state, error, tasks };
   }
 
   async close(): Promise<void> {
@@ -228,12 +258,15 @@ class JobWorker implements Job {
     const partitions = Math.max(...this.#stages.map((stage) => stage.partitions));
     const own = (partition: number, revoked: AbortSignal) =>
       this.#own(partition, eitherSignal(revoked, signal));
-    const work = async (): Promise<unknown> =>
-      groups
-        ? groups.assign({ group: `ds-streams-${name}`, partitions, signal }, own)
-        : Promise.all(
-            Array.from({ length: partitions }, (_, partition) => this.#own(partition, signal)),
-          );
+    const work = async (): Promise<unknown> => {
+      if (groups === undefined) {
+        return Promise.all(Array.from({ length: partitions }, (_, at) => this.#own(at, signal)));
+      }
+      await groups.assign({ group: `ds-streams-${name}`, partitions, signal }, own);
+      // `fail` ignores this error if the job has stopped first.
+      const message = `the group of job '${name}' closed while the job was running; close the job before its broker`;
+      throw new StreamsError('STREAMS_CLOSED', message);
+    };
     const isBounded = [...sources.values()].every((source) => source.bounded);
     const waits = [work(), ...(isBounded ? [this.#awaitEnd(signal)] : [])];
     const fail = (error: unknown): void => (signal.aborted ? undefined : this.#fail(error));
@@ -309,6 +342,7 @@ class JobWorker implements Job {
     return true;
   }
 
+  /** Undefined while a staged commit is being written or delivered. */
   async #lastCommit(
     stage: Stage,
     partition: number,
@@ -321,7 +355,8 @@ class JobWorker implements Job {
         changelogStream(name, taskName(stage, partition)),
         signal,
       );
-      return record?.data as Commit | undefined;
+      const commit = record && commitOf(record);
+      return commit?.pending === 0 ? commit : undefined;
     } catch (error) {
       if (isPermanent(error) || signal.aborted) throw error;
       publish('retry', { job: name, task: taskName(stage, partition), error });

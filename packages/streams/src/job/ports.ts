@@ -11,10 +11,15 @@ export interface SourceMessage extends Input {
 
 /** A partitioned input that can be read again from any offset. */
 export interface Source {
+  /** Stored with the job, which then rejects a source of another name: its offsets would differ. */
+  readonly name?: string | undefined;
   readonly partitions: number;
   /** Whether the input ends with its last existing message. @default false */
   readonly bounded?: boolean | undefined;
-  /** Rejects with a `code` that ends in `_REMOVED` if messages after `after` were removed. */
+  /**
+   * Without `after`, starts at the oldest retained message. With it, even if it is 0, rejects with
+   * a `code` that ends in `_REMOVED` if later messages were removed.
+   */
   read(
     partition: number,
     options: { after?: number | undefined; follow?: boolean; signal?: AbortSignal },
@@ -30,7 +35,7 @@ export interface SinkMessage {
 
 /** An output in the job's journal. */
 export interface Sink {
-  /** Returns the writes that store `messages`. Must have no side effects on stored data. */
+  /** Returns the writes that store `messages`. Must not write; `expectedVersion` is ignored. */
   writes(messages: readonly SinkMessage[]): readonly StreamWrite[];
 }
 

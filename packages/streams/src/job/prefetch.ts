@@ -10,6 +10,9 @@ export interface Feed<T> {
   readonly capacity: number;
 }
 
+/** Bounds the memory when items are large, because a journal limits the bytes of a page. */
+const MAX_PAGES = 128;
+
 /** Lets one waiter sleep until it is notified. A notification before the wait is not lost. */
 export class Wakeup {
   #pending = false;
@@ -50,6 +53,7 @@ export class Prefetch<T> {
   /** Reads until `signal` aborts and `space` is notified. An error goes to `failure`. */
   async run(feed: Feed<T>, from: number, signal: AbortSignal, notify: () => void): Promise<void> {
     let offset = from;
+    const isFull = () => this.#size >= feed.capacity || this.#pages.length >= MAX_PAGES;
     try {
       for (let follow = false; !signal.aborted; follow = this.caughtUp) {
         let overrun = false;
@@ -59,15 +63,16 @@ export class Prefetch<T> {
           this.#pages.push(page);
           this.#size += page.length;
           // A live read cannot tell when it has caught up again, so a finite read takes over.
-          overrun = follow && this.#size >= feed.capacity;
+          overrun = follow && isFull();
           if (overrun) this.caughtUp = false;
           notify();
-          while (this.#size >= feed.capacity && !signal.aborted) await this.space.wait();
+          while (isFull() && !signal.aborted) await this.space.wait();
           if (overrun || signal.aborted) break;
         }
         signal.throwIfAborted();
         if (overrun) continue;
-        if (follow) throw new Error('a live read ended; set `bounded: true` on a finite source');
+        if (follow)
+          throw new TypeError('a live read ended; set `bounded: true` on a finite source');
         this.caughtUp = true;
         notify();
         if (feed.bounded) return;

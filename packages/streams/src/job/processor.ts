@@ -7,7 +7,7 @@
  * therefore do not depend on batch boundaries, restarts or the speed of other tasks. The merge
  * passes over an input only if it is drained: nothing upstream of it is unprocessed.
  */
-import { lenientJsonText } from '@ds/internal';
+import { jsonText, show } from '@ds/internal';
 import type { Emit, GraphNode } from '../graph.ts';
 import { eventTime, Task } from '../task.ts';
 import { checkInput } from '../test-driver.ts';
@@ -39,8 +39,12 @@ interface Outlet {
   watermark: number;
 }
 
-/** A batch ends when its repartitioned items reach this many characters. */
-const MAX_BATCH_LENGTH = 256 * 1024;
+/** A batch ends after this many items, or when its repartitioned items reach this length. */
+interface Limits {
+  readonly items: number;
+  readonly length: number;
+}
+
 const START: Cursor = {
   offset: 0,
   skip: 0,
@@ -97,12 +101,12 @@ export class Processor {
     for (const outlet of this.outlets) outlet.watermark = this.task.watermark(outlet.edge.node);
   }
 
-  /** Consumes up to `limit` items. Returns whether there is anything to commit. */
-  step(limit: number, nowMs: number, bounded: boolean): boolean {
+  /** Consumes one batch. Returns whether there is anything to commit. */
+  step(limits: Limits, nowMs: number, bounded: boolean): boolean {
     this.#length = 0;
     let count = 0;
     const consume = this.#stage.source ? () => this.#ingest(nowMs) : () => this.#merge();
-    while (count < limit && this.#length < MAX_BATCH_LENGTH && consume()) count += 1;
+    while (count < limits.items && this.#length < limits.length && consume()) count += 1;
     const drained = this.inlets.every((inlet) => this.isDrained(inlet));
     if (drained && bounded) this.#endSource();
     const ended = this.inlets.every(({ cursor }) => cursor.time === MAX_TIME);
@@ -144,6 +148,11 @@ export class Processor {
     if (message === undefined) return false;
     const { key, value, timestamp } = checkInput(message);
     const source = node.source!;
+    if (!Number.isSafeInteger(message.offset) || message.offset <= cursor.offset) {
+      throw new TypeError(
+        `the offsets of source '${source.name}' must be increasing positive integers, got ${show(message.offset)} after ${cursor.offset}`,
+      );
+    }
     const time = eventTime(source, value, timestamp);
     if (!timeless && typeof time === 'number' && time <= nowMs + source.maxFutureMs) {
       // On equal timestamps a row precedes the events that read it.
@@ -238,7 +247,7 @@ export class Processor {
     const outlets = this.outlets.filter(({ edge }) => edge.node === node);
     if (outlets.length === 0) return undefined;
     return (key, value, timestamp) => {
-      const json = lenientJsonText(value);
+      const json = jsonText('a repartitioned value', value);
       const text = `["record",${this.time},${JSON.stringify(key)},${json},${timestamp}]`;
       for (const { items } of outlets) items[partitionOf(key, items.length)]!.push(text);
       this.#length += text.length * outlets.length;

@@ -3,30 +3,37 @@
  *
  * 1. Restore the state and cursors from the changelog.
  * 2. Process a batch.
- * 3. Append its state changes, cursors, repartitioned items and output atomically, expecting the
- *    changelog's version.
+ * 3. Commit its state changes, cursors, repartitioned items and output to the changelog.
  *
  * After any failure the memory is discarded and step 1 runs again. That one rule covers a
  * concurrent owner, a duplicated append and an append with an unknown outcome. Records carry no
  * ids, because an append of known ids skips the version check.
  */
 import { type Clock, deadline, sleep, type Timer } from '@ds/clock';
-import { eitherSignal, lenientJsonText, offAbort, onAbort, orAborted } from '@ds/internal';
+import { eitherSignal, jsonText, onAbort, orAborted } from '@ds/internal';
 import type { Journal, NewRecord, StreamWrite } from '@ds/journal';
 import { StreamsError } from '../errors.ts';
-import type { StateCache } from './cache.ts';
+import { entriesOf, type StateCache } from './cache.ts';
+import { Changelog } from './changelog.ts';
 import { publish } from './diagnostics.ts';
 import {
   type Change,
-  type Commit,
   codeOf,
   type Item,
+  MAX_RECORD_BYTES,
   MAX_TIME,
   pack,
-  parse,
   shuffleStream,
   unpack,
 } from './format.ts';
+import {
+  decodePiece,
+  OUTBOX,
+  type Output,
+  type Pieces,
+  type StoredPiece,
+  split,
+} from './outbox.ts';
 import { type Stage, taskName } from './plan.ts';
 import type { Sink, Source, SourceMessage } from './ports.ts';
 import { type Feed, Wakeup } from './prefetch.ts';
@@ -39,6 +46,7 @@ export interface JobContext {
   readonly sinks: ReadonlyMap<string, Sink>;
   readonly clock: Clock;
   readonly batchSize: number;
+  readonly maxAppendBytes: number;
   readonly compactAfterBytes: number;
   readonly timeoutMs: number;
 }
@@ -47,7 +55,7 @@ export interface JobContext {
 export interface TaskStatus {
   /** `<stage>.<partition>` */
   task: string;
-  state: 'restoring' | 'running' | 'retrying' | 'ended';
+  state: 'restoring' | 'running' | 'retrying' | 'ended' | 'failed';
   /** The source that the task reads, unless it reads repartition streams. */
   source: string | undefined;
   /** The committed offset of each input partition. */
@@ -58,8 +66,15 @@ export interface TaskStatus {
   commits: number;
   retries: number;
   lateRecords: number;
-  /** The failure that caused the last retry. */
+  /** The error that caused the last retry, or the failure. */
   lastError: string | undefined;
+}
+
+interface Restored {
+  readonly processor: Processor;
+  readonly changelog: Changelog;
+  /** Whether the task has no commit yet. */
+  readonly isNew: boolean;
 }
 
 const MIN_BUFFERED = 4_096;
@@ -74,9 +89,9 @@ export class TaskRunner {
   readonly #partition: number;
   readonly #cache: StateCache;
   readonly #source: Source | undefined;
-  #version = 0;
-  #commit: Commit | undefined;
   #failures = 0;
+  /** The items per batch. Halved after a staged commit, which writes its output twice. */
+  #limit: number;
 
   constructor(job: JobContext, stage: Stage, partition: number, cache: StateCache) {
     const source = stage.source?.source?.name;
@@ -84,6 +99,7 @@ export class TaskRunner {
     this.#stage = stage;
     this.#partition = partition;
     this.#cache = cache;
+    this.#limit = job.batchSize;
     this.#source = source === undefined ? undefined : job.sources.get(source);
     const counters = { commits: 0, retries: 0, lateRecords: 0, lastError: undefined };
     const progress = { offsets: [], watermark: undefined, idle: false };
@@ -107,11 +123,14 @@ export class TaskRunner {
         return await this.#attempt(eitherSignal(signal, attempt.signal));
       } catch (error) {
         if (signal.aborted) return;
-        if (isPermanent(error)) throw error;
+        this.status.lastError = String(error);
+        if (isPermanent(error)) {
+          this.status.state = 'failed';
+          throw error;
+        }
         this.#failures += 1;
         this.status.retries += 1;
         this.status.state = 'retrying';
-        this.status.lastError = String(error);
         this.#publish('retry', { error });
       } finally {
         attempt.abort();
@@ -120,8 +139,11 @@ export class TaskRunner {
   }
 
   async #attempt(signal: AbortSignal): Promise<void> {
-    const { clock, batchSize } = this.#job;
-    const processor = await orAborted(this.#restore(signal), signal);
+    const { clock, compactAfterBytes, maxAppendBytes } = this.#job;
+    const { processor, changelog, isNew } = await orAborted(this.#restore(signal), signal);
+    await changelog.deliver();
+    this.#report(processor);
+    if (processor.time === MAX_TIME) return this.#checkEnded();
     const { inlets } = processor;
     const wakeup = new Wakeup();
     const stop = (): void => {
@@ -129,9 +151,9 @@ export class TaskRunner {
       for (const { buffer } of inlets) buffer.space.notify();
     };
     onAbort(signal, stop);
-    if (processor.time === MAX_TIME) return offAbort(signal, stop);
     for (const inlet of inlets) {
-      void inlet.buffer.run(this.#feed(inlet, signal), inlet.cursor.offset, signal, wakeup.notify);
+      const feed = this.#feed(inlet, isNew, signal);
+      void inlet.buffer.run(feed, inlet.cursor.offset, signal, wakeup.notify);
     }
     const idleMs = this.#stage.source?.source?.idleMs;
     const trimmed = inlets.map(() => 0);
@@ -140,8 +162,9 @@ export class TaskRunner {
     while (processor.time < MAX_TIME) {
       signal.throwIfAborted();
       const failed = inlets.find(({ buffer }) => buffer.failure);
-      if (failed) throw await this.#readFailure(failed, signal);
-      if (!processor.step(batchSize, clock.now(), this.#source?.bounded === true)) {
+      if (failed) throw await this.#readFailure(failed, changelog, signal);
+      const limits = { items: this.#limit, length: maxAppendBytes / 2 };
+      if (!processor.step(limits, clock.now(), this.#source?.bounded === true)) {
         const mayIdle =
           idleMs !== undefined && !inlets[0]!.cursor.idle && processor.isDrained(inlets[0]!);
         const remainingMs = mayIdle ? activeAtMs + idleMs - clock.monotonic() : undefined;
@@ -155,8 +178,9 @@ export class TaskRunner {
         }
         processor.becomeIdle();
       }
-      await this.#commitBatch(processor, signal);
-      await this.#compact(signal);
+      await this.#commitBatch(processor, changelog);
+      const fromVersion = await orAborted(changelog.compact(compactAfterBytes, signal), signal);
+      if (fromVersion !== undefined) this.#publish('compact', { fromVersion });
       if (!this.#source) await this.#trim(inlets, trimmed, signal);
       activeAtMs = clock.monotonic();
       if (activeAtMs - yieldedAtMs < YIELD_MS) continue;
@@ -166,28 +190,38 @@ export class TaskRunner {
     }
   }
 
-  #restore(signal: AbortSignal): Promise<Processor> {
-    return this.#cache.read(signal, async ({ version, commit }) => {
-      const processor = new Processor(this.#stage, this.#partition, commit);
-      const { clock } = this.#job;
+  /** Downstream windows have closed for good, so further input would be ignored. */
+  #checkEnded(): void {
+    if (this.#source === undefined || this.#source.bounded) return;
+    const message = `job '${this.#job.name}' has processed '${this.status.source}' to its end as a bounded source, got an unbounded one; use a new job name`;
+    throw new StreamsError('STREAMS_PIPELINE_CHANGED', message);
+  }
+
+  #restore(signal: AbortSignal): Promise<Restored> {
+    const { clock, journal, maxAppendBytes } = this.#job;
+    const cache = this.#cache;
+    return cache.read(signal, async (replayed) => {
+      const processor = new Processor(this.#stage, this.#partition, replayed.commit);
+      const outbox: StreamWrite[][] = [];
       let yieldedAtMs = clock.monotonic();
-      for (const page of this.#cache.pages()) {
-        for (const [map, key, value] of page.map(parse<Change>))
-          processor.task.restore(map, key, value);
+      for (const page of cache.pages()) {
+        for (const [map, key, value] of page.flatMap(entriesOf)) {
+          if (map === OUTBOX) outbox[Number(key) - 1] = decodePiece(value as StoredPiece);
+          else processor.task.restore(map, key, value);
+        }
         if (clock.monotonic() - yieldedAtMs < YIELD_MS) continue;
         await sleep(clock, 0, signal);
         yieldedAtMs = clock.monotonic();
       }
       processor.restored();
-      this.#version = version;
-      this.#commit = commit;
-      this.#report(processor);
-      this.#publish('restore', { version });
-      return processor;
+      const timed = this.#timed.bind(this, signal);
+      const changelog = new Changelog({ journal, cache, maxAppendBytes, timed }, replayed, outbox);
+      this.#publish('restore', { version: changelog.version });
+      return { processor, changelog, isNew: replayed.commit === undefined };
     });
   }
 
-  #feed(inlet: Inlet, signal: AbortSignal): Feed<Located | SourceMessage> {
+  #feed(inlet: Inlet, isNew: boolean, signal: AbortSignal): Feed<Located | SourceMessage> {
     const { journal, batchSize } = this.#job;
     const source = this.#source;
     const common = {
@@ -195,8 +229,12 @@ export class TaskRunner {
       offsetOf: ({ offset }: { offset: number }) => offset,
     };
     if (source) {
-      const read = (offset: number, follow: boolean) =>
-        source.read(inlet.partition, { after: offset === 0 ? undefined : offset, follow, signal });
+      // Only a task's very first read may skip removed messages. Later, offset 0 means that the
+      // partition was empty, and every message since is unprocessed.
+      const read = (offset: number, follow: boolean) => {
+        const after = isNew && offset === 0 && !follow ? undefined : offset;
+        return source.read(inlet.partition, { after, follow, signal });
+      };
       return { ...common, bounded: source.bounded === true, read };
     }
     const stream = this.#streamOf(inlet);
@@ -205,7 +243,7 @@ export class TaskRunner {
       for await (const page of journal.read({ stream, after, follow, signal })) {
         for (const record of page) {
           const { version } = record;
-          const located = unpack<Item>('items', record).map((item, index, { length }) =>
+          const located = unpack<Item>('items', [record]).map((item, index, { length }) =>
             index === length - 1
               ? { item, offset: version, skip: 0 }
               : { item, offset: version - 1, skip: index + 1 },
@@ -217,95 +255,65 @@ export class TaskRunner {
     return { ...common, bounded: false, read };
   }
 
-  async #readFailure(inlet: Inlet, signal: AbortSignal): Promise<unknown> {
+  async #readFailure(inlet: Inlet, changelog: Changelog, signal: AbortSignal): Promise<unknown> {
     const cause = inlet.buffer.failure!.error;
     if (!codeOf(cause).endsWith('_REMOVED')) return cause;
     // Another owner may have consumed the removed records.
     const head = await orAborted(this.#job.journal.head(this.#cache.stream), signal);
-    if (head !== this.#version) return cause;
+    if (head !== changelog.version) return cause;
     const input = this.status.source ?? this.#streamOf(inlet);
     const message = `retention removed unprocessed records of '${input}', partition ${inlet.partition}, after offset ${inlet.cursor.offset}; use a new job name to start from the oldest retained record`;
     return new StreamsError('STREAMS_OFFSET_REMOVED', message, { cause });
   }
 
-  async #commitBatch(processor: Processor, signal: AbortSignal): Promise<void> {
-    const { name, sinks } = this.#job;
+  async #commitBatch(processor: Processor, changelog: Changelog): Promise<void> {
     const changes = processor.task.drain().map(encodeChange);
-    // A stream may appear only once in an append, and two sinks may share one.
-    const writes = new Map<string, StreamWrite>();
-    const add = (write: StreamWrite): void => {
-      const earlier = writes.get(write.stream);
-      writes.set(
-        write.stream,
-        earlier ? { ...earlier, records: [...earlier.records, ...write.records] } : write,
-      );
-    };
-    for (const { edge, items } of processor.outlets) {
-      for (const [to, texts] of items.entries()) {
-        const stream = shuffleStream(name, edge.node.id, this.#partition, taskName(edge.to, to));
-        if (texts.length > 0) add({ stream, records: pack('items', texts.splice(0)) });
-      }
-    }
-    for (const [sink, messages] of processor.outputs) {
-      if (messages.length === 0) continue;
-      try {
-        for (const write of sinks.get(sink)!.writes(messages.splice(0))) add(write);
-      } catch (cause) {
-        if (codeOf(cause).endsWith('_CLOSED')) throw cause;
-        const message = `the sink '${sink}' rejected a result (${cause}); correct the pipeline and open the job again`;
-        throw new StreamsError('STREAMS_FUNCTION_FAILED', message, { cause });
-      }
-    }
+    const count = changes.length;
     const cursors = processor.inlets.map(({ cursor }) => ({ ...cursor }));
-    const { logLength = 0, snapshotLength = 0 } = this.#commit ?? {};
-    const { time, drained } = processor;
-    const added = lengthOf(changes) + JSON.stringify(cursors).length;
-    const commit = { cursors, time, drained, logLength: logLength + added, snapshotLength };
-    await this.#append(pack('state', changes), commit, [...writes.values()], signal);
+    const progress = { cursors, time: processor.time, drained: processor.drained };
+    const output = this.#takeOutput(processor);
+    const isStaged = await changelog.commit(changes, output, progress);
+    const limit = isStaged ? this.#limit / 2 : this.#limit * 1.05;
+    this.#limit = Math.min(Math.ceil(limit), this.#job.batchSize);
     this.#failures = 0;
     this.status.commits += 1;
     this.status.lateRecords += processor.task.lateRecords;
     processor.task.lateRecords = 0;
     this.#report(processor);
-    this.#publish('commit', { version: this.#version, changes: changes.length });
+    this.#publish('commit', { version: changelog.version, changes: count });
   }
 
-  async #append(
-    state: NewRecord[],
-    commit: Commit,
-    others: StreamWrite[],
-    signal: AbortSignal,
-  ): Promise<void> {
-    const records = [...state, { type: 'commit', data: commit }];
-    const changelog = { stream: this.#cache.stream, records, expectedVersion: this.#version };
-    await this.#timed(signal, (timed) =>
-      this.#job.journal.append([changelog, ...others], { signal: timed }),
-    );
-    this.#version += records.length;
-    this.#commit = commit;
-  }
-
-  /**
-   * Rewrites the live entries once the log has outgrown them, then removes all earlier records.
-   * The rewritten entries change nothing, so an interrupted compaction is harmless.
-   */
-  async #compact(signal: AbortSignal): Promise<void> {
-    const { journal, compactAfterBytes } = this.#job;
-    const commit = this.#commit!;
-    if (commit.logLength < Math.max(compactAfterBytes, 2 * commit.snapshotLength)) return;
-    const fromVersion = this.#version + 1;
-    const rewritten = this.#cache.read(signal, async () => {
-      let snapshotLength = 0;
-      for (const page of this.#cache.pages()) {
-        const texts = page.map((entry) => JSON.stringify(parse(entry)));
-        snapshotLength += lengthOf(texts);
-        for (const record of pack('state', texts)) await this.#append([record], commit, [], signal);
+  #takeOutput(processor: Processor): Pieces {
+    const { name, sinks, maxAppendBytes } = this.#job;
+    const output: Output = new Map();
+    const add = (stream: string, records: readonly NewRecord[]): void => {
+      output.set(stream, (output.get(stream) ?? []).concat(records));
+    };
+    const recordBytes = Math.min(MAX_RECORD_BYTES, maxAppendBytes / 2);
+    for (const { edge, items } of processor.outlets) {
+      for (const [to, texts] of items.entries()) {
+        const stream = shuffleStream(name, edge.node.id, this.#partition, taskName(edge.to, to));
+        add(stream, pack('items', texts.splice(0), recordBytes));
       }
-      await this.#append([], { ...commit, logLength: 0, snapshotLength }, [], signal);
-    });
-    await orAborted(rewritten, signal);
-    await this.#timed(signal, () => journal.retain(this.#cache.stream, { fromVersion }));
-    this.#publish('compact', { fromVersion });
+    }
+    const used = [...processor.outputs].filter(([, messages]) => messages.length > 0);
+    let culprits: string[] = [];
+    try {
+      for (const [sink, messages] of used) {
+        culprits = [sink];
+        for (const { stream, records } of sinks.get(sink)!.writes(messages.splice(0))) {
+          add(stream, records);
+        }
+      }
+      culprits = used.map(([sink]) => sink);
+      return split(output, maxAppendBytes);
+    } catch (cause) {
+      if (codeOf(cause).endsWith('_CLOSED')) throw cause;
+      const isTooLarge = codeOf(cause).endsWith('_TOO_LARGE');
+      const message = `the sink '${culprits.join("' or '")}' cannot store a result (${cause}); correct the pipeline and open the job again`;
+      const code = isTooLarge ? 'STREAMS_TOO_LARGE' : 'STREAMS_FUNCTION_FAILED';
+      throw new StreamsError(code, message, { cause });
+    }
   }
 
   async #trim(inlets: readonly Inlet[], trimmed: number[], signal: AbortSignal): Promise<void> {
@@ -352,18 +360,17 @@ export class TaskRunner {
 function encodeChange([map, key, value]: Change): string {
   if (value === undefined) return JSON.stringify([map, key]);
   try {
-    return lenientJsonText([map, key, value]);
+    return `[${JSON.stringify(map)},${JSON.stringify(key)},${jsonText('the state', value)}]`;
   } catch (cause) {
     const message = `the state of key ${JSON.stringify(key)} cannot be stored (${cause}); return only JSON data from aggregators`;
     throw new StreamsError('STREAMS_FUNCTION_FAILED', message, { cause });
   }
 }
 
-function lengthOf(texts: readonly string[]): number {
-  return texts.reduce((sum, text) => sum + text.length, 0);
-}
-
 export function isPermanent(error: unknown): boolean {
   const isMisuse = error instanceof TypeError || error instanceof RangeError;
-  return isMisuse || /^STREAMS_|^STORAGE_|_(CLOSED|CORRUPT|TOO_LARGE)$/.test(codeOf(error));
+  return (
+    isMisuse ||
+    /^STREAMS_|^STORAGE_|^(JOURNAL|RAFT)_REFUSED$|_(CLOSED|CORRUPT|TOO_LARGE)$/.test(codeOf(error))
+  );
 }

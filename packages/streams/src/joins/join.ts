@@ -69,6 +69,7 @@ const FIXED_WINDOW = validator<Window>('the result of tumbling or hopping', (val
 type Inputs = readonly [left: GraphNode, right: GraphNode];
 
 export function streamJoinSpec(inputs: Inputs, options: StreamJoinOptions, fn: unknown): NodeSpec {
+  checkOrder(options);
   const checked = checkOptions('join', options, {
     type: TYPE,
     withinMs: duration(0),
@@ -115,7 +116,15 @@ export function tableJoinSpec(inputs: Inputs, options: TableJoinOptions, fn: unk
   return specOf(inputs, checked, detail, (context) => tableJoin(settings, context));
 }
 
+function checkOrder(options: unknown): void {
+  assertArgument(
+    typeof options !== 'function',
+    'join: the second argument must be the options, got a function; write join(other, {}, fn)',
+  );
+}
+
 function checkTableOptions(options: TableJoinOptions, types: readonly JoinType[]) {
+  checkOrder(options);
   const fields = { type: oneOf(...types), historyMs: duration(0), late: word(200) };
   const checked = checkOptions('join', options, fields);
   return { ...checked, historyMs: checked.historyMs ?? 86_400_000 };

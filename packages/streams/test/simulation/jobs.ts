@@ -1,7 +1,7 @@
 /**
  * Runs a job twice on the same input: undisturbed on one worker, then on two workers with crashes,
  * pauses, overlapping owners, and lost, duplicated and unacknowledged appends. Output, late records
- * and queried state must be equal.
+ * and queried state must be equal. Finally the workers swap tasks, which exposes stale caches.
  */
 import { type Clock, sleep } from '@ds/clock';
 import { type Journal, openJournal } from '@ds/journal';
@@ -77,6 +77,7 @@ async function run(
     duplicated: 0,
     uncertain: 0,
     compactions: 0,
+    'staged appends': 0,
   };
   let isFaulty = faults > 0;
   let failure: unknown;
@@ -124,6 +125,7 @@ async function run(
             if (error.code === 'JOURNAL_CONFLICT') counts.conflicts += 1;
             throw error;
           });
+        if (writes[0]!.records.at(-1)!.type === 'state') counts['staged appends'] += 1;
         const isHit = isFaulty && writes[0]!.stream !== 'ds-streams/job' && random() < 0.15;
         const fault = isHit && drawOne(random, ['lost', 'duplicated', 'uncertain'] as const);
         if (fault) counts[fault] += 1;
@@ -169,7 +171,13 @@ async function run(
       if (own() < 0.3) worker.store = new MemoryStore();
       const sources = { in: { ...topicOn(seen, 'in', 2), bounded: mode === 'bounded' }, regions };
       const tuning =
-        faults > 0 ? { batchSize: drawInteger(own, 5, 24), compactAfterBytes: 900 } : {};
+        faults > 0
+          ? {
+              batchSize: drawInteger(own, 5, 24),
+              maxAppendBytes: drawOne(own, [256, 512, undefined]),
+              compactAfterBytes: 900,
+            }
+          : {};
       const options = {
         name: 'job',
         pipeline: pipelineOf(mode),
@@ -201,6 +209,12 @@ async function run(
     if (failure !== undefined) throw failure;
     const { job } = drawOne(random, workers);
     await finish(job!.caughtUp());
+    if (faults > 0) for (const [index, { owner }] of workers.entries()) owner.own([1 - index]);
+    if (mode !== 'bounded') {
+      // Has no result, but makes every task commit whatever it has restored.
+      await finish(input.publish(0, [{ key: 'unknown', value: 0, timestamp: 1_000 }]));
+      await finish(job!.caughtUp());
+    }
     const totals = await finish(Promise.all(KEYS.map((key) => job!.query<number>('totals', key))));
     const read = async (topic: typeof input) =>
       (await topic.all())

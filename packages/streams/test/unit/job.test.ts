@@ -36,6 +36,7 @@ async function setUp(partitions = 1) {
       journal,
       sources: { in: input },
       sinks: { out },
+      onError: () => {},
       ...options,
     });
     onTestFinished(() => job.close());
