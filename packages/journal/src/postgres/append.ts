@@ -8,6 +8,7 @@
 import type { Appended } from '../journal.ts';
 import { AppendPlanner, type RecordLocation, type StreamState } from './append-planner.ts';
 import { type PostgresClient, unquoted } from './client.ts';
+import { payloadFor } from './notifications.ts';
 import type { PreparedRows } from './prepared-rows.ts';
 
 /** The last position and timestamp of the journal. */
@@ -128,7 +129,7 @@ export async function insertRows(
      ), ended AS (
        UPDATE ${schema}.state SET position = $15, recorded_at = $16
      )
-     SELECT pg_notify('${unquoted(schema)}', '')`,
+     SELECT pg_notify('${unquoted(schema)}', $17)`,
     [
       ...[column('position'), column('stream'), column('version'), column('category')],
       ...[column('type'), column('data'), column('bytes'), column('metadata'), column('id')],
@@ -138,6 +139,7 @@ export async function insertRows(
       states.map((state) => state.position),
       position,
       times.at(-1),
+      payloadFor(changed),
     ],
   );
 }

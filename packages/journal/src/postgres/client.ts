@@ -22,14 +22,20 @@ export interface PostgresPool<Client extends PostgresClient = PostgresClient> {
   connect(): Promise<Client>;
 }
 
-/**
- * Overrides two database defaults. READ COMMITTED lets a statement see the commits that an earlier
- * lock waited for, and commits stay durable even if `synchronous_commit` is off.
- */
+/** An expression that keeps the commit durable even if `synchronous_commit` is off. */
+export const DURABLE_COMMIT = `CASE WHEN current_setting('synchronous_commit') = 'off'
+  THEN set_config('synchronous_commit', 'local', true) END`;
+
+/** READ COMMITTED lets a statement see the commits that an earlier lock waited for. */
 const BEGIN = `
   BEGIN ISOLATION LEVEL READ COMMITTED;
-  SELECT pg_backend_pid() AS backend, CASE WHEN current_setting('synchronous_commit') = 'off'
-    THEN set_config('synchronous_commit', 'local', true) END`;
+  SELECT pg_backend_pid() AS backend, ${DURABLE_COMMIT}`;
+
+/** Databases whose last transaction ran in the process that the client reports: not a pooler's. */
+const unpooled = new WeakSet<Database>();
+
+const processOf = (client: PostgresClient): number | undefined =>
+  (client as { processID?: number }).processID;
 
 /** Thrown by `run` to roll the transaction back and still return a result. */
 export class RolledBack<T> {
@@ -67,6 +73,8 @@ export async function transact<Client extends PostgresClient, T>(
     // `pg` returns one result per statement.
     const begun = [await connection.watch(client.query(BEGIN))].flat().at(-1);
     connection.backend = (begun?.rows?.[0] as { backend?: number } | undefined)?.backend;
+    if (Number(connection.backend) === processOf(client)) unpooled.add(database);
+    else unpooled.delete(database);
     const result = await connection.watch(run(client));
     isUncertain = true;
     const { command } = await connection.watch(client.query('COMMIT'));
@@ -91,6 +99,37 @@ export async function transact<Client extends PostgresClient, T>(
     throw failed(error, isUncertain);
   } finally {
     connection?.release(isBroken);
+  }
+}
+
+/** Whether a slow `commitStatement` can be told from a silent connection. */
+export function canCommitStatement(database: Database): boolean {
+  return unpooled.has(database);
+}
+
+/**
+ * Runs one statement as its own transaction. Returns no rows if PostgreSQL rolled it back; the
+ * caller then repeats the work with `transact`, which reports the error if it persists.
+ * @throws {JournalError} `JOURNAL_FAILED` if there is no connection, or the outcome is unknown
+ */
+export async function commitStatement<Row extends object>(
+  database: Database,
+  text: string,
+  values: unknown[],
+): Promise<readonly Row[]> {
+  const connection = await connect(database).catch((cause: unknown) => {
+    throw failed(cause);
+  });
+  let isBroken = false;
+  try {
+    connection.backend = processOf(connection.client);
+    return (await connection.watch(connection.client.query(text, values))).rows as readonly Row[];
+  } catch (error) {
+    if (ROLLED_BACK.test(sqlstateOf(error))) return [];
+    isBroken = true;
+    throw failed(error, true);
+  } finally {
+    connection.release(isBroken);
   }
 }
 

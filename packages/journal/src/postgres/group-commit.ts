@@ -8,8 +8,9 @@
 import { JournalError } from '../errors.ts';
 import type { Appended } from '../journal.ts';
 import { appendAll } from './append.ts';
-import { transact } from './client.ts';
+import { canCommitStatement, transact } from './client.ts';
 import type { Database } from './connection.ts';
+import { appendDirect, planDirect } from './direct-append.ts';
 import type { PreparedRows } from './prepared-rows.ts';
 
 interface Waiting {
@@ -21,6 +22,8 @@ interface Waiting {
 const MAX_GROUP_ROWS = 4_096;
 /** Bounds the size of one statement. A larger append is committed on its own. */
 const MAX_GROUP_LENGTH = 8 * 2 ** 20;
+/** A failed direct append suggests competing writers, so this many groups then skip the attempt. */
+const GROUPS_AFTER_MISS = 16;
 
 export class GroupCommit {
   readonly #database: Database;
@@ -29,6 +32,7 @@ export class GroupCommit {
   #running: Promise<void> | undefined;
   /** Maximum appends per transaction. Halved after a rejection. */
   #maxGroupSize = Number.POSITIVE_INFINITY;
+  #groupsUntilDirect = 0;
 
   constructor(database: Database, schema: string) {
     this.#database = database;
@@ -74,13 +78,7 @@ export class GroupCommit {
 
   async #commit(group: readonly Waiting[]): Promise<void> {
     try {
-      const results = await transact(this.#database, (client) =>
-        appendAll(
-          client,
-          this.#schema,
-          group.map(({ writes }) => writes),
-        ),
-      );
+      const results = await this.#write(group.map(({ writes }) => writes));
       this.#maxGroupSize *= 2;
       for (const [at, { resolve, reject }] of group.entries()) {
         const result = results[at]!;
@@ -93,6 +91,18 @@ export class GroupCommit {
         this.#waiting.unshift(...group);
       } else for (const { reject } of group) reject(error);
     }
+  }
+
+  async #write(appends: readonly (readonly PreparedRows[])[]): ReturnType<typeof appendAll> {
+    const database = this.#database;
+    if (this.#groupsUntilDirect > 0) this.#groupsUntilDirect -= 1;
+    else if (canCommitStatement(database)) {
+      const plan = planDirect(appends);
+      const results = plan && (await appendDirect(database, this.#schema, plan));
+      if (results) return results;
+      if (plan) this.#groupsUntilDirect = GROUPS_AFTER_MISS;
+    }
+    return transact(database, (client) => appendAll(client, this.#schema, appends));
   }
 }
 

@@ -6,13 +6,29 @@
  * A pooler in transaction mode accepts LISTEN, but leaves it on a server connection that other
  * clients go on to use. Behind a pooler, readers therefore only poll, at a shorter interval. They
  * do the same while the pool has no connection to spare.
+ *
+ * The payload lists the hash buckets of the changed streams, since any role may listen and names
+ * can be confidential. Any other payload, such as the empty one of older releases, matches all.
  */
 import type { Clock } from '@ds/clock';
+import { crc32 } from '@ds/internal';
 import { type Connection, connect, type Database } from './connection.ts';
 import type { PoolSemaphore } from './pool-semaphore.ts';
 
 const POLL_INTERVAL_MS = 1_000;
 const FAST_POLL_INTERVAL_MS = 200;
+const BUCKETS = 1_024;
+const MAX_LISTED_STREAMS = 128;
+const BUCKET_LIST = /^\d{1,4}(,\d{1,4})*$/;
+
+/** Shared by all processes, so it must not change between releases. */
+export function bucketOf(stream: string): number {
+  return crc32(Buffer.from(stream)) % BUCKETS;
+}
+
+export function payloadFor(streams: readonly string[]): string {
+  return streams.length > MAX_LISTED_STREAMS ? '' : streams.map(bucketOf).join();
+}
 
 export interface NotificationsOptions {
   readonly database: Database;
@@ -30,6 +46,8 @@ export class Notifications {
   #connecting: Promise<void> | undefined;
   #isClosed = false;
   #count = 0;
+  /** For each bucket, the count after the last notification that matched it. */
+  readonly #matched = new Float64Array(BUCKETS);
 
   constructor(options: NotificationsOptions) {
     this.#options = options;
@@ -40,8 +58,18 @@ export class Notifications {
     return this.#count;
   }
 
+  /** Whether a notification since `count` has matched the bucket. */
+  hasMatched(bucket: number, count: number): boolean {
+    return this.#matched[bucket]! > count;
+  }
+
   /** Resolves when the count exceeds `count`, or after the poll interval. */
-  async after(count: number, ending: AbortSignal): Promise<void> {
+  after(count: number, ending: AbortSignal): Promise<void> {
+    return this.until(() => this.#count > count, ending);
+  }
+
+  /** Resolves when `isDue`, which is checked after each notification, or after the poll interval. */
+  async until(isDue: () => boolean, ending: AbortSignal): Promise<void> {
     ending.throwIfAborted();
     if (this.#connecting === undefined) {
       this.#releasePermit = this.#options.semaphore.tryAcquireForListener();
@@ -49,16 +77,19 @@ export class Notifications {
       this.#pollIntervalMs = mayListen ? POLL_INTERVAL_MS : FAST_POLL_INTERVAL_MS;
       if (mayListen) this.#connecting = this.#listen();
     }
-    if (this.#count > count) return;
+    if (isDue()) return;
     await new Promise<void>((resolve) => {
       const timer = this.#options.clock.setTimer(this.#pollIntervalMs, () => wake());
+      const check = (): void => {
+        if (isDue()) wake();
+      };
       const wake = (): void => {
         timer.cancel();
-        this.#waiting.delete(wake);
+        this.#waiting.delete(check);
         ending.removeEventListener('abort', wake);
         resolve();
       };
-      this.#waiting.add(wake);
+      this.#waiting.add(check);
       ending.addEventListener('abort', wake);
       if (ending.aborted) wake();
     });
@@ -71,9 +102,12 @@ export class Notifications {
     this.#disconnect();
   }
 
-  readonly #wake = (): void => {
+  readonly #wake = (notification?: { readonly payload?: string }): void => {
+    const payload = notification?.payload ?? '';
     this.#count += 1;
-    for (const wake of [...this.#waiting]) wake();
+    if (!BUCKET_LIST.test(payload)) this.#matched.fill(this.#count);
+    else for (const bucket of payload.split(',')) this.#matched[Number(bucket)] = this.#count;
+    for (const check of [...this.#waiting]) check();
   };
 
   /** Drops the listening connection. The next waiting reader reconnects. */

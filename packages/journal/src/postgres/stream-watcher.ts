@@ -1,10 +1,10 @@
 /**
- * Wakes the live readers of single streams. A notification does not name the streams that changed,
- * so one query checks them all. Otherwise every append would cost one query per waiting reader.
+ * Wakes the live readers of single streams. When a notification may concern one of them, and at
+ * each poll, one query checks them all. Otherwise an append would cost one query per waiting reader.
  */
 import { query } from './client.ts';
 import type { Database } from './connection.ts';
-import type { Notifications } from './notifications.ts';
+import { bucketOf, type Notifications } from './notifications.ts';
 
 /** A stream as its reader last saw it. */
 export interface SeenStream {
@@ -15,6 +15,7 @@ export interface SeenStream {
 }
 
 interface Waiter extends SeenStream {
+  readonly bucket: number;
   readonly wake: () => void;
 }
 
@@ -47,25 +48,32 @@ export class StreamWatcher {
         if (this.#waiting.size === 0) this.#interrupt?.abort();
         resolve();
       };
-      const waiter = { ...seen, wake };
+      const waiter = { ...seen, bucket: bucketOf(seen.stream), wake };
       this.#waiting.add(waiter);
       ending.addEventListener('abort', wake);
       if (this.#interrupt === undefined) {
         this.#checked = count;
         void this.#watch();
-      } else if (count < this.#checked) {
-        this.#checked = count;
+      } else if (this.#notifications.hasMatched(waiter.bucket, count)) {
+        this.#checked = Math.min(this.#checked, count);
         this.#interrupt.abort();
       }
     });
     ending.throwIfAborted();
   }
 
+  readonly #isDue = (): boolean => {
+    for (const { bucket } of this.#waiting) {
+      if (this.#notifications.hasMatched(bucket, this.#checked)) return true;
+    }
+    return false;
+  };
+
   async #watch(): Promise<void> {
     while (this.#waiting.size > 0) {
       this.#interrupt = new AbortController();
       // Rejects only when it is interrupted.
-      await this.#notifications.after(this.#checked, this.#interrupt.signal).catch(() => {});
+      await this.#notifications.until(this.#isDue, this.#interrupt.signal).catch(() => {});
       this.#checked = this.#notifications.count;
       for (const { wake } of await this.#outdated([...this.#waiting])) wake();
     }

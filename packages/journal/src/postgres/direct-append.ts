@@ -1,0 +1,90 @@
+/**
+ * Appends in one statement instead of a transaction of five or six round trips.
+ *
+ * If every write has a numeric expected version, the rows can be planned without reading anything.
+ * The statement checks the versions and ids in its snapshot, and takes the append lock only if the
+ * journal's last position is still that of the snapshot. Every append and stream deletion changes
+ * that position, so the checks hold under the lock. If one fails, nothing is written, and the
+ * caller uses a transaction, which also reports conflicts and duplicates.
+ */
+import type { Appended } from '../journal.ts';
+import { AppendPlanner, type StreamState } from './append-planner.ts';
+import { commitStatement, DURABLE_COMMIT, unquoted } from './client.ts';
+import type { Database } from './connection.ts';
+import { payloadFor } from './notifications.ts';
+import type { PreparedRows } from './prepared-rows.ts';
+
+/** Its positions count from the journal's end. */
+export interface DirectPlan {
+  readonly planner: AppendPlanner;
+  readonly results: readonly Appended[];
+  /** The version that each stream must have. */
+  readonly expected: ReadonlyMap<string, number>;
+}
+
+/** Returns `undefined` if the result of an append depends on more than its expected versions. */
+export function planDirect(appends: readonly (readonly PreparedRows[])[]): DirectPlan | undefined {
+  const expected = new Map<string, number>();
+  const streams = new Map<string, StreamState>();
+  if (appends.some((writes) => writes.length === 0)) return undefined;
+  for (const { stream, expectedVersion: version, rows } of appends.flat()) {
+    if (typeof version !== 'number' || rows.length === 0 || expected.has(stream)) return undefined;
+    expected.set(stream, version);
+    // `first` is stored only for a new stream.
+    if (version > 0) streams.set(stream, { first: 0, version, position: 0, ids: new Map() });
+  }
+  const planner = new AppendPlanner(streams, 0);
+  return { planner, expected, results: appends.map((writes) => planner.append(writes)) };
+}
+
+/** Returns `undefined` if nothing was written. */
+export async function appendDirect(
+  database: Database,
+  schema: string,
+  { planner: { rows, streams }, results, expected }: DirectPlan,
+): Promise<Appended[] | undefined> {
+  const names = [...expected.keys()];
+  const state = (field: 'first' | 'version' | 'position'): number[] =>
+    names.map((name) => streams.get(name)![field]);
+  const column = (name: keyof (typeof rows)[0]): unknown[] => rows.map((row) => row[name] ?? null);
+  // Scalar subqueries use the indexes even if the tables have no statistics yet.
+  const [ended] = await commitStatement<{ readonly base: string }>(
+    database,
+    `WITH ended AS (
+       UPDATE ${schema}.state SET position = position + $15::bigint, recorded_at =
+         greatest(recorded_at, floor(extract(epoch FROM clock_timestamp()) * 1000)::bigint)
+       WHERE position = (SELECT position FROM ${schema}.state)
+         AND NOT EXISTS (
+           SELECT FROM unnest($10::text[], $14::bigint[]) AS e (stream, version)
+           WHERE e.version <> coalesce(
+             (SELECT t.version FROM ${schema}.streams t WHERE t.stream = e.stream), 0))
+         AND NOT EXISTS (
+           SELECT FROM unnest($2::text[], $9::text[]) AS n (stream, id)
+           WHERE (SELECT true FROM ${schema}.records r WHERE r.stream = n.stream AND r.id = n.id))
+       RETURNING position - $15::bigint AS base, recorded_at
+     ), added AS (
+       INSERT INTO ${schema}.records
+         (position, stream, version, category, type, data, bytes, metadata, id, recorded_at)
+       SELECT base + place, stream, version, category, type, data, bytes, metadata, id, recorded_at
+       FROM ended, unnest($1::bigint[], $2::text[], $3::bigint[], $4::text[],
+         $5::text[], $6::json[], $7::bytea[], $8::json[], $9::text[])
+         AS n (place, stream, version, category, type, data, bytes, metadata, id)
+     ), grown AS (
+       INSERT INTO ${schema}.streams (stream, first, version, position)
+       SELECT stream, base + first, version, base + place
+       FROM ended, unnest($10::text[], $11::bigint[], $12::bigint[], $13::bigint[])
+         AS n (stream, first, version, place)
+       ON CONFLICT (stream) DO UPDATE
+       SET version = excluded.version, position = excluded.position
+     )
+     SELECT base, pg_notify('${unquoted(schema)}', $16), ${DURABLE_COMMIT} FROM ended`,
+    [
+      ...[column('position'), column('stream'), column('version'), column('category')],
+      ...[column('type'), column('data'), column('bytes'), column('metadata'), column('id')],
+      ...[names, state('first'), state('version'), state('position'), [...expected.values()]],
+      ...[rows.length, payloadFor(names)],
+    ],
+  );
+  if (ended === undefined) return undefined;
+  return results.map((result) => ({ ...result, position: Number(ended.base) + result.position }));
+}

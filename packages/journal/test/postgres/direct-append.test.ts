@@ -1,0 +1,117 @@
+/** Appends with expected versions, which take one statement, and the queries of live readers. */
+import { ManualClock } from '@ds/clock/memory';
+import { openPostgresJournal } from '@ds/journal/postgres';
+import pg from 'pg';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { describeWithPostgres, type PostgresServer, startPostgres } from './server.ts';
+
+const write = (stream: string, expectedVersion?: number, id?: string) => ({
+  stream,
+  expectedVersion,
+  records: [{ type: 'noted', id }],
+});
+
+describeWithPostgres('an append with expected versions', () => {
+  let server: PostgresServer;
+
+  beforeAll(async () => {
+    server = await startPostgres();
+  }, 60_000);
+  afterAll(() => server?.stop());
+
+  /** The first append shows that there is no pooler. It takes position 1. */
+  async function open(schema: string, options = '') {
+    const pool = new pg.Pool({ host: server.folder, user: 'postgres', options });
+    const journal = await openPostgresJournal({ pool, schema, clock: new ManualClock() });
+    await journal.append([write('first')]);
+    const queries = vi.spyOn(pg.Client.prototype, 'query');
+    onTestFinished(async () => {
+      queries.mockRestore();
+      await journal.close();
+      await pool.end();
+    });
+    return { pool, journal, queries };
+  }
+
+  it('takes one statement, also for several streams and callers', async () => {
+    const { journal, queries, pool } = await open('single');
+    const results = await Promise.all([
+      journal.append([write('a', 0), write('first', 1)]),
+      journal.append([write('b', 0, 'x')]),
+    ]);
+    expect(queries).toHaveBeenCalledTimes(1);
+    expect(results).toEqual([
+      { position: 3, versions: [1, 2], added: 2 },
+      { position: 4, versions: [1], added: 1 },
+    ]);
+    const { rows } = await pool.query(
+      'SELECT stream, first::int, position::int FROM single.streams ORDER BY first',
+    );
+    expect(rows.map(Object.values)).toEqual([
+      ['first', 1, 3],
+      ['a', 2, 2],
+      ['b', 4, 4],
+    ]);
+  });
+
+  it('skips a duplicate id even if the version matches', async () => {
+    const { journal } = await open('duplicate');
+    await journal.append([write('a', 0, 'x')]);
+    expect(await journal.append([write('a', 1, 'x')])).toMatchObject({ added: 0, versions: [1] });
+  });
+
+  it.each(['read\\ committed', 'serializable'])(
+    'sees a deletion that commits while it waits for the lock, under %s',
+    async (level) => {
+      const schema = level.slice(0, 4);
+      const { journal, pool } = await open(schema, `-c default_transaction_isolation=${level}`);
+      const other = await pool.connect();
+      await other.query(`BEGIN; UPDATE "${schema}".state SET position = position + 1;
+        DELETE FROM "${schema}".records; DELETE FROM "${schema}".streams`);
+      const outcome = journal.append([write('first', 1)]).catch((error: unknown) => error);
+      const blocked = 'SELECT 1 FROM pg_locks WHERE NOT granted';
+      await vi.waitFor(async () => expect((await pool.query(blocked)).rowCount).toBe(1), 30_000);
+      await other.query('COMMIT');
+      other.release();
+      expect(await outcome).toMatchObject({ code: 'JOURNAL_CONFLICT' });
+    },
+  );
+
+  it('commits durably if synchronous_commit is off', async () => {
+    const { journal, pool, queries } = await open('durable', '-c synchronous_commit=off');
+    await pool.query(`
+      CREATE FUNCTION durable.verify() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+        ASSERT current_setting('synchronous_commit') = 'local'; RETURN NULL; END $$;
+      CREATE CONSTRAINT TRIGGER verify AFTER INSERT ON durable.records INITIALLY DEFERRED
+        FOR EACH ROW EXECUTE FUNCTION durable.verify()`);
+    queries.mockClear();
+    await journal.append([write('a', 0)]);
+    expect(queries).toHaveBeenCalledTimes(1);
+  });
+
+  it('reports an unknown outcome if the answer is lost', async () => {
+    const { journal, queries } = await open('lost');
+    queries.mockRejectedValueOnce(new Error('Connection terminated'));
+    await expect(journal.append([write('a', 0)])).rejects.toThrow('the outcome is unknown');
+  });
+
+  it('costs the live reader of another stream no query', async () => {
+    const { journal, pool, queries } = await open('quiet');
+    const reader = journal.read({ stream: 'b', follow: true })[Symbol.asyncIterator]();
+    const first = reader.next();
+    await journal.append([write('b', 0)]);
+    await first;
+    const second = reader.next();
+    queries.mockClear();
+    for (let version = 0; version < 30; version += 1) await journal.append([write('a', version)]);
+    // A few reads may remain from the start of LISTEN.
+    expect(queries.mock.calls.length).toBeLessThan(40);
+    // Older releases notify without a payload. The clock stands still, so there is no poll.
+    await pool.query(`
+      INSERT INTO quiet.records (position, stream, version, type, data, recorded_at)
+        VALUES (33, 'b', 2, 'noted', 'null', 0);
+      UPDATE quiet.streams SET version = 2, position = 33 WHERE stream = 'b';
+      UPDATE quiet.state SET position = 33; NOTIFY quiet`);
+    expect((await second).value).toMatchObject([{ version: 2 }]);
+  });
+});
