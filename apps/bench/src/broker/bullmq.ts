@@ -1,9 +1,6 @@
 /** BullMQ on a private Redis that syncs before it answers. */
-import { execFileSync, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { join } from 'node:path';
 import { peer, peerVersion } from '../contender.ts';
-import { inFolder } from '../saga/load.ts';
+import { withDurableRedis } from '../durable-redis.ts';
 import { EMBEDDED } from './names.ts';
 import { IN_FLIGHT, measure, measurements } from './workload.ts';
 
@@ -23,17 +20,7 @@ const { Queue, Worker } = await peer<{
   Worker: new (name: string, handler: () => Promise<void>, options: object) => Worker;
 }>('bullmq');
 
-await inFolder(async (folder) => {
-  const path = join(folder, 'redis.sock');
-  const settings = ['--port', '0', '--unixsocket', path, '--dir', folder, '--save', ''];
-  const durable = ['--appendonly', 'yes', '--appendfsync', 'always'];
-  const server = spawn('redis-server', [...settings, ...durable], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  const ended = once(server, 'exit');
-  process.once('exit', () => server.kill());
-  for await (const line of server.stdout) if (String(line).includes('eady to accept')) break;
-  const [, version] = /v=(\S+)/.exec(String(execFileSync('redis-server', ['--version']))) ?? [];
+await withDurableRedis(async ({ path, version }) => {
   const connection = { path };
   const queue = new Queue('bench', { connection, defaultJobOptions: { removeOnComplete: true } });
   let worker: Worker | undefined;
@@ -57,6 +44,4 @@ await inFolder(async (folder) => {
   );
   await worker?.close();
   await queue.close();
-  server.kill();
-  await ended;
 });
