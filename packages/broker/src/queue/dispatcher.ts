@@ -151,6 +151,7 @@ export class Dispatcher {
   async #run(): Promise<void> {
     let failures = 0;
     let sliceStartMs = this.clock.monotonic();
+    let sliceTimer: Promise<void> | undefined;
     while (this.#isAwake) {
       for (let i = 0; i < GATHER_TICKS; i += 1) await undefined;
       this.#isAwake = false;
@@ -173,10 +174,13 @@ export class Dispatcher {
       if (this.#mustYield) {
         this.#mustYield = false;
         if (this.#commitMs > 0) await this.#pause(Math.min(MAX_PAUSE_MS, 4 * this.#commitMs));
+        this.#isStale = true;
       }
       // A journal in memory answers in microtasks. A test clock may never fire the timer.
       if (this.clock === systemClock && this.clock.monotonic() > sliceStartMs + TIME_SLICE_MS) {
-        await this.#pause(0);
+        // A timer set one slice ago has already fired if the journal does I/O, and costs no wait.
+        await (sliceTimer ?? this.#pause(0));
+        sliceTimer = this.#pause(0);
         sliceStartMs = this.clock.monotonic();
       }
     }
@@ -403,20 +407,9 @@ export class Dispatcher {
   }
 
   async #follow(stream: string, signal: AbortSignal): Promise<void> {
-    const isLog = stream === this.log.stream;
     while (!signal.aborted) {
-      const { version, counters } = this.log.backlog;
-      const after = isLog ? version : counters.admitted;
       try {
-        const pages = this.#ports.journal.read({ stream, after, follow: true, signal });
-        for await (const page of pages) {
-          const last = page.at(-1);
-          if (!last) continue;
-          if (isLog) this.#logHead = last.version;
-          else this.#inboxHead = last.version;
-          if (last.type === 'yield' && !last.id?.startsWith(this.#instance)) this.#mustYield = true;
-          if (!isLog || last.version > this.log.backlog.version) this.wake();
-        }
+        if (await this.#watch(stream, signal)) continue;
       } catch (error) {
         if (signal.aborted) return;
         if (codeOf(error) !== 'JOURNAL_REMOVED') this.#report(error);
@@ -426,6 +419,28 @@ export class Dispatcher {
       this.wake();
       await sleep(this.clock, MAX_PAUSE_MS * 2, signal).catch(() => {});
     }
+  }
+
+  /** Wakes the loop for new records. Returns true to restart behind this process's own appends. */
+  async #watch(stream: string, signal: AbortSignal): Promise<boolean> {
+    const { log } = this;
+    const isLog = stream === log.stream;
+    const after = isLog ? log.backlog.version : log.backlog.counters.admitted;
+    for await (const page of this.#ports.journal.read({ stream, after, follow: true, signal })) {
+      const last = page.at(-1);
+      if (!last) continue;
+      const isOwn = last.id?.startsWith(this.#instance);
+      if (isLog) this.#logHead = last.version;
+      else this.#inboxHead = last.version;
+      if (last.type === 'yield' && !isOwn) this.#mustYield = true;
+      if (!isLog || last.version > log.backlog.version) this.wake();
+      if (!isLog || !isOwn) continue;
+      // A busy loop learns of other processes' records from conflicts, so there is no need to
+      // read its own records back.
+      await this.#loop;
+      if (log.backlog.version > last.version) return true;
+    }
+    return false;
   }
 
   #unfollow(): void {
