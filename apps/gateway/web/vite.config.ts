@@ -1,14 +1,2 @@
-import { defineConfig } from 'vite';
-
-/** The page: static files that the demo serves from `dist/web`. */
-export default defineConfig({
-  base: './',
-  oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
-  build: {
-    outDir: '../dist/web',
-    emptyOutDir: true,
-    target: 'es2022',
-    modulePreload: false,
-    assetsInlineLimit: 0,
-  },
-});
+// @boundaries-ignore all pages share one build configuration
+export { default } from '../../../scripts/build/page.ts';

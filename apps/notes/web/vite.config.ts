@@ -1,15 +1,2 @@
-import { defaultClientConditions, defineConfig } from 'vite';
-
-/** The page: static files that the demo serves from `dist/web`. */
-export default defineConfig({
-  base: './',
-  // From the sources: no package has to be built before the page.
-  resolve: { conditions: ['@ds/source', ...defaultClientConditions] },
-  build: {
-    outDir: '../dist/web',
-    emptyOutDir: true,
-    target: 'es2022',
-    modulePreload: false,
-    assetsInlineLimit: 0,
-  },
-});
+// @boundaries-ignore all pages share one build configuration
+export { default } from '../../../scripts/build/page.ts';
