@@ -106,7 +106,7 @@ function read(args: readonly string[], kinds: Kinds): Record<string, unknown> {
   try {
     ({ values } = parseArgs({ args: [...args], options: Object.fromEntries(described) }));
   } catch (cause) {
-    throw new DemoError(`${(cause as Error).message.split('. ')[0]}; see --help.`, { cause });
+    throw new DemoError(`${(cause as Error).message.split(/\.\s/)[0]}; see --help.`, { cause });
   }
   const convert = (name: string, kind: OptionKind): unknown => {
     const value = values[name];
