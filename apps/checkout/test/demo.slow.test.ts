@@ -1,35 +1,17 @@
 /** End-to-end test of the demo: real processes, killed at random, and the page in Chromium. */
 import { fileURLToPath } from 'node:url';
-import { BuiltDemo, type RunningDemo, requireChromium } from '@ds/demo/built';
+import { demoRunner, requireChromium } from '@ds/demo/built';
 import { chromium } from 'playwright-core';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { PROGRAMS } from '../programs.ts';
 import type { Result } from '../src/demo/scenario.ts';
 
 const executablePath = requireChromium();
-let built: BuiltDemo;
+const root = fileURLToPath(new URL('..', import.meta.url));
+const run = demoRunner({ root, programs: PROGRAMS });
 
-beforeAll(async () => {
-  const root = fileURLToPath(new URL('..', import.meta.url));
-  built = await BuiltDemo.build({ root, programs: PROGRAMS });
-}, 60_000);
-
-afterAll(() => built?.remove());
-
-function run(...args: string[]): RunningDemo {
-  const demo = built.run(args);
-  // Also runs if the test fails.
-  onTestFinished(async () => {
-    demo.signal('SIGINT');
-    await demo.exited;
-    expect(demo.leftovers()).toEqual([]);
-    await demo.close();
-  });
-  return demo;
-}
-
-it('finishes every order while processes are killed, and all books balance', async () => {
-  const demo = run('--headless', '--json', '--orders', '200');
+it('finishes every order while processes are killed, and all books balance', async (context) => {
+  const demo = run(context, '--headless', '--json', '--orders', '200');
   expect([await demo.exited, demo.output]).toEqual([0, expect.stringContaining('balance')]);
   const result = demo.result<Result>();
   expect(result).toMatchObject({ orders: 200, faults: [] });
@@ -37,15 +19,15 @@ it('finishes every order while processes are killed, and all books balance', asy
   expect(result.completed).toBeGreaterThan(100);
 }, 120_000);
 
-it('exits with 2 and an error message for invalid options', async () => {
-  const demo = run('--orders', 'many');
+it('exits with 2 and an error message for invalid options', async (context) => {
+  const demo = run(context, '--orders', 'many');
   expect([await demo.exited, demo.output]).toEqual([2, expect.stringMatching(/an integer/)]);
 });
 
 it.skipIf(executablePath === undefined)(
   'has a page that kills processes',
-  async () => {
-    const demo = run();
+  async (context) => {
+    const demo = run(context);
     const browser = await chromium.launch({
       executablePath: executablePath!,
       args: ['--no-sandbox'],

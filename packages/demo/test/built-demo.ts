@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { build as bundle } from 'tsup';
 import { build as buildPage } from 'vite';
+import { afterAll, beforeAll, expect, type TestContext } from 'vitest';
 // @boundaries-ignore how programs are built is decided once, at the root
 import program from '../../../scripts/build/program.ts';
 import { findChromium } from '../src/index.ts';
@@ -28,6 +29,31 @@ export interface BuildOptions {
   readonly programs: Readonly<Record<string, string>>;
   /** Packages that are not bundled. */
   readonly external?: readonly string[];
+}
+
+/**
+ * Builds the demo before the tests of the calling file. Returns a function that starts it, and
+ * that stops it after the test, which fails if the demo leaves temporary files behind.
+ */
+export function demoRunner(
+  options: BuildOptions,
+): (context: TestContext, ...args: string[]) => RunningDemo {
+  let built: BuiltDemo;
+  beforeAll(async () => {
+    built = await BuiltDemo.build(options);
+  }, 120_000);
+  afterAll(() => built?.remove());
+  return ({ onTestFinished }, ...args) => {
+    const demo = built.run(args);
+    onTestFinished(async () => {
+      demo.signal('SIGINT');
+      await demo.exited;
+      const leftovers = demo.leftovers();
+      await demo.close();
+      expect(leftovers).toEqual([]);
+    });
+    return demo;
+  };
 }
 
 export class BuiltDemo {
