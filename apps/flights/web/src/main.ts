@@ -24,10 +24,10 @@ function renderWorker({ name, isRunning, kills, partitions, leases }: WorkerView
     button.id = name;
     button.title = `Kill ${name}`;
     button.onclick = () => fetch(`/kill/${name}`, { method: 'POST' }).catch(showStopped);
-    byId('workers').append(button);
+    byId('processes').append(button);
   }
   button.className = isRunning ? '' : 'dead';
-  button.children[1]!.textContent = `${isRunning ? 'running' : 'starting'}, killed ${kills} times`;
+  button.children[1]!.textContent = `${isRunning ? 'running' : 'starting'}, kills: ${kills}`;
   const owned = partitions.map(({ partition }) => partition).join(', ') || 'none';
   button.children[2]!.textContent = `partitions: ${owned}; leases: ${leases.length}`;
 }

@@ -3,6 +3,8 @@ import type { MapView, ViewModel } from '../../src/view-model.ts';
 
 const RED_AT_MINUTES = 30;
 const LABEL_FROM_FLIGHTS = 280;
+const LABEL_WIDTH = 28;
+const LABEL_HEIGHT = 12;
 
 /** An equirectangular projection, true to scale at 38 degrees north. */
 const project = (longitude: number, latitude: number): [number, number] => [
@@ -30,6 +32,16 @@ export function drawMap({ borders, airports }: MapView): (delays: ViewModel['del
   });
   const labels = marks.map(({ x, y }) => add(layer, 'text', { x, y: y + 4 }));
   return (delays) => {
+    const flightsOf = ({ code }: { code: string }): number => delays[code]?.flights ?? 0;
+    // Of labels that would overlap, the busiest airport keeps its own.
+    const labelled: typeof marks = [];
+    for (const mark of marks.toSorted((a, b) => flightsOf(b) - flightsOf(a))) {
+      if (flightsOf(mark) < LABEL_FROM_FLIGHTS) break;
+      const overlaps = labelled.some(
+        ({ x, y }) => Math.abs(x - mark.x) < LABEL_WIDTH && Math.abs(y - mark.y) < LABEL_HEIGHT,
+      );
+      if (!overlaps) labelled.push(mark);
+    }
     for (const [index, { code, city, circle, title }] of marks.entries()) {
       const { flights = 0, delay = 0 } = delays[code] ?? {};
       const mean = delay / Math.max(flights, 1);
@@ -37,7 +49,7 @@ export function drawMap({ borders, airports }: MapView): (delays: ViewModel['del
       circle.setAttribute('r', `${flights === 0 ? 0 : 1.5 + 0.7 * Math.sqrt(flights)}`);
       circle.setAttribute('fill', `hsl(${hue} 65% 52%)`);
       title.textContent = `${city} (${code}): ${flights} flights, mean delay ${mean.toFixed(0)} min`;
-      labels[index]!.textContent = flights >= LABEL_FROM_FLIGHTS ? code : '';
+      labels[index]!.textContent = labelled.includes(marks[index]!) ? code : '';
     }
   };
 }
