@@ -25,11 +25,12 @@ export function borders() {
   return mesh(map, map.objects.states).coordinates;
 }
 
-/** Yields the flights by row group, in the file's order, which is by scheduled time. */
+/** Yields the flights by row group, in the file's order, which is by departure. */
 export async function* flights() {
   const file = await asyncBufferFromFile(path('flights-3m.parquet'));
   const metadata = await parquetMetadataAsync(file);
   const compressors = { ZSTD: (bytes, length) => decompress(bytes, new Uint8Array(length)) };
+  // The timestamps have no time zone. Counting minutes keeps the machine's zone out of them.
   const parsers = { timestampFromMicroseconds: (micros) => Number(micros) / 60e6 };
   let rowStart = 0;
   for (const group of metadata.row_groups) {

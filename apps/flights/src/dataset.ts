@@ -5,13 +5,15 @@ import { DemoError } from '@ds/demo';
 
 export const MINUTE_MS = 60_000;
 export const DAY_MINUTES = 1_440;
+/** No flight of the data set lands further behind the latest departure before it. */
+export const MAX_OUT_OF_ORDER_MINUTES: number = 28 * 60;
 
 export interface Flight {
   /** The flight's position in the file, and its identity. */
   readonly row: number;
-  /** The scheduled time, in minutes since 1970. */
+  /** The departure, in minutes since 1970. The data set has local times, which are read as UTC. */
   readonly minute: number;
-  /** In minutes; negative if early. */
+  /** The arrival delay in minutes; negative if early. */
   readonly delay: number;
   readonly distance: number;
   readonly origin: string;
@@ -30,7 +32,7 @@ export interface Airport {
 export type Line = readonly (readonly [number, number])[];
 
 export interface Dataset {
-  /** In landing order: by scheduled time plus delay, then by row. */
+  /** In landing order: by departure plus delay, then by row. */
   readonly flights: readonly Flight[];
   readonly airports: readonly Airport[];
   readonly borders: readonly Line[];
@@ -48,7 +50,7 @@ interface Loader {
 const inLandingOrder = (flights: Flight[]): Flight[] =>
   flights.sort((a, b) => a.minute + a.delay - (b.minute + b.delay) || a.row - b.row);
 
-/** Loads the flights scheduled on the first `days` days of 2001. */
+/** Loads the flights that depart on the first `days` days of 2001. */
 export async function loadDataset(days: number, signal: AbortSignal): Promise<Dataset> {
   if (!existsSync(new URL('../dataset/node_modules/vega-datasets', import.meta.url))) {
     throw new DemoError('vega-datasets is not installed: run `npm run demo -- flights`.');
@@ -65,32 +67,72 @@ export async function loadDataset(days: number, signal: AbortSignal): Promise<Da
   return { flights: inLandingOrder(flights), airports, borders };
 }
 
-const FLIGHT = { minute: 1, delay: 1, distance: 1, origin: '', destination: '' };
-const AIRPORT = { code: '', city: '', state: '', latitude: 1, longitude: 1 };
+type Rule = readonly [description: string, accepts: (value: unknown) => boolean];
 
-/** Reads `{ flights, airports }` from a JSON file. @throws {DemoError} if it has another shape */
-export function readDataset(file: string): Dataset {
-  let json: Record<string, unknown> | null;
+const integer = (least: number, most: number): Rule => [
+  `an integer from ${least} to ${most}`,
+  (value) => Number.isInteger(value) && (value as number) >= least && (value as number) <= most,
+];
+const NUMBER: Rule = ['a finite number', Number.isFinite];
+const CODE: Rule = [
+  'a code of 1 to 8 letters or digits',
+  (value) => typeof value === 'string' && /^[a-z\d]{1,8}$/i.test(value),
+];
+const NAME: Rule = [
+  'a string of 1 to 100 characters',
+  (value) => typeof value === 'string' && value.length > 0 && value.length <= 100,
+];
+/** The job rejects future event times, and the end marker follows the last flight by three days. */
+const LAST_MINUTE = Math.floor(Date.now() / MINUTE_MS) - 3 * DAY_MINUTES;
+const FLIGHT = {
+  minute: integer(0, LAST_MINUTE),
+  delay: integer(-1_000_000, 1_000_000),
+  distance: NUMBER,
+  origin: CODE,
+  destination: CODE,
+};
+const AIRPORT = { code: CODE, city: NAME, state: NAME, latitude: NUMBER, longitude: NUMBER };
+
+function readJson(file: string): Record<string, unknown> | null {
   try {
-    json = JSON.parse(readFileSync(file, 'utf8'));
+    return JSON.parse(readFileSync(file, 'utf8'));
   } catch (cause) {
-    throw new DemoError(`Cannot read ${file}: ${(cause as Error).message}`, { cause });
+    throw new DemoError(`Cannot read '${file}': ${(cause as Error).message}`, { cause });
   }
-  const rowsOf = <Row extends object>(name: string, model: Row): Row[] => {
+}
+
+/** Reads `{ flights, airports }` from a JSON file. @throws {DemoError} if it is invalid */
+export function readDataset(file: string): Dataset {
+  const json = readJson(file);
+  const rowsOf = <Row>(name: string, rules: Record<keyof Row, Rule>): Row[] => {
     const rows = json?.[name];
     if (!Array.isArray(rows) || rows.length === 0) {
       throw new DemoError(`${name} in ${file} must be a non-empty array.`);
     }
-    for (const [field, example] of Object.entries(model)) {
-      const index = rows.findIndex((row) => typeof row?.[field] !== typeof example);
+    for (const [field, [description, accepts]] of Object.entries<Rule>(rules)) {
+      const index = rows.findIndex((row) => !accepts(row?.[field]));
       if (index < 0) continue;
       const got = JSON.stringify(rows[index]?.[field]);
-      throw new DemoError(`${name}[${index}].${field} must be a ${typeof example}, got ${got}.`);
+      throw new DemoError(`${name}[${index}].${field} must be ${description}, got ${got}.`);
     }
     return rows;
   };
-  const flights = rowsOf('flights', FLIGHT).map((flight, row) => ({ ...flight, row }));
-  return { flights: inLandingOrder(flights), airports: rowsOf('airports', AIRPORT), borders: [] };
+  const rows = rowsOf<Omit<Flight, 'row'>>('flights', FLIGHT);
+  const flights = inLandingOrder(
+    rows.map(({ minute, delay, distance, origin, destination }, row) => {
+      return { row, minute, delay, distance, origin, destination };
+    }),
+  );
+  let latest = 0;
+  for (const { row, minute } of flights) {
+    latest = Math.max(latest, minute);
+    if (latest - minute <= MAX_OUT_OF_ORDER_MINUTES) continue;
+    throw new DemoError(
+      `flights[${row}] is ${latest - minute} minutes out of order, and the watermark allows ` +
+        `${MAX_OUT_OF_ORDER_MINUTES}: reduce its delay, or remove it.`,
+    );
+  }
+  return { flights, airports: rowsOf<Airport>('airports', AIRPORT), borders: [] };
 }
 
 /** Relative to the repository's root, where `npm run demo` starts the program. */
@@ -100,5 +142,5 @@ export const ANSWERS_FILE: string = join(
 );
 
 export function readAnswers(): Answers | undefined {
-  return existsSync(ANSWERS_FILE) ? JSON.parse(readFileSync(ANSWERS_FILE, 'utf8')) : undefined;
+  return existsSync(ANSWERS_FILE) ? (readJson(ANSWERS_FILE) as Answers) : undefined;
 }
