@@ -35,7 +35,9 @@ const OPTIONS = { days: [1, ALL_DAYS], all: 'switch', input: 'text', answers: 's
 type Options = DemoOptions<typeof OPTIONS>;
 
 async function run(options: Options, terminal: Terminal): Promise<number> {
-  const modes = (['days', 'all', 'input', 'answers'] as const).filter((name) => options[name]);
+  const modes = (['days', 'all', 'input', 'answers'] as const).filter(
+    (name) => options[name] !== undefined && options[name] !== false,
+  );
   if (modes.length > 1) throw new DemoError(`--${modes.join(' and --')} conflict: pass only one.`);
   const result = await (options.answers ? runAnswers(terminal) : runReplay(options, terminal));
   if (options.json) process.stdout.write(`${JSON.stringify(result)}\n`);
@@ -52,15 +54,23 @@ async function runAnswers(terminal: Terminal): Promise<{ faults: string[] }> {
 async function runReplay(options: Options, { say, signal, interrupted }: Terminal) {
   const { headless, input, port } = options;
   const days = options.all ? ALL_DAYS : (options.days ?? DEFAULT_DAYS);
-  const dataset = input === undefined ? await loadDataset(days, signal) : readDataset(input);
   const answers = input === undefined ? readAnswers() : undefined;
+  if (input === undefined) {
+    say(`Reading ${days} of ${ALL_DAYS} days; known answers: ${answers ? ANSWERS_FILE : 'none'}.`);
+  }
+  const dataset = input === undefined ? await loadDataset(days, signal) : readDataset(input);
   const plan = headless
     ? { flightsPerSecond: Number.POSITIVE_INFINITY, kills: options.all ? 12 : 3 }
     : { flightsPerSecond: PAGE_FLIGHTS_PER_SECOND, kills: 0 };
   const replay = await openReplay(dataset, plan);
   let verdict: string | undefined;
   let page: PageServer | undefined;
-  const progress = setInterval(() => headless && say(replay.progress()), 5_000);
+  const startedAt = performance.now();
+  const elapsed = (): number => Math.round((performance.now() - startedAt) / 100) / 10;
+  const progress = setInterval(
+    () => headless && say(`${elapsed()} s: ${replay.progress()}`),
+    5_000,
+  );
   try {
     const map = mapOf(dataset);
     page = await PageServer.listen({
@@ -73,15 +83,15 @@ async function runReplay(options: Options, { say, signal, interrupted }: Termina
       },
     });
     say(`Replaying ${dataset.flights.length} flights: ${page.url}`);
-    const startedAt = performance.now();
     const observed = await replay.run(signal);
     const result = {
       flights: dataset.flights.length,
-      seconds: Math.round((performance.now() - startedAt) / 100) / 10,
+      seconds: elapsed(),
       kills: replay.kills,
       windows: observed.hours.length,
       sent: observed.sent.length,
       dead: observed.dead.length,
+      knownAnswers: answers !== undefined,
       faults: [
         ...audit(dataset, observed),
         ...(answers ? auditAnswers(answers, days, observed) : []),

@@ -1,11 +1,10 @@
 /** The stream job of the demo. */
 import { type Aggregator, Pipeline, tumbling } from '@ds/streams';
-import { type Airport, type Flight, MINUTE_MS } from './dataset.ts';
+import { type Airport, type Flight, MAX_OUT_OF_ORDER_MINUTES, MINUTE_MS } from './dataset.ts';
 
 export const HOUR_MS: number = 60 * MINUTE_MS;
 export const DAY_MS: number = 24 * HOUR_MS;
-/** No flight of the data set lands further behind the latest scheduled time before it. */
-export const MAX_OUT_OF_ORDER_MS: number = 28 * HOUR_MS;
+export const MAX_OUT_OF_ORDER_MS: number = MAX_OUT_OF_ORDER_MINUTES * MINUTE_MS;
 
 /** Flights, and their summed, least and greatest delay in minutes. */
 export type Delays = [flights: number, sum: number, least: number, most: number];
@@ -42,25 +41,32 @@ export function flightsPipeline(): Pipeline {
       maxOutOfOrderMs: MAX_OUT_OF_ORDER_MS,
     })
     .filter((value) => 'row' in value)
-    .map((value) => value as Flight);
-  flights.window(tumbling(HOUR_MS)).aggregate(DELAYS).to('hours');
+    .map((value) => value as Flight)
+    // Windows that follow the join run in its tasks, so each flight is repartitioned only once.
+    .join(airports, { type: 'left' }, (flight, airport) => ({ flight, airport }));
 
-  const located = flights.join(airports, { type: 'inner' }, (flight, { city, state }) => ({
-    flight,
-    city,
-    state,
-  }));
-  located
-    .map(({ state, flight }) => ({ state, delay: flight.delay }))
+  const hours = flights
+    .map(({ flight }) => flight)
+    .window(tumbling(HOUR_MS))
+    .aggregate(DELAYS);
+  hours.to('hours');
+  hours
+    .join(airports, { type: 'inner' }, ({ value }, { state }) => ({ state, delays: value }))
     .keyBy(({ state }) => state)
     .window(tumbling(DAY_MS))
-    .aggregate(DELAYS)
-    .to('states');
-  located
-    .filter(({ flight }) => flight.delay > 180)
-    .map(({ city, flight: { row, delay, origin, destination } }): Notice => {
-      return { row, delay, text: `${city} (${origin}) to ${destination}: ${delay} minutes late` };
+    .aggregate<Delays>({
+      initial: DELAYS.initial,
+      add: (total, { delays }) => merge(total, delays),
     })
+    .to('states');
+  flights
+    .filter(({ flight, airport }) => airport !== null && flight.delay > 180)
+    .map(({ airport, flight: { row, delay, origin, destination } }): Notice => {
+      const text = `${airport!.city} (${origin}) to ${destination}: ${delay} minutes late`;
+      return { row, delay, text };
+    })
+    // A queue runs the jobs of one key serially, and an airport's notices need no order.
+    .keyBy(({ row }) => row)
     .to('notices');
   return pipeline;
 }

@@ -8,14 +8,19 @@ import { openBroker } from '@ds/broker';
 import { openCluster } from '@ds/cluster';
 import { DemoError, freePorts } from '@ds/demo';
 import type { Observed } from './audit.ts';
-import { DAY_MINUTES, type Dataset, MINUTE_MS } from './dataset.ts';
+import { DAY_MINUTES, type Dataset, MAX_OUT_OF_ORDER_MINUTES } from './dataset.ts';
 import { Monitor } from './monitor.ts';
-import { MAX_OUT_OF_ORDER_MS } from './pipeline.ts';
 import { WorkerProcess } from './supervisor.ts';
 import { openTopics, PARTITIONS, type Topics } from './topics.ts';
 import type { ViewModel } from './view-model.ts';
 
-const BATCH_SIZE = 500;
+/**
+ * Each batch causes commits that rewrite the open windows of its airports, so large batches are
+ * cheaper. This many flights fit one append.
+ */
+const MAX_BATCH_SIZE = 4_000;
+/** At a limited rate, so that the page moves smoothly. */
+const BATCHES_PER_SECOND = 4;
 /** Publishing pauses at this lag. */
 const MAX_LAG = 20_000;
 const POLL_MS = 50;
@@ -115,9 +120,12 @@ export class Replay {
   async #publish(signal: AbortSignal): Promise<void> {
     const { flights } = this.#dataset;
     const { kills, flightsPerSecond } = this.#plan;
+    const batchSize = Math.ceil(
+      Math.min(MAX_BATCH_SIZE, flightsPerSecond / BATCHES_PER_SECOND, flights.length / (kills + 1)),
+    );
     let latest = -Infinity;
     while (this.#published < flights.length) {
-      const batch = flights.slice(this.#published, this.#published + BATCH_SIZE);
+      const batch = flights.slice(this.#published, this.#published + batchSize);
       const pace = wait((1_000 * batch.length) / flightsPerSecond);
       await this.#send(batch.map((value) => ({ key: value.origin, value })));
       this.#published += batch.length;
@@ -130,7 +138,7 @@ export class Replay {
       await this.#until(signal, () => this.#totalLag() < MAX_LAG);
       await pace;
     }
-    const value = { minute: latest + DAY_MINUTES + MAX_OUT_OF_ORDER_MS / MINUTE_MS };
+    const value = { minute: latest + DAY_MINUTES + MAX_OUT_OF_ORDER_MINUTES };
     await this.#send(this.#ends.map((_, partition) => ({ partition, value })));
   }
 
@@ -178,9 +186,12 @@ export class Replay {
 
   progress(): string {
     const { flights, counts } = this.#monitor;
+    const percent = Math.floor((100 * flights.hours) / this.#dataset.flights.length);
+    const pending = counts.waiting + counts.delayed + counts.leased;
     return (
       `${this.#published} flights published, lag ${this.#totalLag()}, ${flights.hours} in closed ` +
-      `windows, ${counts.completed} notices sent, ${this.kills} workers killed`
+      `windows (${percent}%), ${counts.completed} notices sent, ${pending} pending, ` +
+      `${this.kills} workers killed`
     );
   }
 

@@ -51,7 +51,7 @@ const sender = notices.work(
       leases.delete(lease);
     }
   },
-  { concurrency: 16 },
+  { concurrency: 64 },
 );
 
 setInterval(() => {
