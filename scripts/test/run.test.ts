@@ -57,6 +57,30 @@ describe('the final count', () => {
     expect(count(false, [file('failed', [])])).toBe('0 passed, 1 failed');
     expect(count(false, [file('passed', ['passed'])])).toBe('1 passed, 1 failed');
   });
+
+  it('lists each failure with the start of its message', () => {
+    const failed = (fullName: string, message: string) => ({
+      status: 'failed',
+      fullName,
+      failureMessages: [message],
+    });
+    const assertionResults = [
+      failed(
+        'differs',
+        `\u001b[31mError: 1 is not 2\u001b[39m\n\n${'x'.repeat(999)}\n  at a\n  at b`,
+      ),
+      failed('hangs', 'Error: STACK_TRACE_ERROR\n    at c'),
+    ];
+    const files = [
+      { name: 'a.test.ts', status: 'failed', assertionResults },
+      { ...file('failed', []), message: 'Cannot find module' },
+    ];
+    expect(countResults([{ task: 'task', ok: false, files }], false).failed).toEqual([
+      `a.test.ts: differs\n    Error: 1 is not 2\n    ${'x'.repeat(300)}\n    at a`,
+      'a.test.ts: hangs\n    Error: timed out\n    at c',
+      'log.test.ts\n    Cannot find module',
+    ]);
+  });
 });
 
 it('a soak passes only when seeds ran and none failed', () => {

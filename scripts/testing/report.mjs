@@ -1,10 +1,14 @@
 // Adds up the vitest reports of one run into the final `N passed, N failed` line.
 import { join } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
+
+const MAX_CAUSE_LINES = 3;
+const MAX_CAUSE_COLUMNS = 300;
 
 /**
  * @typedef {{ passed: number, failed: string[], skipped: string[] }} Totals
- * @typedef {{ status: string, fullName: string }} TestResult
- * @typedef {{ name: string, status: string, assertionResults: TestResult[] }} FileResult
+ * @typedef {{ status: string, fullName: string, failureMessages?: string[] | null }} TestResult
+ * @typedef {{ name: string, status: string, message?: string, assertionResults: TestResult[] }} FileResult
  * @typedef {{ task: string, ok: boolean, files?: FileResult[] }} TaskResult
  */
 
@@ -30,20 +34,37 @@ export function countResults(tasks, isCi) {
   for (const { task, ok, files } of tasks) {
     const failedBefore = totals.failed.length;
     if (files === undefined && ok) totals.passed += 1;
-    for (const { name, status, assertionResults } of files ?? []) {
+    for (const { name, status, message, assertionResults } of files ?? []) {
       for (const test of assertionResults) {
         const title = `${name}: ${test.fullName}`;
         if (test.status === 'passed') totals.passed += 1;
-        else if (test.status === 'failed') totals.failed.push(title);
+        else if (test.status === 'failed')
+          totals.failed.push(withCause(title, test.failureMessages?.[0]));
         else if (isCi) totals.failed.push(`${title} (skipped, which CI=true does not allow)`);
         else totals.skipped.push(title);
       }
       const hasFailedTest = assertionResults.some((test) => test.status === 'failed');
-      if (status === 'failed' && !hasFailedTest) totals.failed.push(name);
+      if (status === 'failed' && !hasFailedTest) totals.failed.push(withCause(name, message));
     }
     if (!ok && totals.failed.length === failedBefore) totals.failed.push(task);
   }
   return totals;
+}
+
+/**
+ * Appends the start of the failure message, because CI may keep only the end of the log.
+ * @param {string} title
+ * @param {string} [message]
+ * @returns {string}
+ */
+function withCause(title, message = '') {
+  const lines = stripVTControlCharacters(message)
+    // vitest's JSON report holds the stack, where a timeout has only this placeholder.
+    .replace(/^Error: STACK_TRACE_ERROR/, 'Error: timed out')
+    .split('\n')
+    .map((line) => line.trim().slice(0, MAX_CAUSE_COLUMNS))
+    .filter((line) => line !== '');
+  return [title, ...lines.slice(0, MAX_CAUSE_LINES)].join('\n    ');
 }
 
 /**
