@@ -39,3 +39,17 @@ export function ask(
     outgoing.end(body);
   });
 }
+
+/** Whether a status means that the node could not reach a leader in time. */
+export function isUnavailable(status: number | undefined): boolean {
+  return status === 503 || status === 504;
+}
+
+/** Repeats an idempotent request that an election or a pause of the machine has interrupted. */
+export async function askUntilServed(...request: Parameters<typeof ask>): Promise<Answer> {
+  for (let attempt = 1; ; attempt += 1) {
+    const answer = await ask(...request);
+    if (!isUnavailable(answer.status)) return answer;
+    if (attempt === 50) throw new Error(`not served in ${attempt} attempts: ${answer.text}`);
+  }
+}

@@ -1,16 +1,16 @@
 import { expect, it } from 'vitest';
 import { KvClient } from '../../src/client.ts';
 import { Cluster } from '../cluster.ts';
-import { ask } from './ask.ts';
+import { ask, askUntilServed } from './ask.ts';
 
 it('a partitioned node rejects writes and linearizable reads, but serves stale reads', async () => {
   await using cluster = await Cluster.open({ limits: { timeoutMs: 400 } });
   const old = await cluster.leader();
-  await ask(old.http.url, 'PUT', '/kv/a', { body: 'before' });
+  await askUntilServed(old.http.url, 'PUT', '/kv/a', { body: 'before' });
   old.transport.isolate();
   const next = await cluster.leader();
   expect(next.id).not.toBe(old.id);
-  await ask(next.http.url, 'PUT', '/kv/a', { body: 'after' });
+  await askUntilServed(next.http.url, 'PUT', '/kv/a', { body: 'after' });
   const read = await ask(old.http.url, 'GET', '/kv/a');
   expect([read.status, read.json().code]).toEqual([503, 'KV_NO_LEADER']);
   expect(Number(read.headers['retry-after'])).toBeGreaterThanOrEqual(1);
@@ -20,7 +20,7 @@ it('a partitioned node rejects writes and linearizable reads, but serves stale r
   expect([write.status, write.json().code]).toEqual([503, 'KV_NO_LEADER']);
   expect((await ask(old.http.url, 'GET', '/health/ready')).status).toBe(503);
   old.transport.rejoin();
-  const again = await ask(old.http.url, 'GET', '/kv/a');
+  const again = await askUntilServed(old.http.url, 'GET', '/kv/a');
   expect([again.status, again.text]).toEqual([200, 'after']);
 });
 

@@ -1,12 +1,14 @@
 /** Watches, leases, the quota, leadership transfer and removal on a running cluster. */
-import { request } from 'node:http';
 import { setTimeout as wait } from 'node:timers/promises';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { KvClient } from '../../src/client.ts';
 import { Cluster, type ClusterNode } from '../cluster.ts';
 import { ask } from './ask.ts';
+import { WatchView } from './watch-view.ts';
 
 const QUOTA_BYTES = 1_000_000;
+/** Long enough that a pause of a loaded machine does not expire a lease that is being renewed. */
+const LEASE_TTL_MS = 4_000;
 let cluster: Cluster;
 let client: KvClient;
 beforeAll(async () => {
@@ -18,72 +20,61 @@ afterAll(async () => {
   await cluster[Symbol.asyncDispose]();
 });
 
-/** A copy of the store that a watch keeps up to date. */
-class View {
-  readonly map = new Map<string, string>();
-  readonly versions: number[] = [];
-  isCurrent = false;
-  readonly #request;
-
-  constructor(url: string, prefix: string) {
-    this.#request = request(`${url}/watch?prefix=${prefix}`, (response) => {
-      let rest = '';
-      response.setEncoding('utf8').on('data', (text: string) => {
-        const events = (rest + text).split('\n\n');
-        rest = events.pop()!;
-        for (const event of events) this.#take(event);
-      });
-      response.on('error', () => {});
-    });
-    this.#request.on('error', () => {}).end();
-  }
-
-  close(): void {
-    this.#request.destroy();
-  }
-
-  #take(text: string): void {
-    const [, event, data] = /^event: (\w+)\ndata: (.*)$/.exec(text) ?? [];
-    const { key, value, version } = JSON.parse(data ?? '{}');
-    if (event === 'current') this.isCurrent = true;
-    else if (event === 'put') this.map.set(key, value);
-    else this.map.delete(key);
-    if (this.isCurrent) this.versions.push(version);
-  }
-}
-
-it('a watch on any node delivers the current keys and misses no change', {
-  timeout: 120_000,
-}, async () => {
+it('a watch on any node delivers the current keys and misses no change', async () => {
   let stopping = false;
+  const putVersions: number[] = [];
   const write = async (worker: number): Promise<void> => {
     for (let i = 0; !stopping; i += 1) {
       const key = `w/${worker}/${i % 7}`;
       if (i % 5 === 4) await client.delete(key);
-      else await client.put(key, `${i}`);
+      else putVersions.push((await client.put(key, `${i}`)).version);
       await client.put(`other/${worker}`, 'x');
     }
   };
-  const writers = [1, 2, 3].map(write);
-  const views: View[] = [];
-  for (let round = 0; round < 3; round += 1) {
-    await wait(50);
-    for (const url of cluster.urls) views.push(new View(url, 'w%2F'));
-  }
-  while (!views.every(({ versions }) => versions.length > 20)) await wait(10);
-  stopping = true;
-  await Promise.all(writers);
-  const last = await client.put('w/last', 'one');
-  while (!views.every(({ versions }) => versions.at(-1) === last.version)) await wait(10);
+  const views: WatchView[] = [];
+  onTestFinished(() => {
+    stopping = true;
+    for (const view of views) view[Symbol.dispose]();
+  });
+  const watch = async (): Promise<void> => {
+    for (let round = 0; round < 3; round += 1) {
+      await wait(50);
+      for (const url of cluster.urls) views.push(new WatchView(url, 'w/'));
+    }
+    for (const view of views) await view.until('20 changes', () => view.versions.length > 20);
+    stopping = true;
+  };
+  // Awaited together, so that a failed write fails the test instead of starving the watches.
+  await Promise.all([watch(), ...[1, 2, 3].map(write)]);
+  const { version: last } = await client.put('w/last', 'one');
   const truth = new Map<string, string>();
   for await (const { key, value } of client.scan({ prefix: 'w/' })) {
     truth.set(Buffer.from(key).toString(), Buffer.from(value).toString());
   }
   for (const view of views) {
-    expect(view.map).toEqual(truth);
-    expect(view.versions).toEqual([...view.versions].sort((a, b) => a - b));
-    view.close();
+    const { map, versions } = view;
+    await view.until(`version ${last}`, () => versions.includes(last));
+    expect(versions.at(-1), 'the last change').toBe(last);
+    expect(versions, 'the order of changes').toEqual([...new Set(versions)].sort((a, b) => a - b));
+    const missed = putVersions.filter((put) => put > versions[0]! && !versions.includes(put));
+    expect(missed, 'missed puts').toEqual([]);
+    expect(map, 'the keys').toEqual(truth);
   }
+});
+
+it('a node without a leader refuses a watch, and accepts it once it has rejoined', async () => {
+  await using own = await Cluster.open({ limits: { timeoutMs: 400 } });
+  await using writer = new KvClient({ endpoints: own.urls });
+  const { transport, http } = await own.follower();
+  transport.isolate();
+  using view = new WatchView(http.url, '');
+  await view.until('a refusal', () => view.refusals > 0);
+  await writer.put('written', 'meanwhile');
+  transport.rejoin();
+  await view.until('the current keys', () => view.versions.length > 0);
+  expect(view.map).toEqual(new Map([['written', 'meanwhile']]));
+  await http.close(100);
+  await expect(view.until('more', () => false)).rejects.toThrow('the node ended the watch');
 });
 
 it('keys expire with their lease, unless they were overwritten without it', {
@@ -97,7 +88,8 @@ it('keys expire with their lease, unless they were overwritten without it', {
   };
   const put = (key: string, lease: string) =>
     ask(url, 'PUT', `/kv/${key}`, { body: 'x', headers: { 'DS-Lease': lease } });
-  const [kept, left] = [await grant(1_000), await grant(1_000)];
+  const startedMs = performance.now();
+  const [kept, left] = [await grant(LEASE_TTL_MS), await grant(LEASE_TTL_MS)];
   for (const key of ['mine', 'taken']) expect((await put(key, left)).status).toBe(201);
   expect((await put('kept', kept)).status).toBe(201);
   const operations = [{ op: 'put', key: 'batched', value: 'x' }];
@@ -107,20 +99,20 @@ it('keys expire with their lease, unless they were overwritten without it', {
   });
   expect(batch.status).toBe(200);
   await client.put('taken', 'by another');
-  const view = new View(url, '');
-  // Keep one lease alive across leader changes.
-  let rounds = 0;
-  for (; (await client.get('mine')) !== undefined; rounds += 1) {
+  using view = new WatchView(url, '');
+  await view.until('the leased key', () => view.map.has('mine'));
+  // Keep one lease alive across a leader change.
+  await client.transferLeadership();
+  while ((await client.get('mine')) !== undefined) {
     expect((await ask(url, 'PUT', `/leases/${kept}`)).status).toBe(200);
-    if (rounds === 2) await client.transferLeadership();
     await wait(100);
   }
-  expect(rounds).toBeGreaterThan(4);
+  // A lower bound, which a slow machine cannot violate.
+  expect(performance.now() - startedMs).toBeGreaterThan(LEASE_TTL_MS / 2);
   expect(await client.get('batched')).toBeUndefined();
   expect((await client.get('taken'))?.value.toString()).toBe('by another');
   expect((await client.get('kept'))?.value.toString()).toBe('x');
-  while (view.map.has('mine')) await wait(10);
-  view.close();
+  await view.until('the expiry', () => !view.map.has('mine'));
   for (const answer of [await put('late', left), await ask(url, 'PUT', `/leases/${left}`)]) {
     expect([answer.status, answer.json().code]).toEqual([410, 'KV_NO_LEASE']);
   }
