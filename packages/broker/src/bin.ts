@@ -2,7 +2,7 @@
 /** The `ds-broker` command: shows topics and lag, tails, resets groups and retries dead letters. */
 import { parseArgs } from 'node:util';
 import { COMMANDS, type Flags } from './bin/commands.ts';
-import { withJournal } from './bin/open-target.ts';
+import { isDatabase, withJournal } from './bin/open-target.ts';
 import { OutputClosed, printable } from './bin/output.ts';
 import { openBroker } from './index.ts';
 
@@ -16,7 +16,7 @@ JOURNAL is the directory of a store that no process has open, or a postgres:// U
            --limit N            messages per partition (default: 10)
            --since TIME         all messages since this time instead
            --partition N        only this partition
-           --follow             then print new messages as they arrive
+           --follow             then print new messages as they arrive (PostgreSQL only)
   reset  JOURNAL TOPIC GROUP  move the offsets of a group
            --to POSITION        earliest, latest, a TIME, or the last offset to skip
            --partition N        only this partition
@@ -35,14 +35,18 @@ const text = { type: 'string' } as const;
 const flag = { type: 'boolean' } as const;
 const OPTIONS = {
   ...{ limit: text, since: text, partition: text, to: text, schema: text },
-  ...{ follow: flag, all: flag, json: flag, help: flag },
+  ...{ follow: flag, all: flag, json: flag, help: { ...flag, short: 'h' } },
 };
 
 run().catch((error: unknown) => {
   if (error instanceof OutputClosed) return;
   const { message, code } = error as NodeJS.ErrnoException;
   // A failed connection to several addresses has only a code.
-  console.error(printable(message || code || String(error)));
+  const text = message || code || String(error);
+  // Node explains some invalid options in several lines.
+  console.error(
+    printable(code?.startsWith?.('ERR_PARSE_ARGS') ? text.replaceAll('\n', ' ') : text),
+  );
   process.exitCode = 1;
 });
 
@@ -62,6 +66,11 @@ async function run(): Promise<void> {
   }
   const unknown = Object.keys(flags).find((flag) => !command.flags.includes(flag as keyof Flags));
   if (unknown !== undefined) throw new Error(`${name} has no option --${unknown}; see --help`);
+  if (flags.follow && !isDatabase(place)) {
+    throw new Error(
+      '--follow requires a postgres:// URL, because it would lock the producers out of a directory',
+    );
+  }
   await withJournal(place, schema, async (journal) => {
     const broker = await openBroker({ journal });
     try {

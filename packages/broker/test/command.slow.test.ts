@@ -78,6 +78,12 @@ beforeAll(async () => {
   const broker = await openBroker({ journal });
   await fill(broker);
   for (const each of [broker, journal, store]) await each.close();
+  const other = await openLsmStore({
+    directory: join(folder, 'other'),
+    fileSystem: nodeFileSystem(),
+  });
+  await other.write([{ type: 'put', key: Uint8Array.of(1), value: Uint8Array.of(1) }]);
+  await other.close();
 }, TIMEOUT_MS);
 
 vi.setConfig({ testTimeout: TIMEOUT_MS });
@@ -87,6 +93,11 @@ it('rejects bad input with its cause, and creates nothing', async () => {
   const cases: [string[], string][] = [
     [['tail', 'data'], 'usage: ds-broker'],
     [['topics', 'nowhere'], 'there is no store in nowhere'],
+    [['topics', 'other'], 'the store in other holds no journal'],
+    [['topics', 'postgress://user:secret@/shop'], 'a postgres:// URL, got postgress://...\n'],
+    [['tail', 'data', 'orders', '--follow'], '--follow requires a postgres:// URL'],
+    [['tail', 'data', 'orders', '--limit', '-1'], 'is ambiguous. Did you forget'],
+    [[...reset, '--to=9026-01-01'], '--to must not be in the future'],
     [['tail', 'data', CONTROLS], `there is no topic '${ESCAPED}'`],
     [['dead', 'data', 'male'], "there is no queue 'male'"],
     [['reset', 'data', 'orders', 'typo', '--to=latest'], "there is no group 'typo'"],

@@ -1,4 +1,5 @@
 /** The subcommands. None creates a topic, group or queue, so a mistyped name changes nothing. */
+import { systemClock } from '@ds/clock';
 import type { Broker, DeadLetter, Queue, StartPosition, Topic } from '../index.ts';
 import { jsonLine, print, table } from './output.ts';
 
@@ -42,7 +43,7 @@ async function topics(broker: AnyBroker, _: Args, flags: Flags): Promise<void> {
     const topic = await broker.topic(name);
     const [offsets, groups] = [await topic.offsets(), await topic.groups()];
     const messages = offsets.reduce((sum, { first, last }) => sum + last - first + 1, 0);
-    const lag = groups.reduce((max, group) => Math.max(max, group.lag), 0);
+    const lag = groups.length === 0 ? null : Math.max(...groups.map((group) => group.lag));
     rows.push({ topic: name, partitions, messages, groups: groups.length, lag });
   }
   await report(['topic', 'partitions', 'messages', 'groups', 'lag'], rows, flags);
@@ -176,8 +177,14 @@ function timeOf(flag: string, text: string, expected = 'a date or time'): number
   const [day] = /^\d{4}-\d\d-\d\d(?=T|$)/.exec(text) ?? [];
   const ms = day === undefined ? Number.NaN : Date.parse(text);
   // `Date.parse` turns February 30 into a day in March.
-  if (ms >= 0 && new Date(day!).toISOString().startsWith(day!)) return ms;
-  throw new Error(`${flag} must be ${expected} such as 2026-12-24T18:00Z, got '${text}'`);
+  if (!(ms >= 0 && new Date(day!).toISOString().startsWith(day!))) {
+    throw new Error(`${flag} must be ${expected} such as 2026-12-24T18:00Z, got '${text}'`);
+  }
+  // A mistyped year or zone would otherwise make a group skip its whole backlog.
+  if (ms <= systemClock.now()) return ms;
+  throw new Error(
+    `${flag} must not be in the future, got ${new Date(ms).toISOString()}; check the date and the time zone`,
+  );
 }
 
 function positionOf(text = ''): StartPosition {

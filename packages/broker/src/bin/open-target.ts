@@ -20,12 +20,22 @@ interface Pool extends PostgresPool {
   end(): Promise<void>;
 }
 
+/** The keys that an embedded journal reserves in its store. */
+const JOURNAL_PREFIX = Uint8Array.of(0x00, 0x6a);
+
+export function isDatabase(place: string): boolean {
+  return /^postgres(ql)?:/.test(place);
+}
+
 export async function withJournal(
   place: string,
   schema: string | undefined,
   use: Use,
 ): Promise<void> {
-  if (/^postgres(ql)?:/.test(place)) return withDatabase(place, schema ?? 'journal', use);
+  if (isDatabase(place)) return withDatabase(place, schema ?? 'journal', use);
+  // The rest of a URL may hold a password.
+  const [scheme] = /^[\w+.-]+:\/\//.exec(place) ?? [];
+  if (scheme) throw new Error(`JOURNAL must be a directory or a postgres:// URL, got ${scheme}...`);
   if (schema !== undefined) throw new Error('--schema requires a postgres:// URL');
   const isBtree = existsSync(join(place, 'tree.data'));
   if (!isBtree && !existsSync(join(place, 'lsm-current'))) {
@@ -37,6 +47,9 @@ export async function withJournal(
   const open = engine[isBtree ? 'openBtreeStore' : 'openLsmStore']!;
   const store = await open({ directory: place, fileSystem: nodeFileSystem() });
   try {
+    if ([...store.range({ prefix: JOURNAL_PREFIX, limit: 1 })].length === 0) {
+      throw new Error(`the store in ${place} holds no journal; name the directory of the journal`);
+    }
     await useAndClose((await openJournal({ store })) as Journal<never>, use);
   } finally {
     await store.close();
