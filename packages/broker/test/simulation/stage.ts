@@ -14,6 +14,8 @@ export interface Process {
   readonly id: string;
   readonly name: string;
   readonly broker: Broker;
+  /** Opens another broker on the same connection. */
+  open(): Promise<Broker>;
   readonly clock: Clock;
   readonly random: Random;
   /** False once it has crashed, and while it is paused: it cannot react to anything then. */
@@ -82,13 +84,14 @@ export class Stage {
             if (result !== undefined) return result[0];
           }
         };
-        const broker = await insist(() => openBroker({ journal, clock, random }));
+        const open = (): Promise<Broker> => insist(() => openBroker({ journal, clock, random }));
+        const broker = await open();
         const isResponsive = (): boolean =>
           world.node(id).boot === boot &&
           world.node(id).state !== 'crashed' &&
           (this.#runsSinceMs.get(id) ?? 0) < world.now;
         const name = `${id}${boot}`;
-        await main({ id, name, broker, clock, random, isResponsive, attempt, insist });
+        await main({ id, name, broker, open, clock, random, isResponsive, attempt, insist });
       });
       if (this.isSkewed) {
         node.clock.setOffset((random() - 0.5) * 4 * LEASE_MS);

@@ -1,11 +1,13 @@
 /**
  * Every process publishes to a topic, and joins and leaves a consumer group that copies it to a
- * second topic and counts each message in the journal's store.
+ * second topic and counts each message in the journal's store. Every third seed adds resets and
+ * retention.
  */
 import { sleep } from '@ds/clock';
 import { drawOne } from '@ds/sim';
 import type { Transaction } from '@ds/storage';
 import type { Topic } from '../../src/index.ts';
+import { drain, Replay } from './replay.ts';
 import { type Coverage, LEASE_MS, type Process, Stage, type Tamper } from './stage.ts';
 
 const PARTITIONS = 3;
@@ -24,6 +26,7 @@ interface Owner {
   readonly process: Process;
   readonly partition: number;
   readonly signal: AbortSignal;
+  readonly member: { isClosed: boolean };
 }
 
 export async function simulateTopics(seed: number, tamper?: Tamper): Promise<Coverage> {
@@ -31,7 +34,8 @@ export async function simulateTopics(seed: number, tamper?: Tamper): Promise<Cov
   const { world } = stage;
   const published: Published[] = [];
   const handling = new Set<Owner>();
-  const totals = { batches: 0, leaves: 0 };
+  const totals = { batches: 0, leaves: 0, shutdowns: 0 };
+  const replay = seed % 3 === 0 ? new Replay(stage) : undefined;
 
   async function produce({ clock, random, attempt, insist }: Process, input: Topic): Promise<void> {
     while (stage.isStormy) {
@@ -47,12 +51,18 @@ export async function simulateTopics(seed: number, tamper?: Tamper): Promise<Cov
     }
   }
 
-  function consume(process: Process, input: Topic, output: Topic) {
+  function consume(process: Process, input: Topic, output: Topic, member: Owner['member']) {
     const { clock, random } = process;
     const worker = input.consume(
       'copy',
       async (messages, context) => {
-        const owner = { process, partition: messages[0]!.partition, signal: context.signal };
+        const owner = {
+          process,
+          partition: messages[0]!.partition,
+          signal: context.signal,
+          member,
+        };
+        stage.check(!member.isClosed, () => `${process.name} started a batch after closing`);
         for (const other of handling) {
           if (other.partition !== owner.partition) continue;
           if (!other.process.isResponsive() || !process.isResponsive()) continue;
@@ -83,18 +93,25 @@ export async function simulateTopics(seed: number, tamper?: Tamper): Promise<Cov
   async function main(process: Process): Promise<void> {
     const { broker, clock, random, insist } = process;
     const input = await insist(() => broker.topic('input', { partitions: PARTITIONS }));
-    const output = await insist(() => broker.topic('output', { partitions: 2 }));
     const rejoin = async (): Promise<void> => {
       for (;;) {
-        const worker = consume(process, input, output);
+        const own = await process.open();
+        const source = await insist(() => own.topic('input', { partitions: PARTITIONS }));
+        const output = await insist(() => own.topic('output', { partitions: 2 }));
+        const member = { isClosed: false };
+        const worker = consume(process, source, output, member);
         await sleep(clock, random() * 5_000);
         if (!stage.isStormy) return;
-        await worker.close();
-        totals.leaves += 1;
+        const isShutdown = random() < 0.5;
+        await (isShutdown ? own : worker).close();
+        member.isClosed = true;
+        const isIdle = [...handling].every((each) => each.member !== member || each.signal.aborted);
+        stage.check(isIdle, () => `${process.name} closed while a batch was running`);
+        totals[isShutdown ? 'shutdowns' : 'leaves'] += 1;
         await sleep(clock, random() * 500);
       }
     };
-    await Promise.all([produce(process, input), rejoin()]);
+    await Promise.all([produce(process, input), rejoin(), replay?.run(process, GROUP)]);
   }
 
   try {
@@ -104,11 +121,8 @@ export async function simulateTopics(seed: number, tamper?: Tamper): Promise<Cov
       await sleep(clock, 2_000);
       const input = await broker.topic('input', { partitions: PARTITIONS });
       const output = await broker.topic('output', { partitions: 2 });
-      const lag = async () => (await input.groups()).find(({ name }) => name === 'copy')?.lag;
-      for (let round = 0; (await lag()) !== 0; round += 1) {
-        if (round === 60) throw new Error(`the group is stuck with a lag of ${await lag()}`);
-        await sleep(clock, 500);
-      }
+      await drain(input, 'copy', clock);
+      await replay?.check(broker, clock);
       return { inputs: await valuesOf(input), outputs: await valuesOf(output) };
     });
     for (const [n, { key, hasId, acknowledgedAtMs }] of published.entries()) {
@@ -129,7 +143,7 @@ export async function simulateTopics(seed: number, tamper?: Tamper): Promise<Cov
         throw new Error(`key ${key} has input ${ofKey(inputs)} but output ${ofKey(outputs)}`);
       }
     }
-    return { ...stage.counts(), ...totals, messages: inputs.length };
+    return { ...stage.counts(), ...totals, ...replay?.totals, messages: inputs.length };
   } finally {
     await world.close();
   }
