@@ -10,7 +10,8 @@ export {
 export { BrokerError, type BrokerErrorCode, type BrokerErrorOptions } from './errors.ts';
 export type { PartitionHandler } from './group/member.ts';
 export * from './queue/index.ts';
-export type { ConsumeContext, ConsumeOptions, Consumer, MessageHandler } from './topic/consumer.ts';
+export type { ConsumeOptions, Consumer, MessageHandler } from './topic/consumer.ts';
+export type { ConsumeContext } from './topic/effects.ts';
 export type { StartPosition } from './topic/log.ts';
 export type { Message, NewMessage } from './topic/messages.ts';
 export type {

@@ -92,6 +92,29 @@ export function describeBroker<Tx>(connect: () => Journal<Tx>): void {
       expect(output.sort(byKey)).toEqual(range(40).sort(byKey));
     });
 
+    it('carry the largest message, and split a batch whose output exceeds an append', async () => {
+      const broker = await open();
+      const [input, output] = [
+        await broker.topic('i'.repeat(100)),
+        await broker.topic('o'.repeat(100)),
+      ];
+      const largest = new Uint8Array(960 * 1024);
+      await input.publish([{ value: 1 }, { value: 2 }, { value: 3 }]);
+      input.consume(
+        'g'.repeat(100),
+        (messages, { publish }) => {
+          publish(
+            output,
+            messages.map(() => ({ value: largest })),
+          );
+        },
+        { onError: () => {} },
+      );
+      await caughtUp(input);
+      const sizes = (await valuesOf(output)).map((value) => (value as Uint8Array).length);
+      expect(sizes).toEqual(range(3).map(() => largest.length));
+    });
+
     it('report offsets that retention removed', async () => {
       const topic = await (await open()).topic('retained');
       await topic.publish(range(5).map((value) => ({ value })));

@@ -20,7 +20,8 @@ import { emptyGroup, type GroupState, nextState } from './state.ts';
 const LEASE_SHARE = 0.8;
 const HEARTBEATS_PER_SESSION = 5;
 
-export const partitionCount: Validator<number> = /* @__PURE__ */ integer(1, 1024);
+/** Each partition takes a live reader, and a remote journal allows 1,000 per client. */
+export const partitionCount: Validator<number> = /* @__PURE__ */ integer(1, 256);
 
 /** Processes a partition until `signal` aborts. */
 export type PartitionHandler = (partition: number, signal: AbortSignal) => unknown;
@@ -33,6 +34,8 @@ export interface Membership {
   readonly handler: PartitionHandler;
   /** Aborted to leave the group. The member aborts it itself after a fatal error. */
   readonly stop: AbortController;
+  /** Receives expired sessions, and the first of consecutive heartbeat failures. */
+  readonly onError?: (error: unknown) => void;
 }
 
 interface Run {
@@ -80,6 +83,7 @@ export class GroupMember<Tx> {
     let isStale = true;
     let isWatching = false;
     let failures = 0;
+    let isReported = false;
     // A leaving member keeps its session alive until its handlers have returned.
     while (this.#reap() > 0 || !stop.signal.aborted) {
       try {
@@ -93,10 +97,15 @@ export class GroupMember<Tx> {
         await this.#step();
         isStale = false;
         failures = 0;
+        isReported = false;
       } catch (error) {
         isStale = true;
         if (isFatal(error)) this.#fail(error);
-        else if (codeOf(error) !== 'JOURNAL_CONFLICT') emit('error', { group, error });
+        else if (codeOf(error) !== 'JOURNAL_CONFLICT') {
+          emit('error', { group, error });
+          if (!isReported) this.#options.onError?.(this.#explain(error));
+          isReported = true;
+        }
         await this.#session.backoff(failures++, this.#timeoutMs / 20);
       }
     }
@@ -146,6 +155,12 @@ export class GroupMember<Tx> {
     return Math.min(this.#session.timeoutMs, this.#timeoutMs / 2);
   }
 
+  #explain(cause: unknown): unknown {
+    if (codeOf(cause) !== 'BROKER_TIMEOUT') return cause;
+    const message = `a heartbeat of group '${this.#options.group}' got no response within ${this.#callTimeoutMs} ms; check the journal, or raise sessionTimeoutMs`;
+    return new BrokerError('BROKER_TIMEOUT', message, { cause });
+  }
+
   async #write(state: GroupState): Promise<void> {
     const { stream } = this.#options;
     const version = this.#version;
@@ -176,7 +191,7 @@ export class GroupMember<Tx> {
     const { group, partitions } = this.#options;
     const state = dataOf<GroupState>(record, 'group');
     if (state.owners.length !== partitions) {
-      const message = `group '${group}' has ${state.owners.length} partitions, got ${partitions}; use the same count or a new group name`;
+      const message = `group '${group}' has a partition count of ${state.owners.length}, got ${partitions}; use the same count or a new group name`;
       throw new BrokerError('BROKER_PARTITIONS_CHANGED', message);
     }
     this.#observe(state, record.version);
@@ -220,9 +235,14 @@ export class GroupMember<Tx> {
   #renew(sentAtMs: number): void {
     this.#renewedAtMs = sentAtMs;
     this.#lease?.cancel();
-    this.#lease = this.#session.clock.setTimer(Math.max(0, this.#leaseLeftMs()), () =>
-      this.#revokeAll(this.#fenced('the session expired')),
-    );
+    this.#lease = this.#session.clock.setTimer(Math.max(0, this.#leaseLeftMs()), () => {
+      const { group, onError } = this.#options;
+      const message = `the session of a member of group '${group}' expired after ${this.#timeoutMs * LEASE_SHARE} ms without a heartbeat; raise sessionTimeoutMs if handlers block the event loop or the journal is slow`;
+      const error = new BrokerError('BROKER_FENCED', message);
+      this.#revokeAll(error);
+      emit('error', { group, error });
+      onError?.(error);
+    });
   }
 
   #startOwned(): void {

@@ -8,27 +8,30 @@
  *
  * Safety depends only on the version check, not on the group protocol or on clocks.
  */
+import { systemClock, type Timer } from '@ds/clock';
 import {
-  argument,
   callable,
   checkOptions,
   type Fields,
   integer,
   invokeSafely,
-  object,
   oneOf,
+  orAborted,
   positive,
   signal,
 } from '@ds/internal';
-import type { NewRecord, StreamWrite } from '@ds/journal';
+import { Yielder } from '@ds/storage/engine';
 import { emit } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
 import { GroupMember } from '../group/member.ts';
 import { codeOf, isFatal, link } from '../session.ts';
+import { type ConsumeContext, Effects } from './effects.ts';
 import { type StartPosition, startPosition, type TopicLog } from './log.ts';
 import type { Message } from './messages.ts';
 
 const MAX_BACKOFF_MS = 5_000;
+/** Enough work for the yielder to read the clock before every handler call. */
+const HANDLER_PIECES = 64;
 
 export interface ConsumeOptions {
   /** Where a new group starts. An existing group resumes at its offsets. @default 'earliest' */
@@ -47,15 +50,6 @@ export interface ConsumeOptions {
   readonly onError?: ((error: unknown) => unknown) | undefined;
   /** Stops the consumer and aborts its handlers. */
   readonly signal?: AbortSignal | undefined;
-}
-
-export interface ConsumeContext<Tx> {
-  /** Aborts when the partition is revoked or the call times out. The batch then does not commit. */
-  readonly signal: AbortSignal;
-  /** Adds output to the commit. The target is a topic or queue on the same journal. */
-  publish<Items>(target: { writes(items: Items): readonly StreamWrite[] }, items: Items): void;
-  /** Changes the caller's data in the commit, as the `with` option of `Journal.append` does. */
-  with(change: (tx: Tx) => unknown): void;
 }
 
 /** Receives consecutive messages of one partition. Partitions are processed concurrently. */
@@ -84,14 +78,6 @@ const OPTIONS: Fields<ConsumeOptions> = {
   signal,
 };
 
-const TARGET = /* @__PURE__ */ object<{ writes(): unknown }>('a topic or queue', 'writes');
-
-/** The side effects that a handler call has requested. */
-interface Effects<Tx> {
-  readonly output: Map<string, NewRecord[]>;
-  readonly changes: ((tx: Tx) => unknown)[];
-}
-
 export class GroupConsumer<V, Tx> implements Consumer {
   readonly ready: Promise<void>;
   readonly done: Promise<void>;
@@ -101,6 +87,10 @@ export class GroupConsumer<V, Tx> implements Consumer {
   readonly #options: ConsumeOptions;
   readonly #stop = new AbortController();
   readonly #batches = new Set<Promise<void>>();
+  readonly #timers = new Set<Timer>();
+  /** By partition, a `with` callback that outlived its commit and still holds a connection. */
+  readonly #overdue = new Map<number, Promise<void>>();
+  readonly #yielder: Yielder;
   #isDraining = false;
 
   constructor(
@@ -113,6 +103,8 @@ export class GroupConsumer<V, Tx> implements Consumer {
     this.#group = group;
     this.#handler = handler;
     this.#options = checkOptions('consume', options, OPTIONS);
+    // A test clock may never fire the timer of a yield.
+    this.#yielder = new Yielder(log.session.clock === systemClock ? systemClock : undefined);
     const unlink = link(this.#options.signal, this.#stop);
     const member = new GroupMember(log.session, {
       stream: log.membersStream(group),
@@ -121,6 +113,7 @@ export class GroupConsumer<V, Tx> implements Consumer {
       sessionTimeoutMs: this.#options.sessionTimeoutMs,
       handler: (partition, revoked) => this.#own(partition, revoked),
       stop: this.#stop,
+      onError: (error) => this.#notify(error),
     });
     log.session.tasks.add(this.close);
     this.ready = this.#createGroup();
@@ -128,6 +121,8 @@ export class GroupConsumer<V, Tx> implements Consumer {
       .then(() => member.run())
       .finally(() => {
         unlink();
+        // The timers of abandoned handlers would keep the process alive.
+        for (const timer of this.#timers) timer.cancel();
         log.session.tasks.delete(this.close);
       });
     this.done.catch((error: unknown) => this.#report(error));
@@ -135,9 +130,10 @@ export class GroupConsumer<V, Tx> implements Consumer {
 
   readonly close = async (): Promise<void> => {
     this.#isDraining = true;
-    await Promise.allSettled(this.#batches);
+    const done = Promise.allSettled([this.done]);
+    await Promise.race([Promise.allSettled(this.#batches), done]);
     this.#stop.abort(new BrokerError('BROKER_CLOSED', 'the consumer is closed'));
-    await Promise.allSettled([this.done]);
+    await done;
   };
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -145,8 +141,12 @@ export class GroupConsumer<V, Tx> implements Consumer {
   }
 
   #report(error: unknown): void {
+    emit('error', { topic: this.#log.name, group: this.#group, error });
+    this.#notify(error);
+  }
+
+  #notify(error: unknown): void {
     const [topic, group] = [this.#log.name, this.#group];
-    emit('error', { topic, group, error });
     const warn = (): void => console.warn(`@ds/broker: group '${group}' of '${topic}':`, error);
     invokeSafely('@ds/broker: onError', this.#options.onError ?? warn, error);
   }
@@ -170,6 +170,9 @@ export class GroupConsumer<V, Tx> implements Consumer {
     let failures = 0;
     let attempts = 0;
     let skip = false;
+    // Halved when a commit is too large for the journal, and raised by one after each commit.
+    let limit = batchSize;
+    let count = 0;
     while (!revoked.aborted && !this.#isDraining) {
       try {
         let { offset, version } = await log.committed(this.#group, partition);
@@ -179,14 +182,18 @@ export class GroupConsumer<V, Tx> implements Consumer {
         await this.#commit(partition, offset, version++);
         const pages = log.read<V>(partition, { after: offset, follow: true, signal: revoked });
         for await (const page of pages) {
-          for (let start = 0; start < page.length; start += batchSize) {
+          for (let start = 0; start < page.length; start += count) {
+            // A journal in memory answers in microtasks, which would starve the heartbeats.
+            while (this.#yielder.due(HANDLER_PIECES)) await this.#yielder.turn;
             if (revoked.aborted || this.#isDraining) return;
-            const messages = page.slice(start, start + batchSize);
+            const messages = page.slice(start, start + limit);
+            count = messages.length;
             const batch = this.#process(partition, messages, version++, revoked);
             this.#batches.add(batch);
             await batch.finally(() => this.#batches.delete(batch));
             failures = 0;
             attempts = 0;
+            limit = Math.min(batchSize, limit + 1);
           }
         }
       } catch (error) {
@@ -196,6 +203,7 @@ export class GroupConsumer<V, Tx> implements Consumer {
           return;
         }
         if (code === 'BROKER_OFFSET_REMOVED' && whenRemoved === 'skip') skip = true;
+        else if (code === 'BROKER_TOO_LARGE') limit = Math.ceil(count / 2);
         else if (code === 'BROKER_HANDLER_FAILED' ? ++attempts >= maxAttempts : isFatal(error)) {
           throw error;
         }
@@ -216,95 +224,79 @@ export class GroupConsumer<V, Tx> implements Consumer {
     const { timeoutMs = 60_000 } = this.#options;
     const [first, last] = [messages[0]!.offset, messages.at(-1)!.offset];
     const failed = (cause: unknown): BrokerError => {
-      const message = `the handler of group '${this.#group}' failed on offsets ${first} to ${last} of partition ${partition} of topic '${topic}'; nothing was committed`;
+      const reason = cause instanceof Error ? `: ${cause.message}` : '';
+      const message = `the handler of group '${this.#group}' failed on offsets ${first} to ${last} of partition ${partition} of topic '${topic}', and nothing was committed${reason}`;
       return new BrokerError('BROKER_HANDLER_FAILED', message, { cause, topic, partition });
     };
-    const effects: Effects<Tx> = { output: new Map(), changes: [] };
     const controller = new AbortController();
     const unlink = link(revoked, controller);
-    const { context, seal } = this.#context(effects, controller.signal);
+    const effects = new Effects<Tx>(controller.signal, session.journal.store !== null);
+    const overdue = this.#overdue.get(partition);
+    let timer!: Timer;
     try {
       await new Promise((resolve, reject) => {
-        const timer = session.clock.setTimer(timeoutMs, () => {
-          const message = `the handler did not return within ${timeoutMs} ms; raise timeoutMs or lower batchSize`;
+        timer = session.clock.setTimer(timeoutMs, () => {
+          const message = this.#overdue.has(partition)
+            ? `the with callback of an earlier attempt is still running after another ${timeoutMs} ms; limit its duration, for example with statement_timeout`
+            : `the handler did not return within ${timeoutMs} ms; raise timeoutMs or lower batchSize`;
           controller.abort(new BrokerError('BROKER_TIMEOUT', message, { topic, partition }));
           reject(controller.signal.reason);
         });
-        const call = async (): Promise<unknown> => this.#handler(messages, context);
-        call()
-          .then(resolve, reject)
-          .finally(() => timer.cancel());
+        this.#timers.add(timer);
+        const call = async (): Promise<unknown> => {
+          if (overdue) await orAborted(overdue, controller.signal);
+          return this.#handler(messages, effects.context);
+        };
+        call().then(resolve, reject);
       });
     } catch (cause) {
       throw failed(cause);
     } finally {
-      seal();
+      timer.cancel();
+      this.#timers.delete(timer);
+      effects.seal();
       unlink();
+    }
+    const foreign = await this.#log.foreignTarget(effects.writes());
+    if (foreign !== undefined) {
+      throw failed(
+        new TypeError(`publish: ${foreign} is on another journal; call its own methods instead`),
+      );
     }
     // A handler that saw its signal abort may have returned without finishing the batch.
     if (revoked.aborted) {
       throw codeOf(revoked.reason) === 'BROKER_FENCED' ? this.#fenced(partition) : revoked.reason;
     }
-    let thrown: { cause: unknown } | undefined;
-    const change = inSequence(effects.changes, (cause) => {
-      thrown = { cause };
-    });
-    const output = [...effects.output].map(([stream, records]) => ({ stream, records }));
     try {
-      await this.#commit(partition, last, version, output, change);
+      await this.#commit(partition, last, version, effects);
     } catch (error) {
-      throw thrown ? failed(thrown.cause) : error;
+      effects.cancel(error);
+      if (effects.running) {
+        const ended = effects.running.then(() => void this.#overdue.delete(partition));
+        this.#overdue.set(partition, ended);
+      }
+      // The journal rejected the effects, for example for a deferred constraint.
+      if (error instanceof TypeError || codeOf(error) === 'JOURNAL_REFUSED') throw failed(error);
+      if (effects.failure) throw failed(effects.failure.cause);
+      if (!(error instanceof RangeError)) throw error;
+      const what = `the output of group '${this.#group}' for offsets ${first} to ${last} of partition ${partition}`;
+      if (first === last) throw failed(this.#log.tooLarge(what, error, 'publish less per message'));
+      throw this.#log.tooLarge(what, error, 'retrying with half the batch; lower batchSize');
     }
-  }
-
-  #context(
-    effects: Effects<Tx>,
-    aborted: AbortSignal,
-  ): { context: ConsumeContext<Tx>; seal(): void } {
-    let isSealed = false;
-    const assertActive = (method: string): void => {
-      if (!isSealed) return;
-      aborted.throwIfAborted();
-      throw new TypeError(`${method} was called after the handler returned; await the work first`);
-    };
-    const context: ConsumeContext<Tx> = {
-      signal: aborted,
-      publish: (target, items) => {
-        assertActive('publish');
-        argument('publish: the target', target, TARGET);
-        for (const { stream, records } of target.writes(items)) {
-          const merged = effects.output.get(stream) ?? [];
-          for (const record of records) merged.push(record);
-          effects.output.set(stream, merged);
-        }
-      },
-      with: (change) => {
-        assertActive('with');
-        argument('with: the change', change, callable);
-        if (this.#log.session.journal.store === null) {
-          throw new TypeError('with is not supported by this journal; publish to a topic instead');
-        }
-        effects.changes.push(change);
-      },
-    };
-    const seal = (): void => {
-      isSealed = true;
-    };
-    return { context, seal };
   }
 
   async #commit(
     partition: number,
     offset: number,
     version: number,
-    output: readonly StreamWrite[] = [],
-    change?: (tx: Tx) => unknown,
+    effects?: Effects<Tx>,
   ): Promise<void> {
     const { session } = this.#log;
     const write = this.#log.commit(this.#group, partition, offset, version);
+    const writes = [write, ...(effects?.writes() ?? [])];
     try {
       await session.call((timeout) =>
-        session.journal.append([write, ...output], { with: change, signal: timeout }),
+        session.journal.append(writes, { with: effects?.change(), signal: timeout }),
       );
     } catch (error) {
       throw codeOf(error) === 'JOURNAL_CONFLICT' ? this.#fenced(partition, error) : error;
@@ -317,29 +309,4 @@ export class GroupConsumer<V, Tx> implements Consumer {
     const message = `a commit of group '${this.#group}' to partition ${partition} of topic '${topic}' was rejected after a rebalance or reset; the current owner processes the messages again`;
     return new BrokerError('BROKER_FENCED', message, { cause, topic, partition });
   }
-}
-
-/** Combines `with` callbacks. The result is synchronous if they all are, as embedded journals need. */
-function inSequence<Tx>(
-  changes: readonly ((tx: Tx) => unknown)[],
-  onThrow: (error: unknown) => void,
-): ((tx: Tx) => unknown) | undefined {
-  if (changes.length === 0) return undefined;
-  const rethrow = (error: unknown): never => {
-    onThrow(error);
-    throw error;
-  };
-  return (tx) => {
-    let pending: Promise<unknown> | undefined;
-    try {
-      for (const change of changes) {
-        const result = pending ? pending.then(() => change(tx)) : change(tx);
-        const isAsync = typeof (result as PromiseLike<unknown> | undefined)?.then === 'function';
-        if (isAsync) pending = Promise.resolve(result);
-      }
-    } catch (error) {
-      rethrow(error);
-    }
-    return pending?.catch(rethrow);
-  };
 }

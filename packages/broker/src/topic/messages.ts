@@ -14,7 +14,8 @@ import {
 import type { JournalRecord, NewRecord } from '@ds/journal';
 import { BrokerError } from '../errors.ts';
 
-const MAX_MESSAGE_BYTES = 2 ** 20;
+/** With its names and an offset commit, a message fits a cluster's append of 1,000,000 bytes. */
+const MAX_MESSAGE_BYTES = 960 * 1024;
 
 export interface NewMessage<V = unknown> {
   /** Messages with the same key go to the same partition, and so keep their order. */
@@ -70,12 +71,12 @@ export class MessageEncoder {
     if (timestamp !== undefined) metadata.timestamp = timestamp;
     if (headers !== undefined) metadata.headers = { ...headers };
     const json = value instanceof Uint8Array ? '' : jsonText('publish: value', value);
-    const texts = json + (key ?? '') + (headers ? JSON.stringify(headers) : '');
+    const isBare = key == null && timestamp === undefined && headers === undefined;
+    const texts = isBare ? json : json + JSON.stringify(metadata);
     this.#checkSize(texts, value instanceof Uint8Array ? value.length : 0);
     let data = value;
     if (value instanceof Uint8Array) data = new Uint8Array(value);
     else if (typeof value === 'object') data = JSON.parse(json);
-    const isBare = key == null && timestamp === undefined && headers === undefined;
     const record = { type: 'message', data, id, metadata: isBare ? undefined : metadata };
     // A retry must reach the partition that knows its id.
     const routingKey = key ?? id;

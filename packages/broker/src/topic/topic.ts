@@ -12,6 +12,7 @@ import {
 } from '@ds/internal';
 import type { NewRecord, StreamWrite } from '@ds/journal';
 import type { Transaction } from '@ds/storage';
+import { BrokerError } from '../errors.ts';
 import { groupWrite } from '../group/member.ts';
 import { emptyGroup, type GroupState } from '../group/state.ts';
 import { codeOf, dataOf } from '../session.ts';
@@ -87,7 +88,10 @@ export class Topic<V = unknown, Tx = Transaction> {
     this.#encoder = new MessageEncoder(log.name, log.partitions);
   }
 
-  /** Appends the messages atomically and durably. After an abort, they may still be appended. */
+  /**
+   * Appends the messages atomically and durably. After an abort, they may still be appended.
+   * @throws {BrokerError} `BROKER_TOO_LARGE` for a message, or a batch that the journal rejects
+   */
   async publish(
     messages: NewMessage<V> | readonly NewMessage<V>[],
     options?: { readonly signal?: AbortSignal | undefined },
@@ -97,7 +101,12 @@ export class Topic<V = unknown, Tx = Transaction> {
     aborted?.throwIfAborted();
     const routed = this.#route(messages);
     if (routed.length === 0) return { added: 0, offsets: [] };
-    const append = this.#log.session.append(routed.map(([, write]) => write));
+    const append = this.#log.session
+      .append(routed.map(([, write]) => write))
+      .catch((error: unknown) => {
+        if (!(error instanceof RangeError)) throw error;
+        throw this.#log.tooLarge('a batch', error, 'publish fewer or smaller messages per call');
+      });
     const { added, versions } = await orAborted(append, aborted);
     const offsets = routed.map(([partition], index) => ({ partition, offset: versions[index]! }));
     return { added, offsets };
@@ -180,6 +189,7 @@ export class Topic<V = unknown, Tx = Transaction> {
   /**
    * Moves a group's offsets atomically, creating the group if necessary. Running members restart
    * at the new offsets, and their batches in flight are rejected.
+   * @throws {BrokerError} `BROKER_OFFSET_REMOVED` if retention removed the message at `to`
    */
   async resetGroup(
     group: string,
@@ -192,8 +202,14 @@ export class Topic<V = unknown, Tx = Transaction> {
     const fields = { partition: integer(0, this.partitions - 1) };
     const { partition: only } = checkOptions('resetGroup', options, fields);
     log.session.assertOpen();
-    const move = async (partition: number): Promise<StreamWrite> =>
-      log.commit(group, partition, await log.resolve(partition, to));
+    const move = async (partition: number): Promise<StreamWrite> => {
+      const earliest = await log.resolve(partition, 'earliest');
+      const offset = await log.resolve(partition, to);
+      if (offset >= earliest) return log.commit(group, partition, offset);
+      // The running members would stop at such an offset.
+      const message = `partition ${partition} of topic '${this.name}' retains only the messages after offset ${earliest}, got ${offset}; reset to 'earliest' or a later offset`;
+      throw new BrokerError('BROKER_OFFSET_REMOVED', message, { topic: this.name, partition });
+    };
     const moves = only === undefined ? await log.each(move) : [await move(only)];
     if (only !== undefined) await log.createGroup(group, 'earliest');
     for (let conflicts = 0; ; conflicts += 1) {

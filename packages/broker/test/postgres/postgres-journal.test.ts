@@ -48,4 +48,18 @@ describeWithPostgres('on the PostgreSQL journal', () => {
     await broker.close();
     expect((await pool.query('select * from seen')).rows).toEqual([{ value: 1 }, { value: 2 }]);
   });
+
+  it('stops after maxAttempts if a deferred constraint rejects the commit', async () => {
+    await pool.query('create table once (value integer unique deferrable initially deferred)');
+    const broker = await openBroker({ journal: journals[0]! });
+    const topic = await broker.topic('deferred');
+    await topic.publish({ value: 1 });
+    const insert = (client: pg.PoolClient) => client.query('insert into once values (1), (1)');
+    const options = { maxAttempts: 2, onError: () => {} };
+    await expect(topic.consume('g', (_, c) => c.with(insert), options).done).rejects.toMatchObject({
+      code: 'BROKER_HANDLER_FAILED',
+      cause: { code: 'JOURNAL_REFUSED' },
+    });
+    await broker.close();
+  });
 });

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { ManualClock } from '@ds/clock/memory';
-import { type Journal, type JournalRecord, openJournal } from '@ds/journal';
+import { type Journal, JournalError, type JournalRecord, openJournal } from '@ds/journal';
 import { seededRandom } from '@ds/sim';
 import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { rebalance } from '../../src/group/state.ts';
-import { type Message, openBroker, type Topic } from '../../src/index.ts';
+import { type Message, type MessageHandler, openBroker, type Topic } from '../../src/index.ts';
 
 async function setUp() {
   const clock = new ManualClock();
@@ -106,8 +106,25 @@ describe('a topic', () => {
     const topic = await (await setUp()).broker.topic('t');
     const publish = (value: unknown) => topic.publish([{ value: 1 }, { value }]);
     await expect(publish('é'.repeat(600_000))).rejects.toEqual(code('TOO_LARGE'));
+    const escaped = { key: '\0'.repeat(200_000), value: 1 };
+    await expect(topic.publish(escaped)).rejects.toEqual(code('TOO_LARGE'));
+    for (const timestamp of [Number.NaN, Number.POSITIVE_INFINITY]) {
+      await expect(topic.publish({ value: 1, timestamp })).rejects.toThrow(RangeError);
+    }
     await expect(publish(new Date())).rejects.toThrow(TypeError);
     expect(await topic.offsets()).toEqual([{ partition: 0, first: 1, last: 0 }]);
+  });
+
+  it('replays and retains by the time of the append, whatever the timestamps say', async () => {
+    const { broker, clock, pass } = await setUp();
+    const topic = await broker.topic('t');
+    await topic.publish({ value: 'future', timestamp: 1e15 });
+    await pass(1_000);
+    const sinceMs = clock.now();
+    await topic.publish([{ value: 'past', timestamp: -1 }, { value: 'missing' }]);
+    const read = await all(topic.read(0, { sinceMs }));
+    expect(read.map(({ timestamp }) => timestamp)).toEqual([-1, Math.floor(sinceMs)]);
+    expect(await topic.retain({ maxAgeMs: 500 })).toBe(1);
   });
 
   it('ends its readers and rejects calls when the broker closes', async () => {
@@ -272,10 +289,10 @@ describe('a consumer', () => {
     await until(() => isTakenOver);
     isCut = false;
     for (const release of held) release();
-    await until(() => errors.length > 0);
+    await until(() => errors.length === 3);
     proceed();
     await until(drained(input));
-    expect(errors).toEqual([code('FENCED')]);
+    expect(errors).toEqual([code('TIMEOUT'), code('FENCED'), code('FENCED')]);
     expect(valuesOf(await all(output.read(0)))).toEqual(['new']);
   });
 
@@ -295,6 +312,142 @@ describe('a consumer', () => {
     });
     expect(signals.map(({ aborted }) => aborted)).toEqual([true, true]);
     expect(await topic.groups()).toMatchObject([{ name: 'g', lag: 2, members: [] }]);
+  });
+
+  it('halves a batch whose output is too large, and fails on a single message', async () => {
+    const { journal, open, finish, errors, options } = await setUp();
+    const broker = await open(async (writes, given) => {
+      if (writes.some(({ records }) => records.length > 20)) throw new RangeError('too large');
+      return journal.append(writes, given);
+    });
+    const [input, output] = [await broker.topic<number>('in'), await broker.topic('out')];
+    await expect(input.publish(numbers(21))).rejects.toEqual(code('TOO_LARGE'));
+    await input.publish([9, 9, 9, 9, 9, 21, 1].map((value) => ({ value })));
+    const { done } = input.consume(
+      'g',
+      (messages, { publish }) =>
+        publish(
+          output,
+          messages.flatMap(({ value }) => numbers(value)),
+        ),
+      { ...options, maxAttempts: 1 },
+    );
+    await expect(finish(done)).rejects.toMatchObject({
+      code: 'BROKER_HANDLER_FAILED',
+      cause: code('TOO_LARGE'),
+    });
+    expect(errors[0]).toEqual(code('TOO_LARGE'));
+    expect(await input.groups()).toMatchObject([{ lag: 2 }]);
+    expect(await output.offsets()).toMatchObject([{ last: 45 }]);
+  });
+
+  it('commits nothing if its output is for another journal', async () => {
+    const { broker, finish, options } = await setUp();
+    const other = (await setUp()).broker;
+    const topic = await broker.topic('t');
+    await topic.publish({ value: 1 });
+    const [far, jobs] = [await other.topic('far'), await other.queue('jobs')];
+    const handlers: MessageHandler<unknown, unknown>[] = [
+      (_, { publish }) => publish(far, { value: 1 }),
+      (_, { publish }) => publish(jobs, [{ data: 1 }]),
+    ];
+    for (const handler of handlers) {
+      const { done } = topic.consume('g', handler, { ...options, maxAttempts: 1 });
+      await expect(finish(done)).rejects.toThrow('is on another journal');
+    }
+    expect(await topic.groups()).toMatchObject([{ lag: 1 }]);
+  });
+
+  it('counts effects that the journal rejects as failures of the handler', async () => {
+    const { journal, broker, open, finish, options } = await setUp();
+    const refusal = new JournalError('JOURNAL_REFUSED', 'a deferred constraint failed');
+    const refusing = await open((writes, given) =>
+      given?.with ? Promise.reject(refusal) : journal.append(writes),
+    );
+    await (await broker.topic('t')).publish({ value: 1 });
+    for (const [each, cause] of [
+      [refusing, refusal],
+      [broker, expect.any(TypeError)],
+    ] as const) {
+      const topic = await each.topic('t');
+      const { done } = topic.consume('g', (_, c) => c.with(async () => {}), {
+        ...options,
+        maxAttempts: 2,
+      });
+      await expect(finish(done)).rejects.toMatchObject({ code: 'BROKER_HANDLER_FAILED', cause });
+    }
+  });
+
+  it('runs no second `with` beside one that hangs, and rolls that one back', async () => {
+    const { journal, open, finish, options } = await setUp();
+    const transactions: Promise<unknown>[] = [];
+    const broker = await open(async (writes, given) => {
+      if (given?.with) {
+        transactions.push(Promise.resolve(given.with(undefined as never)));
+        await transactions.at(-1);
+      }
+      return journal.append(writes);
+    });
+    const topic = await broker.topic('t');
+    await topic.publish({ value: 1 });
+    let resume = () => {};
+    const hang = () =>
+      new Promise<void>((resolve) => {
+        resume = resolve;
+      });
+    const { done } = topic.consume('g', (_, c) => c.with(hang), {
+      ...options,
+      timeoutMs: 500,
+      maxAttempts: 3,
+    });
+    await expect(finish(done)).rejects.toMatchObject({ cause: code('TIMEOUT') });
+    expect(transactions).toHaveLength(1);
+    resume();
+    await expect(transactions[0]).rejects.toEqual(code('TIMEOUT'));
+    expect(await topic.groups()).toMatchObject([{ lag: 1 }]);
+  });
+
+  it('does not wait for the timeout of an abandoned handler', async () => {
+    const { broker, until, finish } = await setUp();
+    const topic = await broker.topic('t');
+    await topic.publish({ value: 1 });
+    const stop = new AbortController();
+    const hang = () => new Promise(() => stop.abort());
+    const options = { signal: stop.signal, sessionTimeoutMs: 500, timeoutMs: 1e9 };
+    const consumer = topic.consume('g', hang, options);
+    await until(() => stop.signal.aborted);
+    await finish(consumer.close());
+    expect(await topic.groups()).toMatchObject([{ lag: 1, members: [] }]);
+  });
+
+  it('reports a session timeout that is too short for the journal, once', async () => {
+    const { journal, clock, open, pass, errors, options } = await setUp();
+    const broker = await open(async (writes) => {
+      const appended = await journal.append(writes);
+      if (!writes[0]!.stream.startsWith('ds-members/')) return appended;
+      return new Promise((resolve) => clock.setTimer(100, () => resolve(appended)));
+    });
+    (await broker.topic('t')).consume('g', () => {}, { ...options, sessionTimeoutMs: 100 });
+    await pass(1_000);
+    expect(errors).toMatchObject([{ message: expect.stringContaining('raise sessionTimeoutMs') }]);
+  });
+
+  it('lets timers fire between the calls of a handler that blocks', async () => {
+    const broker = await openBroker({ journal: await openJournal({ store: new MemoryStore() }) });
+    onTestFinished(() => broker.close());
+    const topic = await broker.topic('t', { partitions: 3 });
+    await topic.publish(numbers(6));
+    const turns: number[] = [];
+    let turn = 0;
+    await new Promise<void>((resolve) => {
+      const block = () => {
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
+        setImmediate(() => turn++);
+        if (turns.push(turn) === 6) resolve();
+      };
+      topic.consume('g', block, { batchSize: 1 });
+    });
+    expect(new Set(turns).size).toBeGreaterThan(2);
   });
 
   it('commits its running batch on close, and resumes there whatever `from` says', async () => {
@@ -343,6 +496,7 @@ describe('a consumer', () => {
     await topic.resetGroup('g', { after: 1 });
     expect(await topic.retain({ consumed: true })).toBe(1);
     expect(await topic.retain({ maxRecords: 2 })).toBe(3);
+    await expect(topic.resetGroup('g', { after: 3 })).rejects.toEqual(code('OFFSET_REMOVED'));
     const seen: unknown[] = [];
     const handler = (messages: readonly Message[]) => seen.push(...valuesOf(messages));
     const { done } = topic.consume('g', handler, options);

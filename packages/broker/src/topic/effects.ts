@@ -1,0 +1,97 @@
+/** The output and data changes that one handler call requests, collected for its commit. */
+import { argument, callable, object } from '@ds/internal';
+import type { NewRecord, StreamWrite } from '@ds/journal';
+
+export interface ConsumeContext<Tx> {
+  /** Aborts when the partition is revoked or the call times out. The batch then does not commit. */
+  readonly signal: AbortSignal;
+  /** Adds output to the commit. The target is a topic or queue on the same journal. */
+  publish<Items>(target: { writes(items: Items): readonly StreamWrite[] }, items: Items): void;
+  /** Changes the caller's data in the commit, as the `with` option of `Journal.append` does. */
+  with(change: (tx: Tx) => unknown): void;
+}
+
+const TARGET = /* @__PURE__ */ object<{ writes(): unknown }>('a topic or queue', 'writes');
+
+export class Effects<Tx> {
+  readonly context: ConsumeContext<Tx>;
+  /** Why the `with` callbacks rolled the commit back, or will do so when they return. */
+  failure: { readonly cause: unknown } | undefined;
+  /** Defined while an asynchronous `with` callback is running. Never rejects. */
+  running: Promise<void> | undefined;
+  readonly #output = new Map<string, NewRecord[]>();
+  readonly #changes: ((tx: Tx) => unknown)[] = [];
+  #isSealed = false;
+
+  constructor(signal: AbortSignal, supportsWith: boolean) {
+    const assertActive = (method: string): void => {
+      if (!this.#isSealed) return;
+      signal.throwIfAborted();
+      throw new TypeError(`${method} was called after the handler returned; await the work first`);
+    };
+    this.context = {
+      signal,
+      publish: (target, items) => {
+        assertActive('publish');
+        argument('publish: the target', target, TARGET);
+        for (const { stream, records } of target.writes(items)) {
+          const merged = this.#output.get(stream) ?? [];
+          for (const record of records) merged.push(record);
+          this.#output.set(stream, merged);
+        }
+      },
+      with: (change) => {
+        assertActive('with');
+        argument('with: the change', change, callable);
+        if (!supportsWith) {
+          throw new TypeError('with is not supported by this journal; publish to a topic instead');
+        }
+        this.#changes.push(change);
+      },
+    };
+  }
+
+  /** Makes later calls of the context throw. */
+  seal(): void {
+    this.#isSealed = true;
+  }
+
+  writes(): StreamWrite[] {
+    return [...this.#output].map(([stream, records]) => ({ stream, records }));
+  }
+
+  /** Combines the `with` callbacks. It is synchronous if they all are, as embedded journals need. */
+  change(): ((tx: Tx) => unknown) | undefined {
+    if (this.#changes.length === 0) return undefined;
+    const fail = (cause: unknown): never => {
+      this.failure = { cause };
+      throw cause;
+    };
+    return (tx) => {
+      let pending: Promise<unknown> | undefined;
+      try {
+        for (const change of this.#changes) {
+          const result = pending ? pending.then(() => change(tx)) : change(tx);
+          const isAsync = typeof (result as PromiseLike<unknown> | undefined)?.then === 'function';
+          if (isAsync) pending = Promise.resolve(result);
+        }
+      } catch (error) {
+        fail(error);
+      }
+      if (pending === undefined) return undefined;
+      const ended = (): void => {
+        this.running = undefined;
+      };
+      this.running = pending.then(ended, ended);
+      return pending.then(() => this.failure && fail(this.failure.cause), fail);
+    };
+  }
+
+  /**
+   * Makes a running `with` callback roll back when it returns. An earlier rollback would return the
+   * connection to its pool, where the callback's next statement would commit on its own.
+   */
+  cancel(cause: unknown): void {
+    if (this.running) this.failure ??= { cause };
+  }
+}
