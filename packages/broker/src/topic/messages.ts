@@ -4,6 +4,7 @@ import {
   checkOptions,
   type Fields,
   integer,
+  isPlainObject,
   jsonText,
   recordOf,
   required,
@@ -64,6 +65,9 @@ export class MessageEncoder {
 
   /** Validates a message, and returns its partition and a record that shares no data with it. */
   encode(message: NewMessage): [number, NewRecord] {
+    if (isPlainObject(message) && message.value === undefined) {
+      throw new TypeError('publish: a message must have a value; pass the payload as { value }');
+    }
     const checked = checkOptions('publish: a message', message, this.#fields);
     const { key, value, timestamp, id, headers } = checked;
     const metadata: Record<string, unknown> = {};

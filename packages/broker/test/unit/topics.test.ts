@@ -111,6 +111,7 @@ describe('a topic', () => {
     for (const timestamp of [Number.NaN, Number.POSITIVE_INFINITY]) {
       await expect(topic.publish({ value: 1, timestamp })).rejects.toThrow(RangeError);
     }
+    await expect(topic.publish({ total: 4 } as never)).rejects.toThrow('payload as { value }');
     await expect(publish(new Date())).rejects.toThrow(TypeError);
     expect(await topic.offsets()).toEqual([{ partition: 0, first: 1, last: 0 }]);
   });
