@@ -71,7 +71,7 @@ const FORBIDDEN = new Set([
   ...['localStorage', 'sessionStorage', 'indexedDB', 'navigator', 'eval'],
 ]);
 
-/** Binding a file is expensive, so it is skipped unless one of these words occurs. */
+/** Parsing a file is expensive, so it is skipped unless one of these words occurs. */
 const SUSPECT = new RegExp(
   `\\b(${[...FORBIDDEN, 'Date', 'AbortSignal', 'Math(?!\\.(?!random))'].join('|')})\\b`,
 );
@@ -97,15 +97,19 @@ function isBuiltin(specifier: string): boolean {
 
 function globalReferences(source: Source): Fault[] {
   if (!SUSPECT.test(source.text)) return [];
-  const { tree, checker } = bind(source);
+  const tree = ts.createSourceFile(source.file, source.text, ts.ScriptTarget.Latest, true);
+  let checker: ts.TypeChecker | undefined;
   const faults: Fault[] = [];
   const visit = (node: ts.Node): void => {
     // Types do not exist when the program runs; but the X of `extends X` does.
     if (ts.isInterfaceDeclaration(node)) return;
     if (ts.isTypeNode(node) && !ts.isExpressionWithTypeArguments(node)) return;
-    if (ts.isIdentifier(node) && isReference(node) && isGlobal(node, checker)) {
+    if (ts.isIdentifier(node) && isReference(node)) {
       const use = forbiddenUse(node);
-      if (use) faults.push(fault(source, node.getStart(tree), `uses ${use}`));
+      // Resolving names is expensive, and few files need it.
+      if (use && isGlobal(node, (checker ??= bind(tree)))) {
+        faults.push(fault(source, node.getStart(tree), `uses ${use}`));
+      }
     }
     ts.forEachChild(node, visit);
   };
@@ -114,8 +118,8 @@ function globalReferences(source: Source): Fault[] {
 }
 
 /** Resolves the names that the file itself declares. A name that stays unresolved is global. */
-function bind({ file, text }: Source): { tree: ts.SourceFile; checker: ts.TypeChecker } {
-  const tree = ts.createSourceFile(file, text, ts.ScriptTarget.Latest, true);
+function bind(tree: ts.SourceFile): ts.TypeChecker {
+  const file = tree.fileName;
   const program = ts.createProgram({
     rootNames: [file],
     options: { noLib: true, noResolve: true, types: [], target: ts.ScriptTarget.Latest },
@@ -126,7 +130,7 @@ function bind({ file, text }: Source): { tree: ts.SourceFile; checker: ts.TypeCh
       readFile: () => undefined,
     },
   });
-  return { tree, checker: program.getTypeChecker() };
+  return program.getTypeChecker();
 }
 
 /** Whether the identifier stands for a value, and does not merely name a property or a binding. */

@@ -15,7 +15,10 @@ export interface Import {
 }
 
 export function importsOf({ file, text }: Source): Import[] {
-  const source = ts.createSourceFile(file, text, ts.ScriptTarget.Latest, true);
+  const source = ts.createSourceFile(file, text, {
+    languageVersion: ts.ScriptTarget.Latest,
+    jsDocParsingMode: ts.JSDocParsingMode.ParseNone,
+  });
   const found: Import[] = [];
   const visit = (node: ts.Node): void => {
     const asked = askedBy(node);

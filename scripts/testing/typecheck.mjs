@@ -6,6 +6,7 @@ import { members, ROOT, tool } from '../setup/workspace.mjs';
 
 const pages = members('apps').map(({ dir }) => join(dir, 'web'));
 for (const project of [ROOT, join(ROOT, 'scripts'), ...pages.filter((dir) => existsSync(dir))]) {
-  const args = [tool('typescript-native', 'bin/tsc'), '-p', project];
+  // Each further checker would resolve the shared types again, while tests wait for the cores.
+  const args = [tool('typescript-native', 'bin/tsc'), '-p', project, '--checkers', '1'];
   if (spawnSync(process.execPath, args, { stdio: 'inherit' }).status !== 0) process.exitCode = 1;
 }
