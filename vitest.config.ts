@@ -5,36 +5,96 @@ import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 
-const RELEASE_ONLY = [
+/** Release tier only. Each file gets its own process. */
+const SLOW = [
   '**/*.slow.test.ts',
   '**/planted*.test.ts',
   '**/test/{browser,release}/**/*.test.ts',
   // Tests that start outside servers or whole applications.
   '**/test/{redis,postgres}/**/*.test.ts',
+  '**/compat/test/{servers/*,stored/goldens}.test.ts',
   '**/gateway/test/gateway/*.test.ts',
   '**/kv-store/test/{cli,demo,http}/*.test.ts',
+  // This compiles the API of every package.
+  '**/compat/test/api/api.test.ts',
   // These open many clusters on real disks and sockets.
-  '**/cluster/test/unit/{operations,validation}.test.ts',
-  // The longest simulations. The release tier's seeds include the quick tier's.
-  '**/cache/test/cluster/simulation.test.ts',
-  '**/kv-store/test/simulation/store.test.ts',
-  '**/raft/test/simulation/raft.test.ts',
-  '**/ratelimit/test/simulation/leases.test.ts',
-  '**/saga/test/simulation/crashes.test.ts',
+  '**/cluster/test/unit/{client,cluster,operations,tls,validation}.test.ts',
+  // These observe the memory, threads or network of their process.
+  '**/crdt/test/rooms/memory.test.ts',
+  '**/storage-lsm/test/process/worker.test.ts',
+  '**/transport-ws/test/unit/{network-environment,slow-consumer}.test.ts',
 ];
+
+/** Release tier only, because each file computes for seconds. */
+const HEAVY = [
+  // The longer simulations. The release tier's seeds include the quick tier's.
+  '{crdt,eventstore,journal,ratelimit,replication,saga,shard}/test/simulation/*',
+  '{kv-store,sim,storage,storage-btree,storage-lsm}/test/simulation/*',
+  '{cache,replication}/test/*/simulation',
+  'cluster/test/simulation/{journal,recovery}',
+  'raft/test/simulation/{coordination,kv,raft}',
+  // Scripted runs, which both tiers would otherwise repeat.
+  '{cache,txn}/test/simulation/{reports,write-behind-bugs}',
+  // The longer property tests.
+  '{raft,storage-lsm}/test/property/*',
+  'clock/test/property/malformed-input',
+  'crdt/test/{classic/hostile,classic/laws,document/cached-value,document/prosemirror,text/prune}',
+  'hashring/test/property/{movement,plan,preference-list,shares}',
+  'ratelimit/test/property/exact',
+  'sim/test/property/consistency',
+  'transport-ws/test/property/{one-connection,plain-round-trip}',
+  // Further runs of a conformance suite that the quick tier also runs.
+  'journal/test/{conformance/replicated,remote/remote}',
+  'replication/test/conformance/{chain,multi-leader,single-leader}',
+  'storage/test/conformance/{broken-stores,crashable}',
+  'transport-ws/test/conformance/clients',
+  // Large inputs, fault sweeps and command lines.
+  'cache/test/unit/{policies,simulate}',
+  'crdt/test/{document/app,text/cost,unit/size,unit/sync-growth}',
+  'hashring/test/unit/{peer-regressions,views}',
+  'journal/test/unit/{cli,stream-filter}',
+  'migrate/test/raft/conversion',
+  'raft/test/unit/{buffer-ownership,file-log,growth,validation}',
+  'shard/test/unit/{indexes,next-step}',
+  'sim/test/unit/{chaos,known-verdicts,shrink}',
+  'storage/test/unit/inspect',
+  'storage-btree/test/unit/{copies,eager-writer,full-disk,log-buffer,opening,resource-exhaustion}',
+  'storage-level/test/unit/queues',
+  'storage-lsm/test/unit/{abandoned-jobs,background,failing-disk,log-buffer,maintenance}',
+  'storage-lsm/test/unit/{opening,recycled-logs,structures}',
+  'txn/test/unit/distributed',
+].map((files) => `{packages,apps}/${files}.test.ts`);
+
+const RELEASE_ONLY = [...SLOW, ...HEAVY];
+
 /** Unless listed above, these run in both tiers, with more seeds in the release tier. */
 const SIMULATIONS = ['**/test/simulation/**/*.test.ts', '**/simulation.test.ts'];
-/** These leave no global state behind, so they share a process. That saves a second per file. */
-const SHARED_PROCESS = '**/test/{unit,property,conformance,known,classic,text,document}/**';
+
+/**
+ * Quick tests that change or observe global state, and so get their own process. The other files
+ * of a package share one, which saves more than a second per file.
+ */
+const QUICK_ISOLATED = [
+  'apps/compat/test/wire/*.test.ts',
+  'packages/crdt/test/{prosemirror,rooms}/*.test.ts',
+];
 
 /** The share of each simulation's seeds that fits the tier's time budget. */
 const SEED_FACTORS: Record<string, string> = { quick: '0.1', release: '0.3' };
 
-const { DS_TIER: tier, DS_SEEDS, DS_FIRST_SEED } = process.env;
-const include = (tier === 'release' ? [...RELEASE_ONLY, ...SIMULATIONS] : ['**/*.test.ts']).map(
-  (pattern) => `{packages,apps,scripts}/${pattern}`,
-);
+const { DS_TIER: tier, DS_SEEDS, DS_FIRST_SEED, DS_TEST_FOLDER } = process.env;
+const FOLDERS = '{packages,apps,scripts}';
+const anywhere = (patterns: string[]) => patterns.map((pattern) => `${FOLDERS}/${pattern}`);
 const exclude = ['**/{node_modules,dist,.ds}/**', ...(tier === 'quick' ? RELEASE_ONLY : [])];
+const isolated = [
+  ...(tier === 'quick' ? [] : anywhere(SLOW)),
+  ...(tier === 'release' ? [] : QUICK_ISOLATED),
+];
+// A turbo task names its folder, because searching the whole repository takes half a second.
+const shared =
+  tier === 'release'
+    ? [...HEAVY, ...anywhere(SIMULATIONS)]
+    : [`${DS_TEST_FOLDER ?? FOLDERS}/**/*.test.ts`];
 
 // Packages are tested from their sources, so no build has to come first.
 const conditions = ['@ds/source', 'node'];
@@ -51,7 +111,10 @@ export default defineConfig({
     // Timeouts only catch hangs. They are generous because the machine may be busy.
     testTimeout: 120_000,
     hookTimeout: 120_000,
-    maxWorkers: availableParallelism(),
+    // turbo already runs several packages in parallel. A second worker would load and compile the
+    // package's modules again, which is a large part of a quick run. Unset without a tier, because
+    // the projects' value would override `--maxWorkers`.
+    ...(tier && { maxWorkers: tier === 'quick' ? 1 : availableParallelism() }),
     env: {
       DS_SEEDS: DS_SEEDS || SEED_FACTORS[tier ?? ''] || '1',
       DS_FIRST_SEED: DS_FIRST_SEED || '0',
@@ -64,18 +127,11 @@ export default defineConfig({
         test: {
           name: 'shared',
           isolate: false,
-          include: tier === 'release' ? [] : [`{packages,apps}/${SHARED_PROCESS}/*.test.ts`],
-          exclude,
+          include: shared,
+          exclude: [...exclude, ...isolated],
         },
       },
-      {
-        extends: true,
-        test: {
-          name: 'isolated',
-          include,
-          exclude: tier === 'release' ? exclude : [...exclude, SHARED_PROCESS],
-        },
-      },
+      { extends: true, test: { name: 'isolated', include: isolated, exclude } },
     ],
   },
 });

@@ -87,7 +87,9 @@ export function parse(args) {
 async function runTasks(selection) {
   rmSync(RUN_SUMMARIES, { recursive: true, force: true });
   const flags = ['--continue=dependencies-successful', '--summarize', '--log-order=grouped'];
-  const concurrency = `--concurrency=${availableParallelism()}`;
+  // A quick task has one worker, which sometimes waits for I/O. The extra task fills those gaps.
+  const isRelease = selection.some((task) => TIERS[task.split('#').at(-1)] === 'release');
+  const concurrency = `--concurrency=${availableParallelism() + (isRelease ? 0 : 1)}`;
   const turbo = pnpmCommand(['exec', 'turbo', 'run', ...selection, ...flags, concurrency]);
   // The test tasks hash every DS_* variable.
   const env = { DS_ENVIRONMENT: environmentHash() };
