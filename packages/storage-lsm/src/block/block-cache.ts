@@ -47,7 +47,10 @@ export class CachedBlock implements BlockBytes, Words {
 
 /** The open table that a block belongs to. */
 export interface BlockOwner {
+  /** Empty while no block is cached, so that an idle table takes no heap for each of its blocks. */
   readonly blocks: (CachedBlock | undefined)[];
+  readonly blockCount: number;
+  cachedBlocks: number;
 }
 
 /** One allocation, divided into frames. */
@@ -118,6 +121,8 @@ export class BlockCache {
     block.index = index;
     block.used = false;
     block.place = this.#clock.length;
+    if (owner.cachedBlocks === 0) owner.blocks.length = owner.blockCount;
+    owner.cachedBlocks += 1;
     owner.blocks[index] = block;
     this.#clock.push(block);
   }
@@ -126,6 +131,7 @@ export class BlockCache {
   drop(owner: BlockOwner): void {
     for (const block of owner.blocks) if (block !== undefined) this.#remove(block);
     owner.blocks.length = 0;
+    owner.cachedBlocks = 0;
   }
 
   /** Frees all memory. All tables must have been dropped. */
@@ -201,7 +207,10 @@ export class BlockCache {
   }
 
   #evict(block: CachedBlock): void {
-    block.owner!.blocks[block.index] = undefined;
+    const owner = block.owner!;
+    owner.blocks[block.index] = undefined;
+    owner.cachedBlocks -= 1;
+    if (owner.cachedBlocks === 0) owner.blocks.length = 0;
     this.#remove(block);
   }
 

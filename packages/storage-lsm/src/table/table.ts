@@ -53,8 +53,9 @@ export interface TableContext {
 
 export class Table implements BlockOwner {
   readonly file: File;
-  readonly blocks: (CachedBlock | undefined)[];
+  readonly blocks: (CachedBlock | undefined)[] = [];
   readonly blockCount: number;
+  cachedBlocks = 0;
   /** Reference bit for the table cache's second-chance eviction. */
   used = true;
   readonly #cache: BlockCache;
@@ -105,7 +106,6 @@ export class Table implements BlockOwner {
     if (offsets.at(-1) !== footer.filter.offset)
       throw reader.corrupt('the index does not match the data blocks');
     this.blockCount = starts.length;
-    this.blocks = new Array(starts.length).fill(undefined);
     this.#separators = new SortedKeys(index, Int32Array.from(starts), Int32Array.from(ends));
     this.#offsets = Float64Array.from(offsets);
   }

@@ -4,15 +4,13 @@
  */
 import { drawInteger, seededRandom } from '@ds/sim';
 import { describe, expect, it } from 'vitest';
-import { BlockCache, CachedBlock } from '../../src/block/block-cache.ts';
+import { BlockCache, type BlockOwner, CachedBlock } from '../../src/block/block-cache.ts';
 
 const FRAME_BYTES = 256;
 const TABLES = 4;
 const BLOCKS = 40;
 
-interface TableBlocks {
-  readonly blocks: (CachedBlock | undefined)[];
-}
+const newOwner = (blockCount: number): BlockOwner => ({ blocks: [], blockCount, cachedBlocks: 0 });
 
 /** Runs random operations, and returns the first violation or `undefined`. */
 function walk(
@@ -22,7 +20,7 @@ function walk(
   const random = seededRandom(seed);
   const budgetBytes = drawInteger(random, 0, 2) * drawInteger(random, 0, 20_000);
   const cache = cacheOf(budgetBytes);
-  const tables: TableBlocks[] = Array.from({ length: TABLES }, () => ({ blocks: [] }));
+  const tables = Array.from({ length: TABLES }, () => newOwner(BLOCKS));
   // A fill value that is unique to each block.
   const stampOf = (table: number, index: number): number => table * BLOCKS + index;
   const largest = random() < 0.5 ? FRAME_BYTES : 6 * FRAME_BYTES;
@@ -98,11 +96,18 @@ describe('a block cache', () => {
 
   it('keeps the blocks that fit, and evicts unreferenced ones first', () => {
     const cache = new BlockCache(64 * (FRAME_BYTES + 112), FRAME_BYTES);
-    const owner: TableBlocks = { blocks: [] };
+    const owner = newOwner(65);
     for (let index = 0; index < 64; index += 1) cache.add(cache.take(200), owner, index);
     expect(owner.blocks.filter((block) => block !== undefined)).toHaveLength(64);
     for (let index = 0; index < 63; index += 1) owner.blocks[index]!.used = true;
     cache.add(cache.take(200), owner, 64);
     expect(owner.blocks[63]).toBe(undefined);
+  });
+
+  it("releases a table's array with its last cached block", () => {
+    const cache = new BlockCache(4 * (FRAME_BYTES + 112), FRAME_BYTES);
+    const owners = Array.from({ length: 20 }, () => newOwner(BLOCKS));
+    for (const owner of owners) cache.add(cache.take(200), owner, 7);
+    expect(owners.filter(({ blocks }) => blocks.length > 0)).toHaveLength(4);
   });
 });
