@@ -167,6 +167,16 @@ export function describeBroker<Tx>(connect: () => Journal<Tx>): void {
       await drained(queue, { dead: 0, completed: 1 });
     });
 
+    it('store more dead letters than fit in one append, with any text', async () => {
+      const queue = await (await open()).queue('verbose', { maxAttempts: 1, leaseMs: 600_000 });
+      const [data, error] = ['\u0000\ud800', '\u0000'.repeat(500)];
+      await queue.addMany(range(400).map(() => ({ data })));
+      queue.work(() => Promise.reject(new Error(error)), { concurrency: 1_000, onError: () => {} });
+      await drained(queue, { dead: 400 });
+      const other = await (await open()).queue('verbose');
+      expect(await other.deadLetters({ limit: 1 })).toMatchObject([{ data, error }]);
+    });
+
     it("receive jobs in the commit of a topic's consumer", async () => {
       const broker = await open();
       const [topic, queue] = [await broker.topic('feed'), await broker.queue('fed')];

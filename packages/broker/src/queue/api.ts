@@ -11,6 +11,10 @@ export interface QueueOptions {
   readonly backoff?: QueueBackoff | undefined;
   /** Limit for each journal call, and for retries after conflicts. @default 30_000 */
   readonly timeoutMs?: number | undefined;
+  /** Roughly how much job data stays on the heap; the rest is in the store. @default 2 MiB */
+  readonly cacheBytes?: number | undefined;
+  /** Whether to stop or continue if outside retention removed unfinished jobs. @default 'fail' */
+  readonly whenRemoved?: 'fail' | 'skip' | undefined;
 }
 
 /** The bound after attempt n is `initialMs * factor ** (n - 1)`, at most `maxMs`. */
@@ -74,6 +78,11 @@ export type JobHandler<Data = unknown> = (job: Job<Data>, context: JobContext) =
 export interface WorkOptions {
   /** Maximum number of leases held. @default 1 */
   readonly concurrency?: number | undefined;
+  /**
+   * Receives what handlers throw and lease expiries, with the job's id, and the queue's journal
+   * errors without one. @default console.warn
+   */
+  readonly onError?: ((error: unknown, jobId: string | undefined) => unknown) | undefined;
   /** Closes the worker. */
   readonly signal?: AbortSignal | undefined;
 }

@@ -32,7 +32,10 @@ interface KeyGroup {
   oldest: number;
 }
 
-/** A lease is timed from when it is observed, unless the wall clock says it ended this long ago. */
+/**
+ * A lease is timed from when it is observed. Only the initial replay consults the wall clock, so that
+ * a new process does not wait for leases that ended this long ago.
+ */
 const MAX_SKEW_MS = 60_000;
 const RECORD_OVERHEAD = 200;
 const CHANGE_SIZE = 40;
@@ -40,7 +43,9 @@ const MIN_COMPACTION_SIZE = 2 ** 20;
 
 export class Backlog {
   version = 0;
-  counters: Counters = { sequence: 0, token: 0, admitted: 0, completed: 0 };
+  counters: Counters = { sequence: 0, token: 0, admitted: 0, completed: 0, live: 0 };
+  /** True until the backlog has first reached the end of the log. */
+  isReplaying = true;
   readonly jobs: SpillMap<number, Entry>;
   /** Sequence numbers by deduplication id, and those of dead letters by job id. */
   readonly duplicates: SpillMap<string, number>;
@@ -198,7 +203,7 @@ export class Backlog {
       this.#enter(entry, 'blocked', jobs.group);
     } else if (state.lease) {
       const { at, ms } = state.lease;
-      const leftMs = Math.min(ms, at + ms + MAX_SKEW_MS - now.wallMs);
+      const leftMs = this.isReplaying ? Math.min(ms, at + ms + MAX_SKEW_MS - now.wallMs) : ms;
       this.#enter(entry, 'leased', now.monotonicMs + leftMs);
     } else if (dueAt !== undefined && dueAt > now.wallMs) {
       this.#enter(entry, 'delayed', dueAt);

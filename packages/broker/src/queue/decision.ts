@@ -9,6 +9,7 @@ import {
   chunk,
   FORMAT,
   type JobState,
+  maxBytesOf,
   type StoredJob,
   type Submission,
   sizeOf,
@@ -17,6 +18,7 @@ import {
 export interface Policy {
   readonly leaseMs: number;
   readonly maxAttempts: number;
+  readonly whenRemoved: 'fail' | 'skip';
   backoffMs(attempt: number): number;
 }
 
@@ -36,7 +38,17 @@ export interface Grant {
 export const BATCH_SIZE: number = 128 * 1024;
 export const BATCH_JOBS = 512;
 
+/**
+ * A cluster's journal takes 1,000,000 bytes per append, and a remote one 1 MiB. Outcomes, one batch
+ * of jobs, expiries and leases stay below this limit together; compaction gets the remainder.
+ */
+const MAX_APPEND_BYTES = 950_000;
+const MAX_OUTCOME_BYTES = 150_000;
+
 const NEW: JobState = { attempts: 0 };
+
+/** An upper bound of the stored bytes of a state. An escaped character takes up to 6. */
+const maxStateBytes = ({ error = '' }: JobState): number => 120 + 6 * error.length;
 
 export class Decision {
   readonly counters: Counters;
@@ -50,12 +62,19 @@ export class Decision {
   readonly #update = new Map<number, JobState>();
   /** Job ids by deduplication id, for the jobs added here. */
   readonly #claimed = new Map<string, string>();
+  /** An upper bound of the size of the records. */
+  #bytes = 0;
 
   constructor(backlog: Backlog, policy: Policy, now: Instant) {
     this.#backlog = backlog;
     this.#policy = policy;
     this.#now = now;
     this.counters = { ...backlog.counters };
+  }
+
+  /** Whether another outcome fits. Outcomes must be settled before all other changes. */
+  get hasRoom(): boolean {
+    return this.#bytes < MAX_OUTCOME_BYTES && this.#remove.size + this.#update.size < BATCH_JOBS;
   }
 
   /** Returns false, and changes nothing, unless `token` is the job's current lease. */
@@ -66,7 +85,7 @@ export class Decision {
     if (outcome.type === 'fail') {
       this.#fail(entry, outcome.error, this.#policy.backoffMs(attempts));
     } else if (outcome.type === 'release') {
-      this.#update.set(sequence, { attempts: attempts - 1 });
+      this.#set(sequence, { attempts: attempts - 1 });
     } else if (outcome.type === 'extend') {
       this.#lease(sequence, attempts, token);
     } else {
@@ -86,6 +105,7 @@ export class Decision {
     }
     this.counters.sequence += 1;
     this.#put.push({ sequence: this.counters.sequence, job, state: NEW });
+    this.#bytes += maxBytesOf(job);
     return job.id;
   }
 
@@ -132,6 +152,9 @@ export class Decision {
       if (size >= BATCH_SIZE || !backlog.pinsHistory(entry)) break;
       if (this.#remove.has(sequence)) continue;
       const state = this.#update.get(sequence) ?? entry.state;
+      const bytes = maxBytesOf(entry.job) + maxStateBytes(state);
+      if (this.#bytes + bytes > MAX_APPEND_BYTES) break;
+      this.#bytes += bytes;
       this.#put.push({ sequence, job: entry.job, state });
       size += sizeOf(entry.job) + (state.error?.length ?? 0);
     }
@@ -141,7 +164,12 @@ export class Decision {
   records(): Changes[] {
     const { counters } = this;
     const changes = this.#remove.size + this.#put.length + this.#update.size;
-    if (changes === 0 && counters.admitted === this.#backlog.counters.admitted) return [];
+    const { jobs, counters: before } = this.#backlog;
+    counters.live = jobs.size + (counters.sequence - before.sequence) - this.#remove.size;
+    // A lower count records that removed jobs have been skipped.
+    if (changes === 0 && counters.admitted === before.admitted && counters.live >= before.live) {
+      return [];
+    }
     const puts = chunk(this.#put, ({ job, state }) => sizeOf(job) + (state.error?.length ?? 0));
     // Removals and updates come first, since they free deduplication ids that new jobs may take.
     const first = {
@@ -162,19 +190,24 @@ export class Decision {
     return this.#backlog.entry(sequence).job.id;
   }
 
+  #set(sequence: number, state: JobState): void {
+    this.#update.set(sequence, state);
+    this.#bytes += maxStateBytes(state);
+  }
+
   #lease(sequence: number, attempts: number, token: number): void {
     const lease = { token, at: this.#now.wallMs, ms: this.#policy.leaseMs };
-    this.#update.set(sequence, { attempts, lease });
+    this.#set(sequence, { attempts, lease });
   }
 
   #fail({ sequence, job, state }: Entry, error: string, delayMs: number): void {
     const { attempts, lease } = state;
     if (attempts >= this.#policy.maxAttempts) {
-      this.#update.set(sequence, { attempts, error });
+      this.#set(sequence, { attempts, error });
       this.buried.push({ sequence, job, attempt: attempts, token: lease?.token ?? 0 });
     } else {
       const dueAt = delayMs > 0 ? this.#now.wallMs + delayMs : undefined;
-      this.#update.set(sequence, dueAt === undefined ? { attempts } : { attempts, dueAt });
+      this.#set(sequence, dueAt === undefined ? { attempts } : { attempts, dueAt });
     }
   }
 }

@@ -34,15 +34,24 @@ interface Request {
   reject(error: unknown): void;
 }
 
+/** Codes of failures that a retry cannot repair. */
 const PERMANENT =
-  /^(JOURNAL_CLOSED|JOURNAL_CORRUPT|BROKER_CORRUPT|STORAGE_(CLOSED|CORRUPT|FAILED))$/;
+  /^(JOURNAL|BROKER|STORAGE)_(CLOSED|CORRUPT)$|^BROKER_OFFSET_REMOVED$|^STORAGE_(FAILED|READ_ONLY|INVALID_)/;
+/** Causes of a `JOURNAL_FAILED` after which the journal's store must be reopened. */
+const STORE_IS_GONE = /^STORAGE_(CLOSED|CORRUPT|FAILED)$/;
 const CONFLICTS_BEFORE_YIELD = 3;
 const MAX_PAUSE_MS = 50;
 const MAX_RETRY_MS = 1_000;
+const REPEAT_ERROR_MS = 10_000;
 /** How long the loop may run without letting timers fire. */
 const TIME_SLICE_MS = 20;
 /** Microtasks granted to callers and handlers to join the next batch. */
 const GATHER_TICKS = 8;
+
+function removed(jobs: string, options?: ErrorOptions): BrokerError {
+  const message = `retention or deletion has removed ${jobs}; stop applying it to the queue's streams, and pass whenRemoved: 'skip' to continue without those jobs`;
+  return new BrokerError('BROKER_OFFSET_REMOVED', message, options);
+}
 
 export class Dispatcher {
   readonly name: string;
@@ -69,6 +78,7 @@ export class Dispatcher {
   #inboxHead = 0;
   #mustYield = false;
   #commitMs = 0;
+  #reportedAtMs = 0;
 
   constructor(name: string, ports: QueuePorts, policy: Policy, timeoutMs: number) {
     this.name = name;
@@ -211,7 +221,12 @@ export class Dispatcher {
     for (const request of batch) request.reject(error);
     // Waiting calls would otherwise time out one batch after another.
     if (code === 'BROKER_TIMEOUT') for (const next of this.#requests.splice(0)) next.reject(error);
-    const isPermanent = PERMANENT.test(code) || this.#closing.signal.aborted;
+    const isPermanent =
+      PERMANENT.test(code) ||
+      STORE_IS_GONE.test(String(codeOf((error as Error | null)?.cause))) ||
+      // With no call to reject, the next decision would be the same.
+      (code === 'BROKER_TOO_LARGE' && batch.length === 0) ||
+      this.#closing.signal.aborted;
     const nowMs = this.clock.monotonic();
     for (const worker of this.workers) {
       const hasGivenUp =
@@ -224,7 +239,14 @@ export class Dispatcher {
   }
 
   #report(error: unknown): void {
-    this.lastError = error instanceof Error ? error.message : String(error);
+    const message = error instanceof Error ? error.message : String(error);
+    const nowMs = this.clock.monotonic();
+    // An outage fails several retries per second.
+    if (message !== this.lastError || nowMs >= this.#reportedAtMs + REPEAT_ERROR_MS) {
+      this.#reportedAtMs = nowMs;
+      for (const worker of this.workers) worker.report(error);
+    }
+    this.lastError = message;
     emit('error', { queue: this.name, error });
   }
 
@@ -286,15 +308,19 @@ export class Dispatcher {
     this.#isStale = false;
     this.#logHead = 0;
     await this.log.catchUp();
+    const { jobs, counters } = this.log.backlog;
+    if (jobs.size < counters.live && this.#policy.whenRemoved === 'fail') {
+      throw removed(`${counters.live - jobs.size} unfinished jobs of '${this.log.stream}'`);
+    }
   }
 
   /** Moves the jobs in the inbox to the log, where they are ordered and deduplicated. */
-  async #admit(): Promise<void> {
+  async #admit(isSkipping = false): Promise<void> {
     const { log } = this;
     const { admitted } = log.backlog.counters;
     let jobs: Submission[] = [];
     let size = 0;
-    let version = admitted;
+    let version = isSkipping ? 0 : admitted;
     const commit = async (): Promise<void> => {
       await this.#commit(false, (decision) => {
         for (const job of jobs) decision.add(job);
@@ -306,17 +332,17 @@ export class Dispatcher {
     };
     this.#inboxHead = 0;
     try {
-      for await (const page of log.read(log.inbox, admitted)) {
+      for await (const page of log.read(log.inbox, isSkipping ? undefined : admitted)) {
         for (const record of page) {
-          for (const job of readSubmissions(record)) {
-            jobs.push(job);
-            size += sizeOf(job);
-          }
+          const submissions = readSubmissions(record);
+          const added = submissions.reduce((sum, job) => sum + sizeOf(job), 0);
+          if (size > 0 && size + added > BATCH_SIZE) await commit();
+          jobs.push(...submissions);
+          size += added;
           version = record.version;
-          if (size >= BATCH_SIZE) await commit();
         }
       }
-      if (version > log.backlog.counters.admitted) await commit();
+      if (version !== log.backlog.counters.admitted) await commit();
     } catch (error) {
       this.#inboxHead = Math.max(this.#inboxHead, version);
       if (codeOf(error) !== 'JOURNAL_REMOVED') throw error;
@@ -324,8 +350,8 @@ export class Dispatcher {
       const known = log.backlog.counters.admitted;
       await this.#catchUp();
       if (log.backlog.counters.admitted !== known) return this.#admit();
-      const message = `jobs after version ${known} of '${log.inbox}' were removed before they were admitted; do not apply retention to the streams of a queue`;
-      throw new BrokerError('BROKER_CORRUPT', message, { cause: error });
+      if (this.#policy.whenRemoved === 'skip') return this.#admit(true);
+      throw removed(`the jobs after version ${known} of '${log.inbox}'`, { cause: error });
     }
   }
 
@@ -346,16 +372,18 @@ export class Dispatcher {
       worker.expire(now.monotonicMs);
       let free = worker.concurrency - worker.runs.size;
       for (const run of worker.runs) {
-        if (!run.outcome || settled.length === BATCH_JOBS) continue;
+        if (!run.outcome || !decision.hasRoom) continue;
         settled.push([run, decision.settle(run.grant.sequence, run.grant.token, run.outcome)]);
         free += 1;
       }
       if (!mayGrant || worker.isClosing) continue;
       for (; free > 0 && slots.length < BATCH_JOBS; free -= 1) slots.push(worker);
     }
+    // A lease must not expire while its timely outcome waits for the next append.
+    const hasSettledAll = decision.hasRoom;
     const onCommit = extra(decision, now);
     // Expiry applies `maxAttempts`, which a process without workers may not have configured.
-    if (workers.length > 0) decision.expire();
+    if (workers.length > 0 && hasSettledAll) decision.expire();
     const grants = decision.grant(slots.length);
     decision.compact();
     const records = decision.records();
@@ -367,6 +395,7 @@ export class Dispatcher {
         const deadlineMs = now.monotonicMs + this.#policy.leaseMs;
         if (this.workers.has(worker)) worker.deliver(grant, deadlineMs);
       }
+      if (grants.length > 0) this.#checkLatency(this.clock.monotonic() - now.monotonicMs);
       onCommit?.();
     });
     if (records.length + settled.length > 0 && workers.length > 0) this.#isAwake = true;
@@ -378,6 +407,14 @@ export class Dispatcher {
       .finally(() => {
         this.#trimming = undefined;
       });
+  }
+
+  /** Jobs whose lease has ended on arrival are released, so nothing else shows that none runs. */
+  #checkLatency(elapsedMs: number): void {
+    const { leaseMs } = this.#policy;
+    if (elapsedMs < leaseMs) return;
+    const message = `leases of ${leaseMs} ms in queue '${this.name}' expired before their jobs could start, because committing them took ${Math.ceil(elapsedMs)} ms; raise leaseMs`;
+    this.#report(new BrokerError('BROKER_LEASE_EXPIRED', message));
   }
 
   #finish(run: Run, isAccepted: boolean): void {

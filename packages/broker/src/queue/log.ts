@@ -11,12 +11,15 @@ export interface QueuePorts {
   /** `with` is never used, so any transaction type fits. */
   readonly journal: Pick<Journal<never>, 'append' | 'read' | 'retain'>;
   readonly store: KeyValueStore;
+  /** The heap cache in front of `store`. */
+  readonly cacheBytes: number;
   readonly clock: Clock;
   readonly random: () => number;
 }
 
 /** Finished records kept for readers that are slightly behind, and the interval of trimming. */
 const KEPT_RECORDS = 128;
+const MAX_UNCERTAIN = 16;
 
 export const codeOf = (error: unknown): unknown => (error as { code?: unknown } | null)?.code;
 
@@ -32,8 +35,9 @@ export class QueueLog {
   /** False before the first use, and after a failure that may have left a record half applied. */
   #isValid = false;
   #isUsed = false;
-  /** The last append with an unknown outcome. The log shows whether it was committed. */
-  #uncertain: { readonly id: string; readonly onCommit: () => void } | undefined;
+  /** Appends with an unknown outcome. They compete for one version, so the next record decides. */
+  #uncertain: { readonly id: string; readonly onCommit: () => void }[] = [];
+  #uncertainVersion = 0;
   readonly #trimmed = new Map<string, number>();
 
   constructor(name: string, ports: QueuePorts, timeoutMs: number) {
@@ -41,7 +45,7 @@ export class QueueLog {
     this.inbox = inboxStream(name);
     this.#ports = ports;
     this.#timeoutMs = timeoutMs;
-    this.#area = new SpillArea(ports.store, name);
+    this.#area = new SpillArea(ports.store, name, ports.cacheBytes);
     this.backlog = new Backlog(this.#area);
   }
 
@@ -64,6 +68,7 @@ export class QueueLog {
         for await (const page of this.read(this.stream, this.backlog.version || undefined)) {
           for (const record of page) await this.#replay(record);
         }
+        this.backlog.isReplaying = false;
         return;
       } catch (error) {
         if (codeOf(error) !== 'JOURNAL_REMOVED') throw error;
@@ -83,15 +88,25 @@ export class QueueLog {
     try {
       if (records.length > 0) await this.append(this.stream, records, version);
     } catch (error) {
-      if (codeOf(error) !== 'JOURNAL_CONFLICT') this.#uncertain = { id: `${id}.0`, onCommit };
+      if (codeOf(error) !== 'JOURNAL_CONFLICT') {
+        this.#uncertain = [{ id: `${id}.0`, onCommit }, ...this.#uncertain].slice(0, MAX_UNCERTAIN);
+        this.#uncertainVersion = version + 1;
+      }
       throw error;
     }
     onCommit();
     for (const [i, data] of changes.entries()) await this.#apply(version + i + 1, data);
   }
 
-  append(stream: string, records: NewRecord[], expectedVersion?: number): Promise<unknown> {
-    return this.#bounded(this.#ports.journal.append([{ stream, records, expectedVersion }]));
+  async append(stream: string, records: NewRecord[], expectedVersion?: number): Promise<void> {
+    try {
+      await this.#bounded(this.#ports.journal.append([{ stream, records, expectedVersion }]));
+    } catch (cause) {
+      // The arguments are valid, so this is one of the journal's size limits.
+      if (!(cause instanceof RangeError)) throw cause;
+      const message = `the journal rejected an append to '${stream}' (${cause.message}); add fewer jobs per call, and let the journal accept appends of 1 MB`;
+      throw new BrokerError('BROKER_TOO_LARGE', message, { cause });
+    }
   }
 
   /** Reads with a timeout for each page. */
@@ -140,15 +155,12 @@ export class QueueLog {
 
   async #replay(record: JournalRecord): Promise<void> {
     const changes = readChanges(record);
-    const uncertain = this.#uncertain;
-    if (uncertain && uncertain.id === record.id) {
-      this.#uncertain = undefined;
-      uncertain.onCommit();
-    }
+    this.#uncertain.find(({ id }) => id === record.id)?.onCommit();
     await this.#apply(record.version, changes);
   }
 
   async #apply(version: number, changes: Changes): Promise<void> {
+    if (version >= this.#uncertainVersion) this.#uncertain.length = 0;
     this.#isValid = false;
     this.backlog.apply(version, changes, this.now());
     await this.backlog.flush();

@@ -36,10 +36,9 @@ import type {
 import { BATCH_SIZE } from './decision.ts';
 import { Dispatcher, type Operation } from './dispatcher.ts';
 import type { QueuePorts } from './log.ts';
-import { type Submission, sizeOf } from './records.ts';
+import { MAX_JOB_BYTES, type Submission, sizeOf } from './records.ts';
 import { Worker } from './worker.ts';
 
-const MAX_JOB_BYTES = 256 * 1024;
 const MAX_DURATION_MS = 100 * 365 * 24 * 3_600_000;
 
 const identifier = word(256);
@@ -53,6 +52,8 @@ const QUEUE: Fields<QueueOptions> = {
   maxAttempts: integer(1),
   backoff: validator('an object such as { initialMs: 1000 }', isPlainObject),
   timeoutMs: duration,
+  cacheBytes: integer(1),
+  whenRemoved: oneOf('fail', 'skip'),
 };
 const BACKOFF: Fields<QueueBackoff> = {
   initialMs: number(0, MAX_DURATION_MS),
@@ -66,7 +67,7 @@ const JOB: Fields<JobOptions> = {
   deduplicationId: identifier,
   key: identifier,
 };
-const WORK: Fields<WorkOptions> = { concurrency: integer(1, 10_000), signal };
+const WORK: Fields<WorkOptions> = { concurrency: integer(1, 10_000), onError: callable, signal };
 const DEAD_LETTERS: Fields<DeadLetterOptions> = { limit: integer(1, 100_000), after: identifier };
 
 type Complete<Options> = { readonly [Name in keyof Options]-?: NonNullable<Options[Name]> };
@@ -77,20 +78,27 @@ export type QueueSettings = Complete<Omit<QueueOptions, 'backoff'> & QueueBackof
 export function queueSettings(options: QueueOptions | undefined): QueueSettings {
   const given = checkOptions('queue', options, QUEUE);
   const { leaseMs = 30_000, maxAttempts = 5, timeoutMs = 30_000 } = given;
+  const { cacheBytes = 2 ** 21, whenRemoved = 'fail' } = given;
   const backoff = checkOptions('queue: backoff', given.backoff, BACKOFF);
   const { initialMs = 1_000, maxMs = Math.max(60_000, initialMs), factor = 2 } = backoff;
   const { jitter = 'full' } = backoff;
-  return { leaseMs, maxAttempts, timeoutMs, initialMs, maxMs, factor, jitter };
+  const retry = { maxAttempts, initialMs, maxMs, factor, jitter };
+  return { leaseMs, timeoutMs, cacheBytes, whenRemoved, ...retry };
 }
 
 /** Does no I/O: the backlog is built when a call first needs it. */
-export function openQueue(name: string, settings: QueueSettings, ports: QueuePorts): Queue {
-  const { leaseMs, maxAttempts, timeoutMs, initialMs, maxMs, factor, jitter } = settings;
+export function openQueue(
+  name: string,
+  settings: QueueSettings,
+  ports: Omit<QueuePorts, 'cacheBytes'>,
+): Queue {
+  const { timeoutMs, cacheBytes, initialMs, maxMs, factor, jitter } = settings;
   const backoffMs = (attempt: number): number => {
     const boundMs = initialMs && Math.min(maxMs, initialMs * factor ** (attempt - 1));
     return Math.round(jitter === 'none' ? boundMs : boundMs * ports.random());
   };
-  return new WorkQueue(new Dispatcher(name, ports, { leaseMs, maxAttempts, backoffMs }, timeoutMs));
+  const policy = { ...settings, backoffMs };
+  return new WorkQueue(new Dispatcher(name, { ...ports, cacheBytes }, policy, timeoutMs));
 }
 
 class WorkQueue<Data> implements Queue<Data> {
@@ -126,10 +134,10 @@ class WorkQueue<Data> implements Queue<Data> {
 
   work(handler: JobHandler<Data>, options?: WorkOptions): QueueWorker {
     argument('work: the handler', handler, callable);
-    const { concurrency = 1, signal } = checkOptions('work', options, WORK);
+    const { concurrency = 1, onError, signal } = checkOptions('work', options, WORK);
     this.#checkOpen();
     const dispatcher = this.#dispatcher;
-    const worker = new Worker(handler as JobHandler, concurrency, dispatcher);
+    const worker = new Worker(handler as JobHandler, concurrency, dispatcher, onError);
     const close = (): Promise<void> => {
       worker.isClosing = true;
       dispatcher.wake();
@@ -228,7 +236,10 @@ class WorkQueue<Data> implements Queue<Data> {
           key: key === '' ? undefined : (key ?? undefined),
         });
       }
-      const { data, ...options } = job as NewJob<Data>;
+      if (!('data' in job)) {
+        throw new TypeError(`${who}: a job has no data field; write it as { data: yourValue }`);
+      }
+      const { data, ...options } = job;
       return this.#submission(who, data, options);
     });
   }

@@ -9,6 +9,7 @@ import type { JournalRecord } from '@ds/journal';
 import { BrokerError } from '../errors.ts';
 
 export const FORMAT = 1;
+export const MAX_JOB_BYTES: number = 256 * 1024;
 
 export const logStream = (name: string): string => `ds-queue/${name}`;
 export const inboxStream = (name: string): string => `ds-inbox/${name}`;
@@ -54,6 +55,8 @@ export interface Counters {
   /** The inbox version up to which jobs have been admitted. */
   admitted: number;
   completed: number;
+  /** Jobs and dead letters after the append. A replay that finds fewer has missed records. */
+  live: number;
 }
 
 /** A log record. Its lists apply in this order. */
@@ -70,9 +73,14 @@ export interface InboxJobs {
   readonly jobs: readonly Submission[];
 }
 
-/** The approximate stored size of a job, in UTF-16 code units. */
+/** The approximate stored size of a job. A unit takes at most 3 bytes, escapes included. */
 export function sizeOf({ json, key = '', deduplicationId = '' }: Submission): number {
-  return 100 + json.length + key.length + deduplicationId.length;
+  return 100 + json.length + 2 * (key.length + deduplicationId.length);
+}
+
+/** An upper bound of the stored bytes of a job. Escaping at most doubles its JSON text. */
+export function maxBytesOf(job: Submission): number {
+  return Math.min(3 * sizeOf(job), 2 * MAX_JOB_BYTES + 4096);
 }
 
 const RECORD_SIZE = 32 * 1024;
@@ -105,7 +113,9 @@ export function readChanges(record: JournalRecord): Changes {
   const data = record.data as Changes | null;
   if (record.type !== 'changes' || data?.format !== FORMAT) throw corrupt(record);
   if (![data.remove, data.put, data.update].every(Array.isArray)) throw corrupt(record);
-  if (!Number.isSafeInteger(data.counters?.sequence)) throw corrupt(record);
+  if (![data.counters?.sequence, data.counters?.live].every(Number.isSafeInteger)) {
+    throw corrupt(record);
+  }
   return data;
 }
 

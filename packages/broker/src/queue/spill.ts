@@ -39,10 +39,13 @@ const claimed = new WeakMap<KeyValueStore, Set<string>>();
 /** The key range of one index, with buffered writes. */
 export class SpillArea {
   pending: WriteSet;
+  /** The approximate heap limit of each map. */
+  readonly cacheBytes: number;
   readonly #store: KeyValueStore;
   readonly #prefix: string;
 
-  constructor(store: KeyValueStore, name: string) {
+  constructor(store: KeyValueStore, name: string, cacheBytes: number) {
+    this.cacheBytes = cacheBytes;
     const prefixes = claimed.get(store) ?? new Set();
     let slot = 0;
     while (prefixes.has(`\0q${name}\0${slot}\0`)) slot += 1;
@@ -73,8 +76,6 @@ export class SpillArea {
     claimed.get(this.#store)?.delete(this.#prefix);
   }
 }
-
-const MAX_CACHED_SIZE = 2 ** 21;
 
 /** A map of JSON values with a write-back cache. A value may be mutated until the next `evict`. */
 export class SpillMap<Key extends string | number, Value> {
@@ -126,7 +127,7 @@ export class SpillMap<Key extends string | number, Value> {
 
   /** Spills the cache if it is over its limit. */
   evict(): void {
-    if (this.#cachedSize <= MAX_CACHED_SIZE) return;
+    if (this.#cachedSize <= this.#area.cacheBytes) return;
     for (const [key, value] of this.#cache) {
       this.#area.pending.put(this.#encode(key), encoder.encode(JSON.stringify(value)));
     }
@@ -148,7 +149,8 @@ export interface Ranked {
 const precedes = (rank: number, sequence: number, other: Ranked): boolean =>
   rank < other.rank || (rank === other.rank && sequence < other.sequence);
 
-const HEAD_ITEMS = 1024;
+/** With the default cache, a set keeps 1,024 to 2,048 items on the heap. */
+const CACHE_BYTES_PER_ITEM = 2048;
 
 /**
  * Sequence numbers, ordered by rank and then by value. The smallest items are on the heap; those
@@ -160,10 +162,12 @@ export class SpillSet {
   readonly #area: SpillArea;
   readonly #prefix: Uint8Array;
   readonly #head: Ranked[] = [];
+  readonly #headItems: number;
   #boundary: Ranked | undefined;
 
   constructor(area: SpillArea, tag: string) {
     this.#area = area;
+    this.#headItems = Math.ceil(area.cacheBytes / CACHE_BYTES_PER_ITEM);
     this.#prefix = area.prefix(tag);
   }
 
@@ -177,8 +181,8 @@ export class SpillSet {
     const at = this.#indexAfter(rank, sequence);
     if (at === this.#head.length) this.#head.push({ rank, sequence });
     else this.#head.splice(at, 0, { rank, sequence });
-    if (this.#head.length <= 2 * HEAD_ITEMS) return;
-    const spilled = this.#head.splice(HEAD_ITEMS);
+    if (this.#head.length <= 2 * this.#headItems) return;
+    const spilled = this.#head.splice(this.#headItems);
     this.#boundary = spilled[0];
     for (const item of spilled) {
       this.#area.pending.put(keyOf(this.#prefix, item.rank, item.sequence), EMPTY);
@@ -200,7 +204,7 @@ export class SpillSet {
   /** Returns the smallest `count` items. */
   first(count: number): Ranked[] {
     if (this.#head.length < count && this.#boundary) {
-      const limit = Math.max(count, HEAD_ITEMS);
+      const limit = Math.max(count, this.#headItems);
       const items = this.#scan(this.#boundary, limit + 1);
       this.#boundary = items[limit];
       for (const item of items.slice(0, limit)) {

@@ -1,9 +1,9 @@
 /** Runs handlers under their leases, and collects the outcomes for the next append. */
 import type { Clock } from '@ds/clock';
-import { DeadlineTimer, isPlainObject, show } from '@ds/internal';
+import { DeadlineTimer, invokeSafely, isPlainObject, show } from '@ds/internal';
 import { type Channel, channelOf } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
-import type { JobContext, JobHandler } from './api.ts';
+import type { JobContext, JobHandler, WorkOptions } from './api.ts';
 import type { Grant, Outcome } from './decision.ts';
 
 const MAX_ERROR_LENGTH = 500;
@@ -94,12 +94,19 @@ export class Worker {
   isClosing = false;
   readonly #handler: JobHandler;
   readonly #host: WorkerHost;
+  readonly #onError: WorkOptions['onError'];
   readonly #timer: DeadlineTimer;
   #resolve!: () => void;
   #reject!: (error: unknown) => void;
 
-  constructor(handler: JobHandler, concurrency: number, host: WorkerHost) {
+  constructor(
+    handler: JobHandler,
+    concurrency: number,
+    host: WorkerHost,
+    onError: WorkOptions['onError'],
+  ) {
     this.#handler = handler;
+    this.#onError = onError;
     this.concurrency = concurrency;
     this.#host = host;
     this.#timer = new DeadlineTimer(host.clock, (nowMs) => this.expire(nowMs));
@@ -107,7 +114,7 @@ export class Worker {
       this.#resolve = resolve;
       this.#reject = reject;
     });
-    // The failure is also in status() and on the error channel, so awaiting `done` is optional.
+    // The failure also goes to `onError`, so awaiting `done` is optional.
     this.done.catch(() => {});
   }
 
@@ -137,6 +144,14 @@ export class Worker {
     return nextMs;
   }
 
+  report(error: unknown, jobId?: string): void {
+    const onError = this.#onError;
+    const subject = `${jobId === undefined ? '' : `job '${jobId}' of `}queue '${this.#host.name}'`;
+    const notify = (): unknown =>
+      onError ? onError(error, jobId) : console.warn('@ds/broker: %s:', subject, error);
+    invokeSafely('@ds/broker: onError', notify, error);
+  }
+
   /** Aborts all running handlers and returns their jobs to the queue. */
   interrupt(reason: unknown): void {
     this.isClosing = true;
@@ -158,6 +173,7 @@ export class Worker {
   #abandon(run: Run): void {
     this.runs.delete(run);
     abort(run, leaseExpired(run.grant));
+    this.report(run.abortReason, run.grant.job.id);
     this.#host.wake();
   }
 
@@ -181,6 +197,7 @@ export class Worker {
       if (result !== undefined) await result;
     } catch (error) {
       outcome = { type: 'fail', error: describe(error) };
+      if (run.abortReason === undefined) this.report(error, job.id);
     }
     // A handler that blocked the thread finishes before the timer can fire.
     if (run.abortReason === undefined && clock.monotonic() >= run.deadlineMs) this.#abandon(run);

@@ -2,13 +2,18 @@ import { readFileSync } from 'node:fs';
 import { ManualClock } from '@ds/clock/memory';
 import { type Journal, openJournal, type StreamWrite } from '@ds/journal';
 import { MemoryStore } from '@ds/storage/memory';
-import { describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { type Job, openBroker, type QueueOptions } from '../../src/index.ts';
 
 const OPTIONS: QueueOptions = { leaseMs: 1_000, backoff: { initialMs: 100, jitter: 'none' } };
 const EMPTY = { waiting: 0, delayed: 0, leased: 0, dead: 0, completed: 0 };
 const hang = () => new Promise<void>(() => {});
 const range = (length: number) => Array.from({ length }, (_, i) => i);
+
+beforeEach(() => {
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+  return () => warn.mockRestore();
+});
 
 async function setUp(options: QueueOptions = {}) {
   const clock = new ManualClock({ wallMs: 1_000_000 });
@@ -62,6 +67,7 @@ describe('a work queue', () => {
     });
     await clock.run(5_000);
     expect(times).toEqual([0, 100, 300]);
+    expect(console.warn).toHaveBeenCalledTimes(3);
     expect(await queue.deadLetters()).toEqual([
       { id, data: { n: 1 }, attempts: 3, error: 'no route' },
     ]);
@@ -328,6 +334,7 @@ describe('a work queue', () => {
     for (const data of [undefined, 1n, Number.NaN, new Date(0)]) {
       await expect(queue.add(data)).rejects.toThrow(TypeError);
     }
+    await expect(queue.addMany([{ to: 'a' } as never])).rejects.toThrow(/no data field/);
     await expect(queue.add(1, { delay: 5 } as never)).rejects.toThrow(TypeError);
     await expect(queue.add(1, { priority: 0.5 })).rejects.toThrow(RangeError);
     expect(() => queue.work(() => {}, { concurrency: 0 })).toThrow(RangeError);

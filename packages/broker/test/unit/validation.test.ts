@@ -61,6 +61,8 @@ sweepValidation(queue, {
       {
         leaseMs: 1_000,
         maxAttempts: 3,
+        cacheBytes: 4_096,
+        whenRemoved: 'skip',
         timeoutMs: 1_000,
         backoff: { initialMs: 1, maxMs: 5, factor: 2, jitter: 'none' },
       },
@@ -78,7 +80,10 @@ sweepValidation(queue, {
         ],
       },
       work: {
-        args: () => [() => {}, { concurrency: 2, signal: new AbortController().signal }],
+        args: () => [
+          () => {},
+          { concurrency: 2, onError: () => {}, signal: new AbortController().signal },
+        ],
         close,
       },
       deadLetters: { args: () => [{ limit: 5, after: undefined }] },
