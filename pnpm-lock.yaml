@@ -1249,9 +1249,6 @@ importers:
         specifier: workspace:*
         version: link:../storage
     devDependencies:
-      '@ds/broker':
-        specifier: workspace:*
-        version: link:../broker
       '@ds/internal':
         specifier: workspace:*
         version: link:../internal

@@ -1,8 +1,9 @@
 /** Jobs with the broker whose commits exceed one append, for every kind of journal. */
-import { openBroker, type Topic } from '@ds/broker';
 import type { Journal } from '@ds/journal';
 import type { KeyValueStore } from '@ds/storage';
 import { expect, it, onTestFinished } from 'vitest';
+// @boundaries-ignore the broker is in the same layer, so it cannot be a dependency
+import { openBroker, type Topic } from '../../broker/src/index.ts';
 import { type JobOptions, openJob, Pipeline, tumbling, type Windowed } from '../src/index.ts';
 
 interface Subject {

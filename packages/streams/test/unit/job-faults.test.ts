@@ -1,9 +1,10 @@
 /** Bad input, and commits that span several appends. */
-import { openBroker } from '@ds/broker';
 import { murmur3 } from '@ds/hashring';
 import { type Journal, openJournal } from '@ds/journal';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it, onTestFinished, vi } from 'vitest';
+// @boundaries-ignore the broker is in the same layer, so it cannot be a dependency
+import { openBroker } from '../../../broker/src/index.ts';
 import {
   type JobOptions,
   openJob,
