@@ -137,6 +137,8 @@ export interface QueueStatus {
 export interface Queue<Data = unknown> extends AsyncDisposable {
   readonly name: string;
   readonly closed: boolean;
+  /** The journal to which `writes` must be appended. */
+  readonly journal: object;
   /** Resolves to the job's id when it is durable; for a duplicate, to the existing job's id. */
   add(data: Data, options?: JobOptions): Promise<string>;
   /** Adds all jobs atomically, and resolves to their ids. */

@@ -98,15 +98,20 @@ export function openQueue(
     return Math.round(jitter === 'none' ? boundMs : boundMs * ports.random());
   };
   const policy = { ...settings, backoffMs };
-  return new WorkQueue(new Dispatcher(name, { ...ports, cacheBytes }, policy, timeoutMs));
+  return new WorkQueue(
+    new Dispatcher(name, { ...ports, cacheBytes }, policy, timeoutMs),
+    ports.journal,
+  );
 }
 
 class WorkQueue<Data> implements Queue<Data> {
   readonly name: string;
+  readonly journal: object;
   readonly #dispatcher: Dispatcher;
   #closing: Promise<void> | undefined;
 
-  constructor(dispatcher: Dispatcher) {
+  constructor(dispatcher: Dispatcher, journal: object) {
+    this.journal = journal;
     this.name = dispatcher.name;
     this.#dispatcher = dispatcher;
   }

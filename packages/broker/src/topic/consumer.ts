@@ -230,7 +230,7 @@ export class GroupConsumer<V, Tx> implements Consumer {
     };
     const controller = new AbortController();
     const unlink = link(revoked, controller);
-    const effects = new Effects<Tx>(controller.signal, session.journal.store !== null);
+    const effects = new Effects<Tx>(controller.signal, session.journal);
     const overdue = this.#overdue.get(partition);
     let timer!: Timer;
     try {
@@ -256,12 +256,6 @@ export class GroupConsumer<V, Tx> implements Consumer {
       this.#timers.delete(timer);
       effects.seal();
       unlink();
-    }
-    const foreign = await this.#log.foreignTarget(effects.writes());
-    if (foreign !== undefined) {
-      throw failed(
-        new TypeError(`publish: ${foreign} is on another journal; call its own methods instead`),
-      );
     }
     // A handler that saw its signal abort may have returned without finishing the batch.
     if (revoked.aborted) {

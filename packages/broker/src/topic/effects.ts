@@ -6,7 +6,10 @@ export interface ConsumeContext<Tx> {
   /** Aborts when the partition is revoked or the call times out. The batch then does not commit. */
   readonly signal: AbortSignal;
   /** Adds output to the commit. The target is a topic or queue on the same journal. */
-  publish<Items>(target: { writes(items: Items): readonly StreamWrite[] }, items: Items): void;
+  publish<Items>(
+    target: { readonly journal?: object; writes(items: Items): readonly StreamWrite[] },
+    items: Items,
+  ): void;
   /** Changes the caller's data in the commit, as the `with` option of `Journal.append` does. */
   with(change: (tx: Tx) => unknown): void;
 }
@@ -23,7 +26,7 @@ export class Effects<Tx> {
   readonly #changes: ((tx: Tx) => unknown)[] = [];
   #isSealed = false;
 
-  constructor(signal: AbortSignal, supportsWith: boolean) {
+  constructor(signal: AbortSignal, journal: { readonly store?: unknown }) {
     const assertActive = (method: string): void => {
       if (!this.#isSealed) return;
       signal.throwIfAborted();
@@ -34,6 +37,11 @@ export class Effects<Tx> {
       publish: (target, items) => {
         assertActive('publish');
         argument('publish: the target', target, TARGET);
+        if ((target.journal ?? journal) !== journal) {
+          throw new TypeError(
+            'publish: the target is on another journal; open it on this broker, or call its own methods',
+          );
+        }
         for (const { stream, records } of target.writes(items)) {
           const merged = this.#output.get(stream) ?? [];
           for (const record of records) merged.push(record);
@@ -43,7 +51,7 @@ export class Effects<Tx> {
       with: (change) => {
         assertActive('with');
         argument('with: the change', change, callable);
-        if (!supportsWith) {
+        if (journal.store === null) {
           throw new TypeError('with is not supported by this journal; publish to a topic instead');
         }
         this.#changes.push(change);

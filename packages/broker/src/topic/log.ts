@@ -25,8 +25,6 @@ export class TopicLog<Tx> {
   readonly session: Session<Tx>;
   readonly name: string;
   readonly partitions: number;
-  /** Output streams whose topic or queue is known to be in this journal. */
-  readonly #targets = new Set<string>();
 
   constructor(session: Session<Tx>, name: string, partitions: number) {
     this.session = session;
@@ -75,23 +73,6 @@ export class TopicLog<Tx> {
     } finally {
       for (const unlink of links) unlink();
     }
-  }
-
-  /** Returns a topic or queue that the writes are for, but that this journal does not have. */
-  async foreignTarget(writes: readonly StreamWrite[]): Promise<string | undefined> {
-    let catalog: Set<string | undefined> | undefined;
-    for (const { stream } of writes) {
-      if (this.#targets.has(stream)) continue;
-      const [, topic, queue] = /^ds-(?:topic\/([^/]+)\/|inbox\/(.+))/s.exec(stream) ?? [];
-      if (topic === undefined && queue === undefined) continue;
-      catalog ??= new Set(
-        (await this.session.records({ stream: 'ds-broker/catalog' })).map(({ id }) => id),
-      );
-      const [kind, name] = topic === undefined ? ['queue', queue] : ['topic', topic];
-      if (!catalog.has(`${kind}/${name}`)) return `${kind} '${name}'`;
-      this.#targets.add(stream);
-    }
-    return undefined;
   }
 
   /** Explains a journal's `RangeError` for validated records, which can only be a size limit. */

@@ -78,12 +78,15 @@ export interface GroupStatus {
 export class Topic<V = unknown, Tx = Transaction> {
   readonly name: string;
   readonly partitions: number;
+  /** The journal to which `writes` must be appended. */
+  readonly journal: object;
   readonly #log: TopicLog<Tx>;
   readonly #encoder: MessageEncoder;
 
   constructor(log: TopicLog<Tx>) {
     this.name = log.name;
     this.partitions = log.partitions;
+    this.journal = log.session.journal;
     this.#log = log;
     this.#encoder = new MessageEncoder(log.name, log.partitions);
   }

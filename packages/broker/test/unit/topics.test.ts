@@ -279,7 +279,8 @@ describe('a consumer', () => {
       proceed = resolve;
     });
     let isTakenOver = false;
-    (await stale.topic('in')).consume('g', (_, c) => c.publish(output, { value: 'old' }), options);
+    const [staleInput, staleOutput] = [await stale.topic('in'), await stale.topic('out')];
+    staleInput.consume('g', (_, c) => c.publish(staleOutput, { value: 'old' }), options);
     await until(() => isCut);
     input.consume('g', async (_, context) => {
       isTakenOver = true;
@@ -347,7 +348,7 @@ describe('a consumer', () => {
     const other = (await setUp()).broker;
     const topic = await broker.topic('t');
     await topic.publish({ value: 1 });
-    const [far, jobs] = [await other.topic('far'), await other.queue('jobs')];
+    const [far, jobs] = [await other.topic('t'), await other.queue('jobs')];
     const handlers: MessageHandler<unknown, unknown>[] = [
       (_, { publish }) => publish(far, { value: 1 }),
       (_, { publish }) => publish(jobs, [{ data: 1 }]),

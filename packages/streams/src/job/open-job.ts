@@ -148,6 +148,12 @@ export async function openJob(options: JobOptions): Promise<Job> {
   const sink = required(object<Sink>('a topic, a queue or another sink', 'writes'));
   checkOptions('openJob: sinks', given.sinks ?? {}, fields(sinksOf(pipeline.nodes), sink));
   const sinks = new Map(Object.entries(given.sinks ?? {}));
+  for (const [label, output] of sinks) {
+    if ((output.journal ?? journal) === journal) continue;
+    throw new TypeError(
+      `openJob: sink '${label}' is on another journal; open its broker on the job's journal`,
+    );
+  }
   const sources = new Map(
     Object.entries(given.sources).map(([key, it]) => [
       key,

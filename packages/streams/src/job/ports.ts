@@ -35,6 +35,8 @@ export interface SinkMessage {
 
 /** An output in the job's journal. */
 export interface Sink {
+  /** If present, it must be the job's journal, which receives the writes. */
+  readonly journal?: object | undefined;
   /** Returns the writes that store `messages`. Must not write; `expectedVersion` is ignored. */
   writes(messages: readonly SinkMessage[]): readonly StreamWrite[];
 }

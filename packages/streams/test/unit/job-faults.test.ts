@@ -31,7 +31,9 @@ async function setUp(store = new MemoryStore()) {
   const broker = await openBroker({ journal });
   const [input, out] = [await broker.topic('in'), await broker.topic('out')];
   const open = async (build: Build, options?: Partial<JobOptions>) => {
-    const ports = { journal, sources: { in: input }, sinks: { out }, onError: () => {} };
+    // Without its `journal` property, the sink also fits an intercepted journal.
+    const sinks = { out: { writes: out.writes.bind(out) } };
+    const ports = { journal, sources: { in: input }, sinks, onError: () => {} };
     const job = await openJob({ name: 'job', pipeline: pipelineOf(build), ...ports, ...options });
     onTestFinished(() => job.close());
     return job;
@@ -52,6 +54,15 @@ function intercepted(journal: Journal, append: Journal['append']): Journal {
   const [read, head] = [journal.read.bind(journal), journal.head.bind(journal)];
   return { append, read, head, retain: journal.retain.bind(journal) } as Journal;
 }
+
+it('a sink on another journal is rejected, even if this journal has a topic of its name', async () => {
+  const [here, elsewhere] = [await setUp(), await setUp()];
+  for (const out of [await elsewhere.broker.topic('out'), await elsewhere.broker.queue('out')]) {
+    await expect(here.open(copying, { sinks: { out } })).rejects.toThrow(
+      "sink 'out' is on another journal",
+    );
+  }
+});
 
 it('a staged commit gives each result once, wherever its worker stops', async () => {
   const keys = [...'abcdefghijkl'];
