@@ -37,21 +37,27 @@ const job = await openJob({
 });
 
 const leases = new Set<Lease>();
+/** The expected failure, which the page shows as a dead letter. */
+const REJECTED = new Error('the gateway rejects delays over 10 hours');
 const sender = notices.work(
   async ({ data, token, attempt }, { signal }) => {
     const lease = { notice: data.text, token, attempt };
     leases.add(lease);
     try {
       await wait(SEND_MS, undefined, { signal });
-      if (data.delay > MAX_DELAY_MINUTES)
-        throw new Error('the gateway rejects delays over 10 hours');
+      if (data.delay > MAX_DELAY_MINUTES) throw REJECTED;
       // A notice is redelivered if this process dies before acknowledging it, so the id matters.
       await sent.publish({ value: data.row, id: `${data.row}` }, { signal });
     } finally {
       leases.delete(lease);
     }
   },
-  { concurrency: 64 },
+  {
+    concurrency: 64,
+    onError: (error) => {
+      if (error !== REJECTED) console.warn('a notice failed:', error);
+    },
+  },
 );
 
 setInterval(() => {
