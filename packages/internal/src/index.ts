@@ -22,6 +22,7 @@ export { CodedError } from './coded-error.ts';
 export { checkConditions } from './conditions.ts';
 export { crc32 } from './crc32.ts';
 export { DeadlineTimer } from './deadline-timer.ts';
+export { type DiagnosticsChannel, diagnosticsChannel } from './diagnostics.ts';
 export { eitherSignal } from './either-signal.ts';
 export {
   checkJson,
@@ -36,6 +37,17 @@ export {
   lenientJsonText,
 } from './json.ts';
 export { offAbort, onAbort, orAborted } from './on-abort.ts';
+export {
+  MAX_TRACE_CONTEXT_LENGTH,
+  type Operation,
+  type OperationObserver,
+  type OperationOutcome,
+  type RunningOperation,
+  runOperation,
+  startOperation,
+  type TraceContext,
+  traceContextOf,
+} from './operation.ts';
 export { checkOperation, rejectPromise, requireSync } from './promises.ts';
 export { type Coverage, type RuleTest, registerRules, unsupported } from './rule-tests.ts';
 export { invokeSafely } from './safe-callback.ts';
