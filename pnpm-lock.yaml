@@ -583,12 +583,18 @@ importers:
       '@ds/cluster':
         specifier: workspace:*
         version: link:../../packages/cluster
+      '@ds/crdt':
+        specifier: workspace:*
+        version: link:../../packages/crdt
       '@ds/demo':
         specifier: workspace:*
         version: link:../../packages/demo
       '@ds/sim':
         specifier: workspace:*
         version: link:../../packages/sim
+      '@ds/storage-btree':
+        specifier: workspace:*
+        version: link:../../packages/storage-btree
       '@types/pg':
         specifier: 8.23.1
         version: 8.23.1
