@@ -35,9 +35,10 @@ export function installedNames(markdown) {
   return [...packed.map((name) => `@ds/${name}`), ...registryNames(markdown)];
 }
 
-/** The packages in a README's `npm install` line. */
+/** The packages in a README's `npm install` line, without their versions. */
 export function registryNames(markdown) {
-  return argumentsOf(markdown, /^\$?\s*(?:npm|pnpm) (?:install|i|add) (.+)$/m);
+  const specifiers = argumentsOf(markdown, /^\$?\s*(?:npm|pnpm) (?:install|i|add) (.+)$/m);
+  return specifiers.map((specifier) => specifier.replace(/(?<=.)@.*/, ''));
 }
 
 /** The arguments of the first matching command, without flags and a trailing comment. */
