@@ -1,0 +1,67 @@
+/** Converts published facts to attribute values that are bounded and contain no user data. */
+import type { Attributes, AttributeValue } from '@opentelemetry/api';
+import { ERROR_TYPE_VALUE_OTHER } from '@opentelemetry/semantic-conventions';
+import type { Guard } from './guard.ts';
+
+export type Facts = Readonly<Record<string, unknown>>;
+
+/** Maps each attribute name to the fact that supplies its value. */
+export type AttributeMap = Readonly<Record<string, string>>;
+
+const MAX_TEXT_LENGTH = 256;
+const MAX_DISTINCT_VALUES = 200;
+
+/** Reads the mapped facts. Absent facts and those of other types are left out. */
+export function attributesOf(facts: Facts, map: AttributeMap = {}): Attributes {
+  const attributes: Attributes = {};
+  for (const name in map) {
+    const value = attributeValue(facts[map[name]!]);
+    if (value === undefined) continue;
+    // The conventions define ids as strings, also where ours are numbers.
+    attributes[name] = name.endsWith('.id') ? String(value) : value;
+  }
+  return attributes;
+}
+
+function attributeValue(fact: unknown): AttributeValue | undefined {
+  if (typeof fact === 'number' || typeof fact === 'boolean') return fact;
+  if (typeof fact === 'string') return fact.slice(0, MAX_TEXT_LENGTH).toWellFormed();
+  if (!(fact instanceof Uint8Array)) return undefined;
+  // Printable ASCII stays readable, and every other byte is percent-encoded.
+  return String.fromCharCode(...fact.subarray(0, MAX_TEXT_LENGTH))
+    .replace(/[^ -$&-~]/g, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`)
+    .slice(0, MAX_TEXT_LENGTH);
+}
+
+/** The value of `error.type`: the error's code, or else its class. Never its message. */
+export function errorType(error: unknown): string {
+  if (!(error instanceof Error)) return ERROR_TYPE_VALUE_OTHER;
+  const { code } = error as { code?: unknown };
+  if (typeof code === 'string' && /^[A-Z][A-Z0-9_]{0,63}$/.test(code)) return code;
+  const name = error.name === 'Error' ? error.constructor.name : error.name;
+  return /^[A-Z]\w{0,63}$/.test(name) ? name : ERROR_TYPE_VALUE_OTHER;
+}
+
+/** Bounds metric attributes and span names, which applications may derive from unbounded ids. */
+export class CardinalityLimit {
+  readonly #seen = new Map<string, Set<unknown>>();
+  readonly #guard: Guard;
+
+  constructor(guard: Guard) {
+    this.#guard = guard;
+  }
+
+  /** Returns a copy in which values after the first 200 of each attribute are `_OTHER`. */
+  apply(attributes: Attributes): Attributes {
+    const bounded: Attributes = {};
+    for (const name in attributes) {
+      const value = attributes[name];
+      let seen = this.#seen.get(name);
+      if (!seen) this.#seen.set(name, (seen = new Set()));
+      if (seen.size < MAX_DISTINCT_VALUES) seen.add(value);
+      bounded[name] = seen.has(value) ? value : '_OTHER';
+      if (!seen.has(value)) this.#guard.overflows++;
+    }
+    return bounded;
+  }
+}

@@ -1,0 +1,54 @@
+/**
+ * Keeps failures of telemetry away from the application. Node rethrows a channel subscriber's error
+ * as an uncaught exception, so every call into the SDK goes through {@link Guard.attempt}.
+ */
+import { diag } from '@opentelemetry/api';
+
+export type FailureSource = 'tracing' | 'propagation' | 'metrics' | 'status' | 'message' | 'logger';
+
+export interface TelemetryStatus {
+  readonly state: 'open' | 'closed';
+  /** The number of registered status sources. */
+  readonly observed: number;
+  /** Errors that were caught, by what threw them. */
+  readonly errors: Readonly<Record<FailureSource, number>>;
+  /** Attribute values replaced by `_OTHER`, and status values dropped, at a cardinality limit. */
+  readonly overflows: number;
+}
+
+export class Guard {
+  readonly errors: Record<FailureSource, number> = {
+    tracing: 0,
+    propagation: 0,
+    metrics: 0,
+    status: 0,
+    message: 0,
+    logger: 0,
+  };
+  overflows = 0;
+
+  /** Returns the result of `work`, or undefined if it throws. */
+  attempt<T>(source: FailureSource, work: () => T): T | undefined {
+    try {
+      return work();
+    } catch (error) {
+      this.report(source, error);
+      return undefined;
+    }
+  }
+
+  /** Counts every failure, but logs only the 1st, 2nd, 4th, 8th and so on of each source. */
+  report(source: FailureSource, error: unknown): void {
+    const count = ++this.errors[source];
+    if (!Number.isInteger(Math.log2(count))) return;
+    this.log('error', `${source} error ${count}; some telemetry was lost`, error);
+  }
+
+  log(level: 'error' | 'warn', message: string, ...details: unknown[]): void {
+    try {
+      diag[level](`@ds/otel: ${message}`, ...details);
+    } catch {
+      this.errors.logger++;
+    }
+  }
+}
