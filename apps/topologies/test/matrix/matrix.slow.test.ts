@@ -1,0 +1,51 @@
+/** One scenario for every protocol, on every transport and engine. */
+import { describe, it } from 'vitest';
+import { Cluster } from './cluster.ts';
+import { CRDT_PROTOCOLS } from './crdt-protocols.ts';
+import { ENGINES, memoryEngine } from './engines.ts';
+import { KV_PROTOCOLS } from './kv-protocols.ts';
+import { memoryNetwork, type Network, webSocketNetwork } from './networks.ts';
+import { NODES, type Protocol } from './protocol.ts';
+import { eventually } from './waiting.ts';
+
+const WRITES_PER_PHASE = 4;
+
+async function survivesRestarts(cluster: Cluster, protocol: Protocol): Promise<void> {
+  await cluster.start(...NODES);
+  await cluster.progress(WRITES_PER_PHASE, 'after the start');
+
+  const leader = await cluster.leader();
+  await cluster.stop(leader);
+  if (protocol.toleratesOutage) {
+    const { replica } = cluster.node(NODES.find((id) => id !== leader)!);
+    await eventually('the promotion', () => replica.promote?.());
+    await cluster.progress(WRITES_PER_PHASE, `while ${leader} is stopped`);
+  }
+  await cluster.start(leader);
+  await cluster.progress(WRITES_PER_PHASE, `after ${leader} restarted`);
+  await cluster.stopWriting();
+  await cluster.converge(`after ${leader} restarted`);
+
+  // No peer remains to copy from, so the data must come from storage.
+  await cluster.stop(...NODES);
+  await cluster.start(...NODES);
+  await cluster.converge('after all nodes restarted');
+  await cluster.check();
+}
+
+/** The cells run concurrently, because they mostly wait for elections and failure detectors. */
+function cells(createNetwork: () => Network): void {
+  for (const protocol of [...KV_PROTOCOLS, ...CRDT_PROTOCOLS]) {
+    for (const engine of protocol.usesEngine ? ENGINES : [memoryEngine]) {
+      const where = protocol.usesEngine ? `on the ${engine.name} engine` : 'without an engine';
+      it.concurrent(`${protocol.name} ${where} keeps acknowledged writes across restarts`, async (test) => {
+        const cluster = await Cluster.create(protocol, createNetwork(), engine);
+        test.onTestFinished(() => cluster.close());
+        await survivesRestarts(cluster, protocol);
+      });
+    }
+  }
+}
+
+describe('in memory', () => cells(memoryNetwork));
+describe('over WebSockets', () => cells(webSocketNetwork));

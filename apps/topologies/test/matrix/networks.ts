@@ -1,0 +1,38 @@
+/** The transports of the matrix, with their default settings. */
+import { randomBytes } from 'node:crypto';
+import type { Transport } from '@ds/transport';
+import { MemoryNetwork } from '@ds/transport/memory';
+import { openWebSocketTransport, type WebSocketTransport } from '@ds/transport-ws';
+
+/** Connects the nodes of one cluster. */
+export interface Network {
+  join(self: string, onProblem: (problem: unknown) => void): Promise<Transport>;
+  leave(transport: Transport): Promise<void>;
+}
+
+export function memoryNetwork(): Network {
+  const network = new MemoryNetwork();
+  return { join: async (self) => network.join(self), leave: (transport) => transport.close() };
+}
+
+/** A restarted node gets a new port, since another process may have taken its old one. */
+export function webSocketNetwork(): Network {
+  const key = randomBytes(32);
+  const nodes = new Map<string, WebSocketTransport>();
+  return {
+    async join(self, onProblem) {
+      const transport = await openWebSocketTransport({ self, key, listen: { port: 0 }, onProblem });
+      for (const other of nodes.values()) {
+        transport.setPeer(other.self, `ws://127.0.0.1:${other.port}`);
+        other.setPeer(self, `ws://127.0.0.1:${transport.port}`);
+      }
+      nodes.set(self, transport);
+      return transport;
+    },
+    async leave(transport) {
+      nodes.delete(transport.self);
+      for (const other of nodes.values()) other.removePeer(transport.self);
+      await transport.close();
+    },
+  };
+}
