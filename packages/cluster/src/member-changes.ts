@@ -5,7 +5,7 @@
  * Changes are idempotent, so one with an unknown outcome is retried.
  */
 import type { Clock } from '@ds/clock';
-import { orAborted } from '@ds/internal';
+import { eitherSignal, orAborted } from '@ds/internal';
 import { type MemberChange, RaftError, type RaftNode } from '@ds/raft';
 import { LeaderRouter, MemberChanger } from '@ds/raft/server';
 import { Requests, type Transport, TransportError } from '@ds/transport';
@@ -23,12 +23,14 @@ const ATTEMPT_MS = 60_000;
 const TYPES = ['voter', 'remove'] as const;
 
 export class MemberChanges {
+  readonly #node: RaftNode;
   readonly #router: LeaderRouter;
   readonly #changer: MemberChanger;
   readonly #requests: Requests<MemberChange, null>;
 
   constructor(options: MemberChangesOptions) {
     const { node, transport, clock, random } = options;
+    this.#node = node;
     this.#router = new LeaderRouter({ node, clock, isRetryable: isTransient });
     this.#changer = new MemberChanger({ node, transport, clock });
     this.#requests = new Requests<MemberChange, null>({
@@ -54,7 +56,7 @@ export class MemberChanges {
       this.#router.route(
         call,
         () => this.#changeAsLeader(change, signal),
-        (leader) => this.#requests.request(leader, change, { timeoutMs: ATTEMPT_MS, signal }),
+        (leader) => this.#forward(leader, change, signal),
       );
     });
     await orAborted(changed, signal);
@@ -63,6 +65,25 @@ export class MemberChanges {
   close(): void {
     this.#router.close();
     this.#requests.close();
+  }
+
+  /**
+   * Ends the attempt when another leader is elected. A leader that stops or hangs while its
+   * transport stays connected would otherwise hold the call for `ATTEMPT_MS`.
+   */
+  async #forward(leader: string, change: MemberChange, caller: AbortSignal): Promise<null> {
+    const { term } = this.#node.status();
+    const deposed = new AbortController();
+    const unsubscribe = this.#node.onChange((status) => {
+      if (status.leader === undefined || status.term === term) return;
+      deposed.abort(new RaftError('RAFT_UNCERTAIN', `'${leader}' was deposed before it responded`));
+    });
+    const signal = eitherSignal(caller, deposed.signal);
+    try {
+      return await this.#requests.request(leader, change, { timeoutMs: ATTEMPT_MS, signal });
+    } finally {
+      unsubscribe();
+    }
   }
 
   async #changeAsLeader(change: MemberChange, signal: AbortSignal): Promise<null> {
