@@ -194,7 +194,10 @@ export interface ClusterClient extends AsyncDisposable {
 
 /** A cluster member, leader or follower. */
 export interface Cluster extends ClusterClient {
-  /** The transport between members, for use by other packages. Closed together with the cluster. */
+  /**
+   * The transport between members, for use by other packages. Closed together with the cluster,
+   * unless it was passed to `openCluster`.
+   */
   readonly transport: Transport;
   /** The voting members, according to this member's log. */
   members(): Members;

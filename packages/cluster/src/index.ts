@@ -31,7 +31,11 @@ export {
   forceNewCluster,
 } from './force-new-cluster.ts';
 export type { ClusterTls } from './open-cluster.ts';
-export { type OpenClusterOptions, openCluster } from './open-cluster.ts';
+export {
+  type OpenClusterOptions,
+  type OpenClusterWithTransportOptions,
+  openCluster,
+} from './open-cluster.ts';
 export {
   type RestoreClusterOptions,
   type RestoreClusterResult,

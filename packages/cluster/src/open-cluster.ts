@@ -1,18 +1,23 @@
 /**
- * Opens a member with the default stack: local files, an LSM tree, and WebSockets between members.
+ * Opens a member with the default stack: local files, an LSM tree, and between members either
+ * WebSockets or the caller's transport.
  */
 
 import { systemClock } from '@ds/clock';
 import {
+  argument,
+  arrayOf,
   checkOptions,
   type Fields,
   name,
+  object,
   recordOf,
   required,
   type Validator,
   validator,
 } from '@ds/internal';
 import { nodeFileSystem } from '@ds/storage/node';
+import type { Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { Certificates, openWebSocketTransport } from '@ds/transport-ws';
 import { listenForClients } from './client-listener.ts';
@@ -77,6 +82,35 @@ export interface OpenClusterOptions {
   readonly onProblem?: ((problem: string) => void) | undefined;
 }
 
+/** The options of `openCluster` for members that communicate over the caller's transport. */
+export interface OpenClusterWithTransportOptions
+  extends Pick<OpenClusterOptions, 'name' | 'directory' | 'leaseMs' | 'onProblem'> {
+  /**
+   * Connects the members, and must authenticate them: every peer is trusted. It serves one cluster
+   * at a time. The caller closes it, after the cluster.
+   */
+  readonly transport: Transport;
+  /**
+   * The node ids of all members, the same on every member. They determine the membership only while
+   * the directory is empty.
+   */
+  readonly members: readonly string[];
+  /** Must equal `transport.self`. @default transport.self */
+  readonly self?: string | undefined;
+}
+
+type AnyOptions = Omit<OpenClusterOptions, 'members'> & {
+  readonly transport?: Transport | undefined;
+  /** Its type depends on `transport`. */
+  readonly members?: unknown;
+};
+
+/** The fields of `openMember` that depend on the network. */
+type MemberNetwork = Pick<
+  OpenMemberOptions,
+  'self' | 'members' | 'address' | 'transport' | 'clientTransport' | 'closeNetwork'
+>;
+
 const KEY = validator<Uint8Array | string>(
   'a secret of 16 random bytes or 32 random characters, the same on every member',
   (value) =>
@@ -91,11 +125,20 @@ export const TOKEN: Validator<string> = validator(
   'string',
 );
 
-const FIELDS: Fields<OpenClusterOptions> = {
+const NODE_IDS = validator<readonly string[]>(
+  "an array of all members' node ids, such as ['a', 'b', 'c']",
+  arrayOf(name).accepts,
+);
+
+const FIELDS: Fields<AnyOptions> = {
   name: required(name),
   directory: required(name),
   self: name,
-  members: recordOf(name),
+  members: validator(
+    'an object of addresses, or with transport an array of node ids',
+    (value) => typeof value === 'object' && value !== null,
+  ),
+  transport: object<Transport>('an open Transport', 'channel', 'peers', 'onPeer', 'status'),
   key: KEY,
   token: validator(
     'a secret of 32 random characters, or an array of such secrets',
@@ -126,9 +169,53 @@ export function isTls(value: unknown, names: readonly string[]): boolean {
  * Opens the local member. A new cluster bootstraps when all members are up; an existing one needs a
  * majority. Calls wait until then.
  */
-export async function openCluster(options: OpenClusterOptions): Promise<Cluster> {
-  const given = checkOptions('openCluster', options, FIELDS);
-  const { members = {}, directory, onProblem } = given;
+export async function openCluster(
+  options: OpenClusterOptions | OpenClusterWithTransportOptions,
+): Promise<Cluster> {
+  const given = checkOptions<AnyOptions>('openCluster', options, FIELDS);
+  const { transport, directory, leaseMs, onProblem } = given;
+  const network = transport ? borrowNetwork(transport, given) : await openOwnNetwork(given);
+  return openMember({
+    ...network,
+    ...{ name: given.name, directory, leaseMs, onProblem },
+    fileSystem: nodeFileSystem(),
+    clock: systemClock,
+  });
+}
+
+/** Why each WebSocket option conflicts with `transport`, and the remedy. */
+const WEBSOCKET_OPTIONS = {
+  key: 'pass the key to the transport instead',
+  tls: 'configure encryption on the transport instead',
+  listen: 'the cluster opens no port, so omit it',
+  token: 'clients connect only to members that use the built-in WebSockets',
+} as const;
+
+function borrowNetwork(transport: Transport, given: AnyOptions): MemberNetwork {
+  for (const [option, remedy] of Object.entries(WEBSOCKET_OPTIONS)) {
+    if (!(option in given)) continue;
+    throw new TypeError(`openCluster: ${option} cannot be combined with transport: ${remedy}`);
+  }
+  const { self = transport.self } = given;
+  if (self !== transport.self) {
+    const wanted = `self must be the transport's node id, '${transport.self}'`;
+    throw new TypeError(`openCluster: ${wanted}, got '${self}': omit self`);
+  }
+  // No default: hosts that omit `members` would each bootstrap a separate cluster.
+  const members = argument('openCluster: with transport, members', given.members, NODE_IDS);
+  if (!members.includes(self)) {
+    const wanted = `members must include the transport's node id, '${self}'`;
+    throw new TypeError(`openCluster: ${wanted}, got [${members.join(', ')}]`);
+  }
+  return { self, members: [...members], transport, closeNetwork: async () => {} };
+}
+
+async function openOwnNetwork(given: AnyOptions): Promise<MemberNetwork> {
+  if (Array.isArray(given.members)) {
+    const advice = "pass a transport, or addresses such as { a: 'ws://10.0.0.1:7100' }";
+    throw new TypeError(`openCluster: members is an array, which has no addresses: ${advice}`);
+  }
+  const members = argument('openCluster: members', given.members ?? {}, recordOf(name));
   const names = Object.keys(members);
   if (given.members && names.length === 0) {
     throw new RangeError(
@@ -143,19 +230,12 @@ export async function openCluster(options: OpenClusterOptions): Promise<Cluster>
   }
   checkAddresses('openCluster', members);
   checkEncryption(members, given.tls);
-  const network = await openNetwork(given, self, members);
-  return openMember({
-    ...network,
-    name: given.name,
+  return {
+    ...(await openTransports(given, self, members)),
     self,
     members: names.length > 0 ? names : [self],
     address: members[self],
-    fileSystem: nodeFileSystem(),
-    directory,
-    clock: systemClock,
-    leaseMs: given.leaseMs,
-    onProblem,
-  });
+  };
 }
 
 /** @throws {TypeError} if an address is not a WebSocket URL or is shared by two members */
@@ -196,13 +276,11 @@ function checkEncryption(
   );
 }
 
-type MemberNetwork = Pick<OpenMemberOptions, 'transport' | 'clientTransport' | 'closeNetwork'>;
-
-async function openNetwork(
-  { key, token, tls, listen, onProblem }: OpenClusterOptions,
+async function openTransports(
+  { key, token, tls, listen, onProblem }: AnyOptions,
   self: string,
   members: Readonly<Record<string, string>>,
-): Promise<MemberNetwork> {
+): Promise<Pick<MemberNetwork, 'transport' | 'clientTransport' | 'closeNetwork'>> {
   const address = members[self];
   if (address === undefined) {
     if (token !== undefined) {

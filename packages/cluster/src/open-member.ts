@@ -16,6 +16,7 @@ export interface OpenMemberOptions {
   readonly self: string;
   /** The initial members; ignored once the directory has data. */
   readonly members: readonly string[];
+  /** This member's advertised address. Without one, the transport must find the peers itself. */
   readonly address?: string | undefined;
   readonly transport: Transport;
   /** The transport on which clients connect. */
@@ -52,8 +53,10 @@ export async function openMember(
       openStore: (location) => openLsmStore({ ...options.store, ...location }),
       openMachine: (store) => openCoordinationMachine({ store, apply: applyJournal }),
       raft: {
-        ...{ ...raft, members, transport, clock },
-        ...(address !== undefined && { address }),
+        ...{ ...raft, members, clock },
+        ...(address === undefined
+          ? { transport: withoutSetPeer(transport) }
+          : { transport, address }),
         ...(onProblem && { onProblem }),
       },
     });
@@ -80,4 +83,23 @@ export async function openMember(
     for (const part of opened.reverse()) await part.close();
     throw error;
   }
+}
+
+/**
+ * A directory that was used with WebSockets still stores their addresses. Raft would pass them to
+ * `setPeer`, replacing those that the transport's owner has set.
+ */
+function withoutSetPeer(transport: Transport): Transport {
+  if (transport.setPeer === undefined) return transport;
+  return {
+    self: transport.self,
+    maxMessageBytes: transport.maxMessageBytes,
+    channel: (name, decode) => transport.channel(name, decode),
+    peers: () => transport.peers(),
+    onPeer: (listener) => transport.onPeer(listener),
+    problemWith: (peer) => transport.problemWith?.(peer),
+    flush: () => transport.flush?.(),
+    status: () => transport.status(),
+    close: () => transport.close(),
+  };
 }

@@ -68,7 +68,7 @@ export function addRaftMetrics(registry: Registry, node: RaftMetricsSource): () 
     collect: () => {
       refused.reset();
       refused.inc({ reason: 'message' }, node.status().messagesRefused);
-      for (const [reason, count] of Object.entries(refusedConnections(node))) {
+      for (const [reason, count] of refusedConnections(node)) {
         refused.inc({ reason }, count);
       }
     },
@@ -76,10 +76,10 @@ export function addRaftMetrics(registry: Registry, node: RaftMetricsSource): () 
   return observe(registers, node);
 }
 
-function refusedConnections(node: RaftMetricsSource): Readonly<Record<string, number>> {
-  // Only the WebSocket transport counts them.
+function refusedConnections(node: RaftMetricsSource): [reason: string, count: number][] {
+  // The field is not part of the transport port, so it may be absent or have another shape.
   const { refused } = node.transportStatus() as { refused?: Readonly<Record<string, number>> };
-  return refused ?? {};
+  return Object.entries(refused ?? {}).filter(([, count]) => Number.isFinite(count) && count >= 0);
 }
 
 /** Registers the metrics that are driven by events rather than read from the status. */
