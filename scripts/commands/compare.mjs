@@ -4,7 +4,7 @@
 // load affects both equally. Each round runs the old code twice. The difference between those two
 // runs is the noise; a smaller difference between old and new is not significant.
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { capture } from '../setup/child.mjs';
@@ -12,6 +12,8 @@ import { Stop } from '../setup/stop.mjs';
 import { ROOT, readJson, SCRATCH } from '../setup/workspace.mjs';
 
 const USAGE = 'usage: npm run compare -- COMMIT [--pairs N]';
+/** The module id of a package that the commit does not have. */
+const ABSENT = '\0absent';
 
 /** @param {string[]} args */
 export async function run(args) {
@@ -66,7 +68,13 @@ async function bundled(packages, file) {
     platform: 'node',
     logLevel: 'silent',
     tsconfig: false,
-    plugins: [{ name: 'packages', resolveId: (id) => sourceOf(id, packages) }],
+    plugins: [
+      {
+        name: 'packages',
+        resolveId: (id) => sourceOf(id, packages),
+        load: (id) => (id === ABSENT ? 'export {};' : undefined),
+      },
+    ],
   });
   await bundle.write({ file, format: 'esm', codeSplitting: false });
   await bundle.close();
@@ -76,7 +84,9 @@ async function bundled(packages, file) {
 function sourceOf(id, packages) {
   const [, name, entry] = id.match(/^@ds\/([^/]+)(\/.+)?$/) ?? [];
   if (name === undefined) return undefined;
-  const { exports } = readJson(join(packages, name, 'package.json'));
+  const manifest = join(packages, name, 'package.json');
+  if (!existsSync(manifest)) return ABSENT;
+  const { exports } = readJson(manifest);
   const target = exports[entry ? `.${entry}` : '.'];
   return join(packages, name, typeof target === 'string' ? target : target['@ds/source']);
 }
@@ -96,13 +106,18 @@ function report(rounds) {
   for (const path of Object.keys(rounds[0].now)) {
     const all = (ask) => rounds.map(ask).sort((a, b) => a - b);
     const median = (values) => values[values.length >> 1];
+    const newUs = median(all(({ now }) => now[path])).toPrecision(3);
+    if (!(path in rounds[0].old)) {
+      console.log(`| ${path} | absent | ${newUs} | | |`);
+      continue;
+    }
     const ratio = median(all(({ old, now, again }) => (2 * now[path]) / (old[path] + again[path])));
     const itself = all(({ old, again }) => again[path] / old[path]);
     const [least, most] = [itself[0], itself.at(-1)];
     const cells = [
       path,
-      median(all(({ old }) => old[path])).toFixed(2),
-      median(all(({ now }) => now[path])).toFixed(2),
+      median(all(({ old }) => old[path])).toPrecision(3),
+      newUs,
       `${ratio.toFixed(2)}${ratio > Math.max(most, 1 / least) ? ' (slower)' : ''}`,
       `${least.toFixed(2)} to ${most.toFixed(2)}`,
     ];
