@@ -4,7 +4,14 @@
  */
 import { diag } from '@opentelemetry/api';
 
-export type FailureSource = 'tracing' | 'propagation' | 'metrics' | 'status' | 'message' | 'logger';
+export type FailureSource =
+  | 'tracing'
+  | 'propagation'
+  | 'metrics'
+  | 'export'
+  | 'status'
+  | 'message'
+  | 'logger';
 
 export interface TelemetryStatus {
   readonly state: 'open' | 'closed';
@@ -21,6 +28,7 @@ export class Guard {
     tracing: 0,
     propagation: 0,
     metrics: 0,
+    export: 0,
     status: 0,
     message: 0,
     logger: 0,

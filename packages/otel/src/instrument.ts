@@ -16,6 +16,7 @@ import { CardinalityLimit, type Facts } from './attributes.ts';
 import { poll, takeChannels } from './diagnostics.ts';
 import { EVENTS } from './event-table.ts';
 import { recordEvent } from './events.ts';
+import { type Exporter, guardExporter } from './exporter.ts';
 import { Guard, type TelemetryStatus } from './guard.ts';
 import { Instruments } from './instruments.ts';
 import { OPERATIONS } from './operation-table.ts';
@@ -54,6 +55,8 @@ export interface Telemetry extends Disposable {
    * @returns a function that stops reporting and releases the source
    */
   observe(name: string, source: StatusSource, options?: ObserveOptions): () => void;
+  /** Wraps an SDK exporter, so that its errors become failed exports and appear in `status()`. */
+  guardExporter<E extends Exporter>(exporter: E): E;
   status(): TelemetryStatus;
   /** Stops recording. Operations in progress still end their spans. The providers stay open. */
   close(): void;
@@ -153,6 +156,10 @@ export function instrument(options?: InstrumentOptions): Telemetry {
       return () => {
         if (sources.get(id) === entry) remove(id);
       };
+    },
+    guardExporter(exporter) {
+      argument('guardExporter: exporter', exporter, object<Exporter>('an exporter', 'export'));
+      return guardExporter(exporter, guard);
     },
     status: () => ({
       state: isClosed ? 'closed' : 'open',

@@ -39,12 +39,12 @@ const COUNTERS_BESIDE = new Map([
   ['snapshots', 'neighbors'],
 ]);
 
-/** Strings from a small, fixed set. In an object of this name, every string is one. */
-const STATES = words('access pressure replication role state task writers');
+/** Strings from a small, fixed set of lower-case words. */
+const STATES = words('access debt levelZero memtables replication role state task writers');
 
-/** Fields that hold an error or its message. Only their presence is reported. */
-const PROBLEMS = words(`
-  error failure lastError lastJobFailure lastProblem lastRejection problem trouble`);
+/** Fields of which only the presence is reported: errors, their messages, a leader, a plan. */
+const PRESENCE = words(`
+  error failure lastError lastJobFailure lastProblem lastRejection leader plan problem trouble`);
 
 /** Collections whose items are reported separately, with the attribute that identifies an item. */
 const COLLECTIONS = new Map([
@@ -78,7 +78,6 @@ export function* samplesOf(status: unknown, counters: readonly string[]): Genera
     attributes: Attributes,
   ): Generator<Sample> {
     const field = path.at(-1) ?? '';
-    const isIn = (has: (name: string) => boolean): boolean => path.slice(-2).some(has);
     const sample = (kind: Sample['kind'], number: number, at = path): Sample => ({
       ...metricOf(at),
       kind,
@@ -89,14 +88,14 @@ export function* samplesOf(status: unknown, counters: readonly string[]): Genera
     if (typeof value === 'number' || typeof value === 'bigint') {
       const beside = COUNTERS_BESIDE.get(field);
       const isTotal =
-        isIn((name) => COUNTERS.has(name) || counters.includes(name)) ||
+        path.slice(-2).some((name) => COUNTERS.has(name) || counters.includes(name)) ||
         (beside !== undefined && beside in owner);
       if (Number.isFinite(Number(value)))
         yield sample(isTotal ? 'counter' : 'gauge', Number(value));
-    } else if (typeof value === 'boolean' || PROBLEMS.has(field)) {
+    } else if (typeof value === 'boolean' || PRESENCE.has(field)) {
       yield sample('flag', value ? 1 : 0);
     } else if (typeof value === 'string') {
-      if (!isIn((name) => STATES.has(name))) return;
+      if (!STATES.has(field) || !/^[a-z-]{1,32}$/.test(value)) return;
       yield { ...sample('flag', 1), attributes: { ...attributes, 'ds.state': value } };
     } else if (Array.isArray(value) || isPlainObject(value)) {
       const fields = Object.entries(value as Fields);

@@ -32,6 +32,8 @@ export interface Sdk {
   spans(name?: string): ReadableSpan[];
   /** Runs `work` in a span named `test`. */
   inSpan<T>(work: () => T): Promise<Awaited<T>>;
+  /** All spans and metrics as text. */
+  exported(): Promise<string>;
   collect(): Promise<Map<string, MetricData>>;
   /** The values of a metric's data points that have these attributes; of a histogram, the counts. */
   values(name: string, attributes?: Attributes): Promise<number[]>;
@@ -64,6 +66,17 @@ export function startSdk(config: TracerConfig = {}, isGlobal = true): Sdk {
     tracerProvider,
     meterProvider,
     collect,
+    exported: async () => {
+      const finished = spans.getFinishedSpans();
+      const parts = finished.map((span) => [
+        span.name,
+        span.attributes,
+        span.status,
+        span.events,
+        span.links,
+      ]);
+      return JSON.stringify([parts, [...(await collect())]]);
+    },
     spans: (name) => spans.getFinishedSpans().filter((span) => !name || span.name === name),
     inSpan: async <T>(work: () => T): Promise<Awaited<T>> =>
       await tracer.startActiveSpan('test', async (span) => {

@@ -12,6 +12,7 @@ sweepValidation(otel, {
     ],
     close: (telemetry: otel.Telemetry) => telemetry.close(),
     methods: {
+      guardExporter: { args: () => [Object.create({ export() {} })] },
       observe: {
         args: () => [
           'app',
