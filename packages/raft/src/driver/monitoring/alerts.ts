@@ -6,6 +6,7 @@
  * the console.
  */
 import { messageOf } from '../../errors.ts';
+import { diagnostics } from './diagnostics.ts';
 
 export interface OperatorAlertsOptions {
   readonly self: string;
@@ -32,6 +33,7 @@ export class OperatorAlerts {
     this.#open.set(about, problem);
     if (!isNew) return;
     const { self, onProblem } = this.#options;
+    diagnostics.problem.publish({ node: self, problem });
     const logFailure = (thrown: unknown): void =>
       console.warn(`@ds/raft: ${self}: ${problem} (onProblem threw: ${messageOf(thrown)})`);
     try {

@@ -1,8 +1,5 @@
-/**
- * Diagnostics channels named `ds:raft:<event>`. They cost nothing without subscribers, and are
- * no-ops where `node:diagnostics_channel` is missing, as in browsers. The module is looked up at
- * run time, so bundlers do not include it.
- */
+/** Diagnostics channels named `ds:raft:<event>`. */
+import { type DiagnosticsChannel, diagnosticsChannel } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
 import type { Configuration } from '../../members/configuration.ts';
 import type { RaftRole } from '../../node/node.ts';
@@ -36,30 +33,19 @@ export interface RaftDiagnostics {
   readonly restore: { readonly node: NodeId; readonly index: number };
   /** The node has failed and stopped. */
   readonly failure: { readonly node: NodeId; readonly error: unknown };
+  /** A member or client has raised an operator alert, which `onProblem` also receives. */
+  readonly problem: { readonly node: NodeId; readonly problem: string };
 }
 
-interface Channel<Message> {
-  readonly hasSubscribers: boolean;
-  publish(message: Message): void;
-}
-
-interface Host {
-  readonly process?: {
-    getBuiltinModule?(name: string): { channel(name: string): Channel<unknown> } | undefined;
-  };
-}
-
-const SILENT: Channel<unknown> = { hasSubscribers: false, publish: () => {} };
-
-const module = (globalThis as Host).process?.getBuiltinModule?.('node:diagnostics_channel');
-
-function channel<E extends keyof RaftDiagnostics>(event: E): Channel<RaftDiagnostics[E]> {
-  return module?.channel(`ds:raft:${event}`) ?? SILENT;
+function channel<E extends keyof RaftDiagnostics>(
+  event: E,
+): DiagnosticsChannel<RaftDiagnostics[E]> {
+  return diagnosticsChannel(`ds:raft:${event}`);
 }
 
 /** Check `hasSubscribers` before publishing, to avoid allocating unused messages. */
 export const diagnostics: {
-  readonly [E in keyof RaftDiagnostics]: Channel<RaftDiagnostics[E]>;
+  readonly [E in keyof RaftDiagnostics]: DiagnosticsChannel<RaftDiagnostics[E]>;
 } = {
   change: channel('change'),
   members: channel('members'),
@@ -68,4 +54,5 @@ export const diagnostics: {
   compact: channel('compact'),
   restore: channel('restore'),
   failure: channel('failure'),
+  problem: channel('problem'),
 };
