@@ -1,14 +1,5 @@
-/** Diagnostics channels, looked up at run time so that browser bundles do not import them. */
-interface Channel {
-  readonly hasSubscribers: boolean;
-  publish(message: unknown): void;
-}
-
-interface Host {
-  readonly process?: {
-    getBuiltinModule?(name: 'node:diagnostics_channel'): { channel(name: string): Channel };
-  };
-}
+/** The package's diagnostics channels. */
+import { type DiagnosticsChannel, diagnosticsChannel } from '@ds/internal';
 
 type Event =
   | 'view'
@@ -24,14 +15,17 @@ type Event =
   | 'step-down'
   | 'error';
 
-const channels = new Map<Event, Channel | undefined>();
+const channels = new Map<Event, DiagnosticsChannel>();
 
-/** Publishes on `ds:replication:<event>`. */
+/** Publishes a rare event on `ds:replication:<event>`. */
 export function publish(event: Event, message: object): void {
-  if (!channels.has(event)) {
-    const module = (globalThis as Host).process?.getBuiltinModule?.('node:diagnostics_channel');
-    channels.set(event, module?.channel(`ds:replication:${event}`));
-  }
-  const channel = channels.get(event);
-  if (channel?.hasSubscribers) channel.publish(message);
+  if (!channels.has(event)) channels.set(event, diagnosticsChannel(`ds:replication:${event}`));
+  channels.get(event)!.publish(message);
 }
+
+/** A commit of a multi-leader node has left a key with several concurrent values. */
+export const conflicts: DiagnosticsChannel<{
+  readonly node: string;
+  readonly key: Uint8Array;
+  readonly siblings: number;
+}> = /* @__PURE__ */ diagnosticsChannel('ds:replication:conflict');

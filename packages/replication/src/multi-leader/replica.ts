@@ -11,6 +11,7 @@ import { HybridTime } from '../conflicts/hybrid-time.ts';
 import type { Dot } from '../conflicts/key-state.ts';
 import { Resolution } from '../conflicts/resolution.ts';
 import { formatVersion } from '../conflicts/version.ts';
+import { conflicts, publish } from '../diagnostics.ts';
 import { storageFailure } from '../leaderless/replica.ts';
 import { joinVectors, type Value, type Vector } from './causality.ts';
 import {
@@ -131,7 +132,10 @@ export class Replica {
   }
 
   fail(cause: unknown): KvError {
-    this.failure ??= storageFailure(cause);
+    if (!this.failure) {
+      this.failure = storageFailure(cause);
+      publish('error', { node: this.settings.self, error: this.failure });
+    }
     this.watches.reset();
     this.changed();
     return this.failure;
@@ -261,12 +265,20 @@ export class Replica {
     try {
       if (updates.length > 0) await this.commit(updates, ...transaction.finish(this.metadata));
       if (!this.watches.isIdle) this.#publish(updates);
+      if (conflicts.hasSubscribers) this.#reportConflicts(updates);
     } catch (error) {
       const cause = this.fail(error);
       const message = `the write may or may not take effect: ${cause.message}`;
       uncertain = new KvError('KV_UNCERTAIN', message, { cause });
     }
     for (const settle of outcomes) settle();
+  }
+
+  #reportConflicts(updates: readonly Update[]): void {
+    for (const { key, values } of updates) {
+      if (key[0] !== DATA || values.length < 2) continue;
+      conflicts.publish({ node: this.settings.self, key: key.slice(1), siblings: values.length });
+    }
   }
 
   #publish(updates: readonly Update[]): void {
