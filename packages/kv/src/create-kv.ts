@@ -6,8 +6,10 @@ import {
   object,
   offAbort,
   onAbort,
+  runOperation,
 } from '@ds/internal';
 import type { CheckedWrite, KvBackend, ReadCall, WriteCall } from './backend.ts';
+import { type CallFacts, calls } from './diagnostics.ts';
 import { closed } from './errors.ts';
 import type { Change, Kv, Page, Version, WatchOptions, WriteOptions } from './kv.ts';
 import {
@@ -53,20 +55,37 @@ export function createKv(backend: KvBackend): Kv {
     if (signal?.aborted) throw signal.reason;
   }
 
-  function write(writes: readonly CheckedWrite[], call: WriteCall): Promise<Version> {
+  /** A separate function, because a closure in the caller would allocate on every call. */
+  function observe<Input, Call, Result>(
+    facts: CallFacts,
+    method: (input: Input, call: Call) => Promise<Result>,
+    input: Input,
+    call: Call,
+  ): Promise<Result> {
+    return runOperation(calls, facts, () => method.call(backend, input, call));
+  }
+
+  function write(
+    method: 'put' | 'delete' | 'batch',
+    writes: readonly CheckedWrite[],
+    call: WriteCall,
+  ): Promise<Version> {
     if (isPerKey) {
       checkOneKey(writes[0]!.key, writes);
       checkOneKey(writes[0]!.key, call.fence);
     }
     admit(call.signal);
-    return backend.write(writes, call);
+    if (!calls.hasSubscribers) return backend.write(writes, call);
+    const facts =
+      method === 'batch' ? { method, count: writes.length } : { method, key: writes[0]!.key };
+    return observe(facts, backend.write, writes, call);
   }
 
   function writeOne(type: 'put' | 'delete', key: unknown, value: unknown, options: WriteOptions) {
     try {
       const call =
         options === NO_OPTIONS ? defaultWrite : writeCall(guarantees, options, WRITE_OPTIONS);
-      return write([checkWrite(guarantees, type, key, value, options)], call);
+      return write(type, [checkWrite(guarantees, type, key, value, options)], call);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -123,6 +142,7 @@ export function createKv(backend: KvBackend): Kv {
         const call = options === undefined ? defaultRead : readCall(guarantees, options);
         if (isPerKey) checkOneKey(key, call.fence);
         admit(call.signal);
+        if (calls.hasSubscribers) return observe({ method: 'get', key }, backend.get, key, call);
         return backend.get(key, call);
       } catch (error) {
         return Promise.reject(error);
@@ -133,14 +153,20 @@ export function createKv(backend: KvBackend): Kv {
       const call = readCall(guarantees, options);
       if (isPerKey) checkOneKey(undefined, call.fence);
       admit(call.signal);
-      return page ? backend.range(page, call) : emptyPage(call);
+      if (!page) return emptyPage(call);
+      if (calls.hasSubscribers) return observe({ method: 'range' }, backend.range, page, call);
+      return backend.range(page, call);
     },
     put: (key, value, options = NO_OPTIONS) => writeOne('put', key, value, options),
     async delete(key, options = NO_OPTIONS) {
       await writeOne('delete', key, undefined, options);
     },
     async batch(writes, options = NO_OPTIONS) {
-      return write(checkBatch(guarantees, writes), writeCall(guarantees, options, BATCH_OPTIONS));
+      return write(
+        'batch',
+        checkBatch(guarantees, writes),
+        writeCall(guarantees, options, BATCH_OPTIONS),
+      );
     },
     watch(input, options) {
       // The arguments are copied now, but an error is thrown by the first `next()`.

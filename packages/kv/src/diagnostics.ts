@@ -1,22 +1,25 @@
-/** Loaded at run time, so that browser bundles exclude `node:diagnostics_channel`. */
+/** The package's diagnostics channels. */
+import { type DiagnosticsChannel, diagnosticsChannel, type Operation } from '@ds/internal';
 
-interface Channel {
-  readonly hasSubscribers: boolean;
-  publish(message: unknown): void;
+export interface CallFacts {
+  readonly method: 'get' | 'range' | 'put' | 'delete' | 'batch';
+  /** For `get`, `put` and `delete`. */
+  readonly key?: Uint8Array;
+  /** The number of writes in a batch. */
+  readonly count?: number;
 }
 
-interface Host {
-  readonly process?: {
-    getBuiltinModule?(name: 'node:diagnostics_channel'): { channel(name: string): Channel };
-  };
-}
-
-function channel(name: string): Channel {
-  const channels = (globalThis as Host).process?.getBuiltinModule?.('node:diagnostics_channel');
-  return channels?.channel(name) ?? { hasSubscribers: false, publish: () => {} };
-}
+/** A valid call that a `Kv` passes to its backend. */
+export const calls: DiagnosticsChannel<Operation<CallFacts>> =
+  /* @__PURE__ */ diagnosticsChannel('ds:kv:call');
 
 /** Reports `{ error }` when the engine rejects a group of writes. */
-export const commitFailed: Channel = channel('ds:kv:commit-failed');
+export const commitFailed: DiagnosticsChannel =
+  /* @__PURE__ */ diagnosticsChannel('ds:kv:commit-failed');
+
 /** Reports `{ client, from, to }` when a client of `connectKv` moves to another server. */
-export const failedOver: Channel = channel('ds:kv:failover');
+export const failedOver: DiagnosticsChannel = /* @__PURE__ */ diagnosticsChannel('ds:kv:failover');
+
+/** Reports `{ from, to }`, two endpoints, when the etcd client gives up on a member. */
+export const etcdFailedOver: DiagnosticsChannel =
+  /* @__PURE__ */ diagnosticsChannel('ds:kv:etcd-failover');

@@ -1,25 +1,17 @@
-/** Diagnostics channels, looked up at run time so that browser bundles do not import them. */
-interface Channel {
-  readonly hasSubscribers: boolean;
-  publish(message: unknown): void;
-}
+/** The package's diagnostics channels. */
+import { type DiagnosticsChannel, diagnosticsChannel, type Operation } from '@ds/internal';
+import type { Isolation } from './transactions.ts';
 
-interface Host {
-  readonly process?: {
-    getBuiltinModule?(name: 'node:diagnostics_channel'): { channel(name: string): Channel };
-  };
-}
+/** One `run` or `serial`, including its retries. Ends with `{ attempts }`. */
+export const runs: DiagnosticsChannel<Operation<{ readonly isolation: Isolation | 'serial' }>> =
+  /* @__PURE__ */ diagnosticsChannel('ds:txn:run');
 
 type Event = 'retry' | 'sync' | 'recover' | 'error';
 
-const channels = new Map<Event, Channel | undefined>();
+const channels = new Map<Event, DiagnosticsChannel>();
 
 /** Publishes on `ds:txn:<event>`. */
 export function publish(event: Event, message: object): void {
-  if (!channels.has(event)) {
-    const module = (globalThis as Host).process?.getBuiltinModule?.('node:diagnostics_channel');
-    channels.set(event, module?.channel(`ds:txn:${event}`));
-  }
-  const channel = channels.get(event);
-  if (channel?.hasSubscribers) channel.publish(message);
+  if (!channels.has(event)) channels.set(event, diagnosticsChannel(`ds:txn:${event}`));
+  channels.get(event)!.publish(message);
 }

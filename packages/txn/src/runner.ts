@@ -12,12 +12,14 @@ import {
   DeadlineTimer,
   offAbort,
   onAbort,
+  type RunningOperation,
   requireSync,
+  startOperation,
 } from '@ds/internal';
 import { Backoff } from '@ds/resilience';
 import type { Attempt, AttemptContext, Backend, Maybe } from './attempt.ts';
 import { Codec } from './codec.ts';
-import { publish } from './diagnostics.ts';
+import { publish, runs } from './diagnostics.ts';
 import { TxnError } from './errors.ts';
 import { AsyncTx, type Environment, Execution, SerialTx } from './execution.ts';
 import { Nesting } from './nesting.ts';
@@ -47,6 +49,8 @@ class Call implements Task {
   /** A timeout, cancellation or close that arrived while ending. It rules out a retry. */
   interruption: { readonly reason: unknown } | undefined;
   retry: { readonly backoff: Backoff; timer?: Timer; conflict?: TxnError } | undefined;
+  /** Undefined without a diagnostics subscriber. */
+  operation: RunningOperation | undefined;
 
   constructor(body: Body, isSerial: boolean, options: RunOptions, start: (call: Call) => void) {
     this.body = body;
@@ -60,7 +64,13 @@ class Call implements Task {
   }
 
   start(): void {
-    this.#start(this);
+    if (this.operation === undefined) this.#start(this);
+    else this.#startObserved(this.operation);
+  }
+
+  /** Each attempt enters the scope again, because the queue starts it in another call's context. */
+  #startObserved(operation: RunningOperation): void {
+    operation.run(() => this.#start(this));
   }
 }
 
@@ -154,6 +164,10 @@ export class Runner {
     if (signal?.aborted) throw signal.reason;
     const deadlineMs = this.#settings.clock.monotonic() + timeoutMs;
     const call = new Call(body, isSerial, options, this.#start);
+    if (runs.hasSubscribers) {
+      const isolation = isSerial ? 'serial' : (options.isolation ?? this.#settings.isolation);
+      call.operation = startOperation(runs, { isolation });
+    }
     call.age = ++this.#age;
     call.deadlineMs = deadlineMs;
     call.resolve = resolve;
@@ -304,6 +318,7 @@ export class Runner {
     this.#counts.committed += 1;
     call.resolve(result as never);
     this.#remove(call);
+    call.operation?.end({ attempts: call.attempts });
   }
 
   #reject(call: Call, reason: unknown): void {
@@ -312,6 +327,7 @@ export class Runner {
     call.retry?.timer?.cancel();
     call.reject(reason);
     this.#remove(call);
+    call.operation?.fail(reason, { attempts: call.attempts });
   }
 
   #remove(call: Call): void {

@@ -9,8 +9,8 @@
 import { deadline, sleep, systemClock } from '@ds/clock';
 import { orAborted } from '@ds/internal';
 import { fromBase64, toBase64 } from '../base64.ts';
+import { etcdFailedOver } from '../diagnostics.ts';
 import { closed, KvError } from '../errors.ts';
-import { failover } from './diagnostics.ts';
 import { type Failure, type Gateway, GatewayError, Status } from './gateway.ts';
 
 export interface Header {
@@ -144,7 +144,7 @@ export class Members {
     const from = this.endpoint;
     this.#index = (this.#index + 1) % this.#options.gateways.length;
     this.failovers += 1;
-    if (failover.hasSubscribers) failover.publish({ from, to: this.endpoint });
+    if (etcdFailedOver.hasSubscribers) etcdFailedOver.publish({ from, to: this.endpoint });
   }
 
   /** Makes a linearizable read on the member. */

@@ -12,7 +12,7 @@ import {
   number,
 } from '@ds/internal';
 import { scan } from '@ds/kv';
-import { channel } from '../diagnostics.ts';
+import { loadFailed, stepTaken } from '../diagnostics.ts';
 import { decodeEnvelope } from '../envelope.ts';
 import { compare } from '../keys.ts';
 import { rangesOf } from '../map.ts';
@@ -94,8 +94,6 @@ const RUN: Fields<RunOptions> = {
 };
 const HOT_SHARE = 0.25;
 const MAX_HOT_KEYS = 10;
-const stepTaken = channel('ds:shard:balance');
-const loadFailed = channel('ds:shard:load-error');
 
 export function balancerMethods(router: Router): BalancerMethods {
   const { clock, layout } = router;

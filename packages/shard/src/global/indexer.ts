@@ -15,7 +15,7 @@
 import { sleep } from '@ds/clock';
 import { eitherSignal } from '@ds/internal';
 import type { Entry, Kv } from '@ds/kv';
-import { channel } from '../diagnostics.ts';
+import { indexerFailed } from '../diagnostics.ts';
 import type { StoredRecord } from '../envelope.ts';
 import { hasCode } from '../errors.ts';
 import type { IndexCallOptions } from '../indexes/lifecycle.ts';
@@ -38,7 +38,6 @@ const MIN_INTERVAL_MS = 10;
 const MAX_INTERVAL_MS = 1000;
 
 /** Reports `{ name, index, error }` when a pass leaves updates behind because of an error. */
-const failures = /* @__PURE__ */ channel('ds:shard:indexer-error');
 
 export function isLive(entry: Entry | undefined): boolean {
   return entry?.value[0] === LIVE[0];
@@ -152,7 +151,8 @@ export class Indexer {
     } catch (error) {
       if (signal.aborted) return;
       this.errors.set(index.id, error);
-      if (failures.hasSubscribers) failures.publish({ name: map.name, index: index.name, error });
+      if (indexerFailed.hasSubscribers)
+        indexerFailed.publish({ name: map.name, index: index.name, error });
     }
   }
 

@@ -7,7 +7,7 @@
  * Every step is idempotent, so any router resumes, and several may run concurrently.
  */
 import type { Bookmark, Consistency } from '@ds/kv';
-import { channel } from '../diagnostics.ts';
+import { indexChanged } from '../diagnostics.ts';
 import type { Attachment, StoredRecord } from '../envelope.ts';
 import { hasCode, ShardError } from '../errors.ts';
 import { compare } from '../keys.ts';
@@ -21,7 +21,6 @@ import type { IndexPage, Interval } from './query.ts';
 import { recordPages, settled, withRecord } from './records.ts';
 
 const CHECKPOINT_RECORDS = 1024;
-const stateChanged = /* @__PURE__ */ channel('ds:shard:index');
 
 export interface IndexCallOptions {
   readonly signal?: AbortSignal | undefined;
@@ -139,8 +138,8 @@ async function change(
     };
   }, signal);
   const index = listed(map, name);
-  if (index?.state !== before?.state && stateChanged.hasSubscribers) {
-    stateChanged.publish({ name: map.name, index: name, state: index?.state });
+  if (index?.state !== before?.state && indexChanged.hasSubscribers) {
+    indexChanged.publish({ name: map.name, index: name, state: index?.state });
   }
   return index;
 }

@@ -3,9 +3,9 @@
  * retries after faults, and cancels it on abort. Positions are placement keys.
  */
 import { sleep } from '@ds/clock';
-import { eitherSignal, invokeSafely } from '@ds/internal';
+import { eitherSignal, invokeSafely, startOperation } from '@ds/internal';
 import { type Kv, KvError } from '@ds/kv';
-import { channel } from '../diagnostics.ts';
+import { attemptsFailed, pieceMoves, piecesMoved, plansTaken } from '../diagnostics.ts';
 import { hasCode, ShardError } from '../errors.ts';
 import { compare, compareEnds, type Span, showKey, successor } from '../keys.ts';
 import type { Move, ShardMap } from '../map.ts';
@@ -48,9 +48,6 @@ interface Task {
   run(attempt: Attempt): Promise<void>;
 }
 
-const piecesMoved = channel('ds:shard:piece');
-const plansTaken = channel('ds:shard:takeover');
-const attemptsFailed = channel('ds:shard:move-failed');
 const movers = new WeakMap<Router, Mover>();
 
 export function moverOf(router: Router): Mover {
@@ -252,10 +249,18 @@ export class Mover {
       }
       await split(attempt, span.start);
       const piece = new PieceMove(attempt, span, move.to);
-      await piece.run(pace, onPiece);
-      const { range, bytes, records, frozenMs } = piece;
-      const { name } = attempt.map;
-      piecesMoved.publish({ name, from: range.shard, to: move.to, bytes, records, frozenMs });
+      const route = { name: attempt.map.name, from: piece.range.shard, to: move.to };
+      const operation = pieceMoves.hasSubscribers ? startOperation(pieceMoves, route) : undefined;
+      const run = (): Promise<void> => piece.run(pace, onPiece);
+      try {
+        await (operation ? operation.run(run) : run());
+      } catch (error) {
+        operation?.fail(error);
+        throw error;
+      }
+      const { bytes, records, frozenMs } = piece;
+      operation?.end({ bytes, records, frozenMs });
+      piecesMoved.publish({ ...route, bytes, records, frozenMs });
     }
   }
 

@@ -1,0 +1,26 @@
+import { recordOperations } from '@ds/internal/channels';
+import { MemoryStore } from '@ds/storage/memory';
+import { expect, it } from 'vitest';
+import { openKv } from '../../src/index.ts';
+
+it('each valid call is an operation with its outcome', async () => {
+  const kv = await openKv({ store: new MemoryStore() });
+  const calls = recordOperations('ds:kv:call');
+  const key = Uint8Array.of(1);
+  const version = await kv.put(key, 'value');
+  expect(await kv.get(key)).toMatchObject({ version });
+  expect((await kv.range()).entries).toHaveLength(1);
+  await kv.batch([{ type: 'put', key, value: 'other' }]);
+  await expect(kv.get(5 as never)).rejects.toThrow(TypeError);
+  const error = await kv.delete(key, { if: { version } }).catch((reason: unknown) => reason);
+  expect(error).toMatchObject({ code: 'KV_CONFLICT' });
+  const outcome = { failed: false };
+  expect(calls.all).toEqual([
+    { facts: { method: 'put', key }, outcome },
+    { facts: { method: 'get', key }, outcome },
+    { facts: { method: 'range' }, outcome },
+    { facts: { method: 'batch', count: 1 }, outcome },
+    { facts: { method: 'delete', key }, outcome: { failed: true, error } },
+  ]);
+  await kv.close();
+});
