@@ -13,10 +13,18 @@
  */
 
 import { systemClock } from '@ds/clock';
-import { argument, callable, checkOptions, deepFreeze, type Fields, text } from '@ds/internal';
+import {
+  argument,
+  callable,
+  checkOptions,
+  deepFreeze,
+  type Fields,
+  startOperation,
+  text,
+} from '@ds/internal';
 import { type BatchLoader, batched } from './batch-load.ts';
 import { CachedClock, MAX_READS_PER_SAMPLE } from './cached-clock.ts';
-import { loadFailed } from './diagnostics.ts';
+import { loadFailed, loads } from './diagnostics.ts';
 import { checkDump, type DumpedEntry } from './dump.ts';
 import { Entries, type RemovalCause } from './entries.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
@@ -482,6 +490,9 @@ export class Cache<K, V> {
     argument('Cache.fetch: the key', key, KEY);
     const startedMs = this.#time.now();
     this.#started += 1;
+    const operation = loads.hasSubscribers
+      ? startOperation(loads, { key, background: inBackground })
+      : undefined;
     let ttlMs: number | undefined;
     const run = (started: Load<K, V>): V | Promise<V> => {
       started.inBackground = inBackground;
@@ -493,7 +504,8 @@ export class Cache<K, V> {
         ttlMs = told.ttlMs ?? ttlMs;
         for (const tag of tags) started.tags.add(tag);
       };
-      return load(key, { signal: started.controller.signal, previous, keep });
+      const context = { signal: started.controller.signal, previous, keep };
+      return operation ? operation.run(() => load(key, context)) : load(key, context);
     };
     const running = this.#loads.start(key, run, (value, loaded) => {
       this.#time.invalidate();
@@ -507,6 +519,12 @@ export class Cache<K, V> {
       this.#failed += 1;
       if (loadFailed.hasSubscribers) loadFailed.publish({ key, error });
     });
+    if (operation) {
+      running.promise.then(
+        () => operation.end(),
+        (error: unknown) => (hadNoLoader(error) ? operation.end() : operation.fail(error)),
+      );
+    }
     return running;
   }
 

@@ -2,10 +2,7 @@
  * Optional Node.js features: diagnostics channels and `AsyncLocalStorage`. They are looked up at
  * run time, so that browser bundles do not import them.
  */
-interface Channel {
-  readonly hasSubscribers: boolean;
-  publish(message: unknown): void;
-}
+import { type DiagnosticsChannel, diagnosticsChannel, type Operation } from '@ds/internal';
 
 interface Storage<T> {
   run<R>(value: T, work: () => R): R;
@@ -14,21 +11,28 @@ interface Storage<T> {
 
 interface Host {
   readonly process?: {
-    getBuiltinModule?(name: 'node:diagnostics_channel'): { channel(name: string): Channel };
     getBuiltinModule?(name: 'node:async_hooks'): { AsyncLocalStorage: new () => Storage<never> };
   };
 }
 
 const host = (globalThis as Host).process;
-const SILENT: Channel = { hasSubscribers: false, publish: () => {} };
 
-/** `ds:cache:load-failed` reports every failed load, including background refreshes. */
-export const loadFailed: Channel =
-  host?.getBuiltinModule?.('node:diagnostics_channel').channel('ds:cache:load-failed') ?? SILENT;
+/** One load, which all concurrent callers share. */
+export const loads: DiagnosticsChannel<
+  Operation<{ readonly key: unknown; readonly background: boolean }>
+> = /* @__PURE__ */ diagnosticsChannel('ds:cache:load');
 
-/** `ds:cache:tier-away` reports every failure to reach the shared tier. */
-export const tierUnavailable: Channel =
-  host?.getBuiltinModule?.('node:diagnostics_channel').channel('ds:cache:tier-away') ?? SILENT;
+/** Reports `{ key, error }` for every failed load, including background refreshes. */
+export const loadFailed: DiagnosticsChannel =
+  /* @__PURE__ */ diagnosticsChannel('ds:cache:load-failed');
+
+/** Reports `{ error }` for every failure to reach the shared tier. */
+export const tierUnavailable: DiagnosticsChannel =
+  /* @__PURE__ */ diagnosticsChannel('ds:cache:tier-away');
+
+/** Reports `{ changes, error }` when the write-behind queue fails to write or to clean its log. */
+export const writeFailed: DiagnosticsChannel =
+  /* @__PURE__ */ diagnosticsChannel('ds:cache:write-failed');
 
 /**
  * Returns an `AsyncLocalStorage`, or a fallback that holds the value only during the synchronous

@@ -37,6 +37,7 @@ import {
   validator,
 } from '@ds/internal';
 import type { Cache, EntryOptions, FetchOptions, Loader } from './cache.ts';
+import { writeFailed } from './diagnostics.ts';
 import { CacheError } from './errors.ts';
 import { copyOptions, ENTRY_FIELDS } from './loader.ts';
 import { ChangeLog, type ChangeStore } from './write-behind/log.ts';
@@ -334,6 +335,7 @@ class WriteBehindQueue<K, V> {
    */
   async #report(error: unknown, changes: readonly Queued<K, V>[]): Promise<void> {
     this.#lastError = error;
+    writeFailed.publish({ changes: changes.length, error });
     this.#options.onError?.(error, changes.map(plainChange));
   }
 
