@@ -12,10 +12,13 @@
  *    events of the batch.
  *  - A command with an id takes effect once. The id is stored on its first event.
  */
+
+import { type RunningOperation, startOperation } from '@ds/internal';
 import type { Appended, Journal, JournalError, NewRecord } from '@ds/journal';
 import type { Transaction } from '@ds/storage';
 import { type Aggregate, decideOn } from './aggregate.ts';
 import type { AggregateLoader } from './aggregate-loader.ts';
+import { commands, conflicts } from './diagnostics.ts';
 import { EventStoreError } from './errors.ts';
 import type { EventContext } from './projection.ts';
 import type { Projector } from './projector.ts';
@@ -45,6 +48,8 @@ interface Request<State, Command, Event> extends ExecuteOptions {
   readonly command: Command;
   readonly resolve: (executed: Executed<State, Event>) => void;
   readonly reject: (error: unknown) => void;
+  /** Present only with a diagnostics subscriber. */
+  readonly observed?: { readonly operation: RunningOperation; attempts: number };
 }
 
 /** A decided batch of commands, waiting to be appended. */
@@ -90,7 +95,8 @@ export class CommandExecutor {
     options: ExecuteOptions,
   ): Promise<Executed<State, Event>> {
     return new Promise((resolve, reject) => {
-      const request = { ...options, command, resolve, reject };
+      let request: Request<State, Command, Event> = { ...options, command, resolve, reject };
+      if (commands.hasSubscribers) request = observe(request, stream, aggregate.name);
       const queue = this.#queues.get(stream) as Request<State, Command, Event>[] | undefined;
       if (queue !== undefined) {
         queue.push(request);
@@ -156,7 +162,10 @@ export class CommandExecutor {
     requests: readonly Request<State, Command, Event>[],
   ): Promise<void> {
     try {
-      await this.#execute(aggregate, stream, requests);
+      // A batch runs in the scope of its first command, not of the one that started the queue.
+      const operation = requests[0]!.observed?.operation;
+      const execute = (): Promise<void> => this.#execute(aggregate, stream, requests);
+      await (operation ? operation.run(execute) : execute());
     } catch (error) {
       if (requests.length > 1 && isRejection(error)) {
         // One command caused the error and nothing was appended, so each is retried separately.
@@ -172,6 +181,7 @@ export class CommandExecutor {
   ): Promise<void> {
     let mayBeRepeated = requests.length > 1;
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
+      for (const { observed } of requests) if (observed) observed.attempts += 1;
       const before = await this.#loader.current(aggregate, stream);
       let group = decideAll(aggregate, stream, before, requests, NONE);
       // For a single event, the append itself reports whether it was a duplicate.
@@ -220,8 +230,9 @@ export class CommandExecutor {
       for (const projector of inline) projector.committed(appended.position);
       return appended;
     } catch (error) {
-      if ((error as JournalError).code === 'JOURNAL_CONFLICT') return undefined;
-      throw error;
+      if ((error as JournalError).code !== 'JOURNAL_CONFLICT') throw error;
+      if (conflicts.hasSubscribers) conflicts.publish({ stream, category: name });
+      return undefined;
     } finally {
       this.#appending.delete(appending);
     }
@@ -248,6 +259,28 @@ export class CommandExecutor {
     await Promise.all(requests.filter(({ id }) => id !== undefined).map(ask));
     return repeated;
   }
+}
+
+/** Announces a command, and returns a request that also ends the operation when it settles. */
+function observe<State, Command, Event>(
+  request: Request<State, Command, Event>,
+  stream: string,
+  category: string,
+): Request<State, Command, Event> {
+  const operation = startOperation(commands, { stream, category });
+  const observed = { operation, attempts: 0 };
+  return {
+    ...request,
+    observed,
+    resolve(executed) {
+      operation.end({ attempts: observed.attempts, events: executed.events.length });
+      request.resolve(executed);
+    },
+    reject(error) {
+      operation.fail(error, { attempts: observed.attempts });
+      request.reject(error);
+    },
+  };
 }
 
 const NONE: ReadonlySet<unknown> = new Set();

@@ -19,6 +19,7 @@ import {
 } from '@ds/internal';
 import { DELETED, type Journal, type JournalError, type JournalRecord } from '@ds/journal';
 import { type EventOf, type Source, sourceName } from './aggregate.ts';
+import { projectionFailed } from './diagnostics.ts';
 import { closed, EventStoreError, messageOf, warn } from './errors.ts';
 import { PositionWaiters } from './position-waiters.ts';
 import { type EventContext, type Sources, sourceKind, sourcesByName } from './projection.ts';
@@ -156,6 +157,7 @@ export class PostgresProjection<Client, const Of extends Sources> implements Asy
         retryMs = this.#problem === undefined ? FIRST_RETRY_MS : 2 * retryMs;
         this.#problem = error;
         this.#waiters.fail(error);
+        projectionFailed.publish({ projection: this.#name, error });
         invokeSafely('@ds/eventstore: onProblem', onProblem, error);
         if ((error as JournalError).code === 'JOURNAL_CLOSED') this.#isClosed = true;
         // The sleep rejects only when the attempt is aborted, which the loop handles.

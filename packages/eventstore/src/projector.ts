@@ -11,6 +11,7 @@
 import { type Clock, sleep } from '@ds/clock';
 import type { Journal, JournalError, JournalRecord } from '@ds/journal';
 import type { KeyValueStore } from '@ds/storage';
+import { projectionFailed } from './diagnostics.ts';
 import { closed } from './errors.ts';
 import { PositionWaiters } from './position-waiters.ts';
 import type { Projection } from './projection.ts';
@@ -249,6 +250,7 @@ export class Projector<Value> {
   #fail(error: unknown): void {
     this.#problem = error;
     this.#waiters.fail(error);
+    projectionFailed.publish({ projection: this.projection.name, error });
     this.#options.onProblem(error);
   }
 

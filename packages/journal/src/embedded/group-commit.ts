@@ -18,6 +18,7 @@ import {
   type Operation,
   WriteSet,
 } from '@ds/storage';
+import { storageFailed } from '../diagnostics.ts';
 import { JournalError } from '../errors.ts';
 import { Appender, type Changed, type JournalEnd, readEnd } from './appender.ts';
 import { StreamFilter } from './stream-filter.ts';
@@ -158,6 +159,7 @@ export class GroupCommit {
     const failed = this.#steps.splice(0, isTransient ? count : this.#steps.length);
     for (const { reject } of failed) reject(error);
     if (!isTransient) this.#onFailure(error);
+    storageFailed.publish({ error });
   }
 }
 

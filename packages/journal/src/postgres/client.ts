@@ -1,6 +1,8 @@
 /**
  * The subset of `pg` that the journal uses, and transaction handling. Compatible clients work too.
  */
+
+import { storageFailed } from '../diagnostics.ts';
 import { JournalError } from '../errors.ts';
 import { type Connection, connect, type Database, queryOnce } from './connection.ts';
 
@@ -181,6 +183,7 @@ export function sqlstateOf(error: unknown): string {
   return typeof code === 'string' && /^(?!E)[0-9A-Z]{5}$/.test(code) ? code : '';
 }
 
+/** Converts a driver's error, and publishes it unless the data was the cause. */
 export function failed(cause: unknown, isUncertain = false): JournalError {
   if (REJECTION_CLASSES.test(sqlstateOf(cause))) {
     const message = `PostgreSQL rejected the write, and nothing has changed: ${reasonOf(cause)}`;
@@ -189,5 +192,7 @@ export function failed(cause: unknown, isUncertain = false): JournalError {
   const message = isUncertain
     ? 'the connection to PostgreSQL was lost during the commit, so the outcome is unknown'
     : `the PostgreSQL request failed, and nothing has changed: ${reasonOf(cause)}`;
-  return new JournalError('JOURNAL_FAILED', message, { cause });
+  const error = new JournalError('JOURNAL_FAILED', message, { cause });
+  storageFailed.publish({ error });
+  return error;
 }
