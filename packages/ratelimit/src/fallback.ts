@@ -3,6 +3,7 @@
  * locally. An outage is never reported to clients as an exhausted quota.
  */
 import { argument, type Validator, validator } from '@ds/internal';
+import { limitUnavailable, type Reporter } from './diagnostics.ts';
 import { RateLimitError } from './errors.ts';
 import { type AsyncLimiter, DECISION, type Decision } from './limiter.ts';
 import type { RateLimiterOptions } from './policy.ts';
@@ -33,10 +34,14 @@ export class FallbackLimiter {
   readonly #limiter: CustomFallback | undefined;
   readonly #local: RateLimiter | undefined;
   readonly #allowsAll: boolean;
+  readonly #reporter: Reporter;
   /** Total cost allowed by the fallback, outside the shared limit. */
   allowed = 0;
+  /** Requests that the fallback found to be over its limit. */
+  refused = 0;
 
-  constructor(whenUnavailable: WhenUnavailable, options: RateLimiterOptions) {
+  constructor(whenUnavailable: WhenUnavailable, options: RateLimiterOptions, reporter: Reporter) {
+    this.#reporter = reporter;
     this.#allowsAll = whenUnavailable === 'allow';
     const isLocal = ['local', 'alone'].includes(whenUnavailable as string);
     this.#local = isLocal ? new RateLimiter(options) : undefined;
@@ -45,9 +50,14 @@ export class FallbackLimiter {
 
   /** @throws {RateLimitError} `RATELIMIT_UNAVAILABLE` if the fallback is `'deny'` */
   async decide(key: string, cost: number, why: string, cause?: unknown): Promise<Decision> {
+    if (limitUnavailable.hasSubscribers) {
+      const error = new RateLimitError('RATELIMIT_UNAVAILABLE', why, { cause });
+      limitUnavailable.publish({ ...this.#reporter, error });
+    }
     const decision = await (this.#limiter?.decide(key, cost) ?? this.#fixed(why, cause));
     argument('the decision of the whenUnavailable limiter', decision, DECISION);
     if (decision.allowed) this.allowed += cost;
+    else this.refused += 1;
     return decision;
   }
 

@@ -12,4 +12,4 @@ export type { AsyncLimiter, Decision, Limiter } from './limiter.ts';
 export type { AlgorithmName, Period, RateLimiterOptions } from './policy.ts';
 export { Quota, type QuotaOptions, type QuotaStatus } from './quota.ts';
 export { RateLimiter, type RateLimiterStatus } from './rate-limiter.ts';
-export { Shaper, type ShaperOptions, type WaitOptions } from './shaper.ts';
+export { Shaper, type ShaperOptions, type ShaperStatus, type WaitOptions } from './shaper.ts';

@@ -23,6 +23,7 @@ import {
   required,
 } from '@ds/internal';
 import type { KeyValueStore, Operation } from '@ds/storage';
+import { saveFailed } from './diagnostics.ts';
 import { RateLimitError } from './errors.ts';
 import type { Decision, Limiter } from './limiter.ts';
 import { BUCKET_FIELDS, type BucketOptions, readPeriodMs } from './policy.ts';
@@ -42,6 +43,8 @@ export interface QuotaOptions extends Omit<BucketOptions, 'burst' | 'maxKeys'> {
 export interface QuotaStatus {
   /** Usage since the last save, which a crash would lose. */
   readonly unsaved: number;
+  /** Requests that were over the quota, since this instance was created. */
+  readonly refused: number;
   /** The error of the last save, or undefined if it succeeded. */
   readonly problem: unknown;
 }
@@ -85,6 +88,7 @@ export class Quota implements Limiter, AsyncDisposable {
   #timer: Timer | undefined;
   #sweptTo: Uint8Array | undefined;
   #problem: unknown;
+  #refused = 0;
   #closed = false;
 
   constructor(options: QuotaOptions) {
@@ -113,7 +117,8 @@ export class Quota implements Limiter, AsyncDisposable {
     checkKeyAndCost(key, cost);
     const count = this.#find(key);
     const allowed = count.taken + cost <= this.policy.limit;
-    if (allowed && cost > 0) this.#take(key, count, cost);
+    if (!allowed) this.#refused += 1;
+    else if (cost > 0) this.#take(key, count, cost);
     return this.#decision(count, allowed, cost);
   }
 
@@ -134,7 +139,7 @@ export class Quota implements Limiter, AsyncDisposable {
     for (const counts of [this.#counts, this.#saving]) {
       for (const count of counts.values()) unsaved += Math.max(0, count.unsaved);
     }
-    return { unsaved, problem: this.#problem };
+    return { unsaved, refused: this.#refused, problem: this.#problem };
   }
 
   /** Saves now. If that fails, it rejects, and the usage is kept for the next save. */
@@ -220,6 +225,7 @@ export class Quota implements Limiter, AsyncDisposable {
       // The store is closed, so stop retrying, which would keep the process alive indefinitely.
       if ((error as { code?: unknown } | undefined)?.code === 'STORAGE_CLOSED') this.#closed = true;
       this.#keepUnsaved();
+      saveFailed.publish({ name: this.#name, error });
       if (this.#onProblem)
         invokeSafely('@ds/ratelimit: onProblem of a Quota', this.#onProblem, error);
       throw error;

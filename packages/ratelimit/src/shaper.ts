@@ -24,6 +24,12 @@ export interface ShaperOptions extends Pick<BucketOptions, 'limit' | 'per' | 'wi
   readonly maxWaiting?: number;
 }
 
+export interface ShaperStatus {
+  readonly waiting: number;
+  /** Number of calls rejected because the queue was full. */
+  readonly shed: number;
+}
+
 export interface WaitOptions {
   readonly signal?: AbortSignal;
 }
@@ -47,6 +53,7 @@ export class Shaper {
   readonly #queue = new Set<() => void>();
   #nextAtMs = Number.NEGATIVE_INFINITY;
   #timer: Timer | undefined;
+  #shed = 0;
 
   constructor(options: ShaperOptions) {
     const {
@@ -64,6 +71,10 @@ export class Shaper {
     return this.#queue.size;
   }
 
+  status(): ShaperStatus {
+    return { waiting: this.#queue.size, shed: this.#shed };
+  }
+
   /**
    * Resolves when the caller may proceed.
    * @throws {RateLimitError} `RATELIMIT_OVERLOADED` if the queue is full
@@ -77,6 +88,7 @@ export class Shaper {
       return;
     }
     if (this.#queue.size >= this.#maxWaiting) {
+      this.#shed += 1;
       throw new RateLimitError(
         'RATELIMIT_OVERLOADED',
         `the queue is full: ${this.#maxWaiting} calls are waiting`,

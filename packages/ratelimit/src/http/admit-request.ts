@@ -8,6 +8,7 @@ import {
   type ConcurrencyLimiterOptions,
 } from '../concurrency/concurrency-limiter.ts';
 import type { Priority } from '../concurrency/wait-queue.ts';
+import { requestShed } from '../diagnostics.ts';
 import { RateLimitError } from '../errors.ts';
 import { invokeSync } from '../invoke-callback.ts';
 import { detectPerRequestLimiter } from '../warnings.ts';
@@ -82,6 +83,7 @@ export function admitRequest<Request extends object>(
       const isShed = error instanceof RateLimitError && error.code === 'RATELIMIT_OVERLOADED';
       const hasLeft = !hasStarted && signal?.aborted;
       if (!isShed && !hasLeft) throw error;
+      if (isShed && requestShed.hasSubscribers) requestShed.publish({ name, priority });
       return { shed: overloaded(name) };
     }
   };

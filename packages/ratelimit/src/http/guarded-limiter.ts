@@ -9,11 +9,14 @@
 import type { Clock, Timer } from '@ds/clock';
 import { argument } from '@ds/internal';
 import type { RefundingLimiter } from '../all-of.ts';
+import { limitUnavailable } from '../diagnostics.ts';
 import { type AsyncLimiter, DECISION, type Decision } from '../limiter.ts';
 
 export interface GuardedLimiterOptions {
   /** The public function to name in errors. */
   readonly who: string;
+  /** The policy's name. */
+  readonly name: string;
   readonly timeoutMs: number;
   readonly clock: Clock;
 }
@@ -79,6 +82,9 @@ export class GuardedLimiter {
   }
 
   #unavailable(error: unknown): undefined {
+    if (limitUnavailable.hasSubscribers) {
+      limitUnavailable.publish({ source: 'http', name: this.#options.name, error });
+    }
     const nowMs = this.#options.clock.monotonic();
     if (nowMs < this.#warnAtMs) return;
     this.#warnAtMs = nowMs + WARN_EVERY_MS;

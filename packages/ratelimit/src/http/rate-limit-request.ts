@@ -14,6 +14,7 @@ import {
   validator,
 } from '@ds/internal';
 import type { RefundingLimiter } from '../all-of.ts';
+import { requestDenied } from '../diagnostics.ts';
 import { invokeAsync, invokeSync } from '../invoke-callback.ts';
 import type { AsyncLimiter, Decision } from '../limiter.ts';
 import { nextQuotaMs } from '../next-quota.ts';
@@ -129,7 +130,7 @@ export function requestLimiter<Request>(
   if (!keyOf)
     throw new TypeError(`${who} needs the option 'key', because the request has no client address`);
 
-  const guard = new GuardedLimiter({ who, timeoutMs, clock });
+  const guard = new GuardedLimiter({ who, name, timeoutMs, clock });
 
   const deny = (request: Request, decision: Decision, standard: LimitResponse) => {
     if (!deniedResponse) return standard;
@@ -150,7 +151,12 @@ export function requestLimiter<Request>(
       if (!decision) return whenUnavailable === 'allow' ? ALLOWED : unavailable(name);
       const nextMs = decision.allowed ? nextQuotaMs(limiter, key, decision) : 0;
       const response = responseFor(decision, limiter.policy, name, nextMs);
-      if (!decision.allowed) return deny(request, decision, response);
+      if (!decision.allowed) {
+        if (requestDenied.hasSubscribers) {
+          requestDenied.publish({ name, key, cost: taken, retryAfterMs: decision.retryAfterMs });
+        }
+        return deny(request, decision, response);
+      }
       if (count === 'all') return response;
       const onResponse = (status: number): void => {
         const outcome = status >= 400 ? 'failed' : 'successful';

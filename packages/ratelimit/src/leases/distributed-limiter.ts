@@ -82,6 +82,8 @@ export interface DistributedLimiterStatus {
   readonly leased: number;
   /** Tokens in unreturned leases that this node granted. */
   readonly lent: number;
+  /** Requests of this process that were over the limit. */
+  readonly refused: number;
   /** Total cost allowed by the `whenUnavailable` fallback, outside the shared limit. */
   readonly allowedAlone: number;
   readonly messagesSent: number;
@@ -152,6 +154,7 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
   readonly #stopListening: () => void;
   #timer: Timer | undefined;
   #timerDueMs = 0;
+  #refused = 0;
   #isClosed = false;
 
   /** @param rules replaced only by mutation tests */
@@ -182,7 +185,10 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
       rules,
     });
     this.#client = new LeaseClient({ burst: capacity, leaseMs, rules });
-    this.#fallback = new FallbackLimiter(checked.whenUnavailable ?? 'local', bucket);
+    this.#fallback = new FallbackLimiter(checked.whenUnavailable ?? 'local', bucket, {
+      source: 'distributed',
+      name: checked.name ?? 'default',
+    });
     this.#channel = transport.channel(`ratelimit/${checked.name ?? 'default'}`, decodeMessage);
     this.#channel.onMessage((from, message) => this.#receive(from, message));
     this.#outbox = new Outbox(this.#channel, clock, maxParts(transport.maxMessageBytes));
@@ -205,7 +211,7 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
     if (this.#isClosed) return Promise.reject(closedError());
     const nowMs = this.#clock.monotonic();
     const isInLine = this.#queues.size > 0 && this.#queues.has(key);
-    const decision = isInLine ? undefined : this.#client.decide(key, cost, nowMs);
+    const decision = isInLine ? undefined : this.#decideLocally(key, cost, nowMs);
     if (!decision) return this.#decideLater(key, cost, nowMs);
     if (this.#client.runsLow(key, nowMs)) this.#requestLease(key, 1, nowMs);
     return decision;
@@ -247,6 +253,7 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
       keys: this.#client.keys,
       leased: this.#client.leased + this.#outbox.tokens,
       lent: this.#server.lent,
+      refused: this.#refused + this.#fallback.refused,
       allowedAlone: this.#fallback.allowed,
       messagesSent: this.#outbox.sent,
     };
@@ -271,12 +278,19 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
     return this.close();
   }
 
+  /** Returns undefined if the decision needs a response from the owner. */
+  #decideLocally(key: string, cost: number, nowMs: number): Decision | undefined {
+    const decision = this.#client.decide(key, cost, nowMs);
+    if (decision?.allowed === false) this.#refused += 1;
+    return decision;
+  }
+
   async #decideLater(key: string, cost: number, nowMs: number): Promise<Decision> {
     // A lone surrogate cannot be encoded, so the key is treated as having \uFFFD in its place.
     if (!key.isWellFormed()) return this.decide(key.toWellFormed(), cost);
     return this.#wait(key, nowMs, {
       cost,
-      attempt: (ms) => this.#client.decide(key, cost, ms),
+      attempt: (ms) => this.#decideLocally(key, cost, ms),
       fallback: (why) => this.#fallback.decide(key, cost, why),
     });
   }

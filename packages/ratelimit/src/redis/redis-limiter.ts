@@ -63,6 +63,8 @@ export interface RedisLimiterStatus {
   readonly problem?: string;
   /** The server's `maxmemory-policy`, if it may evict keys and thereby reset their limits. */
   readonly evictionPolicy?: string;
+  /** Requests of this process that were over the limit. */
+  readonly refused: number;
   /** Requests denied from the local cache, without a round trip. */
   readonly shielded: number;
   /** Total cost allowed by the `whenUnavailable` fallback, outside the shared limit. */
@@ -100,6 +102,7 @@ export class RedisLimiter implements AsyncLimiter {
   readonly #fallback: FallbackLimiter;
   readonly #guard: TimeoutGuard;
   #refusedHere = 0;
+  #refusedByServer = 0;
 
   constructor(options: RedisLimiterOptions) {
     const renamed = renameOptions('RedisLimiter', options, { whenAway: 'whenUnavailable' });
@@ -117,7 +120,10 @@ export class RedisLimiter implements AsyncLimiter {
     this.#prefix = `ratelimit:${checked.name ?? 'default'}:{`;
     this.#suffix = `}${this.#algorithm.suffix}`;
     this.#health = new ServerHealth(clock);
-    this.#fallback = new FallbackLimiter(checked.whenUnavailable ?? 'local', local);
+    this.#fallback = new FallbackLimiter(checked.whenUnavailable ?? 'local', local, {
+      source: 'redis',
+      name: checked.name ?? 'default',
+    });
     this.#guard = new TimeoutGuard(clock, checked.timeoutMs ?? 250, checked.retryMs ?? 1_000);
     this.#script = new ScriptRunner(
       checked.client,
@@ -172,6 +178,7 @@ export class RedisLimiter implements AsyncLimiter {
     const { problem, evictionPolicy } = this.#health;
     return {
       isAway: this.#guard.isUnavailable || problem !== undefined,
+      refused: this.#refusedHere + this.#refusedByServer + this.#fallback.refused,
       shielded: this.#refusedHere,
       allowedAlone: this.#fallback.allowed,
       ...(problem !== undefined && { problem }),
@@ -194,7 +201,9 @@ export class RedisLimiter implements AsyncLimiter {
     } catch (cause) {
       return this.#fallback[isTaking ? 'decide' : 'peek'](key, cost, UNAVAILABLE, cause);
     }
-    return algorithm.decode(reply, request);
+    const decision = algorithm.decode(reply, request);
+    if (isTaking && !decision.allowed) this.#refusedByServer += 1;
+    return decision;
   }
 
   async #update(key: string, amount: number, how: Step['how']): Promise<void> {

@@ -39,6 +39,7 @@ describe('several processes', () => {
       if ((await decide(limiters[i % 3]!, 'user')).allowed) allowed += 1;
     }
     expect(allowed).toBe(10);
+    expect(limiters.reduce((sum, each) => sum + each.status().refused, 0)).toBe(20);
     expect((await decide(limiters[1]!, 'other', 10)).allowed).toBe(true);
     expect((await decide(limiters[1]!, 'other', 11)).retryAfterMs).toBe(Number.POSITIVE_INFINITY);
   });

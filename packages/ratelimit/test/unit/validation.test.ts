@@ -39,7 +39,7 @@ sweepValidation(ratelimit, {
   },
   Shaper: {
     args: () => [{ limit: 5, per: 'second', maxWaiting: 3 }],
-    methods: { turn: { args: () => [{ signal: new AbortController().signal }] } },
+    methods: { turn: { args: () => [{ signal: new AbortController().signal }] }, status: none },
   },
   decideAll: checks,
   decideAllAsync: checks,
