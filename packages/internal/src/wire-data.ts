@@ -12,7 +12,7 @@
  */
 
 /** The maximum nesting of arrays and objects. Must equal `MAX_PLAIN_DEPTH` of the transport. */
-const MAX_WIRE_DEPTH = 64;
+export const MAX_WIRE_DEPTH = 64;
 
 const MIN_INT64 = -0x8000_0000_0000_0000n;
 const MAX_INT64 = 0x7fff_ffff_ffff_ffffn;

@@ -4,7 +4,7 @@
  * msgpackr is not used here: it would be two thirds of the bundle, and its reader calls `new
  * Function`, which a strict Content-Security-Policy forbids.
  */
-import type { Codec, Packed } from './codec.ts';
+import type { Codec, Packed } from '@ds/internal/frames';
 import { MsgpackWriter } from './msgpack-writer.ts';
 
 // `ignoreBOM` preserves a leading byte order mark instead of stripping it.

@@ -2,6 +2,7 @@
  * Reasons for rejecting or closing a connection, with their WebSocket close codes. The list is
  * closed so that each reason can be counted, alerted on and tested.
  */
+import { ProtocolError as AnyProtocolError } from '@ds/internal/frames';
 
 /** The keys of `status().refused`. */
 export type RefusalReason = keyof typeof CLOSE_CODES;
@@ -48,15 +49,9 @@ export const CLOSE_CODES = {
 } as const;
 
 /** Thrown by the parsers for invalid input from a peer. `Session` catches it and disconnects. */
-export class ProtocolError extends Error {
-  override readonly name = 'Refusal';
-  readonly reason: RefusalReason;
-
-  constructor(reason: RefusalReason, message: string) {
-    super(message);
-    this.reason = reason;
-  }
-}
+export type ProtocolError = AnyProtocolError<RefusalReason>;
+export const ProtocolError: new (reason: RefusalReason, message: string) => ProtocolError =
+  AnyProtocolError;
 
 /** One counter per reason, each initialized to 0. */
 export class RefusalCounts {

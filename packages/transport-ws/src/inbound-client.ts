@@ -6,6 +6,7 @@
  * nothing between TOKEN and WELCOME.
  */
 import { offAbort, onAbort } from '@ds/internal';
+import { nodeCodec } from '@ds/internal/node-codec';
 import type { NodeId, SendResult } from '@ds/transport';
 import {
   mayUseName,
@@ -21,7 +22,6 @@ import type {
 } from './client-listener-options.ts';
 import { ProtocolError, type RefusalReason } from './close-reason.ts';
 import type { FrameSocket } from './frame-socket.ts';
-import { nodeCodec } from './node-codec.ts';
 import { Session } from './session.ts';
 import type { UpgradeRequest } from './upgrade-request.ts';
 

@@ -11,9 +11,9 @@ import {
   type Validator,
   validator,
 } from '@ds/internal';
+import { MAX_CHANNEL_BYTES } from '@ds/internal/frames';
 import { checkNodeId, type HandlerErrorListener, type NodeId } from '@ds/transport';
 import type { ProblemListener } from './connection-errors.ts';
-import { MAX_CHANNEL_BYTES } from './frame-writer.ts';
 
 const MIN_FRAME_BYTES = 131_072;
 

@@ -11,11 +11,10 @@
  * disconnected; after 'saturated', `drained` is called once the queue is half empty.
  */
 import type { Clock, Timer } from '@ds/clock';
+import type { Codec } from '@ds/internal/frames';
+import { FrameReader, FrameWriter } from '@ds/internal/frames';
 import type { SendResult } from '@ds/transport';
-import type { Codec } from './codec.ts';
-import { FrameReader } from './frame-reader.ts';
 import type { FrameSocket } from './frame-socket.ts';
-import { FrameWriter } from './frame-writer.ts';
 
 const HEARTBEAT: Uint8Array = new Uint8Array(0);
 

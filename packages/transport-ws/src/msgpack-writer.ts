@@ -1,6 +1,6 @@
 /**
  * Small MessagePack encoder for browsers (browser-codec.ts). Its output has exactly the size that
- * `measurePlain` reports, and msgpack-reader.ts decodes it.
+ * `measurePlain` reports, and `MsgpackReader` decodes it.
  *
  * The message must already be validated as plain data; it is not checked again.
  *
@@ -9,7 +9,7 @@
  *
  * Source: https://github.com/msgpack/msgpack/blob/master/spec.md
  */
-import type { Packed } from './codec.ts';
+import type { Packed } from '@ds/internal/frames';
 
 const FIRST_BYTES = 1_024;
 const KEPT_BYTES = 65_536;

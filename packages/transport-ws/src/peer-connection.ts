@@ -6,6 +6,8 @@
  *
  * Invariant: `peer` is either the authenticated remote id or the id that this node dialled.
  */
+
+import { nodeCodec } from '@ds/internal/node-codec';
 import type { NodeId, SendResult } from '@ds/transport';
 import { ProtocolError, type RefusalReason } from './close-reason.ts';
 import type { Ending } from './connection-errors.ts';
@@ -16,7 +18,6 @@ import {
   type HandshakeOptions,
   ListenerHandshake,
 } from './handshake.ts';
-import { nodeCodec } from './node-codec.ts';
 import type { ResolvedOptions } from './options.ts';
 import { Session } from './session.ts';
 

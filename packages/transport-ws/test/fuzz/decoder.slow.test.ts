@@ -1,10 +1,11 @@
 /** Fuzzes the frame reader with 100,000 frames. Each must be rejected or decode to plain data. */
+
+import type { Codec } from '@ds/internal/frames';
+import { FrameReader } from '@ds/internal/frames';
 import { measurePlain } from '@ds/transport';
 import { Unpackr } from 'msgpackr';
 import { describe, expect, it } from 'vitest';
 import { ProtocolError } from '../../src/close-reason.ts';
-import type { Codec } from '../../src/codec.ts';
-import { FrameReader } from '../../src/frame-reader.ts';
 import { codecs } from '../support/codecs.ts';
 import { HostileFrames } from '../support/hostile-frames.ts';
 

@@ -1,12 +1,16 @@
 /** Messages round-trip between all codecs, and their encoded size equals `measurePlain`. */
+
+import type { Codec } from '@ds/internal/frames';
+import {
+  FrameReader,
+  FrameWriter,
+  MAX_NUMBERED_CHANNELS,
+  MsgpackReader,
+} from '@ds/internal/frames';
 import { measurePlain } from '@ds/transport';
 import { sameMessage } from '@ds/transport/conformance';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Codec } from '../../src/codec.ts';
-import { FrameReader } from '../../src/frame-reader.ts';
-import { FrameWriter, MAX_NUMBERED_CHANNELS } from '../../src/frame-writer.ts';
-import { MsgpackReader } from '../../src/msgpack-reader.ts';
 import { codecs } from '../support/codecs.ts';
 
 const text = fc.string({ unit: 'binary', maxLength: 300 }).filter((value) => value.isWellFormed());

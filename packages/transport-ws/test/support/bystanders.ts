@@ -1,10 +1,11 @@
 /** Honest traffic that an attack must not disturb, and an oracle for the expected close reasons. */
+
+import { FrameReader } from '@ds/internal/frames';
+import { nodeCodec } from '@ds/internal/node-codec';
 import type { Transport } from '@ds/transport';
 import { expect } from 'vitest';
 import { ProtocolError } from '../../src/close-reason.ts';
-import { FrameReader } from '../../src/frame-reader.ts';
 import type { RefusalReason } from '../../src/index.ts';
-import { nodeCodec } from '../../src/node-codec.ts';
 import { until } from './cluster.ts';
 
 type Honest = Transport & { close(): Promise<void> };

@@ -1,7 +1,8 @@
 /** The codec of each platform. The tests run against both. */
+
+import type { Codec } from '@ds/internal/frames';
+import { nodeCodec } from '@ds/internal/node-codec';
 import { browserCodec } from '../../src/browser-codec.ts';
-import type { Codec } from '../../src/codec.ts';
-import { nodeCodec } from '../../src/node-codec.ts';
 
 export const codecs: readonly (readonly [host: string, codec: Codec])[] = [
   ['node', nodeCodec],

@@ -1,7 +1,8 @@
 /** Seeded generator of malformed frames for the fuzz tests. */
+
+import { FrameWriter } from '@ds/internal/frames';
+import { nodeCodec } from '@ds/internal/node-codec';
 import { Packr } from 'msgpackr';
-import { FrameWriter } from '../../src/frame-writer.ts';
-import { nodeCodec } from '../../src/node-codec.ts';
 import { seededRandom } from './seeded-random.ts';
 
 export interface HostileFrame {

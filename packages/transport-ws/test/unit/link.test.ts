@@ -1,8 +1,8 @@
 /** Batching, heartbeats, failure detection and backpressure, on a manual clock. */
 import { ManualClock } from '@ds/clock/memory';
+import { nodeCodec } from '@ds/internal/node-codec';
 import { describe, expect, it } from 'vitest';
 import { Link } from '../../src/link.ts';
-import { nodeCodec } from '../../src/node-codec.ts';
 import { FakeSocket } from '../support/fake-network.ts';
 
 /**

@@ -1,9 +1,10 @@
 /** Accepted and rejected MessagePack encodings, given as bytes. */
+
+import type { Codec } from '@ds/internal/frames';
+import { MsgpackReader } from '@ds/internal/frames';
+import { nodeCodec } from '@ds/internal/node-codec';
 import { describe, expect, it } from 'vitest';
 import { ProtocolError } from '../../src/close-reason.ts';
-import type { Codec } from '../../src/codec.ts';
-import { MsgpackReader } from '../../src/msgpack-reader.ts';
-import { nodeCodec } from '../../src/node-codec.ts';
 import { codecs } from '../support/codecs.ts';
 
 function read(hex: string, codec: Codec = nodeCodec): unknown {

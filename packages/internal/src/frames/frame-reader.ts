@@ -8,10 +8,10 @@
  * Invariant: every delivered message is plain data of at most `maxMessageBytes`.
  */
 
-import { ProtocolError } from './close-reason.ts';
 import type { Codec } from './codec.ts';
 import { MAX_NUMBERED_CHANNELS } from './frame-writer.ts';
 import { MsgpackReader } from './msgpack-reader.ts';
+import { ProtocolError } from './protocol-error.ts';
 
 const MAX_NAME_BYTES = 64;
 

@@ -17,7 +17,8 @@ import type { Codec } from './codec.ts';
 export const MAX_NUMBERED_CHANNELS = 1_024;
 /** Maximum overhead per message: a channel name of 64 bytes and its header. */
 export const MAX_CHANNEL_BYTES = 66;
-const SLAB_BYTES = 65_536;
+/** A frame is at most this long, unless it holds a single larger message. */
+export const SLAB_BYTES = 65_536;
 
 const names = new TextEncoder();
 

@@ -1,8 +1,8 @@
 /**
  * Message codec for Node.
  *
- * The casts to `Buffer` are safe: incoming frames come from `ws`, and outgoing ones from
- * `allocate`.
+ * The casts to `Buffer` are safe: transports pass incoming frames as `Buffer`s, and outgoing ones
+ * come from `allocate`. A package that bundles this file must depend on msgpackr.
  */
 import { isUtf8 } from 'node:buffer';
 import { Packr, RESET_BUFFER_MODE, REUSE_BUFFER_MODE } from 'msgpackr';

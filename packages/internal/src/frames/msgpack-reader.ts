@@ -12,14 +12,14 @@
  * writers never emit those for plain data.
  *
  * Invariants: no read goes beyond the frame; a declared length is checked against the remaining
- * bytes before any allocation; nesting is at most `MAX_PLAIN_DEPTH`; binary values are copied, so
+ * bytes before any allocation; nesting is at most `MAX_WIRE_DEPTH`; binary values are copied, so
  * that a long-lived value does not retain a large frame.
  *
  * Source: https://github.com/msgpack/msgpack/blob/master/spec.md
  */
-import { MAX_PLAIN_DEPTH } from '@ds/transport';
-import { ProtocolError } from './close-reason.ts';
+import { MAX_WIRE_DEPTH } from '../wire-data.ts';
 import type { Codec } from './codec.ts';
+import { ProtocolError } from './protocol-error.ts';
 
 const EMPTY = new Uint8Array(0);
 // Up to this length, concatenating characters is faster than calling the platform's decoder.
@@ -226,7 +226,7 @@ export class MsgpackReader {
 
   /** Checks the depth and declared size of a container. Each element needs at least one byte. */
   #enter(elements: number, depth: number): void {
-    if (depth >= MAX_PLAIN_DEPTH) throw new ProtocolError('too-deep', 'message nested too deeply');
+    if (depth >= MAX_WIRE_DEPTH) throw new ProtocolError('too-deep', 'message nested too deeply');
     if (elements > this.#end - this.#at) throw truncated();
   }
 }
