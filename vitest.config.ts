@@ -11,7 +11,7 @@ const SLOW = [
   '**/planted*.test.ts',
   '**/test/{browser,release}/**/*.test.ts',
   // Tests that start outside servers or whole applications.
-  '**/test/{redis,postgres}/**/*.test.ts',
+  '**/test/{nats,redis,postgres}/**/*.test.ts',
   '**/compat/test/{servers/*,stored/goldens}.test.ts',
   '**/gateway/test/gateway/*.test.ts',
   '**/kv-store/test/{cli,demo,http}/*.test.ts',

@@ -6,7 +6,8 @@ import { delimiter, join, resolve } from 'node:path';
 import { ROOT } from '../setup/workspace.mjs';
 
 /** Tests are skipped, or take another path, without these. */
-const PROGRAMS = /^(chromium|redis-server|initdb|strace|flock|unshare)/;
+const PROGRAMS = /^(chromium|nats-server|redis-server|initdb|strace|flock|unshare)/;
+const DEBIAN_DAEMONS = '/usr/sbin';
 const DEBIAN_POSTGRES = '/usr/lib/postgresql';
 
 /**
@@ -15,9 +16,9 @@ const DEBIAN_POSTGRES = '/usr/lib/postgresql';
  * @returns {string} a hash of the runtime, the installed test programs and the external test data
  */
 export function environmentHash(env = process.env, nodeVersion = process.version) {
-  const programs = (env.PATH ?? '')
-    .split(delimiter)
-    .flatMap((dir) => namesIn(dir).filter((name) => PROGRAMS.test(name)));
+  const programs = [...(env.PATH ?? '').split(delimiter), DEBIAN_DAEMONS].flatMap((dir) =>
+    namesIn(dir).filter((name) => PROGRAMS.test(name)),
+  );
   const dataDir = resolve(ROOT, env.DS_DATA ?? '../shared/data');
   const data = namesIn(dataDir, true).map((name) => {
     const stat = statSync(join(dataDir, name), { throwIfNoEntry: false });

@@ -1,0 +1,147 @@
+/** Options of the transport, with defaults and validation. */
+import { Buffer } from 'node:buffer';
+import { type Clock, systemClock } from '@ds/clock';
+import {
+  callable,
+  checkOptions,
+  type Fields,
+  integer,
+  isPlainObject,
+  number,
+  object,
+  required,
+  signal,
+  validator,
+} from '@ds/internal';
+import type { HandlerErrorListener, NodeId } from '@ds/transport';
+import type { NodeConnectionOptions } from '@nats-io/transport-node';
+import type { NatsTransportError } from './errors.ts';
+import { subjectName } from './subjects.ts';
+
+export interface NatsTransportOptions {
+  /** This node's id, unique in the cluster. */
+  readonly self: NodeId;
+  /** The cluster's name, 1 to 128 bytes. Nodes see only peers with the same name. */
+  readonly cluster: string;
+  /** The cluster's shared secret: at least 16 random bytes. A string is taken as UTF-8. */
+  readonly key: Uint8Array | string;
+  /** One or more NATS servers, as `nats://host:port` or `host:port`. */
+  readonly servers: string | readonly string[];
+  /** Further options for the NATS client, such as `user`, `token`, `authenticator` and `tls`. */
+  readonly connect?: Omit<NodeConnectionOptions, 'servers' | 'port' | 'waitOnFirstConnect'>;
+  /** Decides which authenticated nodes may connect. @default all */
+  readonly accept?: (id: NodeId) => boolean;
+  /** Times heartbeats and batches. The NATS client has its own timers. @default systemClock */
+  readonly clock?: Clock;
+  /** The interval between heartbeats and announcements. @default 500 */
+  readonly heartbeatIntervalMs?: number;
+  /** A peer is down after this long without a packet. @default 3_000 */
+  readonly deadAfterMs?: number;
+  /** Maximum message size by `measurePlain`. It may exceed `max_payload`. @default 1 MiB */
+  readonly maxMessageBytes?: number;
+  /**
+   * Limit of unacknowledged bytes per peer; beyond it `send` returns `saturated`.
+   * @default 4 MiB, or maxMessageBytes if larger
+   */
+  readonly maxQueuedBytes?: number;
+  /** Receives errors thrown by handlers. @default an unhandled rejection */
+  readonly onHandlerError?: HandlerErrorListener;
+  /**
+   * Receives each problem once, until the affected peer or server has been connected again.
+   * @default console.warn
+   */
+  readonly onProblem?: (error: NatsTransportError) => void;
+  /** Aborts opening, which then rejects with `signal.reason`. */
+  readonly signal?: AbortSignal;
+}
+
+/** Validated options with defaults applied. */
+export interface ResolvedOptions
+  extends Required<Omit<NatsTransportOptions, 'onHandlerError' | 'signal'>> {
+  readonly key: Uint8Array;
+  readonly servers: readonly string[];
+  readonly onHandlerError: HandlerErrorListener | undefined;
+}
+
+const FIELDS: Fields<NatsTransportOptions> = {
+  self: required(subjectName),
+  cluster: required(subjectName),
+  key: required(
+    validator(
+      'a Uint8Array or string of 16 bytes or more, the same on every node',
+      (key) =>
+        (typeof key === 'string' || key instanceof Uint8Array) && Buffer.byteLength(key) >= 16,
+    ),
+  ),
+  servers: required(
+    validator(
+      "an address such as 'nats://10.0.0.1:4222', or a non-empty Array of them, with any credentials in connect instead",
+      (value) => [value].flat().length > 0 && [value].flat().every(isAddress),
+    ),
+  ),
+  connect: validator(
+    'an object of NATS client options without servers, port and waitOnFirstConnect',
+    (value) =>
+      isPlainObject(value) && ['servers', 'port', 'waitOnFirstConnect'].every((n) => !(n in value)),
+  ),
+  accept: callable,
+  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  heartbeatIntervalMs: number(1, 2 ** 30),
+  deadAfterMs: number(1, 2 ** 31 - 1),
+  maxMessageBytes: integer(1, 2 ** 30),
+  maxQueuedBytes: integer(1, 2 ** 30),
+  onHandlerError: callable,
+  onProblem: callable,
+  signal,
+};
+
+/** @throws {TypeError | RangeError} naming the invalid option. */
+export function resolveOptions(options: NatsTransportOptions): ResolvedOptions {
+  const {
+    self,
+    cluster,
+    key,
+    servers,
+    connect = {},
+    accept = () => true,
+    clock = systemClock,
+    heartbeatIntervalMs = 500,
+    deadAfterMs = 3_000,
+    maxMessageBytes = 2 ** 20,
+    maxQueuedBytes = Math.max(4 * 2 ** 20, maxMessageBytes),
+    onHandlerError,
+    onProblem = (error: Error) => console.warn(`@ds/transport-nats: ${error.message}`),
+  } = checkOptions('openNatsTransport', options, FIELDS);
+  if (deadAfterMs < 2 * heartbeatIntervalMs) {
+    throw new RangeError(
+      `openNatsTransport: deadAfterMs must be at least twice heartbeatIntervalMs (${heartbeatIntervalMs}), got ${deadAfterMs}`,
+    );
+  }
+  if (maxQueuedBytes < maxMessageBytes) {
+    throw new RangeError(
+      `openNatsTransport: maxQueuedBytes must be at least maxMessageBytes (${maxMessageBytes}), got ${maxQueuedBytes}`,
+    );
+  }
+  return {
+    self,
+    cluster,
+    key: Uint8Array.from(typeof key === 'string' ? Buffer.from(key) : key),
+    servers: [servers].flat(),
+    connect: { ...connect },
+    accept,
+    clock,
+    heartbeatIntervalMs,
+    deadAfterMs,
+    maxMessageBytes,
+    maxQueuedBytes,
+    onHandlerError,
+    onProblem,
+  };
+}
+
+/** The client ignores credentials in an address, and replaces an empty address with its default. */
+function isAddress(value: unknown): boolean {
+  if (typeof value !== 'string') return false;
+  const hostAndPort = value.replace(/^(nats|tls):\/\//, '').replace(/\/$/, '');
+  return !/[@/,?#\s]/.test(hostAndPort) && URL.canParse(`http://${hostAndPort}`);
+}

@@ -1,0 +1,237 @@
+/**
+ * The connection to NATS, through the official client. It is the package's only I/O.
+ *
+ * The client reconnects and discovers further servers by itself. It does not recover in three
+ * cases, in which this class replaces it: it has closed itself; the server denied a subscription,
+ * which the client then forgets; or the server stopped responding, where the client first waits for
+ * its socket to drain.
+ *
+ * Invariant: nothing is published while disconnected. The client would buffer it without a limit,
+ * and then discard it on its next attempt to connect.
+ */
+import { Buffer } from 'node:buffer';
+import { randomBytes } from 'node:crypto';
+import type { Timer } from '@ds/clock';
+import { orAborted } from '@ds/internal';
+import { connect, type Msg, type NatsConnection } from '@nats-io/transport-node';
+import { NatsTransportError } from './errors.ts';
+import type { ResolvedOptions } from './options.ts';
+import type { Wire } from './peering.ts';
+import { Subjects } from './subjects.ts';
+
+const MIN_PAYLOAD_BYTES = 128;
+const CONNECT_TIMEOUT_MS = 5_000;
+const RECONNECT_WAIT_MS = 250;
+
+export interface SocketEvents {
+  up(): void;
+  down(): void;
+  problem(error: NatsTransportError): void;
+  receive(subject: string, packet: Buffer): void;
+}
+
+export class NatsSocket implements Wire {
+  readonly #options: ResolvedOptions;
+  readonly #events: SocketEvents;
+  /** The client in use, which may be reconnecting. */
+  #client: NatsConnection | undefined;
+  #discovered: string[] = [];
+  #retry: Timer | undefined;
+  #up = false;
+  #closed = false;
+
+  constructor(options: ResolvedOptions, events: SocketEvents) {
+    this.#options = options;
+    this.#events = events;
+  }
+
+  /** The `host:port` of the connected server. */
+  get server(): string | undefined {
+    return this.#up ? this.#client?.getServer() : undefined;
+  }
+
+  randomBytes(length: number): Buffer {
+    return randomBytes(length);
+  }
+
+  /** Read for each frame, because it can differ between servers. */
+  maxPayloadBytes(): number {
+    return Math.max(MIN_PAYLOAD_BYTES, this.#client?.info?.max_payload ?? 0);
+  }
+
+  publish(subject: string, packet: Buffer): void {
+    if (!this.#up) return;
+    try {
+      this.#client?.publish(subject, packet);
+    } catch (error) {
+      // The client closed before its status arrived. The peer detects the loss as a gap.
+      this.#events.problem(this.#translate(error));
+    }
+  }
+
+  /**
+   * Connects, subscribes and checks the permissions.
+   * @throws {NatsTransportError}
+   */
+  async open(): Promise<void> {
+    const { servers, deadAfterMs } = this.#options;
+    let client: NatsConnection | undefined;
+    try {
+      client = await connect({
+        name: `ds ${this.#options.cluster} ${this.#options.self}`,
+        timeout: CONNECT_TIMEOUT_MS,
+        // By default the client gives up after 10 attempts or two authentication failures, and
+        // takes minutes to notice a server that does not respond.
+        maxReconnectAttempts: -1,
+        ignoreAuthErrorAbort: true,
+        reconnectTimeWait: RECONNECT_WAIT_MS,
+        pingInterval: Math.ceil(deadAfterMs / 2),
+        noEcho: true,
+        ...this.#options.connect,
+        servers: [...new Set([...servers, ...this.#discovered])],
+      });
+      if (!this.#closed) await this.#prepare(client);
+    } catch (error) {
+      await client?.close();
+      throw this.#translate(error);
+    }
+    if (this.#closed) return client.close();
+    this.#client = client;
+    this.#connected(client);
+  }
+
+  /** Gives buffered packets up to `deadAfterMs` to reach the server, and disconnects. */
+  async close(): Promise<void> {
+    const client = this.#client;
+    const wasUp = this.#up;
+    this.#closed = true;
+    this.#up = false;
+    this.#client = undefined;
+    this.#retry?.cancel();
+    // If this fails, the peers miss the goodbye and time out instead.
+    if (client && wasUp) await Promise.allSettled([this.#flush(client, this.#options.deadAfterMs)]);
+    await client?.close();
+  }
+
+  async #prepare(client: NatsConnection): Promise<void> {
+    const { cluster, self, connect: given } = this.#options;
+    const subjects = new Subjects(cluster, self);
+    let failure: unknown;
+    void this.#watch(client, (error) => {
+      failure ??= error;
+    });
+    for (const subject of subjects.permissions().subscribe) {
+      // A subscription's error is also a status of the client.
+      client.subscribe(subject, {
+        callback: (error, message) => (error ? undefined : this.#receive(message)),
+      });
+    }
+    client.publish(subjects.toAll);
+    client.publish(subjects.to(self));
+    // The server reports a violation before it answers the first flush. Statuses are delivered
+    // asynchronously, and have arrived after the second.
+    for (let i = 0; i < 2; i += 1) await this.#flush(client, given.timeout ?? CONNECT_TIMEOUT_MS);
+    failure ??= payloadProblem(client);
+    if (failure !== undefined) throw failure;
+  }
+
+  /** Follows the client's statuses. Until it is in use, its problems go to `failedEarly`. */
+  async #watch(client: NatsConnection, failedEarly: (error: unknown) => void): Promise<void> {
+    for await (const status of client.status()) {
+      if (client !== this.#client) {
+        if (status.type === 'error') failedEarly(status.error);
+      } else if (status.type === 'reconnect') {
+        this.#connected(client);
+      } else if (status.type === 'disconnect') {
+        this.#disconnected(new Error(`lost the connection to ${status.server}`));
+      } else if (status.type === 'staleConnection') {
+        this.#replace(client, new Error(`${client.getServer()} stopped responding`));
+      } else if (status.type === 'close') {
+        this.#replace(client, new Error('the NATS client closed'));
+      } else if (status.type === 'error') {
+        const { operation } = status.error as { operation?: string };
+        if (operation === 'subscription') this.#replace(client, status.error);
+        else this.#events.problem(this.#translate(status.error, true));
+      }
+    }
+  }
+
+  #receive({ subject, data }: Msg): void {
+    try {
+      this.#events.receive(subject, Buffer.from(data.buffer, data.byteOffset, data.length));
+    } catch (error) {
+      // Only a user's callback throws. Inside the client, that would stop its read loop for good.
+      void Promise.reject(error);
+    }
+  }
+
+  #connected(client: NatsConnection): void {
+    const problem = payloadProblem(client);
+    if (problem !== undefined) {
+      this.#replace(client, problem);
+      return;
+    }
+    this.#up = true;
+    this.#events.up();
+  }
+
+  #disconnected(cause: unknown): void {
+    this.#up = false;
+    this.#events.problem(this.#translate(cause));
+    this.#events.down();
+  }
+
+  #replace(client: NatsConnection, cause: unknown): void {
+    this.#client = undefined;
+    this.#discovered = client.getServers().map(({ listen }) => listen);
+    // Not awaited: `close` waits for the status loop, which is the caller.
+    void client.close();
+    this.#reopenLater();
+    this.#disconnected(cause);
+  }
+
+  #reopenLater(): void {
+    if (this.#closed) return;
+    const { clock, connect: given } = this.#options;
+    this.#retry = clock.setTimer(given.reconnectTimeWait ?? RECONNECT_WAIT_MS, () => {
+      this.open().catch((error: NatsTransportError) => {
+        this.#reopenLater();
+        if (!this.#closed) this.#events.problem(error);
+      });
+    });
+  }
+
+  async #flush(client: NatsConnection, timeoutMs: number): Promise<void> {
+    const timeout = new AbortController();
+    const timer = this.#options.clock.setTimer(timeoutMs, () =>
+      timeout.abort(new Error(`no response within ${timeoutMs} ms`)),
+    );
+    await orAborted(client.flush(), timeout.signal).finally(() => timer.cancel());
+  }
+
+  #translate(cause: unknown, isFromServer = false): NatsTransportError {
+    if (cause instanceof NatsTransportError) return cause;
+    const { name, message } = cause instanceof Error ? cause : new Error(String(cause));
+    const where = `NATS at ${this.#options.servers.join(', ')}`;
+    if (name === 'AuthorizationError' || name === 'UserAuthenticationExpiredError') {
+      const text = `${where} rejected the credentials (${message}); check the option connect`;
+      return new NatsTransportError('NATS_TRANSPORT_UNAUTHORIZED', text, { cause });
+    }
+    if (name === 'PermissionViolationError') {
+      const text = `${where} denied a subject (${message}); grant those of natsPermissions()`;
+      return new NatsTransportError('NATS_TRANSPORT_FORBIDDEN', text, { cause });
+    }
+    if (isFromServer || name === 'ProtocolError') {
+      const text = `${where} reported an error (${message}); check the server's log and limits`;
+      return new NatsTransportError('NATS_TRANSPORT_SERVER_ERROR', text, { cause });
+    }
+    const text = `cannot reach ${where} (${message}); check the address, TLS and that it is running`;
+    return new NatsTransportError('NATS_TRANSPORT_UNREACHABLE', text, { cause });
+  }
+}
+
+function payloadProblem({ info }: NatsConnection): NatsTransportError | undefined {
+  if (info === undefined || info.max_payload >= MIN_PAYLOAD_BYTES) return undefined;
+  const text = `the server's max_payload is ${info.max_payload}; raise it to at least ${MIN_PAYLOAD_BYTES}`;
+  return new NatsTransportError('NATS_TRANSPORT_SERVER_ERROR', text);
+}

@@ -1,0 +1,56 @@
+import { systemClock } from '@ds/clock';
+import { sweepValidation } from '@ds/internal/sweep';
+import { expect, it } from 'vitest';
+import * as exported from '../../src/index.ts';
+import { resolveOptions } from '../../src/options.ts';
+
+const valid = () => ({
+  self: 'a',
+  cluster: 'orders',
+  key: new Uint8Array(16),
+  servers: ['nats://127.0.0.1:1'],
+  connect: { user: 'a' },
+  accept: () => true,
+  // Not a plain object, so that the sweep does not mutate the clock's fields.
+  clock: Object.create(systemClock) as typeof systemClock,
+  heartbeatIntervalMs: 100,
+  deadAfterMs: 300,
+  maxMessageBytes: 1_000,
+  maxQueuedBytes: 2_000,
+  onHandlerError: () => {},
+  onProblem: () => {},
+  signal: AbortSignal.abort(),
+});
+
+sweepValidation(exported, {
+  // Only its validation is called, because a mutated address must not be dialled.
+  openNatsTransport: { args: () => [valid()], call: resolveOptions, anyKey: ['0.connect'] },
+  natsPermissions: { args: () => [{ cluster: 'orders', self: 'a' }] },
+  NatsTransportError: 'thrown by the package, not made by its users',
+});
+
+it.each<[string, unknown]>([
+  ['servers', undefined],
+  ['servers', []],
+  ['servers', ''],
+  ['servers', 'nats://'],
+  ['servers', '127.0.0.1:1,127.0.0.1:2'],
+  ['servers', 'ws://127.0.0.1:1'],
+  ['servers', 'nats://user:hunter2@127.0.0.1:1'],
+  ['servers', ['nats://user:hunter2@127.0.0.1:1']],
+  ['key', 'hunter2'],
+  ['connect', { pass: 'hunter2', waitOnFirstConnect: true }],
+  ['self', '\ud800'],
+  ['cluster', 'é'.repeat(65)],
+  ['deadAfterMs', 199],
+  ['maxQueuedBytes', 999],
+])('rejects %s: %j without revealing a secret', async (name, value) => {
+  const error = await exported.openNatsTransport({ ...valid(), [name]: value }).catch((e) => e);
+  expect(error.message).toContain(`openNatsTransport: ${name} must be`);
+  expect(error.message).not.toContain('hunter2');
+});
+
+it.each(['localhost', '127.0.0.1:1', 'tls://localhost:1/', 'nats://[::1]:1'])(
+  'accepts the address %s',
+  (servers) => expect(resolveOptions({ ...valid(), servers }).servers).toEqual([servers]),
+);
