@@ -4,6 +4,8 @@ import fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import {
   diagnosticsChannel,
+  type Operation,
+  type OperationObserver,
   runOperation,
   startOperation,
   traceContextOf,
@@ -12,15 +14,15 @@ import {
 const NAME = 'ds:internal:test';
 const channel = diagnosticsChannel(NAME);
 
-function observe(observer) {
-  const listener = (operation) => operation.observe(observer);
+function observe(observer: OperationObserver): void {
+  const listener = (message: unknown) => (message as Operation<object>).observe(observer);
   subscribe(NAME, listener);
   onTestFinished(() => void unsubscribe(NAME, listener));
 }
 
 it('work runs in the scope of every observer, with the first valid context', async () => {
-  const scopes = [new AsyncLocalStorage(), new AsyncLocalStorage()];
-  observe({ context: { id: 7 }, run: (work) => scopes[0].run('a', work) });
+  const scopes = [new AsyncLocalStorage(), new AsyncLocalStorage()] as const;
+  observe({ context: { id: 7 as never }, run: (work) => scopes[0].run('a', work) });
   observe({ context: { id: '8' }, run: (work) => scopes[1].run('b', work) });
   const seen = await runOperation(channel, {}, async (context) => {
     await null;
