@@ -128,7 +128,7 @@ describeWithRedis('on Redis', () => {
       const asked = await limiter.decide('a', 2);
       await direct.flushall();
       const shielded = await limiter.decide('a', 2);
-      expect(limiter.status().shielded).toBe(1);
+      expect(limiter.status()).toMatchObject({ shielded: 1, refused: 2 });
       expect(shielded).toMatchObject({ allowed: false, remaining: 0 });
       expect(Math.abs(shielded.retryAfterMs - asked.retryAfterMs)).toBeLessThan(600_000);
     });
