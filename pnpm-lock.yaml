@@ -186,12 +186,18 @@ importers:
       '@ds/transport':
         specifier: workspace:*
         version: link:../../packages/transport
+      '@ds/transport-nats':
+        specifier: workspace:*
+        version: link:../../packages/transport-nats
       '@ds/transport-ws':
         specifier: workspace:*
         version: link:../../packages/transport-ws
       '@ds/txn':
         specifier: workspace:*
         version: link:../../packages/txn
+      '@nats-io/transport-node':
+        specifier: 3.4.0
+        version: 3.4.0
       jsdom:
         specifier: 26.1.0
         version: 26.1.0
@@ -217,6 +223,9 @@ importers:
         specifier: 1.44.4
         version: 1.44.4
     devDependencies:
+      '@ds/demo':
+        specifier: workspace:*
+        version: link:../../packages/demo
       '@types/jsdom':
         specifier: 21.1.7
         version: 21.1.7
@@ -576,12 +585,18 @@ importers:
       '@ds/transport':
         specifier: workspace:*
         version: link:../../packages/transport
+      '@ds/transport-nats':
+        specifier: workspace:*
+        version: link:../../packages/transport-nats
       '@ds/transport-ws':
         specifier: workspace:*
         version: link:../../packages/transport-ws
       '@ds/txn':
         specifier: workspace:*
         version: link:../../packages/txn
+      '@nats-io/transport-node':
+        specifier: 3.4.0
+        version: 3.4.0
       picocolors:
         specifier: 1.1.1
         version: 1.1.1
@@ -748,6 +763,12 @@ importers:
       '@ds/sim':
         specifier: workspace:*
         version: link:../sim
+      '@ds/transport-nats':
+        specifier: workspace:*
+        version: link:../transport-nats
+      '@nats-io/transport-node':
+        specifier: 3.4.0
+        version: 3.4.0
 
   packages/crdt:
     dependencies:
