@@ -26,6 +26,7 @@ import {
 } from '../definition/builder.ts';
 import type { ReversibleStepOptions, Typed, With } from '../definition/saga.ts';
 import type { Definition, SagaIdentity, Sequence } from '../definition/steps.ts';
+import { Attempt } from '../driver/attempt.ts';
 import { NonRetryableError } from '../non-retryable-error.ts';
 import { type Events, heardBy, STARTED } from './events.ts';
 
@@ -159,13 +160,14 @@ class Builder implements ChoreographyDefinition {
     });
     const steps = saga<unknown>(name, { version })
       .step(STARTED, {
-        run: ({ sagaId: id, attempt, input }) => {
+        run: (context) => {
+          const { sagaId: id, attempt, input } = context;
           if (new TextEncoder().encode(id).length > MAX_ID_BYTES) {
             throw new NonRetryableError(
               `the id of a choreography has at most ${MAX_ID_BYTES} bytes`,
             );
           }
-          return events.begin(id, attempt, input);
+          return events.begin(id, attempt, input, Attempt.traceOf(context));
         },
         compensate: ({ sagaId }) => events.undo(sagaId, ''),
         retry: JOURNAL_RETRY,
@@ -196,7 +198,10 @@ class Builder implements ChoreographyDefinition {
       })
       .step(ACT, reaction!)
       .step('emit', {
-        run: ({ idempotencyKey, results }) => events.add(idOf(idempotencyKey), emits, results.act),
+        run: (context) => {
+          const { idempotencyKey, results } = context;
+          return events.add(idOf(idempotencyKey), emits, results.act, Attempt.traceOf(context));
+        },
         compensate: null,
         retry: JOURNAL_RETRY,
       })

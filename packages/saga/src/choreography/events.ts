@@ -7,6 +7,7 @@
  *  2. No event follows `UNDONE`, and a service acts only after recording its intent. A compensating
  *     service therefore knows which services acted on its event and must compensate first.
  */
+import type { TraceContext } from '@ds/internal';
 import type { Journal, StreamWrite } from '@ds/journal';
 import type { Definition } from '../definition/steps.ts';
 import { isConflict } from '../driver/history-store.ts';
@@ -49,17 +50,20 @@ export class Events<Tx = unknown> {
    * to an earlier choreography with this id, for which a service saga still exists.
    * @throws {NonRetryableError} in that case
    */
-  async begin(id: string, attempt: number, input: unknown): Promise<void> {
+  async begin(id: string, attempt: number, input: unknown, trace?: TraceContext): Promise<void> {
     if (attempt === 1 && (await this.#journal().head(streamOf(id))) > 0) {
       throw new NonRetryableError(
         `services still know another choreography '${id}'; take a new id`,
       );
     }
-    await this.add(id, STARTED, input);
+    await this.add(id, STARTED, input, trace);
   }
 
-  /** @throws {NonRetryableError} if the outcome is already decided */
-  async add(id: string, type: string, data: unknown = null): Promise<void> {
+  /**
+   * @param trace stored with the event, unless only the event alone fits the journal's size limit
+   * @throws {NonRetryableError} if the outcome is already decided
+   */
+  async add(id: string, type: string, data: unknown = null, trace?: TraceContext): Promise<void> {
     for (;;) {
       const { version, outcome, events } = await this.course(id);
       // A retry after a lost response. It succeeds, so services that acted on the event compensate
@@ -71,12 +75,12 @@ export class Events<Tx = unknown> {
         throw new NonRetryableError('all is over, or the others are undoing it');
       }
       const write = { stream: streamOf(id), expectedVersion: version };
+      const metadata = trace ? { ...this.#metadata, trace } : this.#metadata;
       try {
-        await this.#journal().append([
-          { ...write, records: [{ type, data, id: type, metadata: this.#metadata }] },
-        ]);
+        await this.#journal().append([{ ...write, records: [{ type, data, id: type, metadata }] }]);
         return;
       } catch (error) {
+        if (trace && error instanceof RangeError) return this.add(id, type, data);
         if (!isConflict(error)) throw error;
       }
     }

@@ -5,14 +5,13 @@
  */
 
 import type { Clock, Timer } from '@ds/clock';
-import { offAbort, onAbort } from '@ds/internal';
+import { offAbort, onAbort, traceContextOf } from '@ds/internal';
 import { follow, type Journal, type JournalRecord } from '@ds/journal';
 import type { SagaEvent } from '../core/history.ts';
-import type { Typed } from '../definition/saga.ts';
 import type { Definition } from '../definition/steps.ts';
 import { RETRY_MS } from '../driver/constants.ts';
 import { isConflict } from '../driver/history-store.ts';
-import type { Sagas } from '../driver/sagas.ts';
+import { Sagas } from '../driver/sagas.ts';
 import { SagaError, type SagaErrorCode } from '../errors.ts';
 import type { ChoreographyDefinition, Service } from './choreography.ts';
 import { COMPLETED, EVENTS, Events, heardBy, UNDONE } from './events.ts';
@@ -52,7 +51,7 @@ export class Listeners<Tx> {
         this.#listen(choreography, service.name, async (record, id) => {
           const own = `${id}:${service.name}`;
           if (record.type === service.on) {
-            await this.#begin(part, own, record.data).catch(async (error: unknown) => {
+            await this.#begin(part, own, record).catch(async (error: unknown) => {
               if (!isErrorOfCode(error, 'SAGA_ID_TAKEN')) throw error;
               await events.undo(id, service.name);
             });
@@ -67,8 +66,8 @@ export class Listeners<Tx> {
     }
   }
 
-  async #begin(part: Definition, id: string, data: unknown): Promise<void> {
-    await this.#options.sagas.start(part as Definition & Typed<unknown, unknown>, id, data);
+  async #begin(part: Definition, id: string, { data, metadata }: JournalRecord): Promise<void> {
+    await Sagas.startCausedBy(this.#options.sagas, traceContextOf(metadata?.trace), part, id, data);
   }
 
   async close(): Promise<void> {

@@ -79,7 +79,12 @@ export function signalsIn(steps: Sequence): ReadonlyMap<string, SignalNode> {
 /** The signal step with this qualified name. */
 export function signalAt(steps: Sequence, step: string): SignalNode | undefined {
   if (step.includes('*')) return undefined;
-  return signalsIn(steps).get(step.replace(/\/(0|[1-9]\d*)(?=\/)/g, '/*'));
+  return signalsIn(steps).get(withoutIndexes(step));
+}
+
+/** Replaces the index of each fan-out item in a qualified step name with `*`. */
+export function withoutIndexes(step: string): string {
+  return step.replace(/\/(0|[1-9]\d*)(?=\/)/g, '/*');
 }
 
 function eventOf(action: Action, core: RunCore, nowMs: number): SagaEvent | undefined {

@@ -15,6 +15,7 @@
  *
  * Cost: O(steps in progress) per event. Memory: a small object per step reached.
  */
+import type { TraceContext } from '@ds/internal';
 import { type Definition, isEndless } from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
 import {
@@ -67,6 +68,8 @@ export class RunCore {
   isPastPivot = false;
   /** Why no worker could run it. Cleared when an operator retries. */
   stranded: RecordedError | undefined;
+  /** The trace context of the start. The driver sets it, and no decision depends on it. */
+  trace: TraceContext | undefined;
 
   readonly rules: SagaRules;
   readonly steps: Map<string, StepState> = new Map();

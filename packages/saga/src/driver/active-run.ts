@@ -41,6 +41,7 @@ import { NonRetryableError } from '../non-retryable-error.ts';
 import { Attempt, type AttemptListener } from './attempt.ts';
 import { MAX_TIMER_MS } from './constants.ts';
 import type { Deadlines } from './deadlines.ts';
+import { hasEventSubscribers, publishEvents, startAttempt } from './diagnostics.ts';
 import { type HistoryStore, isConflict, isTransient } from './history-store.ts';
 import { checkResultSize, JournalIndex } from './journal-index.ts';
 import type { Ownership } from './membership.ts';
@@ -279,6 +280,7 @@ export class ActiveRun<Tx> implements AttemptListener {
     const options = {
       move: isSame ? undefined : { from: this.#indexState, to: indexState },
       notifications: this.#notifications(core),
+      trace: core.trace,
     };
     try {
       this.#version = await histories.append(this.id, this.#version, events, options);
@@ -286,6 +288,10 @@ export class ActiveRun<Tx> implements AttemptListener {
       return this.#fail(error, applied);
     }
     this.#indexState = indexState;
+    if (hasEventSubscribers()) {
+      const saga = { saga: core.definition.name, sagaId: this.id, startedAtMs: core.startedAtMs };
+      publishEvents(saga, events, this.#deps.clock.now());
+    }
     for (const { resolve } of applied) resolve?.();
     const isNewRound = core.round > 1 && events.some(({ type }) => type === 'started');
     this.#afterWrite({ type: 'committed', core, indexState, isNewRound });
@@ -414,10 +420,13 @@ export class ActiveRun<Tx> implements AttemptListener {
     this.#state = 'writing';
     let indexState: IndexState | undefined;
     const kept = { type: what === 'run' ? 'ended' : 'compensated', step } as const;
+    // The attempt lasts until the commit, which can still fail it.
+    const operation = startAttempt(core, action);
     const transaction = transacting<Tx>(
       core,
       action,
       index.isAsynchronous === true,
+      operation,
       (tx, result) => {
         // If the commit fails after this, the history is read again.
         core.apply(result === undefined ? kept : { ...kept, result });
@@ -433,7 +442,9 @@ export class ActiveRun<Tx> implements AttemptListener {
       const options = { with: transaction.run, once: true };
       this.#version = await histories.append(this.id, this.#version, [event], options);
       this.#indexState = indexState;
+      operation?.end();
     } catch (error) {
+      operation?.fail(transaction.thrown ? transaction.thrown.error : error);
       if (transaction.thrown === undefined) {
         // The core is now ahead of the history, so it must be reloaded.
         const fault = faultOf(error);

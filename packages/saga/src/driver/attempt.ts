@@ -6,10 +6,12 @@
  * and the attempt stays registered.
  */
 import type { Timer } from '@ds/clock';
+import type { RunningOperation, TraceContext } from '@ds/internal';
 import type { Effect } from '../core/actions.ts';
 import { resultFor } from '../core/internal-transitions.ts';
 import type { RunCore } from '../core/run-core.ts';
 import type { Deadlines } from './deadlines.ts';
+import { startAttempt } from './diagnostics.ts';
 
 /** Receives the outcome of an attempt. */
 export interface AttemptListener {
@@ -40,6 +42,7 @@ export class Attempt {
   readonly #listener: AttemptListener;
   readonly #deadlines: Deadlines;
   #deadline: Timer;
+  #operation: RunningOperation | undefined;
   #controller: AbortController | undefined;
   #stopped: { readonly reason: unknown } | undefined;
 
@@ -49,6 +52,11 @@ export class Attempt {
     this.#listener = listener;
     this.#deadlines = deadlines;
     this.#deadline = deadlines.set(action.node.timeoutMs, () => this.#expire());
+  }
+
+  /** The trace context of the attempt that passed `context` to its function, if it is observed. */
+  static traceOf(context: object): TraceContext | undefined {
+    return (context as { readonly [ATTEMPT]: Attempt })[ATTEMPT].#operation?.context;
   }
 
   /** Aborts the function's signal. */
@@ -68,16 +76,25 @@ export class Attempt {
 
   /** Calls the function. The attempt must be registered first, since the function may re-enter. */
   async call(core: RunCore): Promise<void> {
+    const operation = startAttempt(core, this.action);
+    this.#operation = operation;
     let result: unknown;
     try {
-      result = await this.#run(core);
+      result = await (operation ? this.#runIn(operation, core) : this.#run(core));
     } catch (error) {
       this.#deadline.cancel();
+      operation?.fail(error);
       this.#listener.failed(this, error);
       return;
     }
     this.#deadline.cancel();
+    operation?.end();
     this.#listener.ended(this, result);
+  }
+
+  /** A separate method, so that an unobserved call allocates no closure. */
+  async #runIn(operation: RunningOperation, core: RunCore): Promise<unknown> {
+    return operation.run(() => this.#run(core));
   }
 
   /** Async, so that even a synchronous throw reaches the listener in a later tick. */

@@ -6,6 +6,7 @@
  * Every step passes through `#drive`, which calls the run and acts on its outcome.
  */
 import type { Clock } from '@ds/clock';
+import type { TraceContext } from '@ds/internal';
 import type { SagaEvent } from '../core/history.ts';
 import { type IndexState, STATES } from '../core/index-entry.ts';
 import type { RunCore } from '../core/run-core.ts';
@@ -167,7 +168,12 @@ export class SagaExecutor<Tx> {
   }
 
   /** Writes the first event of a saga and starts it. Returns false if the id is taken. */
-  async begin(definition: Definition, id: string, started: SagaEvent): Promise<boolean> {
+  async begin(
+    definition: Definition,
+    id: string,
+    started: SagaEvent,
+    trace?: TraceContext,
+  ): Promise<boolean> {
     await this.#retention.freed(id);
     for (;;) {
       const run = this.find(id) ?? this.#load(id, this.histories.blank(definition, id));
@@ -175,6 +181,7 @@ export class SagaExecutor<Tx> {
       try {
         await this.#submitTo(run, (core) => {
           isNew = !core.hasStarted;
+          if (isNew) core.trace = trace;
           return isNew ? [started] : [];
         });
         return isNew;
@@ -386,9 +393,8 @@ export class SagaExecutor<Tx> {
     // It has ended and expired since the index was read.
     if (code === 'SAGA_NOT_FOUND') return;
     const version = await this.histories.version(id);
-    await this.histories.append(id, version, [{ type: 'stranded', reason: message }], {
-      move: { from: entry, to: { ...STRANDED, owner: this.name } },
-    });
+    const move = { from: entry, to: { ...STRANDED, owner: this.name } };
+    await this.histories.appendUnreplayed(id, version, { type: 'stranded', reason: message }, move);
   }
 
   /**
@@ -403,9 +409,8 @@ export class SagaExecutor<Tx> {
     for await (const each of this.histories.read(id)) last = each;
     if (last?.event.type !== 'stranded') return false;
     const ended: IndexState = { state: 'ended', atMs: event.atMs, owner: this.name };
-    await this.histories.append(id, last.record.version, [event], {
-      move: { from: STRANDED, to: ended },
-    });
+    const move = { from: STRANDED, to: ended };
+    await this.histories.appendUnreplayed(id, last.record.version, event, move);
     return true;
   }
 }

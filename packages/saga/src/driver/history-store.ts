@@ -4,7 +4,7 @@
  */
 
 import type { Clock } from '@ds/clock';
-import { freshFrozenCopy } from '@ds/internal';
+import { freshFrozenCopy, type TraceContext, traceContextOf } from '@ds/internal';
 import { type Journal, JournalError, type JournalRecord, type StreamWrite } from '@ds/journal';
 import { isResourceExhausted, StorageError } from '@ds/storage';
 import type { SagaEvent } from '../core/history.ts';
@@ -15,6 +15,7 @@ import type { Definition } from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
 import { RETRY_MS } from './constants.ts';
 import type { Definitions } from './definitions.ts';
+import { hasEventSubscribers, publishEvents } from './diagnostics.ts';
 import { GroupCommit, type Together } from './group-commit.ts';
 import { JournalIndex } from './journal-index.ts';
 import type { RunIndex } from './run-index.ts';
@@ -39,6 +40,8 @@ export interface TogetherWith<Tx> {
   readonly notifications?: readonly StreamWrite[] | undefined;
   /** Disables retries after a transient failure, so that `with` is not called again. */
   readonly once?: boolean | undefined;
+  /** Stored with a `started` event, unless only the event alone fits the journal's size limit. */
+  readonly trace?: TraceContext | undefined;
 }
 
 const IDLE = 'saga-idle';
@@ -126,12 +129,14 @@ export class HistoryStore<Tx> {
     options: TogetherWith<Tx> = {},
   ): Promise<number> {
     const { index } = this.#options;
-    const { move, once = false } = options;
+    const { move, once = false, trace } = options;
     let { with: together, notifications = [] } = options;
     if (move && index instanceof JournalIndex)
       notifications = [...notifications, index.writeFor(id, move.to)];
     else if (move) together = (tx) => index.move(tx, id, move.from, move.to);
-    const records = events.map(({ type, ...data }) => ({ type, data }));
+    const records = events.map(({ type, ...data }) => {
+      return trace && type === 'started' ? { type, data, metadata: { trace } } : { type, data };
+    });
     const write = { stream: streamOf(id), expectedVersion: version, records };
     let isRefused = false;
     const withIt = (tx: Tx): void | Promise<void> => {
@@ -152,10 +157,27 @@ export class HistoryStore<Tx> {
         if (start >= 0 && version + start > 0) this.#clearBefore(id, version + start + 1);
         return newVersion;
       } catch (error) {
+        if (trace && error instanceof RangeError) {
+          return this.append(id, version, events, { ...options, trace: undefined });
+        }
         if (isRefused || once || this.#isClosed || !isTransient(error)) throw error;
         await this.pause(error);
       }
     }
+  }
+
+  /** Appends an event to a history that cannot be replayed, and so has no `ActiveRun`. */
+  async appendUnreplayed(
+    id: string,
+    version: number,
+    event: SagaEvent,
+    move: TogetherWith<Tx>['move'],
+  ): Promise<void> {
+    const first = hasEventSubscribers() ? await this.#first(id) : undefined;
+    await this.append(id, version, [event], { move });
+    if (first?.type !== 'started') return;
+    const { saga, atMs } = first.data as { readonly saga: string; readonly atMs: number };
+    publishEvents({ saga, sagaId: id, startedAtMs: atMs }, [event], this.#options.clock.now());
   }
 
   async #appendAlone(writes: readonly StreamWrite[], change?: Together<Tx>): Promise<number> {
@@ -267,7 +289,10 @@ export class HistoryStore<Tx> {
     let core = from?.core;
     let version = from?.version ?? 0;
     for await (const { event, record } of this.read(id, version)) {
-      if (event.type === 'started') core = await this.#blankFor(event, id);
+      if (event.type === 'started') {
+        core = await this.#blankFor(event, id);
+        core.trace = traceContextOf(record.metadata?.trace);
+      }
       core!.apply(event);
       version = record.version;
     }

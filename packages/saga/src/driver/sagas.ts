@@ -9,6 +9,8 @@ import {
   number,
   oneOf,
   signal as signalKind,
+  startOperation,
+  type TraceContext,
   text,
   type Validator,
   validator,
@@ -24,6 +26,7 @@ import type { Typed } from '../definition/saga.ts';
 import { type Definition, isEndless, type SignalNode } from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
 import type { Definitions } from './definitions.ts';
+import { startChannel } from './diagnostics.ts';
 import type { SagaExecutor } from './executor.ts';
 import type { Entry, RunIndex } from './run-index.ts';
 import { type RunStatus, statusOf } from './run-status.ts';
@@ -141,11 +144,31 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     id: string,
     ...[input]: undefined extends Input ? [input?: Input] : [input: Input]
   ): Promise<Run<Results>> {
+    return this.#checkedStart(saga, id, input);
+  }
+
+  /** Like `start`, for a background loop, whose async context is unrelated to the saga. */
+  static async startCausedBy<Tx>(
+    sagas: Sagas<Tx>,
+    cause: TraceContext | undefined,
+    saga: Definition,
+    id: string,
+    input: unknown,
+  ): Promise<void> {
+    await sagas.#checkedStart(saga, id, input, cause ? [cause] : []);
+  }
+
+  #checkedStart(
+    saga: Definition,
+    id: string,
+    input: unknown,
+    causes?: readonly TraceContext[],
+  ): Promise<Run<never>> {
     argument('start: the saga', saga, sagaKind);
     argument('start: the id', id, idKind);
     const copy = recordable('start: the input', input) ?? null;
     this.#checkOpen();
-    return this.#start(this.#definitions.get(saga.name, saga.version, id), id, copy);
+    return this.#start(this.#definitions.get(saga.name, saga.version, id), id, copy, causes);
   }
 
   /**
@@ -165,20 +188,31 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     const definition = await histories.definition(name, live ?? versions[0] ?? 1, id);
     const owner = definition.isOutline ? await this.#executor.ownerFor(definition, id) : undefined;
     this.#checkOpen();
-    return this.#start(definition, id, copy, owner);
+    return this.#start(definition, id, copy, undefined, owner);
   }
 
   async #start(
     definition: Definition,
     id: string,
     copy: unknown,
+    causes: readonly TraceContext[] | undefined,
     by = this.#executor.name,
   ): Promise<Run<never>> {
     const { name, version } = definition;
     const atMs = Math.floor(this.#executor.clock.now());
     const started: SagaEvent = { type: 'started', saga: name, version, input: copy, atMs, by };
-    const isNew = await this.#executor.begin(definition, id, started);
-    if (!isNew) await this.#checkSame(id, definition, copy);
+    const operation = startChannel.hasSubscribers
+      ? startOperation(startChannel, { saga: name, sagaId: id }, causes)
+      : undefined;
+    try {
+      // Not in the operation's scope, because the append is shared with other sagas.
+      const isNew = await this.#executor.begin(definition, id, started, operation?.context);
+      if (!isNew) await this.#checkSame(id, definition, copy);
+      operation?.end({ isNew });
+    } catch (error) {
+      operation?.fail(error);
+      throw error;
+    }
     return { id, result: (options?: WaitOptions) => this.result(id, options) as never };
   }
 
@@ -199,12 +233,13 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     argument('schedule: the name', name, scheduleName);
     argument('schedule: next', next, callable);
     // Validates now, so that an error does not first appear at the scheduled time.
-    const copy = [recordable('schedule: the input', input[0])] as typeof input;
+    const copy = recordable('schedule: the input', input[0]);
     this.#checkOpen();
     this.#definitions.get(saga.name, saga.version);
     const start = async (atMs: number): Promise<void> => {
       try {
-        await this.start(saga, `${name}/${new Date(atMs).toISOString()}`, ...copy);
+        const id = `${name}/${new Date(atMs).toISOString()}`;
+        await Sagas.startCausedBy(this, undefined, saga, id, copy);
       } catch (error) {
         // Another worker has already started it with a different input.
         if ((error as SagaError).code !== 'SAGA_ID_TAKEN') throw error;

@@ -3,7 +3,7 @@
  *
  * The step is synchronous in an embedded store, and may be asynchronous on a remote database.
  */
-import { requireSync } from '@ds/internal';
+import { type RunningOperation, requireSync } from '@ds/internal';
 import type { Effect } from '../core/actions.ts';
 import { recordable } from '../core/history.ts';
 import { contextOf, resultFor } from '../core/internal-transitions.ts';
@@ -16,11 +16,15 @@ export interface Transacting<Tx> {
   readonly run: (tx: Tx) => void | Promise<void>;
 }
 
-/** @param keep stores the step's result in the same commit */
+/**
+ * @param operation the attempt, if it is observed
+ * @param keep stores the step's result in the same commit
+ */
 export function transacting<Tx>(
   core: RunCore,
   action: Effect,
   isAsynchronous: boolean,
+  operation: RunningOperation | undefined,
   keep: (tx: Tx, result: unknown) => readonly (void | Promise<void>)[],
 ): Transacting<Tx> {
   const { do: what, node, scope } = action;
@@ -28,8 +32,9 @@ export function transacting<Tx>(
   const call = (tx: Tx): unknown => {
     const outcome = !isForward && { result: resultFor(core, action) };
     const context = { tx, ...contextOf(core, scope), ...outcome };
+    const work = (): unknown => (isForward ? node.run : node.compensate!)(context as never);
     // The commit that calls this may belong to another request.
-    return detached(() => (isForward ? node.run : node.compensate!)(context as never));
+    return detached(operation ? () => operation.run(work) : work);
   };
   const checked = (value: unknown): unknown => {
     return isForward ? recordable('what it returned', value) : undefined;
