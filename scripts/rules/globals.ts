@@ -34,6 +34,8 @@ const ALLOWED = [
   /^packages\/[\w-]+\/src\/([\w-]+\/)*diagnostics\.ts$/,
   // The asynchronous context of saga steps, loaded in the same way.
   /^packages\/saga\/src\/driver\/async-context\.ts$/,
+  // The same for the scope of a trace.
+  /^packages\/internal\/src\/trace-scope\.ts$/,
   // The same for nested transactions, and the claimed stores that both module formats share.
   /^packages\/txn\/src\/(nesting|local\/open)\.ts$/,
   // A random lock id for file systems of release 78e7923, which provide none.

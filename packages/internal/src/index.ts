@@ -51,6 +51,7 @@ export {
 export { checkOperation, rejectPromise, requireSync } from './promises.ts';
 export { type Coverage, type RuleTest, registerRules, unsupported } from './rule-tests.ts';
 export { invokeSafely } from './safe-callback.ts';
+export { captureTraceScope, runUntraced, type TraceScope } from './trace-scope.ts';
 export {
   arrayOf,
   bytes,
