@@ -10,7 +10,15 @@
  */
 
 import { type Clock, systemClock, type Timer } from '@ds/clock';
-import { callable, checkOptions, type Fields, number, object, positive } from '@ds/internal';
+import {
+  callable,
+  checkOptions,
+  type Fields,
+  number,
+  object,
+  positive,
+  runUntraced,
+} from '@ds/internal';
 import { ChannelTable, checkNodeId, type HandlerErrorListener } from './channel-table.ts';
 import { TransportError } from './errors.ts';
 import type {
@@ -170,7 +178,7 @@ class Inbox {
   /** Starts a burst that collects all messages sent before the clock advances. */
   #startBurst(): Burst {
     const burst: Burst = { envelopes: [], timer: undefined };
-    burst.timer = this.#clock.setTimer(this.#latencyMs, this.#deliver);
+    burst.timer = this.#clock.setTimer(this.#latencyMs, this.#onTimer);
     this.#bursts.push(burst);
     if (this.#latencyMs > 0) {
       this.#clock.setTimer(0, () => {
@@ -179,6 +187,9 @@ class Inbox {
     }
     return burst;
   }
+
+  /** The timer has the context of the burst's first sender, to which the others are unrelated. */
+  readonly #onTimer = (): void => runUntraced(this.#deliver);
 
   readonly #deliver = (): void => {
     const burst = this.#bursts.shift();

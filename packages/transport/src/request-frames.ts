@@ -7,7 +7,12 @@
  *     [3, id]                    cancellation
  *     [4, id, why]               rejected without being executed
  *     [5, id]                    executed, but the response was dropped (slow consumer)
+ *     [1, 'trace', [id, context]]   the trace context of the request that follows
+ *
+ * The last has the form of a response, because released peers ignore a response with an unknown id,
+ * but reject unknown frame types and further elements.
  */
+import type { TraceContext } from '@ds/internal';
 import { TransportError } from './errors.ts';
 import type { NodeId } from './transport.ts';
 
@@ -18,7 +23,10 @@ export const CANCEL = 3;
 export const REFUSED = 4;
 export const DROPPED = 5;
 
-const MAX_ID_LENGTH = 32;
+/** The id of a context frame. A request's id always contains a dot. */
+export const CONTEXT_ID = 'trace';
+
+export const MAX_ID_LENGTH = 32;
 const MAX_ERROR_TEXT = 1_000;
 
 /** Rejection reason for an undecodable request. Peers match this string, so it must not change. */
@@ -64,6 +72,10 @@ function isFrame(plain: readonly unknown[]): boolean {
     default:
       return false;
   }
+}
+
+export function contextFrame(id: string, context: TraceContext): Frame {
+  return [RESPONSE, CONTEXT_ID, [id, context]];
 }
 
 /** Encodes a handler's error for the caller, with its code and message truncated. */

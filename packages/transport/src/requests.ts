@@ -11,8 +11,8 @@
  * restarts (ids start with a random session number). At most `maxPending` outgoing and `maxServing`
  * incoming requests are in flight.
  *
- * Cost: one message each way, plus one for a cancellation. Client and server each use one timer,
- * which scans their in-flight requests at most once per deadline.
+ * Cost: one message each way, plus one for a cancellation and one for a trace context. Client and
+ * server each use one timer, which scans their in-flight requests at most once per deadline.
  */
 
 import type { Clock } from '@ds/clock';
@@ -25,15 +25,25 @@ import {
   name as nameKind,
   object,
   required,
+  runOperation,
 } from '@ds/internal';
+import { type RequestFacts, requested } from './diagnostics.ts';
 import { TransportError } from './errors.ts';
-import { CANCEL, decodeFrame, type Frame, REQUEST, RESPONSE } from './request-frames.ts';
+import {
+  CANCEL,
+  CONTEXT_ID,
+  decodeFrame,
+  type Frame,
+  REQUEST,
+  RESPONSE,
+} from './request-frames.ts';
 import { type RequestOptions, RpcClient } from './rpc-client.ts';
 import { type RequestHandler, RpcServer } from './rpc-server.ts';
 import type { Channel, NodeId, Transport, Unsubscribe } from './transport.ts';
 
 export interface RequestsOptions<Request, Response> {
-  readonly transport: Pick<Transport, 'channel' | 'onPeer' | 'problemWith'>;
+  readonly transport: Pick<Transport, 'channel' | 'onPeer' | 'problemWith'> &
+    Partial<Pick<Transport, 'self' | 'maxMessageBytes'>>;
   readonly clock: Clock;
   /** The channel name, which must be the same on both sides. */
   readonly name: string;
@@ -78,6 +88,7 @@ export class Requests<Request, Response> implements Disposable {
   readonly #client: RpcClient;
   readonly #server: RpcServer<Request, Response>;
   readonly #decodeResponse: (plain: unknown) => Response;
+  readonly #factsOf: (peer: NodeId) => RequestFacts;
   readonly #unsubscribePeers: Unsubscribe;
   #closed = false;
 
@@ -90,9 +101,20 @@ export class Requests<Request, Response> implements Disposable {
     const send = (to: NodeId, frame: Frame) => this.#channel.send(to, frame);
     const session = Math.floor(random() * 2 ** 48).toString(36);
     const problemWith = (peer: NodeId) => transport.problemWith?.(peer);
-    this.#client = new RpcClient({ name, clock, maxPending, session, send, problemWith });
+    const { self, maxMessageBytes = Number.POSITIVE_INFINITY } = transport;
+    const factsOf = (peer: NodeId): RequestFacts => ({ name, self, peer });
+    this.#factsOf = factsOf;
+    this.#client = new RpcClient({
+      name,
+      clock,
+      maxPending,
+      maxMessageBytes,
+      session,
+      send,
+      problemWith,
+    });
     const limits = { maxServing, maxHeldBytes };
-    this.#server = new RpcServer({ clock, decodeRequest, ...limits, send });
+    this.#server = new RpcServer({ clock, decodeRequest, ...limits, send, factsOf });
     this.#channel.onMessage((from, frame) => this.#receive(from, frame));
     this.#channel.onDrain((peer) => this.#peerReady(peer));
     this.#unsubscribePeers = transport.onPeer(({ kind, peer }) => {
@@ -112,7 +134,14 @@ export class Requests<Request, Response> implements Disposable {
    *   `remoteCode`), or any error of `send`. An abort rejects with `signal.reason`.
    */
   request(to: NodeId, body: Request, options: RequestOptions): Promise<Response> {
-    return this.#client.request(to, body, options, this.#decodeResponse);
+    if (requested.hasSubscribers) return this.#requestObserved(to, body, options);
+    return this.#client.request(to, body, options, this.#decodeResponse, undefined);
+  }
+
+  #requestObserved(to: NodeId, body: Request, options: RequestOptions): Promise<Response> {
+    return runOperation(requested, this.#factsOf(to), (context) =>
+      this.#client.request(to, body, options, this.#decodeResponse, context),
+    );
   }
 
   /**
@@ -157,8 +186,10 @@ export class Requests<Request, Response> implements Disposable {
 
   #receive(from: NodeId, frame: Frame): void {
     if (frame[0] === REQUEST) this.#server.handleRequest(from, frame);
-    else if (frame[0] === RESPONSE) this.#client.handleResponse(from, frame[1], frame[2]);
-    else if (frame[0] === CANCEL) this.#server.handleCancel(from, frame[1]);
+    else if (frame[0] === RESPONSE) {
+      if (frame[1] === CONTEXT_ID) this.#server.handleContext(from, frame[2]);
+      else this.#client.handleResponse(from, frame[1], frame[2]);
+    } else if (frame[0] === CANCEL) this.#server.handleCancel(from, frame[1]);
     else this.#client.handleFailure(from, frame);
   }
 

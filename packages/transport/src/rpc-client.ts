@@ -16,10 +16,19 @@ import {
   positive,
   required,
   signal as signalKind,
+  type TraceContext,
   unknownKey,
 } from '@ds/internal';
+import { ContextSender } from './context-sender.ts';
 import { TransportError } from './errors.ts';
-import { CANCEL, type FailureFrame, type Frame, failureOf, REQUEST } from './request-frames.ts';
+import {
+  CANCEL,
+  type FailureFrame,
+  type Frame,
+  failureOf,
+  REQUEST,
+  type RequestFrame,
+} from './request-frames.ts';
 import type { NodeId, SendResult } from './transport.ts';
 import { copyPlain } from './transport.ts';
 
@@ -48,6 +57,7 @@ export interface RpcClientOptions {
   readonly name: string;
   readonly clock: Clock;
   readonly maxPending: number;
+  readonly maxMessageBytes: number;
   /** Prefix of every request id. It differs after each restart. */
   readonly session: string;
   readonly send: (to: NodeId, frame: Frame) => SendResult;
@@ -56,10 +66,17 @@ export interface RpcClientOptions {
 
 type NotSent = Exclude<SendResult, 'queued'>;
 
+interface Unsent {
+  readonly body: unknown;
+  readonly context: TraceContext | undefined;
+  /** Why the request is still queued. */
+  readonly because: NotSent;
+}
+
 interface Pending {
   readonly to: NodeId;
-  /** The body and the reason why it is still queued. Undefined once sent. */
-  unsent: { readonly body: unknown; readonly because: NotSent } | undefined;
+  /** Undefined once sent. */
+  unsent: Unsent | undefined;
   readonly deadline: number;
   readonly timeoutMs: number;
   readonly resolve: (body: unknown) => void;
@@ -74,10 +91,12 @@ export class RpcClient {
   /** Connected peers that have responded at least once. */
   readonly #responded = new Set<NodeId>();
   readonly #timer: DeadlineTimer;
+  readonly #contexts: ContextSender;
   #sequence = 0;
 
   constructor(options: RpcClientOptions) {
     this.#options = options;
+    this.#contexts = new ContextSender(options.send, options.maxMessageBytes);
     this.#timer = new DeadlineTimer(options.clock, (now) => this.#expire(now));
   }
 
@@ -91,12 +110,13 @@ export class RpcClient {
     body: unknown,
     options: RequestOptions,
     decode: (plain: unknown) => T,
+    context: TraceContext | undefined,
   ): Promise<T> {
     return new Promise((resolve, reject) => {
       if (!isCommonValidOptions(options)) checkOptions('request', options, FIELDS);
       const { timeoutMs, signal, wait = false } = options;
       signal?.throwIfAborted();
-      const { maxPending, session, send, clock } = this.#options;
+      const { maxPending, session, clock } = this.#options;
       if (this.#pending.size >= maxPending) {
         throw new TransportError(
           'REQUEST_SATURATED',
@@ -106,7 +126,7 @@ export class RpcClient {
       const id = `${session}.${(this.#sequence++).toString(36)}`;
       // Queue behind earlier requests, or a small request could overtake a large one.
       const before = wait ? this.#waitingFor(to) : undefined;
-      const sent = before ?? send(to, [REQUEST, id, timeoutMs, body]);
+      const sent = before ?? this.#send(to, [REQUEST, id, timeoutMs, body], context);
       if (sent !== 'queued' && !wait) throw this.#notSent(to, sent);
       const cancel = (): void => {
         const unsent = this.#unsent.has(id);
@@ -119,7 +139,7 @@ export class RpcClient {
       const deadline = clock.monotonic() + timeoutMs;
       this.#pending.set(id, {
         to,
-        unsent: sent === 'queued' ? undefined : { body: copyPlain(body), because: sent },
+        unsent: sent === 'queued' ? undefined : { body: copyPlain(body), context, because: sent },
         deadline,
         timeoutMs,
         resolve: (answer) => {
@@ -152,21 +172,22 @@ export class RpcClient {
 
   /** Sends the requests queued for `peer` until its connection saturates. */
   peerReady(peer: NodeId): void {
+    this.#contexts.peerReady(peer);
     for (const id of this.#unsent) {
       const pending = this.#pending.get(id);
       if (pending?.unsent === undefined || pending.to !== peer) continue;
-      const { body } = pending.unsent;
+      const { body, context } = pending.unsent;
       const leftMs = Math.max(1, pending.deadline - this.#options.clock.monotonic());
       let sent: SendResult;
       try {
-        sent = this.#sendQuietly(peer, [REQUEST, id, leftMs, body]);
+        sent = this.#sendQuietly(peer, [REQUEST, id, leftMs, body], context);
       } catch (error) {
         // The request is too large. It was queued behind others without passing through `send`.
         this.#forget(id);
         pending.reject(error);
         continue;
       }
-      pending.unsent = sent === 'queued' ? undefined : { body, because: sent };
+      pending.unsent = sent === 'queued' ? undefined : { body, context, because: sent };
       if (sent !== 'queued') return;
       this.#unsent.delete(id);
     }
@@ -183,6 +204,7 @@ export class RpcClient {
 
   peerDown(peer: NodeId): void {
     this.#responded.delete(peer);
+    this.#contexts.peerDown(peer);
     const cause = this.#options.problemWith(peer);
     for (const [id, { to, unsent, reject }] of this.#pending) {
       if (to !== peer || unsent !== undefined) continue;
@@ -227,10 +249,15 @@ export class RpcClient {
     return next;
   }
 
-  /** Like `send`, but returns 'unreachable' instead of throwing if the transport is closed. */
-  #sendQuietly(to: NodeId, frame: Frame): SendResult {
+  #send(to: NodeId, frame: Frame, context: TraceContext | undefined): SendResult {
+    if (context === undefined) return this.#options.send(to, frame);
+    return this.#contexts.send(to, frame as RequestFrame, context);
+  }
+
+  /** Like `#send`, but returns 'unreachable' instead of throwing if the transport is closed. */
+  #sendQuietly(to: NodeId, frame: Frame, context?: TraceContext): SendResult {
     try {
-      return this.#options.send(to, frame);
+      return this.#send(to, frame, context);
     } catch (error) {
       if (error instanceof TransportError && error.code === 'TRANSPORT_CLOSED') {
         return 'unreachable';

@@ -1,15 +1,18 @@
 /**
  * Server half of {@link Requests}: runs the handler for incoming requests.
  *
- * Invariant: duplicates of a request are ignored while its handler is running.
+ * Invariants: duplicates of a request are ignored while its handler is running; at most one trace
+ * context is kept per peer, and only the request that it names can use it.
  */
 
 import type { Clock } from '@ds/clock';
-import { DeadlineTimer } from '@ds/internal';
+import { DeadlineTimer, runOperation, type TraceContext, traceContextOf } from '@ds/internal';
+import { type RequestFacts, served } from './diagnostics.ts';
 import {
   errorFrame,
   type Frame,
   MALFORMED,
+  MAX_ID_LENGTH,
   REFUSED,
   RESPONSE,
   type RequestFrame,
@@ -36,6 +39,7 @@ export interface RpcServerOptions<Request> {
   readonly maxServing: number;
   readonly maxHeldBytes: number;
   readonly send: (to: NodeId, frame: Frame) => SendResult;
+  readonly factsOf: (peer: NodeId) => RequestFacts;
 }
 
 /** An incoming request in progress. The signal is created lazily, as most handlers ignore it. */
@@ -68,6 +72,8 @@ export class RpcServer<Request, Response> {
   readonly responses: ResponseQueue;
   readonly #options: RpcServerOptions<Request>;
   readonly #serving = new Map<string, IncomingRequest>();
+  /** The latest context frame of each peer, until its request arrives. */
+  readonly #contexts = new Map<NodeId, { readonly id: string; readonly context: TraceContext }>();
   readonly #timer: DeadlineTimer;
   #handler: RequestHandler<Request, Response> | undefined;
 
@@ -111,11 +117,21 @@ export class RpcServer<Request, Response> {
     this.#timer.set(serving.deadline);
     // The executor calls the handler synchronously and turns a throw into a rejection.
     new Promise<Response>((resolve) => {
-      resolve(handler(from, request, serving));
+      if (served.hasSubscribers) resolve(this.#serveObserved(handler, id, request, serving));
+      else resolve(handler(from, request, serving));
     }).then(
       (response) => this.#finish(key, from, [RESPONSE, id, response]),
       (error) => this.#finish(key, from, errorFrame(id, error)),
     );
+  }
+
+  /** A malformed context is ignored, and its request is served without one. */
+  handleContext(from: NodeId, body: unknown): void {
+    if (!served.hasSubscribers || !Array.isArray(body)) return;
+    const [id, plain] = body as unknown[];
+    if (typeof id !== 'string' || id.length > MAX_ID_LENGTH) return;
+    const context = traceContextOf(plain);
+    if (context !== undefined) this.#contexts.set(from, { id, context });
   }
 
   handleCancel(from: NodeId, id: string): void {
@@ -124,6 +140,7 @@ export class RpcServer<Request, Response> {
 
   peerDown(peer: NodeId): void {
     this.responses.forget(peer);
+    this.#contexts.delete(peer);
     for (const [key, serving] of this.#serving) if (serving.from === peer) this.#abort(key);
   }
 
@@ -131,6 +148,21 @@ export class RpcServer<Request, Response> {
     this.#timer.cancel();
     for (const serving of this.#serving.values()) serving.abort(reason);
     this.#serving.clear();
+    this.#contexts.clear();
+  }
+
+  #serveObserved(
+    handler: RequestHandler<Request, Response>,
+    id: string,
+    request: Request,
+    serving: IncomingRequest,
+  ): Promise<Response> {
+    const { from } = serving;
+    const latest = this.#contexts.get(from);
+    const causes = latest?.id === id ? [latest.context] : [];
+    if (causes.length > 0) this.#contexts.delete(from);
+    const work = () => handler(from, request, serving);
+    return runOperation(served, this.#options.factsOf(from), work, causes);
   }
 
   #finish(key: string, from: NodeId, frame: Frame): void {

@@ -1,0 +1,15 @@
+/** The operations that {@link Requests} announces; see docs/tracing.md. */
+import { type DiagnosticsChannel, diagnosticsChannel, type Operation } from '@ds/internal';
+import type { NodeId } from './transport.ts';
+
+export interface RequestFacts {
+  /** The channel name. */
+  readonly name: string;
+  readonly self: NodeId | undefined;
+  readonly peer: NodeId;
+}
+
+type RequestChannel = DiagnosticsChannel<Operation<RequestFacts>>;
+
+export const requested: RequestChannel = /* @__PURE__ */ diagnosticsChannel('ds:transport:request');
+export const served: RequestChannel = /* @__PURE__ */ diagnosticsChannel('ds:transport:serve');
