@@ -7,6 +7,7 @@ import {
   object,
   positive,
   required,
+  runUntraced,
   signal,
   validator,
   word,
@@ -241,7 +242,7 @@ export class Broker<Tx = Transaction> implements AsyncDisposable {
     const unlink = link(checked.signal, stop);
     const stream = `ds-group/${group}`;
     const membership = { stream, group, partitions, sessionTimeoutMs, handler, stop };
-    const done = new GroupMember(session, membership).run();
+    const done = runUntraced(() => new GroupMember(session, membership).run());
     const close = async (): Promise<void> => {
       stop.abort(new BrokerError('BROKER_CLOSED', 'the broker is closed'));
       await Promise.allSettled([done]);

@@ -8,7 +8,7 @@
  * A process that only adds jobs skips all this: it appends to the inbox and builds no backlog.
  */
 import { type Clock, sleep, systemClock } from '@ds/clock';
-import { DeadlineTimer } from '@ds/internal';
+import { DeadlineTimer, runUntraced } from '@ds/internal';
 import type { NewRecord } from '@ds/journal';
 import { emit } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
@@ -144,8 +144,11 @@ export class Dispatcher {
   wake(): void {
     this.#isAwake = true;
     if (this.#closing.signal.aborted && this.workers.size + this.#requests.length === 0) return;
-    this.#loop ??= this.#run();
+    this.#loop ??= runUntraced(this.#startLoop);
   }
+
+  /** The loop serves all callers, so its journal calls belong to no caller's trace. */
+  readonly #startLoop = (): Promise<void> => this.#run();
 
   async close(reason: BrokerError): Promise<void> {
     // Handlers that have just returned get to report their outcome.

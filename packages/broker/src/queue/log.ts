@@ -3,6 +3,7 @@ import type { Clock } from '@ds/clock';
 import type { Journal, JournalRecord, NewRecord } from '@ds/journal';
 import type { KeyValueStore } from '@ds/storage';
 import { BrokerError } from '../errors.ts';
+import { withoutContexts } from '../stored-contexts.ts';
 import { Backlog, type Instant } from './backlog.ts';
 import { type Changes, inboxStream, logStream, readChanges } from './records.ts';
 import { SpillArea } from './spill.ts';
@@ -98,10 +99,17 @@ export class QueueLog {
     for (const [i, data] of changes.entries()) await this.#apply(version + i + 1, data);
   }
 
-  async append(stream: string, records: NewRecord[], expectedVersion?: number): Promise<void> {
+  async append(
+    stream: string,
+    records: readonly NewRecord[],
+    expectedVersion?: number,
+  ): Promise<void> {
+    const writes = [{ stream, records, expectedVersion }];
     try {
-      await this.#bounded(this.#ports.journal.append([{ stream, records, expectedVersion }]));
+      await this.#bounded(this.#ports.journal.append(writes));
     } catch (cause) {
+      const [smaller] = withoutContexts(writes, cause) ?? [];
+      if (smaller) return this.append(stream, smaller.records, expectedVersion);
       // The arguments are valid, so this is one of the journal's size limits.
       if (!(cause instanceof RangeError)) throw cause;
       const message = `the journal rejected an append to '${stream}' (${cause.message}); add fewer jobs per call, and let the journal accept appends of 1 MB`;

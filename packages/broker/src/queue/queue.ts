@@ -11,13 +11,17 @@ import {
   offAbort,
   onAbort,
   oneOf,
+  runOperation,
   signal,
+  type TraceContext,
   type Validator,
   validator,
   word,
 } from '@ds/internal';
 import type { StreamWrite } from '@ds/journal';
+import { type SendFacts, sent } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
+import { deferredSend } from '../stored-contexts.ts';
 import type {
   DeadLetter,
   DeadLetterOptions,
@@ -104,6 +108,13 @@ export function openQueue(
   );
 }
 
+function withContext(
+  jobs: readonly Submission[],
+  trace: TraceContext | undefined,
+): readonly Submission[] {
+  return trace === undefined ? jobs : jobs.map((job) => ({ ...job, trace }));
+}
+
 class WorkQueue<Data> implements Queue<Data> {
   readonly name: string;
   readonly journal: object;
@@ -133,8 +144,10 @@ class WorkQueue<Data> implements Queue<Data> {
     this.#checkOpen();
     const submissions = this.#submissions('writes', jobs);
     if (submissions.length === 0) return [];
-    const dispatcher = this.#dispatcher;
-    return [{ stream: dispatcher.log.inbox, records: dispatcher.inboxRecords(submissions) }];
+    if (!sent.hasSubscribers) return this.#inboxWrites(submissions);
+    return deferredSend(this.#factsOf(submissions), (context) =>
+      this.#inboxWrites(withContext(submissions, context)),
+    );
   }
 
   work(handler: JobHandler<Data>, options?: WorkOptions): QueueWorker {
@@ -218,8 +231,28 @@ class WorkQueue<Data> implements Queue<Data> {
     return this.#dispatcher.submit({ decide, needsSync: true, size });
   }
 
+  #inboxWrites(jobs: readonly Submission[]): StreamWrite[] {
+    const dispatcher = this.#dispatcher;
+    return [{ stream: dispatcher.log.inbox, records: dispatcher.inboxRecords(jobs) }];
+  }
+
+  #factsOf(jobs: readonly Submission[]): SendFacts {
+    const key = jobs.length === 1 ? jobs[0]?.key : undefined;
+    return { kind: 'queue', destination: this.name, count: jobs.length, key };
+  }
+
   #add(jobs: readonly Submission[]): Promise<string[]> {
     this.#checkOpen();
+    return sent.hasSubscribers && jobs.length > 0 ? this.#submitObserved(jobs) : this.#submit(jobs);
+  }
+
+  #submitObserved(jobs: readonly Submission[]): Promise<string[]> {
+    return runOperation(sent, this.#factsOf(jobs), (context) =>
+      this.#submit(withContext(jobs, context)),
+    );
+  }
+
+  #submit(jobs: readonly Submission[]): Promise<string[]> {
     const deduplicates = jobs.some((job) => job.deduplicationId !== undefined);
     return this.#dispatcher.submit({
       decide: (decision) => jobs.map((job) => decision.add(job)),

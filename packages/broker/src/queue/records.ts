@@ -24,6 +24,8 @@ export interface Submission {
   readonly dueAt?: number | undefined;
   readonly deduplicationId?: string | undefined;
   readonly key?: string | undefined;
+  /** The producer's trace context. It is validated when it is used. */
+  readonly trace?: unknown;
 }
 
 export interface Lease {
@@ -74,13 +76,17 @@ export interface InboxJobs {
 }
 
 /** The approximate stored size of a job. A unit takes at most 3 bytes, escapes included. */
-export function sizeOf({ json, key = '', deduplicationId = '' }: Submission): number {
-  return 100 + json.length + 2 * (key.length + deduplicationId.length);
+export function sizeOf({ json, key = '', deduplicationId = '', trace }: Submission): number {
+  return 100 + json.length + 2 * (key.length + deduplicationId.length) + contextBytes(trace);
+}
+
+function contextBytes(trace: unknown): number {
+  return trace === undefined ? 0 : ',"trace":'.length + JSON.stringify(trace).length;
 }
 
 /** An upper bound of the stored bytes of a job. Escaping at most doubles its JSON text. */
 export function maxBytesOf(job: Submission): number {
-  return Math.min(3 * sizeOf(job), 2 * MAX_JOB_BYTES + 4096);
+  return Math.min(3 * sizeOf(job), 2 * MAX_JOB_BYTES + 4096 + contextBytes(job.trace));
 }
 
 const RECORD_SIZE = 32 * 1024;

@@ -1,9 +1,10 @@
 /** Runs handlers under their leases, and collects the outcomes for the next append. */
 import type { Clock } from '@ds/clock';
-import { DeadlineTimer, invokeSafely, isPlainObject, show } from '@ds/internal';
-import { type Channel, channelOf } from '../diagnostics.ts';
+import { DeadlineTimer, invokeSafely, isPlainObject, runOperation, show } from '@ds/internal';
+import { type JobEvent, jobEvents, type ProcessFacts, processed } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
-import type { JobContext, JobHandler, WorkOptions } from './api.ts';
+import { causesOf } from '../stored-contexts.ts';
+import type { Job, JobContext, JobHandler, WorkOptions } from './api.ts';
 import type { Grant, Outcome } from './decision.ts';
 
 const MAX_ERROR_LENGTH = 500;
@@ -38,17 +39,10 @@ export function leaseExpired({ job, token }: Grant): BrokerError {
   );
 }
 
-const channels = new Map<string, Channel | undefined>();
-
 /** Publishes on `ds:broker:job-<event>`. */
-export function announce(
-  event: 'completed' | 'failed' | 'dead' | 'rejected',
-  queue: string,
-  { job, token, attempt }: Grant,
-): void {
-  if (!channels.has(event)) channels.set(event, channelOf(`job-${event}`));
-  const channel = channels.get(event);
-  if (channel?.hasSubscribers) channel.publish({ queue, id: job.id, token, attempt });
+export function announce(event: JobEvent, queue: string, { job, token, attempt }: Grant): void {
+  const channel = jobEvents[event];
+  if (channel.hasSubscribers) channel.publish({ queue, id: job.id, token, attempt });
 }
 
 function messageOf(error: unknown): string {
@@ -177,6 +171,14 @@ export class Worker {
     this.#host.wake();
   }
 
+  #handleObserved(job: Job, context: JobContext, trace: unknown): Promise<unknown> {
+    const { id, key, attempt } = job;
+    const destination = this.#host.name;
+    const facts: ProcessFacts = { kind: 'queue', destination, id, attempt, count: 1, key };
+    const handler = this.#handler;
+    return runOperation(processed, facts, () => handler(job, context), causesOf([trace]));
+  }
+
   async #execute(run: Run): Promise<void> {
     await undefined;
     const { clock, name, totals } = this.#host;
@@ -193,7 +195,10 @@ export class Worker {
     try {
       const delivery = { id: job.id, data: JSON.parse(job.json), key: job.key, attempt, token };
       const handler = this.#handler;
-      const result = handler(delivery, new Context(run, this.#host));
+      const context = new Context(run, this.#host);
+      const result = processed.hasSubscribers
+        ? this.#handleObserved(delivery, context, job.trace)
+        : handler(delivery, context);
       if (result !== undefined) await result;
     } catch (error) {
       outcome = { type: 'fail', error: describe(error) };

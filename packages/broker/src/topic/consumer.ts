@@ -18,16 +18,19 @@ import {
   oneOf,
   orAborted,
   positive,
+  runOperation,
   signal,
 } from '@ds/internal';
+import type { StreamWrite } from '@ds/journal';
 import { Yielder } from '@ds/storage/engine';
-import { emit } from '../diagnostics.ts';
+import { emit, type ProcessFacts, processed } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
 import { GroupMember } from '../group/member.ts';
 import { codeOf, isFatal, link } from '../session.ts';
+import { causesOf, withoutContexts } from '../stored-contexts.ts';
 import { type ConsumeContext, Effects } from './effects.ts';
 import { type StartPosition, startPosition, type TopicLog } from './log.ts';
-import type { Message } from './messages.ts';
+import { type Message, storedContexts } from './messages.ts';
 
 const MAX_BACKOFF_MS = 5_000;
 /** Enough work for the yielder to read the clock before every handler call. */
@@ -188,7 +191,9 @@ export class GroupConsumer<V, Tx> implements Consumer {
             if (revoked.aborted || this.#isDraining) return;
             const messages = page.slice(start, start + limit);
             count = messages.length;
-            const batch = this.#process(partition, messages, version++, revoked);
+            const batch = processed.hasSubscribers
+              ? this.#processObserved(partition, messages, version++, revoked)
+              : this.#process(partition, messages, version++, revoked);
             this.#batches.add(batch);
             await batch.finally(() => this.#batches.delete(batch));
             failures = 0;
@@ -212,6 +217,28 @@ export class GroupConsumer<V, Tx> implements Consumer {
         await log.session.backoff(failures++, MAX_BACKOFF_MS, revoked);
       }
     }
+  }
+
+  #processObserved(
+    partition: number,
+    messages: readonly Message<V>[],
+    version: number,
+    revoked: AbortSignal,
+  ): Promise<void> {
+    const { offset, key } = messages[0]!;
+    const count = messages.length;
+    const facts: ProcessFacts = {
+      kind: 'topic',
+      destination: this.#log.name,
+      group: this.#group,
+      partition,
+      offset,
+      count,
+      key: count === 1 ? key : undefined,
+    };
+    const causes = causesOf(messages.map((message) => storedContexts.get(message)));
+    const work = () => this.#process(partition, messages, version, revoked);
+    return runOperation(processed, facts, work, causes);
   }
 
   async #process(
@@ -284,15 +311,19 @@ export class GroupConsumer<V, Tx> implements Consumer {
     offset: number,
     version: number,
     effects?: Effects<Tx>,
+    output: readonly StreamWrite[] = effects?.writes() ?? [],
   ): Promise<void> {
     const { session } = this.#log;
     const write = this.#log.commit(this.#group, partition, offset, version);
-    const writes = [write, ...(effects?.writes() ?? [])];
+    const writes = [write, ...output];
     try {
       await session.call((timeout) =>
         session.journal.append(writes, { with: effects?.change(), signal: timeout }),
       );
     } catch (error) {
+      // A `with` callback can throw a RangeError too, and must not run twice.
+      const smaller = effects?.failure ? undefined : withoutContexts(output, error);
+      if (smaller) return this.#commit(partition, offset, version, effects, smaller);
       throw codeOf(error) === 'JOURNAL_CONFLICT' ? this.#fenced(partition, error) : error;
     }
     session.compact(write.stream, version + 1);

@@ -8,11 +8,13 @@ import {
   jsonText,
   recordOf,
   required,
+  type TraceContext,
   text,
   validator,
   word,
 } from '@ds/internal';
-import type { JournalRecord, NewRecord } from '@ds/journal';
+import type { JournalRecord, NewRecord, StreamWrite } from '@ds/journal';
+import { processed } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
 
 /** With its names and an offset commit, a message fits a cluster's append of 1,000,000 bytes. */
@@ -42,7 +44,10 @@ export interface Message<V = unknown> {
   readonly headers: Readonly<Record<string, string>> | undefined;
 }
 
-type Metadata = Partial<Pick<Message, 'key' | 'timestamp' | 'headers'>>;
+type Metadata = Partial<Pick<Message, 'key' | 'timestamp' | 'headers'>> & { trace?: unknown };
+
+/** The stored, unvalidated trace contexts of messages that were read while observed. */
+export const storedContexts: WeakMap<Message, unknown> = /* @__PURE__ */ new WeakMap();
 
 export class MessageEncoder {
   readonly #topic: string;
@@ -98,7 +103,30 @@ export class MessageEncoder {
   }
 }
 
+/** Returns the writes with `trace` in the metadata of every message. */
+export function withContext(writes: StreamWrite[], trace: TraceContext | undefined): StreamWrite[] {
+  if (trace === undefined) return writes;
+  return writes.map(({ stream, records }) => ({
+    stream,
+    records: records.map((record) => ({ ...record, metadata: { ...record.metadata, trace } })),
+  }));
+}
+
 export function decodeMessage<V>(partition: number, record: JournalRecord): Message<V> {
-  const { key, timestamp = record.recordedAt, headers } = (record.metadata ?? {}) as Metadata;
-  return { partition, offset: record.version, key, value: record.data as V, timestamp, headers };
+  const {
+    key,
+    timestamp = record.recordedAt,
+    headers,
+    trace,
+  } = (record.metadata ?? {}) as Metadata;
+  const message = {
+    partition,
+    offset: record.version,
+    key,
+    value: record.data as V,
+    timestamp,
+    headers,
+  };
+  if (trace !== undefined && processed.hasSubscribers) storedContexts.set(message, trace);
+  return message;
 }

@@ -7,15 +7,19 @@ import {
   integer,
   number,
   orAborted,
+  runOperation,
+  runUntraced,
   signal,
   word,
 } from '@ds/internal';
-import type { NewRecord, StreamWrite } from '@ds/journal';
+import type { Appended, NewRecord, StreamWrite } from '@ds/journal';
 import type { Transaction } from '@ds/storage';
+import { type SendFacts, sent } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
 import { groupWrite } from '../group/member.ts';
 import { emptyGroup, type GroupState } from '../group/state.ts';
 import { codeOf, dataOf } from '../session.ts';
+import { deferredSend } from '../stored-contexts.ts';
 import {
   type ConsumeOptions,
   type Consumer,
@@ -23,7 +27,7 @@ import {
   type MessageHandler,
 } from './consumer.ts';
 import { type StartPosition, startPosition, type TopicLog } from './log.ts';
-import { type Message, MessageEncoder, type NewMessage } from './messages.ts';
+import { type Message, MessageEncoder, type NewMessage, withContext } from './messages.ts';
 
 const GROUP = /* @__PURE__ */ word(100);
 
@@ -104,12 +108,14 @@ export class Topic<V = unknown, Tx = Transaction> {
     aborted?.throwIfAborted();
     const routed = this.#route(messages);
     if (routed.length === 0) return { added: 0, offsets: [] };
-    const append = this.#log.session
-      .append(routed.map(([, write]) => write))
-      .catch((error: unknown) => {
-        if (!(error instanceof RangeError)) throw error;
-        throw this.#log.tooLarge('a batch', error, 'publish fewer or smaller messages per call');
-      });
+    const writes = routed.map(([, write]) => write);
+    const appended = sent.hasSubscribers
+      ? this.#appendObserved(writes)
+      : this.#log.session.append(writes);
+    const append = appended.catch((error: unknown) => {
+      if (!(error instanceof RangeError)) throw error;
+      throw this.#log.tooLarge('a batch', error, 'publish fewer or smaller messages per call');
+    });
     const { added, versions } = await orAborted(append, aborted);
     const offsets = routed.map(([partition], index) => ({ partition, offset: versions[index]! }));
     return { added, offsets };
@@ -117,7 +123,26 @@ export class Topic<V = unknown, Tx = Transaction> {
 
   /** Returns the writes that publish the messages as part of the caller's own append. */
   writes(messages: NewMessage<V> | readonly NewMessage<V>[]): StreamWrite[] {
-    return this.#route(messages).map(([, write]) => write);
+    const writes = this.#route(messages).map(([, write]) => write);
+    if (!sent.hasSubscribers || writes.length === 0) return writes;
+    return deferredSend(this.#factsOf(writes), (context) => withContext(writes, context));
+  }
+
+  #appendObserved(writes: StreamWrite[]): Promise<Appended> {
+    const { session } = this.#log;
+    return runOperation(sent, this.#factsOf(writes), (context) =>
+      session.append(withContext(writes, context)).catch((error: unknown) => {
+        if (context === undefined || !(error instanceof RangeError)) throw error;
+        // The contexts may be what exceeded the journal's limit.
+        return session.append(writes);
+      }),
+    );
+  }
+
+  #factsOf(writes: readonly StreamWrite[]): SendFacts {
+    const count = writes.reduce((sum, { records }) => sum + records.length, 0);
+    const key = count === 1 ? writes[0]?.records[0]?.metadata?.key : undefined;
+    return { kind: 'topic', destination: this.name, count, key: key as string | undefined };
   }
 
   #route(messages: NewMessage | readonly NewMessage[]): [number, StreamWrite][] {
@@ -151,7 +176,7 @@ export class Topic<V = unknown, Tx = Transaction> {
     argument('consume: the group', group, GROUP);
     argument('consume: the handler', handler, callable);
     this.#log.session.assertOpen();
-    return new GroupConsumer(this.#log, group, handler, options);
+    return runUntraced(() => new GroupConsumer(this.#log, group, handler, options));
   }
 
   /** The retained range of each partition. */
