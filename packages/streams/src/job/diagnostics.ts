@@ -1,25 +1,17 @@
-/** Diagnostics channels, looked up at run time so that browser bundles do not import them. */
-interface Channel {
-  readonly hasSubscribers: boolean;
-  publish(message: unknown): void;
-}
-
-interface Host {
-  readonly process?: {
-    getBuiltinModule?(name: 'node:diagnostics_channel'): { channel(name: string): Channel };
-  };
-}
+/** The diagnostics channels of jobs. */
+import { type DiagnosticsChannel, diagnosticsChannel } from '@ds/internal';
 
 type Event = 'commit' | 'restore' | 'retry' | 'compact' | 'error';
 
-const channels = new Map<Event, Channel | undefined>();
+const channels: Readonly<Record<Event, DiagnosticsChannel>> = {
+  commit: /* @__PURE__ */ diagnosticsChannel('ds:streams:commit'),
+  restore: /* @__PURE__ */ diagnosticsChannel('ds:streams:restore'),
+  retry: /* @__PURE__ */ diagnosticsChannel('ds:streams:retry'),
+  compact: /* @__PURE__ */ diagnosticsChannel('ds:streams:compact'),
+  error: /* @__PURE__ */ diagnosticsChannel('ds:streams:error'),
+};
 
 /** Publishes on `ds:streams:<event>`. */
 export function publish(event: Event, message: object): void {
-  if (!channels.has(event)) {
-    const module = (globalThis as Host).process?.getBuiltinModule?.('node:diagnostics_channel');
-    channels.set(event, module?.channel(`ds:streams:${event}`));
-  }
-  const channel = channels.get(event);
-  if (channel?.hasSubscribers) channel.publish(message);
+  channels[event].publish(message);
 }

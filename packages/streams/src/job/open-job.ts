@@ -14,6 +14,7 @@ import {
   oneOf,
   orAborted,
   required,
+  runUntraced,
   text,
   validator,
   word,
@@ -210,7 +211,7 @@ class JobWorker implements Job {
         new StateCache(job.journal, store, id, changelogStream(job.name, task)),
       );
     }
-    this.done = this.#run(groups);
+    this.done = runUntraced(() => this.#run(groups));
   }
 
   async query<V>(table: string, key: string, options?: WaitOptions): Promise<V | undefined> {
