@@ -8,6 +8,11 @@
  * Cost: one 0 ms timer per tick.
  */
 import type { Clock, Timer } from '@ds/clock';
+import { captureTraceScope, type TraceScope } from '@ds/internal';
+
+function inScope(scope: TraceScope, start: () => void): () => void {
+  return () => scope.runInAsyncScope(start);
+}
 
 export class TickBatcher {
   readonly #clock: Clock;
@@ -24,7 +29,9 @@ export class TickBatcher {
       start();
       return;
     }
-    this.#waiting.push(start);
+    // The timer has the trace of the tick's first request.
+    const scope = captureTraceScope();
+    this.#waiting.push(scope ? inScope(scope, start) : start);
     this.#timer ??= this.#clock.setTimer(0, () => this.#startAll());
   }
 

@@ -10,7 +10,15 @@
  */
 
 import { type Clock, deadline, sleep, systemClock, type Timer } from '@ds/clock';
-import { callable, checkOptions, type Fields, integer, orAborted, required } from '@ds/internal';
+import {
+  callable,
+  checkOptions,
+  type Fields,
+  integer,
+  orAborted,
+  required,
+  runUntraced,
+} from '@ds/internal';
 import { RaftError } from '../errors.ts';
 import { clock as clockKind, WAIT } from '../validators.ts';
 import { type CoordinationCommand, encodeCommand } from './commands.ts';
@@ -132,7 +140,8 @@ class RenewingLease implements Lease {
     this.id = id;
     this.#execute = execute;
     this.#time = time;
-    void this.#keepAlive();
+    // Renewals outlive the call that was granted the lease.
+    void runUntraced(() => this.#keepAlive());
   }
 
   get lost(): AbortSignal {

@@ -1,6 +1,6 @@
 /** The deadline, cancellation and waiting of one client call. */
 import type { Timer } from '@ds/clock';
-import { offAbort, onAbort } from '@ds/internal';
+import { captureTraceScope, offAbort, onAbort } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import type { LocalNode } from './node.ts';
 import type { Peers } from './peers.ts';
@@ -69,7 +69,9 @@ export class Call {
       };
       check();
       if (finished) return;
-      this.#waiting = check;
+      // `done` may send requests, and other calls and background tasks wake this one.
+      const scope = captureTraceScope();
+      this.#waiting = scope ? () => scope.runInAsyncScope(check) : check;
       node.listeners.add(this.wake);
       onAbort(this.#signal, this.wake);
       poll();

@@ -3,8 +3,10 @@
  *
  * A handshake checks the peer's configuration, lets each side detect that its own disk is outdated,
  * and issues a token. Requests carry the token and a sequence number, so none is executed twice or
- * after a restart. Reads and writes of one tick share a request per peer.
+ * after a restart. Reads and writes of one tick share a request per peer, which belongs to the trace
+ * of the first of them.
  */
+import { captureTraceScope, type TraceScope } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import { Requests } from '@ds/transport';
 import {
@@ -42,6 +44,7 @@ interface Queued<Item, T> {
   readonly item: Item;
   readonly bytes: number;
   readonly life: number;
+  readonly scope: TraceScope | undefined;
   resolve(reply: Reply<T>): void;
   reject(error: unknown): void;
 }
@@ -296,7 +299,14 @@ export class Peers {
 
   #enqueue<Item, T>(queue: Queued<Item, T>[], item: Item, bytes: number): Promise<Reply<T>> {
     return new Promise((resolve, reject) => {
-      queue.push({ item, bytes, life: this.#node.life, resolve, reject });
+      queue.push({
+        item,
+        bytes,
+        life: this.#node.life,
+        scope: captureTraceScope(),
+        resolve,
+        reject,
+      });
       if (this.#flushing) return;
       this.#flushing = true;
       this.#node.settings.clock.setTimer(0, () => this.#flush());
@@ -330,7 +340,8 @@ export class Peers {
       const fail = (error: unknown): void => {
         for (const { reject } of batch) reject(error);
       };
-      this.call(id, method, batch.map(({ item }) => item) as never).then(({ result, ready }) => {
+      const call = () => this.call(id, method, batch.map(({ item }) => item) as never);
+      (batch[0]!.scope?.runInAsyncScope(call) ?? call()).then(({ result, ready }) => {
         if (result.length === 0) return fail(new TypeError(`an empty result of ${method}`));
         const answered = batch.splice(0, result.length);
         for (const [at, { resolve }] of answered.entries()) resolve({ result: result[at], ready });
