@@ -17,9 +17,9 @@ export function guardExporter<E extends Exporter>(exporter: E, guard: Guard): E 
   const guarded: Exporter['export'] = (items, done) => {
     let isDone = false;
     const finish: typeof done = (result) => {
+      if (result.code === FAILED) guard.report('export', result.error);
       if (isDone) return;
       isDone = true;
-      if (result.code === FAILED) guard.report('export', result.error);
       done(result);
     };
     const fail = (error: unknown): void => finish({ code: FAILED, error: error as Error });

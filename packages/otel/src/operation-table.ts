@@ -55,6 +55,8 @@ const RPC = {
   details: { 'ds.node': 'self', 'ds.peer': 'peer' },
 } as const;
 
+const DESTINATION = { 'messaging.destination.name': 'destination', 'ds.broker.kind': 'kind' };
+
 function messaging(operation: 'send' | 'process') {
   return {
     name: ({ 'messaging.destination.name': destination }: Attributes) =>
@@ -63,19 +65,6 @@ function messaging(operation: 'send' | 'process') {
       'messaging.system': 'ds',
       'messaging.operation.name': operation,
       'messaging.operation.type': operation,
-    },
-    dimensions: {
-      'messaging.destination.name': 'destination',
-      'messaging.consumer.group.name': 'group',
-      'messaging.destination.partition.id': 'partition',
-      'ds.broker.kind': 'kind',
-    },
-    details: {
-      'messaging.batch.message_count': 'batchSize',
-      'messaging.message.id': 'id',
-      'ds.broker.offset': 'offset',
-      'ds.broker.deferred': 'deferred',
-      'ds.attempt': 'attempt',
     },
     keys: { 'ds.key': 'key' },
   };
@@ -95,12 +84,25 @@ export const OPERATIONS: Readonly<Record<string, OperationMapping>> = {
   'ds:broker:send': {
     ...messaging('send'),
     kind: SpanKind.PRODUCER,
+    dimensions: DESTINATION,
+    details: { 'messaging.batch.message_count': 'batchSize', 'ds.broker.deferred': 'deferred' },
     duration: duration('messaging.client.operation.duration', 'send operations'),
     messages: messages('messaging.client.sent.messages', 'Messages that producers tried to send.'),
   },
   'ds:broker:process': {
     ...messaging('process'),
     kind: SpanKind.CONSUMER,
+    dimensions: {
+      ...DESTINATION,
+      'messaging.consumer.group.name': 'group',
+      'messaging.destination.partition.id': 'partition',
+    },
+    details: {
+      'messaging.batch.message_count': 'batchSize',
+      'messaging.message.id': 'id',
+      'ds.broker.offset': 'offset',
+      'ds.attempt': 'attempt',
+    },
     duration: duration('messaging.process.duration', 'message handlers'),
     messages: messages('messaging.client.consumed.messages', 'Messages delivered to handlers.'),
   },

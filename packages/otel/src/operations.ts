@@ -62,7 +62,9 @@ export class OperationRecorder {
     const span = guard.attempt('tracing', () => {
       if (this.#needsParent(mapping) && !spanContextOf(parent)) return undefined;
       const attributes = { ...mapping.constants, ...this.#spanAttributes(mapping, facts) };
-      const options = { kind: mapping.kind, attributes, links: mapping.messages ? links : [] };
+      // The messaging conventions ask for a link also to the parent.
+      const isLinked = links.length > 1 || mapping.messages;
+      const options = { kind: mapping.kind, attributes, links: isLinked ? links : [] };
       const provider = this.#settings.tracerProvider ?? trace.getTracerProvider();
       return provider.getTracer(SCOPE).startSpan(mapping.name(dimensions), options, parent);
     });
