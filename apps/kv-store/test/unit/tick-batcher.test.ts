@@ -1,5 +1,6 @@
 /** Requests of one tick start together; a lone request is not delayed. */
 import { ManualClock } from '@ds/clock/memory';
+import { Tracer } from '@ds/internal/tracer';
 import { expect, it } from 'vitest';
 import { TickBatcher } from '../../src/tick-batcher.ts';
 
@@ -33,4 +34,17 @@ it('nothing starts after close', () => {
   batch.close();
   clock.advance(0);
   expect(started).toEqual([]);
+});
+
+it('each request of a tick starts in its own trace', () => {
+  const tracer = new Tracer('ds:transport:request');
+  const clock = new ManualClock();
+  const batch = new TickBatcher(clock);
+  const traces: unknown[] = [];
+  const add = (): void => batch.add(() => traces.push(tracer.current), false);
+  tracer.run('one', add);
+  tracer.run('two', add);
+  add();
+  tracer.run('one', () => clock.advance(0));
+  expect(traces).toEqual(['one', 'two', undefined]);
 });
