@@ -58,7 +58,7 @@ function describe(error: unknown): string {
   try {
     // Copied, because a slice keeps the whole message in memory and may split a surrogate pair.
     const bytes = new TextEncoder().encode(messageOf(error).slice(0, MAX_ERROR_LENGTH));
-    return new TextDecoder().decode(bytes);
+    return new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes);
   } catch {
     return 'the handler threw a value that cannot be printed';
   }
