@@ -58,6 +58,7 @@ export async function openNatsTransport(given: NatsTransportOptions): Promise<Na
   });
   const socket = new NatsSocket(options, {
     up: () => {
+      if (table.closed) return;
       problems.serverConnected();
       peering.start();
     },

@@ -11,6 +11,7 @@ import {
   object,
   required,
   signal,
+  syncFunction,
   validator,
 } from '@ds/internal';
 import type { HandlerErrorListener, NodeId } from '@ds/transport';
@@ -25,7 +26,7 @@ export interface NatsTransportOptions {
   readonly cluster: string;
   /** The cluster's shared secret: at least 16 random bytes. A string is taken as UTF-8. */
   readonly key: Uint8Array | string;
-  /** One or more NATS servers, as `nats://host:port` or `host:port`. */
+  /** One or more NATS servers, as `nats://host:port`, `tls://host:port` or `host:port`. */
   readonly servers: string | readonly string[];
   /** Further options for the NATS client, such as `user`, `token`, `authenticator` and `tls`. */
   readonly connect?: Omit<NodeConnectionOptions, 'servers' | 'port' | 'waitOnFirstConnect'>;
@@ -84,7 +85,7 @@ const FIELDS: Fields<NatsTransportOptions> = {
     (value) =>
       isPlainObject(value) && ['servers', 'port', 'waitOnFirstConnect'].every((n) => !(n in value)),
   ),
-  accept: callable,
+  accept: syncFunction,
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
   heartbeatIntervalMs: number(1, 2 ** 30),
   deadAfterMs: number(1, 2 ** 31 - 1),
@@ -122,12 +123,15 @@ export function resolveOptions(options: NatsTransportOptions): ResolvedOptions {
       `openNatsTransport: maxQueuedBytes must be at least maxMessageBytes (${maxMessageBytes}), got ${maxQueuedBytes}`,
     );
   }
+  const addresses = [servers].flat();
+  // The client ignores the scheme, and would send its credentials to such a server in plain text.
+  const needsTls = !connect.tls && addresses.some((address) => address.startsWith('tls://'));
   return {
     self,
     cluster,
     key: Uint8Array.from(typeof key === 'string' ? Buffer.from(key) : key),
-    servers: [servers].flat(),
-    connect: { ...connect },
+    servers: addresses,
+    connect: { ...defined(connect), ...(needsTls && { tls: {} }) },
     accept,
     clock,
     heartbeatIntervalMs,
@@ -137,6 +141,13 @@ export function resolveOptions(options: NatsTransportOptions): ResolvedOptions {
     onHandlerError,
     onProblem,
   };
+}
+
+/** An `undefined` option must not override a default. */
+function defined<T extends object>(options: T): T {
+  return Object.fromEntries(
+    Object.entries(options).filter(([, value]) => value !== undefined),
+  ) as T;
 }
 
 /** The client ignores credentials in an address, and replaces an empty address with its default. */

@@ -53,12 +53,14 @@ export class Problems {
 
   /** The most likely reason why `peer` is disconnected. */
   with(peer: NodeId): NatsTransportError | undefined {
-    const duplicate = this.#peers.get(this.#options.self)?.last;
-    if (duplicate?.code === 'NATS_TRANSPORT_DUPLICATE_ID') return this.#server.last ?? duplicate;
-    return this.#server.last ?? this.#peers.get(peer)?.last;
+    const own = this.#peers.get(this.#options.self)?.last;
+    const duplicate = own?.code === 'NATS_TRANSPORT_DUPLICATE_ID' ? own : undefined;
+    return this.#server.last ?? this.#peers.get(peer)?.last ?? duplicate;
   }
 
+  /** A new session also shows that the server, the permissions and this node's id work. */
   connected(peer: NodeId): void {
+    this.serverConnected();
     this.#peers.delete(peer);
     this.#peers.delete(this.#options.self);
   }

@@ -145,7 +145,7 @@ export class NatsSocket implements Wire {
       } else if (status.type === 'disconnect') {
         this.#disconnected(new Error(`lost the connection to ${status.server}`));
       } else if (status.type === 'staleConnection') {
-        this.#replace(client, new Error(`${client.getServer()} stopped responding`));
+        this.#replace(client, new Error(`the connection to ${client.getServer()} is stale`));
       } else if (status.type === 'close') {
         this.#replace(client, new Error('the NATS client closed'));
       } else if (status.type === 'error') {

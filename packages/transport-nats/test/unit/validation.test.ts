@@ -40,6 +40,7 @@ it.each<[string, unknown]>([
   ['servers', ['nats://user:hunter2@127.0.0.1:1']],
   ['key', 'hunter2'],
   ['connect', { pass: 'hunter2', waitOnFirstConnect: true }],
+  ['accept', async () => false],
   ['self', '\ud800'],
   ['cluster', 'é'.repeat(65)],
   ['deadAfterMs', 199],
