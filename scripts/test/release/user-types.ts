@@ -27,9 +27,9 @@ export function importAll(specifiers: readonly string[]): string {
   return `${lines.join('\n')}\nexport const all: unknown[] = [${specifiers.map((_, i) => `e${i}`)}];\n`;
 }
 
-/** Provides the optional peers, which a user of the entry points that need them would install. */
+/** Provides the missing peers, as a user would. In the kit, every peer is optional. */
 export function linkOptionalPeers(project: string, { dir, manifest }: Member): void {
-  for (const peer of Object.keys(manifest.peerDependenciesMeta ?? {})) {
+  for (const peer of Object.keys(manifest.peerDependencies ?? {})) {
     const source = join(dir, 'node_modules', peer);
     const link = join(project, 'node_modules', peer);
     if (!existsSync(source) || existsSync(link)) continue;
