@@ -1403,6 +1403,9 @@ importers:
       '@nats-io/transport-node':
         specifier: 3.4.0
         version: 3.4.0
+      rolldown:
+        specifier: 1.2.19
+        version: 1.2.19
 
   packages/transport-ws:
     dependencies:

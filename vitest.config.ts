@@ -42,6 +42,7 @@ const HEAVY = [
   'hashring/test/property/{movement,plan,preference-list,shares}',
   'ratelimit/test/property/exact',
   'sim/test/property/consistency',
+  'transport-nats/test/property/faults',
   'transport-ws/test/property/{one-connection,plain-round-trip}',
   // Further runs of a conformance suite that the quick tier also runs.
   'journal/test/{conformance/replicated,remote/remote}',
