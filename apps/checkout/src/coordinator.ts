@@ -1,17 +1,20 @@
-/** The saga coordinator process: `node coordinator.js PORT DIRECTORY TOKEN ADDRESSES`. */
+/** The saga coordinator process: `node coordinator.js PORT DIRECTORY TOKEN ADDRESSES [COLLECTOR]`. */
 import { openSagas, SagaError } from '@ds/saga';
 import { operatorPage } from '@ds/saga/operators';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
 import { checkout, type Order } from './checkout.ts';
 import { serve } from './http.ts';
+import { startTelemetry } from './tracing.ts';
 
-const [port, directory, token, addresses] = process.argv.slice(2) as [
+const [port, directory, token, addresses, collector] = process.argv.slice(2) as [
   string,
   string,
   string,
   string,
+  string?,
 ];
+const stopTelemetry = await startTelemetry('coordinator', collector);
 const definition = checkout(JSON.parse(addresses));
 const store = await openLsmStore({ directory, fileSystem: nodeFileSystem() });
 const sagas = await openSagas({ store, sagas: [definition], maxRunning: 64 });
@@ -46,4 +49,4 @@ const routes = {
 };
 const page = operatorPage({ sagas, token });
 process.send?.(await serve(routes, { port: Number(port), otherwise: page }));
-process.once('disconnect', () => process.exit());
+process.once('disconnect', () => stopTelemetry().then(() => process.exit()));

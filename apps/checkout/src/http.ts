@@ -1,8 +1,19 @@
-/** JSON-over-HTTP calls between the shop's processes, with fault injection. */
-import { createServer, type IncomingMessage, type RequestListener, type Server } from 'node:http';
+/** JSON-over-HTTP calls between the shop's processes, with fault injection and tracing. */
+import {
+  createServer,
+  type IncomingMessage,
+  type RequestListener,
+  type Server,
+  type ServerResponse,
+} from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { NonRetryableError } from '@ds/saga';
+import { context, propagation, ROOT_CONTEXT, type Span, SpanKind, trace } from '@opentelemetry/api';
+import { inSpan, markFailed } from './tracing.ts';
+
+const METHOD = { 'http.request.method': 'POST' };
+const STATUS = 'http.response.status_code';
 
 export interface Reach {
   readonly signal: AbortSignal;
@@ -13,6 +24,7 @@ export class Refused extends Error {}
 
 /** An error response from a service. */
 export class ServiceError extends Error {
+  override readonly name = 'ServiceError';
   /** Whether a retry may succeed. */
   readonly isTransient: boolean;
 
@@ -23,9 +35,24 @@ export class ServiceError extends Error {
 }
 
 /** @throws {NonRetryableError} on a rejection; after any other error the outcome is unknown */
-export async function ask(url: string, body: unknown, signal?: AbortSignal): Promise<unknown> {
-  const request = { method: 'POST', body: JSON.stringify(body) };
+export function ask(url: string, body: unknown, signal?: AbortSignal): Promise<unknown> {
+  // Polls for the page and the audit belong to no order, and start no trace.
+  if (trace.getActiveSpan() === undefined) return post(url, body, signal);
+  const options = { kind: SpanKind.CLIENT, attributes: { ...METHOD, 'url.full': url } };
+  return inSpan(`POST ${new URL(url).pathname}`, options, (span) => post(url, body, signal, span));
+}
+
+async function post(
+  url: string,
+  body: unknown,
+  signal?: AbortSignal,
+  span?: Span,
+): Promise<unknown> {
+  const headers: Record<string, string> = {};
+  propagation.inject(context.active(), headers);
+  const request = { method: 'POST', headers, body: JSON.stringify(body) };
   const response = await fetch(url, signal ? { ...request, signal } : request);
+  span?.setAttribute(STATUS, response.status);
   const answer = await response.text();
   const isJson = response.headers.get('content-type') === 'application/json';
   const { result, error = 'refused' } = isJson ? JSON.parse(answer) : { error: answer };
@@ -48,11 +75,16 @@ export interface ServeOptions {
 /** Serves `routes` over HTTP, and resolves with the port. */
 export async function serve(routes: Routes, options: ServeOptions): Promise<number> {
   const { port, failures = 0, otherwise = notFound } = options;
-  const server = createServer(async (request, response) => {
-    const name = request.url!.slice(1);
-    if (!Object.hasOwn(routes, name)) return otherwise(request, response);
+  const respond = async (
+    name: string,
+    request: IncomingMessage,
+    response: ServerResponse,
+    span?: Span,
+  ): Promise<void> => {
     const luck = Math.random() * 100;
     const answer = (status: number, body: object): void => {
+      span?.setAttribute(STATUS, status);
+      if (span && status >= 500) markFailed(span, String(status));
       // Injects a lost response: the request was processed, but the caller cannot know.
       if (luck < failures / 2) request.socket.destroy();
       else
@@ -66,6 +98,19 @@ export async function serve(routes: Routes, options: ServeOptions): Promise<numb
     } catch (error) {
       answer(error instanceof Refused ? 409 : 500, { error: (error as Error).message });
     }
+  };
+  const server = createServer((request, response) => {
+    const name = request.url!.slice(1);
+    if (!Object.hasOwn(routes, name)) return otherwise(request, response);
+    const caller = propagation.extract(ROOT_CONTEXT, request.headers);
+    if (trace.getSpan(caller) === undefined) return respond(name, request, response);
+    const options = { kind: SpanKind.SERVER, attributes: { ...METHOD, 'http.route': `/${name}` } };
+    return inSpan(
+      `POST /${name}`,
+      options,
+      (span) => respond(name, request, response, span),
+      caller,
+    );
   });
   await listening(server, port);
   return (server.address() as AddressInfo).port;

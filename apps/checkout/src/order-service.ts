@@ -1,12 +1,19 @@
-/** The order service process: `node orders.js PORT DIRECTORY FAILURES`. */
+/** The order service process: `node orders.js PORT DIRECTORY FAILURES [COLLECTOR]`. */
 import { openEventStore } from '@ds/eventstore';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
 import type { Order } from './checkout.ts';
 import { Refused, serve } from './http.ts';
 import { details, type OrderCommand, order, sales } from './order-book.ts';
+import { startTelemetry } from './tracing.ts';
 
-const [port, directory, failures] = process.argv.slice(2) as [string, string, string];
+const [port, directory, failures, collector] = process.argv.slice(2) as [
+  string,
+  string,
+  string,
+  string?,
+];
+const stopTelemetry = await startTelemetry('orders', collector);
 const store = await openLsmStore({ directory, fileSystem: nodeFileSystem() });
 const events = await openEventStore({ store, projections: [details, sales] });
 
@@ -30,4 +37,4 @@ const routes = {
   sales: async () => [...(await events.model(sales)).entries()],
 };
 process.send?.(await serve(routes, { port: Number(port), failures: Number(failures) }));
-process.once('disconnect', () => process.exit());
+process.once('disconnect', () => stopTelemetry().then(() => process.exit()));

@@ -5,6 +5,7 @@
  */
 import { fileURLToPath } from 'node:url';
 import { type DemoOptions, runDemo, type Terminal } from '@ds/demo';
+import { startTelemetry } from '../tracing.ts';
 import { openPage } from './page.ts';
 import { type Result, Scenario } from './scenario.ts';
 import { Shop } from './shop.ts';
@@ -17,20 +18,26 @@ Usage: npm run demo -- checkout [options]
                and every order has ended
   --orders N   the number of orders
   --json       with --headless: print the result as one JSON document, as the last line
+  --otlp URL   export traces and metrics to this OTLP/HTTP collector (default: none)
   --port PORT  the page's port (default: a free one)
   --help       show this text
 `;
 
-const OPTIONS = { orders: [1, 1_000_000] } as const;
+const OPTIONS = { orders: [1, 1_000_000], otlp: 'text' } as const;
 const directory = fileURLToPath(new URL('./web', import.meta.url));
 
 async function run(options: DemoOptions<typeof OPTIONS>, terminal: Terminal): Promise<number> {
-  const { headless, json, port } = options;
+  const { headless, json, port, otlp } = options;
+  if (otlp !== undefined && !(/^https?:\/\//.test(otlp) && URL.canParse(otlp))) {
+    console.error(`--otlp must be the http or https URL of an OTLP collector, got '${otlp}'.`);
+    return 2;
+  }
+  const stopTelemetry = await startTelemetry('customers', otlp);
   const { say, signal, impatience, interrupted } = terminal;
   const plan = headless
     ? { orders: options.orders ?? 10_000, pauseMs: 0, killEveryMs: 2_000 }
     : { orders: options.orders ?? 1_000_000, pauseMs: 500, killEveryMs: 6_000 };
-  const shop = new Shop(headless ? plan.orders : Math.min(plan.orders, 5_000));
+  const shop = new Shop(headless ? plan.orders : Math.min(plan.orders, 5_000), otlp);
   void interrupted.then(() => {
     say('\nClosing the shop: no new orders. Waiting for orders in progress.');
   });
@@ -56,7 +63,7 @@ async function run(options: DemoOptions<typeof OPTIONS>, terminal: Terminal): Pr
     if (json) process.stdout.write(`${JSON.stringify(result)}\n`);
     return result.faults.length === 0 ? 0 : 1;
   } finally {
-    await shop.close();
+    await Promise.all([shop.close(), stopTelemetry()]);
   }
 }
 

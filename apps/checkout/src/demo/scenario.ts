@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { audit } from '../audit.ts';
 import type { Order } from '../checkout.ts';
+import { inSpan } from '../tracing.ts';
 import { randomOrder } from './customers.ts';
 import { NAMES, type Shop } from './shop.ts';
 
@@ -76,7 +77,7 @@ export class Scenario {
     while (this.orders.length < this.#plan.orders && !closing.aborted) {
       const order = randomOrder(this.orders.length);
       this.orders.push(order);
-      await this.#shop.ask('coordinator', 'start', order);
+      await inSpan('order', { root: true }, () => this.#shop.ask('coordinator', 'start', order));
       await sleep(2 * Math.random() * this.#plan.pauseMs);
     }
   }

@@ -15,6 +15,8 @@ import { openings } from './customers.ts';
 const FAILURES = 2;
 /** Long enough for the outage to show on the page and to affect other services. */
 const RESTART_AFTER_MS = 1_000;
+/** How long a closing process may take to export its remaining telemetry. */
+const EXPORT_GRACE_MS = 10_000;
 export const NAMES = ['orders', 'goods', 'money', 'parcels', 'coordinator'] as const;
 export type Name = (typeof NAMES)[number];
 
@@ -57,13 +59,16 @@ class Worker {
     this.#child?.kill('SIGKILL');
   }
 
-  async close(): Promise<void> {
+  /** @param graceMs how long the process may take to exit by itself */
+  async close(graceMs: number): Promise<void> {
     this.#isClosed = true;
     const child = this.#child;
     if (!child || child.exitCode !== null || child.signalCode !== null) return;
     const exited = new Promise((resolve) => child.once('exit', resolve));
-    child.kill('SIGKILL');
+    const timer = setTimeout(() => child.kill('SIGKILL'), this.isRunning ? graceMs : 0);
+    if (this.isRunning && child.connected) child.disconnect();
     await exited;
+    clearTimeout(timer);
   }
 }
 
@@ -72,21 +77,30 @@ export class Shop {
   readonly workers: Record<Name, Worker>;
   readonly #directory = mkdtempSync(join(tmpdir(), 'ds-checkout-'));
   readonly #openings: ReturnType<typeof openings>;
+  readonly #collector: string | undefined;
   #isClosed = false;
 
-  /** @param orders the number of orders to stock for */
-  constructor(orders: number) {
+  /**
+   * @param orders the number of orders to stock for
+   * @param collector the URL to which every process exports telemetry, if any
+   */
+  constructor(orders: number, collector?: string) {
+    this.#collector = collector;
     this.#openings = openings(orders);
     const in_ = (name: string): string => join(this.#directory, name);
     const ledger = (name: 'goods' | 'money' | 'parcels'): Worker =>
-      new Worker('ledger', [in_(name), String(FAILURES), JSON.stringify(this.#openings[name])]);
+      this.#worker('ledger', [in_(name), String(FAILURES), JSON.stringify(this.#openings[name])]);
     this.workers = {
-      orders: new Worker('orders', [in_('orders'), String(FAILURES)]),
+      orders: this.#worker('orders', [in_('orders'), String(FAILURES)]),
       goods: ledger('goods'),
       money: ledger('money'),
       parcels: ledger('parcels'),
       coordinator: new Worker('coordinator', []),
     };
+  }
+
+  #worker(program: string, args: readonly string[]): Worker {
+    return new Worker(program, this.#collector === undefined ? args : [...args, this.#collector]);
   }
 
   async open(): Promise<void> {
@@ -99,7 +113,7 @@ export class Shop {
       parcels: this.url('parcels'),
     };
     const args = [join(this.#directory, 'coordinator'), this.token, JSON.stringify(addresses)];
-    this.workers.coordinator = new Worker('coordinator', args);
+    this.workers.coordinator = this.#worker('coordinator', args);
     await this.workers.coordinator.start();
   }
 
@@ -148,7 +162,8 @@ export class Shop {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    await Promise.all(Object.values(this.workers).map((worker) => worker.close()));
+    const graceMs = this.#collector === undefined ? 0 : EXPORT_GRACE_MS;
+    await Promise.all(Object.values(this.workers).map((worker) => worker.close(graceMs)));
     rmSync(this.#directory, { recursive: true, force: true });
   }
 }
