@@ -2,10 +2,12 @@
 import { Experiment } from './experiment.ts';
 import { runScenario } from './scenario.ts';
 import type { Topology } from './topology.ts';
+import type { TransportName } from './transports.ts';
 import type { Result } from './verdict.ts';
 
 export class Comparison {
   readonly topologies: readonly Topology[];
+  readonly transport: TransportName;
   /** The results of the scripted scenario, by topology. */
   readonly results: Map<string, Result> = new Map();
   experiment: Experiment | undefined;
@@ -14,8 +16,14 @@ export class Comparison {
   readonly #say: (line: string) => void;
 
   /** @param rate requests per second to each node */
-  constructor(topologies: readonly Topology[], rate: number, say: (line: string) => void) {
+  constructor(
+    topologies: readonly Topology[],
+    transport: TransportName,
+    rate: number,
+    say: (line: string) => void,
+  ) {
     this.topologies = topologies;
+    this.transport = transport;
     this.#rate = rate;
     this.#say = say;
   }
@@ -36,7 +44,7 @@ export class Comparison {
     injectFaults: (experiment: Experiment) => Promise<void>,
   ): Promise<Result> {
     signal.throwIfAborted();
-    const experiment = new Experiment(topology, (line) => {
+    const experiment = new Experiment(topology, this.transport, (line) => {
       this.narration = line;
       this.#say(`      ${line}`);
     });

@@ -12,6 +12,7 @@ import { retry } from './retry.ts';
 import type { ShardChange } from './shards.ts';
 import { ADDED_NODE, Supervisor } from './supervisor.ts';
 import type { Topology } from './topology.ts';
+import { TRANSPORT_TITLES, type TransportName } from './transports.ts';
 import { type Declared, findViolations, type Result } from './verdict.ts';
 import { Workload } from './workload.ts';
 
@@ -26,15 +27,17 @@ export class Experiment {
   #startMs = 0;
   #rate = 0;
 
-  constructor(topology: Topology, narrate: (line: string) => void) {
-    this.supervisor = new Supervisor(topology);
+  constructor(topology: Topology, transport: TransportName, narrate: (line: string) => void) {
+    this.supervisor = new Supervisor(topology, transport);
     this.workload = new Workload(this.supervisor);
     this.#narrate = narrate;
   }
 
   /** @param rate requests per second to each node */
   async open(rate: number): Promise<void> {
-    this.#narrate('Starting three node processes');
+    this.#narrate(
+      `Starting three node processes on ${TRANSPORT_TITLES[this.supervisor.transport]}`,
+    );
     this.#declared = await this.supervisor.open(rate);
     this.supervisor.signal.throwIfAborted();
     this.#startMs = performance.now();

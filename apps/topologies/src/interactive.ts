@@ -151,6 +151,7 @@ export class InteractiveDemo {
       const snapshot: Snapshot = {
         ...cluster,
         topologies,
+        transport: comparison.transport,
         current: experiment.supervisor.topology.name,
         mode: this.#manual?.experiment === experiment ? 'manual' : modeWithoutButtons,
         bank: experiment.bank?.ledger.audits ? experiment.bank.ledger : undefined,

@@ -13,22 +13,24 @@ import { Comparison } from './comparison.ts';
 import { InteractiveDemo } from './interactive.ts';
 import { COLUMNS, formatAnomalies, formatTable } from './table.ts';
 import { TOPOLOGIES } from './topologies/index.ts';
+import { isTransportName, TRANSPORT_TITLES } from './transports.ts';
 import { exitCodeOf, type Result } from './verdict.ts';
 
 const NAMES = TOPOLOGIES.map(({ name }) => name).join(', ');
-const OPTIONS = { topology: 'text', rate: [5, 200] } as const;
+const OPTIONS = { topology: 'text', transport: 'text', rate: [5, 200] } as const;
 const DEFAULT_RATE = 25;
 const HELP = `Runs the same shopping carts and the same faults on each replication topology,
 and a bank with transactions across the shards of sharded Raft.
 
 Usage: npm run demo -- topologies [options]
 
-  --headless       print the table and exit: 0 only if every declared guarantee held
-  --topology NAME  run only one of: ${NAMES}
-  --rate N         requests per second to each node (default: ${DEFAULT_RATE})
-  --json           print the results as one JSON document, as the last line
-  --port PORT      the page's port (default: a free one)
-  --help           show this text
+  --headless        print the table and exit: 0 only if every declared guarantee held
+  --topology NAME   run only one of: ${NAMES}
+  --transport NAME  websocket (default), or nats, which starts a private nats-server
+  --rate N          requests per second to each node (default: ${DEFAULT_RATE})
+  --json            print the results as one JSON document, as the last line
+  --port PORT       the page's port (default: a free one)
+  --help            show this text
 `;
 
 async function run(
@@ -36,16 +38,17 @@ async function run(
   { say, signal }: Terminal,
 ): Promise<number> {
   const topologies = TOPOLOGIES.filter(({ name }) => name === (options.topology ?? name));
-  if (topologies.length === 0) {
-    const problem = `--topology must be one of ${NAMES}, got '${options.topology}'.`;
-    process.stderr.write(`${colors.red('The demo failed:')} ${problem}\n`);
-    return 2;
+  if (topologies.length === 0) return reject('topology', NAMES, options.topology);
+  const { transport = 'websocket' } = options;
+  if (!isTransportName(transport)) {
+    return reject('transport', Object.keys(TRANSPORT_TITLES).join(', '), transport);
   }
-  const comparison = new Comparison(topologies, options.rate ?? DEFAULT_RATE, say);
+  const comparison = new Comparison(topologies, transport, options.rate ?? DEFAULT_RATE, say);
   const anomalies = await runAnomalies();
   const print = (results: readonly Result[]): void => {
     for (const line of summary(results, anomalies)) say(line);
-    if (options.json) process.stdout.write(`${JSON.stringify({ results, anomalies })}\n`);
+    const document = { transport, results, anomalies };
+    if (options.json) process.stdout.write(`${JSON.stringify(document)}\n`);
   };
   if (options.headless) {
     const results = await comparison.measureAll(signal);
@@ -62,6 +65,13 @@ async function run(
     },
   });
   return 0;
+}
+
+/** Reports an invalid option, and returns the exit code. */
+function reject(option: string, choices: string, value: string | undefined): number {
+  const problem = `--${option} must be one of ${choices}, got '${value}'.`;
+  process.stderr.write(`${colors.red('The demo failed:')} ${problem}\n`);
+  return 2;
 }
 
 function summary(results: readonly Result[], anomalies: readonly AnomalyResult[]): string[] {

@@ -3,6 +3,7 @@ import type { AnomalyResult } from './bank/anomalies.ts';
 import type { Ledger } from './bank/ledger.ts';
 import type { FaultPeriod } from './history.ts';
 import type { SlotMap } from './shards.ts';
+import type { TransportName } from './transports.ts';
 import type { Result } from './verdict.ts';
 
 export const TIMELINE_MS = 15_000;
@@ -53,6 +54,7 @@ export interface ClusterSnapshot {
 
 export interface Snapshot extends ClusterSnapshot {
   readonly topologies: readonly { name: string; title: string; summary: string }[];
+  readonly transport: TransportName;
   readonly current: string;
   /** `manual`: the fault buttons are enabled. `busy`: a manual run is starting or finishing. */
   readonly mode: 'scripted' | 'manual' | 'busy';

@@ -3,11 +3,13 @@ import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { DemoError, freePorts } from '@ds/demo';
+import { DemoError, freePorts, type NatsServer, startNatsServer } from '@ds/demo';
 import type { LinkFaults } from './node/faulty-transport.ts';
+import type { NetworkSettings } from './node/protocol.ts';
 import { NodeProcess } from './node-process.ts';
 import { retry } from './retry.ts';
 import type { Topology } from './topology.ts';
+import type { TransportName } from './transports.ts';
 import type { Declared } from './verdict.ts';
 
 export const INITIAL_NODES: readonly string[] = ['n1', 'n2', 'n3'];
@@ -21,6 +23,7 @@ const LEADING_ROLES = ['leader', 'head', 'server', 's1 leader'];
 
 export class Supervisor {
   readonly topology: Topology;
+  readonly transport: TransportName;
   /** The latest process of each node, running or not. */
   readonly nodes: Map<string, NodeProcess> = new Map();
   /** The nodes that receive requests. A killed node stays listed. */
@@ -30,20 +33,27 @@ export class Supervisor {
   readonly #directory = mkdtempSync(join(tmpdir(), 'ds-topologies-'));
   readonly #key = randomBytes(32).toString('hex');
   readonly #ports: Record<string, number> = {};
+  #startingServer: Promise<NatsServer> | undefined;
+  #network: NetworkSettings = { kind: 'websocket', ports: this.#ports };
 
-  constructor(topology: Topology) {
+  constructor(topology: Topology, transport: TransportName) {
     this.topology = topology;
+    this.transport = transport;
   }
 
-  /** Aborts on {@link close}, and when a node exits unexpectedly. */
+  /** Aborts on {@link close}, and when a node or the NATS server exits unexpectedly. */
   get signal(): AbortSignal {
     return this.#stop.signal;
   }
 
   /** Starts the initial nodes. Resolves with the store's guarantees once each node can write. */
   async open(rate: number): Promise<Declared> {
-    const ports = await freePorts(INITIAL_NODES.length);
-    for (const [index, id] of INITIAL_NODES.entries()) this.#ports[id] = ports[index]!;
+    if (this.transport === 'nats') {
+      this.#startingServer = startNatsServer((error) => this.#stop.abort(error));
+      const { url, pid } = await this.#startingServer;
+      this.#network = { kind: 'nats', url, serverPid: pid };
+    }
+    await this.#assignPorts(INITIAL_NODES);
     const [declared] = await Promise.all(INITIAL_NODES.map((id) => this.start(id)));
     const rounds = Math.min(Math.floor(rate / RATE_PER_WARM_UP_ROUND) || 1, MAX_WARM_UP_ROUNDS);
     await Promise.all(INITIAL_NODES.map((id) => this.#warmUp(id, rounds)));
@@ -61,7 +71,7 @@ export class Supervisor {
       topology: this.topology.name,
       self: id,
       view: { epoch: 1, nodes: [...INITIAL_NODES] },
-      ports: this.#ports,
+      network: this.#network,
       key: this.#key,
       directory: join(this.#directory, id),
       faults: this.faults,
@@ -86,7 +96,7 @@ export class Supervisor {
   /** Starts a fourth node, and resolves when it is a member. Idempotent. */
   async addNode(): Promise<void> {
     if (this.members.includes(ADDED_NODE)) return;
-    this.#ports[ADDED_NODE] ??= (await freePorts(1))[0]!;
+    await this.#assignPorts([ADDED_NODE]);
     await this.start(ADDED_NODE);
     const view = { epoch: 2, nodes: [...INITIAL_NODES, ADDED_NODE] };
     await retry(this.signal, async () =>
@@ -114,11 +124,20 @@ export class Supervisor {
     return { id, canFailOver: reports[index]?.role !== 'server' };
   }
 
-  /** Kills all nodes and removes their data. Idempotent. */
+  /** Kills all nodes and the NATS server, and removes the data. Idempotent. */
   async close(): Promise<void> {
     this.#stop.abort(new DemoError('The cluster was stopped.'));
     await Promise.all([...this.nodes.values()].map((node) => node.kill()));
     rmSync(this.#directory, { recursive: true, force: true });
+    // `open` reports a server that failed to start.
+    const [server] = await Promise.allSettled([this.#startingServer]);
+    if (server.status === 'fulfilled') await server.value?.close();
+  }
+
+  async #assignPorts(ids: readonly string[]): Promise<void> {
+    if (this.transport !== 'websocket') return;
+    const ports = await freePorts(ids.length);
+    for (const [index, id] of ids.entries()) this.#ports[id] ??= ports[index]!;
   }
 
   /** Keeps the first election and code compilation out of the measured latency. */

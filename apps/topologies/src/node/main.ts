@@ -3,6 +3,8 @@ import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { openGossip } from '@ds/gossip';
 import { nodeFileSystem } from '@ds/storage/node';
+import type { Transport } from '@ds/transport';
+import { openNatsTransport } from '@ds/transport-nats';
 import { openWebSocketTransport } from '@ds/transport-ws';
 import { TOPOLOGIES } from '../topologies/index.ts';
 import { Carts, itemsOf } from './carts.ts';
@@ -20,19 +22,25 @@ const calls: Partial<NodeCalls> = {
   },
 };
 let clusterDirectory: string | undefined;
+let natsServerPid: number | undefined;
+
+function openTransport({ self, network, key: hex }: NodeSettings): Promise<Transport> {
+  const key = Buffer.from(hex, 'hex');
+  if (network.kind === 'nats') {
+    return openNatsTransport({ self, key, cluster: 'carts', servers: [network.url] });
+  }
+  const { ports } = network;
+  const urls = Object.entries(ports).map(([id, port]) => [id, `ws://127.0.0.1:${port}`]);
+  const peers = Object.fromEntries(urls);
+  return openWebSocketTransport({ self, key, listen: { port: ports[self]! }, peers });
+}
 
 async function open(settings: NodeSettings): ReturnType<NodeCalls['open']> {
-  const { self, view, ports, directory } = settings;
+  const { self, view, network, directory } = settings;
   clusterDirectory = dirname(directory);
   faults = settings.faults;
-  const urls = Object.entries(ports).map(([id, port]) => [id, `ws://127.0.0.1:${port}`]);
-  const sockets = await openWebSocketTransport({
-    self,
-    listen: { port: ports[self]! },
-    peers: Object.fromEntries(urls),
-    key: Buffer.from(settings.key, 'hex'),
-  });
-  const transport = faultyTransport(sockets, () => faults);
+  if (network.kind === 'nats') natsServerPid = network.serverPid;
+  const transport = faultyTransport(await openTransport(settings), () => faults);
   const gossip = await openGossip({
     cluster: 'carts',
     transport,
@@ -98,6 +106,8 @@ process.on('message', async (call: Call) => {
 process.once('disconnect', () => {
   try {
     if (clusterDirectory) rmSync(clusterDirectory, { recursive: true, force: true, maxRetries: 3 });
+    // Throws if another node has already stopped the server.
+    if (natsServerPid) process.kill(natsServerPid, 'SIGKILL');
   } finally {
     process.exit(1);
   }

@@ -6,12 +6,16 @@ import type { Declared } from '../verdict.ts';
 import type { LinkFaults } from './faulty-transport.ts';
 import type { TellerCalls } from './teller.ts';
 
+export type NetworkSettings =
+  /** The loopback ports of this node and its peers. */
+  | { readonly kind: 'websocket'; readonly ports: Readonly<Record<string, number>> }
+  | { readonly kind: 'nats'; readonly url: string; readonly serverPid: number };
+
 export interface NodeSettings {
   readonly topology: string;
   readonly self: string;
   readonly view: View;
-  /** The loopback ports of this node and its peers. */
-  readonly ports: Readonly<Record<string, number>>;
+  readonly network: NetworkSettings;
   /** The cluster key, in hex. */
   readonly key: string;
   readonly directory: string;

@@ -5,6 +5,8 @@ import { fileURLToPath } from 'node:url';
 import { BuiltDemo, requireChromium } from '@ds/demo/built';
 import { chromium } from 'playwright-core';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+// @boundaries-ignore the transport's tests know whether the server is installed
+import { hasNats } from '../../../../packages/transport-nats/test/nats-server.ts';
 import { PROGRAMS } from '../../programs.ts';
 import type { Result } from '../../src/verdict.ts';
 import { measureFailover } from './failover.ts';
@@ -19,7 +21,7 @@ const LEASE_MS = 5_000;
 const WITHIN = { timeout: 60_000, interval: 100 };
 
 // The runs mostly wait on timers, so they all overlap.
-vi.setConfig({ maxConcurrency: NAMES.length + 3 });
+vi.setConfig({ maxConcurrency: NAMES.length + 4 });
 
 let built: BuiltDemo;
 beforeAll(async () => {
@@ -79,6 +81,30 @@ it.concurrent('rejects an unknown topology, and lists the known ones', async () 
   expect(demo.output).toMatch(/must be one of single, raft, .*got 'ring'/);
 });
 
+it.skipIf(!hasNats).concurrent(
+  'raft keeps its guarantees under the scripted faults on NATS',
+  async ({ expect, onTestFinished }) => {
+    const args = ['--headless', '--json', '--topology', 'raft', '--rate', '10'];
+    const demo = built.run([...args, '--transport', 'nats']);
+    onTestFinished(async () => void (await demo.close()));
+    expect(await demo.exited, demo.output).toBe(0);
+    const results = [{ violations: [], converged: true }];
+    expect(demo.result()).toMatchObject({ transport: 'nats', results });
+    expect(demo.leftovers()).toEqual([]);
+  },
+);
+
+it.concurrent.for([
+  ['udp', 2, "--transport must be one of websocket, nats, got 'udp'"],
+  ['nats', 1, 'missing-server was not found: install it'],
+] as const)('explains why --transport %s cannot run', async ([name, code, message], { expect }) => {
+  const NATS_SERVER = join(built.directory, 'missing-server');
+  const demo = built.run(['--headless', '--transport', name], { NATS_SERVER });
+  expect([await demo.exited, demo.leftovers()]).toEqual([code, []]);
+  await demo.close();
+  expect(demo.output).toContain(message);
+});
+
 it.skipIf(executablePath === undefined).concurrent(
   'the page injects faults, shows their effect and measures the run',
   async ({ expect, onTestFinished }) => {
@@ -103,6 +129,8 @@ it.skipIf(executablePath === undefined).concurrent(
     const appears = (selector: string) => page.locator(selector).first().waitFor();
 
     await shows('[data-anomaly="Write skew"]', /(✗ A \+ B ends at -100.*){2}(✓.*){2}/);
+
+    await shows('[data-transport]', /over WebSockets/);
 
     await press('Leaderless, quorum');
     await appears('[data-topology=leaderless][data-mode=manual]');

@@ -1,4 +1,5 @@
 import type { Snapshot } from '../../src/snapshot.ts';
+import { TRANSPORT_TITLES } from '../../src/transports.ts';
 import { Anomalies, BankCard } from './bank.tsx';
 import { ClusterPicture } from './cluster-picture.tsx';
 import { type Command, useConnection } from './connection.ts';
@@ -19,6 +20,12 @@ export function App() {
           <b>new node</b>. Faults hit the leader, head or server, if there is one. Sharded
           topologies also <b>add and drain a shard</b>, and sharded Raft runs a <b>bank</b> whose
           total must never change. Every figure is measured on this machine.
+          {snapshot && (
+            <span data-transport={snapshot.transport}>
+              {' '}
+              The nodes communicate over <b>{TRANSPORT_TITLES[snapshot.transport]}</b>.
+            </span>
+          )}
         </p>
       </header>
       {problem && <p role="alert">{problem}</p>}
