@@ -8,8 +8,14 @@ import { type Deployment, NODES, type Protocol, type Replica } from './protocol.
 import { eventually } from './waiting.ts';
 
 const WRITERS_PER_NODE = 2;
-/** Keeps the history short enough for the checkers, whose cost is quadratic. */
-const THINK_TIME_MS = 50;
+
+export interface ClusterOptions {
+  readonly protocol: Protocol;
+  readonly network: Network;
+  readonly engine: Engine;
+  /** A writer's pause between writes. It keeps the history short enough for the checkers. */
+  readonly thinkTimeMs: number;
+}
 
 interface RunningNode {
   readonly transport: Transport;
@@ -32,6 +38,7 @@ export class Cluster {
   attempted = 0;
   readonly #deployment: Deployment;
   readonly #network: Network;
+  readonly #thinkTimeMs: number;
   readonly #disks: ReadonlyMap<string, Disk>;
   readonly #running = new Map<string, RunningNode>();
   readonly #problems: string[] = [];
@@ -39,11 +46,12 @@ export class Cluster {
   #isWriting = true;
 
   /** The caller must `close` the cluster, also if a node fails to start. */
-  static async create(protocol: Protocol, network: Network, engine: Engine): Promise<Cluster> {
-    return new Cluster(await protocol.deploy(), network, engine);
+  static async create(options: ClusterOptions): Promise<Cluster> {
+    return new Cluster(await options.protocol.deploy(), options);
   }
 
-  private constructor(deployment: Deployment, network: Network, engine: Engine) {
+  private constructor(deployment: Deployment, { network, engine, thinkTimeMs }: ClusterOptions) {
+    this.#thinkTimeMs = thinkTimeMs;
     this.#deployment = deployment;
     this.#network = network;
     this.#disks = new Map(NODES.map((id) => [id, engine.createDisk()]));
@@ -154,7 +162,7 @@ export class Cluster {
       if (await replica.add(item)) {
         this.acknowledged.push({ node, item, startMs, endMs: performance.now() });
       }
-      await sleep(THINK_TIME_MS);
+      await sleep(this.#thinkTimeMs);
     }
   }
 

@@ -1,10 +1,12 @@
 /** One scenario for every protocol, on every transport and engine. */
-import { describe, it } from 'vitest';
+import { afterAll, beforeAll, describe, it } from 'vitest';
+// @boundaries-ignore the transport's tests own the private NATS server
+import { hasNats, NatsServer } from '../../../../packages/transport-nats/test/nats-server.ts';
 import { Cluster } from './cluster.ts';
 import { CRDT_PROTOCOLS } from './crdt-protocols.ts';
 import { ENGINES, memoryEngine } from './engines.ts';
 import { KV_PROTOCOLS } from './kv-protocols.ts';
-import { memoryNetwork, type Network, webSocketNetwork } from './networks.ts';
+import { memoryNetwork, type Network, natsNetwork, webSocketNetwork } from './networks.ts';
 import { NODES, type Protocol } from './protocol.ts';
 import { eventually } from './waiting.ts';
 
@@ -39,7 +41,12 @@ function cells(createNetwork: () => Network): void {
     for (const engine of protocol.usesEngine ? ENGINES : [memoryEngine]) {
       const where = protocol.usesEngine ? `on the ${engine.name} engine` : 'without an engine';
       it.concurrent(`${protocol.name} ${where} keeps acknowledged writes across restarts`, async (test) => {
-        const cluster = await Cluster.create(protocol, createNetwork(), engine);
+        const cluster = await Cluster.create({
+          protocol,
+          network: createNetwork(),
+          engine,
+          thinkTimeMs: 50,
+        });
         test.onTestFinished(() => cluster.close());
         await survivesRestarts(cluster, protocol);
       });
@@ -49,3 +56,12 @@ function cells(createNetwork: () => Network): void {
 
 describe('in memory', () => cells(memoryNetwork));
 describe('over WebSockets', () => cells(webSocketNetwork));
+describe.skipIf(!hasNats)('over NATS', () => {
+  // All cells share the server, and use the same node ids.
+  let server: NatsServer | undefined;
+  beforeAll(async () => {
+    server = await NatsServer.start();
+  });
+  afterAll(() => server?.close());
+  cells(() => natsNetwork([server!.url]));
+});

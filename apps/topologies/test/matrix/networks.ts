@@ -1,8 +1,10 @@
 /** The transports of the matrix, with their default settings. */
-import { randomBytes } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import type { Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
+import { openNatsTransport } from '@ds/transport-nats';
 import { openWebSocketTransport, type WebSocketTransport } from '@ds/transport-ws';
+import { NODES } from './protocol.ts';
 
 /** Connects the nodes of one cluster. */
 export interface Network {
@@ -34,5 +36,18 @@ export function webSocketNetwork(): Network {
       for (const other of nodes.values()) other.removePeer(transport.self);
       await transport.close();
     },
+  };
+}
+
+/** Spreads the nodes over the servers: each tries them in order, starting with its own. */
+export function natsNetwork(urls: readonly string[]): Network {
+  const settings = { cluster: randomUUID(), key: randomBytes(32), connect: { noRandomize: true } };
+  return {
+    join(self, onProblem) {
+      const first = NODES.indexOf(self) % urls.length;
+      const servers = [...urls.slice(first), ...urls.slice(0, first)];
+      return openNatsTransport({ ...settings, self, servers, onProblem });
+    },
+    leave: (transport) => transport.close(),
   };
 }
