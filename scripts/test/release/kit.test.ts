@@ -8,11 +8,17 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { commands, entryPoints } from '../../build/kit-contents.mjs';
-import { asCommonJs, asEsm, codeBlocks, runnableExamples } from '../../checks/example.mjs';
+import {
+  asCommonJs,
+  asEsm,
+  codeBlocks,
+  registryNames,
+  runnableExamples,
+} from '../../checks/example.mjs';
 import { typeCheck } from '../../checks/type-check.mjs';
 import { publicPackages, ROOT, readJson } from '../../setup/workspace.mjs';
 import { attempt, node, run, TIMEOUT_MS, temporaryDirectory, write } from './project.ts';
-import { importAll, linkOptionalPeers, userOptions } from './user-types.ts';
+import { importAll, linkDependencies, linkOptionalPeers, userOptions } from './user-types.ts';
 
 const PNPM = ['npx', '--yes', readJson(join(ROOT, 'package.json')).packageManager] as const;
 const INSTALL = { npm: ['npm', 'install'], pnpm: [...PNPM, 'add'] } as const;
@@ -111,6 +117,7 @@ describe.each([
     it.each(publicPackages())('runs the first example of $name', options, async ({ name, dir }) => {
       const example = firstExample(dir).replaceAll("'@ds/", "'@ds/kit/");
       const cwd = join(project, name);
+      linkDependencies(project, dir, registryNames(readFileSync(join(dir, 'README.md'), 'utf8')));
       await node(cwd, write(cwd, 'example.mjs', example));
     });
   }

@@ -22,7 +22,7 @@ function removeScratch(): void {
 
 beforeAll(() => {
   removeScratch();
-  linkPackages(scratchOf(ROOT));
+  for (const folder of [ROOT, join(ROOT, 'packages/otel')]) linkPackages(scratchOf(folder));
 });
 afterAll(removeScratch);
 
@@ -71,7 +71,7 @@ function pagesOf(folder: string): string[] {
   );
 }
 
-/** The root depends on no package of the workspace, but its README may use them all. */
+/** The docs of the root and of @ds/otel may use every package, without depending on it. */
 function linkPackages(scratch: string): void {
   mkdirSync(join(scratch, 'node_modules/@ds'), { recursive: true });
   for (const { manifest, dir } of members('packages')) {

@@ -27,11 +27,17 @@ export function importAll(specifiers: readonly string[]): string {
   return `${lines.join('\n')}\nexport const all: unknown[] = [${specifiers.map((_, i) => `e${i}`)}];\n`;
 }
 
-/** Provides the missing peers, as a user would. In the kit, every peer is optional. */
+/** Provides the optional peers, which a user of the entry points that need them would install. */
 export function linkOptionalPeers(project: string, { dir, manifest }: Member): void {
-  for (const peer of Object.keys(manifest.peerDependencies ?? {})) {
-    const source = join(dir, 'node_modules', peer);
-    const link = join(project, 'node_modules', peer);
+  // In the kit, every peer is optional.
+  linkDependencies(project, dir, Object.keys(manifest.peerDependencies ?? {}));
+}
+
+/** Provides the named dependencies of the package in `dir`, unless the project has them. */
+export function linkDependencies(project: string, dir: string, names: readonly string[]): void {
+  for (const name of names) {
+    const source = join(dir, 'node_modules', name);
+    const link = join(project, 'node_modules', name);
     if (!existsSync(source) || existsSync(link)) continue;
     mkdirSync(dirname(link), { recursive: true });
     symlinkSync(realpathSync(source), link);
