@@ -1,6 +1,8 @@
 /** Sagas on a real PostgreSQL server, shared by several workers. */
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import type { Operation } from '@ds/internal';
 import pg from 'pg';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 // @boundaries-ignore the journal's tests know how to start a server
 import {
   describeWithPostgres,
@@ -97,6 +99,28 @@ describeWithPostgres('in PostgreSQL', () => {
     await sagas.cancel('o3');
     await expect(sagas.result('o3')).rejects.toThrow('cancelled');
     expect(await countOf('tea')).toBe(1);
+  });
+
+  it('the trace context of a client reaches the worker that runs the saga', async () => {
+    const context = { traceparent: 'of the client' };
+    const seen: unknown[] = [];
+    const listener = (message: unknown, channel: unknown): void => {
+      const { facts, causes, observe } = message as Operation<{ saga: string }>;
+      if (channel === 'ds:saga:start') observe({ context });
+      else if (facts.saga === 'traced') seen.push(causes);
+    };
+    for (const channel of ['ds:saga:start', 'ds:saga:step']) {
+      subscribe(channel, listener);
+      onTestFinished(() => void unsubscribe(channel, listener));
+    }
+    const step = { run: async () => {}, compensate: null };
+    const worker = await open([
+      saga<void, pg.PoolClient>('traced').transaction('book', step).step('mail', step),
+    ]);
+    const client = await open([]);
+    await (await client.startByName('traced', 'traced')).result();
+    expect(seen).toEqual([[context], [context]]);
+    await Promise.all([client.close(), worker.close()]);
   });
 
   it('a saga has one owner, and fails over when its heartbeats stop', async () => {
