@@ -31,7 +31,7 @@ import {
   sequenceOf,
 } from './packets.ts';
 
-const ACK_EVERY_BYTES = 262_144;
+const ACK_EVERY_BYTES = 2 ** 20;
 const EMPTY = new Uint8Array(0);
 
 export interface SessionHost {
