@@ -14,6 +14,12 @@ const program = ['nats-server', '/usr/sbin/nats-server'].find(
 );
 export const hasNats: boolean = program !== undefined || process.env.CI === 'true';
 
+// A test that crashes its process must not leave servers behind.
+const running = new Set<ChildProcess>();
+process.once('exit', () => {
+  for (const child of running) child.kill('SIGKILL');
+});
+
 export interface NatsServerOptions {
   /** Further lines of the configuration file, such as `max_payload: 1024`. */
   readonly config?: string;
@@ -75,6 +81,8 @@ export class NatsServer {
     });
     await once(child, 'spawn');
     this.#process = child;
+    running.add(child);
+    child.once('exit', () => running.delete(child));
     this.#port = Number(await this.logged(/client connections on 127\.0\.0\.1:(\d+)/));
     await this.logged(/(Server is ready)/);
     if (this.#cluster === undefined) return;
