@@ -4,5 +4,5 @@ export {
   type NatsTransportStatus,
   openNatsTransport,
 } from './nats-transport.ts';
-export type { NatsTransportOptions } from './options.ts';
+export type { NatsClientOptions, NatsTransportOptions } from './options.ts';
 export { type NatsPermissions, natsPermissions } from './subjects.ts';

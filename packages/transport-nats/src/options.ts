@@ -15,9 +15,21 @@ import {
   validator,
 } from '@ds/internal';
 import type { HandlerErrorListener, NodeId } from '@ds/transport';
-import type { NodeConnectionOptions } from '@nats-io/transport-node';
 import type { NatsTransportError } from './errors.ts';
 import { subjectName } from './subjects.ts';
+
+/**
+ * The `ConnectionOptions` of the NATS client, without `servers`, `port` and `waitOnFirstConnect`.
+ * Its own type is not imported, because it does not compile with `moduleResolution: node10`.
+ */
+export interface NatsClientOptions {
+  /** The timeout of one attempt to connect, in ms. @default 5_000 */
+  readonly timeout?: number;
+  /** The delay between attempts, in ms. @default 250 */
+  readonly reconnectTimeWait?: number;
+  // biome-ignore lint/suspicious/noExplicitAny: with `unknown`, the client's type is not assignable
+  readonly [option: string]: any;
+}
 
 export interface NatsTransportOptions {
   /** This node's id, unique in the cluster. */
@@ -29,7 +41,7 @@ export interface NatsTransportOptions {
   /** One or more NATS servers, as `nats://host:port`, `tls://host:port` or `host:port`. */
   readonly servers: string | readonly string[];
   /** Further options for the NATS client, such as `user`, `token`, `authenticator` and `tls`. */
-  readonly connect?: Omit<NodeConnectionOptions, 'servers' | 'port' | 'waitOnFirstConnect'>;
+  readonly connect?: NatsClientOptions;
   /** Decides which authenticated nodes may connect. @default all */
   readonly accept?: (id: NodeId) => boolean;
   /** Times heartbeats and batches. The NATS client has its own timers. @default systemClock */

@@ -1,5 +1,6 @@
 import { systemClock } from '@ds/clock';
 import { sweepValidation } from '@ds/internal/sweep';
+import type { NodeConnectionOptions } from '@nats-io/transport-node';
 import { expect, it } from 'vitest';
 import * as exported from '../../src/index.ts';
 import { resolveOptions } from '../../src/options.ts';
@@ -9,7 +10,7 @@ const valid = () => ({
   cluster: 'orders',
   key: new Uint8Array(16),
   servers: ['nats://127.0.0.1:1'],
-  connect: { user: 'a' },
+  connect: { user: 'a' } as NodeConnectionOptions,
   accept: () => true,
   // Not a plain object, so that the sweep does not mutate the clock's fields.
   clock: Object.create(systemClock) as typeof systemClock,
