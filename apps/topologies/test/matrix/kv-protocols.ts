@@ -95,7 +95,8 @@ async function overwrite(
 
 function isOutage(error: unknown, stopped: AbortSignal): boolean {
   if (!(error instanceof KvError)) return false;
-  if (error.code === 'KV_CLOSED') return stopped.aborted;
+  // A stopping node's transport closes first. If Raft sends in that interval, it fails.
+  if (error.code === 'KV_CLOSED' || error.code === 'KV_FAILED') return stopped.aborted;
   return error.code === 'KV_UNAVAILABLE' || error.code === 'KV_UNCERTAIN';
 }
 
