@@ -7,8 +7,10 @@ import { OPERATIONS } from '../../packages/otel/src/operation-table.ts';
 import { members, ROOT } from '../rules/repository.ts';
 import { type Source, sourcesUnder } from '../rules/sources.ts';
 
-/** Channels that @ds/otel deliberately ignores, each with the reason. */
-const UNMAPPED: Readonly<Record<string, string>> = {};
+/** Channels that yield no spans or metrics, each with the reason. */
+const UNMAPPED: Readonly<Record<string, string>> = {
+  'ds:trace:detach': 'it only asks tracers to leave their context',
+};
 
 function captures(text: string, pattern: RegExp): string[] {
   return [...text.matchAll(pattern)].map(([, captured = '']) => captured);

@@ -3,9 +3,10 @@
  *
  * A tracer finds the parent of a request in the asynchronous context, which a timer or a loop
  * inherits from the call that happened to start it. These functions choose that context explicitly.
- * They do nothing unless requests are observed.
+ * They do nothing without a subscriber.
  */
 import { diagnosticsChannel } from './diagnostics.ts';
+import { type Operation, startOperation } from './operation.ts';
 
 /** An asynchronous context. This is the part of Node's `AsyncResource` that enters it. */
 export interface TraceScope {
@@ -26,15 +27,25 @@ function currentScope(): TraceScope | undefined {
 }
 
 const requests = /* @__PURE__ */ diagnosticsChannel('ds:transport:request');
-/** The context in which this module was loaded, which precedes every call. */
-const root = /* @__PURE__ */ currentScope();
+const detachments = /* @__PURE__ */ diagnosticsChannel<Operation<object>>('ds:trace:detach');
 
 /** Returns the caller's context, for work that is done on its behalf from another context. */
 export function captureTraceScope(): TraceScope | undefined {
   return requests.hasSubscribers ? currentScope() : undefined;
 }
 
-/** Calls `work` outside the caller's trace. For loops that serve many callers or outlive one. */
+/**
+ * Calls `work` outside the caller's trace. For loops that serve many callers or outlive one.
+ *
+ * Each tracer leaves its own context. Switching the whole asynchronous context would also hide the
+ * application's `AsyncLocalStorage` values from `work`, but only while a tracer is subscribed.
+ */
 export function runUntraced<T>(work: () => T): T {
-  return requests.hasSubscribers && root ? root.runInAsyncScope(work) : work();
+  if (!detachments.hasSubscribers) return work();
+  const operation = startOperation(detachments, {}, []);
+  try {
+    return operation.run(work);
+  } finally {
+    operation.end();
+  }
 }

@@ -19,7 +19,7 @@ export class Tracer {
   readonly #subscriptions: [string, (message: unknown) => void][] = [];
 
   constructor(...channels: readonly string[]) {
-    for (const channel of channels) {
+    for (const channel of [...channels, 'ds:trace:detach']) {
       const spans: Span[] = [];
       const listener = (message: unknown): void => {
         spans.push(this.#observe(message as Operation<Span['facts']>));
