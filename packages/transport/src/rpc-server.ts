@@ -6,7 +6,13 @@
  */
 
 import type { Clock } from '@ds/clock';
-import { DeadlineTimer, runOperation, type TraceContext, traceContextOf } from '@ds/internal';
+import {
+  DeadlineTimer,
+  type RunningOperation,
+  startOperation,
+  type TraceContext,
+  traceContextOf,
+} from '@ds/internal';
 import { type RequestFacts, served } from './diagnostics.ts';
 import {
   errorFrame,
@@ -46,6 +52,7 @@ export interface RpcServerOptions<Request> {
 class IncomingRequest implements RequestContext {
   readonly from: NodeId;
   readonly deadline: number;
+  operation: RunningOperation | undefined;
   #controller: AbortController | undefined;
   #reason: unknown;
 
@@ -64,6 +71,8 @@ class IncomingRequest implements RequestContext {
 
   abort(reason: unknown): void {
     this.#reason = reason;
+    // The handler may ignore the signal and never settle.
+    this.operation?.fail(reason);
     this.#controller?.abort(reason);
   }
 }
@@ -151,7 +160,7 @@ export class RpcServer<Request, Response> {
     this.#contexts.clear();
   }
 
-  #serveObserved(
+  async #serveObserved(
     handler: RequestHandler<Request, Response>,
     id: string,
     request: Request,
@@ -161,8 +170,16 @@ export class RpcServer<Request, Response> {
     const latest = this.#contexts.get(from);
     const causes = latest?.id === id ? [latest.context] : [];
     if (causes.length > 0) this.#contexts.delete(from);
-    const work = () => handler(from, request, serving);
-    return runOperation(served, this.#options.factsOf(from), work, causes);
+    const operation = startOperation(served, this.#options.factsOf(from), causes);
+    serving.operation = operation;
+    try {
+      const response = await operation.run(() => handler(from, request, serving));
+      operation.end();
+      return response;
+    } catch (error) {
+      operation.fail(error);
+      throw error;
+    }
   }
 
   #finish(key: string, from: NodeId, frame: Frame): void {

@@ -1,6 +1,13 @@
 /** Runs handlers under their leases, and collects the outcomes for the next append. */
 import type { Clock } from '@ds/clock';
-import { DeadlineTimer, invokeSafely, isPlainObject, runOperation, show } from '@ds/internal';
+import {
+  DeadlineTimer,
+  invokeSafely,
+  isPlainObject,
+  type RunningOperation,
+  show,
+  startOperation,
+} from '@ds/internal';
 import { type JobEvent, jobEvents, type ProcessFacts, processed } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
 import { causesOf } from '../stored-contexts.ts';
@@ -22,6 +29,8 @@ export interface Run {
   /** Created on first use, since it costs more than the rest of a delivery. */
   controller: AbortController | undefined;
   abortReason: unknown;
+  /** Set while deliveries are observed. */
+  operation: RunningOperation | undefined;
 }
 
 export interface WorkerHost {
@@ -122,6 +131,7 @@ export class Worker {
       outcome: undefined,
       controller: undefined,
       abortReason: undefined,
+      operation: undefined,
     };
     this.runs.add(run);
     this.#timer.set(deadlineMs);
@@ -171,12 +181,14 @@ export class Worker {
     this.#host.wake();
   }
 
-  #handleObserved(job: Job, context: JobContext, trace: unknown): Promise<unknown> {
+  /** Not async: a synchronous handler must finish before the next one can block the thread. */
+  #handleObserved(run: Run, job: Job, context: JobContext): unknown {
     const { id, key, attempt } = job;
     const destination = this.#host.name;
     const facts: ProcessFacts = { kind: 'queue', destination, id, attempt, count: 1, key };
     const handler = this.#handler;
-    return runOperation(processed, facts, () => handler(job, context), causesOf([trace]));
+    run.operation = startOperation(processed, facts, causesOf([run.grant.job.trace]));
+    return run.operation.run(() => handler(job, context));
   }
 
   async #execute(run: Run): Promise<void> {
@@ -197,15 +209,17 @@ export class Worker {
       const handler = this.#handler;
       const context = new Context(run, this.#host);
       const result = processed.hasSubscribers
-        ? this.#handleObserved(delivery, context, job.trace)
+        ? this.#handleObserved(run, delivery, context)
         : handler(delivery, context);
       if (result !== undefined) await result;
     } catch (error) {
+      run.operation?.fail(error);
       outcome = { type: 'fail', error: describe(error) };
       if (run.abortReason === undefined) this.report(error, job.id);
     }
     // A handler that blocked the thread finishes before the timer can fire.
     if (run.abortReason === undefined && clock.monotonic() >= run.deadlineMs) this.#abandon(run);
+    run.operation?.end();
     if (run.abortReason === undefined) {
       run.outcome = outcome;
       this.#host.wake();
@@ -218,5 +232,7 @@ export class Worker {
 
 function abort(run: Run, reason: unknown): void {
   run.abortReason = reason;
+  // The attempt is lost, even if the handler ignores its signal and succeeds or never returns.
+  run.operation?.fail(reason);
   run.controller?.abort(reason);
 }

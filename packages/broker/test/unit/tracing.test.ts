@@ -1,4 +1,5 @@
 /** Messages and jobs carry their producer's trace context to their handlers. */
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { readFileSync } from 'node:fs';
 import { ManualClock } from '@ds/clock/memory';
 import { Tracer } from '@ds/internal/tracer';
@@ -13,7 +14,7 @@ const LONG_TRACE = 'x'.repeat(1_000);
 const range = (length: number) => Array.from({ length }, (_, i) => i);
 
 async function setUp({ channels = [SEND, PROCESS], maxAppendBytes = Infinity } = {}) {
-  const tracer = new Tracer(...channels, 'ds:transport:request');
+  const tracer = new Tracer(...channels);
   const clock = new ManualClock({ wallMs: 1_000_000 });
   const journal = await openJournal({ store: new MemoryStore(), clock });
   /** The trace in which each append was made. */
@@ -239,5 +240,44 @@ describe('stored contexts', () => {
     expect(await drain(await broker.queue('q'))).toHaveLength(3);
     const causes = tracer.spans(PROCESS).map((span) => span.causes);
     expect(causes).toEqual([[{ traceparent }], [], [{ traceparent }], [{ traceparent }], []]);
+  });
+});
+
+describe('an observed worker', () => {
+  it('fails the operation of a handler that outlives its lease', async () => {
+    const { tracer, clock, broker } = await setUp();
+    const queue = await broker.queue('q', { leaseMs: 1_000, maxAttempts: 1 });
+    await queue.add(1);
+    queue.work(() => new Promise(() => {}), QUIET);
+    await clock.run(1_500);
+    expect(tracer.spans(PROCESS).map((span) => span.outcome)).toMatchObject([
+      { failed: true, error: { code: 'BROKER_LEASE_EXPIRED' } },
+    ]);
+  });
+
+  it('completes a synchronous job although the next one blocks the thread', async () => {
+    const { clock, broker } = await setUp();
+    const queue = await broker.queue('q', { leaseMs: 1_000, maxAttempts: 1 });
+    const ids = await queue.addMany([{ data: 'quick' }, { data: 'blocking' }]);
+    const expired: unknown[] = [];
+    const monotonic = clock.monotonic.bind(clock);
+    const handler = ({ data }: { data: unknown }): void => {
+      if (data === 'blocking') clock.monotonic = () => monotonic() + 2_000;
+    };
+    queue.work(handler, { concurrency: 2, onError: (_, id) => void expired.push(id) });
+    await clock.run(100);
+    expect(expired).toEqual([ids[1]]);
+  });
+
+  it("keeps the application's own async context, as an unobserved one does", async () => {
+    const { clock, broker } = await setUp();
+    const tenant = new AsyncLocalStorage<string>();
+    onTestFinished(() => tenant.disable());
+    const topic = await broker.topic('t');
+    await topic.publish({ value: 1 });
+    const seen: unknown[] = [];
+    tenant.run('acme', () => topic.consume('g', () => void seen.push(tenant.getStore())));
+    await clock.run(1_000);
+    expect(seen).toEqual(['acme']);
   });
 });

@@ -45,7 +45,7 @@ function setUp(channels = [REQUEST, SERVE]) {
     await Promise.allSettled([promise, clock.run(200)]);
     return promise;
   };
-  return { tracer, network, a, client, ask, rawPeer, settle };
+  return { tracer, clock, network, a, client, ask, rawPeer, settle };
 }
 
 const context = (id: string, trace: unknown) => [1, 'trace', [id, { trace }]];
@@ -182,4 +182,18 @@ it('the memory network delivers outside the trace of the sender', async () => {
   });
   tracer.run('one', () => a.channel('plain', asIs).send('b', 1));
   expect(await delivered).toBeUndefined();
+});
+
+it.each(['the deadline', 'close'])('a handler that never settles fails at %s', async (end) => {
+  const { tracer, network, client, settle, clock } = setUp();
+  const codecs = { decodeRequest: asIs, decodeResponse: asIs };
+  const server = new Requests({ transport: network.join('c'), clock, name: 'rpc', ...codecs });
+  server.serve(() => new Promise(() => {}));
+  const answer = client.request('c', null, { timeoutMs: 100 });
+  await clock.run(10);
+  expect(tracer.spans(SERVE)[0]).not.toHaveProperty('outcome');
+  if (end === 'close') server.close();
+  await expect(settle(answer)).rejects.toMatchObject({ code: 'REQUEST_TIMED_OUT' });
+  const error = end === 'close' ? { code: 'TRANSPORT_CLOSED' } : { name: 'AbortError' };
+  expect(tracer.spans(SERVE)[0]?.outcome).toMatchObject({ failed: true, error });
 });
