@@ -33,13 +33,23 @@ function attributeValue(fact: unknown): AttributeValue | undefined {
     .slice(0, MAX_TEXT_LENGTH);
 }
 
+/** Also true for an error of another realm, such as one of Node's own inside a `vm` context. */
+export function isError(error: unknown): error is Error {
+  return error instanceof Error || Object.prototype.toString.call(error) === '[object Error]';
+}
+
+/** A code such as `KV_CONFLICT` or `ECONNRESET`, or a five-character SQLSTATE. */
+const ERROR_CODE = /^([A-Z][A-Z\d_]{0,63}|\d[A-Z\d]{4})$/;
+const CLASS_NAME = /^[A-Z]\w{0,63}$/;
+
 /** The value of `error.type`: the error's code, or else its class. Never its message. */
 export function errorType(error: unknown): string {
-  if (!(error instanceof Error)) return ERROR_TYPE_VALUE_OTHER;
+  if (!isError(error)) return ERROR_TYPE_VALUE_OTHER;
   const { code } = error as { code?: unknown };
-  if (typeof code === 'string' && /^[A-Z][A-Z0-9_]{0,63}$/.test(code)) return code;
-  const name = error.name === 'Error' ? error.constructor.name : error.name;
-  return /^[A-Z]\w{0,63}$/.test(name) ? name : ERROR_TYPE_VALUE_OTHER;
+  if (typeof code === 'string' && ERROR_CODE.test(code)) return code;
+  if (error.name !== 'Error' && CLASS_NAME.test(error.name)) return error.name;
+  const { name } = error.constructor;
+  return CLASS_NAME.test(name) ? name : ERROR_TYPE_VALUE_OTHER;
 }
 
 /** Bounds metric attributes and span names, which applications may derive from unbounded ids. */

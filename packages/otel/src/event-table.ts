@@ -6,7 +6,7 @@
  */
 import type { AttributeMap, Facts } from './attributes.ts';
 import type { Metric } from './instruments.ts';
-import { DATABASE_BUCKETS, LONG_BUCKETS } from './operation-table.ts';
+import { DATABASE_BUCKETS, SAGA_BUCKETS } from './operation-table.ts';
 
 interface EventMetric extends Metric {
   /** The fact to record, in milliseconds for a duration. By default each event counts as 1. */
@@ -233,7 +233,7 @@ export const EVENTS: Readonly<Record<string, EventMapping>> = {
 
   'ds:saga:ended': event(
     { ...SAGA, 'ds.saga.outcome': 'outcome' },
-    time('saga.duration', 'Time from the start of a saga to its end.', 'durationMs', LONG_BUCKETS),
+    time('saga.duration', 'Time from the start of a saga to its end.', 'durationMs', SAGA_BUCKETS),
   ),
   'ds:saga:parked': event(
     { ...SAGA, 'ds.saga.step': 'step', 'ds.saga.reason': 'reason' },

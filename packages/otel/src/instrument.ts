@@ -180,6 +180,7 @@ function listenersOf(settings: OperationSettings): Map<string, (message: unknown
       settings.guard.attempt('message', () => record(message as Message)),
     );
   };
+  listen<Operation<Facts>>('ds:trace:detach', (message) => operations.detach(message));
   for (const [channel, mapping] of Object.entries(OPERATIONS)) {
     listen<Operation<Facts>>(channel, (message) => operations.start(mapping, message));
   }

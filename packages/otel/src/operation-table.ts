@@ -37,7 +37,12 @@ export interface OperationMapping {
 const CALL_BUCKETS = [0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10];
 /** The boundaries that the conventions advise for databases. */
 export const DATABASE_BUCKETS: readonly number[] = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10];
-export const LONG_BUCKETS: readonly number[] = [0.01, 0.05, 0.1, 0.5, 1, 5, 10, 30, 60, 300, 1800];
+const LONG_BUCKETS: readonly number[] = [0.01, 0.05, 0.1, 0.5, 1, 5, 10, 30, 60, 300, 1800];
+/** A saga may wait for days: 2 hours, 6 hours, and 1, 3, 7 and 30 days. */
+export const SAGA_BUCKETS: readonly number[] = [
+  ...LONG_BUCKETS,
+  ...[2, 6, 24, 72, 168, 720].map((hours) => hours * 3600),
+];
 
 function duration(name: string, of: string, buckets: readonly number[] = CALL_BUCKETS): Metric {
   return { name, unit: 's', description: `Duration of ${of}.`, buckets };
@@ -84,8 +89,9 @@ export const OPERATIONS: Readonly<Record<string, OperationMapping>> = {
   'ds:broker:send': {
     ...messaging('send'),
     kind: SpanKind.PRODUCER,
-    dimensions: DESTINATION,
-    details: { 'messaging.batch.message_count': 'batchSize', 'ds.broker.deferred': 'deferred' },
+    // A deferred send takes no time and may never be appended, so its metrics must be separable.
+    dimensions: { ...DESTINATION, 'ds.broker.deferred': 'deferred' },
+    details: { 'messaging.batch.message_count': 'batchSize' },
     duration: duration('messaging.client.operation.duration', 'send operations'),
     messages: messages('messaging.client.sent.messages', 'Messages that producers tried to send.'),
   },

@@ -3,24 +3,29 @@ import type { Clock } from '@ds/clock';
 import type { Operation, OperationOutcome, TraceContext } from '@ds/internal';
 import {
   type Attributes,
+  propagation as baggage,
   type Context,
   context as contexts,
   type HrTime,
-  isSpanContextValid,
   type Link,
   ROOT_CONTEXT,
   type Span,
-  type SpanContext,
   SpanStatusCode,
   type TracerProvider,
   trace,
 } from '@opentelemetry/api';
 import { ATTR_ERROR_TYPE } from '@opentelemetry/semantic-conventions';
-import { attributesOf, type CardinalityLimit, errorType, type Facts } from './attributes.ts';
+import {
+  attributesOf,
+  type CardinalityLimit,
+  errorType,
+  type Facts,
+  isError,
+} from './attributes.ts';
 import type { Guard } from './guard.ts';
 import { type Instruments, SCOPE } from './instruments.ts';
 import type { OperationMapping } from './operation-table.ts';
-import type { Propagation } from './propagation.ts';
+import { type Propagation, spanContextOf } from './propagation.ts';
 
 /**
  * How long a span remains a parent after its end. Work that directly follows a response belongs to
@@ -71,7 +76,7 @@ export class OperationRecorder {
     const active = span ? trace.setSpan(parent, span) : parent;
     observe({
       // An unsampled context is propagated too, or the receiver would start a trace of its own.
-      context: spanContextOf(active) && propagation.inject(active),
+      context: propagation.inject(active),
       run: (work) => this.#runIn(active, work),
       end: (outcome) => {
         const seconds = (clock.monotonic() - startedMs) / 1000;
@@ -91,11 +96,16 @@ export class OperationRecorder {
     });
   }
 
+  /** Runs shared work outside the trace of the caller that started it. */
+  detach({ observe }: Operation<Facts>): void {
+    observe({ run: (work) => this.#runIn(ROOT_CONTEXT, work) });
+  }
+
   #needsParent({ needsParent }: OperationMapping): boolean {
     return needsParent === 'optional' ? this.#settings.requireParentSpan : needsParent === 'always';
   }
 
-  /** The active context, without its span if that ended long ago. */
+  /** The active context, without its span and baggage if the span ended long ago. */
   #ambient(): Context {
     const active = contexts.active();
     const span = trace.getSpan(active);
@@ -106,16 +116,17 @@ export class OperationRecorder {
       this.#endedAtMs.get(span) ??
       (ended && endTime ? endTime[0] * 1000 + endTime[1] / 1e6 : Number.POSITIVE_INFINITY);
     const isStale = this.#settings.clock.now() - endedAtMs > PARENT_GRACE_MS;
-    return isStale ? trace.deleteSpan(active) : active;
+    return isStale ? baggage.deleteBaggage(trace.deleteSpan(active)) : active;
   }
 
   /** A single cause is the parent. Several causes start a new trace that links to them. */
   #causedBy(causes: readonly TraceContext[]): { parent: Context; links: Link[] } {
-    const traced = causes
-      .map((cause) => this.#settings.propagation.extract(cause))
-      .filter(spanContextOf);
+    const extracted = causes.map((cause) => this.#settings.propagation.extract(cause));
+    const traced = extracted.filter(spanContextOf);
+    // A cause without a span may still have baggage.
+    const parents = traced.length > 0 ? traced : extracted;
     return {
-      parent: traced.length === 1 ? traced[0]! : ROOT_CONTEXT,
+      parent: parents.length === 1 ? parents[0]! : ROOT_CONTEXT,
       links: traced.map((context) => ({ context: spanContextOf(context)! })),
     };
   }
@@ -158,7 +169,7 @@ export class OperationRecorder {
       if (facts) span.setAttributes(this.#spanAttributes(mapping, facts as Facts));
       if (!failed) return;
       span.setAttributes(failure);
-      const isDescribed = includeErrorMessages && error instanceof Error;
+      const isDescribed = includeErrorMessages && isError(error);
       span.setStatus({
         code: SpanStatusCode.ERROR,
         ...(isDescribed && { message: error.message }),
@@ -167,9 +178,4 @@ export class OperationRecorder {
     });
     guard.attempt('tracing', () => span.end());
   }
-}
-
-function spanContextOf(context: Context): SpanContext | undefined {
-  const spanContext = trace.getSpanContext(context);
-  return spanContext && isSpanContextValid(spanContext) ? spanContext : undefined;
 }

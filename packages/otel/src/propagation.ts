@@ -4,9 +4,12 @@ import {
   type Context,
   defaultTextMapGetter,
   defaultTextMapSetter,
+  isSpanContextValid,
   propagation,
   ROOT_CONTEXT,
+  type SpanContext,
   type TextMapPropagator,
+  trace,
 } from '@opentelemetry/api';
 import type { Guard } from './guard.ts';
 
@@ -25,7 +28,9 @@ export class Propagation {
   /** A context that is too long loses its baggage, and then its `tracestate`, but not its trace. */
   inject(context: Context): TraceContext | undefined {
     return this.#guard.attempt('propagation', () => {
-      const whole = this.#includeBaggage ? traceContextOf(this.#fields(context)) : undefined;
+      const hasBaggage = this.#includeBaggage && propagation.getBaggage(context) !== undefined;
+      if (!hasBaggage && !spanContextOf(context)) return undefined;
+      const whole = hasBaggage ? traceContextOf(this.#fields(context)) : undefined;
       if (whole) return whole;
       const fields = this.#fields(propagation.deleteBaggage(context));
       const { tracestate: _, ...essential } = fields;
@@ -46,4 +51,9 @@ export class Propagation {
     this.#propagator.inject(context, fields, defaultTextMapSetter);
     return fields;
   }
+}
+
+export function spanContextOf(context: Context): SpanContext | undefined {
+  const spanContext = trace.getSpanContext(context);
+  return spanContext && isSpanContextValid(spanContext) ? spanContext : undefined;
 }

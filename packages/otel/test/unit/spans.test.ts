@@ -1,5 +1,6 @@
+import { runInNewContext } from 'node:vm';
 import { ManualClock } from '@ds/clock/memory';
-import type { TraceContext } from '@ds/internal';
+import { runUntraced, type TraceContext } from '@ds/internal';
 import {
   context,
   createTraceState,
@@ -117,6 +118,9 @@ it.each([
   [Object.assign(new RangeError('text'), { code: 'free text' }), 'RangeError'],
   [new (class Declined extends Error {})(), 'Declined'],
   [AbortSignal.abort().reason, 'AbortError'],
+  [Object.assign(new Error('text'), { name: 'error', code: '23505' }), '23505'],
+  [Object.assign(new (class DatabaseError extends Error {})(), { name: 'error' }), 'DatabaseError'],
+  [runInNewContext('new TypeError("text")'), 'TypeError'],
   ['text', '_OTHER'],
   [undefined, '_OTHER'],
 ])('the failure %s has the type %s in the span and the metric', async (error, type) => {
@@ -148,6 +152,22 @@ it.each([
   startTelemetry({ requireParentSpan });
   await operate('kv:call', { method: 'get' });
   expect(sdk.spans()).toHaveLength(traces);
+});
+
+it('shared work leaves the trace of its caller, and is not recorded', async () => {
+  const sdk = startSdk();
+  startTelemetry();
+  expect(await sdk.inSpan(() => runUntraced(() => trace.getActiveSpan()))).toBeUndefined();
+  expect([sdk.spans().length, (await sdk.collect()).size]).toEqual([1, 0]);
+});
+
+it('deferred sends are counted separately', async () => {
+  const sdk = startSdk();
+  startTelemetry();
+  await send();
+  await operate('broker:send', { ...JOB, count: 5, deferred: true });
+  const deferred = { 'ds.broker.deferred': true };
+  expect(await sdk.values('messaging.client.sent.messages', deferred)).toEqual([5]);
 });
 
 it('suppressed tracing makes no span and no context', async () => {
@@ -208,6 +228,26 @@ describe('a stored context', () => {
     expect(Object.keys(await context.with(withBaggage('x'.repeat(2000)), send))).toEqual([
       'traceparent',
     ]);
+  });
+
+  it('carries baggage on request also outside a trace', async () => {
+    startSdk();
+    startTelemetry({ includeBaggage: true });
+    const sent = await context.with(withBaggage('ada'), () => operate('transport:request', CALL));
+    expect(sent).toEqual({ baggage: 'user=ada' });
+    expect(await receivedUser(sent!)).toBe('ada');
+    expect(await operate('transport:request', CALL)).toBeUndefined();
+  });
+
+  it('has no baggage of a request that ended long ago', async () => {
+    startSdk();
+    const clock = new ManualClock();
+    startTelemetry({ clock, includeBaggage: true });
+    const inherited = await context.with(withBaggage('ada'), () =>
+      operate('cache:load', {}, () => context.active()),
+    );
+    clock.advance(1100);
+    expect(Object.keys(await context.with(inherited, send))).toEqual(['traceparent']);
   });
 
   it('keeps the tracestate', async () => {
