@@ -64,13 +64,18 @@ export class Attempt {
     if (this.#stopped) return;
     this.#deadline.cancel();
     const { timeoutMs } = this.action.node;
-    this.#deadline = this.#deadlines.set(timeoutMs, () => this.#listener.stuck(this));
+    this.#deadline = this.#deadlines.set(timeoutMs, () => {
+      // The function may never settle.
+      this.#operation?.fail(reason);
+      this.#listener.stuck(this);
+    });
     this.#abort(reason);
   }
 
   /** Aborts the attempt and stops monitoring it. */
   forget(reason: unknown): void {
     this.#deadline.cancel();
+    this.#operation?.fail(reason);
     this.#abort(reason);
   }
 

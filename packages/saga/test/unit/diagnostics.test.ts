@@ -289,3 +289,18 @@ it('reports a saga that no worker can run as parked, and then as abandoned', asy
     { type: 'ended', saga: 'timer', sagaId: 't', outcome: 'abandoned', durationMs: 2_000 },
   ]);
 });
+
+it.each(['stuck', 'closed'])('an attempt that never settles fails once it is %s', async (how) => {
+  const { spans } = tracer();
+  const run = (): Promise<void> => new Promise(() => {});
+  const order = saga('order').step('pay', { ...step, run, timeoutMs: 1_000 });
+  const place = new Fixture({ sagas: [order] });
+  const sagas = await place.open();
+  await place.until(sagas.start(order, 'o'));
+  await place.clock.run(100);
+  expect(spans[1]).not.toHaveProperty('outcome');
+  if (how === 'stuck') await place.clock.run(3_000);
+  else await place.until(sagas.close({ graceMs: 0 }));
+  expect(spans[1]?.outcome).toMatchObject({ failed: true, error: expect.any(Error) });
+  await place.until(sagas.close({ graceMs: 0 }));
+});
