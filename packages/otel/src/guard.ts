@@ -34,6 +34,7 @@ export class Guard {
     logger: 0,
   };
   overflows = 0;
+  readonly #missing = new Set<string>();
 
   /** Returns the result of `work`, or undefined if it throws. */
   attempt<T>(source: FailureSource, work: () => T): T | undefined {
@@ -50,6 +51,14 @@ export class Guard {
     const count = ++this.errors[source];
     if (!Number.isInteger(Math.log2(count))) return;
     this.log('error', `${source} error ${count}; some telemetry was lost`, error);
+  }
+
+  /** Warns once about an incomplete setup, for which the API silently substitutes a no-op. */
+  warnMissing(part: string, consequence: string): void {
+    if (this.#missing.has(part)) return;
+    this.#missing.add(part);
+    const remedy = 'call NodeTracerProvider.register()';
+    this.log('warn', `no ${part} is registered, so ${consequence}; ${remedy}`);
   }
 
   log(level: 'error' | 'warn', message: string, ...details: unknown[]): void {

@@ -49,6 +49,7 @@ export class OperationRecorder {
   readonly #settings: OperationSettings;
   /** The end times of our spans. An unsampled span does not keep its own. */
   readonly #endedAtMs = new WeakMap<Span, number>();
+  #hasContextManager = false;
 
   constructor(settings: OperationSettings) {
     this.#settings = settings;
@@ -74,6 +75,7 @@ export class OperationRecorder {
       return provider.getTracer(SCOPE).startSpan(mapping.name(dimensions), options, parent);
     });
     const active = span ? trace.setSpan(parent, span) : parent;
+    if (span) guard.attempt('tracing', () => this.#checkSetup(parent, active));
     observe({
       // An unsampled context is propagated too, or the receiver would start a trace of its own.
       context: propagation.inject(active),
@@ -99,6 +101,17 @@ export class OperationRecorder {
   /** Runs shared work outside the trace of the caller that started it. */
   detach({ observe }: Operation<Facts>): void {
     observe({ run: (work) => this.#runIn(ROOT_CONTEXT, work) });
+  }
+
+  #checkSetup(parent: Context, active: Context): void {
+    const { guard } = this.#settings;
+    if (!spanContextOf(active)) {
+      // Any other context may suppress tracing on purpose.
+      if (parent === ROOT_CONTEXT) guard.warnMissing('tracer provider', 'there are no spans');
+    } else if (!this.#hasContextManager) {
+      this.#hasContextManager = contexts.with(active, () => contexts.active()) !== ROOT_CONTEXT;
+      if (!this.#hasContextManager) guard.warnMissing('context manager', 'spans do not nest');
+    }
   }
 
   #needsParent({ needsParent }: OperationMapping): boolean {

@@ -33,6 +33,9 @@ export class Propagation {
       const whole = hasBaggage ? traceContextOf(this.#fields(context)) : undefined;
       if (whole) return whole;
       const fields = this.#fields(propagation.deleteBaggage(context));
+      if (Object.keys(fields).length === 0 && this.#propagator.fields().length === 0) {
+        this.#guard.warnMissing('propagator', 'traces end at requests, messages and sagas');
+      }
       const { tracestate: _, ...essential } = fields;
       return traceContextOf(fields) ?? traceContextOf(essential);
     });

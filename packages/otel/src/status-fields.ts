@@ -42,9 +42,10 @@ const COUNTERS_BESIDE = new Map([
 /** Strings from a small, fixed set of lower-case words. */
 const STATES = words('access debt levelZero memtables replication role state task writers');
 
-/** Fields of which only the presence is reported: errors, their messages, a leader, a plan. */
+/** Fields of which only the presence is reported: errors, their messages, a leader, a server. */
 const PRESENCE = words(`
-  error failure lastError lastJobFailure lastProblem lastRejection leader plan problem trouble`);
+  error failure lastError lastJobFailure lastProblem lastRejection leader plan problem server
+  trouble`);
 
 /** Collections whose items are reported separately, with the attribute that identifies an item. */
 const COLLECTIONS = new Map([
@@ -67,6 +68,9 @@ const COUNTED = words('places rooms silentOwners steps');
 /** The user's values in the status of a saga. */
 const IGNORED = words('input results');
 
+/** A number that identifies a Raft group, and measures nothing. */
+const GROUP_ID = 'configuration.group';
+
 const MAX_DEPTH = 5;
 
 /** @param counters further field names that are totals */
@@ -84,7 +88,8 @@ export function* samplesOf(status: unknown, counters: readonly string[]): Genera
       value: at.at(-1)?.endsWith('Ms') ? number / 1000 : number,
       attributes,
     });
-    if (path.length > MAX_DEPTH || IGNORED.has(field)) return;
+    if (path.length > MAX_DEPTH || IGNORED.has(field) || path.slice(-2).join('.') === GROUP_ID)
+      return;
     if (typeof value === 'number' || typeof value === 'bigint') {
       const beside = COUNTERS_BESIDE.get(field);
       const isTotal =

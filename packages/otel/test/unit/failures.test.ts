@@ -25,13 +25,10 @@ const broken = (): never => {
 const JOB = { destination: 'mail', count: 1 };
 const send = (): Promise<string> => operate('broker:send', JOB, () => 'sent');
 
-function captureDiag(write?: () => void): string[] {
+function captureDiag(write?: () => void, level = DiagLogLevel.ERROR): string[] {
   const lines: string[] = [];
   const log = write ?? ((line: string) => void lines.push(line));
-  diag.setLogger(
-    { error: log, warn: log, info: log, debug: log, verbose: log },
-    DiagLogLevel.ERROR,
-  );
+  diag.setLogger({ error: log, warn: log, info: log, debug: log, verbose: log }, level);
   return lines;
 }
 
@@ -97,6 +94,19 @@ describe('the work succeeds, and the failure is counted and logged, if', () => {
     expect(await send()).toBe('sent');
     expect(telemetry.status().errors).toMatchObject({ tracing: 1, logger: 1 });
   });
+});
+
+it.each([
+  ['no SDK', false, false, ['tracer provider']],
+  ['an unregistered provider', false, true, ['context manager', 'propagator']],
+  ['a registered provider', true, false, []],
+])('with %s, each missing part is logged once', async (_, isGlobal, isPassed, missing) => {
+  const { tracerProvider } = startSdk({}, isGlobal);
+  const lines = captureDiag(undefined, DiagLogLevel.WARN);
+  startTelemetry(isPassed ? { tracerProvider } : {});
+  await send();
+  await send();
+  expect(lines.map((line) => /no (.+) is registered/.exec(line)?.[1])).toEqual(missing);
 });
 
 it('a persistent failure does not flood the log', async () => {

@@ -54,6 +54,8 @@ it('booleans, states and problems are 0 or 1, and other strings are left out', a
     role: 'leader',
     state: 'user 7',
     self: 'a',
+    server: 'localhost:4222',
+    configuration: { group: 211294753 },
     problem: 'key x',
     error: undefined,
     lastError: new Error('key y'),
@@ -61,6 +63,7 @@ it('booleans, states and problems are 0 or 1, and other strings are left out', a
   expect(await report(status)).toEqual([
     'is_away gauge 0',
     'role gauge ds.state=leader 1',
+    'server gauge 1',
     'problem gauge 1',
     'error gauge 0',
     'last_error gauge 1',
