@@ -68,9 +68,6 @@ const COUNTED = words('places rooms silentOwners steps');
 /** The user's values in the status of a saga. */
 const IGNORED = words('input results');
 
-/** A number that identifies a Raft group, and measures nothing. */
-const GROUP_ID = 'configuration.group';
-
 const MAX_DEPTH = 5;
 
 /** @param counters further field names that are totals */
@@ -88,8 +85,9 @@ export function* samplesOf(status: unknown, counters: readonly string[]): Genera
       value: at.at(-1)?.endsWith('Ms') ? number / 1000 : number,
       attributes,
     });
-    if (path.length > MAX_DEPTH || IGNORED.has(field) || path.slice(-2).join('.') === GROUP_ID)
-      return;
+    if (path.length > MAX_DEPTH || IGNORED.has(field)) return;
+    // The random id of a Raft group, or of its predecessor, measures nothing.
+    if (field === 'group' && path.includes('configuration')) return;
     if (typeof value === 'number' || typeof value === 'bigint') {
       const beside = COUNTERS_BESIDE.get(field);
       const isTotal =

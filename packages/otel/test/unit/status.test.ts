@@ -55,7 +55,7 @@ it('booleans, states and problems are 0 or 1, and other strings are left out', a
     state: 'user 7',
     self: 'a',
     server: 'localhost:4222',
-    configuration: { group: 211294753 },
+    configuration: { group: 211294753, former: { group: 7 } },
     problem: 'key x',
     error: undefined,
     lastError: new Error('key y'),
