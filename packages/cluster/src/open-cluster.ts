@@ -245,7 +245,9 @@ export function checkAddresses(who: string, members: Readonly<Record<string, str
     // Check the scheme first: `localhost:7100` also parses as a URL.
     if (!/^wss?:[/][/]/i.test(address) || !URL.canParse(address)) {
       const wanted = `the address of '${member}' must be a URL like ws://10.0.0.1:7100`;
-      throw new TypeError(`${who}: ${wanted}, got '${address}'`);
+      const isNats = /^(nats|tls):[/][/]/i.test(address);
+      const advice = isNats ? ": members use NATS through openCluster's option transport" : '';
+      throw new TypeError(`${who}: ${wanted}, got '${address}'${advice}`);
     }
     const { href } = new URL(address);
     const other = known.get(href);

@@ -43,6 +43,7 @@ it('an address that is not a WebSocket URL is rejected with an example', async (
       `'a' must be a URL like ws://10.0.0.1:7100, got '${address}'`,
     );
   }
+  await expect(open({ members: { a: 'nats://127.0.0.1:1' } })).rejects.toThrow('option transport');
 });
 
 it('an empty member list or a duplicate address is rejected', async () => {
