@@ -82,14 +82,14 @@ const FIELDS: Fields<NatsTransportOptions> = {
   key: required(
     validator(
       'a Uint8Array or string of 16 bytes or more, the same on every node',
-      (key) =>
-        (typeof key === 'string' || key instanceof Uint8Array) && Buffer.byteLength(key) >= 16,
+      (key) => typeof key === 'string' || key instanceof Uint8Array,
     ),
   ),
   servers: required(
     validator(
-      "an address such as 'nats://10.0.0.1:4222', or a non-empty Array of them, with any credentials in connect instead",
-      (value) => [value].flat().length > 0 && [value].flat().every(isAddress),
+      "an address such as 'nats://10.0.0.1:4222', or a non-empty Array of them",
+      (value) =>
+        [value].flat().length > 0 && [value].flat().every((each) => typeof each === 'string'),
     ),
   ),
   connect: validator(
@@ -106,6 +106,15 @@ const FIELDS: Fields<NatsTransportOptions> = {
   onHandlerError: callable,
   onProblem: callable,
   signal,
+};
+
+/** The client ignores unknown options, and would connect without these credentials. */
+const MISNAMED_CLIENT_OPTIONS = {
+  username: 'user',
+  password: 'pass',
+  creds: 'authenticator: credsAuthenticator(...)',
+  nkey: 'authenticator: nkeyAuthenticator(...)',
+  jwt: 'authenticator: jwtAuthenticator(...)',
 };
 
 /** @throws {TypeError | RangeError} naming the invalid option. */
@@ -125,6 +134,15 @@ export function resolveOptions(options: NatsTransportOptions): ResolvedOptions {
     onHandlerError,
     onProblem = (error: Error) => console.warn(`@ds/transport-nats: ${error.message}`),
   } = checkOptions('openNatsTransport', options, FIELDS);
+  if (Buffer.byteLength(key) < 16) {
+    throw new RangeError(
+      `openNatsTransport: key must be at least 16 bytes, got ${Buffer.byteLength(key)}; use a random secret`,
+    );
+  }
+  for (const [wrong, right] of Object.entries(MISNAMED_CLIENT_OPTIONS)) {
+    if (connect[wrong] === undefined) continue;
+    throw new TypeError(`openNatsTransport: connect has no option '${wrong}'; use ${right}`);
+  }
   if (deadAfterMs < 2 * heartbeatIntervalMs) {
     throw new RangeError(
       `openNatsTransport: deadAfterMs must be at least twice heartbeatIntervalMs (${heartbeatIntervalMs}), got ${deadAfterMs}`,
@@ -136,6 +154,13 @@ export function resolveOptions(options: NatsTransportOptions): ResolvedOptions {
     );
   }
   const addresses = [servers].flat();
+  for (const address of addresses) {
+    const fault = faultOf(address);
+    if (fault === undefined) continue;
+    throw new TypeError(
+      `openNatsTransport: servers must be addresses such as 'nats://10.0.0.1:4222', got ${fault}`,
+    );
+  }
   // The client ignores the scheme, and would send its credentials to such a server in plain text.
   const needsTls = !connect.tls && addresses.some((address) => address.startsWith('tls://'));
   return {
@@ -162,9 +187,15 @@ function defined<T extends object>(options: T): T {
   ) as T;
 }
 
-/** The client ignores credentials in an address, and replaces an empty address with its default. */
-function isAddress(value: unknown): boolean {
-  if (typeof value !== 'string') return false;
-  const hostAndPort = value.replace(/^(nats|tls):\/\//, '').replace(/\/$/, '');
-  return !/[@/,?#\s]/.test(hostAndPort) && URL.canParse(`http://${hostAndPort}`);
+/**
+ * Describes an invalid address without quoting it, because it may hold a password. The client would
+ * ignore credentials in an address, and replace an empty address with its default.
+ */
+function faultOf(address: string): string | undefined {
+  const hostAndPort = address.replace(/^(nats|tls):\/\//, '').replace(/\/$/, '');
+  if (address.includes('@')) return 'one with credentials; pass them in connect';
+  if (address.includes(',')) return "a comma-separated list; pass an array, with split(',')";
+  if (hostAndPort.includes('://')) return 'another scheme; use nats:// or tls://';
+  const isValid = !/[/?#\s]/.test(hostAndPort) && URL.canParse(`http://${hostAndPort}`);
+  return isValid ? undefined : 'one without a valid host and port';
 }

@@ -52,6 +52,16 @@ it.each<[string, unknown]>([
   expect(error.message).not.toContain('hunter2');
 });
 
+it.each([
+  [{ servers: 'nats://127.0.0.1:1,nats://127.0.0.1:2' }, 'comma-separated list; pass an array'],
+  [{ servers: 'ws://127.0.0.1:1' }, 'another scheme'],
+  [{ servers: 'nats://a:b@127.0.0.1:1' }, 'credentials; pass them in connect'],
+  [{ key: 'secret' }, 'at least 16 bytes, got 6'],
+  [{ connect: { user: 'a', password: 'b' } }, "no option 'password'; use pass"],
+])('names the mistake in %j', (options, message) => {
+  expect(() => resolveOptions({ ...valid(), ...options })).toThrow(message);
+});
+
 it.each(['localhost', '127.0.0.1:1', 'tls://localhost:1/', 'nats://[::1]:1'])(
   'accepts the address %s',
   (servers) => expect(resolveOptions({ ...valid(), servers }).servers).toEqual([servers]),
