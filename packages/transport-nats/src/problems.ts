@@ -12,6 +12,7 @@ import type { ResolvedOptions } from './options.ts';
 
 const MAX_TRACKED = 1_024;
 const MAX_REPORTS = 100;
+const MAX_REPORTS_PER_OUTAGE = 10;
 
 /** Cause and remedy. Reasons without one also occur in normal operation, and are only counted. */
 const EXPLANATIONS: Readonly<Record<DropReason, string | undefined>> = {
@@ -71,8 +72,10 @@ export class Problems {
 
   server(error: NatsTransportError): void {
     this.#server.last = error;
-    if (this.#server.reported.has(error.code)) return;
-    this.#server.reported.add(error.code);
+    // By message, so that a lost connection does not hide why reconnecting fails.
+    const { reported } = this.#server;
+    if (reported.has(error.message) || reported.size >= MAX_REPORTS_PER_OUTAGE) return;
+    reported.add(error.message);
     invokeSafely('@ds/transport-nats: onProblem', this.#options.onProblem, error);
   }
 

@@ -2,9 +2,12 @@
  * The connection to NATS, through the official client. It is the package's only I/O.
  *
  * The client reconnects and discovers further servers by itself. It does not recover in three
- * cases, in which this class replaces it: it has closed itself; the server denied a subscription,
- * which the client then forgets; or the server stopped responding, where the client first waits for
- * its socket to drain.
+ * cases, in which this class replaces it: it has given up; the server rejected a subscription, which
+ * the client does not retry; or the server stopped responding, where the client first waits for its
+ * socket to drain.
+ *
+ * The client is allowed to give up because it hides why an attempt to reconnect failed, such as an
+ * expired certificate. A new client rejects with the cause.
  *
  * Invariant: nothing is published while disconnected. The client would buffer it without a limit,
  * and then discard it on its next attempt to connect.
@@ -17,6 +20,7 @@ import { connect, type Msg, type NatsConnection } from '@nats-io/transport-node'
 import { NatsTransportError } from './errors.ts';
 import type { ResolvedOptions } from './options.ts';
 import type { Wire } from './peering.ts';
+import { ServerPool } from './server-pool.ts';
 import { Subjects } from './subjects.ts';
 
 const MIN_PAYLOAD_BYTES = 128;
@@ -33,9 +37,9 @@ export interface SocketEvents {
 export class NatsSocket implements Wire {
   readonly #options: ResolvedOptions;
   readonly #events: SocketEvents;
+  readonly #pool: ServerPool;
   /** The client in use, which may be reconnecting. */
   #client: NatsConnection | undefined;
-  #discovered: string[] = [];
   #retry: Timer | undefined;
   #up = false;
   #closed = false;
@@ -43,6 +47,7 @@ export class NatsSocket implements Wire {
   constructor(options: ResolvedOptions, events: SocketEvents) {
     this.#options = options;
     this.#events = events;
+    this.#pool = new ServerPool(options);
   }
 
   /** The `host:port` of the connected server. */
@@ -74,21 +79,18 @@ export class NatsSocket implements Wire {
    * @throws {NatsTransportError}
    */
   async open(): Promise<void> {
-    const { servers, deadAfterMs } = this.#options;
+    const { deadAfterMs } = this.#options;
     let client: NatsConnection | undefined;
     try {
       client = await connect({
         name: `ds ${this.#options.cluster} ${this.#options.self}`,
         timeout: CONNECT_TIMEOUT_MS,
-        // By default the client gives up after 10 attempts or two authentication failures, and
-        // takes minutes to notice a server that does not respond.
-        maxReconnectAttempts: -1,
-        ignoreAuthErrorAbort: true,
         reconnectTimeWait: RECONNECT_WAIT_MS,
+        // By default the client takes minutes to notice a server that does not respond.
         pingInterval: Math.ceil(deadAfterMs / 2),
         noEcho: true,
         ...this.#options.connect,
-        servers: [...new Set([...servers, ...this.#discovered])],
+        ...this.#pool.clientOptions(),
       });
       if (!this.#closed) await this.#prepare(client);
     } catch (error) {
@@ -143,15 +145,20 @@ export class NatsSocket implements Wire {
       } else if (status.type === 'reconnect') {
         this.#connected(client);
       } else if (status.type === 'disconnect') {
-        this.#disconnected(new Error(`lost the connection to ${status.server}`));
+        this.#disconnected(lost(status.server));
+      } else if (status.type === 'update') {
+        if (this.#up) this.#pool.update(client);
       } else if (status.type === 'staleConnection') {
-        this.#replace(client, new Error(`the connection to ${client.getServer()} is stale`));
+        this.#pool.avoid(client.getServer());
+        this.#replace(client, lost(client.getServer()));
       } else if (status.type === 'close') {
-        this.#replace(client, new Error('the NATS client closed'));
+        this.#replace(client, this.#up ? lost(client.getServer()) : undefined);
       } else if (status.type === 'error') {
+        // Only a denied publication is known to leave the connection and its subscriptions intact.
         const { operation } = status.error as { operation?: string };
-        if (operation === 'subscription') this.#replace(client, status.error);
-        else this.#events.problem(this.#translate(status.error, true));
+        const problem = this.#translate(status.error, true);
+        if (this.#up && operation !== 'publish') this.#replace(client, problem);
+        else this.#events.problem(problem);
       }
     }
   }
@@ -166,8 +173,10 @@ export class NatsSocket implements Wire {
   }
 
   #connected(client: NatsConnection): void {
+    this.#pool.update(client);
     const problem = payloadProblem(client);
     if (problem !== undefined) {
+      this.#pool.avoid(client.getServer());
       this.#replace(client, problem);
       return;
     }
@@ -175,25 +184,25 @@ export class NatsSocket implements Wire {
     this.#events.up();
   }
 
-  #disconnected(cause: unknown): void {
+  #disconnected(problem: NatsTransportError | undefined): void {
     this.#up = false;
-    this.#events.problem(this.#translate(cause));
+    if (problem !== undefined) this.#events.problem(problem);
     this.#events.down();
   }
 
-  #replace(client: NatsConnection, cause: unknown): void {
+  #replace(client: NatsConnection, problem: NatsTransportError | undefined): void {
     this.#client = undefined;
-    this.#discovered = client.getServers().map(({ listen }) => listen);
     // Not awaited: `close` waits for the status loop, which is the caller.
     void client.close();
     this.#reopenLater();
-    this.#disconnected(cause);
+    this.#disconnected(problem);
   }
 
   #reopenLater(): void {
     if (this.#closed) return;
     const { clock, connect: given } = this.#options;
-    this.#retry = clock.setTimer(given.reconnectTimeWait ?? RECONNECT_WAIT_MS, () => {
+    const waitMs = given.reconnectDelayHandler?.() ?? given.reconnectTimeWait ?? RECONNECT_WAIT_MS;
+    this.#retry = clock.setTimer(waitMs, () => {
       this.open().catch((error: NatsTransportError) => {
         this.#reopenLater();
         if (!this.#closed) this.#events.problem(error);
@@ -214,7 +223,11 @@ export class NatsSocket implements Wire {
     const { name, message } = cause instanceof Error ? cause : new Error(String(cause));
     const where = `NATS at ${this.#options.servers.join(', ')}`;
     if (name === 'AuthorizationError' || name === 'UserAuthenticationExpiredError') {
-      const text = `${where} rejected the credentials (${message}); check the option connect`;
+      const { user, token, authenticator, tls } = this.#options.connect;
+      const text =
+        user || token || authenticator || tls?.cert || tls?.certFile
+          ? `${where} rejected the credentials (${message}); check the option connect`
+          : `${where} requires credentials; set user and pass, token or authenticator in the option connect`;
       return new NatsTransportError('NATS_TRANSPORT_UNAUTHORIZED', text, { cause });
     }
     if (name === 'PermissionViolationError') {
@@ -225,9 +238,14 @@ export class NatsSocket implements Wire {
       const text = `${where} reported an error (${message}); check the server's log and limits`;
       return new NatsTransportError('NATS_TRANSPORT_SERVER_ERROR', text, { cause });
     }
-    const text = `cannot reach ${where} (${message}); check the address, TLS and that it is running`;
+    const text = `cannot connect to ${where} (${message}); check the address, the option connect, and that the server is running`;
     return new NatsTransportError('NATS_TRANSPORT_UNREACHABLE', text, { cause });
   }
+}
+
+function lost(server: string): NatsTransportError {
+  const text = `lost the connection to NATS at ${server} and will reconnect; if this recurs, check the server's log, for example for slow consumers`;
+  return new NatsTransportError('NATS_TRANSPORT_UNREACHABLE', text);
 }
 
 function payloadProblem({ info }: NatsConnection): NatsTransportError | undefined {

@@ -1,6 +1,7 @@
 /** The transport against real servers: isolation, authorization, limits and failures. */
 import { execFile } from 'node:child_process';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { systemClock } from '@ds/clock';
@@ -15,6 +16,7 @@ import {
   openNatsTransport,
 } from '../../src/index.ts';
 import { ACK } from '../../src/packets.ts';
+import { CERTIFICATE_KEY, CERTIFICATES } from '../certificates.ts';
 import { hasNats, NatsCluster, NatsServer } from '../nats-server.ts';
 import { TcpProxy } from '../proxy.ts';
 
@@ -100,9 +102,13 @@ describe.skipIf(!hasNats)('opening', () => {
 
   it('fails for wrong or missing credentials, without revealing them', async () => {
     const server = await start(users({ a: {} }));
-    for (const connect of [{ user: 'a', pass: 'hunter2' }, {}]) {
+    for (const [connect, cause] of [
+      [{ user: 'a', pass: 'hunter2' }, 'rejected the credentials'],
+      [{}, 'requires credentials'],
+    ] as const) {
       const error = await join('a', server, { connect }).catch((thrown) => thrown);
       expect(error.code).toBe('NATS_TRANSPORT_UNAUTHORIZED');
+      expect(error.message).toContain(cause);
       expect(error.message).not.toContain('hunter2');
     }
   });
@@ -134,6 +140,42 @@ describe.skipIf(!hasNats)('opening', () => {
     await expect(join('a', await start(config))).rejects.toMatchObject({
       code: 'NATS_TRANSPORT_SERVER_ERROR',
     });
+  });
+});
+
+describe.skipIf(!hasNats)('with TLS', () => {
+  const connect = { tls: { ca: Object.values(CERTIFICATES) }, reconnectJitterTLS: 0 };
+
+  /** The configuration of a server whose certificate has only this name. */
+  function tls(name: keyof typeof CERTIFICATES): string {
+    const folder = mkdtempSync(`${tmpdir()}/ds-nats-tls-`);
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const files = { cert_file: `${folder}/cert.pem`, key_file: `${folder}/key.pem` };
+    writeFileSync(files.cert_file, CERTIFICATES[name]);
+    writeFileSync(files.key_file, CERTIFICATE_KEY);
+    return `tls: ${JSON.stringify({ ...files, timeout: 60 })}`;
+  }
+
+  it('an IP address must be in the certificate, and a failure to reconnect is explained', async () => {
+    const server = await start(tls('127.0.0.1'));
+    const [a, b] = [await join('a', server, { connect }), await join('b', server, { connect })];
+    await exchange(a, b);
+    await server.restart({ config: tls('localhost') });
+    await until(() => a.problems.some(({ message }) => message.includes('altnames')));
+    expect(a.transport.problemWith('b')?.message).toContain('IP: 127.0.0.1 is not in');
+  });
+
+  it('a new client verifies an advertised address by the configured name', async () => {
+    const { servers } = closeLater(await NatsCluster.start(2, { config: tls('localhost') }));
+    const [a, b] = await Promise.all(
+      servers.map(({ port }, i) =>
+        join('ab'[i]!, { url: `localhost:${port}` }, { connect: { ...connect, reconnect: false } }),
+      ),
+    );
+    await connected(a!, b!);
+    await servers[0]!.kill();
+    await until(() => a!.transport.status().server === `127.0.0.1:${servers[1]!.port}`);
+    await exchange(a!, b!);
   });
 });
 
@@ -282,7 +324,42 @@ describe.skipIf(!hasNats)('when a server fails', () => {
     a.channel.send('b', 'x'.repeat(10_000));
     await until(() => b.received.length > 0);
     expect(b.received).toEqual([['a', 'x'.repeat(10_000)]]);
-    expect(codesOf(a)).toEqual(['NATS_TRANSPORT_UNREACHABLE']);
+    expect(new Set(codesOf(a))).toEqual(new Set(['NATS_TRANSPORT_UNREACHABLE']));
+    expect(a.problems[0]!.message).toContain('will reconnect');
+  });
+
+  it('a subscription that is rejected after a reconnect is retried', async () => {
+    const limit = (count: number) =>
+      `accounts: { A: { limits: { max_subscriptions: ${count} }, users: [{ user: u, password: u }] } }`;
+    const server = await start(limit(2));
+    // They do not know each other, so they depend on the subscription to announcements.
+    let accepts = false;
+    const more = {
+      accept: () => accepts,
+      connect: { user: 'u', pass: 'u', maxReconnectAttempts: -1 },
+    };
+    const [a, b] = [await join('a', server, more), await join('b', server, more)];
+    await server.restart({ config: limit(1) });
+    await until(() =>
+      [a, b].every((node) => codesOf(node).includes('NATS_TRANSPORT_SERVER_ERROR')),
+    );
+    accepts = true;
+    await server.reload({ config: limit(2) });
+    await exchange(a, b);
+  });
+
+  it('an unresponsive server is tried last', async () => {
+    const [first, second] = [await start(), await start()];
+    const a = await join('a', first, {
+      servers: [first.url, second.url],
+      // An attempt on the frozen server would outlast the test.
+      connect: { noRandomize: true, pingInterval: 300, timeout: 600_000 },
+    });
+    first.freeze();
+    await until(() => a.transport.status().server === `127.0.0.1:${second.port}`);
+    expect(a.problems[0]!.message).toContain(
+      `lost the connection to NATS at 127.0.0.1:${first.port}`,
+    );
   });
 
   it('a client that has given up is replaced', async () => {
