@@ -65,7 +65,7 @@ export class StatusMetrics {
     const samples = await this.#read();
     this.#declare(samples);
     this.#settings.guard.attempt('metrics', () => {
-      // Without an explicit 0, backends would go on showing a former state as current.
+      // Without an explicit 0, backends would keep showing a former state as current.
       const lowered = this.#raised;
       this.#raised = new Map();
       for (const sample of samples) {

@@ -167,7 +167,7 @@ export class NatsSocket implements Wire {
     try {
       this.#events.receive(subject, Buffer.from(data.buffer, data.byteOffset, data.length));
     } catch (error) {
-      // Only a user's callback throws. Inside the client, that would stop its read loop for good.
+      // Only a user's callback throws. Inside the client, that would end its read loop.
       void Promise.reject(error);
     }
   }

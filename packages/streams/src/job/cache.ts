@@ -128,7 +128,7 @@ export class StateCache {
         }
         commit = next;
         // Earlier records belong to unfinished commits. If some of its own are missing, retention
-        // is under way, and a snapshot follows.
+        // is in progress, and a snapshot follows.
         const start = staged.length - commit.stateRecords;
         const batch = start < 0 ? [] : this.#operations(unpack('state', staged.slice(start)));
         staged = [];

@@ -6,7 +6,7 @@
  *  2. The changes are written in several appends, and take effect with the final `commit` record.
  *  3. Each piece is appended in a commit that deletes it from the outbox.
  *
- * After a crash in step 2, readers ignore the records. After one in step 3, the next owner goes on.
+ * After a crash in step 2, readers ignore the records. After one in step 3, the next owner resumes.
  */
 import type { Journal, NewRecord, StreamWrite } from '@ds/journal';
 import { StreamsError } from '../errors.ts';

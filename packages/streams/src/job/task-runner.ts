@@ -190,7 +190,7 @@ export class TaskRunner {
     }
   }
 
-  /** Downstream windows have closed for good, so further input would be ignored. */
+  /** Downstream windows have closed permanently, so further input would be ignored. */
   #checkEnded(): void {
     if (this.#source === undefined || this.#source.bounded) return;
     const message = `job '${this.#job.name}' has processed '${this.status.source}' to its end as a bounded source, got an unbounded one; use a new job name`;
