@@ -1,6 +1,6 @@
 /** Bundles a program against the sources of a release, which are taken from git history. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { rolldown } from 'rolldown';
 import { publicPackages, ROOT } from '../api/releases.ts';
@@ -23,13 +23,20 @@ export function extractRelease(commit: string, checkout: string): void {
   }
 }
 
+/** The source of an import of a private package, whose `exports` name its source files. */
+function privateEntry(checkout: string, id: string): string {
+  const [, name, ...subpath] = id.split('/');
+  const directory = join(checkout, 'packages', name!);
+  const { exports } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'));
+  return join(directory, exports[['.', ...subpath].join('/')]);
+}
+
 /** Bundles `input` into `file`, resolving every `@ds/*` import inside `checkout`. */
 export async function bundle(input: string, checkout: string, file: string): Promise<void> {
   const entries = new Map(publicPackages(checkout).flatMap(({ entries }) => [...entries]));
   const resolveId = (id: string): string | undefined => {
     if (!id.startsWith('@ds/')) return undefined;
-    // Private packages are imported by their main entry point only.
-    return entries.get(id) ?? join(checkout, 'packages', basename(id), 'src/index.ts');
+    return entries.get(id) ?? privateEntry(checkout, id);
   };
   const build = await rolldown({
     input,
