@@ -55,7 +55,7 @@ const sender = notices.work(
   {
     concurrency: 64,
     onError: (error) => {
-      if (error !== REJECTED) console.warn('a notice failed:', error);
+      if (error !== REJECTED) console.warn(`a notice failed: ${error}`);
     },
   },
 );
