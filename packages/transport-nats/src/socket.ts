@@ -1,7 +1,7 @@
 /**
  * The connection to NATS, through the official client. It is the package's only I/O.
  *
- * The client reconnects and discovers further servers by itself. It does not recover in three
+ * The client reconnects and discovers further servers automatically. It does not recover in three
  * cases, in which this class replaces it: it has given up; the server rejected a subscription, which
  * the client does not retry; or the server stopped responding, where the client first waits for its
  * socket to drain.

@@ -59,7 +59,7 @@ class Worker {
     this.#child?.kill('SIGKILL');
   }
 
-  /** @param graceMs how long the process may take to exit by itself */
+  /** @param graceMs how long the process may take to exit before it is killed */
   async close(graceMs: number): Promise<void> {
     this.#isClosed = true;
     const child = this.#child;
