@@ -12,6 +12,17 @@ const KEYS = ['a b', 'a+b', 'dir/grüße 😀.txt', 'dir/sub/100% <&> "x"', "it'
 let server: Served;
 let s3: sdk.S3;
 
+function clientOf({ endpoint }: Served): sdk.S3 {
+  return new sdk.S3({
+    endpoint,
+    credentials: { ...CREDENTIALS },
+    region: 'eu-west-1',
+    forcePathStyle: true,
+    defaultsMode: 'standard',
+    maxAttempts: 1,
+  });
+}
+
 beforeAll(() => {
   vi.stubEnv('AWS_EC2_METADATA_DISABLED', 'true');
   vi.stubEnv('AWS_CONFIG_FILE', '/dev/null');
@@ -21,14 +32,7 @@ beforeAll(() => {
 afterAll(() => void vi.unstubAllEnvs());
 beforeEach(async () => {
   server = await serveBucket({ buckets: { other: await openInMemory() } });
-  s3 = new sdk.S3({
-    endpoint: server.endpoint,
-    credentials: { ...CREDENTIALS },
-    region: 'eu-west-1',
-    forcePathStyle: true,
-    defaultsMode: 'standard',
-    maxAttempts: 1,
-  });
+  s3 = clientOf(server);
 });
 afterEach(async () => {
   s3.destroy();
@@ -182,7 +186,54 @@ it('a multipart upload is invisible until it is complete, and leaves no parts', 
   expect(await outcome(s3.uploadPart({ ...aborted, PartNumber: 2, Body: 'x' }))).toBe(
     'NoSuchUpload',
   );
-  expect((await listed(server.store)).keys).toEqual([at.Key]);
+  expect((await listed(server.store)).keys).toEqual([expect.stringMatching(/receipts/), at.Key]);
+});
+
+async function uploadOnePart(): Promise<sdk.CompleteMultipartUploadRequest> {
+  const at = { Bucket, Key: 'k' };
+  const { UploadId } = await s3.createMultipartUpload(at);
+  const { ETag } = await s3.uploadPart({ ...at, UploadId, PartNumber: 1, Body: 'content' });
+  return { ...at, UploadId, MultipartUpload: { Parts: [{ PartNumber: 1, ETag }] } };
+}
+
+it('a completion that is repeated on a new handler succeeds, and writes nothing', async () => {
+  const completion = { ...(await uploadOnePart()), IfNoneMatch: '*' };
+  const { ETag } = await s3.completeMultipartUpload(completion);
+  await using restarted = await serveBucket({ buckets: { same: server.store } });
+  s3.destroy();
+  s3 = clientOf(restarted);
+  const repeat = () => s3.completeMultipartUpload({ ...completion, Bucket: 'same' });
+  expect(await repeat()).toMatchObject({ ETag });
+  await server.store.delete('k');
+  expect(await repeat()).toMatchObject({ ETag });
+  expect(await server.store.head('k')).toBeUndefined();
+});
+
+it('a completion succeeds if its duplicate removes the parts first', async () => {
+  const completion = await uploadOnePart();
+  vi.spyOn(server.store, 'list').mockImplementationOnce(async (options) => {
+    await s3.completeMultipartUpload(completion);
+    return server.store.list(options);
+  });
+  expect(await outcome(s3.completeMultipartUpload(completion))).toBe('ok');
+  expect(await textAt(server.store, 'k')).toBe('content');
+});
+
+it('receipts expire before parts, in bounded steps', async () => {
+  const { store } = server;
+  const list = store.list.bind(store);
+  vi.spyOn(store, 'list').mockImplementation(async (options) => {
+    const page = await list(options);
+    const objects = page.objects.map((it) => ({ ...it, modifiedMs: it.modifiedMs - 7_200_000 }));
+    return { ...page, objects };
+  });
+  for (let at = 0; at < 101; at += 1) await store.put(`.multipart/receipts/${at}`, 'v');
+  const receipts = async () => (await list({ prefix: '.multipart/receipts/' })).objects;
+  const first = await uploadOnePart();
+  expect(await receipts()).toHaveLength(1);
+  await uploadOnePart();
+  expect(await receipts()).toEqual([]);
+  expect(await outcome(s3.completeMultipartUpload(first))).toBe('ok');
 });
 
 it('presigned URLs put and get without credentials', async () => {

@@ -54,8 +54,10 @@ it.skipIf(!program && process.env.CI !== 'true')(
       writeFileSync(join(home, 'source', name), content);
     }
 
+    const storedKeys = async () =>
+      (await listed(server.store)).keys.filter((key) => !key.startsWith('.multipart/receipts/'));
     await rclone('sync', 'source', 'ds:files');
-    expect((await listed(server.store)).keys).toEqual(Object.keys(FILES));
+    expect(await storedKeys()).toEqual(Object.keys(FILES));
     const report = await rclone('check', 'source', 'ds:files');
     expect(report).toMatch(/5 matching files/);
     expect(report).not.toMatch(/could not be checked/);

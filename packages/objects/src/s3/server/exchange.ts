@@ -20,8 +20,6 @@ export interface Service {
   readonly random: () => number;
   /** When the expired uploads of each store were last removed, on the monotonic clock. */
   readonly sweptAt: Map<ObjectStore, number>;
-  /** The ETags of the latest multipart completions, by a digest of their requests. */
-  readonly completions: Map<string, string>;
 }
 
 export interface Exchange extends ParsedRequest {

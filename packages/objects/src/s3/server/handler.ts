@@ -171,7 +171,6 @@ export function s3Handler(options: S3HandlerOptions): S3Handler {
     clock,
     random,
     sweptAt: new Map(),
-    completions: new Map(),
   };
   return (message, response) => void serve(service, authenticator, message, new Reply(response));
 }

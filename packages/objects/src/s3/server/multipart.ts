@@ -5,10 +5,12 @@
  * ```
  * .multipart/uploads/ID        the key, content type and metadata, as JSON
  * .multipart/parts/ID/00001    a part
+ * .multipart/receipts/DIGEST   the version that a completion stored, by the digest of its request
  * ```
  *
- * An upload therefore survives a restart, and may use several servers. A handler only remembers its
- * latest completions, to answer a client that repeats one because the response was lost.
+ * An upload therefore survives a restart, and may use several servers. A completion stores the
+ * object, then its receipt, and then removes the upload. So a client that repeats it because the
+ * response was lost finds the receipt or the whole upload, wherever a crash has occurred.
  *
  * Cost: completion copies the parts into one object, whose ETag is then the MD5 of its content.
  */
@@ -35,10 +37,13 @@ interface Description extends Attributes {
 
 const DESCRIPTIONS = `${UPLOADS_PREFIX}uploads/`;
 const PARTS = `${UPLOADS_PREFIX}parts/`;
+const RECEIPTS = `${UPLOADS_PREFIX}receipts/`;
 const MAX_PARTS = 10_000;
-const REMEMBERED_COMPLETIONS = 10_000;
 const PART_DIGITS = 5;
 const SWEEP_INTERVAL_MS = 3_600_000;
+const RECEIPT_RETENTION_MS = 3_600_000;
+/** Bounds the delay that a busy hour adds to one request. The next upload continues the sweep. */
+const RECEIPTS_PER_SWEEP = 100;
 
 export async function createUpload(exchange: Exchange): Promise<void> {
   const { store, bucket, key, headers, service, reply, signal } = exchange;
@@ -75,18 +80,27 @@ export async function uploadPart(exchange: Exchange): Promise<void> {
 }
 
 export async function completeUpload(exchange: Exchange): Promise<void> {
-  const { store, bucket, key, headers, service, authenticated, reply, signal } = exchange;
-  const condition = writeCondition(exchange);
+  const { store, bucket, key, query, authenticated, reply, signal } = exchange;
   // The checksum headers of this request describe the object, not the document.
   const xml = await readDocument(exchange, authenticated, 'CompleteMultipartUpload', new Map());
-  const { completions } = service;
-  const request = hash(
-    'sha256',
-    JSON.stringify([exchange.path, exchange.query.get('uploadId'), xml]),
-  );
-  const respond = (ETag: string): void =>
-    reply.document('CompleteMultipartUploadResult', { Bucket: bucket, Key: key, ETag });
-  if (completions.has(request)) return respond(completions.get(request)!);
+  const receipt = RECEIPTS + hash('sha256', JSON.stringify([key, query.get('uploadId'), xml]));
+  const recorded = async () => (await store.get(receipt, { signal }))?.text();
+  const version =
+    (await recorded()) ??
+    (await assemble(exchange, xml, receipt).catch(async (error: unknown) => {
+      // The first request may have finished meanwhile, and removed the parts.
+      const stored = await recorded();
+      if (stored === undefined) throw error;
+      return stored;
+    }));
+  const ETag = etagOf(version);
+  reply.document('CompleteMultipartUploadResult', { Bucket: bucket, Key: key, ETag });
+}
+
+/** Stores the parts that `xml` lists as one object, and returns its version. */
+async function assemble(exchange: Exchange, xml: string, receipt: string): Promise<string> {
+  const { store, key, headers, service, reply, signal } = exchange;
+  const condition = writeCondition(exchange);
   const { id, contentType, metadata, checksumType } = await findUpload(exchange);
   const parts = chooseParts(xml, await partsOf(exchange, id));
   const size = parts.reduce((total, part) => total + part.size, 0);
@@ -115,14 +129,17 @@ export async function completeUpload(exchange: Exchange): Promise<void> {
   const complete = async (): Promise<string> => {
     const options = { ...condition, contentType, metadata, size, signal };
     const { version } = await store.put(key, body, options);
-    completions.set(request, etagOf(version));
-    if (completions.size > REMEMBERED_COMPLETIONS)
-      completions.delete(completions.keys().next().value!);
-    // The object exists now. Parts that cannot be removed expire later.
-    await removeUpload(exchange, id).catch((error: unknown) => problem.publish({ error }));
+    try {
+      // Without the signal, because a client that has disconnected is the one that will retry.
+      await store.put(receipt, version);
+      await removeUpload(exchange, id);
+    } catch (error) {
+      // The object exists now. Parts that remain expire later.
+      problem.publish({ error });
+    }
     return version;
   };
-  respond(etagOf(await reply.keepAlive(service.clock, complete())));
+  return reply.keepAlive(service.clock, complete());
 }
 
 export async function abortUpload(exchange: Exchange): Promise<void> {
@@ -219,13 +236,18 @@ async function removeUpload(exchange: Exchange, id: string): Promise<void> {
   for (const { key } of await partsOf(exchange, id)) await store.delete(key, { signal });
 }
 
-/** Runs at most hourly, when an upload starts, so the handler needs no timer and no `close`. */
+/** Runs about hourly, when an upload starts, so the handler needs no timer and no `close`. */
 async function removeExpired({ store, service, signal }: Exchange): Promise<void> {
   const { clock, sweptAt, uploadRetentionMs } = service;
   if (clock.monotonic() - (sweptAt.get(store) ?? -Infinity) < SWEEP_INTERVAL_MS) return;
   sweptAt.set(store, clock.monotonic());
+  let receipts = 0;
   for await (const { key, modifiedMs } of listAll(store, { prefix: UPLOADS_PREFIX, signal })) {
-    if (clock.now() - modifiedMs > uploadRetentionMs) await store.delete(key, { signal });
+    const isReceipt = key.startsWith(RECEIPTS);
+    const retentionMs = isReceipt ? RECEIPT_RETENTION_MS : uploadRetentionMs;
+    if (clock.now() - modifiedMs <= retentionMs) continue;
+    await store.delete(key, { signal });
+    if (isReceipt && ++receipts === RECEIPTS_PER_SWEEP) return void sweptAt.delete(store);
   }
 }
 
