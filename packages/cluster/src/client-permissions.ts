@@ -3,22 +3,15 @@
  * the locks of their leaders and the lease clock, which only members may change.
  *
  * Keys are allowed by prefix, so a new namespace is closed to clients until it is listed here.
+ * Every name that the public API accepts must stay allowed.
  */
 import { byteString, show } from '@ds/internal';
 import { RaftError } from '@ds/raft';
 import { type CoordinationMachine, decodeCommand } from '@ds/raft/coordination';
-import {
-  KV_PREFIX,
-  keyOf,
-  LOCK_PREFIX,
-  lockOf,
-  RESTORE_MARKS,
-  STORE_LOCKS,
-  TICKET_PREFIX,
-} from './values.ts';
+import { KV_PREFIX, keyOf, LOCK_PREFIX, lockOf, STORE_LOCKS, TICKET_PREFIX } from './values.ts';
 
 const ALLOWED = [keyOf(''), KV_PREFIX, LOCK_PREFIX, TICKET_PREFIX];
-const RESERVED = [keyOf(RESTORE_MARKS), lockOf(STORE_LOCKS), TICKET_PREFIX + STORE_LOCKS];
+const RESERVED = [lockOf(STORE_LOCKS), TICKET_PREFIX + STORE_LOCKS];
 
 /** @throws {RangeError} if only a member may propose the command */
 export function authorizeClient(machine: CoordinationMachine, bytes: Uint8Array): void {
@@ -47,7 +40,7 @@ function checkKey(key: Uint8Array): void {
   const isAllowed = ALLOWED.some(isPrefix);
   if (isAllowed && !RESERVED.some(isPrefix)) return;
   const name = show(byteString(isAllowed ? key.subarray(1) : key));
-  throw new RangeError(`the name ${name} is reserved for members; choose another`);
+  throw new RangeError(`the name ${name} is reserved for members`);
 }
 
 /** Ending the lease of a store's leader would force a failover, and renewing it would prevent one. */

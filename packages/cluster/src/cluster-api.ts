@@ -193,7 +193,16 @@ export abstract class ClusterApi implements ClusterClient {
   ): Promise<T> {
     argument('lock: the name', lock, NAME);
     argument('lock: the work', work, callable);
-    const callSignal = this.callSignal(checkOptions('lock', options, WAIT).signal);
+    return await this.lockUnchecked(lock, work, checkOptions('lock', options, WAIT));
+  }
+
+  /** Like `lock`, but also accepts the internal names that users cannot pass. */
+  protected async lockUnchecked<T>(
+    lock: string,
+    work: (held: LockHandle) => T | PromiseLike<T>,
+    options: WaitOptions = {},
+  ): Promise<T> {
+    const callSignal = this.callSignal(options.signal);
     const { clock, onProblem = warn } = this.#parts;
     const request = { owner: this, lock, clock, onProblem, signal: callSignal };
     const held = await acquireNested(request, (until) => this.#acquirer.acquire(lock, until));

@@ -124,7 +124,8 @@ export async function runLocked<T>(
   const onStop = (): void => {
     timer = clock.setTimer(stopTimeoutMs, () => {
       const late = `is still running ${stopTimeoutMs / 1_000} s after it was aborted`;
-      const what = `the callback of lock '${lock}' ${late}: it must return when held.signal aborts`;
+      const shown = lock.replace('\0', '');
+      const what = `the callback of lock '${shown}' ${late}: it must return when held.signal aborts`;
       invokeSafely('cluster', onProblem, what);
     });
   };

@@ -113,7 +113,7 @@ export class ClusterMember extends ClusterApi implements Cluster {
     this.#client = client;
     this.#lazyStores = new LazyStores({
       ...{ ...parts.stores, node, machine, client, transport, clientTransport, clock, random },
-      lock: (lock, work, options) => this.lock(lock, work, options),
+      lock: (lock, work, options) => this.lockUnchecked(lock, work, options),
       onProblem: (problem) => invokeSafely('cluster', onProblem ?? warn, problem),
     });
     this.stores = this.#lazyStores.administration;

@@ -27,7 +27,7 @@ import {
 } from './read-messages.ts';
 import type { ClientStores } from './stores/client-stores.ts';
 import type { OpenStoreOptions, Store, StoreDefinition } from './stores/store.ts';
-import { KV_PREFIX, STORE_LOCKS } from './values.ts';
+import { KV_PREFIX } from './values.ts';
 
 export interface RemoteClientOptions {
   /** Members to contact, in order of preference. */
@@ -178,10 +178,6 @@ export class RemoteClient extends ClusterApi {
   }
 
   protected async due(turn: Turn, signal: AbortSignal): Promise<Due | undefined> {
-    if (turn.lock.startsWith(STORE_LOCKS)) {
-      const message = `the lock '${turn.lock}' is reserved for members; choose another name`;
-      throw new RaftError('RAFT_REFUSED', message);
-    }
     const question = encodeQuery({ kind: 'turn', ...turn });
     try {
       const options = { signal, preferLeader: true, ...(turn.ticket !== 0 && RECENT) };

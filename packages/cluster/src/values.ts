@@ -55,13 +55,11 @@ export const ticketOf = (lock: string, lease: number, serial: number): string =>
 export const leaseOfTicket = (name: string): number =>
   Number.parseInt(name.slice(name.lastIndexOf('\0') + 1), 36);
 /** @param name a queue key without its prefix */
-export const lockOfTicket = (name: string): string => name.slice(0, name.indexOf('\0'));
+export const lockOfTicket = (name: string): string => name.slice(0, name.lastIndexOf('\0'));
 /** The prefix of the keys of `cluster.kv`. */
 export const KV_PREFIX = 'v';
-/** The prefix of the names of the locks that nominate the leaders of stores. */
-export const STORE_LOCKS = 'ds.store/';
-/** The prefix of the cluster keys that mark unfinished restores. */
-export const RESTORE_MARKS = 'ds/restoring/';
+/** Begins the names of the locks that nominate the leaders of stores. No user's name has a NUL. */
+export const STORE_LOCKS = '\0store/';
 /** The key that lists unresponsive members (current-ring.ts). */
 export const DOWN_MEMBERS_KEY = 'away';
 

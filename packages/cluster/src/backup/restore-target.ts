@@ -1,15 +1,16 @@
 /**
  * The steps of a restore that run on a member. Each is idempotent.
  *
- * While a store is being filled, a key of the cluster names the backup. Only an empty store, or one
+ * While a store is being filled, an internal key names the backup. Only an empty store, or one
  * that is marked with the same backup, can be filled, so a restore never mixes two histories.
  */
 import { type Kv, KvError, scan, type Write } from '@ds/kv';
+import { type CoordinationCommand, encodeCommand } from '@ds/raft/coordination';
 import type { Cluster } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
 import { checkRequest } from '../stores/definition.ts';
+import { AUTHORITIES, storeHostOf } from '../stores/lazy-stores.ts';
 import type { Store, StoreDefinition, StoreInfo } from '../stores/store.ts';
-import { RESTORE_MARKS } from '../values.ts';
 import { bytesOfRecord, type StoreRecord } from './records.ts';
 
 export interface StorePlan {
@@ -38,13 +39,27 @@ export async function storesBeingRestored(
   stores: readonly StoreInfo[],
   signal: AbortSignal,
 ): Promise<string[]> {
-  const marked = new Set((await cluster.entries(RESTORE_MARKS, { signal })).map(({ key }) => key));
-  return stores.filter((store) => marked.has(markOf(store))).map(({ name }) => name);
+  const marks = await readMarks(cluster, stores, signal);
+  return stores.filter((_, i) => marks[i] !== undefined).map(({ name }) => name);
 }
 
-/** By id, so that dropping the store voids its mark. */
+/** One of the store's own keys, which clients cannot write and which are dropped with it. */
 function markOf({ id }: StoreInfo): string {
-  return RESTORE_MARKS + id;
+  return `${AUTHORITIES}${id}/restoring`;
+}
+
+/** For each store, the digest of the backup that is being restored into it, if any. */
+async function readMarks(
+  cluster: Cluster,
+  stores: readonly StoreInfo[],
+  signal: AbortSignal | undefined,
+): Promise<(string | undefined)[]> {
+  const { node, machine } = (await storeHostOf(cluster)).parts;
+  await node.readIndex({ signal });
+  return stores.map((store) => {
+    const mark = machine.lookup(markOf(store));
+    return mark && new TextDecoder().decode(mark.value);
+  });
 }
 
 export class MemberRestoreTarget implements RestoreTarget {
@@ -82,7 +97,7 @@ export class MemberRestoreTarget implements RestoreTarget {
     }
     for (const store of await this.list()) {
       if (!plans.some(({ name }) => name === store.name)) continue;
-      await cluster.put(markOf(store), digest, this.#wait);
+      await this.#propose({ kind: 'put', key: markOf(store), value: digest });
     }
   }
 
@@ -102,7 +117,12 @@ export class MemberRestoreTarget implements RestoreTarget {
     const store = (await this.list()).find((each) => each.name === name);
     if (store === undefined) return;
     if (store.definition.mode === 'asynchronous') await this.#checkCount(name, records);
-    await this.#cluster.delete(markOf(store), this.#wait);
+    await this.#propose({ kind: 'delete', key: markOf(store) });
+  }
+
+  async #propose(command: CoordinationCommand): Promise<void> {
+    const { client } = (await storeHostOf(this.#cluster)).parts;
+    await client.propose(encodeCommand(command), this.#wait);
   }
 
   /** An asynchronous failover loses acknowledged pages. The error is transient: a follower may lag. */
@@ -116,7 +136,7 @@ export class MemberRestoreTarget implements RestoreTarget {
   }
 
   async #checkUnused(store: Store, info: StoreInfo | undefined, digest: string): Promise<void> {
-    if (info && (await this.#cluster.get(markOf(info), this.#wait)) === digest) return;
+    if (info && (await readMarks(this.#cluster, [info], this.#wait.signal))[0] === digest) return;
     if ((await store.range({ limit: 1 }, this.#wait)).entries.length === 0) return;
     throw rejected(store, 'it is not empty', 'drop it, or restore under another name');
   }

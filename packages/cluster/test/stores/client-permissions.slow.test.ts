@@ -1,7 +1,9 @@
 import { RaftClient } from '@ds/raft';
 import { type CoordinationCommand, encodeCommand } from '@ds/raft/coordination';
 import { expect, it } from 'vitest';
+import { MemberRestoreTarget, storesBeingRestored } from '../../src/backup/restore-target.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
+import { nameOf } from '../../src/values.ts';
 import { apart, MEMBERS } from '../simulated-member.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 
@@ -12,21 +14,19 @@ it('a client cannot administer stores, through the leader or a follower', async 
   await cluster.run(store.put('k', 'v'));
   const { id } = (await cluster.run(a.stores.list()))[0]!;
   const { machine } = (await storeHostOf(a)).parts;
-  const [lock, { lease }] = [...machine.entries('lds.store/')][0]!;
+  const [lock, { lease }] = [...machine.entries('l\0store/')][0]!;
   const keys = ['sc/store/s', `sc/dropped/${id}`, 'sc/host/a', `sx/${id}/chain/0`, 'so/x', 'away'];
   const commands: CoordinationCommand[] = [
-    ...[...keys, lock, 'qds.store/x', `kds/restoring/${id}`].flatMap(
-      (key): CoordinationCommand[] => [
-        { kind: 'put', key, value: '' },
-        {
-          kind: 'batch',
-          operations: [
-            { type: 'delete', key: 'kown' },
-            { type: 'delete', key },
-          ],
-        },
-      ],
-    ),
+    ...[...keys, lock, 'q\0store/x', `sx/${id}/restoring`].flatMap((key): CoordinationCommand[] => [
+      { kind: 'put', key, value: '' },
+      {
+        kind: 'batch',
+        operations: [
+          { type: 'delete', key: 'kown' },
+          { type: 'delete', key },
+        ],
+      },
+    ]),
     { kind: 'revoke', lease: lease! },
     { kind: 'keep-alive', lease: lease! },
     { kind: 'advance', elapsedMs: 1_000 },
@@ -45,18 +45,30 @@ it('a client cannot administer stores, through the leader or a follower', async 
     );
   }
   expect(await cluster.run(store.get('k'))).toBeDefined();
+});
 
+it("stores and restores take none of the users' keys and locks", async () => {
+  await using cluster = new SimulatedCluster();
+  const a = await cluster.member('a');
   const client = await cluster.connect('x');
-  // A refusal does not cost the client the locks that it holds.
-  const locked = client.lock('own', async (fence) => {
-    const attempts = [`ds.store/${id}.0/r`, 'ds.store/free', 'ds.store/free'].map((name) =>
-      client.lock(name, () => {}),
-    );
-    expect(await Promise.allSettled(attempts)).toMatchObject(
-      attempts.map(() => ({ reason: { code: 'RAFT_REFUSED' } })),
-    );
-    await client.put('own', 1, { fence });
-  });
-  await cluster.run(locked);
-  expect(await cluster.run(a.get('own'))).toBe(1);
+  const { signal } = new AbortController();
+  const definition = { topology: 'single-leader' } as const;
+  const plan = { name: 's', definition, maxKeyBytes: 1, maxRecordBytes: 1 };
+  await cluster.run(new MemberRestoreTarget(a, signal).begin('digest', [plan]));
+  const stores = await cluster.run(a.stores.list());
+  expect(await cluster.run(client.entries(''))).toEqual([]);
+
+  const { machine } = (await storeHostOf(a)).parts;
+  const locks = Array.from(machine.entries('l'), ([key]) => nameOf(key));
+  expect(locks).toHaveLength(1);
+  const { id } = stores[0]!;
+  for (const user of [a, client]) {
+    await expect(user.lock(locks[0]!, () => {})).rejects.toThrow('without a NUL');
+    const locked = user.lock(`ds.store/${id}.0/r`, async (fence) => {
+      await user.put(`ds/restoring/${id}`, 1, { fence });
+      await user.delete(`ds/restoring/${id}`);
+    });
+    await cluster.run(locked);
+  }
+  expect(await cluster.run(storesBeingRestored(a, stores, signal))).toEqual(['s']);
 });
