@@ -39,8 +39,16 @@ const OPAQUE: ReadonlySet<string> = new Set([
   '@ds/sim SimNode.life',
 ]);
 
-/** Interfaces whose values, like the instances of a class, are made only by their package. */
-const SEALED: ReadonlySet<string> = new Set(['@ds/cluster Cluster', '@ds/saga DecidedSaga']);
+/** Builders, which work only if their package has made them. */
+const SEALED: ReadonlySet<string> = new Set([
+  '@ds/saga DecidedSaga',
+  '@ds/streams Pipeline',
+  '@ds/streams Stream',
+  '@ds/streams Table',
+]);
+
+/** Handles that may gain members. Every parameter must still accept their released shape. */
+const EXTENSIBLE: ReadonlySet<string> = new Set(['@ds/cluster Cluster']);
 
 export class Comparison {
   readonly #program: ts.Program;
@@ -89,7 +97,8 @@ export class Comparison {
         continue;
       }
       const before = checker.getDeclaredTypeOfSymbol(was);
-      for (const flow of [...(this.#flows.get(before) ?? ['out' as const])]) {
+      const flows = EXTENSIBLE.has(at) ? undefined : this.#flows.get(before);
+      for (const flow of [...(flows ?? ['out' as const])]) {
         this.#compare(before, checker.getDeclaredTypeOfSymbol(is), flow, at);
       }
     }
@@ -106,8 +115,8 @@ export class Comparison {
       else if (constraint) this.#compare(was, constraint, 'in', path);
       return;
     }
-    // Instances of classes are made by the package, even those that the user passes back.
-    const isClass = was.symbol?.flags & SymbolFlags.Class;
+    // Only its package can make an instance of a nominal class. Any other type can be imitated.
+    const isClass = was.symbol?.flags & SymbolFlags.Class && this.#isNominal(was);
     const isSealed = SEALED.has(this.#names.get(was.symbol) ?? '');
     const flow = isClass || isSealed ? 'out' : direction;
     // An unexported class is public only where the package hands out its instances.
@@ -364,6 +373,10 @@ export class Comparison {
       .filter(({ name, flags }) => !name.startsWith('#') && !(flags & SymbolFlags.Prototype))
       .filter(({ valueDeclaration }) => isPublic(valueDeclaration));
     return new Map(members.map((one) => [one.name.replace(/^__@(\w+)@\d+$/, '[$1]'), one]));
+  }
+
+  #isNominal(type: ts.Type): boolean {
+    return this.#checker.getPropertiesOfType(type).length > this.#membersOf(type).size;
   }
 
   /** Whether the type is a class, interface or tuple of the language or of another library. */

@@ -19,10 +19,17 @@ const RELEASED = `
     statuses(): Promise<Status[]>;
   }
   export declare function drain(queue: Queue<object>): number;
+  export interface Cluster { leader(): string }
+  export declare function join(): Cluster;
+  export declare class Metrics { constructor(cluster: Cluster) }
+  export declare class Backoff { delayMs(): number }
+  export declare function retry(backoff: Backoff): void;
 `;
 
 type Edit = readonly [from: string | RegExp, to: string];
 
+/** A real entry point, so that its exception for `Cluster` is tested too. */
+const ENTRY = '@ds/cluster';
 const END = /$/;
 
 const BREAKS: readonly (readonly [change: string, at: string, ...edits: Edit[]])[] = [
@@ -43,6 +50,21 @@ const BREAKS: readonly (readonly [change: string, at: string, ...edits: Edit[]])
   ['a new required option', 'Options.name', ['disk: Disk;', 'disk: Disk; name: string;']],
   ['an option of another type', 'Options.timeoutMs', ['timeoutMs: number', 'timeoutMs: bigint']],
   ['a new method for users to implement', 'Disk.sync', ['read(', 'sync(): void; read(']],
+  [
+    'a new member of a handle that is a parameter',
+    'Cluster.zone',
+    ['leader(', 'zone: string; leader('],
+  ],
+  [
+    'a new member of a class that users can imitate',
+    'Backoff.reset',
+    ['delayMs(', 'reset(): void; delayMs('],
+  ],
+  [
+    'a member that only a parameter requires',
+    'Cluster.zone',
+    ['cluster: Cluster', 'cluster: Cluster & { zone: string }'],
+  ],
   ['a removed error code', 'Code | "CLOSED"', ["'CLOSED'", "'ENDED'"]],
   ['a removed event', 'Event | "down"', ["'down'", "'lost'"]],
   ['a removed field of an event', 'Event.peer', ["'up'; peer", "'up'; node"]],
@@ -62,6 +84,11 @@ const COMPATIBLE: readonly (readonly [change: string, ...edits: Edit[]])[] = [
   ['comments', ['push(', '/** Adds an item. */ push(']],
   ['new exports and members', [END, 'export const x = 1;'], ['push(', 'clear(): void; push(']],
   ['a new optional option', ['disk: Disk;', 'disk: Disk; name?: string;']],
+  [
+    'a new member of a handle that no parameter requires',
+    ['leader(', 'zone: string; leader('],
+    ['cluster: Cluster', "cluster: Omit<Cluster, 'zone'>"],
+  ],
   ['a new result field', ['size: number', 'size: number; bytes: number']],
   [
     'a new error code and event',
@@ -112,12 +139,12 @@ function breaksAfter(edits: readonly Edit[]): string[] {
     },
   });
   expect(program.getSyntacticDiagnostics()).toEqual([]);
-  const pair = { entry: 'queue', released: '/released.ts', current: '/current.ts' };
+  const pair = { entry: ENTRY, released: '/released.ts', current: '/current.ts' };
   return new Comparison(program).run([pair]).map(({ at }) => at);
 }
 
 test.for(BREAKS)('catches %s', ([, at, ...edits]) => {
-  expect(breaksAfter(edits)).toContainEqual(expect.stringContaining(`queue ${at}`));
+  expect(breaksAfter(edits)).toContainEqual(expect.stringContaining(`${ENTRY} ${at}`));
 });
 
 test.for(COMPATIBLE)('accepts %s', ([, ...edits]) => {
