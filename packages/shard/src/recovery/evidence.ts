@@ -47,6 +47,8 @@ export interface Evidence {
   readonly identity: Identity | undefined;
   readonly identityVersion: Version | undefined;
   readonly seal: number;
+  /** The seal under any shard number. An interrupted recovery has already changed the number. */
+  readonly lastSeal: number;
   readonly watermark: number;
   readonly watermarkVersion: Version | undefined;
 }
@@ -80,6 +82,7 @@ export async function readEvidence(kv: Kv, signal: AbortSignal | undefined): Pro
     identity,
     identityVersion: stored?.version,
     seal: counterOf(seal, identity?.number),
+    lastSeal: seal ? decodeCounter(seal.value).value : 0,
     watermark: counterOf(watermark, identity?.number),
     watermarkVersion: watermark?.version,
   };
@@ -145,10 +148,12 @@ export function agreesWithMap(
 export function forgottenSpans(
   map: ShardMap,
   id: string,
-  { seal }: Evidence,
+  evidence: Evidence,
   held: Iterable<Ownership>,
 ): Span[] {
-  if (seal <= (map.shards.find((each) => each.id === id)?.seal ?? 0)) return [];
+  const entry = map.shards.find((each) => each.id === id);
+  const seal = evidence.identity?.number === entry?.number ? evidence.seal : evidence.lastSeal;
+  if (seal <= (entry?.seal ?? 0)) return [];
   // A piece is sealed before its commit, but served only afterwards.
   const ranges = rangesOfShard(map, id);
   return [...held].flatMap((each) => (each.state === 'serving' ? subtract(each, ranges) : []));

@@ -2,8 +2,8 @@
  * Replaces the store of a shard by an empty one, or by a restored copy of it:
  *
  * 1. Work out what may be missing, from the ownership keys in the copy.
- * 2. Give the store a new shard number. From now on it is stale under the old entry of the map, and
- *    every other copy of the shard will be stale under the new one.
+ * 2. Copy the losses to the store, and give it a new shard number. From now on it is stale under the
+ *    old entry of the map, and every other copy of the shard will be stale under the new one.
  * 3. Commit the number, new range ids and the losses, by one write of the map.
  * 4. Settle the shard: write its ownership keys, and set aside the records outside its ranges.
  *
@@ -29,6 +29,7 @@ import {
   readOwnership,
   TRAILING_STEP,
 } from './evidence.ts';
+import { missingLossCopies } from './loss-copies.ts';
 import { PARTIAL_TRANSACTIONS, showLosses, withLosses } from './lost-writes.ts';
 
 const UNREACHABLE = ['KV_UNAVAILABLE', 'KV_CLOSED', 'KV_FAILED', 'KV_CORRUPT', 'SHARD_UNKNOWN'];
@@ -178,6 +179,12 @@ async function commit(attempt: Attempt, entry: ShardEntry, kv: Kv, losses: Loss[
   const { id, number } = entry;
   const held = await attempt.call((signal) => readOwnership(kv, signal));
   const copiedAt = [...held.values()].reduce((most, { epoch }) => Math.max(most, epoch), 0);
+  // The new number voids the watermark, so a map that is rebuilt from here on needs the copies. A
+  // store without ranges claims nothing, and an empty one must stay empty until it has an identity.
+  if (held.size > 0) {
+    const listed = withLosses(attempt.map.losses, losses);
+    await attempt.write(id, await attempt.call((signal) => missingLossCopies(kv, listed, signal)));
+  }
   const value = encodeIdentity({ ...attempt.map, shard: id, number });
   await attempt.write(id, [{ type: 'put', key: IDENTITY_KEY, value }]);
   attempt.router.setHandle(entry, kv);

@@ -2,7 +2,7 @@ import { ManualClock } from '@ds/clock/memory';
 import { Bookmark, type Kv, textKv } from '@ds/kv';
 import { describe, expect, it } from 'vitest';
 import { rebuildMap } from '../../src/index.ts';
-import { FRUIT, keysOf, lossesOf, machine, problemsOf, shop } from './machines.ts';
+import { FRUIT, keysOf, lossesOf, machine, problemsOf, type Shop, shop } from './machines.ts';
 import { intercept, layoutOf } from './move-cluster.ts';
 
 const fails = (call: Promise<unknown>, code: string, message: RegExp = /./) =>
@@ -181,6 +181,65 @@ describe('a range that moved after the backup of its shard and the map', () => {
       expect(await lossesOf(fresh)).toEqual(['recent ..', 'a melon=new', 'a quince=old']);
     },
   );
+});
+
+describe('a recovery that is interrupted at any write', () => {
+  /** Resolves to whether `recover` needed more than `writes` writes. */
+  async function interrupt({ m, a, b, open }: Shop, writes: number): Promise<boolean> {
+    const crash = new AbortController();
+    let left = writes;
+    const mortal = (kv: Kv) =>
+      intercept(kv, async (write) => {
+        if (left-- === 0) crash.abort();
+        crash.signal.throwIfAborted();
+        return write();
+      });
+    await using router = await open({
+      map: mortal(m.kv),
+      shards: { a: mortal(a.kv), b: mortal(b.kv) },
+    });
+    await router.recover({ ...ACCEPT, signal: crash.signal }).catch((error) => {
+      expect(error).toBe(crash.signal.reason);
+    });
+    return crash.signal.aborted;
+  }
+
+  it('still lists a range whose move the map has forgotten', async () => {
+    for (let writes = 0, isInterrupted = true; isInterrupted; writes += 1) {
+      const all = await shop();
+      const { kv, m, a, b, open } = all;
+      const backups = [m.backUp(), b.backUp()];
+      await kv.move({ gte: 'm' }, 'a');
+      await kv.delete('pear');
+      await kv.close();
+      a.isDown = true;
+      await Promise.all([m.restore(backups[0]), b.restore(backups[1])]);
+      await using fresh = await open();
+      for (const key of 'rstuvw') await fresh.split(key);
+      a.isDown = false;
+      isInterrupted = await interrupt(all, writes);
+      await fresh.recover(ACCEPT);
+      expect(await lossesOf(fresh), `after ${writes} writes`).toContain('recent ..');
+    }
+  });
+
+  it('still lists its ranges if the map is then rebuilt', async () => {
+    for (let writes = 0, isInterrupted = true; isInterrupted; writes += 1) {
+      const all = await shop();
+      const { kv, m, b, open, options } = all;
+      const backup = b.backUp();
+      await kv.put('plum', 'new');
+      await kv.close();
+      await b.restore(backup);
+      const oldMap = m.backUp();
+      isInterrupted = await interrupt(all, writes);
+      await m.restore(oldMap);
+      await rebuildMap({ ...options, ...ACCEPT });
+      await using fresh = await open();
+      await fresh.recover(ACCEPT);
+      expect(await lossesOf(fresh), `after ${writes} writes`).toEqual(['recent m..']);
+    }
+  });
 });
 
 describe('a lost shard', () => {
