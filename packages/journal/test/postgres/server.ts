@@ -11,6 +11,7 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   writeFileSync,
 } from 'node:fs';
@@ -53,6 +54,8 @@ export interface PostgresNode {
 export interface PostgresServer extends PostgresNode {
   /** Kills the server as a crash would, and restarts it from its data directory. */
   crash(): Promise<void>;
+  /** Stops the server cleanly, copies its files and restarts it. The result restores that copy. */
+  coldBackup(): Promise<() => Promise<void>>;
   /**
    * Starts a read-only streaming replica, which `stop` also ends.
    * @param from `files` copies those of the halted server instead of taking a base backup
@@ -107,6 +110,18 @@ export async function startPostgres(): Promise<PostgresServer> {
     async crash() {
       await first.halt('SIGQUIT');
       await first.resume();
+    },
+    async coldBackup() {
+      const copy = join(folder, 'backup');
+      await first.halt('SIGINT');
+      execFileSync('cp', ['-Rp', data, copy], options);
+      await first.resume();
+      return async () => {
+        await first.halt('SIGINT');
+        rmSync(data, { recursive: true });
+        renameSync(copy, data);
+        await first.resume();
+      };
     },
     async startReplica(from) {
       const sockets = join(folder, `replica-${replicas.length}`);

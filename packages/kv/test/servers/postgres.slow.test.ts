@@ -251,6 +251,23 @@ describeWithPostgres('a Kv on PostgreSQL', () => {
     await expect(kv.get('a', { bookmark })).rejects.toMatchObject(code('KV_INVALID_BOOKMARK'));
   });
 
+  it('detects a restored copy of the cleanly stopped server', async () => {
+    const own = await startPostgres();
+    onTestFinished(() => own.stop());
+    // No connection is reused, so none is left from before a restart.
+    const kv = await open({ pool: poolOf({ host: own.folder, maxUses: 1 }) });
+    await kv.put('a', 'kept');
+    const restore = await own.coldBackup();
+    const bookmark = new Bookmark();
+    await kv.put('a', 'lost', { bookmark });
+    const next = watching(kv);
+    await next(2);
+    await restore();
+    expect(await next(3)).toEqual(['reset', 'a=kept', 'current']);
+    for (const value of ['new', 'newer']) await kv.put('a', value);
+    await expect(kv.get('a', { bookmark })).rejects.toMatchObject(code('KV_INVALID_BOOKMARK'));
+  });
+
   it('leaves no backend waiting after a read of a locked table has timed out', async () => {
     await open({ schema: 'locked' });
     const kv = await vi.waitFor(() => open({ schema: 'locked', timeoutMs: 300 }), PATIENT);
