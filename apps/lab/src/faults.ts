@@ -15,7 +15,7 @@ export const CLOCKS: Readonly<
 
 export type Action =
   | { readonly kind: 'crash' | 'restart' | 'isolate' | 'reconnect'; readonly node: string }
-  | { readonly kind: 'cut' | 'mend'; readonly node: string; readonly peer: string }
+  | { readonly kind: 'cut' | 'heal'; readonly node: string; readonly peer: string }
   | { readonly kind: 'clock'; readonly node: string; readonly setting: ClockSetting };
 
 /** An action that follows all events up to `atMs`, a whole millisecond. */
@@ -72,7 +72,7 @@ export function describeAction(action: Action): string {
       return `${node} is reconnected`;
     case 'cut':
       return `The link ${node}–${action.peer} is cut`;
-    case 'mend':
+    case 'heal':
       return `The link ${node}–${action.peer} is restored`;
     case 'clock':
       return `The clock of ${node} is ${CLOCKS[action.setting].label}`;
@@ -92,7 +92,7 @@ export function randomFaults(info: ScenarioInfo, random: () => number, count: nu
     const endMs = atMs + Math.floor(random() * (kind === 'crash' ? 2_000 : 5_000));
     if (kind === 'cut') {
       const peer = pick(info.nodes.filter((id) => id !== node));
-      faults.push({ atMs, kind, node, peer }, { atMs: endMs, kind: 'mend', node, peer });
+      faults.push({ atMs, kind, node, peer }, { atMs: endMs, kind: 'heal', node, peer });
     } else if (kind === 'clock') {
       const setting = pick(['ahead', 'behind', 'fast', 'slow'] as const);
       faults.push({ atMs, kind, node, setting }, { atMs: endMs, kind, node, setting: 'correct' });

@@ -31,7 +31,7 @@ export const MAX_FAULTS = 200;
 export const MAX_SEED = 999_999_999;
 const MAX_REQUEST = 1_000;
 const MAX_POSITION_MS = 1_000_000;
-const KINDS = ['crash', 'restart', 'isolate', 'reconnect', 'cut', 'mend', 'clock'] as const;
+const KINDS = ['crash', 'restart', 'isolate', 'reconnect', 'cut', 'heal', 'clock'] as const;
 
 export function formatLink({ plan, atMs }: Link): string {
   const { scenario, seed, faults, requests, isBugRemoved } = plan;
@@ -92,7 +92,7 @@ function parseFault(text: string, { nodes, repairMs }: ScenarioInfo): Fault {
   const atMs = integer("a fault's time", time, repairMs - 1);
   const kind = choice("a fault's kind", givenKind, KINDS);
   const node = choice("a fault's node", givenNode, nodes);
-  const length = kind === 'cut' || kind === 'mend' || kind === 'clock' ? 4 : 3;
+  const length = kind === 'cut' || kind === 'heal' || kind === 'clock' ? 4 : 3;
   if (parts.length !== length) {
     throw new LinkError(`a ${kind} fault must have ${length} parts, got ${quote(text)}`);
   }
@@ -100,7 +100,7 @@ function parseFault(text: string, { nodes, repairMs }: ScenarioInfo): Fault {
     const settings = Object.keys(CLOCKS) as ClockSetting[];
     return { atMs, kind, node, setting: choice('a clock setting', detail, settings) };
   }
-  if (kind !== 'cut' && kind !== 'mend') return { atMs, kind, node };
+  if (kind !== 'cut' && kind !== 'heal') return { atMs, kind, node };
   const peers = nodes.filter((id) => id !== node);
   return { atMs, kind, node, peer: choice("a link's other end", detail, peers) };
 }

@@ -87,7 +87,7 @@ class Injector {
     if (this.#stage.isRepaired) return;
     this.faults.push({ ...action, atMs });
     const isRepair =
-      ['restart', 'reconnect', 'mend'].includes(action.kind) ||
+      ['restart', 'reconnect', 'heal'].includes(action.kind) ||
       (action.kind === 'clock' && action.setting === 'correct');
     this.#stage.note('fault', action.node, describeAction(action), isRepair ? 'good' : 'bad');
     this.#change(this.faults.slice(0, -1), this.faults);

@@ -14,7 +14,7 @@
  *
  * Why it holds: the majority that promises the higher ballot shares an acceptor with the majority
  * that chose the value. That acceptor voted before it promised, since afterwards it would have
- * refused. So the proposer hears of a vote in the choosing ballot or a later one, and by induction
+ * refused. So the proposer learns of a vote in the choosing ballot or a later one, and by induction
  * the highest of those votes is for the chosen value.
  */
 

@@ -403,7 +403,7 @@ export class Cluster {
   }
 
   #exited(member: Member, how: string, onFailure: ClusterOptions['onFailure']): void {
-    // A removed node exits by itself, possibly before the leader's confirmation arrives here.
+    // A removed node exits automatically, possibly before the leader's confirmation arrives here.
     if (member.state === 'leaving' && how === 'exit code 0') return;
     const starting = member.state === 'starting';
     member.state = 'stopped';

@@ -53,7 +53,7 @@ describe('cluster identity', () => {
   it('a wrong key is reported in the log, in the status and to waiting clients', {
     timeout: 120_000,
   }, async () => {
-    const [http, door] = await reservePorts(2);
+    const [http, peerPort] = await reservePorts(2);
     const key = join(servers.directory, 'another-key');
     writeFileSync(key, 'a key of some other cluster');
     const peers = servers.peerArgs.slice(0, 6);
@@ -68,7 +68,7 @@ describe('cluster identity', () => {
     ];
     const stranger = new Program('server', [
       ...[...args, ...peers],
-      ...['--http', `127.0.0.1:${http}`, '--listen', `127.0.0.1:${door}`],
+      ...['--http', `127.0.0.1:${http}`, '--listen', `127.0.0.1:${peerPort}`],
     ]);
     await stranger.says('n8 is ready');
     const endpoint = `http://127.0.0.1:${http}`;

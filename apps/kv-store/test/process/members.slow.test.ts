@@ -81,10 +81,10 @@ describe('a cluster whose members change', () => {
   }, async () => {
     await using client = new KvClient({ token: ThreeServers.token, endpoints: servers.endpoints });
     await Promise.all(Array.from({ length: 300 }, (_, i) => client.put(`m/${i}`, `${i}`)));
-    const [http, door] = await reservePorts(2);
+    const [http, peerPort] = await reservePorts(2);
     const data = join(servers.directory, 'n4');
     const own = ['--id', 'n4', '--data', data, '--http', `127.0.0.1:${http}`];
-    const args = [...own, '--listen', `127.0.0.1:${door}`, '--join', ...servers.peerArgs];
+    const args = [...own, '--listen', `127.0.0.1:${peerPort}`, '--join', ...servers.peerArgs];
     const added = new Program('server', args);
     try {
       await added.says('n4 is ready');

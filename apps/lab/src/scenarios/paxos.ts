@@ -181,7 +181,7 @@ export const paxos: Scenario = (stage) => {
         {
           property: 'Validity',
           holds: invented === undefined,
-          detail: invented ? `Nobody proposed ${invented}.` : 'Each chosen lunch was proposed.',
+          detail: invented ? `No node proposed ${invented}.` : 'Each chosen lunch was proposed.',
         },
       ];
     },

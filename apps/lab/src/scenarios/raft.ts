@@ -121,7 +121,7 @@ const view: View<Member> = (member, id) => {
   }
   const news: Partial<Record<typeof role, string>> = {
     leader: `${id} has a majority of the votes, and leads term ${term}`,
-    candidate: `${id} hears from no leader, and asks for votes in term ${term}`,
+    candidate: `${id} gets no heartbeat, and requests votes in term ${term}`,
   };
   return {
     role,

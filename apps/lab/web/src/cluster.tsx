@@ -65,7 +65,7 @@ export function Cluster({ info, recording, atMs, conditions, selected, select, i
         {links.map(({ node, peer }) => {
           const [[x1, y1], [x2, y2]] = [placeOf(node), placeOf(peer)];
           const isCut = conditions.cut.has(linkName(node, peer));
-          const toggle = (): void => inject({ kind: isCut ? 'mend' : 'cut', node, peer });
+          const toggle = (): void => inject({ kind: isCut ? 'heal' : 'cut', node, peer });
           return (
             // biome-ignore lint/a11y/noStaticElementInteractions: the fault bar has the same buttons
             <g key={linkName(node, peer)} class={isCut ? 'link cut' : 'link'} onClick={toggle}>

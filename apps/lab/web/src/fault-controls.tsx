@@ -61,7 +61,7 @@ export function FaultBar({ info, conditions, selected: node, obstacle, select, i
               type="button"
               aria-label={`Cut link to ${peer}`}
               aria-pressed={isCut(peer)}
-              onClick={() => inject({ kind: isCut(peer) ? 'mend' : 'cut', node, peer })}
+              onClick={() => inject({ kind: isCut(peer) ? 'heal' : 'cut', node, peer })}
             >
               {peer}
             </button>

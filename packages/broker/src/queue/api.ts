@@ -433,7 +433,7 @@ export interface Queue<Data = unknown> extends AsyncDisposable {
   promote(id: string): Promise<boolean>;
   /**
    * Stores a pause, which stops new deliveries in all processes. Running jobs finish, and producers
-   * and schedules go on adding jobs.
+   * and schedules continue to add jobs.
    */
   pause(): Promise<void>;
   /** Ends a pause, for all processes. */

@@ -205,7 +205,7 @@ export class HostedDocument {
 
   /** As many commits as fit in a message. A client asks for the rest when it sees `head`. */
   #page(after: number, all: readonly Commit[], head: Position): Response {
-    // The sequencer has checked that each commit fits by itself.
+    // The sequencer has checked that each individual commit fits.
     if (all.length <= 1) return { kind: 'commits', after, commits: all, head: head.revision };
     const commits: Commit[] = [];
     let bytes = 0;

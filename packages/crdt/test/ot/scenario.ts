@@ -3,7 +3,7 @@
  * messages and is partitioned, while the server is paused and killed.
  *
  * Every inserted character is unique. At the end, all clients and a new one must have the same
- * text, and it must contain each character that nobody deleted exactly once, and no other.
+ * text, and it must contain each undeleted character exactly once, and no other.
  */
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, World } from '@ds/sim';
 import {

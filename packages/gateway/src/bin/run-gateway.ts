@@ -1,4 +1,4 @@
-/** Runs a gateway until it is told to stop. */
+/** Runs a gateway until shutdown. */
 import { readFileSync } from 'node:fs';
 import { openGateway, prepare } from '../open-gateway.ts';
 import { readSettings } from '../settings.ts';

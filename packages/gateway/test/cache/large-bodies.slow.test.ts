@@ -70,7 +70,7 @@ it.each([true, false])(
   },
 );
 
-it('a caller that does not read delays nobody, and later gets the whole body', async () => {
+it('a caller that does not read delays no other, and later gets the whole body', async () => {
   const edge = await open();
   const slow = await edge.ask('/a');
   expect(await edge.text('/a')).toBe(TEXT);

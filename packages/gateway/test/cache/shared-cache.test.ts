@@ -140,7 +140,7 @@ describe('validation', () => {
     expect(edges.requests).toHaveLength(1);
   });
 
-  it('stale-while-revalidate answers at once, and refreshes once', async () => {
+  it('stale-while-revalidate answers immediately, and refreshes once', async () => {
     replyWith({ 'cache-control': 's-maxage=60, stale-while-revalidate=60' });
     await edge.get('/a');
     edges.skip(61);
@@ -297,7 +297,7 @@ describe('privacy', () => {
     'x-token',
   ];
 
-  it('a personal response reaches nobody else, whatever either side asks for', async () => {
+  it('a personal response reaches no other caller, whatever either side asks for', async () => {
     await reopen({ route: { cache: { credentialHeaders: ['X-Token'], defaultTtlMs: 60_000 } } });
     const lasting = [
       'max-age=60',

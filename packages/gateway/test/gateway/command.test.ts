@@ -148,7 +148,7 @@ describe('the sidecar', () => {
     expect(await sidecar({ services: { shop: [] } }, ...command).exited).toBe(code);
   });
 
-  it('connects two programs over mutual TLS, and admits nobody else', async () => {
+  it('connects two programs over mutual TLS, and admits no other peer', async () => {
     const write = files();
     const [one, other] = [write('one', CERTIFICATE), write('other', OTHER_CERTIFICATE)];
     const app = await backend(({ url, headers }, response) => {

@@ -172,7 +172,7 @@ describe('a response', () => {
     expect(answer).toMatch(/^HTTP\/1.1 200 .*ok$/s);
   });
 
-  it('may follow a 100 Continue that nobody asked for, on any use of a connection', async () => {
+  it('may follow an unsolicited 100 Continue, on any use of a connection', async () => {
     const body = 'HTTP/1.1 100 Continue';
     const shop = await backend(async (_, response) => {
       response.writeContinue();

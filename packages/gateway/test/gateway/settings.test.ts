@@ -66,7 +66,7 @@ it.each([
     "route '/': share must be a fraction",
   ],
   ['a share without a fallback', route({ share: 0.1 }), 'share needs a fallback'],
-  ['a route that nobody can call', { callers: undefined }, 'set public to true'],
+  ['a route that admits no caller', { callers: undefined }, 'set public to true'],
   ['a port out of range', { gateways: { g: { listen: 'a:65536' } } }, "gateway 'g': listen"],
   ['a URL as an address', { gateways: { g: { listen: 'http://a:80' } } }, "gateway 'g': listen"],
   ['a plan with a space', { plans: { 'a b': GOOD.plans.standard } }, "plan 'a b'"],

@@ -44,7 +44,7 @@ export interface FollowKvOptions<Value, Id = string, V = Uint8Array, K = Uint8Ar
   readonly map?: ((entry: Entry<V, K>) => Value | undefined) | undefined;
   /**
    * Instead of `map`: any number of values, such as a vertex and its edges. An id may move between
-   * keys, but two keys must not yield it for good.
+   * keys, but two keys may both yield it only temporarily.
    */
   readonly flatMap?:
     | ((entry: Entry<V, K>) => Iterable<{ readonly id: Id; readonly value: Value }>)

@@ -1,6 +1,6 @@
 /**
  * An index on an LSM tree whose disk crashes, also during recovery. After each crash it must equal
- * an index rebuilt from its source: at once if the source is in the same batches, and otherwise as
+ * an index rebuilt from its source: immediately if the source is in the same batches, and otherwise as
  * soon as its follower has caught up.
  */
 import { deepStrictEqual } from 'node:assert/strict';

@@ -5,7 +5,7 @@
  * log never has a gap. Throughput comes from batching: the commands that arrive during one slot
  * share the next.
  *
- * Invariants: a leader proposes one value per slot, and goes on only when that value is chosen. It
+ * Invariants: a leader proposes one value per slot, and proceeds only when that value is chosen. It
  * serves a read only after a majority has confirmed its ballot, so it needs no clock.
  */
 import type { NodeId } from '@ds/transport';

@@ -19,7 +19,7 @@ import type { Ballot, Vote } from '../synod.ts';
 import { decodeBatch, decodeCommand } from './commands.ts';
 import { decodeEntry, type Outcome } from './state-machine.ts';
 
-/** Phase 1a, for all slots at once. */
+/** Phase 1a, for all slots in one message. */
 export interface Prepare {
   readonly type: 'prepare';
   readonly ballot: Ballot;

@@ -108,7 +108,7 @@ class Backend implements KvBackend {
   readonly #member: Member<Message>;
   readonly #replica: Replica;
   readonly #maxCommandBytes: number;
-  /** Ends the watches when the member stops by itself. */
+  /** Ends the watches when the member stops without a call of `close`. */
   readonly #watches = new Set<AbortController>();
 
   constructor(member: Member<Message>, replica: Replica) {
