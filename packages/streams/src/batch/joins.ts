@@ -10,18 +10,20 @@
 import { StreamsError } from '../errors.ts';
 import type { JoinKind } from './dataset.ts';
 import { compareKeys, hashKey, hasNull, type Key, KeyTable } from './keys.ts';
-import { keyFunction, LEFT, RIGHT, type Side, type Step } from './plan.ts';
+import { LEFT, RIGHT, type Side, type Step, selectKey } from './plan.ts';
 import type { Segment } from './segments.ts';
 import { type Group, type Pages, ShuffleBuffer, sizeOf } from './shuffle.ts';
 import type { Workspace } from './workspace.ts';
 
 /** The steps and the sink of a stage. */
 export interface Downstream {
-  readonly emit: (row: unknown) => void;
+  emit(row: unknown): void;
   /** Whether the caller must await `drain` before it emits much more. */
   needsDrain(): boolean;
   drain(): Promise<void>;
 }
+
+type BroadcastStep = Extract<Step, { kind: 'broadcast' }>;
 
 const keepsLeft = (type: JoinKind): boolean => type === 'left' || type === 'full';
 const keepsRight = (type: JoinKind): boolean => type === 'right' || type === 'full';
@@ -59,27 +61,39 @@ class BuildTable {
   }
 }
 
-/** Loads the right side, and returns the step that joins one left row. */
-export async function broadcastJoin(
-  { key, type }: Extract<Step, { kind: 'broadcast' }>,
-  right: Pages,
-  memoryBytes: number,
-): Promise<(emit: Downstream['emit']) => Downstream['emit']> {
-  const table = new BuildTable();
-  for await (const page of right) {
-    for (const group of page) table.add(group);
-    if (table.bytes <= memoryBytes) continue;
-    throw new StreamsError(
-      'STREAMS_TOO_LARGE',
-      `the right side of a broadcast join exceeds memoryBytes (${memoryBytes}): put the smaller ` +
-        "side on the right, raise memoryBytes, or use the strategy 'partitioned'",
-    );
+/** The right side of a broadcast join. */
+export class BroadcastTable {
+  readonly #step: BroadcastStep;
+  readonly #table: BuildTable;
+  readonly #unmatched: readonly unknown[];
+
+  private constructor(step: BroadcastStep, table: BuildTable) {
+    this.#step = step;
+    this.#table = table;
+    this.#unmatched = keepsLeft(step.type) ? UNMATCHED : [];
   }
-  const keyOf = keyFunction(key);
-  const unmatched = keepsLeft(type) ? UNMATCHED : [];
-  return (emit) => (left) => {
-    for (const match of table.probe(keyOf(left) as Key) ?? unmatched) emit([left, match]);
-  };
+
+  static async load(
+    step: BroadcastStep,
+    right: Pages,
+    memoryBytes: number,
+  ): Promise<BroadcastTable> {
+    const table = new BuildTable();
+    for await (const page of right) {
+      for (const group of page) table.add(group);
+      if (table.bytes <= memoryBytes) continue;
+      throw new StreamsError(
+        'STREAMS_TOO_LARGE',
+        `the right side of a broadcast join exceeds memoryBytes (${memoryBytes}): put the smaller ` +
+          "side on the right, raise memoryBytes, or use the strategy 'partitioned'",
+      );
+    }
+    return new BroadcastTable(step, table);
+  }
+
+  matchesOf(left: unknown): readonly unknown[] {
+    return this.#table.probe(selectKey(this.#step.key, left)) ?? this.#unmatched;
+  }
 }
 
 /** Joins one partition. If its right side exceeds the memory budget, it is sorted and merged. */

@@ -116,8 +116,13 @@ export async function pipeStage(options: PipeOptions): Promise<void> {
         else for (const group of page) printGroup(group[0], JSON.stringify(group));
       }
     });
-  const emit = buffer?.addRow ?? ((row: unknown) => print(resultLine(row)));
-  await runStage(stage, data, workspace, { emit, needsDrain: () => chunks.length > 0, drain });
+  const sink = buffer ?? { addRow: (row: unknown) => print(resultLine(row)) };
+  await runStage(stage, data, workspace, sink, {
+    get needsDrain() {
+      return chunks.length > 0;
+    },
+    drain,
+  });
   if ((await input.take(1)).length > 0)
     throw new Error('the input has more lines than the task reads');
   try {

@@ -19,6 +19,7 @@ import {
   type Reducer,
   type RowFunction,
 } from './dataset.ts';
+import type { Key } from './keys.ts';
 
 /** The right side of a join is read first. Other shuffles have only a left side. */
 export const RIGHT = 0;
@@ -148,15 +149,13 @@ export function broadcastsOf(stage: Stage): number[] {
 }
 
 /** A missing field is an error: as `null`, a misspelled name would silently match nothing. */
-export function keyFunction(key: KeySelector): RowFunction {
-  if (typeof key === 'function') return key;
-  return (row) => {
-    const value = (row as Record<string, unknown> | null | undefined)?.[key];
-    if (value !== undefined) return value;
-    const fields = Object(row) === row ? Object.keys(row as object).join(', ') : show(row);
-    throw new TypeError(
-      `a row has no field '${key}', only ${fields}: correct the key, or pass a function ` +
-        'that returns null for such rows',
-    );
-  };
+export function selectKey(key: KeySelector, row: unknown): Key {
+  if (typeof key === 'function') return key(row) as Key;
+  const value = (row as Record<string, Key> | null | undefined)?.[key];
+  if (value !== undefined) return value;
+  const fields = Object(row) === row ? Object.keys(row as object).join(', ') : show(row);
+  throw new TypeError(
+    `a row has no field '${key}', only ${fields}: correct the key, or pass a function ` +
+      'that returns null for such rows',
+  );
 }

@@ -11,7 +11,7 @@
  */
 import { checkJson, isPlainObject, show } from '@ds/internal';
 import { compareKeys, hashKey, type Key, type KeyEntry, KeyTable } from './keys.ts';
-import { keyFunction, type Order, type Shuffle, type Side } from './plan.ts';
+import { type Order, type Shuffle, type Side, selectKey } from './plan.ts';
 
 /** Some values of one key. A key with many values has many groups. */
 export type Group = [key: Key, side: Side, values: unknown[]];
@@ -78,9 +78,9 @@ function estimate(value: unknown, depth: number): number {
 export class ShuffleBuffer {
   /** How often the memory budget forced a spill. */
   spills = 0;
-  /** Takes a row of the stage. */
-  readonly addRow: (row: unknown) => void;
   readonly #shuffle: Shuffle;
+  readonly #key: Shuffle['key'];
+  readonly #reduce: Shuffle['reduce'];
   readonly #partitions: number;
   readonly #memoryBytes: number;
   readonly #writeRun: WriteRun;
@@ -97,8 +97,14 @@ export class ShuffleBuffer {
     this.#partitions = shuffle.isPartitioned ? partitions : 1;
     this.#memoryBytes = memoryBytes;
     this.#writeRun = writeRun;
-    const keyOf = shuffle.key === undefined ? undefined : keyFunction(shuffle.key);
-    this.addRow = keyOf ? (row) => this.add(keyOf(row) as Key, row) : (row) => this.#combine(row);
+    this.#key = shuffle.key;
+    this.#reduce = shuffle.reduce;
+  }
+
+  /** Takes a row of the stage. */
+  addRow(row: unknown): void {
+    if (this.#key === undefined) this.#combine(row);
+    else this.add(selectKey(this.#key, row), row);
   }
 
   add(key: Key, value: unknown): void {
@@ -145,7 +151,7 @@ export class ShuffleBuffer {
       this.#insert(key, hash, value);
       this.#bytes += bytes;
     } else {
-      entry.value = this.#shuffle.reduce!(entry.value, value);
+      entry.value = this.#reduce!(entry.value, value);
       if (typeof entry.value === 'number') return;
       if (entry.value === undefined) throw new TypeError('the reducer returned undefined');
       this.#foldedBytes += bytes;

@@ -10,10 +10,11 @@
  * them unequal.
  */
 import { compareKeys, type Key } from './keys.ts';
+import { encodePage } from './pages.ts';
 import type { Order } from './plan.ts';
 import { BLOCK_BYTES, type BlockRange, type Segment, type SegmentWriter } from './segments.ts';
 import type { EncodedGroup, Group, Pages } from './shuffle.ts';
-import { lineOf, MAX_FAN_IN, type Workspace } from './workspace.ts';
+import { MAX_FAN_IN, type Workspace } from './workspace.ts';
 
 /** The first key of a block that starts with a page, and the block's position in its run. */
 type IndexEntry = [key: Key, block: number];
@@ -31,7 +32,7 @@ export function writeIndexedRun(
   let blocks = 0;
   let length = 0;
   for (const page of pages) {
-    const line = lineOf(page);
+    const line = encodePage(page);
     if (length > 0 && length + line.length > BLOCK_BYTES) {
       blocks += writer.end().count;
       index.push([Array.isArray(page) ? page[0]![0] : page.key, blocks]);
@@ -95,6 +96,6 @@ export async function* mergeRange(
 
 async function readIndex(workspace: Workspace, run: Segment): Promise<IndexEntry[]> {
   const block = { ...run, first: run.first + run.count - 1, count: 1 };
-  for await (const index of workspace.read<IndexEntry>([block])) return index;
+  for await (const [line] of workspace.lines(block)) return JSON.parse(line!) as IndexEntry[];
   throw new Error('a sorted run has no index');
 }

@@ -2,17 +2,36 @@
  * Runs the operators of a stage over one split or partition. Rows are pushed through the steps
  * synchronously. The caller supplies the data and takes the output, so the same code runs under
  * this package's coordinator and under Spark.
+ *
+ * The path of a row has no closure of its task. V8 would specialize the code for that closure, and
+ * so compile it again for each task, on a core that another task needs.
  */
 import { show } from '@ds/internal';
 import { StreamsError } from '../errors.ts';
 import type { Reducer, RowFunction } from './dataset.ts';
-import { broadcastJoin, type Downstream, partitionedJoin, sortMergeJoin } from './joins.ts';
+import { BroadcastTable, type Downstream, partitionedJoin, sortMergeJoin } from './joins.ts';
 import { compareKeys, type Key } from './keys.ts';
-import type { Stage } from './plan.ts';
+import type { Stage, Step } from './plan.ts';
 import type { Group, Pages } from './shuffle.ts';
 import type { Workspace } from './workspace.ts';
 
-type Emit = Downstream['emit'];
+/** Takes the rows that leave a stage. */
+export interface Sink {
+  addRow(row: unknown): void;
+}
+
+/** Where a sink's bytes wait. */
+export interface Backpressure {
+  readonly needsDrain: boolean;
+  drain(): Promise<void>;
+}
+
+/** A step in one shape for all kinds. */
+interface Operator {
+  readonly kind: Step['kind'];
+  readonly call: RowFunction | undefined;
+  readonly table: BroadcastTable | undefined;
+}
 
 export interface StageData {
   /** The rows of the split, if the stage reads an input. */
@@ -23,28 +42,24 @@ export interface StageData {
   broadcast(index: number): Pages;
 }
 
+/** Returns the number of rows that the sink took. */
 export async function runStage(
   stage: Stage,
   data: StageData,
   workspace: Workspace,
-  sink: Downstream,
-): Promise<void> {
-  const steps: ((emit: Emit) => Emit)[] = [];
+  sink: Sink,
+  backpressure: Backpressure,
+): Promise<number> {
+  const operators: Operator[] = [];
   let broadcasts = 0;
   for (const step of stage.steps) {
-    if (step.kind !== 'broadcast') steps.push((emit) => STEPS[step.kind](step.call, emit));
-    else steps.push(await broadcastJoin(step, data.broadcast(broadcasts++), workspace.memoryBytes));
+    const isJoin = step.kind === 'broadcast';
+    const table = isJoin
+      ? await BroadcastTable.load(step, data.broadcast(broadcasts++), workspace.memoryBytes)
+      : undefined;
+    operators.push({ kind: step.kind, call: isJoin ? undefined : step.call, table });
   }
-  const first = steps.reduceRight((emit, step) => step(emit), sink.emit);
-  const emit: Emit = (row) => {
-    try {
-      first(row);
-    } catch (cause) {
-      throw functionFailed(stage, cause, ` on the row ${excerpt(row)}`);
-    }
-  };
-  // A spread would give each task another hidden class, and so discard the optimized code.
-  const out = { emit, needsDrain: sink.needsDrain, drain: sink.drain };
+  const out = new OperatorChain(stage, operators, sink, backpressure);
   const { source } = stage;
   if (source.kind === 'input') {
     for await (const rows of data.rows()) await emitAll(rows, out);
@@ -55,28 +70,74 @@ export async function runStage(
     const join = source.kind === 'partitioned' ? partitionedJoin : sortMergeJoin;
     await join(source.type, data.groups(), workspace, out);
   }
+  return out.rowsWritten;
 }
 
-const STEPS: Record<'map' | 'filter' | 'flatMap', (call: RowFunction, emit: Emit) => Emit> = {
-  map: (call, emit) => (row) => {
-    const result = call(row);
-    if (result === undefined || result instanceof Promise) throw returned('map', 'a row', result);
-    emit(result);
-  },
-  filter: (call, emit) => (row) => {
-    const result = call(row);
-    if (result instanceof Promise) throw returned('filter', 'true or false', result);
-    if (result) emit(row);
-  },
-  flatMap: (call, emit) => (row) => {
-    const results = call(row) as Iterable<unknown> | null;
-    // A string is iterable too, but its characters are never what was meant.
-    if (typeof results !== 'object' || results?.[Symbol.iterator] === undefined) {
-      throw returned('flatMap', 'an array or another iterable', results);
+class OperatorChain implements Downstream {
+  rowsWritten = 0;
+  readonly #stage: Stage;
+  readonly #operators: readonly Operator[];
+  readonly #sink: Sink;
+  readonly #backpressure: Backpressure;
+
+  constructor(
+    stage: Stage,
+    operators: readonly Operator[],
+    sink: Sink,
+    backpressure: Backpressure,
+  ) {
+    this.#stage = stage;
+    this.#operators = operators;
+    this.#sink = sink;
+    this.#backpressure = backpressure;
+  }
+
+  emit(row: unknown): void {
+    try {
+      this.#push(row, 0);
+    } catch (cause) {
+      throw functionFailed(this.#stage, cause, ` on the row ${excerpt(row)}`);
     }
-    for (const result of results) emit(result);
-  },
-};
+  }
+
+  needsDrain(): boolean {
+    return this.#backpressure.needsDrain;
+  }
+
+  drain(): Promise<void> {
+    return this.#backpressure.drain();
+  }
+
+  /** Passes a row through the operators from `first` on. */
+  #push(input: unknown, first: number): void {
+    let row = input;
+    for (let at = first; at < this.#operators.length; at += 1) {
+      const { kind, call, table } = this.#operators[at]!;
+      if (kind === 'map') {
+        row = call!(row);
+        if (row === undefined || row instanceof Promise) throw returned(kind, 'a row', row);
+      } else if (kind === 'filter') {
+        const isKept = call!(row);
+        if (isKept instanceof Promise) throw returned(kind, 'true or false', isKept);
+        if (!isKept) return;
+      } else {
+        if (kind === 'flatMap') this.#pushEach(call!(row) as Iterable<unknown> | null, at + 1);
+        else for (const match of table!.matchesOf(row)) this.#push([row, match], at + 1);
+        return;
+      }
+    }
+    this.rowsWritten += 1;
+    this.#sink.addRow(row);
+  }
+
+  #pushEach(rows: Iterable<unknown> | null, first: number): void {
+    // A string is iterable too, but its characters are never what was meant.
+    if (typeof rows !== 'object' || rows?.[Symbol.iterator] === undefined) {
+      throw returned('flatMap', 'an array or another iterable', rows);
+    }
+    for (const row of rows) this.#push(row, first);
+  }
+}
 
 function returned(step: string, expected: string, result: unknown): TypeError {
   return new TypeError(`the function of ${step} must return ${expected}, got ${show(result)}`);
@@ -103,32 +164,39 @@ function emitUntilFull(rows: readonly unknown[], start: number, out: Downstream)
   return at;
 }
 
+type Pair = [key: Key, value: unknown];
+
 async function reduceGroups(
   stage: Stage,
   reduce: Reducer,
   pages: Pages,
   out: Downstream,
 ): Promise<void> {
-  let current: [Key, unknown] | undefined;
+  let open: Pair[] = [];
   for await (const page of pages) {
-    const finished: unknown[] = [];
+    const pairs = open;
     try {
-      // The writers have combined their values, so each group has one.
-      for (const { 0: key, 2: values } of page) {
-        if (current !== undefined && compareKeys(key, current[0]) === 0) {
-          current[1] = reduce(current[1], values[0]);
-          if (current[1] === undefined) throw new TypeError('the reducer returned undefined');
-        } else {
-          if (current !== undefined) finished.push(current);
-          current = [key, values[0]];
-        }
-      }
+      reducePage(page, reduce, pairs);
     } catch (cause) {
-      throw functionFailed(stage, cause, ` on the key ${excerpt(current?.[0])}`);
+      throw functionFailed(stage, cause, ` on the key ${excerpt(pairs.at(-1)?.[0])}`);
     }
-    await emitAll(finished, out);
+    // The last key may continue in the next page.
+    open = pairs.splice(-1);
+    await emitAll(pairs, out);
   }
-  if (current !== undefined) await emitAll([current], out);
+  await emitAll(open, out);
+}
+
+/** The writers have combined their values, so each group has one. */
+function reducePage(page: readonly Group[], reduce: Reducer, pairs: Pair[]): void {
+  let last = pairs.at(-1);
+  for (let at = 0; at < page.length; at += 1) {
+    const { 0: key, 2: values } = page[at]!;
+    if (last !== undefined && compareKeys(key, last[0]) === 0) {
+      last[1] = reduce(last[1], values[0]);
+      if (last[1] === undefined) throw new TypeError('the reducer returned undefined');
+    } else pairs.push((last = [key, values[0]]));
+  }
 }
 
 export function functionFailed(stage: Stage, cause: unknown, where = ''): StreamsError {

@@ -8,7 +8,13 @@ import { StreamsError, type StreamsErrorCode } from '../errors.ts';
 import { readSplit, type Split } from './formats/input.ts';
 import type { ReadObject } from './formats/objects.ts';
 import type { Plan, Plans } from './plan.ts';
-import { type BlockRange, type Location, LostSegment, type Segment } from './segments.ts';
+import {
+  type BlockRange,
+  type Location,
+  LostSegment,
+  type Segment,
+  type SegmentWriter,
+} from './segments.ts';
 import { ShuffleBuffer, sizeOf } from './shuffle.ts';
 import { mergeRange, writeIndexedRun } from './sort-ranges.ts';
 import { functionFailed, runStage, type StageData } from './stage.ts';
@@ -31,10 +37,12 @@ export interface Task extends Location {
   readonly broadcasts: readonly (readonly Segment[])[];
 }
 
+type Run = BlockRange & { readonly partition: number };
+
 export interface TaskOutput {
   readonly kind: 'done';
   /** The runs of a shuffle, or the JSON lines of the result as partition 0. */
-  readonly runs: readonly (BlockRange & { readonly partition: number })[];
+  readonly runs: readonly Run[];
   /** A checksum of all that the attempt wrote. */
   readonly digest: number;
   readonly rowsRead: number;
@@ -105,10 +113,9 @@ async function attempt(plan: Plan, task: Task, io: TaskIo): Promise<TaskOutput> 
   const { worker, session, memoryBytes } = task;
   const workspace = new Workspace({ worker, session, attempt: task.attempt }, memoryBytes, io);
   const { writer } = workspace;
-  const runs: TaskOutput['runs'][number][] = [];
+  const runs: Run[] = [];
   const warnings: string[] = [];
   let rowsRead = 0;
-  let rowsWritten = 0;
   const data: StageData = {
     async *rows() {
       if (source.kind !== 'input' || task.split === null) throw new Error('a task has no split');
@@ -134,33 +141,10 @@ async function attempt(plan: Plan, task: Task, io: TaskIo): Promise<TaskOutput> 
       const { first, count } = isSort ? writeIndexedRun(writer, pages) : workspace.writeRun(pages);
       runs.push({ partition, first, count });
     });
-  // A join may spill between two rows of the result, so each batch must be a segment of its own.
-  let lines = '';
-  const writeLines = (): void => {
-    writer.write(lines);
-    lines = '';
-    const { first, count } = writer.end();
-    const last = runs.at(-1);
-    if (last === undefined || last.first + last.count !== first) {
-      runs.push({ partition: 0, first, count });
-    } else runs[runs.length - 1] = { ...last, count: last.count + count };
-  };
-  const addLine = (row: unknown): void => {
-    lines += resultLine(row);
-    if (lines.length >= RESULT_BATCH_LENGTH) writeLines();
-  };
-  const add = buffer?.addRow ?? addLine;
-  await runStage(stage, data, workspace, {
-    emit(row) {
-      rowsWritten += 1;
-      add(row);
-    },
-    needsDrain: () => writer.needsDrain,
-    drain: () => writer.drain(),
-  });
+  const sink = buffer ?? new ResultBuffer(writer, runs);
+  const rowsWritten = await runStage(stage, data, workspace, sink, writer);
   try {
-    if (buffer) buffer.flush();
-    else writeLines();
+    sink.flush();
   } catch (cause) {
     throw functionFailed(stage, cause);
   }
@@ -168,6 +152,35 @@ async function attempt(plan: Plan, task: Task, io: TaskIo): Promise<TaskOutput> 
   const spills = workspace.spills + (buffer?.spills ?? 0);
   const { digest, bytes } = writer;
   return { kind: 'done', runs, digest, rowsRead, rowsWritten, bytes, spills, warnings };
+}
+
+/** Writes the rows of the result as JSON lines, and appends their blocks to `runs`. */
+class ResultBuffer {
+  readonly #writer: SegmentWriter;
+  readonly #runs: Run[];
+  #lines = '';
+
+  constructor(writer: SegmentWriter, runs: Run[]) {
+    this.#writer = writer;
+    this.#runs = runs;
+  }
+
+  addRow(row: unknown): void {
+    this.#lines += resultLine(row);
+    if (this.#lines.length >= RESULT_BATCH_LENGTH) this.flush();
+  }
+
+  /** A join may spill between two rows of the result, so each batch is a segment of its own. */
+  flush(): void {
+    const runs = this.#runs;
+    this.#writer.write(this.#lines);
+    this.#lines = '';
+    const { first, count } = this.#writer.end();
+    const last = runs.at(-1);
+    if (last === undefined || last.first + last.count !== first) {
+      runs.push({ partition: 0, first, count });
+    } else runs[runs.length - 1] = { ...last, count: last.count + count };
+  }
 }
 
 /** @throws {TypeError} if the row is not JSON data */

@@ -1,4 +1,5 @@
 /** What the operators of one task attempt share: its memory budget, and the runs that it spills. */
+import { decodePage, encodePage } from './pages.ts';
 import type { Order } from './plan.ts';
 import {
   type BlockRange,
@@ -21,10 +22,6 @@ export interface BlockIo {
   writeBlocks(first: number, blocks: Uint8Array[]): Promise<void>;
 }
 
-export function lineOf(page: Group[] | EncodedGroup): string {
-  return Array.isArray(page) ? `${JSON.stringify(page)}\n` : `[${page.json}]\n`;
-}
-
 export class Workspace {
   readonly memoryBytes: number;
   readonly writer: SegmentWriter;
@@ -42,15 +39,19 @@ export class Workspace {
 
   /** Writes one line of JSON per page. The run is readable after `writer.drain()`. */
   writeRun(pages: Iterable<Group[] | EncodedGroup>): Segment {
-    for (const page of pages) this.writer.write(lineOf(page));
+    for (const page of pages) this.writer.write(encodePage(page));
     return this.#segmentOf(this.writer.end());
   }
 
+  lines(segment: Segment): AsyncIterable<string[]> {
+    return linesOf(readSegment(segment, this.#io.readBlocks));
+  }
+
   /** Reads runs one after another. */
-  async *read<Item = Group>(runs: readonly Segment[]): AsyncIterable<Item[]> {
+  async *read(runs: readonly Segment[]): Pages {
     for (const run of runs) {
-      for await (const lines of linesOf(readSegment(run, this.#io.readBlocks))) {
-        for (const line of lines) yield JSON.parse(line) as Item[];
+      for await (const lines of this.lines(run)) {
+        for (const line of lines) yield decodePage(line);
       }
     }
   }

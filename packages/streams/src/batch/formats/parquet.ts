@@ -282,7 +282,11 @@ async function compressorsOf({ row_groups: groups }: FileMetaData): Promise<Comp
   };
   if (codecs.has('ZSTD')) {
     const { decompress } = await library('fzstd', import('fzstd'));
-    compressors.ZSTD = (bytes, length) => decompress(bytes, new Uint8Array(length));
+    compressors.ZSTD = (bytes, length) => {
+      // fzstd tests `output == 1`, which would otherwise format every byte as text.
+      const output = Object.assign(new Uint8Array(length), { valueOf: () => Number.NaN });
+      return decompress(bytes, output).subarray();
+    };
   }
   for (const codec of codecs) {
     if (!codec || codec === 'UNCOMPRESSED' || codec === 'SNAPPY' || codec in compressors) continue;
