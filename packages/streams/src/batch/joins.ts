@@ -34,10 +34,24 @@ async function emitPairs(
   rights: readonly unknown[],
   out: Downstream,
 ): Promise<void> {
-  for (const left of lefts) {
-    for (const right of rights) out.emit([left, right]);
+  for (let at = 0; at < lefts.length; ) {
+    at = pairUntilFull(lefts, at, rights, out);
     if (out.needsDrain()) await out.drain();
   }
+}
+
+/** Returns the index of the first left row that it did not pair. */
+function pairUntilFull(
+  lefts: readonly unknown[],
+  start: number,
+  rights: readonly unknown[],
+  out: Downstream,
+): number {
+  let at = start;
+  do {
+    for (let right = 0; right < rights.length; right += 1) out.emit([lefts[at], rights[right]]);
+  } while (++at < lefts.length && !out.needsDrain());
+  return at;
 }
 
 /** The right side of a hash join. */
@@ -107,7 +121,7 @@ export async function partitionedJoin(
   let sorter: Sorter | undefined;
   for await (const page of pages) {
     for (const group of page) {
-      const [key, side, values] = group;
+      const { 0: key, 1: side, 2: values } = group;
       if (sorter !== undefined) sorter.add(group);
       else if (side === LEFT) {
         const rights = table.probe(key) ?? (keepsLeft(type) ? UNMATCHED : undefined);
@@ -191,10 +205,14 @@ export async function sortMergeJoin(
   const hasUnmatchedRights = (): boolean => keepsRight(type) && !isMatched && hasRights();
   for await (const page of pages) {
     for (const group of page) {
-      const [key, side, values] = group;
+      const { 0: key, 1: side, 2: values } = group;
       if (current === undefined || compareKeys(key, current) !== 0) {
         if (hasUnmatchedRights()) await pairWithRights(UNMATCHED);
-        [current, spilled, held, heldBytes, isMatched] = [key, [], [], 0, false];
+        current = key;
+        spilled = [];
+        held = [];
+        heldBytes = 0;
+        isMatched = false;
       }
       if (side === RIGHT) {
         held.push(group);

@@ -87,11 +87,24 @@ export async function* mergeRange(
   }
   for await (const page of workspace.merge(slices, order)) {
     const isLast = isAfter(page.at(-1)![0]);
-    const isWhole = !isLast && !isBefore(page[0]![0]);
-    const groups = isWhole ? page : page.filter(({ 0: key }) => !isBefore(key) && !isAfter(key));
+    const groups = page.slice(
+      countWhile(page, isBefore),
+      countWhile(page, (key) => !isAfter(key)),
+    );
     if (groups.length > 0) yield groups;
     if (isLast) return;
   }
+}
+
+/** The number of leading groups whose keys pass `test`, by binary search. */
+function countWhile(page: readonly Group[], test: (key: Key) => boolean): number {
+  let low = 0;
+  for (let high = page.length; low < high; ) {
+    const middle = (low + high) >>> 1;
+    if (test(page[middle]![0])) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
 
 async function readIndex(workspace: Workspace, run: Segment): Promise<IndexEntry[]> {

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { compareKeys, hashKey, type Key, KeyTable } from '../../src/batch/keys.ts';
-import { LEFT } from '../../src/batch/plan.ts';
+import { decodePage, encodePage } from '../../src/batch/pages.ts';
+import { LEFT, RIGHT } from '../../src/batch/plan.ts';
 import { type Group, ShuffleBuffer } from '../../src/batch/shuffle.ts';
 
 /** The pages of the one run that `rows` make, each as JSON. */
@@ -46,4 +47,15 @@ it('a table finds every key after it has grown', () => {
   for (const key of keys) table.insert(key, hashKey(key), key[0]!);
   expect(keys.map(([at]) => [table.find([at!], hashKey([at]))?.value])).toEqual(keys);
   expect(table.find([-1], hashKey([-1]))).toBeUndefined();
+});
+
+it('a page decodes to its groups, whatever their keys, sides and values', () => {
+  const keys: Key[] = [0, 3, 'a\n', null, [], [[]], [1], ['a', [2, null], true]];
+  const page = keys.flatMap((key) =>
+    [[0], [[1, 1, [1]]], [null], [1, {}]].flatMap((values): Group[] => [
+      [key, LEFT, values],
+      [key, RIGHT, values],
+    ]),
+  );
+  expect(decodePage(encodePage(page))).toEqual(page);
 });
