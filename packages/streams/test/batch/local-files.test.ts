@@ -1,7 +1,17 @@
-import { mkdirSync, mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { localFiles } from '../../src/batch/node/files.ts';
 import { dataset, runDataset } from '../../src/batch.ts';
 import { MemoryObjects } from './memory-objects.ts';
 
@@ -44,4 +54,22 @@ it('a private output stays private when it is replaced', async () => {
   writeFileSync(path('out.jsonl'), '', { mode: 0o600 });
   await run('out.jsonl');
   expect(statSync(path('out.jsonl')).mode & 0o777).toBe(0o600);
+});
+
+it('a run removes the hidden files of dead writers, and no others', async () => {
+  const hidden = () => readdirSync(directory).filter((name) => name.endsWith('.tmp'));
+  async function* interrupted(): AsyncGenerator<Uint8Array> {
+    const [live] = hidden() as [string];
+    // No system has a process id this large.
+    const dead = live.replace(`-${process.pid}-`, `-${2 ** 31 - 1}-`);
+    const onHost = (digit: string) => dead.replace(/[0-9a-f]{16}/, digit.repeat(16));
+    const [remote, expired, foreign] = [onHost('a'), onHost('b'), '.notes.tmp'];
+    for (const name of [dead, remote, expired, foreign]) writeFileSync(path(name), '');
+    for (const name of [expired, foreign]) utimesSync(path(name), 0, 0);
+    await run('out.jsonl');
+    expect(hidden().sort()).toEqual([live, remote, foreign].sort());
+    yield Uint8Array.of(1);
+  }
+  await localFiles.put(path('concurrent'), interrupted());
+  expect(statSync(path('concurrent')).size).toBe(1);
 });

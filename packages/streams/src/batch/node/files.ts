@@ -1,10 +1,10 @@
 /** Plain files as an object store. A key is a path, relative to the working directory. */
-import { randomUUID } from 'node:crypto';
 import type { Stats } from 'node:fs';
 import { mkdir, open, readdir, realpath, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve, sep } from 'node:path';
 import { invalidInput, isSkipped } from '../formats/input.ts';
 import type { BatchObjects, ObjectVersion } from '../formats/objects.ts';
+import { removeAbandoned, temporaryName } from './temporary-files.ts';
 
 function versionOf({ size, mtimeMs }: Stats): string {
   return `${size}-${mtimeMs}`;
@@ -74,9 +74,10 @@ export const localFiles: BatchObjects = {
   /** Writes and syncs a hidden file with the permissions of the target, and renames it. */
   async put(key, body) {
     const folder = dirname(key);
-    const temporary = join(folder, `.${basename(key)}.${randomUUID()}.tmp`);
+    const temporary = join(folder, await temporaryName());
     await mkdir(folder, { recursive: true });
     try {
+      await removeAbandoned(folder);
       const previous = await stat(key).catch(unlessMissing);
       await sync(temporary, 'wx', async (file) => {
         const { mode } = await file.stat();
