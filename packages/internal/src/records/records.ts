@@ -30,6 +30,8 @@ export interface RecordsOptions {
   readonly key?: string | undefined;
   /** The only other column that is stored, if not the entire record. */
   readonly value?: string | undefined;
+  /** Whether a full row of blank cells is data if one of them is quoted, as in `"",,`. */
+  readonly keepsQuotedBlanks?: boolean;
   /** Receives a message for each non-empty line that is skipped. */
   readonly warn?: (message: string) => void;
   /** How the user spells these options, for the remedies in error messages. */

@@ -26,6 +26,11 @@ interface Row {
   readonly cells: readonly string[];
 }
 
+interface ParsedRow extends Row {
+  /** The source text. */
+  readonly raw: string;
+}
+
 /** A row of data, with as many cells as there are names. */
 export interface TableRow extends Row {
   /** The same array for all rows of a file. */
@@ -89,7 +94,7 @@ async function readHead(
 async function* readRows(
   text: AsyncIterable<string>,
   dialect: Dialect,
-): AsyncGenerator<Iterable<Row>> {
+): AsyncGenerator<Iterable<ParsedRow>> {
   // Rows bypass the stream's buffer, which would discard them if a later row were malformed.
   const parsed: { record: string[]; raw: string }[] = [];
   const parser = parse({
@@ -102,10 +107,10 @@ async function* readRows(
   });
   const outcome = new Promise((resolve) => parser.on('error', resolve).on('end', resolve).resume());
   let line = 1;
-  const takeRows = function* (): Generator<Row> {
+  const takeRows = function* (): Generator<ParsedRow> {
     for (const { record: cells, raw } of parsed.splice(0)) {
       if (dialect.hasQuoting) checkClosingQuotes(cells, raw, line);
-      yield { line, cells };
+      yield { line, cells, raw };
       line += cells.reduce((count, cell) => count + countLineBreaks(cell), 1);
     }
   };
@@ -157,7 +162,7 @@ function checkClosingQuotes(cells: readonly string[], raw: string, line: number)
 }
 
 async function* dataRowsOf(
-  chunks: AsyncIterable<Iterable<Row>>,
+  chunks: AsyncIterable<Iterable<ParsedRow>>,
   dialect: Dialect,
   options: RecordsOptions,
 ): AsyncGenerator<Iterable<TableRow>> {
@@ -166,14 +171,19 @@ async function* dataRowsOf(
   let leadingRows = dialect.leadingRows;
   let number = 0;
   let header: Row | undefined;
-  function* select(rows: Iterable<Row>): Generator<TableRow> {
+  function* select(rows: Iterable<ParsedRow>): Generator<TableRow> {
     for (const row of rows) {
       const { line, cells } = row;
       const isBlank = names?.length === 1 ? cells.join('') === '' : countFilled(cells) === 0;
-      if (leadingRows-- > 0) {
+      const isKept =
+        isBlank &&
+        options.keepsQuotedBlanks &&
+        cells.length === names?.length &&
+        row.raw.includes('"');
+      if (leadingRows-- > 0 && !isKept) {
         const isTitle = !isBlank && !(line === 1 && SEP_LINE.test(cells.join(delimiter)));
         if (isTitle) options.warn?.(`line ${line}: skipped the title ${excerpt(cells.join(''))}`);
-      } else if (isBlank) continue;
+      } else if (isBlank && !isKept) continue;
       else if (names === undefined) {
         header = row;
         names = cells;

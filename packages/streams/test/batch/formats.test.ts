@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { MemoryStore } from '@ds/storage/memory';
 import fc from 'fast-check';
 import { parquetWriteBuffer } from 'hyparquet-writer';
@@ -345,6 +346,17 @@ describe('output', () => {
     expect(`${await write([{ a: '' }, { a: 1 }], { output: 'out.csv' })}`).toBe('a\n""\n1\n');
   });
 
+  it.each([
+    [{ city: 'string' }, [{ city: '' }, { city: ' ' }, { city: '\n' }, { city: '' }]],
+    [{ price: 'number' }, [{ price: null }, { price: 1 }, { price: null }]],
+    [columns, ['', ' ', 'a', '\r\n', '\t', ''].map((city) => ({ city, price: null }))],
+  ] as const)('blank CSV rows of %j read back', async (columns, rows) => {
+    const text = `${await write([...rows], { output: 'out.csv' })}`;
+    expect((await read('a.csv', text, { columns })).rows).toEqual(rows);
+    const body = text.slice(text.indexOf('\n') + 1);
+    expect((await read('a.csv', body, { columns, header: false })).rows).toEqual(rows);
+  });
+
   it('pairs fill the declared columns', async () => {
     expect(`${await write([['a', 1]], { output: 'out.tsv', outputColumns: columns })}`).toBe(
       'city\tprice\na\t1\n',
@@ -355,10 +367,42 @@ describe('output', () => {
     ['out.csv', [{ a: 1 }, { a: 1, b: 2 }], /the field 'b'/],
     ['out.csv', [['a', 1]], /outputColumns/],
     ['out.tsv', [{ a: 'x\ty' }], /write CSV/],
+    ['out.tsv', [{ a: ' ', b: null }], /only blank cells/],
     ['out.parquet', [{ a: 1 }, { a: '1' }], /'a' is a number/],
   ])('a row that does not fit leaves the earlier %s', async (output, rows, message) => {
     const objects = new MemoryObjects({ [output]: 'earlier' });
     await expect(write(rows, { output }, objects)).rejects.toThrow(message);
     expect(`${objects.bytes(output)}`).toBe('earlier');
   });
+});
+
+// Written by pyarrow with `write_page_checksum`: two row groups, with several pages in a chunk.
+// `id` has Zstandard compression, and it and `nested.a` have dictionaries.
+describe.each([1, 2])('Parquet pages of version %i with checksums', (version) => {
+  const load = () => readFileSync(new URL(`checksums-v${version}.parquet`, import.meta.url));
+  const ids = [1, 2, 3, 4];
+
+  it('are read if they are intact', async () => {
+    expect((await read('a.parquet', load())).rows).toEqual(
+      ids.map((id) => ({
+        id,
+        plain: `plain-${id}`,
+        nested: { a: `first-${id}`, b: [`second-${id}`] },
+      })),
+    );
+  });
+
+  it.each(['plain-1', 'plain-3', 'plain-4', 'first-1', 'second-3'])(
+    'fail only the jobs that read a changed bit in %s',
+    async (text) => {
+      const file = load();
+      file[file.indexOf(text)]! ^= 1;
+      await expect(read('a.parquet', file)).rejects.toMatchObject({
+        code: 'STREAMS_INVALID_INPUT',
+        message: expect.stringMatching(/'(plain|nested)': the page at byte \d+ fails its checksum/),
+      });
+      const { rows } = await read('a.parquet', file, { columns: { id: 'number' } });
+      expect(rows).toEqual(ids.map((id) => ({ id })));
+    },
+  );
 });

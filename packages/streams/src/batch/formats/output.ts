@@ -122,7 +122,7 @@ async function* encodeArray(bytes: Bytes): Bytes {
   yield encoder.encode(separator === ',\n' ? '\n]\n' : '[]\n');
 }
 
-/** RFC 4180 with line feeds. TSV has no quoting, so it cannot hold a tab or a line break. */
+/** RFC 4180 with line feeds. TSV has no quoting, so it cannot hold every row. */
 async function* encodeCsv(bytes: Bytes, table: Table, delimiter: string): Bytes {
   const encoder = new TextEncoder();
   const field = (cell: unknown, type?: ColumnType): string => {
@@ -136,14 +136,20 @@ async function* encodeCsv(bytes: Bytes, table: Table, delimiter: string): Bytes 
     throw invalid(`TSV cannot hold the tab or line break in ${show(text)}: write CSV`);
   };
   const header = (): string => `${table.names!.map((name) => field(name)).join(delimiter)}\n`;
-  // Readers skip an empty line, and would lose the row of a single empty cell.
-  const emptyRow = delimiter === ',' ? '""' : '';
+  // A blank row looks like a spreadsheet's padding, which readers skip, unless it has quotes.
+  const record = (fields: string[]): string => {
+    const isBlank = fields.length === 1 ? fields[0] === '' : fields.every((it) => it.trim() === '');
+    if (isBlank && delimiter !== ',') {
+      throw invalid('TSV cannot hold a row of only blank cells: write CSV, or filter it out');
+    }
+    return `${(isBlank ? fields.with(0, `"${fields[0]}"`) : fields).join(delimiter)}\n`;
+  };
   let hasHeader = false;
   for await (const lines of linesOf(bytes)) {
     const rows = lines.map((line) =>
       table.cellsOf(line).map((cell, index) => field(cell, table.declared[index])),
     );
-    const text = rows.map((fields) => `${fields.join(delimiter) || emptyRow}\n`).join('');
+    const text = rows.map(record).join('');
     yield encoder.encode(hasHeader ? text : header() + text);
     hasHeader = true;
   }

@@ -8,6 +8,7 @@ import { isPlainObject, parseExactJson } from '@ds/internal';
 import { InputError, isSameName } from '@ds/internal/records';
 import type {
   AsyncBuffer,
+  ColumnMetaData,
   Compressors,
   DecodedArray,
   FileMetaData,
@@ -19,6 +20,7 @@ import type { ColumnType, InputOptions } from '../dataset.ts';
 import { type Convert, converter, emptyRow, exactNumber, indexOfColumn } from './columns.ts';
 import type { FileSplit, SplitRange } from './input.ts';
 import type { ObjectVersion, ReadObject } from './objects.ts';
+import { verifyChunk } from './parquet-checksums.ts';
 import { decimalScaler, hasDecimals, isNested, unscaledSchema } from './parquet-decimals.ts';
 
 /** Parquet compresses well, so the rows of a split say more about its cost than the bytes. */
@@ -170,10 +172,22 @@ export async function* readParquet(
   );
   const elements = unscaledSchema(metadata.schema, decimals).map((it) => retyped.get(it) ?? it);
   const compressors = await compressorsOf(metadata);
+  const thrift = await library('hyparquet', import('hyparquet/src/thrift.js'));
+  /** Those of the column and row group that are being read. */
+  let chunks: ColumnMetaData[] = [];
+  const verified: AsyncBuffer = {
+    byteLength: file.byteLength,
+    async slice(start, end) {
+      const bytes = new Uint8Array(await file.slice(start, end));
+      for (const chunk of chunks)
+        verifyChunk(chunk, bytes, start, thrift.deserializeTCompactProtocol);
+      return bytes.buffer;
+    },
+  };
   const scanOf = (isText: boolean) =>
     file.decode(() =>
       hyparquet.parquetScan({
-        ...{ file, metadata: { ...metadata, schema: elements }, compressors },
+        ...{ file: verified, metadata: { ...metadata, schema: elements }, compressors },
         ...{ parsers: PARSERS, useOffsetIndex: false, utf8: isText },
       }),
     );
@@ -194,6 +208,9 @@ export async function* readParquet(
     const columns: DecodedArray[] = [];
     for (const { column, isDecimal } of fields) {
       const scan = isDecimal ? decimalScan : textScan;
+      chunks = group.columns.flatMap(({ meta_data: chunk }) =>
+        chunk?.path_in_schema[0] === column ? chunk : [],
+      );
       const values = await file.decode(() => scan.readColumn({ column, rowStart, rowEnd }), column);
       if (values.length !== count) throw new InputError(`the column '${column}' is truncated`);
       columns.push(values);

@@ -55,6 +55,7 @@ export async function* readCsv(
     format: split.format === 'tsv' ? 'tsv' : 'csv',
     isFormatExplicit: options.format !== undefined,
     ...(header ? { key: names[0] } : { columns: names }),
+    keepsQuotedBlanks: true,
     warn,
     spelling: SPELLING,
   });
