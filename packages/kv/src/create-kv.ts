@@ -11,8 +11,10 @@ import {
 import type { CheckedWrite, KvBackend, ReadCall, WriteCall } from './backend.ts';
 import { type CallFacts, calls } from './diagnostics.ts';
 import { closed } from './errors.ts';
+import { checkedGets, checkedPuts } from './forward.ts';
 import type {
   Change,
+  Entry,
   HealthOptions,
   Kv,
   Page,
@@ -150,16 +152,20 @@ export function createKv(backend: KvBackend): Kv {
     return closing;
   }
 
-  return {
+  function get(key: Uint8Array, call: ReadCall): Promise<Entry | undefined> {
+    if (isPerKey) checkOneKey(key, call.fence);
+    admit(call.signal);
+    if (calls.hasSubscribers) return observe({ method: 'get', key }, backend.get, key, call);
+    return backend.get(key, call);
+  }
+
+  const kv: Kv = {
     guarantees,
     get(input, options) {
       try {
         const key = checkKey(guarantees, input);
         const call = options === undefined ? defaultRead : readCall(guarantees, options);
-        if (isPerKey) checkOneKey(key, call.fence);
-        admit(call.signal);
-        if (calls.hasSubscribers) return observe({ method: 'get', key }, backend.get, key, call);
-        return backend.get(key, call);
+        return get(key, call);
       } catch (error) {
         return Promise.reject(error);
       }
@@ -228,4 +234,7 @@ export function createKv(backend: KvBackend): Kv {
     close,
     [Symbol.asyncDispose]: close,
   };
+  checkedGets.set(kv.get, get);
+  checkedPuts.set(kv.put, (put, call) => write('put', [put], call));
+  return kv;
 }

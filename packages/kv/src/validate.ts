@@ -198,7 +198,7 @@ function checkFence(offer: Guarantees, fence: CallOptions['fence']): readonly Fe
       version: checkVersion('fence version', each.version),
     });
   }
-  if (Object.isFrozen(fence)) checkedFences.set(fence, checked);
+  if (Object.isFrozen(fence)) checkedFences.set(fence, Object.freeze(checked));
   return checked;
 }
 

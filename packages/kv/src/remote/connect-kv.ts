@@ -18,6 +18,7 @@ import { KvError } from '../errors.ts';
 import type { Change, Entry, Guarantees, Kv, Version } from '../kv.ts';
 import { checkGuarantees } from '../validate.ts';
 import { Failover, type RemoteCall } from './failover.ts';
+import { encodeFences } from './fences.ts';
 import { ENDPOINT_FIELDS, type EndpointOptions, messageBytesOf, randomId } from './options.ts';
 import {
   DEFAULT_CHANNEL,
@@ -36,7 +37,6 @@ import {
   UNWATCH,
   type WatchPage,
   type Welcome,
-  type WireFence,
   WRITE,
 } from './protocol.ts';
 
@@ -216,10 +216,10 @@ class Client {
   #get(key: Uint8Array, call: ReadCall): Promise<Entry | undefined> {
     const { consistency, signal, bookmark } = call;
     const text = bookmark?.toString() ?? null;
-    const request = (): Request => [
+    const request = (_session: string, _sequence: number, isExtended?: boolean): Request => [
       GET,
       consistency,
-      fenceOf(call),
+      encodeFences(call.fence, isExtended),
       text,
       this.#maxMessageBytes,
       key,
@@ -237,7 +237,7 @@ class Client {
   #range(page: PageRequest, call: ReadCall): Promise<{ entries: Entry[]; more: boolean }> {
     const { consistency, signal, bookmark } = call;
     const { gte, lt = null, limit, reverse } = page;
-    const common = [consistency, fenceOf(call), bookmark?.toString() ?? null] as const;
+    const common = [consistency, encodeFences(call.fence), bookmark?.toString() ?? null] as const;
     const request = (): Request => [
       RANGE,
       ...common,
@@ -263,7 +263,7 @@ class Client {
     const encoded = writes.map(encodeWrite);
     const request = (session: string, sequence: number, isExtended?: boolean): Request => {
       const kind = call.useReserve && isExtended ? RESERVE_WRITE : WRITE;
-      return [kind, ack, fenceOf(call), text, session, sequence, encoded];
+      return [kind, ack, encodeFences(call.fence, isExtended), text, session, sequence, encoded];
     };
     return this.failover.call({
       isWrite: true,
@@ -338,8 +338,4 @@ class Client {
 
 function isServerList(value: unknown): boolean {
   return NAMES.accepts(value) && (value as unknown[]).length > 0;
-}
-
-function fenceOf({ fence }: ReadCall | WriteCall): WireFence[] {
-  return fence.map(({ key, version }) => [key, version]);
 }

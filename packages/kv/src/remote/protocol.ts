@@ -43,6 +43,7 @@ import type {
   KvHealth,
   Write,
 } from '../kv.ts';
+import type { WireFences } from './fences.ts';
 
 export const PROTOCOL_VERSION = 1;
 export const DEFAULT_CHANNEL = 'kv';
@@ -69,7 +70,6 @@ export const RESERVE_WRITE = 8;
 export const EXTENDED = '+';
 
 type Bytes = Uint8Array;
-export type WireFence = readonly [key: Bytes, version: string];
 type WireCondition = null | 'exists' | 'absent' | readonly [version: string];
 export type WireWrite = readonly [
   type: Write['type'],
@@ -78,7 +78,7 @@ export type WireWrite = readonly [
   condition: WireCondition,
   replaces: string | null,
 ];
-type Call<Level> = [level: Level, fence: readonly WireFence[], bookmark: string | null];
+type Call<Level> = [level: Level, fence: WireFences, bookmark: string | null];
 
 export type HelloRequest = readonly [kind: typeof HELLO, version: number, client: string];
 export type GetRequest = readonly [
@@ -133,7 +133,7 @@ const isId: Shape = (value) => typeof value === 'string' && value.length <= 64;
 const isMessageSize = within(MIN_MESSAGE_BYTES);
 const isConsistency = among('linearizable', 'quorum', 'session', 'stale');
 const isAck = among('one', 'quorum', 'all');
-const CALL = [list(tuple(bytes, text)), optional(text)];
+const CALL = [either(text, list(tuple(bytes, text))), optional(text)];
 const isCondition = either(among('exists', 'absent'), tuple(text));
 const isWrite = either(
   tuple(among('put'), bytes, bytes, optional(isCondition), optional(text)),

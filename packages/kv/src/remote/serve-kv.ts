@@ -16,6 +16,7 @@ import type { Fence } from '../backend.ts';
 import { Bookmark } from '../bookmark.ts';
 import { KvError } from '../errors.ts';
 import type { Entry, Kv, ReadOptions } from '../kv.ts';
+import { FenceDecoder } from './fences.ts';
 import { LargeEntries } from './large-entries.ts';
 import { ENDPOINT_FIELDS, type EndpointOptions, messageBytesOf, randomId } from './options.ts';
 import {
@@ -48,7 +49,6 @@ import {
   type Request,
   type Response,
   UNWATCH,
-  type WireFence,
   WRITE,
 } from './protocol.ts';
 import { type Oversize, ServedWatches } from './served-watches.ts';
@@ -91,6 +91,7 @@ class Server implements KvServer {
   readonly #frames: CallChannel<FramedCall, FramedResult> | undefined;
   readonly #sessions: Sessions;
   readonly #unsubscribe: () => void;
+  readonly #fences = new FenceDecoder();
   #calls = 0;
 
   constructor(kv: Kv, options: ServeKvOptions) {
@@ -175,7 +176,7 @@ class Server implements KvServer {
           const [kind, ack, fence, text, , , writes] = request;
           const options = callOptions(
             kind === WRITE ? { ack } : { ack, useReserve: true },
-            fence,
+            this.#fences.decode(fence),
             text,
           );
           const version = await this.#kv.batch(writes.map(decodeWrite), options);
@@ -183,7 +184,8 @@ class Server implements KvServer {
         }
         case GET:
         case RANGE: {
-          const options = callOptions({ consistency: request[1] }, request[2], request[3]);
+          const fence = this.#fences.decode(request[2]);
+          const options = callOptions({ consistency: request[1] }, fence, request[3]);
           const body = await this.#read(from, request, options);
           return [true, body, options.bookmark?.toString() ?? null];
         }
@@ -259,12 +261,12 @@ class Server implements KvServer {
 
 function callOptions<Level extends object>(
   level: Level,
-  fence: readonly WireFence[],
+  fence: readonly Fence[] | undefined,
   bookmark: string | null,
 ): Level & { bookmark?: Bookmark } {
   // Extended in place: spreading is slow, and every call of a router has a fence.
-  const options: Level & { fence?: Fence[]; bookmark?: Bookmark } = level;
-  if (fence.length > 0) options.fence = fence.map(([key, version]) => ({ key, version }));
+  const options: Level & { fence?: readonly Fence[]; bookmark?: Bookmark } = level;
+  if (fence !== undefined) options.fence = fence;
   if (bookmark !== null) options.bookmark = new Bookmark(bookmark);
   return options;
 }

@@ -71,6 +71,8 @@ export class GroupCommit {
   #queue = new Set<Request>();
   /** The durable versions of keys recently used as fences, by `byteString`. */
   readonly #fences = new Map<string, Version>();
+  /** The {@link lengthBit} of every key that has been in `#fences`. */
+  #fenceLengths = 0;
   #snapshot: Snapshot | undefined;
   #draining: Promise<void> | undefined;
 
@@ -85,12 +87,14 @@ export class GroupCommit {
   }
 
   /** The durable version of a fence's key. Cached, as a router sends the same fence on every call. */
-  fenceVersion(key: Uint8Array, id: string = byteString(key)): Version | undefined {
+  fenceVersion(key: Uint8Array): Version | undefined {
+    const id = byteString(key);
     const cached = this.#fences.get(id);
     if (cached !== undefined) return cached;
     const version = readEntry(this.reader, key)?.version;
     if (this.#fences.size >= MAX_CACHED_FENCES) this.#fences.clear();
     if (version !== undefined) this.#fences.set(id, version);
+    this.#fenceLengths |= lengthBit(key);
     return version;
   }
 
@@ -154,7 +158,9 @@ export class GroupCommit {
     }
     this.#release();
     for (const { writes } of this.#fences.size > 0 ? group : []) {
-      for (const { key } of writes) this.#fences.delete(byteString(key));
+      for (const { key } of writes) {
+        if (this.#fenceLengths & lengthBit(key)) this.#fences.delete(byteString(key));
+      }
     }
     this.sequence = sequence;
     this.commits += 1;
@@ -267,6 +273,9 @@ class GroupVersions {
   /** The sequence number of each key's last put; undefined after a delete. */
   readonly #written = new Map<string, number | undefined>();
   #indexed = 0;
+  /** The {@link lengthBit} of every key in the first `#measured` requests. */
+  #lengths = 0;
+  #measured = 0;
 
   constructor(log: GroupCommit, group: readonly Request[], incarnation: number) {
     this.#log = log;
@@ -277,7 +286,8 @@ class GroupVersions {
   /** Returns the reason why `request` must not apply, if there is one. */
   check({ writes, call }: Request): KvError | undefined {
     try {
-      for (const { key, version } of call.fence) {
+      for (let at = 0; at < call.fence.length; at += 1) {
+        const { key, version } = call.fence[at]!;
         const current = this.#version(key, true);
         if (current !== version) return fenced(key, current);
       }
@@ -293,6 +303,11 @@ class GroupVersions {
   }
 
   #version(key: Uint8Array, isFence = false): Version | undefined {
+    for (; this.#measured < this.#group.length; this.#measured += 1) {
+      for (const write of this.#group[this.#measured]!.writes)
+        this.#lengths |= lengthBit(write.key);
+    }
+    if (isFence && !(this.#lengths & lengthBit(key))) return this.#log.fenceVersion(key);
     for (; this.#indexed < this.#group.length; this.#indexed += 1) {
       const { writes, outcome } = this.#group[this.#indexed]!;
       if (typeof outcome !== 'number') continue;
@@ -303,11 +318,16 @@ class GroupVersions {
     }
     const id = byteString(key);
     if (!this.#written.has(id)) {
-      return isFence ? this.#log.fenceVersion(key, id) : readEntry(this.#log.reader, key)?.version;
+      return isFence ? this.#log.fenceVersion(key) : readEntry(this.#log.reader, key)?.version;
     }
     const sequence = this.#written.get(id);
     return sequence === undefined ? undefined : versionOf(sequence, this.#incarnation);
   }
+}
+
+/** A one-word filter of keys. Their lengths tell most writes from a fence, without hashing either. */
+function lengthBit(key: Uint8Array): number {
+  return 1 << Math.min(key.length, 30);
 }
 
 function uncertain(what: string, cause: unknown): KvError {

@@ -147,7 +147,9 @@ export async function openKv(options: OpenKvOptions): Promise<SingleNodeKv> {
 
   function beginRead({ fence, bookmark }: ReadCall): void {
     if (bookmark) checkBookmark(bookmark);
-    for (const { key, version } of fence) {
+    // By index, because iterating a frozen array allocates.
+    for (let at = 0; at < fence.length; at += 1) {
+      const { key, version } = fence[at]!;
       const current = log.fenceVersion(key);
       if (current !== version) throw fenced(key, current);
     }

@@ -345,3 +345,16 @@ describe('health', () => {
     expect(() => expectGuarantees(kv, { lossyFailover: false })).toThrow(/lossyFailover/);
   });
 });
+
+it('a reused fence travels packed, and is checked on every call', async () => {
+  const { kv, store, run, sent } = await setUp();
+  const key = Uint8Array.of(1, 2, 3);
+  const version = await store.put(key, 'first');
+  const fence = Object.freeze([{ key, version }]);
+  await run(kv.put('a', 'one', { fence }));
+  expect(text((await run(kv.get('a', { fence })))?.value)).toBe('one');
+  expect(JSON.stringify(sent.at(-1))).toContain(`AQID ${version}`);
+  await store.put(key, 'second');
+  await expect(run(kv.get('a', { fence }))).rejects.toMatchObject({ code: 'KV_FENCED', key });
+  await expect(run(kv.put('a', 'two', { fence }))).rejects.toMatchObject({ code: 'KV_FENCED' });
+});

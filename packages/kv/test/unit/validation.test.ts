@@ -108,6 +108,8 @@ sweepValidation(exported, {
   DiskSpace: {
     args: () => [{ store: new MemoryStore(), clock: new ManualClock(), onChange() {} }],
   },
+  forwardGet: 'receives only a call that createKv has validated',
+  forwardPut: 'as forwardGet',
   WatchHub: { args: () => [{ list: () => ({ entries: [], more: false }), maxBufferedBytes: 9 }] },
 });
 

@@ -1,0 +1,38 @@
+/**
+ * Passes a call from a backend to another `Kv` without validating and copying it a second time.
+ * The caller must have checked it against guarantees that the target offers, and must never modify
+ * its arguments.
+ *
+ * The shortcuts are keyed by method, so a `Kv` that wraps or replaces one still sees every call.
+ */
+import type { CheckedWrite, KvBackend, ReadCall, WriteCall } from './backend.ts';
+import type { Entry, Kv, Version } from './kv.ts';
+
+type Put = (put: CheckedWrite, call: WriteCall) => Promise<Version>;
+
+export const checkedGets: WeakMap<Kv['get'], KvBackend['get']> = new WeakMap();
+export const checkedPuts: WeakMap<Kv['put'], Put> = new WeakMap();
+
+/** @private */
+export function forwardGet(kv: Kv, key: Uint8Array, call: ReadCall): Promise<Entry | undefined> {
+  try {
+    return checkedGets.get(kv.get)?.(key, call) ?? kv.get(key, call);
+  } catch (error) {
+    return Promise.reject(error);
+  }
+}
+
+/** @private */
+export function forwardPut(
+  kv: Kv,
+  key: Uint8Array,
+  value: Uint8Array,
+  call: WriteCall,
+): Promise<Version> {
+  try {
+    const put = { type: 'put', key, value, if: undefined, replaces: undefined } as const;
+    return checkedPuts.get(kv.put)?.(put, call) ?? kv.put(key, value, call);
+  } catch (error) {
+    return Promise.reject(error);
+  }
+}
