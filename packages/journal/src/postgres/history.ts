@@ -5,14 +5,14 @@
  * versions to new ones. Two rules keep anybody from mistaking the new records for the old:
  *
  * 1. Positions do not recur. The first append in each run of a server skips a range of positions and
- *    stores that gap. A cursor in a gap belongs to a lost record, whichever process presents it.
- *    Even a clean start leaves a gap, because it may be that of an old copy of the stopped server.
+ *    stores that gap, unless the server has only been restarted cleanly. A cursor in a gap belongs to
+ *    a lost record, whichever process presents it.
  * 2. Versions must be consecutive, so they do recur, and state that was derived from the lost records
  *    cannot be recognized. Each handle therefore remembers the newest point that it has seen, and
  *    every statement checks that the server still has it. If not, the handle is permanently fenced.
  *
  * Timestamps never decrease, so rule 2 also holds where the gap is missing or too small: for tables
- * that have not been migrated, and beside writers of release 0.3.0.
+ * that have not been migrated, beside writers of release 0.3.0, and on a copy of a stopped server.
  */
 import { IS_STANDBY, runOf } from '@ds/internal/postgres';
 import { storageFailed } from '../diagnostics.ts';
@@ -30,8 +30,6 @@ export interface Epoch {
   readonly run: string;
   /** What `readLineage` returned in that run. */
   readonly lineage?: string | null;
-  /** When the column was added. It stands for the last append until there is one. */
-  readonly createdAt?: number;
   /** The total of all gaps, including forgotten ones. */
   readonly skipped?: number;
   /** Exclusive bounds of the skipped positions, oldest first. */
@@ -51,17 +49,13 @@ export interface Observed extends Point {
 
 /**
  * A gap must exceed the number of lost records, and yet leave positions fit for an `integer` column.
- * Its unit is this size, which covers a failover, or this share of the records so far, which covers
- * the restore of a recent backup.
+ * It has at least this size, which covers a failover, or this share of the records so far, which
+ * covers the restore of a recent backup. It is at most twice as large.
  */
-const GAP_UNIT = 2 ** 20;
-const GAP_UNIT_SHARE = 1 / 8;
+const MIN_GAP = 2 ** 20;
+const MIN_GAP_SHARE = 1 / 8;
 /** Cursors just below the first new position are valid, as in `after: position - 1`. */
 const GAP_MARGIN = 2 ** 16;
-/** Smaller, because the gap of a restored copy must also cover the margin of the original's start. */
-const CLEAN_START_MARGIN = 2 ** 10;
-/** A gap grows about linearly with a pause up to this long, and logarithmically beyond it. */
-const PAUSE_SCALE_MS = 60_000;
 /** A cursor in an older gap is not rejected, but it still skips nothing. */
 const MAX_GAPS = 16;
 
@@ -100,23 +94,16 @@ export function continuation(
 ): { position: number; epoch?: Epoch } {
   const { position, epoch, run, nowMs } = found;
   if (epoch === null || !isNewRun(found)) return { position };
-  const { skipped = 0, createdAt = 0 } = epoch;
-  const unit = Math.max(GAP_UNIT, (position - skipped) * GAP_UNIT_SHARE);
-  // Any lost record was written in the pause since the last surviving one. Only the length of that
-  // pause distinguishes two starts from the same files, and it puts the later beyond the earlier.
-  const pauseMs = Math.max(1, nowMs - Math.max(found.recordedAt, createdAt));
-  const isCleanStart = lineage !== null && lineage === epoch.lineage;
+  if (lineage !== null && lineage === epoch.lineage) return { position, epoch: { ...epoch, run } };
+  const { skipped = 0 } = epoch;
+  const least = Math.max(MIN_GAP, (position - skipped) * MIN_GAP_SHARE);
   // The size varies, because a second failover can lose the gap of the first. The factor spreads
-  // consecutive milliseconds over a whole unit.
+  // consecutive milliseconds over the whole range.
   const spread = (Math.imul(nowMs, 0x9e3779b1) >>> 0) / 2 ** 32;
-  const units = Math.log1p(pauseMs / PAUSE_SCALE_MS) + (isCleanStart ? 0 : 1 + spread);
-  const before = position + Math.ceil(unit * units);
+  const before = position + Math.ceil(least * (1 + spread));
   const gaps = [...epoch.gaps, [position, before] as const].slice(-MAX_GAPS);
-  const next = before + (isCleanStart ? CLEAN_START_MARGIN : GAP_MARGIN);
-  return {
-    position: next,
-    epoch: { ...epoch, run, lineage, skipped: skipped + next - position, gaps },
-  };
+  const next = before + GAP_MARGIN;
+  return { position: next, epoch: { run, lineage, skipped: skipped + next - position, gaps } };
 }
 
 /** The history that one handle has seen. */

@@ -100,8 +100,7 @@ export async function migrateTables(
     const lineage = JSON.stringify(await readLineage(client, `${schema}.state`));
     await client.query(`ALTER TABLE ${schema}.state ADD COLUMN epoch jsonb;
       UPDATE ${schema}.state SET epoch = jsonb_build_object(
-        'run', ${runOf('state')}, 'lineage', '${lineage}'::jsonb, 'gaps', '[]'::jsonb,
-        'createdAt', floor(extract(epoch FROM clock_timestamp()) * 1000))`);
+        'run', ${runOf('state')}, 'lineage', '${lineage}'::jsonb, 'gaps', '[]'::jsonb)`);
   }).catch((error: Error) => {
     if (sqlstateOf(error.cause) !== SQLSTATE.insufficientPrivilege) throw error;
     const message = `this role may not create or upgrade the journal's tables in schema ${name}; run \`ds-journal migrate URL --schema ${name}\` (for sagas, \`ds-saga migrate\`) as a role that may`;

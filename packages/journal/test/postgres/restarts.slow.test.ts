@@ -1,4 +1,4 @@
-/** Positions skip a range wherever records may be lost. */
+/** Positions continue after a clean restart, and skip a range wherever records may be lost. */
 import { execFileSync } from 'node:child_process';
 import pg from 'pg';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
@@ -48,38 +48,19 @@ describeWithPostgres('positions', () => {
   });
   afterAll(() => server.stop());
 
-  it('skip a small range after a clean restart, and a large one after a crash', async () => {
-    const { append, read } = await open(poolOf(server, 'app'), 'restarted');
-    await restart();
-    const first = await append();
-    expect(first).toBeLessThan(2 ** 20);
+  it('continue after clean restarts, and skip after a crash, which a disk snapshot resembles', async () => {
+    const { append } = await open(poolOf(server, 'app'), 'restarted');
+    for (const position of [1, 2]) {
+      await restart();
+      expect(await append()).toBe(position);
+    }
     await server.crash();
     await restart();
     const skipped = await append();
-    expect(skipped - first).toBeGreaterThan(2 ** 20);
+    expect(skipped).toBeGreaterThan(2 ** 20);
     expect(skipped).toBeLessThan(2 ** 22);
     await restart();
-    const position = await append();
-    expect(position - skipped).toBeLessThan(2 ** 20);
-    expect((await read(skipped)).value).toMatchObject([{ position }]);
-  });
-
-  it('do not recur after a copy of the cleanly stopped server is restored', async () => {
-    const pool = poolOf(server, 'app');
-    const before = await open(pool, 'cold');
-    const kept = await before.append();
-    const restore = await server.coldBackup();
-    const lost = await before.append();
-    await restore();
-    // Ages the copy by a minute.
-    await pool.query(`UPDATE cold.records SET recorded_at = recorded_at - 60000;
-      UPDATE cold.state SET recorded_at = recorded_at - 60000, epoch = epoch - 'createdAt'`);
-    const restored = await open(pool, 'cold');
-    const position = await restored.append();
-    expect(position).toBeGreaterThan(lost);
-    await expect(restored.read(lost)).rejects.toMatchObject(LOST_CURSOR);
-    expect((await restored.read(kept)).value).toMatchObject([{ position }]);
-    await expect(before.journal.head('a')).rejects.toMatchObject({ isHistoryLost: true });
+    expect(await append()).toBe(skipped + 1);
   });
 
   it('do not recur on a promoted standby that was copied from the stopped primary', async () => {
@@ -96,7 +77,7 @@ describeWithPostgres('positions', () => {
     await expect(promoted.read(lost)).rejects.toMatchObject(LOST_CURSOR);
     await standby.halt('SIGINT');
     await standby.resume();
-    expect(await promoted.append()).toBeLessThan(skipped + 2 ** 20);
+    expect(await promoted.append()).toBe(skipped + 1);
   });
 
   it('do not recur after a dump is restored into the running server', async () => {
@@ -113,7 +94,7 @@ describeWithPostgres('positions', () => {
     await expect(before.journal.head('a')).rejects.toMatchObject({ isHistoryLost: true });
   });
 
-  it('skip a large range after a clean start if the operator has removed the lineage', async () => {
+  it('skip after a clean start if the operator has removed the lineage', async () => {
     const pool = poolOf(server);
     const { append } = await open(pool, 'copied');
     await restart();
@@ -121,7 +102,7 @@ describeWithPostgres('positions', () => {
     expect(await append()).toBeGreaterThan(2 ** 20);
   });
 
-  it('skip a large range after every start of a server that withholds its control file', async () => {
+  it('skip after every start of a server that withholds its control file', async () => {
     await poolOf(server).query('REVOKE EXECUTE ON FUNCTION pg_control_checkpoint FROM PUBLIC');
     const { append } = await open(poolOf(server, 'app'), 'withheld');
     expect(await append()).toBe(1);

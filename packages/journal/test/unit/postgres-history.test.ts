@@ -32,34 +32,9 @@ it('each new lineage leaves one gap, which holds no valid cursor', () => {
   const cursors = [10, 11, 2 ** 20, position - 1_000, position];
   expect(cursors.map((cursor) => isInGap(next, cursor))).toEqual([false, true, true, false, false]);
   expect(continuation(next, 'x')).toEqual({ position });
+  const restarted = continuation({ ...next, run: 'c' }, 'x');
+  expect(restarted).toEqual({ position, epoch: { ...epoch, run: 'c' } });
 });
-
-function startAfter(pauseMs: number, lineage = 'x'): Observed {
-  const epoch = { run: 'a', lineage: 'x', gaps: [] };
-  const found = { ...INTACT, run: 'b', nowMs: SEEN.recordedAt + pauseMs, epoch };
-  return { ...found, ...continuation(found, lineage) };
-}
-
-it('a clean start skips few positions after a short pause, and a bounded number after a long one', () => {
-  expect(startAfter(-5_000).position).toBeGreaterThan(SEEN.position);
-  expect(startAfter(2_000).position).toBeLessThan(2 ** 16);
-  expect(startAfter(365 * 86_400_000).position).toBeLessThan(2 ** 24);
-});
-
-it.each([
-  [1_000, 2_000, 10_000],
-  [600_000, 3_600_000, 1_000_000],
-  [86_400_000, 90_000_000, 40_000],
-])(
-  'a server restarted after %i ms and restored after %i ms covers %i lost records',
-  (restartMs, restoreMs, lost) => {
-    const { position } = startAfter(restartMs);
-    for (const lineage of ['x', 'y']) {
-      const restored = startAfter(restoreMs, lineage);
-      expect([1, lost].map((nth) => isInGap(restored, position + nth))).toEqual([true, true]);
-    }
-  },
-);
 
 it('a second failover that loses the gap of the first continues elsewhere', () => {
   const [first, second] = [900, 901].map((nowMs) =>
