@@ -58,7 +58,7 @@ async function readMarks(
   await node.readIndex({ signal });
   return stores.map((store) => {
     const mark = machine.lookup(markOf(store));
-    return mark && new TextDecoder().decode(mark.value);
+    return mark && new TextDecoder('utf-8', { ignoreBOM: true }).decode(mark.value);
   });
 }
 
