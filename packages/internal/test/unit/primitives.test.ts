@@ -11,15 +11,16 @@ it('a backoff doubles up to its bound, however many attempts there were', () => 
   ]);
 });
 
-it('XXH32 is the same through bytes and through words, at any offset', () => {
+it('XXH32 is the same with and without a view, at any offset', () => {
   const same = fc.property(
-    fc.uint8Array({ maxLength: 90, size: 'max' }),
+    fc.uint8Array({ maxLength: 290, size: 'max' }),
     fc.nat(8),
     (data, start) => {
-      const bytes = new Uint8Array(100);
+      const bytes = new Uint8Array(300);
       bytes.set(data, start);
-      const hash = xxh32(bytes, start, start + data.length, 7, new Int32Array(bytes.buffer));
+      const hash = xxh32(bytes, start, start + data.length, 7, new DataView(bytes.buffer));
       expect(hash).toBe(xxh32(data, 0, data.length, 7));
+      expect(hash).toBe(xxh32(bytes.subarray(start), 0, data.length, 7));
     },
   );
   fc.assert(same, RUNS);

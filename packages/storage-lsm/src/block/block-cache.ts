@@ -22,7 +22,7 @@ export interface BlockBytes {
 
 export class CachedBlock implements BlockBytes, Words {
   readonly bytes: Uint8Array;
-  readonly words: Int32Array;
+  readonly words: DataView;
   readonly start: number;
   /** The maximum block length that fits here. */
   readonly capacity: number;
@@ -65,7 +65,7 @@ const MAX_SLAB_BYTES = 1024 * 1024;
 const MAX_SLAB_SHARE = 1 / 16;
 /** The buffer of an uncached block is reused for the next one, up to this size. */
 const MAX_SCRATCH_BYTES = 64 * 1024;
-const NO_WORDS = new Int32Array(0);
+const NO_WORDS = new DataView(new ArrayBuffer(0));
 
 export class BlockCache {
   readonly #budgetBytes: number;

@@ -11,15 +11,15 @@ import { xxh32 } from '@ds/internal';
 /** Byte and 32-bit views that start at the same address. */
 export interface Words {
   readonly bytes: Uint8Array;
-  readonly words: Int32Array;
+  readonly words: DataView;
 }
 
-/** Adds a 32-bit view to `bytes`, which must start at the beginning of their buffer. */
+/** Adds a 32-bit view to `bytes`. */
 export function inWords(bytes: Uint8Array): Words {
-  return { bytes, words: new Int32Array(bytes.buffer, bytes.byteOffset, bytes.length >> 2) };
+  return { bytes, words: new DataView(bytes.buffer, bytes.byteOffset, bytes.length) };
 }
 
-/** Returns the unsigned XXH32 of `bytes[start, end)`. Fastest if `start` is a multiple of 4. */
+/** Returns the unsigned XXH32 of `bytes[start, end)`. */
 export function xxhash32(memory: Words, start: number, end: number, seed: number): number {
   return xxh32(memory.bytes, start, end, seed, memory.words);
 }
