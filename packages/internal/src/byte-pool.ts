@@ -7,9 +7,13 @@
  * prevent that gets no pool. A value that is kept for long keeps its whole pool alive.
  */
 
+interface Threads {
+  markAsUntransferable(value: object): void;
+}
+
 interface Host {
   readonly process?: {
-    getBuiltinModule?(name: 'node:worker_threads'): { markAsUntransferable(value: object): void };
+    getBuiltinModule?(name: 'node:worker_threads'): Threads;
   };
 }
 
@@ -19,6 +23,7 @@ const POOL_BYTES = 8192;
 let pool: ArrayBuffer | undefined;
 let used = POOL_BYTES;
 let canPool = true;
+let threads: Threads | undefined;
 
 /** Returns `length` zero bytes, whose `buffer` may hold other values too. */
 export function pooledBytes(length: number): Uint8Array {
@@ -45,7 +50,7 @@ export function pooledCopy(value: Uint8Array): Uint8Array {
 
 function preventTransfer(buffer: ArrayBuffer): boolean {
   try {
-    const threads = (globalThis as Host).process?.getBuiltinModule?.('node:worker_threads');
+    threads ??= (globalThis as Host).process?.getBuiltinModule?.('node:worker_threads');
     threads?.markAsUntransferable(buffer);
     return threads !== undefined;
   } catch {

@@ -131,7 +131,11 @@ export interface LsmStoreOptions {
    * @default 2147483648 (2 GiB), or `slowdownDebtBytes` if that is larger
    */
   readonly stopDebtBytes?: number;
-  /** Bytes that a flush or compaction reads before yielding to the event loop. @default 131072 */
+  /**
+   * Bytes that a flush or compaction reads in one slice. After a slice it yields to the event loop,
+   * at most once per millisecond.
+   * @default 131072
+   */
   readonly mergeSliceBytes?: number;
   /**
    * Runs compactions off the calling thread, such as `workerCompactor()` of `@ds/storage-lsm/node`.

@@ -488,6 +488,7 @@ export class LsmStore implements KeyValueStore {
     return {
       memtable: this.#memtable,
       immutables: this.#immutables,
+      pool: this.#memtables,
       version: versions.current,
       tables,
     };

@@ -1,9 +1,9 @@
 /**
  * Writes a sorted stream of entries and range tombstones to one or more tables, in slices.
  *
- * Between slices it yields to the event loop by awaiting the file system: a `datasync` after each
- * MiB, which spreads out the sync cost, and otherwise a nearly free directory sync. Syncing one 128
- * KiB slice takes as long as syncing eight.
+ * Between slices it yields to the event loop by awaiting the file system, which also works under
+ * an application's fake timers: a `datasync` after each MiB, which spreads out the sync cost, and
+ * otherwise a directory sync. Syncing one 128 KiB slice takes as long as syncing eight.
  *
  * Output tables are disjoint: all versions of a key go to one table, and a range tombstone that
  * crosses a table boundary is split there.
@@ -49,6 +49,8 @@ export interface Written {
 
 /** Bytes written between two `datasync` calls. */
 const SYNC_BYTES = 1024 * 1024;
+/** A slice of large values takes less time than a yield, so such slices are joined. */
+const MIN_WORK_MS = 1;
 /** Approximate size of a fragment, excluding its keys. */
 const FRAGMENT_BYTES = 16;
 
@@ -64,6 +66,7 @@ export class TableOutput {
   #writer: TableWriter | undefined;
   /** Size of the current table at its last `datasync`. */
   #syncedBytes = 0;
+  #resumedAtMs = Number.NEGATIVE_INFINITY;
   #entriesRead = 0;
   #entriesDropped = 0;
   /** Numbers of the files created so far, for cleanup. */
@@ -192,15 +195,19 @@ export class TableOutput {
     this.#finished.push(step.value);
   }
 
-  /** Yields to the event loop. */
-  #pause(): Promise<void> {
+  /** Yields to the event loop, unless it has just done so. */
+  async #pause(): Promise<void> {
     const { fileSystem, directory } = this.#output;
+    const { clock } = fileSystem;
     const writer = this.#writer;
-    if (writer === undefined || writer.bytes - this.#syncedBytes < SYNC_BYTES) {
-      return fileSystem.syncDirectory(directory);
+    if (writer !== undefined && writer.bytes - this.#syncedBytes >= SYNC_BYTES) {
+      this.#syncedBytes = writer.bytes;
+      await writer.file.datasync();
+    } else {
+      if (clock !== undefined && clock.monotonic() - this.#resumedAtMs < MIN_WORK_MS) return;
+      await fileSystem.syncDirectory(directory);
     }
-    this.#syncedBytes = writer.bytes;
-    return writer.file.datasync();
+    this.#resumedAtMs = clock?.monotonic() ?? 0;
   }
 
   #removeAll(): void {

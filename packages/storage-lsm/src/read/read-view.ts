@@ -22,12 +22,14 @@ import { TableLookup } from '../table/table.ts';
 import type { TableFile } from '../table/table-file.ts';
 import type { TableSet } from '../table/table-set.ts';
 import { RunProbe } from '../table/tombstone-probe.ts';
+import type { MemtablePool } from '../write/memtable-pool.ts';
 
 /** The memtables and tables of a store at one point in time. */
 export interface Layers {
   readonly memtable: Memtable;
   /** Oldest first. */
   readonly immutables: readonly { readonly memtable: Memtable }[];
+  readonly pool?: MemtablePool;
   readonly version: Version;
   readonly tables: TableSet;
 }
@@ -55,7 +57,7 @@ let foundNode = ABSENT;
 
 /** The newest memtable with a value or tombstone for `key` visible at `sequence`. */
 function memtableWith(
-  { memtable, immutables }: Layers,
+  { memtable, immutables, pool }: Layers,
   key: Uint8Array,
   sequence: number,
 ): Memtable | undefined {
@@ -66,7 +68,10 @@ function memtableWith(
     foundNode = older.find(key, sequence);
     if (foundNode !== ABSENT) return older;
   }
-  return undefined;
+  const flushed = pool?.flushed;
+  if (flushed === undefined) return undefined;
+  foundNode = pool!.findFlushed(key, sequence);
+  return foundNode === ABSENT ? undefined : flushed;
 }
 
 /** Whether a table has a value for `key`. If so, {@link lookup} is positioned on it. */

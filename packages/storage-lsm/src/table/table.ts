@@ -66,8 +66,11 @@ export class Table implements BlockOwner {
   readonly #filter: Uint8Array;
   /** One key for each block: at or after all keys of the block, and before all keys of the next. */
   readonly #separators: SortedKeys;
-  /** File offset of each block, followed by the end offset of the last block. */
-  readonly #offsets: Float64Array;
+  /**
+   * File offset of each block, followed by the end offset of the last block. Not a `Float64Array`,
+   * whose values would turn every offset and length that derives from them into a boxed number.
+   */
+  readonly #offsets: readonly number[];
   #tombstones: readonly TombstoneFragment[] | undefined;
 
   constructor(
@@ -107,7 +110,7 @@ export class Table implements BlockOwner {
       throw reader.corrupt('the index does not match the data blocks');
     this.blockCount = starts.length;
     this.#separators = new SortedKeys(index, Int32Array.from(starts), Int32Array.from(ends));
-    this.#offsets = Float64Array.from(offsets);
+    this.#offsets = offsets.slice();
   }
 
   mayContain(keyHash: number): boolean {

@@ -1,5 +1,5 @@
 /** Flushes a memtable to one level-0 table. */
-import type { Memtable } from '@ds/storage/engine';
+import { type Memtable, MergeCursor } from '@ds/storage/engine';
 import { Retention } from '../compaction/retention.ts';
 import { TableOutput } from '../compaction/table-output.ts';
 import type { ResolvedOptions } from '../options.ts';
@@ -26,12 +26,6 @@ export async function flushMemtable(
 ): Promise<TableFacts | undefined> {
   const cursor = memtable.cursor();
   cursor.first();
-  const source = {
-    get top() {
-      return cursor.valid ? cursor : undefined;
-    },
-    advance: () => cursor.next(),
-  };
   const { fileSystem, directory, mergeSliceBytes, decisions } = options;
   const output = new TableOutput({
     fileSystem,
@@ -53,6 +47,6 @@ export async function flushMemtable(
       return true;
     },
   });
-  const written = await output.write(source);
+  const written = await output.write(new MergeCursor([cursor], false));
   return written?.tables[0];
 }

@@ -57,6 +57,33 @@ async function memtablesStay(): Promise<boolean> {
   return seen.join() === expected.join();
 }
 
+describe('the memtable that was flushed last', () => {
+  const key = text(keyText(0));
+
+  it('serves lookups until too many miss it', async () => {
+    await using store = (await filledStore({ memtableBytes: 4096 }, 3)).store;
+    await store.compactRange();
+    const tableLookups = vi.spyOn(TableLookup.prototype, 'find');
+    expect(toText(store.get(key)!)).toBe('value 0 '.repeat(8));
+    expect(tableLookups).not.toHaveBeenCalled();
+    for (let i = 0; i < 2000; i += 1) store.get(text('absent'));
+    tableLookups.mockClear();
+    expect(toText(store.get(key)!)).toBe('value 0 '.repeat(8));
+    expect(tableLookups).toHaveBeenCalled();
+  });
+
+  it('never hides a later flush whose memtable a scan holds', async () => {
+    await using store = (await filledStore({ memtableBytes: 4096 }, 3)).store;
+    const first = store.compactRange();
+    const written = store.write([{ type: 'put', key, value: text('new') }]);
+    const scan = store.range()[Symbol.iterator]();
+    scan.next();
+    await Promise.all([first, written, store.compactRange()]);
+    expect(toText(store.get(key)!)).toBe('new');
+    scan.return?.();
+  });
+});
+
 describe('buffer reuse', () => {
   it('does not affect values already read', async () => {
     expect(await valuesStay()).toBe(true);

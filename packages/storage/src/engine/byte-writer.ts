@@ -110,7 +110,10 @@ export function setU64(bytes: Uint8Array, at: number, value: number): void {
  * @private
  */
 export function getU64(bytes: Uint8Array, at: number): number {
-  return getU32(bytes, at) + getU32(bytes, at + 4) * TWO_TO_32;
+  const low = getU32(bytes, at);
+  const high = getU32(bytes, at + 4);
+  // A product would be a boxed number, also for a small value.
+  return high === 0 ? low : low + high * TWO_TO_32;
 }
 
 /**
