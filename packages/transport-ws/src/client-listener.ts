@@ -87,6 +87,7 @@ class Listener implements ClientListener, ClientHost {
   readonly self: NodeId;
   readonly maxMessageBytes: number;
   readonly options: ResolvedClientListenerOptions;
+  unflushed = new Set<InboundClient>();
   readonly #table: LoopbackTable;
   readonly #refused = new RefusalCounts();
   readonly #errors: ConnectionErrors;
@@ -149,6 +150,12 @@ class Listener implements ClientListener, ClientHost {
     return this.#table.onPeer(listener);
   }
 
+  flush(): void {
+    const connections = this.unflushed;
+    this.unflushed = new Set();
+    for (const connection of connections) connection.flush();
+  }
+
   status(): ClientListenerStatus {
     return {
       self: this.self,
@@ -203,6 +210,7 @@ class Listener implements ClientListener, ClientHost {
   }
 
   gone(connection: InboundClient): void {
+    this.unflushed.delete(connection);
     this.#connections.delete(connection);
     if (this.#connections.size === 0) this.#allGone?.();
   }

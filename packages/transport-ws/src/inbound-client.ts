@@ -29,6 +29,8 @@ const MAX_IDENTITY_BYTES = 100;
 
 export interface ClientHost {
   readonly options: ResolvedClientListenerOptions;
+  /** The connections that were sent a message since the last explicit flush. */
+  readonly unflushed: Set<InboundClient>;
   /** Decides whether to admit an authenticated client. Returns a reason to reject, or undefined. */
   admit(connection: InboundClient): RefusalReason | undefined;
   established(connection: InboundClient): void;
@@ -93,7 +95,12 @@ export class InboundClient {
   }
 
   submit(channel: string, message: unknown, bytes: number): SendResult {
+    this.#host.unflushed.add(this);
     return this.#session.submit(channel, message, bytes);
+  }
+
+  flush(): void {
+    this.#session.flush();
   }
 
   close(problem: string): void {

@@ -45,7 +45,7 @@ import type { Channel, NodeId, Transport, Unsubscribe } from './transport.ts';
 export interface RequestsOptions<Request, Response> {
   /** The transport to open the channel on. */
   readonly transport: Pick<Transport, 'channel' | 'onPeer' | 'problemWith'> &
-    Partial<Pick<Transport, 'self' | 'maxMessageBytes'>>;
+    Partial<Pick<Transport, 'self' | 'maxMessageBytes' | 'flush'>>;
   /** The clock for deadlines, such as `systemClock` from `@ds/clock`. */
   readonly clock: Clock;
   /** The channel name, which must be the same on both sides. */
@@ -135,7 +135,8 @@ export class Requests<Request, Response> implements Disposable {
       problemWith,
     });
     const limits = { maxServing, maxHeldBytes };
-    this.#server = new RpcServer({ clock, decodeRequest, ...limits, send, factsOf });
+    const flush = (): void => transport.flush?.();
+    this.#server = new RpcServer({ clock, decodeRequest, ...limits, send, flush, factsOf });
     this.#channel.onMessage((from, frame) => this.#receive(from, frame));
     this.#channel.onDrain((peer) => this.#peerReady(peer));
     this.#unsubscribePeers = transport.onPeer(({ kind, peer }) => {

@@ -45,6 +45,7 @@ export interface RpcServerOptions<Request> {
   readonly maxServing: number;
   readonly maxHeldBytes: number;
   readonly send: (to: NodeId, frame: Frame) => SendResult;
+  readonly flush: () => void;
   readonly factsOf: (peer: NodeId) => RequestFacts;
 }
 
@@ -184,7 +185,14 @@ export class RpcServer<Request, Response> {
 
   #finish(key: string, from: NodeId, frame: Frame): void {
     // No response is sent for a request that was cancelled or has expired.
-    if (this.#forget(key)) this.responses.send(from, frame);
+    if (!this.#serving.has(key)) return;
+    try {
+      this.responses.send(from, frame);
+      // No further response can join this one, so it need not wait for the end of the tick.
+      if (this.#serving.size === 1) this.#options.flush();
+    } finally {
+      this.#forget(key);
+    }
   }
 
   #abort(key: string): void {

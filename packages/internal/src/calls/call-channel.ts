@@ -66,6 +66,7 @@ interface Transport {
   readonly maxMessageBytes: number;
   channel<M>(name: string, decode: (plain: unknown) => M): Channel<M>;
   onPeer(listener: (event: { kind: 'up' | 'down'; peer: string }) => void): () => void;
+  flush?(): void;
 }
 
 export interface CallChannelOptions<Call, Result> {
@@ -139,6 +140,8 @@ export class CallChannel<Call extends Numbered, Result extends Numbered> {
   readonly #held = new Map<string, Held<Result>>();
   readonly #timer: DeadlineTimer;
   readonly #unsubscribe: () => void;
+  /** The calls that are being served. */
+  #serving = 0;
   #isFlushing = false;
   #isClosed = false;
 
@@ -270,10 +273,13 @@ export class CallChannel<Call extends Numbered, Result extends Numbered> {
 
   readonly #flush = (): void => {
     this.#isFlushing = false;
+    const hasResults = this.#held.size > 0;
     for (const [to, held] of this.#held) this.#sendResults(to, held);
     for (const [to, session] of this.#outbound) {
       if (session.unsent.length > 0) this.#sendCalls(to, session);
     }
+    // No further result can join these, so they need not wait for the end of the tick.
+    if (hasResults && this.#serving === 0) this.#options.transport.flush?.();
   };
 
   #send(to: string, message: CallMessage<Call, Result>): ReturnType<Channel<unknown>['send']> {
@@ -357,8 +363,10 @@ export class CallChannel<Call extends Numbered, Result extends Numbered> {
 
   #serve(from: string, session: Session, call: Call): void {
     const { server, measure } = this.#options;
-    if (!session.window.admit(call[0])) return;
-    void server?.serve(from, call).then((result) => {
+    if (!session.window.admit(call[0]) || server === undefined) return;
+    this.#serving += 1;
+    void server.serve(from, call).then((result) => {
+      this.#serving -= 1;
       if (this.sessions.get(from) !== session) return;
       let held = this.#held.get(from);
       if (held?.session !== session)
