@@ -3,9 +3,8 @@
  *
  * Invariant: they are stored with every commit, so they always describe the data beside them.
  */
-import { crc32 } from '@ds/internal';
 import { KvError } from '@ds/kv';
-import type { KeyValueStore } from '@ds/storage';
+import { crc32, type KeyValueStore } from '@ds/storage';
 
 const FORMAT = 2;
 export const METADATA_KEY: Uint8Array = /* @__PURE__ */ new TextEncoder().encode('\0ds.leaderless');

@@ -186,6 +186,8 @@ export async function openLeaderless(options: LeaderlessOptions): Promise<Leader
   const start = (signal: AbortSignal | undefined, timeoutMs = settings.timeoutMs): Call =>
     new Call(node, peers, signal, timeoutMs);
   peers.serve(handlersOf(node, peers, writes, collector));
+  // Otherwise the first call to each partition would compute its homes, in cold code.
+  node.placement.partitions();
   node.storeId();
   maintenance.start();
 

@@ -74,6 +74,8 @@ class Peer {
   promptness = 0;
   /** Whether its queues are sent at the end of the tick. */
   isDue = false;
+  /** The batches that it has not answered yet. */
+  batches = 0;
   read: Queued<Uint8Array, Uint8Array | null>[] = [];
   apply: Queued<Pair, number>[] = [];
 }
@@ -411,10 +413,13 @@ export class Peers {
     peer.isDue = true;
     if (this.#flushing) return;
     this.#flushing = true;
-    this.#node.settings.clock.setTimer(0, () => {
+    const flush = (): void => {
       this.#flushing = false;
       this.#flush(false);
-    });
+    };
+    // An idle peer starts its work before this node commits. For a busy one, more items gather.
+    if (peer.batches === 0) void Promise.resolve().then(flush);
+    else this.#node.settings.clock.setTimer(0, flush);
   }
 
   #flush(includesLagging: boolean): void {
@@ -447,13 +452,17 @@ export class Peers {
       }
       batches.at(-1)!.push(queued);
     }
+    const peer = this.#peer(id);
     for (const batch of batches) {
+      peer.batches += 1;
       const fail = (error: unknown): void => {
+        peer.batches -= 1;
         for (const { onReply } of batch) onReply(undefined, error);
       };
       const call = () => this.call(id, method, batch.map(({ item }) => item) as never);
       (batch[0]!.scope?.runInAsyncScope(call) ?? call()).then(({ result, ready }) => {
         if (result.length === 0) return fail(new TypeError(`an empty result of ${method}`));
+        peer.batches -= 1;
         let at = 0;
         for (const { onReply } of batch.splice(0, result.length)) {
           onReply({ result: result[at++] as never, ready });

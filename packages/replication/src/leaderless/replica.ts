@@ -230,7 +230,11 @@ export class Replica {
       this.#open = new Group();
       // Not every change has a caller that waits. `failure` reports the error to later calls.
       this.#open.done.catch(() => {});
-      if (this.#committing === undefined) void Promise.resolve().then(() => this.#commit());
+      // Two microtasks, so that a coordinator has sent its writes before it encodes its own copy.
+      if (this.#committing === undefined)
+        void Promise.resolve()
+          .then()
+          .then(() => this.#commit());
     }
     return this.#open;
   }
