@@ -3,6 +3,7 @@ import {
   type Bookmark,
   type Entry,
   type Fence,
+  forwardGet,
   KvError,
   type ReadCall,
   type ReadOptions,
@@ -18,13 +19,15 @@ import type { Shard } from './shards.ts';
 
 export function get(router: Router, key: Uint8Array, call: ReadCall): Promise<Entry | undefined> {
   const placed = router.layout.place(key);
+  const nowMs = router.clock.monotonic();
   const route =
-    call.bookmark || call.fence.length > 0 ? undefined : router.cachedRoute(placed, call);
+    call.bookmark || call.fence.length > 0 ? undefined : router.cachedRoute(placed, call, nowMs);
   if (!route) return router.run(call, () => attemptGet(router, placed, call));
   const { shard, fence } = route;
   const { epoch } = router.map;
-  count(router, placed, shard);
-  return shard.kv.get(placed, { consistency: call.consistency, fence, signal: call.signal }).then(
+  count(router, placed, shard, nowMs);
+  const { consistency, signal } = call;
+  return forwardGet(shard.kv, placed, { consistency, fence, bookmark: undefined, signal }).then(
     (entry) => entry && userEntry(router, shard, entry),
     (error) =>
       router.run(call, () => attemptGet(router, placed, call), {
@@ -63,9 +66,9 @@ async function attemptGet(
   }
 }
 
-export function count(router: Router, placed: Uint8Array, shard: Shard): void {
+export function count(router: Router, placed: Uint8Array, shard: Shard, nowMs?: number): void {
   shard.requests += 1;
-  router.monitor.onRequest(shard);
+  router.monitor.onRequest(shard, nowMs);
   router.onRequest?.(placed, shard);
 }
 

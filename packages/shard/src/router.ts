@@ -266,10 +266,15 @@ export class Router {
   }
 
   /** The cached route of a placement key, if `call` may use it. */
-  cachedRoute(placed: Uint8Array, call: RoutedCall): Route | undefined {
+  cachedRoute(placed: Uint8Array, call: RoutedCall, nowMs?: number): Route | undefined {
     const { map } = this.#stored;
-    const route = this.#routes.get(map.ranges[rangeIndex(map, placed)]!.id);
-    return route && contains(route, placed) && this.#isFresh(route, call) ? route : undefined;
+    const index = rangeIndex(map, placed);
+    const { id, start } = map.ranges[index]!;
+    const route = this.#routes.get(id);
+    if (!route || !this.#isFresh(route, call, nowMs)) return undefined;
+    // A route of a whole range shares its bounds with the map that it was loaded under.
+    const isWhole = route.start === start && route.end === map.ranges[index + 1]?.start;
+    return isWhole || contains(route, placed) ? route : undefined;
   }
 
   /**
@@ -572,7 +577,11 @@ export class Router {
     });
   }
 
-  #isFresh(route: Route, { bookmark, consistency }: RoutedCall): boolean {
+  #isFresh(
+    route: Route,
+    { bookmark, consistency }: RoutedCall,
+    nowMs = this.clock.monotonic(),
+  ): boolean {
     const { state } = route.shard;
     if (this.map.fixed) return true;
     if (state.fault) return false;
@@ -580,7 +589,7 @@ export class Router {
     // A lagging replica may pass an old fence although the session has written elsewhere since.
     if (consistency === 'session')
       return !bookmark || route.epoch >= sessionEpoch(this.map, bookmark);
-    return route.generation === state.generation && this.clock.monotonic() < state.trustedUntilMs;
+    return route.generation === state.generation && nowMs < state.trustedUntilMs;
   }
 
   async #catchUp(bookmark: Bookmark, signal: AbortSignal): Promise<void> {

@@ -10,6 +10,7 @@ import {
   type CheckedWrite,
   type Condition,
   type Fence,
+  forwardPut,
   KvError,
   type Version,
   type Write,
@@ -60,15 +61,17 @@ export function write(
   if (!isPlain || router.map.indexes.length > 0 || isEnvelope(first.value))
     return routeWrite(router, writes, call);
   const placed = router.layout.place(first.key);
-  const route = router.cachedRoute(placed, call);
+  const nowMs = router.clock.monotonic();
+  const route = router.cachedRoute(placed, call, nowMs);
   const isConfirmed = router.options.watermarkIntervalMs === 0;
   if (!route || isConfirmed || !router.backpressure.spend(route.shard, putBytes(writes))) {
     return routeWrite(router, writes, call);
   }
   const { shard, fence } = route;
   const { epoch } = router.map;
-  count(router, placed, shard);
-  return shard.kv.put(placed, first.value, { ack: call.ack, fence, signal: call.signal }).then(
+  count(router, placed, shard, nowMs);
+  const forwarded = { ack: call.ack, fence, bookmark: undefined, signal: call.signal };
+  return forwardPut(shard.kv, placed, first.value, forwarded).then(
     (version) => {
       router.monitor.onWritten(shard);
       return shard.versionPrefix + version;

@@ -114,10 +114,10 @@ export class Monitor {
     for (const number of this.#states.keys()) if (!numbers.has(number)) this.#states.delete(number);
   }
 
-  onRequest(shard: Shard): void {
+  onRequest(shard: Shard, nowMs: number = this.#router.clock.monotonic()): void {
     const { state } = shard;
     if (state.checking || this.#router.map.fixed) return;
-    if (this.#router.clock.monotonic() < state.checkDueMs) return;
+    if (nowMs < state.checkDueMs) return;
     this.#inBackground(shard, this.check(shard));
   }
 
