@@ -5,8 +5,8 @@
  * keeps a page beyond one call must pin it. A pinned page can be evicted, but only unpinned pages
  * have their buffers recycled.
  *
- * Invariant: at most `capacity` pages. Cost: amortised O(1). Source: Corbato, "A Paging Experiment
- * with the Multics System" (1968).
+ * Invariants: at most `capacity` pages; only cached pages are linked to each other.
+ * Cost: amortised O(1). Source: Corbato, "A Paging Experiment with the Multics System" (1968).
  */
 import type { Page } from './page.ts';
 
@@ -27,20 +27,15 @@ export class PageCache {
 
   get(id: number): Page | undefined {
     const slot = this.#slotOf.get(id);
-    return slot === undefined ? undefined : this.getAt(slot, id);
-  }
-
-  /** Like `get`, but checks only the given slot, which saves the map lookup. */
-  getAt(slot: number, id: number): Page | undefined {
-    const page = this.#slots[slot];
-    if (page === undefined || page.id !== id) return undefined;
+    if (slot === undefined) return undefined;
+    const page = this.#slots[slot]!;
     page.referenced = true;
     return page;
   }
 
-  /** Returns the slot of page `id`, valid until its eviction, or -1 if it is not cached. */
-  slotOf(id: number): number {
-    return this.#slotOf.get(id) ?? -1;
+  has(page: Page): boolean {
+    const slot = this.#slotOf.get(page.id);
+    return slot !== undefined && this.#slots[slot] === page;
   }
 
   /** Adds a page, or replaces an older one with the same id; returns the page that was evicted. */
@@ -50,6 +45,7 @@ export class PageCache {
     const old = this.#slots[slot];
     this.#slots[slot] = page;
     this.#slotOf.set(page.id, slot);
+    old?.unlink();
     return old;
   }
 
@@ -61,10 +57,12 @@ export class PageCache {
     this.#slotOf.delete(id);
     this.#slots[slot] = undefined;
     this.#vacant.push(slot);
+    page?.unlink();
     return page;
   }
 
   clear(): void {
+    for (const page of this.#slots) page?.unlink();
     this.#slots.length = 0;
     this.#vacant.length = 0;
     this.#slotOf.clear();

@@ -28,6 +28,7 @@
  */
 import { getU32 } from '@ds/storage/engine';
 import { getU16, getU48 } from './numbers.ts';
+import { Separators } from './separators.ts';
 import type { TreeReference } from './tree-reference.ts';
 
 export const PAGE_HEADER_BYTES = 24;
@@ -76,8 +77,13 @@ export class Page {
    */
   #words: number[] = [];
   #hasWords = false;
-  /** The last known cache slot of each child, or -1. */
-  #childSlots: number[] | undefined;
+  /** The children that are linked to this branch; see {@link link}. */
+  #children: (Page | undefined)[] | undefined;
+  #parent: Page | undefined;
+  #indexInParent = 0;
+  /** The calls of `route` before it had `#separators`. */
+  #routed = 0;
+  #separators: Separators | undefined;
   /** Describes the cell of the last `readCell` or successful `search`. */
   tag = 0;
   keyStart = 0;
@@ -94,7 +100,8 @@ export class Page {
     const { bytes } = this;
     this.referenced = true;
     this.#hasWords = false;
-    this.#childSlots = undefined;
+    this.#routed = 0;
+    this.#separators = undefined;
     this.checksum = getU32(bytes, 0);
     this.id = getU32(bytes, 4);
     this.level = bytes[9]!;
@@ -203,13 +210,18 @@ export class Page {
   /**
    * Whether the page has `key`; if so, decodes its cell. A leaf of a large tree is rarely in the
    * processor's cache, so this waits for fewer loads than `search`: it reads the lines of the search
-   * index side by side, and touches the page only for a cell whose first bytes match.
+   * index side by side, and reads only a cell whose first bytes match.
    */
   find(key: Uint8Array): boolean {
     const { count, prefixLength } = this;
     if (count > MAX_SAMPLED || !this.#hasWords) return this.search(key, 0, key.length) >= 0;
     if (key.length < prefixLength) return false;
     const words = this.#words;
+    const { bytes } = this;
+    // No branch depends on the prefix yet, so its load overlaps with those of the search index.
+    let differences = 0;
+    for (let i = 0; i < prefixLength; i += 1)
+      differences |= key[i]! ^ bytes[PAGE_HEADER_BYTES + i]!;
     const word = wordOf(key, prefixLength, key.length);
     let index = 0;
     for (let last = PER_LINE - 1; last < count; last += PER_LINE) {
@@ -219,10 +231,6 @@ export class Page {
     if (index === count || words[index]! >= word + OFFSETS) return false;
     const isAmbiguous = index + 1 < count && words[index + 1]! < word + OFFSETS;
     if (isAmbiguous) return this.search(key, 0, key.length, index) >= 0;
-    const { bytes } = this;
-    let differences = 0;
-    for (let i = 0; i < prefixLength; i += 1)
-      differences |= key[i]! ^ bytes[PAGE_HEADER_BYTES + i]!;
     return (differences | this.#compareRest(index, key, prefixLength, key.length)) === 0;
   }
 
@@ -263,6 +271,16 @@ export class Page {
     return found === -1 ? 0 : ~found - 1;
   }
 
+  /** Like `childFor`, for point reads. A branch that serves many of them gets a faster index. */
+  route(key: Uint8Array): number {
+    if (this.#separators === undefined) {
+      this.#routed += 1;
+      if (this.#routed > this.count && this.count > 2) this.#separators = new Separators(this);
+    }
+    const index = this.#separators?.childFor(key) ?? -1;
+    return index < 0 ? this.childFor(key, 0, key.length) : index;
+  }
+
   childPage(index: number): number {
     return getU32(this.bytes, this.cellStart(index + 1) - CHILD_BYTES);
   }
@@ -278,9 +296,34 @@ export class Page {
     return Math.floor(both / 2);
   }
 
-  get childSlots(): number[] {
-    this.#childSlots ??= new Array<number>(this.count).fill(-1);
-    return this.#childSlots;
+  /** Child `index`, if it is linked. */
+  linkedChild(index: number): Page | undefined {
+    return this.#children?.[index];
+  }
+
+  /**
+   * Points directly at a verified child (pointer swizzling). Both pages must be cached. A child
+   * that several versions of a branch share is linked to the last one that loaded it.
+   */
+  link(index: number, child: Page): void {
+    child.#unlinkFromParent();
+    child.#parent = this;
+    child.#indexInParent = index;
+    this.#children ??= new Array<Page | undefined>(this.count);
+    this.#children[index] = child;
+  }
+
+  /** Removes all links to and from a page that leaves the cache. */
+  unlink(): void {
+    this.#unlinkFromParent();
+    if (this.#children === undefined) return;
+    for (const child of this.#children) if (child !== undefined) child.#parent = undefined;
+    this.#children = undefined;
+  }
+
+  #unlinkFromParent(): void {
+    if (this.#parent !== undefined) this.#parent.#children![this.#indexInParent] = undefined;
+    this.#parent = undefined;
   }
 
   child(index: number): TreeReference {

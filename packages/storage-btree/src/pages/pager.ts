@@ -54,15 +54,18 @@ export class Pager {
     return page;
   }
 
-  /** Loads child `index` of a branch, using and updating the branch's cache slot hint. */
+  /** Loads child `index` of a branch. Its checksum is compared once, before the two are linked. */
   loadChild(branch: Page, index: number): Page {
-    const id = branch.childPage(index);
-    const checksum = branch.childChecksum(index);
-    const { childSlots: childPlaces } = branch;
-    const cached = this.#cache.getAt(childPlaces[index]!, id);
-    if (cached !== undefined) return this.#expect(cached, checksum);
-    const page = this.load(id, checksum);
-    childPlaces[index] = this.#cache.slotOf(id);
+    const linked = branch.linkedChild(index);
+    if (linked === undefined) return this.#linkChild(branch, index);
+    linked.referenced = true;
+    return linked;
+  }
+
+  #linkChild(branch: Page, index: number): Page {
+    const page = this.load(branch.childPage(index), branch.childChecksum(index));
+    // The load may have evicted the branch.
+    if (this.#cache.has(branch)) branch.link(index, page);
     return page;
   }
 

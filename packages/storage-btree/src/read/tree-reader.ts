@@ -44,8 +44,7 @@ function leafFor(tree: TreeReference, key: Uint8Array, pager: Pager): Page | und
   if (tree.page === 0) return undefined;
   let page = rootOf(tree, pager);
   while (page.level > 0) {
-    const child = page.childFor(key, 0, key.length);
-    page = childOf(page, child, pager);
+    page = childOf(page, page.route(key), pager);
   }
   return page;
 }

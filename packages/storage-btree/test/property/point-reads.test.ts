@@ -31,3 +31,20 @@ it.each(seedsFrom(1, 4))(
     expect(wrong).toEqual([]);
   },
 );
+
+it.each([8, 40])(
+  'get follows no link to an evicted or recycled page (cache of %i pages)',
+  async (pages) => {
+    const random = seededRandom(pages);
+    const keys = Array.from({ length: 3000 }, (_, i) => `${i}`.padStart(12, '0'));
+    await using store = await openBtreeStore({
+      directory: 'd',
+      fileSystem: new MemoryFileSystem(),
+      pageBytes: 512,
+      cacheBytes: pages * 512,
+    });
+    await store.bulkLoad(keys.map((key) => ({ key: text(key), value: text(key) })));
+    const drawn = keys.map(() => drawOne(random, keys));
+    expect(drawn.map((key) => toText(store.get(text(key))!))).toEqual(drawn);
+  },
+);
