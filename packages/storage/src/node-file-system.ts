@@ -43,8 +43,11 @@ const FLAGS = {
 /** Node rejects reads and writes of 2 GiB or more. */
 const MAX_CALL_BYTES = 2 ** 30;
 
-/** Zeros for {@link File.preallocate}; Node has no fallocate. */
-const ZEROS: Uint8Array = new Uint8Array(256 * 1024);
+/**
+ * Zeros for {@link File.preallocate}; Node has no fallocate. Linux sizes the folios of its page cache
+ * by the write that creates them, and a larger one slows every small write and sync within it.
+ */
+const ZEROS: Uint8Array = new Uint8Array(16 * 1024);
 
 /**
  * Returns the host's file system. Relative paths are resolved against the working directory. The
