@@ -67,6 +67,7 @@ const WRITE_KEYS = { stream: true, records: true, expectedVersion: true } as con
 const RECORD_KEYS = { type: true, data: true, metadata: true, id: true } as const;
 
 const APPEND: Fields<AppendOptions> = { with: callable, signal };
+const WITH_KEY = { with: true } as const;
 const NO_OPTIONS = {};
 
 const RETENTION: Fields<Retention> = {
@@ -146,6 +147,11 @@ function checkRecord(record: NewRecord): void {
 
 export function checkAppendOptions<Tx>(options: AppendOptions<Tx> | undefined): AppendOptions<Tx> {
   if (options === undefined) return NO_OPTIONS;
+  // Fast path for a transaction alone, which every change of a saga's state has.
+  if (isPlainObject(options as unknown) && unknownKey(options, WITH_KEY) === undefined) {
+    const run = options.with;
+    if (typeof run === 'function') return { with: run };
+  }
   return checkOptions('append', options as AppendOptions, APPEND) as AppendOptions<Tx>;
 }
 

@@ -86,6 +86,7 @@ interface Plan {
 }
 
 const NOTHING = new Uint8Array(0);
+const writer = new ByteWriter();
 
 /** Maximum number of index lists cached between groups. */
 const MAX_CACHED_LISTS = 8_192;
@@ -206,7 +207,8 @@ export class Appender {
    */
   finish(): Changed {
     this.#finishBatch();
-    const [streams, categories]: [string[], string[]] = [[], []];
+    const streams: string[] = [];
+    const categories: string[] = [];
     for (const entry of this.#changed) {
       const { kind, name, key, list } = entry;
       if (list === undefined) this.#keys.delete(key);
@@ -394,7 +396,7 @@ export function readEnd(store: Pick<Reader, 'get'>): JournalEnd {
 }
 
 function encodeEnd({ position, recordedAt, removed, forgotten }: JournalEnd): Uint8Array {
-  const writer = new ByteWriter(33);
+  writer.clear();
   writer.u8(FORMAT);
   writer.varint(position);
   writer.varint(recordedAt);
@@ -404,7 +406,7 @@ function encodeEnd({ position, recordedAt, removed, forgotten }: JournalEnd): Ui
 }
 
 function encodeLocation({ position, version }: RecordLocation): Uint8Array {
-  const writer = new ByteWriter(16);
+  writer.clear();
   writer.varint(position);
   writer.varint(version);
   return writer.copy();

@@ -14,6 +14,7 @@
  * sections. Names and texts are fragments of JSON arrays. Consecutive records with the same stream
  * and type share one pair.
  */
+import { pooledBytes } from '@ds/internal';
 import { setU32 } from '@ds/storage/engine';
 import type { EncodedRecord } from './encode-record.ts';
 
@@ -30,6 +31,8 @@ const PUNCTUATION_BYTES = 7;
 const TWO_TO_32 = 0x1_0000_0000;
 
 const encoder = new TextEncoder();
+/** The names of the previous batch, which a lone writer usually repeats. */
+let last: { readonly names: readonly string[]; readonly text: string } = { names: [], text: '' };
 
 /** Accumulates the size of a stream's records. */
 export interface ByteCount {
@@ -93,8 +96,7 @@ function mostBytes(stream: string, { type, text, data }: EncodedRecord): number 
 }
 
 export function encodeBatch(entries: readonly BatchEntry[], recordedAt: number): Uint8Array {
-  const names = namesOf(entries);
-  let text = JSON.stringify(names).slice(1, -1);
+  let text = namesOf(entries);
   const namesLength = text.length;
   let dataLength = 0;
   for (const { record } of entries) {
@@ -102,31 +104,34 @@ export function encodeBatch(entries: readonly BatchEntry[], recordedAt: number):
     dataLength += lengthOf(record.data);
   }
   const head = HEAD_BYTES + entries.length * ENTRY_BYTES;
-  let value = new Uint8Array(head + text.length + dataLength);
+  let value = pooledBytes(head + text.length + dataLength);
   const { read } = encoder.encodeInto(text, value.subarray(head, head + text.length));
   // Fast path: for ASCII text, the byte length equals the string length.
   let measure = (part: string): number => part.length;
   if (read < text.length) {
     measure = (part) => encoder.encode(part).length;
     const bytes = encoder.encode(text);
-    value = new Uint8Array(head + bytes.length + dataLength);
+    value = pooledBytes(head + bytes.length + dataLength);
     value.set(bytes, head);
   }
   setU48(value, 0, recordedAt);
   value[6] = entries.length;
   setU32(value, 7, measure(text.slice(0, namesLength)));
-  encodeEntries(value, entries, measure);
+  encodeEntries(value, entries, measure, value.length - dataLength);
   return value;
 }
 
 /** The stream and type of each record that differs in them from its predecessor. */
-function namesOf(entries: readonly BatchEntry[]): string[] {
+function namesOf(entries: readonly BatchEntry[]): string {
   const names: string[] = [];
   for (let index = 0; index < entries.length; index += 1) {
     const { stream, record } = entries[index]!;
     if (index === 0 || !sharesNames(entries, index)) names.push(stream, record.type);
   }
-  return names;
+  const isRepeated =
+    names.length === last.names.length && names.every((name, at) => name === last.names[at]);
+  if (!isRepeated) last = { names, text: JSON.stringify(names).slice(1, -1) };
+  return last.text;
 }
 
 function sharesNames(entries: readonly BatchEntry[], index: number): boolean {
@@ -139,10 +144,12 @@ function encodeEntries(
   value: Uint8Array,
   entries: readonly BatchEntry[],
   measure: (part: string) => number,
+  dataAt: number,
 ): void {
   let at = HEAD_BYTES;
-  let [names, textEnd, dataEnd] = [0, -1, 0];
-  const dataAt = value.length - entries.reduce((sum, { record }) => sum + lengthOf(record.data), 0);
+  let names = 0;
+  let textEnd = -1;
+  let dataEnd = 0;
   for (let index = 0; index < entries.length; index += 1) {
     const { record, offset, version, count } = entries[index]!;
     const { text, data } = record;
