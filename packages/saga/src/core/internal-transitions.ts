@@ -37,7 +37,7 @@ export function advance(core: RunCore, nowMs: number): SagaEvent[] {
 
 /** Checks the signals that were sent by processes without the definition. */
 function checkSignals(core: RunCore): SagaEvent[] {
-  if (core.ending !== undefined) return [];
+  if (core.ending !== undefined || core.unchecked.length === 0) return [];
   const events = core.unchecked.flatMap(({ name, payload }): SagaEvent[] => {
     try {
       const checked = checkedPayload(signalAt(core.definition.steps, name)!, payload);

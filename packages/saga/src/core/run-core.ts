@@ -272,9 +272,12 @@ export class RunCore {
     this.isPastPivot = false;
     this.#later = [];
     this.signalLength = 0;
-    for (const map of [this.steps, this.undoing, this.scopes, this.signals]) map.clear();
+    // `clear` allocates a new table, even for an empty map.
+    if (this.hasStarted) {
+      for (const map of [this.steps, this.undoing, this.scopes, this.signals, this.#excused])
+        map.clear();
+    }
     this.scopes.set(ROOT, newScope('', input));
-    this.#excused.clear();
   }
 
   /**

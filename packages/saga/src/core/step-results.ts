@@ -33,7 +33,9 @@ export class StepResults {
   }
 
   #fill(target: Record<string, unknown>, count: number): Results {
-    for (const [name, { index, value }] of this.#entries) if (index < count) target[name] = value;
+    this.#entries.forEach(({ index, value }, name) => {
+      if (index < count) target[name] = value;
+    });
     return Object.freeze(target);
   }
 

@@ -45,7 +45,7 @@ import { Attempt, type AttemptListener } from './attempt.ts';
 import { MAX_TIMER_MS } from './constants.ts';
 import type { Deadlines } from './deadlines.ts';
 import { hasEventSubscribers, publishEvents, startAttempt } from './diagnostics.ts';
-import { type HistoryStore, isConflict, isTransient } from './history-store.ts';
+import { type HistoryStore, isConflict, isTransient, streamOf } from './history-store.ts';
 import { checkResultSize, JournalIndex } from './journal-index.ts';
 import type { Ownership } from './membership.ts';
 import type { RunIndex } from './run-index.ts';
@@ -98,6 +98,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 
 export class ActiveRun<Tx> implements AttemptListener {
   readonly id: string;
+  readonly #stream: string;
   readonly #deps: RunDependencies<Tx>;
   readonly #report: (outcome: RunOutcome) => void;
   #state: 'loading' | 'idle' | 'writing' | 'unloaded';
@@ -120,6 +121,7 @@ export class ActiveRun<Tx> implements AttemptListener {
   ) {
     this.#deps = deps;
     this.id = id;
+    this.#stream = streamOf(id);
     this.#report = report;
     this.#core = blank;
     this.#state = blank ? 'idle' : 'loading';
@@ -128,7 +130,8 @@ export class ActiveRun<Tx> implements AttemptListener {
 
   /** Undefined while a read or an append is in flight. */
   get committed(): Committed | undefined {
-    const [core, indexState] = [this.#core, this.#indexState];
+    const core = this.#core;
+    const indexState = this.#indexState;
     return this.#state === 'idle' && core && indexState ? { core, indexState } : undefined;
   }
 
@@ -162,7 +165,9 @@ export class ActiveRun<Tx> implements AttemptListener {
     const dueBefore = core.next();
     const events: SagaEvent[] = [];
     const applied: PendingEvent[] = [];
-    for (const pending of this.#pending.splice(0)) {
+    const queued = this.#pending;
+    this.#pending = [];
+    for (const pending of queued) {
       try {
         for (const event of pending.produce(core)) {
           core.apply(event);
@@ -221,7 +226,7 @@ export class ActiveRun<Tx> implements AttemptListener {
     } else if (node.kind === 'transaction') {
       void this.#transact(core, action);
     } else {
-      const attempt = new Attempt(core.round, action, this.#deps.deadlines, this);
+      const attempt = new Attempt(key, core.round, action, this.#deps.deadlines, this);
       this.#attempts.set(key, attempt);
       void attempt.call(core);
     }
@@ -328,6 +333,7 @@ export class ActiveRun<Tx> implements AttemptListener {
       move: isSame ? undefined : { from: this.#indexState, to: indexState },
       notifications: this.#notifications(core),
       trace: core.trace,
+      stream: this.#stream,
     };
     try {
       this.#version = await histories.append(this.id, this.#version, events, options);
@@ -383,7 +389,6 @@ export class ActiveRun<Tx> implements AttemptListener {
 
   /** Aborts the steps that must settle, and collects the due effects. */
   #plan(core: RunCore): RunOutcome {
-    const nowMs = this.#deps.clock.now();
     const due: Effect[] = [];
     let wakeAtMs = NEVER;
     let transaction: Effect | undefined;
@@ -391,7 +396,8 @@ export class ActiveRun<Tx> implements AttemptListener {
       if (action.do === 'settle') this.#settle(action);
       else if (action.do === 'wait') wakeAtMs = Math.min(wakeAtMs, action.atMs ?? wakeAtMs);
       else if (action.do === 'run' || action.do === 'compensate') {
-        if (action.atMs > nowMs) wakeAtMs = Math.min(wakeAtMs, action.atMs);
+        if (action.atMs > 0 && action.atMs > this.#deps.clock.now())
+          wakeAtMs = Math.min(wakeAtMs, action.atMs);
         else if (action.node.kind === 'transaction') transaction ??= action;
         else due.push(action);
       }
@@ -460,7 +466,7 @@ export class ActiveRun<Tx> implements AttemptListener {
   }
 
   #attemptFinished(attempt: Attempt, event: () => SagaEvent | undefined): void {
-    this.#attempts.delete(keyOf(attempt.round, attempt.action));
+    this.#attempts.delete(attempt.key);
     this.#enqueueForAttempt(attempt, event);
   }
 

@@ -36,6 +36,8 @@ export class Attempt {
     },
   };
 
+  /** Identifies it among the running attempts of its saga. */
+  readonly key: string;
   readonly action: Effect;
   /** The round in which the attempt started. */
   readonly round: number;
@@ -46,7 +48,14 @@ export class Attempt {
   #controller: AbortController | undefined;
   #stopped: { readonly reason: unknown } | undefined;
 
-  constructor(round: number, action: Effect, deadlines: Deadlines, listener: AttemptListener) {
+  constructor(
+    key: string,
+    round: number,
+    action: Effect,
+    deadlines: Deadlines,
+    listener: AttemptListener,
+  ) {
+    this.key = key;
     this.action = action;
     this.round = round;
     this.#listener = listener;
@@ -102,8 +111,16 @@ export class Attempt {
     return operation.run(() => this.#run(core));
   }
 
-  /** Async, so that even a synchronous throw reaches the listener in a later tick. */
-  async #run(core: RunCore): Promise<unknown> {
+  /** Even a synchronous throw must reach the listener in a later tick. */
+  #run(core: RunCore): unknown {
+    try {
+      return this.#invoke(core);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  #invoke(core: RunCore): unknown {
     const { do: what, node, scope, attempts } = this.action;
     const context = {
       sagaId: core.id,

@@ -8,7 +8,7 @@
  */
 
 import type { Clock, Timer } from '@ds/clock';
-import { DeadlineTimer } from '@ds/internal';
+import { DeadlineTimer, InFlightMap } from '@ds/internal';
 
 class Deadline implements Timer {
   readonly atMs: number;
@@ -28,7 +28,7 @@ class Deadline implements Timer {
 
 export class Deadlines {
   readonly #clock: Clock;
-  readonly #pending = new Set<Deadline>();
+  readonly #pending = new InFlightMap<Deadline, Deadline>();
   readonly #timer: DeadlineTimer;
 
   constructor(clock: Clock) {
@@ -38,25 +38,30 @@ export class Deadlines {
 
   set(delayMs: number, fire: () => void): Timer {
     const deadline = new Deadline(this, this.#clock.monotonic() + delayMs, fire);
-    this.#pending.add(deadline);
+    this.#pending.set(deadline, deadline);
     this.#timer.set(deadline.atMs);
     return deadline;
   }
 
   remove(deadline: Deadline): void {
-    if (this.#pending.delete(deadline) && this.#pending.size === 0) this.#timer.cancel();
+    this.#pending.delete(deadline);
+    if (this.#pending.size === 0) this.#timer.cancel();
   }
 
   #expire(nowMs: number): number {
     let nextMs = Number.POSITIVE_INFINITY;
     const due: Deadline[] = [];
-    for (const deadline of this.#pending) {
+    for (const deadline of this.#pending.values()) {
       if (deadline.atMs <= nowMs) due.push(deadline);
       else nextMs = Math.min(nextMs, deadline.atMs);
     }
     // Armed before the callbacks run, because they may cancel the remaining deadlines or throw.
     this.#timer.set(nextMs);
-    for (const deadline of due) if (this.#pending.delete(deadline)) deadline.fire();
+    for (const deadline of due) {
+      if (!this.#pending.get(deadline)) continue;
+      this.#pending.delete(deadline);
+      deadline.fire();
+    }
     if (this.#pending.size === 0) this.#timer.cancel();
     return Number.POSITIVE_INFINITY;
   }

@@ -6,7 +6,7 @@
  * Every step passes through `#drive`, which calls the run and acts on its outcome.
  */
 import type { Clock } from '@ds/clock';
-import type { TraceContext } from '@ds/internal';
+import { InFlightMap, type TraceContext } from '@ds/internal';
 import type { SagaEvent } from '../core/history.ts';
 import { type IndexState, STATES } from '../core/index-entry.ts';
 import { isPivotInDoubt, type RunCore } from '../core/run-core.ts';
@@ -52,9 +52,9 @@ export class SagaExecutor<Tx> {
   readonly #deps: RunDependencies<Tx>;
   readonly #maxRunning: number;
   /** Every saga in memory. */
-  readonly #runs = new Map<string, ActiveRun<Tx>>();
+  readonly #runs = new InFlightMap<string, ActiveRun<Tx>>();
   /** The runs that may execute steps. */
-  readonly #admitted = new Set<ActiveRun<Tx>>();
+  readonly #admitted = new InFlightMap<ActiveRun<Tx>, true>();
   readonly #quarantine = new Quarantine<ActiveRun<Tx>>((run) => this.#drive(run));
   readonly #definitions: Definitions;
   readonly #waiters: ResultWaiters<Tx>;
@@ -102,7 +102,7 @@ export class SagaExecutor<Tx> {
         // A start reserves a slot before it learns that its id is taken. It does not take over the
         // existing saga, so the scan must.
         if (!run?.hasHistory) return false;
-        return this.#admitted.has(run) || this.#quarantine.has(run);
+        return this.#admitted.get(run) || this.#quarantine.has(run);
       },
       resume: (entry) => this.#resume(entry),
     });
@@ -190,7 +190,7 @@ export class SagaExecutor<Tx> {
     started: SagaEvent,
     trace?: TraceContext,
   ): Promise<boolean> {
-    await this.#retention.freed(id);
+    await this.#retention.removalOf(id);
     for (;;) {
       const run = this.find(id) ?? this.#load(id, this.histories.blank(definition, id));
       let isNew = false;
@@ -309,7 +309,7 @@ export class SagaExecutor<Tx> {
   }
 
   #driveAll(): void {
-    for (const run of [...this.#runs.values()]) this.#drive(run);
+    for (const run of this.#runs.values()) this.#drive(run);
   }
 
   /** Resolves when the events are durable. Rejects if `produce` throws or they cannot be applied. */
@@ -323,11 +323,11 @@ export class SagaExecutor<Tx> {
   /** Whether the run may start a step. If `maxRunning` is reached, the scanner resumes it later. */
   #admit(run: ActiveRun<Tx>): boolean {
     if (this.#isClosing) return false;
-    if (this.#admitted.size >= this.#maxRunning && !this.#admitted.has(run)) {
+    if (this.#admitted.size >= this.#maxRunning && !this.#admitted.get(run)) {
       this.#scanner.missed();
       return false;
     }
-    this.#admitted.add(run);
+    this.#admitted.set(run, true);
     return true;
   }
 

@@ -5,7 +5,13 @@
 
 import type { Clock } from '@ds/clock';
 import { freshFrozenCopy, type TraceContext, traceContextOf } from '@ds/internal';
-import { type Journal, JournalError, type JournalRecord, type StreamWrite } from '@ds/journal';
+import {
+  type Journal,
+  JournalError,
+  type JournalRecord,
+  type NewRecord,
+  type StreamWrite,
+} from '@ds/journal';
 import { isResourceExhausted, StorageError } from '@ds/storage';
 import type { SagaEvent } from '../core/history.ts';
 import type { IndexState } from '../core/index-entry.ts';
@@ -42,6 +48,8 @@ export interface TogetherWith<Tx> {
   readonly once?: boolean | undefined;
   /** Stored with a `started` event, unless only the event alone fits the journal's size limit. */
   readonly trace?: TraceContext | undefined;
+  /** `streamOf(id)`. The journal hashes a reused string only once. */
+  readonly stream?: string | undefined;
 }
 
 const IDLE = 'saga-idle';
@@ -128,16 +136,14 @@ export class HistoryStore<Tx> {
     events: readonly SagaEvent[],
     options: TogetherWith<Tx> = {},
   ): Promise<number> {
-    const { index } = this.#options;
-    const { move, once = false, trace } = options;
+    const { index, journal } = this.#options;
+    const { move, once = false, trace, stream = streamOf(id) } = options;
     let { with: together, notifications = [] } = options;
     if (move && index instanceof JournalIndex)
       notifications = [...notifications, index.writeFor(id, move.to)];
     else if (move) together = (tx) => index.move(tx, id, move.from, move.to);
-    const records = events.map(({ type, ...data }) => {
-      return trace && type === 'started' ? { type, data, metadata: { trace } } : { type, data };
-    });
-    const write = { stream: streamOf(id), expectedVersion: version, records };
+    const records = events.map((event) => recordOf(event, trace));
+    const write = { stream, expectedVersion: version, records };
     let isRefused = false;
     const withIt = (tx: Tx): void | Promise<void> => {
       isRefused = true;
@@ -146,12 +152,13 @@ export class HistoryStore<Tx> {
       isRefused = false;
     };
     const change = together && withIt;
+    const writes = notifications.length === 0 ? [write] : [write, ...notifications];
     for (;;) {
       try {
         const commits = notifications.length > 0 || once ? undefined : this.#commits;
         const newVersion = commits
           ? await commits.append(write, change)
-          : await this.#appendAlone([write, ...notifications], change);
+          : (await journal.append(writes, change && { with: change })).versions[0]!;
         this.lastError = undefined;
         const start = events.findIndex(({ type }) => type === 'started');
         if (start >= 0 && version + start > 0) this.#clearBefore(id, version + start + 1);
@@ -178,12 +185,6 @@ export class HistoryStore<Tx> {
     if (first?.type !== 'started') return;
     const { saga, atMs } = first.data as { readonly saga: string; readonly atMs: number };
     publishEvents({ saga, sagaId: id, startedAtMs: atMs }, [event], this.#options.clock.now());
-  }
-
-  async #appendAlone(writes: readonly StreamWrite[], change?: Together<Tx>): Promise<number> {
-    const options = change ? { with: change } : {};
-    const { versions } = await this.#options.journal.append(writes, options);
-    return versions[0]!;
   }
 
   /** Truncates the history before the current round. */
@@ -363,8 +364,17 @@ export class HistoryStore<Tx> {
  * The name has no category unless the id has one, because a category index of all sagas would cost
  * 10% of throughput. Saga `order/17` is in the category `saga:order`.
  */
-function streamOf(id: string): string {
+export function streamOf(id: string): string {
   return `saga:${id}`;
+}
+
+function recordOf(event: SagaEvent, trace: TraceContext | undefined): NewRecord {
+  // Most events are results, and a literal is several times cheaper than a rest pattern.
+  if (event.type === 'ended' && event.result !== undefined && !event.kept) {
+    return { type: 'ended', data: { step: event.step, result: event.result } };
+  }
+  const { type, ...data } = event;
+  return trace && type === 'started' ? { type, data, metadata: { trace } } : { type, data };
 }
 
 function notFound(id: string): SagaError {

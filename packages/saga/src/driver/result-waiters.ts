@@ -2,7 +2,7 @@
  * Callers that wait for the result of a saga, by id. A saga in memory notifies them directly.
  * Otherwise its history is tailed, because another worker may finish it.
  */
-import { offAbort, onAbort } from '@ds/internal';
+import { InFlightMap, offAbort, onAbort } from '@ds/internal';
 import { type IndexState, indexStateOf } from '../core/index-entry.ts';
 import type { RunCore } from '../core/run-core.ts';
 import { SagaError } from '../errors.ts';
@@ -15,7 +15,7 @@ interface Waiter {
 
 export class ResultWaiters<Tx> {
   readonly #histories: HistoryStore<Tx>;
-  readonly #waiting = new Map<string, Set<Waiter>>();
+  readonly #waiting = new InFlightMap<string, { id: string; waiters: Set<Waiter> }>();
   readonly #followed = new Map<string, AbortController>();
 
   constructor(histories: HistoryStore<Tx>) {
@@ -26,11 +26,11 @@ export class ResultWaiters<Tx> {
   wait(id: string, signal?: AbortSignal): Promise<unknown> {
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();
-      const others = this.#waiting.get(id) ?? new Set();
-      this.#waiting.set(id, others);
+      const others = this.#waiting.get(id)?.waiters ?? new Set();
+      this.#waiting.set(id, { id, waiters: others });
       const leave = (): void => {
         others.delete(waiter);
-        if (others.size === 0 && this.#waiting.get(id) === others) this.#forget(id);
+        if (others.size === 0 && this.#waiting.get(id)?.waiters === others) this.#forget(id);
         reject(signal!.reason);
       };
       const over =
@@ -47,7 +47,7 @@ export class ResultWaiters<Tx> {
 
   /** Starts tailing the history of a saga that is not in memory, if it has waiters. */
   follow(id: string): void {
-    if (!this.#waiting.has(id) || this.#followed.has(id)) return;
+    if (!this.#waiting.get(id) || this.#followed.has(id)) return;
     const following = new AbortController();
     this.#followed.set(id, following);
     void this.#follow(id, following.signal);
@@ -75,7 +75,7 @@ export class ResultWaiters<Tx> {
 
   /** Settles the waiters if the saga has ended or is parked. */
   notify(core: RunCore, indexState: IndexState): void {
-    const waiters = this.#waiting.get(core.id);
+    const waiters = this.#waiting.get(core.id)?.waiters;
     if (waiters === undefined || (core.ending === undefined && indexState.state !== 'parked'))
       return;
     this.#forget(core.id);
@@ -86,13 +86,13 @@ export class ResultWaiters<Tx> {
   }
 
   fail(id: string, error: unknown): void {
-    const waiters = this.#waiting.get(id) ?? [];
+    const waiters = this.#waiting.get(id)?.waiters ?? [];
     this.#forget(id);
     for (const { reject } of waiters) reject(error);
   }
 
   failAll(error: unknown): void {
-    for (const id of [...this.#waiting.keys()]) this.fail(id, error);
+    for (const { id } of this.#waiting.values()) this.fail(id, error);
   }
 }
 

@@ -25,10 +25,9 @@ export class Retention<Tx> {
     this.#options = options;
   }
 
-  /** Waits for an in-flight removal of the saga with this id. */
-  async freed(id: string): Promise<void> {
-    // Otherwise the removal could delete the results of a new saga with the same id.
-    if (this.#removals.has(id)) await this.#removals.get(id);
+  /** The removal in flight for this id. A new saga must wait for it, or could lose its results. */
+  removalOf(id: string): Promise<unknown> | undefined {
+    return this.#removals.get(id);
   }
 
   /**

@@ -14,6 +14,7 @@ import {
   text,
   type Validator,
   validator,
+  word,
 } from '@ds/internal';
 import type { Transaction } from '@ds/storage';
 import { ACT } from '../choreography/choreography.ts';
@@ -95,17 +96,7 @@ export interface ListOptions {
 const MAX_UNREAD = 1_000;
 const MAX_UNREAD_LENGTH = 2 ** 20;
 const MAX_ID_BYTES = 200;
-const idKind: Validator<string> = validator(
-  `a well-formed string of 1 to ${MAX_ID_BYTES} bytes without a NUL character`,
-  (value) =>
-    typeof value === 'string' &&
-    value !== '' &&
-    value.length <= MAX_ID_BYTES &&
-    new TextEncoder().encode(value).length <= MAX_ID_BYTES &&
-    !value.includes('\0') &&
-    value.isWellFormed(),
-  'string',
-);
+const idKind: Validator<string> = word(MAX_ID_BYTES);
 
 /** Leaves room for the timestamp in the id. */
 const scheduleName: Validator<string> = validator(
@@ -159,7 +150,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     id: string,
     ...[input]: undefined extends Input ? [input?: Input] : [input: Input]
   ): Promise<Run<Results>> {
-    return this.#checkedStart(saga, id, input);
+    return await this.#checkedStart(saga, id, input);
   }
 
   /** Like `start`, for a background loop, whose async context is unrelated to the saga. */
@@ -293,9 +284,9 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
    */
   async result(id: string, options?: WaitOptions): Promise<unknown> {
     argument('result: the id', id, idKind);
-    const { signal } = checkOptions('result', options, WAIT);
+    const signal = options === undefined ? undefined : checkOptions('result', options, WAIT).signal;
     this.#checkOpen();
-    return this.#executor.result(id, signal);
+    return await this.#executor.result(id, signal);
   }
 
   /**
