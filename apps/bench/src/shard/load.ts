@@ -90,3 +90,13 @@ export function costRow(
     met: target && isMet(target, { ours, ratio }),
   };
 }
+
+/** Ends a contender with an empty report if `--rows` selects no row of the move. */
+export function exitUnlessSelected(name: string): void {
+  const prefixes = (process.env.DS_BENCH_ROWS ?? '').split(',');
+  if (prefixes.some((prefix) => MOVE.startsWith(prefix) || prefix.startsWith(MOVE))) return;
+  console.log(
+    JSON.stringify({ name, version: '(not run)', configuration: 'no move', figures: {} }),
+  );
+  process.exit();
+}

@@ -3,9 +3,10 @@ import { fileURLToPath } from 'node:url';
 import { scan } from '@ds/kv';
 import { openSharded } from '@ds/shard';
 import { VALUE } from '../kv-store/store.ts';
-import { report, setting } from './load.ts';
+import { exitUnlessSelected, report, setting } from './load.ts';
 import { fill, keyName, withShards } from './shards.ts';
 
+exitUnlessSelected('@ds/shard');
 const [keys, pieceKib] = [setting('keys'), setting('piece-kib')];
 
 await withShards(fileURLToPath(new URL('.', import.meta.url)), 2, async ([a, b]) => {

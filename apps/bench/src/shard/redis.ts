@@ -11,7 +11,7 @@ import { peer } from '../contender.ts';
 import { type CommandLine, freePorts, Servers } from '../kv-store/servers.ts';
 import { VALUE } from '../kv-store/store.ts';
 import { runProgram } from '../rounds.ts';
-import { report, setting } from './load.ts';
+import { exitUnlessSelected, report, setting } from './load.ts';
 
 interface Client {
   call(...command: readonly (string | number)[]): Promise<unknown>;
@@ -29,6 +29,7 @@ const { Redis, Cluster } = await peer<{
   Redis: new (port: number, host: string, options: object) => Client;
   Cluster: new (nodes: readonly object[], options: object) => Client;
 }>('ioredis');
+exitUnlessSelected('Redis Cluster');
 const [keys, pipeline] = [setting('keys'), setting('pipeline')];
 const tags = tagsOfSlots();
 const keyName = (i: number): string => `{${tags[i % SLOTS]}}${i}`;
