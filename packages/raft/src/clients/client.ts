@@ -74,7 +74,9 @@ export interface RaftClientOptions {
    * clients, because a transport can open a channel only once. It serves only writes: each member
    * reads from its own state machine.
    */
-  readonly member?: RaftNode | undefined;
+  readonly member?:
+    | Pick<RaftNode, 'propose' | 'readIndex' | 'registerSession' | 'status'>
+    | undefined;
   /**
    * Serves external clients on a separate transport and forwards their requests to the leader, so
    * they need to reach only one member. Requires `member`.
@@ -133,6 +135,9 @@ const QUERY: Fields<QueryOptions> = { ...WAIT, maxStalenessMs: number(0), prefer
 /** Longer than an election or another transient outage. */
 const ALERT_AFTER_MS = 10_000;
 
+/** How often a client that has failed over from the leader checks whether it responds again. */
+const LEADER_PROBE_INTERVAL_MS = 1_000;
+
 /** Transport errors that guarantee that the request was not sent. */
 const NOT_SENT: ReadonlySet<string> = new Set(['REQUEST_UNREACHABLE', 'REQUEST_SATURATED']);
 
@@ -158,6 +163,9 @@ export class RaftClient {
   readonly #failover: Failover;
   /** The same until `setLeader`, after which queries stay with their server. */
   #queryFailover: Failover;
+  /** From `setLeader`, until that server denies it. */
+  #leader: NodeId | undefined;
+  #leaderProbeDueMs = Number.NEGATIVE_INFINITY;
   readonly #batcher: ProposalBatcher;
   readonly #unsubscribe: Unsubscribe;
   /** Group id from the first response; 0 until then. */
@@ -261,7 +269,7 @@ export class RaftClient {
   }
 
   /**
-   * Sends proposals to `leader` from now on, which saves a proxy's hop, until it fails. Queries stay
+   * Sends proposals to `leader` whenever it responds, which saves a proxy's hop. Queries stay
    * with their server, so that they remain spread over the members. Ignores an unknown server.
    */
   setLeader(leader: NodeId): void {
@@ -272,6 +280,7 @@ export class RaftClient {
       this.#queryFailover.prefer(server);
     }
     this.#failover.prefer(leader);
+    if (servers.includes(leader)) this.#leader = leader;
   }
 
   /** Rejects pending calls with `RAFT_CLOSED`. Idempotent. */
@@ -323,7 +332,25 @@ export class RaftClient {
     });
     this.#alerts.clear('servers');
     this.#alertedCause = undefined;
+    if (this.#leader !== undefined && this.#leader !== this.#failover.server) {
+      this.#probeLeader(this.#leader);
+    }
     return { response: final as ClientResponse, maybeApplied };
+  }
+
+  /** A proxy gives no leader hints, so one lost response would otherwise add its hop for good. */
+  #probeLeader(leader: NodeId): void {
+    const nowMs = this.#clock.monotonic();
+    if (nowMs < this.#leaderProbeDueMs) return;
+    this.#leaderProbeDueMs = nowMs + LEADER_PROBE_INTERVAL_MS;
+    const maxMessageBytes = messageLimit(this.#options.transport);
+    this.#send(leader, { kind: 'batch', maxMessageBytes, proposals: [] }, undefined).then(
+      ({ group }) => {
+        if (this.#leader === leader && group === this.#group) this.#failover.prefer(leader);
+      },
+      // Proposals stay with the current server, and a later call probes again.
+      () => {},
+    );
   }
 
   #classify(response: Outcome, asked: NodeId, failover: Failover): Retry | undefined {
@@ -340,6 +367,7 @@ export class RaftClient {
         failover.skip(asked);
         throw otherGroup(asked);
       case 'not-leader':
+        if (asked === this.#leader) this.#leader = undefined;
         this.#remember(response.leader, asked, failover);
         return { at: 'leader', leader: response.leader };
       case 'omitted':

@@ -106,8 +106,11 @@ export function serveClients(options: ServeClientsOptions): () => void {
   return () => requests.close();
 }
 
+type ServedNode = Pick<RaftNode, 'propose' | 'readIndex' | 'registerSession' | 'status'>;
+
 export interface ServeOnOptions
-  extends Pick<ServeClientsOptions, 'node' | 'transport' | 'query' | 'authorize'> {
+  extends Pick<ServeClientsOptions, 'transport' | 'query' | 'authorize'> {
+  readonly node: ServedNode;
   /** Forwards a request to the leader. @default the client gets a leader hint */
   readonly askLeader?: (
     leader: NodeId,
@@ -174,7 +177,7 @@ function limitSize(response: ClientResponse, maxMessageBytes: number): ClientRes
 }
 
 async function answer(
-  node: RaftNode,
+  node: ServedNode,
   query: ServeClientsOptions['query'],
   request: Exclude<ClientRequest, { kind: 'propose' }>,
   signal: AbortSignal,

@@ -1,3 +1,4 @@
+import { sleep } from '@ds/clock';
 import { ManualClock } from '@ds/clock/memory';
 import { MemoryStore } from '@ds/storage/memory';
 import { Requests } from '@ds/transport';
@@ -204,6 +205,29 @@ describe('a client', () => {
     service.network.cut('client', leader);
     await service.driven(client.query(bytes('')));
     expect(transport.status().sent).toBe(4);
+  });
+
+  it('returns from a proxy to the leader once that responds again', async () => {
+    const service = await Service.open();
+    const { clock, network } = service;
+    await service.driven(service.nodes.get('a')!.readIndex());
+    const leader = service.leader();
+    const proxied: string[] = [];
+    serveClients({
+      ...{ node: service.nodes.get(leader)!, transport: network.join('proxy'), clock },
+      query: (query) => query,
+      authorize: (command) => void proxied.push(text(command)),
+    });
+    const transport = network.join('client');
+    const client = new RaftClient({ servers: [leader, 'proxy'], transport, clock });
+    client.setLeader(leader);
+    network.cut('client', leader);
+    await service.driven(client.propose(bytes('first')));
+    network.heal('client', leader);
+    await service.driven(sleep(clock, 1_000));
+    for (const each of ['x', 'y', 'last']) await service.driven(client.propose(bytes(each)));
+    expect(proxied).toContain('first');
+    expect(proxied).not.toContain('last');
   });
 
   it('registers a new session when its own has expired', async () => {
