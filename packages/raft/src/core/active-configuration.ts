@@ -33,6 +33,7 @@ export function syncProgress(raft: RaftState): void {
     if (progress.get(peer)?.disk === disk) continue;
     progress.set(peer, new Progress({ peer, disk }, raft.log.lastIndex + 1, raft.nowMs));
   }
+  raft.missedCommits = undefined;
   if (raft.transfer !== undefined && !progress.has(raft.transfer.to)) raft.transfer = undefined;
   raft.commitMayAdvance = true;
 }

@@ -29,8 +29,9 @@ export function takeApply(raft: RaftState): Apply | undefined {
   }
   const lastIndex = appliedIndex + entries.length;
   raft.applying = { lastIndex, bytes: log.bytesBetween(firstIndex, lastIndex) };
-  const areOwn = !isToBeSent(raft, lastIndex);
-  if (areOwn) log.trim(0, lastIndex + 1);
+  const unsentIndex = firstUnsent(raft);
+  const areOwn = unsentIndex > lastIndex;
+  log.trim(0, Math.min(unsentIndex, lastIndex + 1));
   return { firstIndex, lastIndex, entries, areOwn };
 }
 
@@ -44,8 +45,9 @@ export function receiveApplied(raft: RaftState, index: number): void {
   raft.log.trim(raft.options.maxCacheBytes, index + 1);
 }
 
-/** Whether some follower has not yet been sent all entries up to `index`. */
-function isToBeSent({ progress }: RaftState, index: number): boolean {
-  for (const { nextIndex } of progress.values()) if (nextIndex <= index) return true;
-  return false;
+/** The first entry that some follower has not yet been sent. */
+function firstUnsent({ progress }: RaftState): number {
+  let first = Number.POSITIVE_INFINITY;
+  for (const { nextIndex } of progress.values()) first = Math.min(first, nextIndex);
+  return first;
 }

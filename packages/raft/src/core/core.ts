@@ -28,6 +28,7 @@ import type { LogPosition } from '../log/raft-log.ts';
 import type { Configuration } from '../members/configuration.ts';
 import { receiveApplied, takeApply } from './apply.ts';
 import { type CoreStatus, statusOf } from './core-status.ts';
+import { deferredDeadline } from './deferred-appends.ts';
 import { missingCommittedEntry } from './durable-watermarks.ts';
 import {
   campaign,
@@ -142,7 +143,7 @@ export class RaftCore {
   /** When the next time event is due, on the clock that the events carry. */
   get deadline(): number {
     const raft = this.#raft;
-    if (raft.role === 'leader') return raft.heartbeatDueMs;
+    if (raft.role === 'leader') return Math.min(raft.heartbeatDueMs, deferredDeadline(raft));
     return Math.min(raft.electionDeadlineMs, readDeadline(raft));
   }
 
@@ -206,6 +207,7 @@ export class RaftCore {
         this.#receive(event.from, event.message);
         return;
       case 'propose':
+        raft.nowMs = Math.max(raft.nowMs, event.nowMs ?? raft.nowMs);
         propose(raft, event.proposals);
         return;
       case 'persisted':

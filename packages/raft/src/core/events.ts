@@ -27,7 +27,7 @@ export type RaftEvent =
       readonly message: RaftMessage;
       readonly nowMs: number;
     }
-  | { readonly kind: 'propose'; readonly proposals: readonly Proposal[] }
+  | { readonly kind: 'propose'; readonly proposals: readonly Proposal[]; readonly nowMs?: number }
   /** A read request. `id` is returned in `Ready.reads`. */
   | { readonly kind: 'read'; readonly id: number; readonly nowMs: number }
   /** All initial members have reported empty logs: start with this configuration. */

@@ -29,6 +29,9 @@ export class Progress {
   /** When the last periodic heartbeat was sent, and the commit index that it is known to convey. */
   heartbeatSentMs: number = Number.NEGATIVE_INFINITY;
   heartbeatCommitIndex = 0;
+  /** Whether a quorum can do without this follower, and when its next append is then due. */
+  isDeferred = false;
+  deferredUntilMs: number = Number.NEGATIVE_INFINITY;
   /** Entries for this follower are being read back from the log. */
   loading = false;
   /** Time of the follower's last response, on the core's clock. */

@@ -52,6 +52,8 @@ export interface CoreOptions {
   readonly heartbeatIntervalMs: number;
   /** Heartbeat interval for followers that have committed the whole log; 0 or absent for none. */
   readonly idleHeartbeatIntervalMs?: number | undefined;
+  /** The least time between appends to a voter that no quorum needs; 0 or absent for none. */
+  readonly deferredAppendIntervalMs?: number | undefined;
   readonly electionPriority: number;
   readonly leaseReads: boolean;
   readonly maxClockDrift: number;
@@ -161,6 +163,8 @@ export class RaftState {
   // Leaders.
   readonly progress: Map<NodeId, Progress> = new Map();
   heartbeatDueMs = 0;
+  /** Consecutive commits without the chosen quorum (deferred-appends.ts), once there is one. */
+  missedCommits: number | undefined;
   transfer: { readonly to: NodeId; readonly deadlineMs: number; sent: boolean } | undefined;
   /** Slow-disk detection: a committed entry not yet durable here, and when that was first seen. */
   overtaken: { readonly index: number; readonly sinceMs: number } | undefined;

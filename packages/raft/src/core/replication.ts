@@ -10,6 +10,7 @@ import type { NodeId } from '@ds/transport';
 import { RaftError } from '../errors.ts';
 import { entryBytes, type LogEntry } from '../log/entry.ts';
 import { refreshConfiguration } from './active-configuration.ts';
+import { chooseDeferred, isWithheld } from './deferred-appends.ts';
 import type { Proposal, Proposed } from './events.ts';
 import { leaderAppend } from './leader-append.ts';
 import { sendTimeoutNow } from './leadership-transfer.ts';
@@ -69,7 +70,7 @@ function replicateTo(raft: RaftState, progress: Progress, made: AppendMessage[])
     const probing = progress.state === 'probe';
     if (probing && progress.probeSent) return;
     if (!probing) {
-      if (progress.nextIndex > log.lastIndex) return;
+      if (progress.nextIndex > log.lastIndex || isWithheld(raft, progress)) return;
       if (progress.inFlight >= maxInFlightMessages) return;
       if (progress.inFlightBytes >= maxInFlightBytes) return;
     }
@@ -122,6 +123,9 @@ function sendAppend(raft: RaftState, progress: Progress, append: AppendMessage):
   let bytes = 0;
   for (const entry of entries) bytes += entryBytes(entry);
   progress.sent(previousIndex + entries.length, bytes);
+  const isCaughtUp = progress.nextIndex > raft.log.lastIndex;
+  const { deferredAppendIntervalMs = 0 } = raft.options;
+  progress.deferredUntilMs = raft.nowMs + (isCaughtUp ? deferredAppendIntervalMs : 0);
 }
 
 /** Sends entries that were read from disk for a follower. */
@@ -241,4 +245,5 @@ export function advanceCommit(raft: RaftState): void {
   if (!raft.rules.mayCommit(term, raft.term)) return;
   raft.commitIndex = index;
   refreshConfiguration(raft);
+  chooseDeferred(raft);
 }

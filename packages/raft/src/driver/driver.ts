@@ -389,7 +389,9 @@ export class RaftDriver {
     try {
       if (this.#options.leaseReads && this.core.role === 'leader') this.#checkSuspend();
       const gathered = this.#proposals.takeGathered();
-      if (gathered.length > 0) this.core.step({ kind: 'propose', proposals: gathered });
+      if (gathered.length > 0) {
+        this.core.step({ kind: 'propose', proposals: gathered, nowMs: this.#clock.monotonic() });
+      }
       if (this.#reads.hasGathered) {
         const nowMs = this.#clock.monotonic();
         this.core.step({ kind: 'read', id: this.#reads.takeGathered(nowMs), nowMs });

@@ -73,6 +73,15 @@ export interface RaftNodeOptions {
    */
   readonly followerApplyIntervalMs?: number;
   /**
+   * The leader sends a steady stream of entries immediately only to the fastest quorum, and to the
+   * other voters once per this interval, which saves their CPU and syncs. Those lag by up to that
+   * much, and commits wait as long once when a follower of the quorum fails. `readIndex`, and the
+   * first entry after a pause, do not wait.
+   *
+   * @default 0
+   */
+  readonly deferredAppendIntervalMs?: number;
+  /**
    * From 0 to 1. A lower priority delays campaigning by up to two election timeouts, so that
    * members with a higher priority are usually elected. @default 1
    */

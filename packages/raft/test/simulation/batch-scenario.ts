@@ -106,6 +106,7 @@ async function openMember(environment: NodeEnvironment, disk: StoreDisk) {
   const node = await openRaftNode({
     ...{ ...identity, ...ports, log, machine, members: MEMBERS, onProblem: () => {} },
     ...{ electionTimeoutMs: 100, heartbeatIntervalMs: 20, followerApplyIntervalMs: 10 },
+    deferredAppendIntervalMs: 10,
     ...{ snapshotEveryEntries: 40, compactionTailEntries: 3 },
   });
   serveClients({ node, ...ports, query: (query) => query });

@@ -1,0 +1,69 @@
+/**
+ * Replicates immediately only to the fastest quorum. The other voters get at most one append per
+ * `deferredAppendIntervalMs`, so that many entries share their wake-up, sync and response.
+ *
+ * If a follower of the quorum fails or slows down, a deferred one acknowledges first when its
+ * interval ends. All followers then get every entry immediately, until the quorum has caught up or
+ * is chosen again. Nothing else waits for the interval: not a read, a leadership transfer, a backlog,
+ * or the first entry after a pause.
+ *
+ * Invariant: deferring only delays messages, like a slow network. Commitment does not depend on it.
+ */
+import type { NodeId } from '@ds/transport';
+import { isVoter } from '../members/configuration.ts';
+import { quorumIndex } from '../members/quorum.ts';
+import type { Progress } from './progress.ts';
+import type { RaftState } from './raft-state.ts';
+
+/** Consecutive commits without the chosen quorum that replace it. Fewer would follow mere jitter. */
+const MAX_MISSED_COMMITS = 8;
+
+/** Called after each commit. Defers the slowest voters, as many as a quorum can spare. */
+export function chooseDeferred(raft: RaftState): void {
+  if (!raft.options.deferredAppendIntervalMs) return;
+  if (raft.missedCommits !== undefined) {
+    raft.missedCommits = hasMissedCommit(raft) ? raft.missedCommits + 1 : 0;
+    if (raft.missedCommits < MAX_MISSED_COMMITS) return;
+  }
+  const { configuration, progress } = raft;
+  const slowestFirst = [...progress.values()].sort((a, b) => a.matchIndex - b.matchIndex);
+  const isImmediate = (id: NodeId): number => (progress.get(id)?.isDeferred ? 0 : 1);
+  for (const follower of slowestFirst) follower.isDeferred = false;
+  for (const follower of slowestFirst) {
+    // A learner is promoted only when it has caught up.
+    follower.isDeferred = isVoter(configuration, follower.peer);
+    if (quorumIndex(configuration, isImmediate) === 0) follower.isDeferred = false;
+  }
+  raft.missedCommits = 0;
+}
+
+/** Whether the last commit did without a follower of the quorum. */
+function hasMissedCommit(raft: RaftState): boolean {
+  for (const { peer, isDeferred, matchIndex } of raft.progress.values()) {
+    if (isDeferred || matchIndex >= raft.commitIndex) continue;
+    if (isVoter(raft.configuration, peer)) return true;
+  }
+  return false;
+}
+
+/** Whether new entries for a follower must wait for the end of its interval. */
+export function isWithheld(raft: RaftState, progress: Progress): boolean {
+  return (
+    progress.isDeferred &&
+    raft.nowMs < progress.deferredUntilMs &&
+    raft.missedCommits === 0 &&
+    raft.transfer === undefined &&
+    raft.reads.waiting.length === 0
+  );
+}
+
+/** When the first withheld entries are due. */
+export function deferredDeadline(raft: RaftState): number {
+  let deadlineMs = Number.POSITIVE_INFINITY;
+  if (raft.missedCommits !== 0) return deadlineMs;
+  for (const progress of raft.progress.values()) {
+    if (progress.nextIndex > raft.log.lastIndex || !isWithheld(raft, progress)) continue;
+    deadlineMs = Math.min(deadlineMs, progress.deferredUntilMs);
+  }
+  return deadlineMs;
+}
