@@ -59,6 +59,7 @@ import { ClusterError, warn } from './errors.ts';
 import { ExpiringKeys, type KeyLease } from './expiring-keys.ts';
 import { LockAcquirer } from './lock-acquirer.ts';
 import type { Due, Turn } from './lock-queues.ts';
+import { expiryOf } from './lock-ticket.ts';
 import type { OpenStoreOptions, Store, StoreDefinition } from './stores/store.ts';
 import { NAME, PREFIX, VERSION } from './validators.ts';
 import { keyOf, lockOf, valueToPut } from './values.ts';
@@ -235,21 +236,22 @@ export abstract class ClusterApi implements ClusterClient {
   ): Promise<T> {
     const { clock, onProblem = warn } = this.#parts;
     const stopTimeoutMs = this.#stopTimeoutMs;
-    const stop = eitherSignal(held.lost, callSignal);
+    // Combined on demand, because that is costly and many callbacks never ask.
+    let stop: AbortSignal | undefined;
     const given: LockHandle = {
       name: lock,
       token: held.token,
       get signal() {
         // `lost` checks the clock: after a suspend, the callback may resume before any timer fires.
-        return held.lost.aborted ? held.lost : stop;
+        return held.lost.aborted ? held.lost : (stop ??= eitherSignal(held.lost, callSignal));
       },
     };
-    const how = { owner: this, lock, held, stop, abandoned: this.#abandon.signal };
+    const how = { owner: this, lock, held, stop: callSignal, abandoned: this.#abandon.signal };
     const working = runLocked({ ...how, clock, stopTimeoutMs, onProblem }, () => work(given));
     try {
       const result = await this.#track(working);
-      // Reading `lost` checks the clock, because no timer fires while the host is suspended.
-      if (!held.lost.aborted) return result;
+      // This checks the clock, because no timer fires while the host is suspended.
+      if (!expiryOf(held).aborted) return result;
       const message = `lock '${lock}' was lost before its critical section finished`;
       throw new ClusterError('CLUSTER_LOCK_LOST', message);
     } catch (error) {

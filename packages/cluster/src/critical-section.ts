@@ -15,6 +15,7 @@ import { type Clock, sleep, type Timer } from '@ds/clock';
 import { eitherSignal, invokeSafely, offAbort, onAbort, orAborted } from '@ds/internal';
 import type { HeldLock } from '@ds/raft/coordination';
 import { ClusterError } from './errors.ts';
+import { expiryOf } from './lock-ticket.ts';
 import { STORE_LOCKS } from './values.ts';
 
 export interface CriticalSectionOptions {
@@ -22,7 +23,7 @@ export interface CriticalSectionOptions {
   readonly owner: object;
   readonly lock: string;
   readonly held: HeldLock;
-  /** Asks the callback to stop. */
+  /** Asks the callback to stop, as does `held.lost`. */
   readonly stop: AbortSignal;
   /** Aborts when the caller stops waiting for the callback. */
   readonly abandoned: AbortSignal;
@@ -122,15 +123,17 @@ export async function runLocked<T>(
   const { owner, lock, held, stop, abandoned, clock, stopTimeoutMs, onProblem } = options;
   let timer: Timer | undefined;
   const onStop = (): void => {
-    timer = clock.setTimer(stopTimeoutMs, () => {
+    timer ??= clock.setTimer(stopTimeoutMs, () => {
       const late = `is still running ${stopTimeoutMs / 1_000} s after it was aborted`;
       const shown = lock.replace('\0', '');
       const what = `the callback of lock '${shown}' ${late}: it must return when held.signal aborts`;
       invokeSafely('cluster', onProblem, what);
     });
   };
-  if (stop.aborted) onStop();
-  else onAbort(stop, onStop);
+  const lost = expiryOf(held);
+  if (stop.aborted || lost.aborted) onStop();
+  onAbort(stop, onStop);
+  onAbort(lost, onStop);
   const frame = `criticalSection${sections++}`;
   // The `await` keeps this function in async stack traces.
   const doing = async (): Promise<T> => await work();
@@ -142,6 +145,7 @@ export async function runLocked<T>(
     return await orAborted(done, abandoned);
   } finally {
     offAbort(stop, onStop);
+    offAbort(lost, onStop);
     timer?.cancel();
   }
 }

@@ -65,6 +65,16 @@ export class LockQueues {
     }, TICKET_PREFIX);
   }
 
+  /** Whether no lock has a queue. */
+  get isEmpty(): boolean {
+    return this.#queues.size === 0;
+  }
+
+  /** The number of queue keys of a lock. After a hand-over, one of them is the holder's. */
+  lengthOf(lock: string): number {
+    return this.#queues.get(lock)?.size ?? 0;
+  }
+
   /** Defined if the lock was handed to the caller, or is free and the caller is first in line. */
   due({ lock, name, ticket, after }: Turn): Due | undefined {
     const queue = this.#queues.get(lock);
@@ -79,20 +89,29 @@ export class LockQueues {
   async wait(turn: Turn, signal: AbortSignal): Promise<Due | undefined> {
     const due = this.due(turn);
     if (due || signal.aborted || turn.ticket === 0) return due;
-    const waiters = this.#waiters.get(turn.name) ?? new Set();
-    this.#waiters.set(turn.name, waiters);
     return new Promise((resolve) => {
-      const check = (): void => {
-        const due = this.due(turn);
-        if (!due && !signal.aborted) return;
-        offAbort(signal, check);
-        waiters.delete(check);
-        if (waiters.size === 0) this.#waiters.delete(turn.name);
+      const end = this.onDue(turn, (due) => {
+        offAbort(signal, end);
         resolve(due);
-      };
-      waiters.add(check);
-      onAbort(signal, check);
+      });
+      onAbort(signal, end);
     });
+  }
+
+  /** Calls `listener` once: when a change makes the caller due, or the returned function is called. */
+  onDue(turn: Turn, listener: (due: Due | undefined) => void): () => void {
+    const waiters = this.#waiters.get(turn.name) ?? new Set();
+    const end = (due: Due | undefined): void => {
+      if (!waiters.delete(check)) return;
+      if (waiters.size === 0) this.#waiters.delete(turn.name);
+      listener(due);
+    };
+    const check = (): void => {
+      const due = this.due(turn);
+      if (due) end(due);
+    };
+    this.#waiters.set(turn.name, waiters.add(check));
+    return () => end(this.due(turn));
   }
 
   #onChange(event: Exclude<CoordinationEvent, { type: 'reset' }>, isTicket: boolean): void {

@@ -36,13 +36,20 @@ const RETRY = { initialMs: 50, maxMs: 1_000 };
 const ABSENT = { type: 'absent' } as const;
 const at = (version: number) => ({ type: 'version', version }) as const;
 
+/** A signal that aborts when `held.lost` does, until the lock is released. It is cheaper to get. */
+export function expiryOf(held: HeldLock): AbortSignal {
+  return held instanceof Ticket ? held.expired : held.lost;
+}
+
 export class Ticket implements HeldLock {
   /** 0 until the lock is acquired. */
   token = 0;
   readonly #options: TicketOptions;
   readonly #key: string;
   readonly #lock: string;
-  readonly #lost = new AbortController();
+  /** Created on demand, because aborting it would delay every hand-over. */
+  #lost: AbortController | undefined;
+  #isReleased = false;
   /** The version with which the queue key was created. */
   #ticket = 0;
   #after = 0;
@@ -55,7 +62,6 @@ export class Ticket implements HeldLock {
     this.#options = options;
     this.#key = TICKET_PREFIX + options.name;
     this.#lock = lockOfTicket(options.name);
-    onAbort(options.lease.lost, this.#lose);
   }
 
   get turn(): Turn {
@@ -63,9 +69,16 @@ export class Ticket implements HeldLock {
   }
 
   get lost(): AbortSignal {
-    // The lease's getter checks the clock, since timers do not fire while the host is suspended.
-    if (this.#options.lease.lost.aborted) this.#lose();
+    const { expired } = this;
+    this.#lost ??= new AbortController();
+    if (this.#isReleased || expired.aborted) this.#lose();
+    else onAbort(expired, this.#lose);
     return this.#lost.signal;
+  }
+
+  /** The lease's getter checks the clock, since timers do not fire while the host is suspended. */
+  get expired(): AbortSignal {
+    return this.#options.lease.lost;
   }
 
   /** Creates the queue key. Returns false if the cluster has no room for it. */
@@ -110,11 +123,13 @@ export class Ticket implements HeldLock {
   }
 
   readonly #lose = (): void => {
-    offAbort(this.#options.lease.lost, this.#lose);
+    if (this.#lost === undefined) return;
+    offAbort(this.expired, this.#lose);
     this.#lost.abort(new RaftError('RAFT_UNCERTAIN', 'the lock may be held by another owner'));
   };
 
   async #release(): Promise<void> {
+    this.#isReleased = true;
     this.#lose();
     await this.#pending;
     if (this.#ticket === 0) return;

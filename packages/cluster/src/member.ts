@@ -40,6 +40,7 @@ import type {
 import { ClusterApi, WAIT } from './cluster-api.ts';
 import { openMemberJournal } from './cluster-journal.ts';
 import { CurrentRing } from './current-ring.ts';
+import { deferringJoins } from './deferred-joins.ts';
 import { warn } from './errors.ts';
 import { type KeyLease, keyLeaseIn } from './expiring-keys.ts';
 import { type Due, LockQueues, type Turn } from './lock-queues.ts';
@@ -94,7 +95,7 @@ export class ClusterMember extends ClusterApi implements Cluster {
       clientTransport && new ReadServer({ self: node.self, machine, queues, clock, maxBytes });
     const client = new RaftClient({
       servers: [node.self, ...others],
-      member: node,
+      member: deferringJoins(node, queues, clock),
       proxy: readServer && {
         transport: clientTransport,
         query: (query) => readServer.answer(query),

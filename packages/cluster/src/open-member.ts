@@ -48,6 +48,8 @@ export interface OpenMemberOptions {
 
 /** Well below the heartbeat interval, by which a follower can lag anyway. */
 const FOLLOWER_APPLY_INTERVAL_MS = 20;
+/** Also the longest delay of a write when a follower fails. */
+const DEFERRED_APPEND_INTERVAL_MS = 20;
 
 /** @param Member a subclass with a planted bug, for mutation tests */
 export async function openMember(
@@ -67,6 +69,7 @@ export async function openMember(
       openStore: (location) => openLsmStore({ ...options.store, ...location }),
       openMachine: (store) => openCoordinationMachine({ store, apply: applyJournal }),
       raft: {
+        deferredAppendIntervalMs: DEFERRED_APPEND_INTERVAL_MS,
         ...{ followerApplyIntervalMs: FOLLOWER_APPLY_INTERVAL_MS, ...raft, members: voters, clock },
         ...(address === undefined
           ? { transport: withoutSetPeer(transport) }

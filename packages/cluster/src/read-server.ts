@@ -9,6 +9,7 @@
  * Cost: the key names for each open cursor. A cursor expires `IDLE_MS` after its last query.
  */
 import { type Clock, deadline, type Timer } from '@ds/clock';
+import { offAbort, onAbort } from '@ds/internal';
 import { type ServedReads as JournalReads, serveReplicatedJournal } from '@ds/journal/machine';
 import type { CoordinationMachine } from '@ds/raft/coordination';
 import { keyLeaseIn } from './expiring-keys.ts';
@@ -88,11 +89,20 @@ export class ReadServer {
     for (const id of this.#cursors.keys()) this.#end(id);
   }
 
-  async #turn(turn: Turn): Promise<Uint8Array> {
-    const timeout = deadline(this.#options.clock, WAIT_MS, this.#closing.signal);
-    const due = await this.#queues.wait(turn, timeout.signal);
-    timeout[Symbol.dispose]();
-    return encodeDue(due);
+  /** One promise, so that the next holder is answered before the proposers of the same commit. */
+  #turn(turn: Turn): Uint8Array | Promise<Uint8Array> {
+    const { signal } = this.#closing;
+    const due = this.#queues.due(turn);
+    if (due || turn.ticket === 0 || signal.aborted) return encodeDue(due);
+    return new Promise((resolve) => {
+      const end = this.#queues.onDue(turn, (due) => {
+        timer.cancel();
+        offAbort(signal, end);
+        resolve(encodeDue(due));
+      });
+      const timer = this.#options.clock.setTimer(WAIT_MS, end);
+      onAbort(signal, end);
+    });
   }
 
   #page({ id, member, page, isWatch, prefix }: Query & { kind: 'page' }): Promise<Uint8Array> {
