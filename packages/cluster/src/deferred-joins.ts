@@ -5,7 +5,7 @@
  * Invariants: proposals reach the node in call order, and none waits longer than `MAX_DELAY_MS`.
  */
 import type { Clock, Timer } from '@ds/clock';
-import type { RaftClientOptions, RaftNode } from '@ds/raft';
+import type { RaftNode } from '@ds/raft';
 import { decodeCommand } from '@ds/raft/coordination';
 import type { LockQueues } from './lock-queues.ts';
 import { lockOfTicket, nameOf, TICKET_PREFIX } from './values.ts';
@@ -15,11 +15,7 @@ const MAX_DELAY_MS = 5;
 const MIN_QUEUE_LENGTH = 3;
 
 /** Returns a view of `node` whose `propose` holds such a join back until the next other proposal. */
-export function deferringJoins(
-  node: RaftNode,
-  queues: LockQueues,
-  clock: Clock,
-): RaftClientOptions['member'] {
+export function deferringJoins(node: RaftNode, queues: LockQueues, clock: Clock): RaftNode {
   let held: (() => void)[] = [];
   let timer: Timer | undefined;
   const flush = (): void => {
@@ -38,10 +34,19 @@ export function deferringJoins(
     return new Promise((resolve) => held.push(() => resolve(node.propose(command, options))));
   };
   return {
+    self: node.self,
+    get isOutOfSpace() {
+      return node.isOutOfSpace === true;
+    },
     propose,
     readIndex: (options) => node.readIndex(options),
     registerSession: (options) => node.registerSession(options),
     status: () => node.status(),
+    transferLeadership: (to, options) => node.transferLeadership(to, options),
+    changeMembers: (changes, options) => node.changeMembers(changes, options),
+    onChange: (listener) => node.onChange(listener),
+    close: (options) => node.close(options),
+    [Symbol.asyncDispose]: () => node.close(),
   };
 }
 

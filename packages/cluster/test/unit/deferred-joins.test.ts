@@ -17,7 +17,7 @@ it('a join of a long queue waits for the next proposal, or else for 5 ms', async
     propose: async (command: Uint8Array) => Uint8Array.of(proposed.push(command)),
   };
   const queues = { isEmpty: false, lengthOf: (lock: string) => (lock === 'long' ? 3 : 2) };
-  const { propose } = deferringJoins(node as RaftNode, queues as LockQueues, clock)!;
+  const { propose } = deferringJoins(node as RaftNode, queues as LockQueues, clock);
   const [long, short] = [joinOf('long'), joinOf('short')];
   const results = [propose(long)];
   expect(proposed).toEqual([]);

@@ -74,9 +74,7 @@ export interface RaftClientOptions {
    * clients, because a transport can open a channel only once. It serves only writes: each member
    * reads from its own state machine.
    */
-  readonly member?:
-    | Pick<RaftNode, 'propose' | 'readIndex' | 'registerSession' | 'status'>
-    | undefined;
+  readonly member?: RaftNode | undefined;
   /**
    * Serves external clients on a separate transport and forwards their requests to the leader, so
    * they need to reach only one member. Requires `member`.

@@ -106,11 +106,8 @@ export function serveClients(options: ServeClientsOptions): () => void {
   return () => requests.close();
 }
 
-type ServedNode = Pick<RaftNode, 'propose' | 'readIndex' | 'registerSession' | 'status'>;
-
 export interface ServeOnOptions
-  extends Pick<ServeClientsOptions, 'transport' | 'query' | 'authorize'> {
-  readonly node: ServedNode;
+  extends Pick<ServeClientsOptions, 'node' | 'transport' | 'query' | 'authorize'> {
   /** Forwards a request to the leader. @default the client gets a leader hint */
   readonly askLeader?: (
     leader: NodeId,
@@ -177,7 +174,7 @@ function limitSize(response: ClientResponse, maxMessageBytes: number): ClientRes
 }
 
 async function answer(
-  node: ServedNode,
+  node: RaftNode,
   query: ServeClientsOptions['query'],
   request: Exclude<ClientRequest, { kind: 'propose' }>,
   signal: AbortSignal,
