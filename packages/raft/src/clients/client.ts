@@ -336,7 +336,7 @@ export class RaftClient {
     return { response: final as ClientResponse, maybeApplied };
   }
 
-  /** A proxy gives no leader hints, so one lost response would otherwise add its hop for good. */
+  /** A proxy gives no leader hints, so one lost response would otherwise add a permanent hop. */
   #probeLeader(leader: NodeId): void {
     const nowMs = this.#clock.monotonic();
     if (nowMs < this.#leaderProbeDueMs) return;
