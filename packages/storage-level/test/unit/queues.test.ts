@@ -98,6 +98,7 @@ describe.each(ENGINES)('on %s', (_, open) => {
     expect(steps.mock.calls.length).toBeLessThan(MOST_STEPS);
     await store.close();
     await using again = await open(fileSystem);
+    steps.mockClear(); // A flush steps through the memtable with the same cursor.
     for (let i = 0; i < 10; i += 1) expect([...again.range({ limit: 1 })].length).toBe(1);
     expect(steps.mock.calls.length).toBeLessThan(KEYS + 10 * MOST_STEPS);
   });
