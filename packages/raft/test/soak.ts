@@ -8,7 +8,7 @@ import { runSharedLog } from './log/shared-log-scenario.ts';
 import { runSchedule } from './schedules/run-schedule.ts';
 import { runBatches } from './simulation/batch-scenario.ts';
 import { runKv } from './simulation/kv-scenario.ts';
-import { runRaft } from './simulation/scenario.ts';
+import { deferralOf, runRaft } from './simulation/scenario.ts';
 
 export function run(options: SoakOptions): Promise<SoakResult> {
   return soak(options, async (seed) => {
@@ -25,6 +25,10 @@ export function run(options: SoakOptions): Promise<SoakResult> {
       batches: (await runBatches(seed)).batches,
       'Kv calls': (await runKv(seed)).length,
     };
-    return { ...(await runRaft(seed)), ...Object.fromEntries(prefixed), ...others };
+    return {
+      ...(await runRaft(seed, deferralOf(seed))),
+      ...Object.fromEntries(prefixed),
+      ...others,
+    };
   });
 }

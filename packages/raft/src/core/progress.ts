@@ -87,6 +87,7 @@ export class Progress {
     this.state = state;
     this.nextIndex = Math.max(nextIndex, this.matchIndex + 1);
     this.probeSent = false;
+    this.deferredUntilMs = Number.NEGATIVE_INFINITY;
     this.#inFlight.length = 0;
     this.#inFlightBytes = 0;
   }

@@ -71,6 +71,8 @@ function replicateTo(raft: RaftState, progress: Progress, made: AppendMessage[])
     if (probing && progress.probeSent) return;
     if (!probing) {
       if (progress.nextIndex > log.lastIndex || isWithheld(raft, progress)) return;
+      // Released entries must not be withheld again after waiting for the window or the disk.
+      progress.deferredUntilMs = Math.min(progress.deferredUntilMs, raft.nowMs);
       if (progress.inFlight >= maxInFlightMessages) return;
       if (progress.inFlightBytes >= maxInFlightBytes) return;
     }
@@ -123,9 +125,9 @@ function sendAppend(raft: RaftState, progress: Progress, append: AppendMessage):
   let bytes = 0;
   for (const entry of entries) bytes += entryBytes(entry);
   progress.sent(previousIndex + entries.length, bytes);
-  const isCaughtUp = progress.nextIndex > raft.log.lastIndex;
-  const { deferredAppendIntervalMs = 0 } = raft.options;
-  progress.deferredUntilMs = raft.nowMs + (isCaughtUp ? deferredAppendIntervalMs : 0);
+  if (progress.nextIndex > raft.log.lastIndex) {
+    progress.deferredUntilMs = raft.nowMs + (raft.options.deferredAppendIntervalMs ?? 0);
+  }
 }
 
 /** Sends entries that were read from disk for a follower. */

@@ -104,7 +104,7 @@ export function receiveRestored(raft: RaftState, position: LogPosition): void {
   raft.appliedIndex = Math.max(raft.appliedIndex, position.index);
 }
 
-/** Compacts the durably applied entries, except for a tail and those a snapshot recipient needs. */
+/** Compacts the durably applied entries, except for a tail and those a follower is about to need. */
 export function compact(raft: RaftState, durablyApplied: number, tailEntries: number): void {
   const { log } = raft;
   invariant(
@@ -118,6 +118,10 @@ export function compact(raft: RaftState, durablyApplied: number, tailEntries: nu
     const isActive = raft.nowMs - progress.lastContactMs < timeoutMs;
     // A follower that is receiving `snapshotIndex` will need the entries after it.
     if (progress.state === 'snapshot' && isActive) index = Math.min(index, progress.snapshotIndex);
+    // Deferring must not force a snapshot. A follower has one election timeout to catch up.
+    if (progress.isDeferred && raft.nowMs < progress.deferredUntilMs + timeoutMs) {
+      index = Math.min(index, progress.nextIndex - 1);
+    }
   }
   if (index <= log.baseIndex) return;
   rememberTerms(raft, index);

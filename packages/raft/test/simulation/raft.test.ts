@@ -1,11 +1,11 @@
 import { simulation } from '@ds/sim/vitest';
 import { expect, it } from 'vitest';
-import { type RaftRun, runRaft } from './scenario.ts';
+import { deferralOf, type RaftRun, runRaft } from './scenario.ts';
 
 simulation(
   'a cluster is safe and linearizable under every fault, and live once the faults end',
   { seeds: 250, evidence: expectCoverage },
-  (seed) => runRaft(seed),
+  (seed) => runRaft(seed, deferralOf(seed)),
 );
 
 /** Asserts that the runs reached the situations under test. */

@@ -57,12 +57,16 @@ const SETTLE_MS = 120_000;
  */
 const LONGEST_SYNC_IN_ELECTIONS = 2 * 5 * 100;
 
-export async function runRaft(seed: number): Promise<RaftRun> {
+/** Half of the seeds defer appends: for less than a heartbeat, or longer than an election timeout. */
+export const deferralOf = (seed: number): number => [0, 0.05, 0, 2][seed % 4]!;
+
+/** @param deferral the interval of deferred appends, in election timeouts */
+export async function runRaft(seed: number, deferral = 0): Promise<RaftRun> {
   const random = seededRandom(seed, 'scenario');
   const faults = drawFaults(seededRandom(seed, 'faults'));
   const world = new World({ seed, network: faults.network, disk: faults.disk });
   try {
-    return await new Scenario(world, random).run(faults);
+    return await new Scenario(world, random, deferral).run(faults);
   } finally {
     await world.close().catch(() => {});
   }
@@ -98,12 +102,12 @@ class Scenario {
   /** Set if a member reports divergence. */
   #contradiction: string | undefined;
 
-  constructor(world: World, random: () => number) {
+  constructor(world: World, random: () => number, deferral: number) {
     this.#world = world;
     this.#random = random;
     this.#voters = random() < 0.7 ? ['a', 'b', 'c'] : ['a', 'b', 'c', 'd', 'e'];
     this.#members = random() < 0.5 ? this.#voters : [...this.#voters, 'x', 'y'];
-    this.#settings = generateSettings(random);
+    this.#settings = generateSettings(random, deferral);
     this.#grows = random() < 0.2;
     this.#wipes = !this.#grows && random() < 0.25;
     this.#restores = !this.#grows && !this.#wipes && random() < 0.3;
@@ -385,7 +389,7 @@ class Scenario {
 }
 
 /** Small limits, so that short runs reach them. */
-function generateSettings(random: () => number) {
+function generateSettings(random: () => number, deferral: number) {
   const pick = <T>(...values: T[]): T => values[Math.floor(random() * values.length)]!;
   const electionTimeoutMs = pick(20, 50, 100, 200, 400);
   // One entry at a time, so that a crash finds a log in the middle of being repaired.
@@ -396,6 +400,7 @@ function generateSettings(random: () => number) {
     node: {
       electionTimeoutMs,
       heartbeatIntervalMs: electionTimeoutMs / pick(4, 10),
+      deferredAppendIntervalMs: electionTimeoutMs * deferral,
       maxBatchBytes: oneByOne ? 1 : pick(500, 100_000),
       maxInFlightMessages: oneByOne ? 1 : pick(1, 3, 64),
       maxInFlightBytes: pick(200, 1_000_000),

@@ -1,30 +1,38 @@
+import { sleep } from '@ds/clock';
 import { ManualClock } from '@ds/clock/memory';
 import { MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
-import { expect, it, onTestFinished } from 'vitest';
-import { openKvStateMachine, openRaftNode, type RaftNode } from '../../src/index.ts';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import {
+  openKvStateMachine,
+  openRaftNode,
+  type RaftNode,
+  type RaftNodeOptions,
+} from '../../src/index.ts';
 import { MemoryRaftLog } from '../../src/memory.ts';
 
-const members = ['a', 'b', 'c'];
 const INTERVAL_MS = 100;
 
 /** Heartbeats are rare here, so that only the interval or a read can end a wait. */
-async function start() {
+async function start(options: Partial<RaftNodeOptions> = {}, voters = 3) {
+  const members = [...'abcdefg'.slice(0, voters)];
   const clock = new ManualClock();
   const network = new MemoryNetwork({ clock });
   const opened = await Promise.all(
     members.map(async (self, i) => {
+      const log = new MemoryRaftLog();
       const machine = await openKvStateMachine({
         store: new MemoryStore(),
         apply: (_, command) => command,
       });
       const node = await openRaftNode({
         ...{ self, members, clusterId: 'test', transport: network.join(self), clock, machine },
-        ...{ log: new MemoryRaftLog(), random: () => (i + 1) / 4, onProblem: () => {} },
+        ...{ log, random: () => (i + 1) / (voters + 1), onProblem: () => {} },
         ...{ electionTimeoutMs: 4_000, heartbeatIntervalMs: 2_000 },
         deferredAppendIntervalMs: INTERVAL_MS,
+        ...options,
       });
-      return { node, machine };
+      return { node, log };
     }),
   );
   onTestFinished(async () => {
@@ -55,7 +63,8 @@ async function start() {
     RaftNode,
     RaftNode,
   ];
-  return { clock, leader, immediate, deferred, pass, run, write, lagOf };
+  const deferredLog = opened.find(({ node }) => node === deferred)!.log;
+  return { deferredLog, clock, leader, followers, immediate, deferred, pass, run, write, lagOf };
 }
 
 it('a spare voter gets the first entry immediately, and the rest after the interval', async () => {
@@ -73,10 +82,56 @@ it.each(['read', 'transfer'])('a %s does not wait for the interval', async (kind
   expect(clock.monotonic() - startMs).toBeLessThan(INTERVAL_MS / 4);
 });
 
-it('writes wait for one interval in all when a follower of the quorum stops', async () => {
-  const { clock, immediate, write } = await start();
-  await immediate.close();
+it.each([3, 4, 5, 7])(
+  'writes wait for one interval in all when a follower of the quorum stops (%i voters)',
+  async (voters) => {
+    const { clock, followers, immediate, write, lagOf } = await start({}, voters);
+    expect(followers.filter((node) => lagOf(node) === 0)).toHaveLength(voters >> 1);
+    await immediate.close();
+    const startMs = clock.monotonic();
+    await write(20);
+    expect(clock.monotonic() - startMs).toBeLessThan(1.5 * INTERVAL_MS);
+  },
+);
+
+it('a read does not wait for the interval after waiting for flow control', async () => {
+  const { clock, deferred, deferredLog, run, write } = await start({ maxInFlightMessages: 1 });
+  // The next append stays in flight for 10 ms, so the window is full when the read arrives.
+  const sync = deferredLog.sync.bind(deferredLog);
+  vi.spyOn(deferredLog, 'sync').mockImplementationOnce(() => sleep(clock, 10).then(sync));
+  await run(sleep(clock, INTERVAL_MS));
+  await write(3);
   const startMs = clock.monotonic();
-  await write(20);
-  expect(clock.monotonic() - startMs).toBeLessThan(1.5 * INTERVAL_MS);
+  await run(deferred.readIndex());
+  expect(clock.monotonic() - startMs).toBeLessThan(INTERVAL_MS / 4);
+});
+
+const EAGER_COMPACTION = { snapshotEveryEntries: 5, compactionTailEntries: 2 };
+
+it.each([{}, { maxBatchBytes: 1, maxInFlightMessages: 1, maxCacheBytes: 1 }])(
+  'withheld entries are not compacted, which would force a snapshot (%o)',
+  async (limits) => {
+    const { deferred, pass, run, write, lagOf } = await start({ ...EAGER_COMPACTION, ...limits });
+    await write(20);
+    await pass(INTERVAL_MS);
+    await write(20);
+    await run(deferred.readIndex());
+    expect([lagOf(deferred), deferred.status().snapshotsInstalled]).toEqual([0, 0]);
+  },
+);
+
+it('a deferred voter that stalls holds back compaction for only an election timeout', async () => {
+  const { clock, leader, deferredLog, pass, write } = await start({
+    ...EAGER_COMPACTION,
+    maxInFlightMessages: 1,
+  });
+  const sync = deferredLog.sync.bind(deferredLog);
+  vi.spyOn(deferredLog, 'sync').mockImplementationOnce(() => sleep(clock, 6_000).then(sync));
+  for (let i = 0; i < 50; i += 1) {
+    await pass(INTERVAL_MS);
+    await write(1);
+  }
+  const { firstIndex, lastIndex } = leader.status();
+  await pass(2_000);
+  expect(lastIndex - firstIndex).toBeLessThan(10);
 });
