@@ -216,10 +216,10 @@ class Client {
   #get(key: Uint8Array, call: ReadCall): Promise<Entry | undefined> {
     const { consistency, signal, bookmark } = call;
     const text = bookmark?.toString() ?? null;
-    const request = (_session: string, _sequence: number, isExtended?: boolean): Request => [
+    const request = (_session: string, _sequence: number, welcome?: Welcome): Request => [
       GET,
       consistency,
-      encodeFences(call.fence, isExtended),
+      encodeFences(call.fence, welcome?.hasPackedFences),
       text,
       this.#maxMessageBytes,
       key,
@@ -261,9 +261,10 @@ class Client {
     const { ack, signal, bookmark } = call;
     const text = bookmark?.toString() ?? null;
     const encoded = writes.map(encodeWrite);
-    const request = (session: string, sequence: number, isExtended?: boolean): Request => {
-      const kind = call.useReserve && isExtended ? RESERVE_WRITE : WRITE;
-      return [kind, ack, encodeFences(call.fence, isExtended), text, session, sequence, encoded];
+    const request = (session: string, sequence: number, welcome?: Welcome): Request => {
+      const kind = call.useReserve && welcome?.isExtended ? RESERVE_WRITE : WRITE;
+      const fences = encodeFences(call.fence, welcome?.hasPackedFences);
+      return [kind, ack, fences, text, session, sequence, encoded];
     };
     return this.failover.call({
       isWrite: true,

@@ -59,7 +59,7 @@ export interface RemoteCall<T> {
   /** The text of `bookmark` in the request. Set for reads and writes, which may be framed. */
   readonly sentBookmark?: string | null;
   /** Called once per attempt. */
-  request(session: string, sequence: number, isExtended?: boolean): Request;
+  request(session: string, sequence: number, welcome?: Welcome): Request;
   decode(body: unknown, server: NodeId): T;
 }
 
@@ -158,11 +158,11 @@ export class Failover {
         frames.resume(server, Number(welcome.session));
         const deadline = this.#options.clock.monotonic() + timeoutMs;
         response = (
-          await frames.call(server, [id, call.request('', 0, true)], deadline, signal)
+          await frames.call(server, [id, call.request('', 0, welcome)], deadline, signal)
         )[1];
       } else {
         const options = signal === undefined ? { timeoutMs } : { timeoutMs, signal };
-        const request = call.request(welcome?.session ?? '', id, welcome?.isExtended);
+        const request = call.request(welcome?.session ?? '', id, welcome);
         response = await this.#requests.request(server, request, options);
       }
       if (response === null) {

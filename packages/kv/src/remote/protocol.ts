@@ -211,6 +211,8 @@ export interface Welcome {
   readonly isExtended?: boolean | undefined;
   /** Whether the server takes calls in frames, in the same session. */
   readonly hasFrames?: boolean | undefined;
+  /** Whether the server accepts packed fences (fences.ts). */
+  readonly hasPackedFences?: boolean | undefined;
 }
 
 /** The guarantees that peers of 0.3.0 neither send nor accept. */
@@ -231,7 +233,9 @@ export function encodeWelcome(welcome: Welcome): unknown {
   const { reads, acks, atomic, conflicts, conditions, watch } = guarantees;
   const limits = [guarantees.maxKeyBytes, guarantees.maxBatchBytes, guarantees.maxBatchWrites];
   const fields = [reads, acks, atomic, conflicts, conditions, watch, ...limits];
-  const extension = isExtended ? [flagsOf(guarantees), hasFrames] : [];
+  const extension = isExtended
+    ? [flagsOf(guarantees), hasFrames, welcome.hasPackedFences === true]
+    : [];
   return [session, maxMessageBytes, fields, ...extension];
 }
 
@@ -248,7 +252,14 @@ export function decodeWelcome(plain: unknown): Welcome {
     ...(isExtended && flagsOf(Object(all[3]))),
   };
   const hasFrames = all[4] === true && positive(Number(session));
-  return { session, maxMessageBytes, guarantees: guarantees as Guarantees, isExtended, hasFrames };
+  return {
+    session,
+    maxMessageBytes,
+    guarantees: guarantees as Guarantees,
+    isExtended,
+    hasFrames,
+    hasPackedFences: all[5] === true,
+  };
 }
 
 const HEALTH_FIELDS = { usedBytes: natural, freeBytes: natural, lossyFailover: flag };

@@ -224,6 +224,7 @@ class Server implements KvServer {
       isExtended: client.endsWith(EXTENDED),
       // A frame has no span or duration per call.
       hasFrames: this.#frames !== undefined && !isTracing(),
+      hasPackedFences: true,
     });
   }
 
