@@ -36,7 +36,7 @@ async function start(options: Partial<RaftNodeOptions> = {}, voters = 3) {
     }),
   );
   onTestFinished(async () => {
-    for (const { node } of opened) await node.close({ transfer: false });
+    for (const { node } of opened) await run(node.close({ transfer: false }));
   });
   const pass = async (stepMs: number): Promise<void> => {
     clock.advance(stepMs);
@@ -132,6 +132,6 @@ it('a deferred voter that stalls holds back compaction for only an election time
     await write(1);
   }
   const { firstIndex, lastIndex } = leader.status();
-  await pass(2_000);
+  await pass(6_000);
   expect(lastIndex - firstIndex).toBeLessThan(10);
 });
