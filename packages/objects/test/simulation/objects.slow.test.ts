@@ -21,6 +21,11 @@ function metEnough(runs: readonly ObjectsRun[]): void {
     expect(mean(name), name).toBeGreaterThan(0.1);
 }
 
+it('every object is readable once the backlog of a throttled link has drained', async () => {
+  // Two chunks of 70 kB queue at 18 bytes per ms, on the link to the only surviving copy.
+  expect((await runObjects(3_002_832)).reads).toBeGreaterThan(0);
+});
+
 it('the same seed gives the same run', async () => {
   expect(await runObjects(3)).toEqual(await runObjects(3));
 });

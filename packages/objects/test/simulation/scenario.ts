@@ -65,6 +65,7 @@ const LAYOUTS = [
 ];
 const CHAOS_MS = 2_000;
 const SETTLE_MS = 120_000;
+const DRAIN_MS = 3_600_000;
 const TIMEOUT_MS = 150;
 
 export async function runObjects(seed: number, plant: Plant = {}): Promise<ObjectsRun> {
@@ -230,8 +231,14 @@ class Scenario {
     world.configureDisks({ sync: instant, bytesPerMs: Infinity, capacityBytes: 2 ** 30 });
     for (const id of this.#ids)
       world.node(id).disk.crash(survivors.includes(id) ? 'random' : 'lost');
-    // Uncertain writes may still apply, and a delayed message holds up the later ones of its link.
+    // Uncertain writes may still apply, and a link may still be clogged.
     await world.runFor(5_000);
+    // The backlog of a throttled link outlives its sender, and holds up the link's later messages.
+    const isDrained = (): boolean => {
+      const { sent, duplicated, delivered, lost } = world.counts();
+      return sent + duplicated === delivered + lost;
+    };
+    await world.runUntil(isDrained, { withinMs: DRAIN_MS });
     for (const id of survivors) world.restart(id);
     await this.#untilRunning(survivors);
   }
