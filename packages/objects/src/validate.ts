@@ -51,6 +51,14 @@ export const CONTENT_TYPE: Validator<string> = validator(
   'string',
 );
 
+/** The metadata name under which `s3Handler` marks an object with the request that stored it. */
+export const COMPLETION_TOKEN = 'ds-completion';
+
+/** A token does not count towards the limit, because a client's metadata may have reached it. */
+function isCounted([name, text]: [string, string]): boolean {
+  return name !== COMPLETION_TOKEN || !/^[0-9a-f]{64}$/.test(text);
+}
+
 export const METADATA: Validator<Readonly<Record<string, string>>> = validator(
   'a plain object of at most 2 KiB, with names of a-z, 0-9, ".", "_" and "-", and trimmed ' +
     'printable ASCII values (use encodeURIComponent for other text)',
@@ -59,7 +67,7 @@ export const METADATA: Validator<Readonly<Record<string, string>>> = validator(
     const entries = Object.entries(value as object);
     return (
       entries.every(([name, text]) => /^[a-z0-9][a-z0-9._-]*$/.test(name) && isHeaderValue(text)) &&
-      entries.flat().join('').length <= MAX_METADATA_BYTES
+      entries.filter(isCounted).flat().join('').length <= MAX_METADATA_BYTES
     );
   },
 );

@@ -189,9 +189,9 @@ it('a multipart upload is invisible until it is complete, and leaves no parts', 
   expect((await listed(server.store)).keys).toEqual([expect.stringMatching(/receipts/), at.Key]);
 });
 
-async function uploadOnePart(): Promise<sdk.CompleteMultipartUploadRequest> {
+async function uploadOnePart(Metadata = {}): Promise<sdk.CompleteMultipartUploadRequest> {
   const at = { Bucket, Key: 'k' };
-  const { UploadId } = await s3.createMultipartUpload(at);
+  const { UploadId } = await s3.createMultipartUpload({ ...at, Metadata });
   const { ETag } = await s3.uploadPart({ ...at, UploadId, PartNumber: 1, Body: 'content' });
   return { ...at, UploadId, MultipartUpload: { Parts: [{ PartNumber: 1, ETag }] } };
 }
@@ -208,6 +208,28 @@ it('a completion that is repeated on a new handler succeeds, and writes nothing'
   expect(await repeat()).toMatchObject({ ETag });
   expect(await server.store.head('k')).toBeUndefined();
 });
+
+it.each([{ IfNoneMatch: '*' }, { IfMatch: md5('old') }])(
+  'a completion with %j and no receipt recognises its own object, and no other',
+  async (condition) => {
+    const { store } = server;
+    if (condition.IfMatch) await store.put('k', 'old');
+    const fullMetadata = { a: 'x'.repeat(2047) };
+    const completion = { ...(await uploadOnePart(fullMetadata)), ...condition };
+    const rival = { ...(await uploadOnePart(fullMetadata)), ...condition };
+    // This leaves the store as a crash after the object's put would.
+    const put = store.put.bind(store);
+    vi.spyOn(store, 'put').mockImplementationOnce(put).mockRejectedValueOnce(new Error('crash'));
+    const { ETag } = await s3.completeMultipartUpload(completion);
+    expect((await store.list({ prefix: '.multipart/receipts/' })).objects).toEqual([]);
+
+    expect(await outcome(s3.completeMultipartUpload(rival))).toBe('PreconditionFailed');
+    expect(await s3.completeMultipartUpload(completion)).toMatchObject({ ETag });
+    expect((await s3.headObject({ Bucket, Key: 'k' })).Metadata).toEqual(fullMetadata);
+    const { Uploads } = await s3.listMultipartUploads({ Bucket });
+    expect(Uploads).toMatchObject([{ UploadId: rival.UploadId }]);
+  },
+);
 
 it('a completion succeeds if its duplicate removes the parts first', async () => {
   const completion = await uploadOnePart();

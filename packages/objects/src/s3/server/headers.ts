@@ -2,7 +2,7 @@
 import type { OutgoingHttpHeaders } from 'node:http';
 import { type ByteRange, DEFAULT_CONTENT_TYPE } from '../../create-store.ts';
 import type { Condition, ObjectInfo } from '../../object-store.ts';
-import { CONTENT_TYPE, METADATA } from '../../validate.ts';
+import { COMPLETION_TOKEN, CONTENT_TYPE, METADATA } from '../../validate.ts';
 import { etagOf, headerOf, metadataOf, STORED_HEADERS, versionOf } from '../encoding.ts';
 import { type ParsedRequest, valid } from './request.ts';
 import { notImplemented, S3Error } from './s3-error.ts';
@@ -40,7 +40,9 @@ export function responseHeaders({ query }: ParsedRequest, info: ObjectInfo): Out
     'accept-ranges': 'bytes',
     'x-content-type-options': 'nosniff',
   };
-  for (const [name, value] of Object.entries(info.metadata)) headers[headerOf(name)] = value;
+  for (const [name, value] of Object.entries(info.metadata)) {
+    if (name !== COMPLETION_TOKEN) headers[headerOf(name)] = value;
+  }
   if (query.size === 0) return headers;
   for (const name of OVERRIDES) {
     const value = query.get(name);

@@ -12,6 +12,10 @@
  * object, then its receipt, and then removes the upload. So a client that repeats it because the
  * response was lost finds the receipt or the whole upload, wherever a crash has occurred.
  *
+ * Without a receipt, a repeated conditional completion conflicts with its own object. That object
+ * therefore carries the digest in its metadata, as an idempotency token. Equal content would be no
+ * proof: of two uploads of the same bytes, only one may win.
+ *
  * Cost: completion copies the parts into one object, whose ETag is then the MD5 of its content.
  */
 import { hash } from 'node:crypto';
@@ -21,6 +25,7 @@ import { hasCode } from '../../errors.ts';
 import { listAll } from '../../listing.ts';
 import type { ObjectSummary } from '../../object-store.ts';
 import { randomId } from '../../replicated/records.ts';
+import { COMPLETION_TOKEN } from '../../validate.ts';
 import { elementsOf, etagOf, textOf, versionOf, type XmlFields } from '../encoding.ts';
 import { pageLimit } from './bucket-operations.ts';
 import { type Exchange, isoTime, UPLOADS_PREFIX } from './exchange.ts';
@@ -83,11 +88,11 @@ export async function completeUpload(exchange: Exchange): Promise<void> {
   const { store, bucket, key, query, authenticated, reply, signal } = exchange;
   // The checksum headers of this request describe the object, not the document.
   const xml = await readDocument(exchange, authenticated, 'CompleteMultipartUpload', new Map());
-  const receipt = RECEIPTS + hash('sha256', JSON.stringify([key, query.get('uploadId'), xml]));
-  const recorded = async () => (await store.get(receipt, { signal }))?.text();
+  const digest = hash('sha256', JSON.stringify([key, query.get('uploadId'), xml]));
+  const recorded = async () => (await store.get(RECEIPTS + digest, { signal }))?.text();
   const version =
     (await recorded()) ??
-    (await assemble(exchange, xml, receipt).catch(async (error: unknown) => {
+    (await assemble(exchange, xml, digest).catch(async (error: unknown) => {
       // The first request may have finished meanwhile, and removed the parts.
       const stored = await recorded();
       if (stored === undefined) throw error;
@@ -98,7 +103,7 @@ export async function completeUpload(exchange: Exchange): Promise<void> {
 }
 
 /** Stores the parts that `xml` lists as one object, and returns its version. */
-async function assemble(exchange: Exchange, xml: string, receipt: string): Promise<string> {
+async function assemble(exchange: Exchange, xml: string, digest: string): Promise<string> {
   const { store, key, headers, service, reply, signal } = exchange;
   const condition = writeCondition(exchange);
   const { id, contentType, metadata, checksumType } = await findUpload(exchange);
@@ -127,11 +132,17 @@ async function assemble(exchange: Exchange, xml: string, receipt: string): Promi
     headers.has('x-amz-checksum-crc64nvme');
   const body = checksummed(concatenated(), isWhole ? checksumsOf(exchange) : new Map());
   const complete = async (): Promise<string> => {
-    const options = { ...condition, contentType, metadata, size, signal };
-    const { version } = await store.put(key, body, options);
+    const marked = condition.if ? { ...metadata, [COMPLETION_TOKEN]: digest } : metadata;
+    const options = { ...condition, contentType, metadata: marked, size, signal };
+    const { version } = await store.put(key, body, options).catch(async (error: unknown) => {
+      if (!hasCode(error, 'OBJECTS_CONFLICT')) throw error;
+      const current = await store.head(key, { signal });
+      if (current?.metadata[COMPLETION_TOKEN] !== digest) throw error;
+      return current;
+    });
     try {
       // Without the signal, because a client that has disconnected is the one that will retry.
-      await store.put(receipt, version);
+      await store.put(RECEIPTS + digest, version);
       await removeUpload(exchange, id);
     } catch (error) {
       // The object exists now. Parts that remain expire later.
