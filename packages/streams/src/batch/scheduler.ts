@@ -44,6 +44,8 @@ interface TaskState {
   /** The workers on which it failed, or which lost its output. */
   readonly avoided: Set<string>;
   failures: number;
+  /** The size of its partition, as far as it has been written. Only an estimate of its cost. */
+  inputBlocks: number;
   /** The attempt whose outcome counts. */
   attempt: number | undefined;
   /** The version that later stages have read. It is remembered when its data is lost. */
@@ -82,7 +84,7 @@ export class Scheduler {
       const length = splits?.length ?? job.partitions;
       return Array.from({ length }, (_, index) => ({
         ...{ stage, index, placed: splits?.[index], avoided: new Set<string>(), failures: 0 },
-        ...{ attempt: undefined, output: undefined, location: undefined },
+        ...{ inputBlocks: 0, attempt: undefined, output: undefined, location: undefined },
       }));
     });
   }
@@ -120,6 +122,8 @@ export class Scheduler {
     const sessions = [...this.#sessions.values()];
     const isFree = ({ running, slots }: SessionState): boolean => running.size < slots;
     const ready = this.#missing().filter(({ attempt }) => attempt === undefined);
+    // Largest first, so that a stage does not end with one long task beside idle slots.
+    ready.sort((a, b) => a.stage - b.stage || b.inputBlocks - a.inputBlocks);
     const isComplete = this.#tasks.map((tasks) => tasks.every(({ location }) => location));
     const started: Task[] = [];
     for (const mustBeLocal of [true, false]) {
@@ -146,7 +150,8 @@ export class Scheduler {
     if (task?.attempt !== attempt) return;
     task.attempt = undefined;
     if (outcome.kind === 'done') {
-      if (task.output !== undefined) this.recomputed += 1;
+      if (task.output === undefined) this.#countBlocks(task.stage, outcome);
+      else this.recomputed += 1;
       if (task.output !== undefined && task.output.digest !== outcome.digest) {
         this.invalidateDescendants(task.stage);
       }
@@ -210,6 +215,16 @@ export class Scheduler {
       for (const dependency of this.#dependencies[stage]!) needed.add(dependency);
     }
     return missing.flat();
+  }
+
+  #countBlocks(writer: number, { runs }: TaskOutput): void {
+    for (const [stage, { parents }] of this.#job.plan.stages.entries()) {
+      if (!parents.includes(writer)) continue;
+      for (const { partition, count } of runs) {
+        const reader = this.#tasks[stage]![partition];
+        if (reader !== undefined) reader.inputBlocks += count;
+      }
+    }
   }
 
   #start(task: TaskState, session: SessionState): Task {
