@@ -1,10 +1,11 @@
-/** Writes that exceed the backlog of a log wait before they are appended. */
+/** Writes that exceed the backlog of a replica wait before they are issued. */
 import { ManualClock } from '@ds/clock/memory';
 import { type KvError, openKv } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { openChain, openSingleLeader } from '../../src/index.ts';
+import { Cluster } from './cluster.ts';
 
 const VALUE = new Uint8Array(500_000);
 /** The number of such values that fill the backlog. */
@@ -62,4 +63,43 @@ describe.each(['single leader', 'chain'])('an overloaded %s', (topology) => {
     expect(positions).toEqual(KEYS.map((_, n) => positions[0]! + n));
     expect(await kv.get('aborted')).toBeUndefined();
   });
+});
+
+describe('a leaderless replica whose disk hangs', () => {
+  const LARGE = new Uint8Array(120_000);
+
+  /** Holds back the writes of the node a, and records the size of each batch. */
+  function hang(c: Cluster) {
+    const store = c.stores.get('a')!;
+    const write = store.write.bind(store);
+    const batchBytes: number[] = [];
+    let resume!: () => void;
+    const resumed = new Promise<void>((resolve) => (resume = resolve));
+    store.write = (batch, options) => {
+      batchBytes.push(
+        batch.reduce((sum, each) => sum + (each.type === 'put' ? each.value.length : 0), 0),
+      );
+      return resumed.then(() => write(batch, options));
+    };
+    return { batchBytes, resume };
+  }
+
+  it('bounds its backlog while the others serve its clients, and then catches up', () =>
+    new Cluster('abc').run('abc', async (c) => {
+      const writes = 300;
+      const { batchBytes, resume } = hang(c);
+      for (let n = 0; n < writes; n += 1) await c.node('a').put(`k${n}`, LARGE);
+      resume();
+      await c.until(() => c.node('a').status().keys === writes);
+      expect(Math.max(...batchBytes)).toBeLessThan(33 * 2 ** 20);
+    }));
+
+  it('admits a burst in bounded groups', () =>
+    new Cluster('abc', { conflicts: 'last-wins' }).run('abc', async (c) => {
+      const { batchBytes, resume } = hang(c);
+      c.clock.setTimer(50, resume);
+      await Promise.all(Array.from({ length: 90 }, (_, n) => c.node('a').put(`k${n}`, LARGE)));
+      await c.until(() => c.node('a').status().keys === 90);
+      expect(Math.max(...batchBytes)).toBeLessThan(9 * 2 ** 20);
+    }));
 });
