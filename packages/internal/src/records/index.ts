@@ -9,4 +9,4 @@ export {
   type RecordsOptions,
   readRecords,
 } from './records.ts';
-export { readTable, type TableRow } from './table-records.ts';
+export { isMarkedAsData, isRepeatedHeader, readTable, type TableRow } from './table-records.ts';

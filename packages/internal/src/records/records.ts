@@ -32,10 +32,16 @@ export interface RecordsOptions {
   readonly value?: string | undefined;
   /** Whether a full row of blank cells is data if one of them is quoted, as in `"",,`. */
   readonly keepsQuotedBlanks?: boolean;
+  /** Whether every full row of blank cells is data. */
+  readonly keepsBlanks?: boolean;
+  /** Which rows that equal the header are data: all, or those with one more quoted cell. */
+  readonly keepsHeaders?: 'all' | 'marked';
   /** Receives a message for each non-empty line that is skipped. */
   readonly warn?: (message: string) => void;
   /** How the user spells these options, for the remedies in error messages. */
-  readonly spelling?: Readonly<Record<'key' | 'columns' | 'csv' | 'tsv', string>>;
+  readonly spelling?: Readonly<
+    Record<'key' | 'columns' | 'csv' | 'tsv', string> & { keepsHeaders?: string }
+  >;
 }
 
 /**

@@ -170,16 +170,26 @@ async function* dataRowsOf(
   let names = options.columns;
   let leadingRows = dialect.leadingRows;
   let number = 0;
-  let header: Row | undefined;
+  let header: ParsedRow | undefined;
+  function skipsAsHeader({ line, cells, raw }: ParsedRow): boolean {
+    const { keepsHeaders, spelling, warn } = options;
+    if (!header || keepsHeaders === 'all' || !isRepeatedHeader(cells, header.cells)) return false;
+    if (keepsHeaders === 'marked' && isMarkedAsData(raw, header.raw)) {
+      warn?.(`line ${line} equals the header except for its quotes, and is read as data`);
+      return false;
+    }
+    const remedy = spelling?.keepsHeaders ? `: pass ${spelling.keepsHeaders} if it is data` : '';
+    warn?.(`line ${line}: skipped a repetition of the header${remedy}`);
+    return true;
+  }
   function* select(rows: Iterable<ParsedRow>): Generator<TableRow> {
     for (const row of rows) {
       const { line, cells } = row;
       const isBlank = names?.length === 1 ? cells.join('') === '' : countFilled(cells) === 0;
       const isKept =
         isBlank &&
-        options.keepsQuotedBlanks &&
         cells.length === names?.length &&
-        row.raw.includes('"');
+        (options.keepsBlanks || (options.keepsQuotedBlanks && row.raw.includes('"')));
       if (leadingRows-- > 0 && !isKept) {
         const isTitle = !isBlank && !(line === 1 && SEP_LINE.test(cells.join(delimiter)));
         if (isTitle) options.warn?.(`line ${line}: skipped the title ${excerpt(cells.join(''))}`);
@@ -187,9 +197,7 @@ async function* dataRowsOf(
       else if (names === undefined) {
         header = row;
         names = cells;
-      } else if (options.columns === undefined && isRepeatedHeader(cells, names)) {
-        options.warn?.(`line ${line}: skipped a repetition of the header`);
-      } else {
+      } else if (!skipsAsHeader(row)) {
         number += 1;
         if (!dialect.hasQuoting && !options.isFormatExplicit) checkUnquoted(row, options);
         if (cells.length !== names.length) {
@@ -221,11 +229,16 @@ function checkHeader({ line, cells }: Row, options: RecordsOptions): void {
 }
 
 /** Concatenated exports repeat the header, possibly with a byte order mark. */
-function isRepeatedHeader(cells: readonly string[], names: readonly string[]): boolean {
+export function isRepeatedHeader(cells: readonly string[], names: readonly string[]): boolean {
   if (names.length < 2 || cells.length !== names.length) return false;
   // After a byte order mark, the parser takes the quotes of the first name for data.
   const unquoted = (cell: string): string => cell.replace(/^\ufeff"(.*)"$/s, '$1');
   return cells.every((cell, i) => unquoted(cell).trim() === names[i]!.trim());
+}
+
+/** Whether a record has exactly one quoted cell more than the header. Both are source text. */
+export function isMarkedAsData(record: string, header: string): boolean {
+  return record.split('"').length === header.split('"').length + 2;
 }
 
 /** Rejects a TSV cell whose quotes may be data, or may have been added by a spreadsheet. */

@@ -69,6 +69,14 @@ export interface InputOptions {
   readonly columns?: ColumnTypes | undefined;
   /** Without a header, `columns` must list all columns of a CSV or TSV file. @default true */
   readonly header?: boolean | undefined;
+  /** Reads CSV or TSV rows that equal the header as data, instead of skipping them. @default false */
+  readonly keepRepeatedHeaders?: boolean | undefined;
+  /**
+   * Reads CSV or TSV rows of only blank cells as data, instead of skipping them. An empty line is
+   * such a row only in a file of one column.
+   * @default false
+   */
+  readonly keepBlankRows?: boolean | undefined;
   /** Of numbers that are written as text. @default '.' */
   readonly decimalSeparator?: '.' | ',' | undefined;
   /** The cell that stands for `null`, such as `'NA'`. @default none */
@@ -201,6 +209,8 @@ const INPUT_FIELDS: Fields<InputOptions> = {
   format: FORMAT,
   columns: COLUMNS,
   header: flag,
+  keepRepeatedHeaders: flag,
+  keepBlankRows: flag,
   decimalSeparator: oneOf('.', ','),
   nullText: validator('a string', (value) => typeof value === 'string'),
 };

@@ -85,6 +85,18 @@ describe('files as people save them', () => {
     expect(misspelled.warnings).toEqual([expect.stringContaining("the field 'price'")]);
   });
 
+  it('repeated headers and blank rows are skipped, unless an option keeps them', async () => {
+    const text = 'a,b\na,b\n,\n\n"a","b"\nx,y\n';
+    const columns = { a: 'string' } as const;
+    const cells = async (options: InputOptions, content = text) =>
+      (await read('a.csv', content, { columns, ...options })).rows.map(({ a }) => a);
+    expect(await cells({})).toEqual(['x']);
+    expect((await read('a.csv', text, { columns })).warnings[0]).toMatch(/keepRepeatedHeaders/);
+    expect(await cells({ keepRepeatedHeaders: true })).toEqual(['a', 'a', 'x']);
+    expect(await cells({ keepBlankRows: true })).toEqual(['', 'x']);
+    expect(await cells({ keepBlankRows: true, header: false }, '\nx\n\n')).toEqual(['', 'x', '']);
+  });
+
   it('a time has its offset, or else is UTC', async () => {
     const text = 'at\n2024-01-31 18:00\n2024-01-31T19:00:00.000+01\n2024-01-31T12:30-0530\n';
     const { rows } = await read('a.csv', text, { columns: { at: 'timestamp' } });
@@ -357,6 +369,19 @@ describe('output', () => {
     expect((await read('a.csv', body, { columns, header: false })).rows).toEqual(rows);
   });
 
+  it.each<Record<string, string>>([
+    { a: 'a' },
+    { a: 'a', b: 'b' },
+    { a: '\ufeffa', b: ' b\n' },
+    { 'a,"': 'a,"', b: 'b' },
+    { a: 'a', ' b': ' b' },
+    { a: 'x', ' b': ' y' },
+  ])('the CSV row %j reads back, however it resembles the header', async (row) => {
+    const columns = Object.fromEntries(Object.keys(row).map((name) => [name, 'string' as const]));
+    const file = await write([row, row], { output: 'out.csv' });
+    expect((await read('a.csv', file, { columns })).rows).toEqual([row, row]);
+  });
+
   it('pairs fill the declared columns', async () => {
     expect(`${await write([['a', 1]], { output: 'out.tsv', outputColumns: columns })}`).toBe(
       'city\tprice\na\t1\n',
@@ -368,6 +393,8 @@ describe('output', () => {
     ['out.csv', [['a', 1]], /outputColumns/],
     ['out.tsv', [{ a: 'x\ty' }], /write CSV/],
     ['out.tsv', [{ a: ' ', b: null }], /only blank cells/],
+    ['out.tsv', [{ a: 'a', b: 'b' }], /repeated header/],
+    ['out.csv', [{ 'a,': 'a,', 'b,': 'b,' }], /repeated header/],
     ['out.parquet', [{ a: 1 }, { a: '1' }], /'a' is a number/],
   ])('a row that does not fit leaves the earlier %s', async (output, rows, message) => {
     const objects = new MemoryObjects({ [output]: 'earlier' });

@@ -4,6 +4,7 @@
  * Invariant: a row is written completely or the output fails; no field is dropped or coerced.
  */
 import { isPlainObject, show } from '@ds/internal';
+import { isMarkedAsData, isRepeatedHeader } from '@ds/internal/records';
 import { StreamsError } from '../../errors.ts';
 import type { ColumnType, ColumnTypes, Format } from '../dataset.ts';
 import { linesOf } from '../segments.ts';
@@ -122,22 +123,45 @@ async function* encodeArray(bytes: Bytes): Bytes {
   yield encoder.encode(separator === ',\n' ? '\n]\n' : '[]\n');
 }
 
+function quoted(text: string): string {
+  return `"${text.replaceAll('"', '""')}"`;
+}
+
 /** RFC 4180 with line feeds. TSV has no quoting, so it cannot hold every row. */
 async function* encodeCsv(bytes: Bytes, table: Table, delimiter: string): Bytes {
   const encoder = new TextEncoder();
-  const field = (cell: unknown, type?: ColumnType): string => {
+  const textOf = (cell: unknown, type?: ColumnType): string => {
     if (cell === null) return '';
     if (type === 'timestamp') return new Date(cell as number).toISOString();
     // As digits, it would claim a precision that it lacks, and `dataset` would reject it.
     if (typeof cell === 'number' && Math.abs(cell) >= 2 ** 53) return cell.toExponential();
-    const text = typeof cell === 'string' ? cell : JSON.stringify(cell);
-    if (delimiter === ',') return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+    return typeof cell === 'string' ? cell : JSON.stringify(cell);
+  };
+  const field = (text: string): string => {
+    if (delimiter === ',') return /[",\r\n]/.test(text) ? quoted(text) : text;
     if (!/[\t\r\n]/.test(text)) return text;
     throw invalid(`TSV cannot hold the tab or line break in ${show(text)}: write CSV`);
   };
-  const header = (): string => `${table.names!.map((name) => field(name)).join(delimiter)}\n`;
+  // Unquoted, the leading space of a name would be read as a part of the delimiter.
+  const heading = (name: string): string =>
+    delimiter === ',' && name.startsWith(' ') ? quoted(name) : field(name);
+  const header = (): string => `${table.names!.map(heading).join(delimiter)}\n`;
+  // Readers skip a row that equals the header, unless it has one more quoted cell.
+  const markedRecord = (texts: string[]): string => {
+    const fields = texts.map(field);
+    for (let at = 0; delimiter === ',' && at <= texts.length; at += 1) {
+      const line = [...texts.slice(0, at).map(quoted), ...fields.slice(at)].join(',');
+      if (isMarkedAsData(line, header())) return `${line}\n`;
+    }
+    throw invalid(
+      `the row ${show(texts.join(delimiter))} would be read as a repeated header: ` +
+        'rename a column, filter the row out, or write another format',
+    );
+  };
   // A blank row looks like a spreadsheet's padding, which readers skip, unless it has quotes.
-  const record = (fields: string[]): string => {
+  const record = (texts: string[]): string => {
+    if (isRepeatedHeader(texts, table.names!)) return markedRecord(texts);
+    const fields = texts.map(field);
     const isBlank = fields.length === 1 ? fields[0] === '' : fields.every((it) => it.trim() === '');
     if (isBlank && delimiter !== ',') {
       throw invalid('TSV cannot hold a row of only blank cells: write CSV, or filter it out');
@@ -147,7 +171,7 @@ async function* encodeCsv(bytes: Bytes, table: Table, delimiter: string): Bytes 
   let hasHeader = false;
   for await (const lines of linesOf(bytes)) {
     const rows = lines.map((line) =>
-      table.cellsOf(line).map((cell, index) => field(cell, table.declared[index])),
+      table.cellsOf(line).map((cell, index) => textOf(cell, table.declared[index])),
     );
     const text = rows.map(record).join('');
     yield encoder.encode(hasHeader ? text : header() + text);

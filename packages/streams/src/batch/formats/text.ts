@@ -18,6 +18,7 @@ type Warn = (message: string) => void;
 const SPELLING = {
   key: 'the columns of dataset()',
   columns: 'header: false',
+  keepsHeaders: 'keepRepeatedHeaders: true',
   csv: "format: 'csv'",
   tsv: "format: 'tsv'",
 };
@@ -56,6 +57,8 @@ export async function* readCsv(
     isFormatExplicit: options.format !== undefined,
     ...(header ? { key: names[0] } : { columns: names }),
     keepsQuotedBlanks: true,
+    keepsBlanks: options.keepBlankRows === true,
+    keepsHeaders: options.keepRepeatedHeaders ? 'all' : 'marked',
     warn,
     spelling: SPELLING,
   });
