@@ -55,7 +55,7 @@ export const CONTENT_TYPE: Validator<string> = validator(
 export const COMPLETION_TOKEN = 'ds-completion';
 
 /** A token does not count towards the limit, because a client's metadata may have reached it. */
-function isCounted([name, text]: [string, string]): boolean {
+export function isUserMetadata([name, text]: [string, string]): boolean {
   return name !== COMPLETION_TOKEN || !/^[0-9a-f]{64}$/.test(text);
 }
 
@@ -67,7 +67,7 @@ export const METADATA: Validator<Readonly<Record<string, string>>> = validator(
     const entries = Object.entries(value as object);
     return (
       entries.every(([name, text]) => /^[a-z0-9][a-z0-9._-]*$/.test(name) && isHeaderValue(text)) &&
-      entries.filter(isCounted).flat().join('').length <= MAX_METADATA_BYTES
+      entries.filter(isUserMetadata).flat().join('').length <= MAX_METADATA_BYTES
     );
   },
 );

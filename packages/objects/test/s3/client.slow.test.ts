@@ -113,6 +113,32 @@ it('a conditional put whose response was lost is uncertain, not a conflict', asy
   expect(await textAt(backing, 'k')).toBe('again');
 });
 
+it.each([1, 5 * 2 ** 20 + 1])(
+  'a completion token gives way to the metadata of an object of %i bytes',
+  async (size) => {
+    await using store = await connect({ partBytes: 5 * 2 ** 20 });
+    const tooLarge: Fault = (request, response) =>
+      void request
+        .resume()
+        .on('end', () =>
+          response.writeHead(400).end('<Error><Code>MetadataTooLarge</Code></Error>'),
+        );
+    const full = { a: 'x'.repeat(2047) };
+    const marked = { ...full, 'ds-completion': '0'.repeat(64) };
+    const put = (metadata: Record<string, string>) =>
+      outcome(store.put('k', new Uint8Array(size), { metadata, if: 'absent' }));
+    faults.push(tooLarge);
+    expect(await put(full)).toBe('OBJECTS_REJECTED');
+    faults.push(tooLarge);
+    expect(await put(marked)).toBe('ok');
+    const stored = await backing.head('k');
+    expect(stored).toMatchObject({ size, metadata: full });
+    expect(stored?.metadata).not.toEqual(marked);
+    faults.push(tooLarge);
+    expect(await put(marked)).toBe('OBJECTS_CONFLICT');
+  },
+);
+
 it('a truncated or stalled download, or a wrong range, is an error', async () => {
   await using store = await connect();
   const headers = { etag: '"1"', 'last-modified': new Date(0).toUTCString(), 'content-length': 10 };

@@ -23,6 +23,7 @@ import type {
   VersionCondition,
 } from '../../object-store.ts';
 import type { Upload } from '../../upload.ts';
+import { isUserMetadata } from '../../validate.ts';
 import {
   decodeComponent,
   elementsOf,
@@ -65,10 +66,12 @@ export class S3Backend implements Backend {
       for await (const { bytes, offset, isLast } of upload.parts(nextPartBytes)) {
         if (offset === 0 && isLast) {
           const request = { method: 'PUT', key, body: bytes, signal } as const;
-          const { message } = await this.#publish(request, headersOf(call), condition);
+          const { message } = await withinMetadataLimit(call, (fitted) =>
+            this.#publish(request, headersOf(fitted), condition),
+          );
           return versionOf(required(message.headers.etag, 'ETag'));
         }
-        uploadId ??= await this.#createUpload(key, call);
+        uploadId ??= await withinMetadataLimit(call, (fitted) => this.#createUpload(key, fitted));
         await etags.at(-CONCURRENT_PARTS);
         const etag = this.#putPart(key, uploadId, etags.length + 1, Buffer.from(bytes), signal);
         // It is awaited above or below.
@@ -267,6 +270,24 @@ function isAbsence(error: unknown): boolean {
   return (
     statusOf(error) === 404 && ((error as ObjectsError).remoteCode ?? 'NoSuchKey') === 'NoSuchKey'
   );
+}
+
+/**
+ * Sends a request again without its completion token if the server has no room for that. Only the
+ * server can tell, because servers differ in their limit and in what they count towards it.
+ */
+async function withinMetadataLimit<T>(
+  call: PutCall,
+  send: (call: PutCall) => Promise<T>,
+): Promise<T> {
+  try {
+    return await send(call);
+  } catch (error) {
+    const entries = Object.entries(call.metadata);
+    const isTooLarge = error instanceof ObjectsError && error.remoteCode === 'MetadataTooLarge';
+    if (!isTooLarge || entries.every(isUserMetadata)) throw error;
+    return send({ ...call, metadata: Object.fromEntries(entries.filter(isUserMetadata)) });
+  }
 }
 
 function headersOf({ contentType, metadata }: PutCall): Record<string, string> {

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import * as http from 'node:http';
 import * as https from 'node:https';
 import { type Clock, deadline, sleep } from '@ds/clock';
-import { offAbort, onAbort, orAborted } from '@ds/internal';
+import { backoffMs, offAbort, onAbort, orAborted } from '@ds/internal';
 import { AwsV4Signer } from 'aws4fetch';
 import { hasCode, messageOf, ObjectsError, uncertain } from '../../errors.ts';
 import { encodeComponent, encodePath, textOf } from '../encoding.ts';
@@ -119,7 +119,8 @@ export class BucketClient {
           const error = status === undefined ? this.#unavailable(request, cause) : cause;
           if (!hasCode(error, 'OBJECTS_UNAVAILABLE') || attempt === maxAttempts) throw error;
         }
-        await sleep(clock, (0.5 + random()) * FIRST_BACKOFF_MS * 2 ** (attempt - 1), signal);
+        const delayMs = backoffMs(attempt - 1, FIRST_BACKOFF_MS, Number.POSITIVE_INFINITY);
+        await sleep(clock, (0.5 + random()) * delayMs, signal);
       }
     } catch (error) {
       // After a lost response, even a failed condition may be the effect of this very request.
