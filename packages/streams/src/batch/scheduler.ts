@@ -17,6 +17,7 @@ import { StreamsError } from '../errors.ts';
 import type { PlacedSplit } from './formats/input.ts';
 import { broadcastsOf, type Plan } from './plan.ts';
 import type { Location, Segment } from './segments.ts';
+import { countWhile } from './sort-ranges.ts';
 import { errorOf, type Outcome, type Task, type TaskOutput } from './task.ts';
 
 /** A worker, from when it joins a run until it is lost. All its data is lost with it. */
@@ -70,6 +71,8 @@ export class Scheduler {
   localTasks = 0;
   readonly #job: JobSpec;
   readonly #tasks: TaskState[][];
+  /** The tasks of each stage in the order in which they start, until their sizes change. */
+  readonly #startOrder = new Map<number, TaskState[]>();
   /** For each stage, the stages whose output it reads. */
   readonly #dependencies: number[][];
   readonly #sessions = new Map<string, SessionState>();
@@ -83,8 +86,15 @@ export class Scheduler {
       const splits = job.splits.get(stage);
       const length = splits?.length ?? job.partitions;
       return Array.from({ length }, (_, index) => ({
-        ...{ stage, index, placed: splits?.[index], avoided: new Set<string>(), failures: 0 },
-        ...{ inputBlocks: 0, attempt: undefined, output: undefined, location: undefined },
+        stage,
+        index,
+        placed: splits?.[index],
+        avoided: new Set<string>(),
+        failures: 0,
+        inputBlocks: 0,
+        attempt: undefined,
+        output: undefined,
+        location: undefined,
       }));
     });
   }
@@ -121,22 +131,24 @@ export class Scheduler {
   assign(): Task[] {
     const sessions = [...this.#sessions.values()];
     const isFree = ({ running, slots }: SessionState): boolean => running.size < slots;
-    const ready = this.#missing().filter(({ attempt }) => attempt === undefined);
-    // Largest first, so that a stage does not end with one long task beside idle slots.
-    ready.sort((a, b) => a.stage - b.stage || b.inputBlocks - a.inputBlocks);
-    const isComplete = this.#tasks.map((tasks) => tasks.every(({ location }) => location));
     const started: Task[] = [];
+    if (!sessions.some(isFree)) return started;
+    const ready = this.#neededStages().filter((stage) =>
+      this.#dependencies[stage]!.every((each) => this.#isComplete(each)),
+    );
     for (const mustBeLocal of [true, false]) {
-      for (const task of ready) {
-        if (!sessions.some(isFree)) return started;
-        if (task.attempt !== undefined) continue;
-        if (!this.#dependencies[task.stage]!.every((stage) => isComplete[stage])) continue;
-        // A worker that fails quickly is always free, and would use up all attempts.
-        const untried = sessions.filter(({ worker }) => !task.avoided.has(worker));
-        const [session] = (untried.length > 0 ? untried : sessions)
-          .filter((each) => isFree(each) && (!mustBeLocal || isLocal(task, each)))
-          .sort((a, b) => a.running.size / a.slots - b.running.size / b.slots);
-        if (session !== undefined) started.push(this.#start(task, session));
+      for (const stage of ready) {
+        for (const task of this.#inStartOrder(stage)) {
+          if (!isWaiting(task) || (mustBeLocal && !task.placed?.nodes.length)) continue;
+          // A worker that fails quickly is always free, and would use up all attempts.
+          const untried = sessions.filter(({ worker }) => !task.avoided.has(worker));
+          const [session] = (untried.length > 0 ? untried : sessions)
+            .filter((each) => isFree(each) && (!mustBeLocal || isLocal(task, each)))
+            .sort((a, b) => a.running.size / a.slots - b.running.size / b.slots);
+          if (session === undefined) continue;
+          started.push(this.#start(task, session));
+          if (!sessions.some(isFree)) return started;
+        }
       }
     }
     return started;
@@ -155,7 +167,11 @@ export class Scheduler {
       if (task.output !== undefined && task.output.digest !== outcome.digest) {
         this.invalidateDescendants(task.stage);
       }
-      task.output = outcome;
+      // The sort is stable, so the runs of one partition stay in the order of their spills.
+      task.output = {
+        ...outcome,
+        runs: outcome.runs.toSorted((a, b) => a.partition - b.partition),
+      };
       task.location = { worker, session, attempt };
       return;
     }
@@ -186,12 +202,14 @@ export class Scheduler {
   /** The segments of the result in order, once all of them exist. */
   result(): Segment[] | undefined {
     const last = this.#tasks.length - 1;
-    return this.#tasks[last]!.every(({ location }) => location) ? this.#runs(last, 0) : undefined;
+    return this.#isComplete(last) ? this.#runs(last, 0) : undefined;
   }
 
   status(): { stage: string; tasks: number; tasksDone: number; workers: number } {
     const { stages } = this.#job.plan;
-    const missing = this.#missing();
+    const missing = this.#neededStages().flatMap((stage) =>
+      this.#tasks[stage]!.filter(({ location }) => location === undefined),
+    );
     const tasks = this.#tasks.reduce((sum, { length }) => sum + length, 0);
     const stage = stages[missing[0]?.stage ?? stages.length - 1]!.name;
     return { stage, tasks, tasksDone: tasks - missing.length, workers: this.#sessions.size };
@@ -202,24 +220,34 @@ export class Scheduler {
     return this.#tasks.map((tasks) => tasks.flatMap(({ output }) => output ?? []));
   }
 
-  /** The tasks that the result still needs, in the order of their stages. */
-  #missing(): TaskState[] {
+  /** The stages whose output the result still needs, in order. */
+  #neededStages(): number[] {
     const needed = new Set([this.#tasks.length - 1]);
-    const missing: TaskState[][] = [];
     for (let stage = this.#tasks.length - 1; stage >= 0; stage -= 1) {
-      if (!needed.has(stage)) continue;
-      const tasks = this.#tasks[stage]!.filter(({ location }) => location === undefined);
-      missing.unshift(tasks);
       // A running task may already have read the data that was lost.
-      if (tasks.every(({ attempt }) => attempt !== undefined)) continue;
+      if (!needed.has(stage) || !this.#tasks[stage]!.some(isWaiting)) continue;
       for (const dependency of this.#dependencies[stage]!) needed.add(dependency);
     }
-    return missing.flat();
+    return [...needed].sort((a, b) => a - b);
+  }
+
+  #isComplete(stage: number): boolean {
+    return this.#tasks[stage]!.every(({ location }) => location);
+  }
+
+  /** Largest first, so that a stage does not end with one long task beside idle slots. */
+  #inStartOrder(stage: number): TaskState[] {
+    const tasks =
+      this.#startOrder.get(stage) ??
+      this.#tasks[stage]!.toSorted((a, b) => b.inputBlocks - a.inputBlocks);
+    this.#startOrder.set(stage, tasks);
+    return tasks;
   }
 
   #countBlocks(writer: number, { runs }: TaskOutput): void {
     for (const [stage, { parents }] of this.#job.plan.stages.entries()) {
       if (!parents.includes(writer)) continue;
+      this.#startOrder.delete(stage);
       for (const { partition, count } of runs) {
         const reader = this.#tasks[stage]![partition];
         if (reader !== undefined) reader.inputBlocks += count;
@@ -249,11 +277,17 @@ export class Scheduler {
 
   /** In the order of the tasks, never of their completion: the order of rows depends on it. */
   #runs(stage: number, partition: number): Segment[] {
-    return this.#tasks[stage]!.flatMap(({ output, location }) =>
-      output!.runs
-        .filter((run) => run.partition === partition)
-        .map(({ first, count }) => ({ ...location!, first, count })),
-    );
+    const segments: Segment[] = [];
+    for (const { output, location } of this.#tasks[stage]!) {
+      const { runs } = output!;
+      const { worker, session, attempt } = location!;
+      let at = countWhile(runs, (run) => run.partition < partition);
+      for (; runs[at]?.partition === partition; at += 1) {
+        const { first, count } = runs[at]!;
+        segments.push({ worker, session, attempt, first, count });
+      }
+    }
+    return segments;
   }
 
   #fail(task: TaskState, worker: string, problem: string): void {
@@ -268,6 +302,10 @@ export class Scheduler {
         `'${worker}': ${problem}`,
     );
   }
+}
+
+function isWaiting({ attempt, location }: TaskState): boolean {
+  return attempt === undefined && location === undefined;
 }
 
 function isLocal({ placed }: TaskState, { worker }: SessionInfo): boolean {

@@ -88,20 +88,20 @@ export async function* mergeRange(
   for await (const page of workspace.merge(slices, order)) {
     const isLast = isAfter(page.at(-1)![0]);
     const groups = page.slice(
-      countWhile(page, isBefore),
-      countWhile(page, (key) => !isAfter(key)),
+      countWhile(page, (group) => isBefore(group[0])),
+      countWhile(page, (group) => !isAfter(group[0])),
     );
     if (groups.length > 0) yield groups;
     if (isLast) return;
   }
 }
 
-/** The number of leading groups whose keys pass `test`, by binary search. */
-function countWhile(page: readonly Group[], test: (key: Key) => boolean): number {
+/** The number of leading items that pass `test`, by binary search. No later item may pass. */
+export function countWhile<Item>(items: readonly Item[], test: (item: Item) => boolean): number {
   let low = 0;
-  for (let high = page.length; low < high; ) {
+  for (let high = items.length; low < high; ) {
     const middle = (low + high) >>> 1;
-    if (test(page[middle]![0])) low = middle + 1;
+    if (test(items[middle]!)) low = middle + 1;
     else high = middle;
   }
   return low;
