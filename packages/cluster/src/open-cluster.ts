@@ -158,7 +158,10 @@ type AnyOptions = Omit<OpenClusterOptions, 'members'> & {
 type MemberNetwork = Pick<
   OpenMemberOptions,
   'self' | 'members' | 'address' | 'transport' | 'clientTransport' | 'closeNetwork'
->;
+> & {
+  /** Completes the handshakes of clients, once the member serves them. */
+  readonly admitClients?: () => void;
+};
 
 const KEY = validator<Uint8Array | string>(
   'a secret of 16 random bytes or 32 random characters, the same on every member',
@@ -234,13 +237,17 @@ export async function openCluster(
   const given = checkOptions<AnyOptions>('openCluster', options, FIELDS);
   const { transport, directory, leaseMs, onProblem, nonVoters, zone, merges } = given;
   if (nonVoters) checkNonVoters(nonVoters, given.members);
-  const network = transport ? borrowNetwork(transport, given) : await openOwnNetwork(given);
-  return openMember({
+  const { admitClients, ...network } = transport
+    ? borrowNetwork(transport, given)
+    : await openOwnNetwork(given);
+  const member = await openMember({
     ...network,
     ...{ name: given.name, directory, leaseMs, onProblem, nonVoters, zone, merges, removeTree },
     fileSystem: nodeFileSystem(),
     clock: systemClock,
   });
+  admitClients?.();
+  return member;
 }
 
 function checkNonVoters(nonVoters: readonly string[], members: unknown): void {
@@ -350,7 +357,7 @@ async function openTransports(
   { key, token, tls, listen, onProblem }: AnyOptions,
   self: string,
   members: Readonly<Record<string, string>>,
-): Promise<Pick<MemberNetwork, 'transport' | 'clientTransport' | 'closeNetwork'>> {
+): Promise<Omit<MemberNetwork, 'self' | 'members' | 'address'>> {
   const address = members[self];
   if (address === undefined) {
     if (token !== undefined) {
@@ -393,12 +400,15 @@ async function openTransports(
     ...reporting,
   });
   if (tokens.length === 0) return { transport };
-  const clientTransport = await listenForClients(transport, tokens, reporting);
+  let admitClients = (): void => {};
+  const ready = new Promise<void>((resolve) => (admitClients = resolve));
+  const listening = { ...reporting, ready, clock: systemClock };
+  const clientTransport = await listenForClients(transport, tokens, listening);
   const closeNetwork = async (): Promise<void> => {
     await clientTransport.close();
     await transport.close();
   };
-  return { transport, clientTransport, closeNetwork };
+  return { transport, clientTransport, closeNetwork, admitClients };
 }
 
 /** Binds only to loopback for a loopback address, otherwise to all interfaces of its family. */
