@@ -118,6 +118,7 @@ export abstract class ClusterApi implements ClusterClient {
     read: (key, signal) => this.findLease(key, eitherSignal(signal, this.#abandon.signal)),
   });
   #hasWarnedOfLead = false;
+  #heldLocks = 0;
   #lease: Promise<Lease> | undefined;
   #journal: ClusterJournal | undefined;
   #kv: Kv | undefined;
@@ -247,6 +248,7 @@ export abstract class ClusterApi implements ClusterClient {
       },
     };
     const how = { owner: this, lock, held, stop: callSignal, abandoned: this.#abandon.signal };
+    this.#heldLocks += 1;
     const working = runLocked({ ...how, clock, stopTimeoutMs, onProblem }, () => work(given));
     try {
       const result = await this.#track(working);
@@ -260,6 +262,7 @@ export abstract class ClusterApi implements ClusterClient {
       const message = `lock '${lock}' was lost, and its critical section was aborted`;
       throw new ClusterError('CLUSTER_LOCK_LOST', message, { cause: error });
     } finally {
+      this.#heldLocks -= 1;
       await held.release();
     }
   }
@@ -381,6 +384,10 @@ export abstract class ClusterApi implements ClusterClient {
   /** Whether this process may hold locks. Its locks expire one lease TTL after this turns false. */
   protected get isParticipating(): boolean {
     return true;
+  }
+
+  protected get holdsLock(): boolean {
+    return this.#heldLocks > 0;
   }
 
   /** True as soon as `close` is called. */

@@ -112,6 +112,10 @@ export class ClusterMember extends ClusterApi implements Cluster {
     this.#readServer = readServer;
     this.#stopAnnouncing = clientTransport && announceMembers(node, clientTransport, clock);
     this.#client = client;
+    // The subscription lasts as long as the node.
+    node.onChange(({ leader }) => {
+      if (leader !== undefined) client.setLeader(leader);
+    });
     this.#lazyStores = new LazyStores({
       ...{ ...parts.stores, node, machine, client, transport, clientTransport, clock, random },
       lock: (lock, work, options) => this.lockUnchecked(lock, work, options),

@@ -113,7 +113,7 @@ export class RemoteClient extends ClusterApi {
 
   protected async find(key: string, signal: AbortSignal): Promise<Entry | undefined> {
     const question = encodeQuery({ kind: 'entry', key });
-    return decodeEntry(key, await this.#client.query(question, { signal }));
+    return decodeEntry(key, await this.#read(question, signal));
   }
 
   protected async findAll(prefix: string, signal: AbortSignal): Promise<readonly Entry[]> {
@@ -158,7 +158,7 @@ export class RemoteClient extends ClusterApi {
 
   protected async findHolder(key: string, signal: AbortSignal): Promise<LockHolder | undefined> {
     const question = encodeQuery({ kind: 'holder', key });
-    const response = await this.#client.query(question, { signal }).catch((cause: unknown) => {
+    const response = await this.#read(question, signal).catch((cause: unknown) => {
       if (!isRefusal(cause)) throw cause;
       const message = 'lockHolder: the member does not support this query; upgrade the members';
       throw new RaftError('RAFT_REFUSED', message, { cause });
@@ -170,7 +170,7 @@ export class RemoteClient extends ClusterApi {
   protected async findLease(key: string, signal: AbortSignal): Promise<KeyLease | undefined> {
     const question = encodeQuery({ kind: 'lease', key });
     try {
-      return decodeKeyLease(await this.#client.query(question, { signal }));
+      return decodeKeyLease(await this.#read(question, signal));
     } catch (error) {
       if (!isRefusal(error)) throw error;
       return undefined;
@@ -221,6 +221,14 @@ export class RemoteClient extends ClusterApi {
     await this.#transport.close();
   }
 
+  /**
+   * The holder of a lock reads from the leader, which has just granted it. Otherwise each holder in
+   * turn could wait for the same unresponsive follower, and stall all waiters.
+   */
+  #read(question: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
+    return this.#client.query(question, { signal, preferLeader: this.holdsLock });
+  }
+
   /** Yields pages in order, restarting from the first after a failover. */
   async *#pages(
     prefix: string,
@@ -230,10 +238,11 @@ export class RemoteClient extends ClusterApi {
     for (;;) {
       // Random, not a counter: a member may still hold a cursor of this client's last incarnation.
       const id = `${this.self} ${this.#random()}`;
+      const first = { signal, preferLeader: !isWatch && this.holdsLock };
       let member = '';
       for (let page = 0; ; page += 1) {
         const question = encodeQuery({ kind: 'page', id, member, page, isWatch, prefix });
-        const options = page === 0 ? { signal } : { signal, ...RECENT };
+        const options = page === 0 ? first : { ...first, ...RECENT };
         const answer = decodePage(await this.#client.query(question, options));
         if (answer.state === 'lost') break;
         member = answer.member;

@@ -16,12 +16,14 @@ import { type Clock, systemClock } from '@ds/clock';
 import {
   argument,
   arrayOf,
+  backoffMs,
   bytes,
   callable,
   checkOptions,
   eitherSignal,
   type Fields,
   flag,
+  InFlightMap,
   name as nameKind,
   number,
   object,
@@ -135,11 +137,18 @@ const ALERT_AFTER_MS = 10_000;
 
 /** How often a client that has failed over from the leader checks whether it responds again. */
 const LEADER_PROBE_INTERVAL_MS = 1_000;
+/** The longest that a client avoids a leader that answers probes but fails proposals. */
+const MAX_LEADER_BACKOFF_MS = 30_000;
 
 /** Transport errors that guarantee that the request was not sent. */
 const NOT_SENT: ReadonlySet<string> = new Set(['REQUEST_UNREACHABLE', 'REQUEST_SATURATED']);
 
 type Outcome = ClientResponse | { readonly kind: 'not-sent' };
+
+interface PendingRequest {
+  readonly server: NodeId;
+  readonly reject: (reason: unknown) => void;
+}
 
 /**
  * A client of members that call {@link serveClients}. It finds the leader, manages sessions, and
@@ -163,7 +172,12 @@ export class RaftClient {
   #queryFailover: Failover;
   /** From `setLeader`, until that server denies it. */
   #leader: NodeId | undefined;
+  /** From `setLeader`, even if that server has denied it. */
+  #lastLeader: NodeId | undefined;
   #leaderProbeDueMs = Number.NEGATIVE_INFINITY;
+  /** Failovers from the leader since it last committed a proposal of this client. */
+  #leaderFailures = 0;
+  readonly #pending = new InFlightMap<PendingRequest, PendingRequest>();
   readonly #batcher: ProposalBatcher;
   readonly #unsubscribe: Unsubscribe;
   /** Group id from the first response; 0 until then. */
@@ -269,6 +283,9 @@ export class RaftClient {
   /**
    * Sends proposals to `leader` whenever it responds, which saves a proxy's hop. Queries stay
    * with their server, so that they remain spread over the members. Ignores an unknown server.
+   *
+   * A replaced leader has probably failed, so queries leave it too, and the requests that are
+   * pending there are retried without waiting for their timeout.
    */
   setLeader(leader: NodeId): void {
     argument('setLeader: the leader', leader, nodeId);
@@ -278,7 +295,19 @@ export class RaftClient {
       this.#queryFailover.prefer(server);
     }
     this.#failover.prefer(leader);
-    if (servers.includes(leader)) this.#leader = leader;
+    if (!servers.includes(leader)) return;
+    const previous = this.#lastLeader;
+    this.#leader = this.#lastLeader = leader;
+    if (leader === previous) return;
+    this.#leaderFailures = 0;
+    this.#leaderProbeDueMs = Number.NEGATIVE_INFINITY;
+    if (previous !== undefined) this.#queryFailover.skip(previous);
+    for (const { server: asked, reject } of this.#pending.values()) {
+      // A follower may forward the request of an external client, but never that of a member.
+      if (this.#options.member ? asked === leader : asked !== previous) continue;
+      const text = `'${leader}' became the leader before '${asked}' answered`;
+      reject(new TransportError('REQUEST_INTERRUPTED', text));
+    }
   }
 
   /** Rejects pending calls with `RAFT_CLOSED`. Idempotent. */
@@ -351,6 +380,16 @@ export class RaftClient {
     );
   }
 
+  /** A probe does not show that the leader can commit, so each failed return delays the next. */
+  #backOffFromLeader(): void {
+    const delayMs = backoffMs(
+      this.#leaderFailures++,
+      LEADER_PROBE_INTERVAL_MS,
+      MAX_LEADER_BACKOFF_MS,
+    );
+    this.#leaderProbeDueMs = this.#clock.monotonic() + delayMs;
+  }
+
   #classify(response: Outcome, asked: NodeId, failover: Failover): Retry | undefined {
     switch (response.kind) {
       case 'session':
@@ -372,7 +411,12 @@ export class RaftClient {
       case 'overloaded':
         return { at: 'same' };
       case 'not-sent':
+        return { at: 'next' };
       case 'uncertain':
+        // Concurrent calls fail together, and only the first still finds the leader selected.
+        if (asked === this.#leader && failover === this.#failover && asked === failover.server) {
+          this.#backOffFromLeader();
+        }
         return { at: 'next' };
     }
   }
@@ -409,7 +453,21 @@ export class RaftClient {
     const { timeoutMs = 2_000 } = this.#options;
     const plain = encodeRequest(this.#group, request);
     const answer = this.#requests.request(server, plain, { timeoutMs, signal });
-    return answer as Promise<Addressed<ClientResponse | BatchResponse>>;
+    // `setLeader` may reject it early. A signal for that would cost as much as the request.
+    return new Promise((resolve, reject) => {
+      const pending = { server, reject };
+      this.#pending.set(pending, pending);
+      answer.then(
+        (response) => {
+          this.#pending.delete(pending);
+          resolve(response as Addressed<ClientResponse | BatchResponse>);
+        },
+        (error: unknown) => {
+          this.#pending.delete(pending);
+          reject(error);
+        },
+      );
+    });
   }
 
   async #request(
@@ -426,6 +484,8 @@ export class RaftClient {
         throw new TransportError('REQUEST_FAILED', `'${server}' sent a batch for one request`);
       }
       this.#failure = undefined;
+      const isCommitted = request.kind === 'propose' && body.kind === 'result';
+      if (isCommitted && server === this.#leader) this.#leaderFailures = 0;
       this.#group ||= group;
       return group > 0 && group !== this.#group ? { kind: 'other-group' } : body;
     } catch (error) {

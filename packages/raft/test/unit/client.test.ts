@@ -230,6 +230,34 @@ describe('a client', () => {
     expect(proxied).not.toContain('last');
   });
 
+  it('leaves a silent leader as soon as it is replaced', async () => {
+    const { clock, client, stuck } = await withTwoServers();
+    stuck.add('propose').add('readIndex');
+    const pending = [client.propose(bytes('x')), client.query(bytes('y'))];
+    await driven(clock, sleep(clock, 10));
+    const startedMs = clock.monotonic();
+    client.setLeader('a');
+    pending.push(client.query(bytes('z')));
+    expect((await driven(clock, Promise.all(pending))).map(text)).toEqual(['x', 'y', 'z']);
+    expect(clock.monotonic() - startedMs).toBeLessThan(100);
+  });
+
+  it('returns ever more rarely to a leader that responds but cannot commit', async () => {
+    const { clock, client, stuck, proposedToOld } = await withTwoServers();
+    const proposeFor = async (ms: number): Promise<number> => {
+      proposedToOld.length = 0;
+      for (const endMs = clock.monotonic() + ms; clock.monotonic() < endMs; clock.advance(100)) {
+        await driven(clock, client.propose(bytes('x')));
+      }
+      return proposedToOld.length;
+    };
+    stuck.add('propose');
+    // Timeouts of 2 s, followed by 1, 2 and 4 s with the other server.
+    expect(await proposeFor(12_000)).toBe(3);
+    stuck.clear();
+    expect(await proposeFor(4_000)).toBeGreaterThan(1);
+  });
+
   it('registers a new session when its own has expired', async () => {
     const service = await Service.open(1);
     const [one, other] = [service.client('one'), service.client('other')];
@@ -413,6 +441,31 @@ async function alone(
   await driven(clock, node.readIndex());
   const serve = (query: () => Uint8Array) => serveClients({ node, transport, clock, query });
   return { node, transport, serve };
+}
+
+/** One node behind the servers 'a' and 'old'. The methods in `stuck` hang on 'old', the leader. */
+async function withTwoServers() {
+  const clock = new ManualClock();
+  const network = new MemoryNetwork({ clock });
+  const { node, transport } = await alone(network, clock);
+  const stuck = new Set<string | symbol>();
+  const proposedToOld: Uint8Array[] = [];
+  const old = new Proxy(node, {
+    get: (_, method) =>
+      stuck.has(method) ? () => new Promise(() => {}) : Reflect.get(node, method)?.bind?.(node),
+  });
+  const common = { clock, query: (query: Uint8Array) => query };
+  serveClients({ ...common, node, transport });
+  const authorize = (command: Uint8Array) => void proposedToOld.push(command);
+  serveClients({ ...common, node: old, transport: network.join('old'), authorize });
+  const client = new RaftClient({
+    servers: ['old', 'a'],
+    transport: network.join('client'),
+    clock,
+  });
+  client.setLeader('old');
+  await driven(clock, client.propose(bytes('first')));
+  return { clock, client, stuck, proposedToOld };
 }
 
 /** Lets time pass until a promise settles. */
