@@ -37,6 +37,7 @@ import {
   openLease,
 } from '@ds/raft/coordination';
 import type { Encoding } from '@ds/txn';
+import { MAX_SMALL_WRITE_BYTES, SEND_WINDOW_BYTES } from './backpressure.ts';
 import { batchOperations } from './batch.ts';
 import type {
   BatchOperation,
@@ -60,6 +61,7 @@ import { ExpiringKeys, type KeyLease } from './expiring-keys.ts';
 import { LockAcquirer } from './lock-acquirer.ts';
 import type { Due, Turn } from './lock-queues.ts';
 import { expiryOf } from './lock-ticket.ts';
+import { Semaphore } from './semaphore.ts';
 import type { OpenStoreOptions, Store, StoreDefinition } from './stores/store.ts';
 import { NAME, PREFIX, VERSION } from './validators.ts';
 import { keyOf, lockOf, valueToPut } from './values.ts';
@@ -112,6 +114,8 @@ export abstract class ClusterApi implements ClusterClient {
   readonly #abandon = new AbortController();
   /** Critical sections and writes that `close` waits for. */
   readonly #inFlight = new Set<Promise<unknown>>();
+  /** Lease renewals and lock commands bypass it. */
+  readonly #sendWindow = new Semaphore(SEND_WINDOW_BYTES);
   readonly #acquirer: LockAcquirer;
   readonly #expiring = new ExpiringKeys({
     send: (command, signal) => this.#send(command, signal),
@@ -480,9 +484,10 @@ export abstract class ClusterApi implements ClusterClient {
     signal: AbortSignal | undefined,
   ): Promise<CoordinationResult> {
     const until = eitherSignal(signal, this.#abandon.signal);
-    return decodeResult(
-      await this.#parts.client.propose(encodeCommand(command), { signal: until }),
-    );
+    const bytes = encodeCommand(command);
+    const send = () => this.#parts.client.propose(bytes, { signal: until });
+    const isSmall = bytes.length <= MAX_SMALL_WRITE_BYTES;
+    return decodeResult(await (isSmall ? send() : this.#sendWindow.run(send, until, bytes.length)));
   }
 }
 

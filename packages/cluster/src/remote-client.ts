@@ -11,6 +11,7 @@ import { raftKvGuarantees } from '@ds/raft/kv';
 import { compareBytes } from '@ds/storage';
 import type { Transport } from '@ds/transport';
 import type { Encoding } from '@ds/txn';
+import { SEND_WINDOW_BYTES, withBackpressure } from './backpressure.ts';
 import type { Change, ClusterJournal, Entry, LockHolder } from './cluster.ts';
 import { ClusterApi } from './cluster-api.ts';
 import { openClientJournal } from './cluster-journal.ts';
@@ -25,6 +26,7 @@ import {
   encodeQuery,
   type Page,
 } from './read-messages.ts';
+import { Semaphore } from './semaphore.ts';
 import type { ClientStores } from './stores/client-stores.ts';
 import type { OpenStoreOptions, Store, StoreDefinition } from './stores/store.ts';
 import { KV_PREFIX } from './values.ts';
@@ -53,6 +55,8 @@ type StoresModule = typeof import('./stores/client-stores.ts');
 const RECENT = { maxStalenessMs: 5_000 };
 /** Mean interval between attempts on a lock, through a member that does not track queues. */
 const POLL_MS = 250;
+/** As long as the timeout of a call. */
+const KV_MAX_WAIT_MS = 15_000;
 
 export class RemoteClient extends ClusterApi {
   readonly #client: RaftClient;
@@ -61,6 +65,7 @@ export class RemoteClient extends ClusterApi {
   readonly #random: () => number;
   readonly #onProblem: (problem: string) => void;
   readonly #storesModule: StoresModule | undefined;
+  readonly #kvWindow = new Semaphore(SEND_WINDOW_BYTES);
   #stores: ClientStores | undefined;
   /** The members, starting with the leader if it is known. */
   #servers: readonly string[];
@@ -91,6 +96,8 @@ export class RemoteClient extends ClusterApi {
 
   setLeader(leader: string): void {
     this.#client.setLeader(leader);
+    // Writes that are stuck on a failed leader must not hold up those for the new one.
+    if (leader !== this.#leader) this.#kvWindow.reset();
     this.#leader = leader;
     this.#servers = leaderFirst(this.#servers, leader);
   }
@@ -210,10 +217,12 @@ export class RemoteClient extends ClusterApi {
       const calls = { get: reject, range: reject, write: reject, watch: async function* () {} };
       return createKv({ guarantees, ...calls, close: async () => {} });
     }
-    return createRemoteKv({
+    const kv = createRemoteKv({
       ...{ transport, guarantees, clock: this.#clock, random: this.#random },
       servers: () => this.#servers,
     });
+    const window = this.#kvWindow;
+    return withBackpressure(kv, { window, maxWaitMs: KV_MAX_WAIT_MS, clock: this.#clock });
   }
 
   protected async closeResources(): Promise<void> {

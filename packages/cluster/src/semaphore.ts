@@ -1,45 +1,80 @@
-/** Limits the number of concurrent tasks, and starts waiting ones in FIFO order. */
+/** Limits the total weight of concurrent tasks, and starts waiting ones in FIFO order. */
 import { offAbort, onAbort } from '@ds/internal';
 import { KeyedQueue } from './keyed-queue.ts';
 
+interface Waiter {
+  readonly weight: number;
+  readonly start: () => void;
+}
+
+/** The total weight of the running tasks that started since one `reset`. */
+interface Usage {
+  weight: number;
+}
+
 export class Semaphore {
   readonly #permits: number;
-  readonly #waiting = new KeyedQueue<() => void, () => void>();
-  #running = 0;
+  readonly #waiting = new KeyedQueue<() => void, Waiter>();
+  #usage: Usage = { weight: 0 };
 
   constructor(permits: number) {
     this.#permits = permits;
   }
 
   get isIdle(): boolean {
-    return this.#running === 0;
+    return this.#usage.weight === 0;
   }
 
-  /** `signal` cancels only the wait for a permit. */
-  async run<T>(task: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  /** Whether `run` would start a task of this weight synchronously. */
+  hasRoom(weight: number): boolean {
+    return this.#waiting.size === 0 && this.#fits(weight);
+  }
+
+  /** `signal` cancels only the wait for a permit. A task that exceeds the limit runs alone. */
+  async run<T>(task: () => Promise<T>, signal: AbortSignal | undefined, weight = 1): Promise<T> {
     signal?.throwIfAborted();
-    if (this.#running < this.#permits) this.#running += 1;
-    else await this.#permit(signal);
+    const usage = this.hasRoom(weight) ? this.#take(weight) : await this.#permit(weight, signal);
     try {
       return await task();
     } finally {
-      const next = this.#waiting.first;
-      if (next) next();
-      else this.#running -= 1;
+      usage.weight -= weight;
+      this.#startWaiting();
     }
   }
 
-  #permit(signal: AbortSignal | undefined): Promise<void> {
+  /** Stops counting the tasks that are running now. */
+  reset(): void {
+    this.#usage = { weight: 0 };
+    this.#startWaiting();
+  }
+
+  #fits(weight: number): boolean {
+    return this.isIdle || this.#usage.weight + weight <= this.#permits;
+  }
+
+  #take(weight: number): Usage {
+    this.#usage.weight += weight;
+    return this.#usage;
+  }
+
+  #startWaiting(): void {
+    const waiting = this.#waiting;
+    while (waiting.first && this.#fits(waiting.first.weight)) waiting.first.start();
+  }
+
+  #permit(weight: number, signal: AbortSignal | undefined): Promise<Usage> {
     return new Promise((resolve, reject) => {
       const abort = (): void => {
         this.#waiting.delete(abort);
         reject(signal?.reason);
+        this.#startWaiting();
       };
-      this.#waiting.push(abort, () => {
+      const start = (): void => {
         this.#waiting.delete(abort);
         offAbort(signal, abort);
-        resolve();
-      });
+        resolve(this.#take(weight));
+      };
+      this.#waiting.push(abort, { weight, start });
       onAbort(signal, abort);
     });
   }

@@ -1,3 +1,4 @@
+import { RaftClient } from '@ds/raft';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { ClusterClient, LockHandle } from '../../src/index.ts';
 import { Ticket } from '../../src/lock-ticket.ts';
@@ -217,4 +218,18 @@ describe('lead', () => {
     await settled(Promise.all([first, second]));
     expect(work).toHaveBeenCalledTimes(2);
   });
+});
+
+it('a client reads from the leader only while it holds a lock', async () => {
+  const { group, settled } = await openManualCluster();
+  const client = group.connect();
+  const query = vi.spyOn(RaftClient.prototype, 'query');
+  onTestFinished(() => query.mockRestore());
+  const read = async () => {
+    query.mockClear();
+    await Promise.all([client.get('k'), client.entries('k')]);
+    return query.mock.calls.map(([, options]) => options?.preferLeader);
+  };
+  expect(await settled(client.lock('job', read))).toEqual([true, true]);
+  expect(await settled(read())).toEqual([false, false]);
 });
