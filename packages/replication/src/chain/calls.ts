@@ -24,6 +24,7 @@ import {
 } from '@ds/kv';
 import { type NodeId, Requests } from '@ds/transport';
 import { publish } from '../diagnostics.ts';
+import { awaitBacklog, isBacklogged } from '../log/backpressure.ts';
 import { Forwarding } from '../log/forwarding.ts';
 import { decodeCount } from './heartbeats.ts';
 import type { ChainNode } from './node.ts';
@@ -120,6 +121,11 @@ export class Calls {
         continue;
       }
       const { generation, isLeased } = node;
+      if (isBacklogged(log)) {
+        const isDeposed = () => node.generation !== generation || node.closing.signal.aborted;
+        await awaitBacklog(node, { deadline: limits.endsAt, signal: call.signal }, isDeposed);
+        continue;
+      }
       let appended: ReturnType<typeof log.append>;
       try {
         appended = log.append(writes, call.fence);

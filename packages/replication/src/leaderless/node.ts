@@ -108,6 +108,7 @@ export class LocalNode {
         this.writer = this.randomId();
       },
       onSpaceChange: () => this.changed(),
+      onDrain: () => this.changed(),
     });
     const isSettled = this.isMember && this.membership.views.length === 1;
     this.#completeAtStart = isSettled && !metadata.rebuilding ? this.membership.collected : 0;

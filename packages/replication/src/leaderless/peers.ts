@@ -362,6 +362,9 @@ export class Peers {
     if (!CARRY_NO_DATA.includes(method) && (!current || !node.usable || isOutsider)) {
       return [this.#header(from, node.ready), 'retry', null];
     }
+    if (method === 'apply' && node.replica.isSaturated) {
+      return [this.#header(from, node.ready), 'retry', null];
+    }
     // Release 0.3.0 numbers its rounds without regard to the timestamps that they collect.
     if (method === 'barrier' && peer.isLegacy) return [this.#header(from, node.ready), 'ok', false];
     const { ready, incarnation } = node;

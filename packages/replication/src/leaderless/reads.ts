@@ -247,6 +247,7 @@ export class Reads {
       a === null || b === null ? a === b : compareBytes(a, b) === 0;
     const states = [...replies.values()];
     if (states.every((state) => same(state, states[0]!))) return undefined;
+    if (this.#node.replica.isSaturated) return undefined;
     const { self } = this.#node.settings;
     const joined = encodeState(this.#join(states));
     const stale = [...replies.keys()].filter((id) => !same(replies.get(id)!, joined));

@@ -5,6 +5,9 @@
  * Changes are visible to `get` immediately and are committed in groups, one durable batch at a
  * time. The Merkle tree reflects committed data, and is loaded from the index when first needed.
  *
+ * The other replicas can complete quorums without this one, so no caller paces its disk. Its
+ * unsynced changes are bounded instead: see `isBacklogged` and `isSaturated`.
+ *
  * Invariant: the engine holds a prefix of the changes. If it rejects a group for lack of space, that
  * group and the one built on it are rolled back, as a crash would do, and the replica carries on.
  */
@@ -32,6 +35,8 @@ type Table = Change['table'] | typeof INDEX | typeof COLLECTABLE;
 
 const NOTHING = new Uint8Array(0);
 const LEAVES = 65_536;
+const BACKLOGGED_BYTES = 8 * 2 ** 20;
+const SATURATED_BYTES = 32 * 2 ** 20;
 /** The entries read between two yields to the event loop. */
 export const SCAN_ENTRIES = 2048;
 
@@ -44,6 +49,7 @@ interface Change {
 
 class Group {
   readonly changes = new Map<string, Change>();
+  bytes = 0;
   resolve!: () => void;
   reject!: (error: unknown) => void;
   readonly done = new Promise<void>((resolve, reject) => {
@@ -56,6 +62,8 @@ export interface ReplicaEvents {
   /** Changes that peers may already have received were undone. */
   onRollback(): void;
   onSpaceChange(): void;
+  /** A commit has ended while the replica was backlogged. */
+  onDrain(): void;
 }
 
 type Counters = Pick<Metadata, 'keys' | 'tombstones' | 'hints' | 'hintBytes' | 'setAside'>;
@@ -73,6 +81,7 @@ export class Replica {
   #loadedLeaves = 0;
   #open: Group | undefined;
   #committing: Group | undefined;
+  #committingSince = 0;
   #betweenCommits: (() => void)[] = [];
 
   constructor(settings: Settings, metadata: Metadata, events: ReplicaEvents) {
@@ -87,6 +96,28 @@ export class Replica {
       events.onSpaceChange();
     };
     this.space = new DiskSpace({ store: settings.store, clock: settings.clock, onChange });
+  }
+
+  /** The size of the changes that are not durable yet. */
+  get backlogBytes(): number {
+    return (this.#open?.bytes ?? 0) + (this.#committing?.bytes ?? 0);
+  }
+
+  /** Whether new writes must wait before this node coordinates them. */
+  get isBacklogged(): boolean {
+    return this.backlogBytes >= BACKLOGGED_BYTES;
+  }
+
+  /** Whether the backlog has not moved for as long as a write may wait. */
+  get isStalled(): boolean {
+    if (!this.isBacklogged || this.#committing === undefined) return false;
+    const { clock, timeoutMs } = this.#settings;
+    return clock.monotonic() - this.#committingSince >= timeoutMs / 2;
+  }
+
+  /** Whether the states of peers must be declined too. Hints and anti-entropy make up for them. */
+  get isSaturated(): boolean {
+    return this.backlogBytes >= SATURATED_BYTES;
   }
 
   /** False if the disk is full and the change is no deletion. It would take its group with it. */
@@ -118,8 +149,11 @@ export class Replica {
     const group = this.#group();
     const id = byteString(prefixed(table, key));
     const change = group.changes.get(id);
-    if (change === undefined) group.changes.set(id, { table, key, before, after });
-    else change.after = after;
+    group.bytes += (after?.length ?? 0) - (change?.after?.length ?? 0);
+    if (change === undefined) {
+      group.changes.set(id, { table, key, before, after });
+      group.bytes += key.length + (before?.length ?? 0);
+    } else change.after = after;
     const added = Number(after !== undefined) - Number(before !== undefined);
     if (table === SET_ASIDE) this.metadata.setAside += added;
     if (table === HINT) {
@@ -244,6 +278,7 @@ export class Replica {
       const group = this.#open;
       this.#open = undefined;
       this.#committing = group;
+      this.#committingSince = this.#settings.clock.monotonic();
       try {
         if (this.failure) throw this.failure;
         const toggles: [number, Uint8Array][] = [];
@@ -264,8 +299,11 @@ export class Replica {
           group.reject(this.failure);
         }
       }
+      const wasBacklogged = this.isBacklogged;
       this.#committing = undefined;
       for (const task of this.#betweenCommits.splice(0)) task();
+      // Deferred, because a change made between two commits would start a second loop.
+      if (wasBacklogged) void Promise.resolve().then(() => this.#events.onDrain());
     }
   }
 

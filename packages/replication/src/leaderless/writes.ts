@@ -4,7 +4,8 @@
  * 1. Wait until enough replicas are reachable, so that a failure up to here has no effect.
  * 2. On a home replica: refresh the key's state from the others if the write depends on it, and
  *    coordinate, which gives the write its dot and replicates it (`write-quorum.ts`).
- * 3. Elsewhere, or on a full disk: forward the write to a home replica, which never forwards it on.
+ * 3. Elsewhere, or on a full or stalled disk: forward the write to a home replica, which never
+ *    forwards it on.
  * 4. If no home replica is reachable: hint, which satisfies only `ack: 'one'`.
  *
  * Invariant: a write gets at most one dot. It is routed again only if it certainly was not executed,
@@ -13,6 +14,7 @@
 import { KvError } from '@ds/kv';
 import { decodeState, EMPTY, encodeState, type KeyState } from '../conflicts/key-state.ts';
 import { formatVersion } from '../conflicts/version.ts';
+import { overloaded } from '../log/backpressure.ts';
 import type { Call } from './call.ts';
 import type { HintedHandoff } from './hinted-handoff.ts';
 import type { Argument, Result } from './messages.ts';
@@ -61,10 +63,15 @@ export class Writes {
         );
       }
       if (this.#canCoordinate(mutation)) {
+        if (node.replica.isBacklogged) {
+          await this.#awaitBacklog(call);
+          continue;
+        }
         const { incarnation, placement } = node;
         const refreshing = this.#refresh(mutation, call);
         const refreshed = refreshing === undefined ? NOT_REFRESHED : await refreshing;
         if (incarnation !== node.incarnation || !this.#canCoordinate(mutation)) continue;
+        if (node.replica.isBacklogged) continue;
         const isComplete = refreshed.isComplete && placement === node.placement;
         return await this.#coordinate(mutation, { state: refreshed.state, isComplete }, call);
       }
@@ -77,6 +84,16 @@ export class Writes {
 
   #wait(mutation: Mutation, call: Call): Promise<void> {
     return call.until(() => this.#isPossible(mutation));
+  }
+
+  /** Gives up after half of the timeout, since a write issued later might end as uncertain. */
+  #awaitBacklog(call: Call): Promise<void> {
+    const { replica, settings } = this.#node;
+    return call.until(() => {
+      if (!replica.isBacklogged || replica.isStalled) return true;
+      if (call.remainingMs >= settings.timeoutMs / 2) return false;
+      throw overloaded(settings.self, replica.backlogBytes);
+    });
   }
 
   #isPossible({ key, ack }: Mutation): boolean {
@@ -95,11 +112,14 @@ export class Writes {
 
   #canCoordinate({ key, value }: Mutation): boolean {
     const node = this.#node;
+    if (node.replica.isStalled) return false;
     return node.usable && node.isHome(key) && (value === undefined || !node.replica.space.isFull);
   }
 
   #refusal({ key }: Mutation): KvError {
-    if (this.#node.isHome(key)) return this.#node.replica.space.refusal();
+    const { replica, settings } = this.#node;
+    if (replica.isStalled) return overloaded(settings.self, replica.backlogBytes);
+    if (this.#node.isHome(key)) return replica.space.refusal();
     return new KvError('KV_UNAVAILABLE', 'the key has moved; retry');
   }
 

@@ -3,9 +3,13 @@
  *
  * `KV_UNAVAILABLE` means that the call had no effect. A write that was sent and not answered fails
  * with `KV_UNCERTAIN`.
+ *
+ * Writes beyond a window wait here. Sent, they would delay this node's acknowledgements on the same
+ * connection, and an overloaded leader would spend its time receiving writes that it must reject.
  */
 
 import type { Clock } from '@ds/clock';
+import { Waiters } from '@ds/internal';
 import { CallChannel, type CallFailure, fitting } from '@ds/internal/calls';
 import {
   Bookmark,
@@ -20,6 +24,7 @@ import {
   type WriteCall,
 } from '@ds/kv';
 import { measurePlain, type NodeId, type Transport } from '@ds/transport';
+import { overloaded } from './backpressure.ts';
 import {
   type Call,
   decodeEntry,
@@ -53,17 +58,22 @@ export interface ForwardingOptions {
 /** Room in a result for its bookmark and framing. */
 const RESULT_BYTES = 4_224;
 const MAX_CALLS = 16_384;
+const WINDOW_BYTES = 4 * 2 ** 20;
 const MAX_PAGE_ENTRIES = 10_000;
 
 export class Forwarding {
   readonly #options: ForwardingOptions;
   readonly #channel: CallChannel<Call, Result>;
+  /** The size of the unanswered writes to each node. */
+  readonly #inFlightBytes = new Map<NodeId, number>();
+  readonly #waiters: Waiters;
   #lastId = 0;
   #serving = 0;
 
   constructor(options: ForwardingOptions) {
     const { transport, cluster, clock, random, timeoutMs, name = 'ds.log' } = options;
     this.#options = options;
+    this.#waiters = new Waiters(clock);
     this.#channel = new CallChannel({
       ...{ transport, clock, random, name: `${name}/forward` },
       ...{ decode: decodeForwarding, measure: measurePlain },
@@ -87,18 +97,44 @@ export class Forwarding {
 
   async write(to: NodeId, writes: readonly CheckedWrite[], call: WriteCall): Promise<Version> {
     const { signal, ack } = call;
+    let bytes = 0;
+    for (const write of writes) {
+      bytes += write.key.length + (write.type === 'put' ? write.value.length : 0);
+    }
     signal?.throwIfAborted();
+    if (!this.#reserve(to, bytes)) await this.#queue(to, bytes, signal);
     try {
       return (await this.#call<'write'>(to, ['write', ack, writes.map(encodeWrite)], call))[1];
     } catch (cause) {
       if (!signal?.aborted || cause !== signal.reason) throw cause;
       throw unanswered('the write was aborted', true, { cause });
+    } finally {
+      const remaining = this.#inFlightBytes.get(to)! - bytes;
+      if (remaining > 0) this.#inFlightBytes.set(to, remaining);
+      else this.#inFlightBytes.delete(to);
+      if (remaining < WINDOW_BYTES) this.#waiters.wake();
     }
   }
 
   /** Fails the calls in progress: sent writes with `KV_UNCERTAIN`, the others with `KV_CLOSED`. */
   close(): void {
+    this.#waiters.close(new KvError('KV_CLOSED', 'the store is closed'));
     this.#channel.close();
+  }
+
+  #reserve(to: NodeId, bytes: number): boolean {
+    const inFlight = this.#inFlightBytes.get(to) ?? 0;
+    if (inFlight >= WINDOW_BYTES) return false;
+    this.#inFlightBytes.set(to, inFlight + bytes);
+    return true;
+  }
+
+  /** The wait is short, so that a caller that retries soon follows a change of the leader. */
+  async #queue(to: NodeId, bytes: number, signal: AbortSignal | undefined): Promise<void> {
+    const { clock, timeoutMs } = this.#options;
+    const deadline = clock.monotonic() + timeoutMs / 4;
+    if (await this.#waiters.until(() => this.#reserve(to, bytes), { deadline, signal })) return;
+    throw overloaded(to, this.#inFlightBytes.get(to) ?? 0);
   }
 
   async #call<Kind>(to: NodeId, operation: Operation, call: ReadCall | WriteCall) {

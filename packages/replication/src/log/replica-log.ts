@@ -130,6 +130,8 @@ export interface ReplicaLog {
   readonly isFull: boolean;
   /** Whether a batch is waiting for disk space, so that nothing becomes durable. Implies `isFull`. */
   readonly isStalled: boolean;
+  /** The size of the entries that are not both committed and durable. */
+  readonly backlogBytes: number;
   /** Whether the log holds nothing but uncommitted epoch starts: a failed attempt to bootstrap. */
   readonly isDisposable: boolean;
   /** The size of the epoch table as a multiple of the size at which it is due for `trimEpochs`. */

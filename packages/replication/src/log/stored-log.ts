@@ -193,6 +193,10 @@ export class StoredLog implements ReplicaLog {
     return this.#groups.isStalled;
   }
 
+  get backlogBytes(): number {
+    return this.#unsettledBytes;
+  }
+
   get isDisposable(): boolean {
     return this.committed === 0 && this.epochs.length === this.last.position;
   }

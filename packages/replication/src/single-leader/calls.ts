@@ -16,6 +16,7 @@ import {
   type WriteCall,
 } from '@ds/kv';
 import type { NodeId } from '@ds/transport';
+import { awaitBacklog, isBacklogged } from '../log/backpressure.ts';
 import { covers } from '../log/epochs.ts';
 import { Forwarding } from '../log/forwarding.ts';
 import { diskFull } from '../log/problems.ts';
@@ -108,18 +109,22 @@ export class Calls {
     const { log, waiters } = node;
     const leadership = node.leadership!;
     if (call.bookmark) await this.awaitBookmark(call.bookmark, limit);
-    while (leadership.isOver || !leadership.isServing || leadership.isDraining) {
-      const isOpen = () => leadership.isOver || (leadership.isServing && !leadership.isDraining);
-      if (leadership.isOver || !(await waiters.until(isOpen, limit))) {
-        throw node.unavailable(
-          `${node.settings.self} is not accepting writes in epoch ${leadership.epoch}`,
-        );
+    for (;;) {
+      while (leadership.isOver || !leadership.isServing || leadership.isDraining) {
+        const isOpen = () => leadership.isOver || (leadership.isServing && !leadership.isDraining);
+        if (leadership.isOver || !(await waiters.until(isOpen, limit))) {
+          throw node.unavailable(
+            `${node.settings.self} is not accepting writes in epoch ${leadership.epoch}`,
+          );
+        }
       }
-    }
-    const [full] = leadership.votersBlocking(call.ack);
-    if (full !== undefined && writes.some(({ type }) => type === 'put')) {
-      const { message, remedy } = diskFull(full);
-      throw node.unavailable(`${message} (${remedy})`);
+      const [full] = leadership.votersBlocking(call.ack);
+      if (full !== undefined && writes.some(({ type }) => type === 'put')) {
+        const { message, remedy } = diskFull(full);
+        throw node.unavailable(`${message} (${remedy})`);
+      }
+      if (!isBacklogged(log)) break;
+      await awaitBacklog(node, limit, () => leadership.isOver);
     }
     let appended: ReturnType<typeof log.append>;
     try {

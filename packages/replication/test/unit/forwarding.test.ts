@@ -54,6 +54,22 @@ describe('forwarding', () => {
     await expect(net.settle(slow)).rejects.toMatchObject({ code: 'KV_UNAVAILABLE' });
   });
 
+  it('holds back writes beyond its window, so that their failure is definite', async () => {
+    const { net, client, server } = pair();
+    const large: CheckedWrite[] = [{ type: 'put', key: KEY, value: new Uint8Array(2 ** 14 - 1) }];
+    const fitting = 256;
+    const write = () => client.write('b', large, WRITE).catch((error: KvError) => error.code);
+    const burst = () => Promise.all(Array.from({ length: fitting + 1 }, write));
+    server.serve.write.mockReturnValue(new Promise(() => {}));
+    expect((await net.settle(burst())).slice(-2)).toEqual(['KV_UNCERTAIN', 'KV_UNAVAILABLE']);
+    expect(server.serve.write).toHaveBeenCalledTimes(fitting);
+    server.serve.write.mockResolvedValue('v1');
+    expect(new Set(await net.settle(burst()))).toEqual(new Set(['v1']));
+    const interrupted = burst();
+    client.close();
+    expect((await interrupted).at(-1)).toBe('KV_CLOSED');
+  });
+
   it('executes a write at most once, also after the server restarts', async () => {
     const { net, client, server } = pair();
     net.drops = ({ message }) => message[0] === 'results';
