@@ -13,7 +13,7 @@
  * leaves the marker, or at worst a placeholder.
  */
 import { sleep } from '@ds/clock';
-import { eitherSignal, jitterMs } from '@ds/internal';
+import { backoffMs, eitherSignal, jitterMs } from '@ds/internal';
 import type { Entry, Kv } from '@ds/kv';
 import { indexerFailed } from '../diagnostics.ts';
 import type { StoredRecord } from '../envelope.ts';
@@ -90,7 +90,7 @@ export class Indexer {
   readonly errors: Map<number, unknown> = new Map();
   readonly #router: Router;
   readonly #indexes: () => GlobalIndex[];
-  #intervalMs = MIN_INTERVAL_MS;
+  #idleRounds = 0;
   #idle: AbortController | undefined;
 
   /** @param indexes the maintained indexes of the cached map */
@@ -101,7 +101,7 @@ export class Indexer {
 
   /** Shortens the wait for the next pass. Called before the write of a marker is sent. */
   wake(): void {
-    this.#intervalMs = MIN_INTERVAL_MS;
+    this.#idleRounds = 0;
     this.#idle?.abort();
     this.#idle = undefined;
   }
@@ -112,8 +112,8 @@ export class Indexer {
     const interrupted = (): void => {};
     while (!signal.aborted) {
       this.#idle = new AbortController();
-      const idleMs = jitterMs(this.#intervalMs - MIN_INTERVAL_MS, options.random);
-      this.#intervalMs = Math.min(2 * this.#intervalMs, MAX_INTERVAL_MS);
+      const intervalMs = backoffMs(this.#idleRounds++, MIN_INTERVAL_MS, MAX_INTERVAL_MS);
+      const idleMs = jitterMs(intervalMs - MIN_INTERVAL_MS, options.random);
       await sleep(clock, idleMs, eitherSignal(this.#idle.signal, signal)).catch(interrupted);
       await sleep(clock, MIN_INTERVAL_MS, signal).catch(interrupted);
       // Other routers list and drop indexes. If the map is unreachable, the cached one is safe.
@@ -182,7 +182,7 @@ export class Indexer {
       );
       if (done.length > 0) await this.clear(index, placed, done, signal);
     }
-    this.#intervalMs = MIN_INTERVAL_MS;
+    this.#idleRounds = 0;
   }
 
   /** Step 1. */
