@@ -63,15 +63,24 @@ export class Writes {
         );
       }
       if (this.#canCoordinate(mutation)) {
-        if (node.replica.isBacklogged) {
-          await this.#awaitBacklog(call);
+        if (this.#mustQueue(mutation)) {
+          await this.#awaitBacklog(mutation, call);
           continue;
         }
         const { incarnation, placement } = node;
         const refreshing = this.#refresh(mutation, call);
-        const refreshed = refreshing === undefined ? NOT_REFRESHED : await refreshing;
+        let refreshed = NOT_REFRESHED;
+        if (refreshing !== undefined) {
+          // Otherwise every queued write would read its key each time that a few of them fit.
+          const bytes = mutation.key.length + (mutation.value?.length ?? 0);
+          node.replica.reservedBytes += bytes;
+          try {
+            refreshed = await refreshing;
+          } finally {
+            node.replica.reservedBytes -= bytes;
+          }
+        }
         if (incarnation !== node.incarnation || !this.#canCoordinate(mutation)) continue;
-        if (node.replica.isBacklogged) continue;
         const isComplete = refreshed.isComplete && placement === node.placement;
         return await this.#coordinate(mutation, { state: refreshed.state, isComplete }, call);
       }
@@ -86,13 +95,19 @@ export class Writes {
     return call.until(() => this.#isPossible(mutation));
   }
 
+  /** `ack: 'one'` must not wait for the reads of other writes, which a partition can block. */
+  #mustQueue({ ack }: Mutation): boolean {
+    const { replica } = this.#node;
+    return ack === 'one' ? replica.isBacklogged : replica.isFullyReserved;
+  }
+
   /** Gives up after half of the timeout, since a write issued later might end as uncertain. */
-  #awaitBacklog(call: Call): Promise<void> {
+  #awaitBacklog(mutation: Mutation, call: Call): Promise<void> {
     const { replica, settings } = this.#node;
     return call.until(() => {
-      if (!replica.isBacklogged || replica.isStalled) return true;
+      if (!this.#mustQueue(mutation) || replica.isStalled) return true;
       if (call.remainingMs >= settings.timeoutMs / 2) return false;
-      throw overloaded(settings.self, replica.backlogBytes);
+      throw overloaded(settings.self, replica.backlogBytes + replica.reservedBytes);
     });
   }
 

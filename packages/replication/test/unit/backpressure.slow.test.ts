@@ -3,8 +3,9 @@ import { ManualClock } from '@ds/clock/memory';
 import { type KvError, openKv } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { openChain, openSingleLeader } from '../../src/index.ts';
+import { Reads } from '../../src/leaderless/reads.ts';
 import { Cluster } from './cluster.ts';
 
 const VALUE = new Uint8Array(500_000);
@@ -94,12 +95,14 @@ describe('a leaderless replica whose disk hangs', () => {
       expect(Math.max(...batchBytes)).toBeLessThan(33 * 2 ** 20);
     }));
 
-  it('admits a burst in bounded groups', () =>
+  it('admits a burst in bounded groups, and reads each key once', () =>
     new Cluster('abc', { conflicts: 'last-wins' }).run('abc', async (c) => {
       const { batchBytes, resume } = hang(c);
+      using reads = vi.spyOn(Reads.prototype, 'getBeforeWrite');
       c.clock.setTimer(50, resume);
       await Promise.all(Array.from({ length: 90 }, (_, n) => c.node('a').put(`k${n}`, LARGE)));
       await c.until(() => c.node('a').status().keys === 90);
       expect(Math.max(...batchBytes)).toBeLessThan(9 * 2 ** 20);
+      expect(reads).toHaveBeenCalledTimes(90);
     }));
 });
