@@ -14,18 +14,16 @@
 import { type Clock, sleep } from '@ds/clock';
 import { backoffMs, eitherSignal, isTracing, jitterMs, orAborted } from '@ds/internal';
 import { CallChannel } from '@ds/internal/calls';
-import { type NodeId, Requests, type Transport, TransportError } from '@ds/transport';
+import { type NodeId, type Requests, type Transport, TransportError } from '@ds/transport';
 import { Bookmark } from '../bookmark.ts';
 import { failedOver } from '../diagnostics.ts';
 import { KvError } from '../errors.ts';
 import type { KvHealth } from '../kv.ts';
 import { hasReference, resolveReferences } from './large-entries.ts';
-import { messageBytesOf, randomId } from './options.ts';
+import { messageBytesOf, openRequests, randomId } from './options.ts';
 import {
   decodeError,
   decodeHealth,
-  decodeRequest,
-  decodeResponse,
   decodeWelcome,
   EXTENDED,
   FRAME_FORMAT,
@@ -93,8 +91,7 @@ export class Failover {
     this.#options = options;
     this.#client = randomId(random) + EXTENDED;
     this.#server = this.#preferred = servers()[0]!;
-    const codecs = { decodeRequest, decodeResponse };
-    this.#requests = new Requests({ transport, name, clock, random, ...codecs });
+    this.#requests = openRequests({ transport, name, clock, random });
     const framesName = framesChannel(name);
     this.#frames =
       framesName === undefined

@@ -1,8 +1,14 @@
 /** The options that `serveKv` and `connectKv` share. */
 import type { Clock } from '@ds/clock';
 import { callable, type Fields, name, object, required } from '@ds/internal';
-import type { Transport } from '@ds/transport';
-import { MIN_MESSAGE_BYTES } from './protocol.ts';
+import { Requests, type RequestsOptions, type Transport, TransportError } from '@ds/transport';
+import {
+  decodeRequest,
+  decodeResponse,
+  MIN_MESSAGE_BYTES,
+  type Request,
+  type Response,
+} from './protocol.ts';
 
 export interface EndpointOptions {
   /** Stays open after `close`. Its `maxMessageBytes` must be at least 16 KiB. */
@@ -33,6 +39,22 @@ export function messageBytesOf(who: string, { maxMessageBytes }: Transport): num
   throw new RangeError(
     `${who}: the transport's maxMessageBytes must be at least ${MIN_MESSAGE_BYTES}, got ${maxMessageBytes}`,
   );
+}
+
+/** Opens the channel of a client or server. */
+export function openRequests(
+  options: Omit<RequestsOptions<Request, Response>, 'decodeRequest' | 'decodeResponse'>,
+): Requests<Request, Response> {
+  try {
+    return new Requests({ ...options, decodeRequest, decodeResponse });
+  } catch (cause) {
+    if (!(cause instanceof TransportError) || cause.code !== 'TRANSPORT_CHANNEL_IN_USE')
+      throw cause;
+    const message =
+      `${cause.message} on '${options.transport.self}'; reuse or close its client or server, or ` +
+      'give each store its own name option, the same in serveKv and connectKv';
+    throw new TransportError(cause.code, message, { cause });
+  }
 }
 
 export function randomId(random: () => number): string {

@@ -8,22 +8,35 @@
  * Invariant: a write request reaches the store at most once. Cost: 8 KiB per client.
  */
 
-import { systemClock } from '@ds/clock';
-import { argument, checkOptions, isTracing, object } from '@ds/internal';
+import { type Clock, sleep, systemClock } from '@ds/clock';
+import {
+  argument,
+  checkOptions,
+  eitherSignal,
+  type Fields,
+  isTracing,
+  object,
+  positive,
+  signal as signalKind,
+} from '@ds/internal';
 import { CallChannel, Sessions } from '@ds/internal/calls';
-import { measurePlain, type NodeId, Requests } from '@ds/transport';
+import { measurePlain, type NodeId, type Requests } from '@ds/transport';
 import type { Fence } from '../backend.ts';
 import { Bookmark } from '../bookmark.ts';
 import { KvError } from '../errors.ts';
 import type { Entry, Kv, ReadOptions } from '../kv.ts';
 import { FenceDecoder } from './fences.ts';
 import { LargeEntries } from './large-entries.ts';
-import { ENDPOINT_FIELDS, type EndpointOptions, messageBytesOf, randomId } from './options.ts';
+import {
+  ENDPOINT_FIELDS,
+  type EndpointOptions,
+  messageBytesOf,
+  openRequests,
+  randomId,
+} from './options.ts';
 import {
   DEFAULT_CHANNEL,
   decodeHealth,
-  decodeRequest,
-  decodeResponse,
   decodeWrite,
   ENVELOPE_BYTES,
   EXTENDED,
@@ -56,17 +69,43 @@ import { type Oversize, ServedWatches } from './served-watches.ts';
 /** Options of {@link serveKv}. */
 export type ServeKvOptions = EndpointOptions;
 
+/** Options of {@link KvServer.drain}. */
+export interface DrainOptions {
+  /** After this time, the server closes with calls still in progress. @default 10000 */
+  readonly timeoutMs?: number | undefined;
+  /** Closes the server immediately, and rejects with the reason. */
+  readonly signal?: AbortSignal | undefined;
+}
+
 /** The handle that {@link serveKv} returns. */
 export interface KvServer extends Disposable {
   /** Connected clients, calls in progress, and open watches. */
   status(): { readonly clients: number; readonly calls: number; readonly watches: number };
-  /** Stops serving, and leaves the store and the transport open. Idempotent. */
+  /**
+   * Closes gracefully: answers the calls in progress, and rejects new ones with `KV_UNAVAILABLE`,
+   * which moves their clients to another server. Await it before closing the store or the transport.
+   * While clients are connected, it takes at least 200 ms.
+   */
+  drain(options?: DrainOptions): Promise<void>;
+  /**
+   * Stops serving immediately, so writes in progress fail with `KV_UNCERTAIN`; `drain` avoids that.
+   * Leaves the store and the transport open. Idempotent.
+   */
   close(): void;
 }
 
 /** Further calls are rejected with `KV_UNAVAILABLE`. */
 const MAX_CALLS = 16_384;
 
+/**
+ * A client learns of a drain only from a rejection, so its next writes may be in transit when the
+ * last call ends. The server lingers for them. It counts ticks, because a single timer could expire
+ * during a stall of the event loop, before the sockets are read.
+ */
+const LINGER_TICKS = 10;
+const DRAIN_TICK_MS = 20;
+
+const DRAIN: Fields<DrainOptions> = { timeoutMs: positive, signal: signalKind };
 const KV = object<Kv>('a Kv', 'get', 'range', 'batch', 'watch');
 
 /**
@@ -92,7 +131,13 @@ class Server implements KvServer {
   readonly #sessions: Sessions;
   readonly #unsubscribe: () => void;
   readonly #fences = new FenceDecoder();
+  readonly #clock: Clock;
+  readonly #closing = new AbortController();
   #calls = 0;
+  /** The calls that a drain waits for. Watches and handshakes repeat indefinitely. */
+  #dataCalls = 0;
+  #dataCallsEnded = 0;
+  #isDraining = false;
 
   constructor(kv: Kv, options: ServeKvOptions) {
     const {
@@ -102,12 +147,13 @@ class Server implements KvServer {
       random = Math.random,
     } = options;
     this.#kv = kv;
+    this.#clock = clock;
     this.#maxMessageBytes = messageBytesOf('serveKv', transport);
     const instance = randomId(random);
     this.#large = new LargeEntries(clock, instance);
     this.#watches = new ServedWatches(kv, clock, instance);
-    this.#requests = new Requests({
-      ...{ transport, name, clock, random, decodeRequest, decodeResponse },
+    this.#requests = openRequests({
+      ...{ transport, name, clock, random },
       // `MAX_CALLS` is enforced after deduplication, so that a rejected write stays rejected.
       maxServing: Number.MAX_SAFE_INTEGER,
     });
@@ -138,7 +184,31 @@ class Server implements KvServer {
     return { clients: this.#sessions.size, calls: this.#calls, watches: this.#watches.size };
   }
 
+  async drain(options: DrainOptions = {}): Promise<void> {
+    const { timeoutMs = 10_000, signal } = checkOptions('drain', options, DRAIN);
+    const deadlineMs = this.#clock.monotonic() + timeoutMs;
+    const stopped = eitherSignal(signal, this.#closing.signal);
+    this.#isDraining = true;
+    // Their next polls are rejected, so the watches move before the channel falls silent.
+    this.#watches.close();
+    try {
+      signal?.throwIfAborted();
+      for (let idleTicks = 0; idleTicks < LINGER_TICKS && this.#sessions.size > 0; ) {
+        const leftMs = deadlineMs - this.#clock.monotonic();
+        const ended = this.#dataCallsEnded;
+        await sleep(this.#clock, Math.max(0, Math.min(DRAIN_TICK_MS, leftMs)), stopped);
+        if (leftMs <= DRAIN_TICK_MS) break;
+        idleTicks = this.#dataCalls === 0 && this.#dataCallsEnded === ended ? idleTicks + 1 : 0;
+      }
+    } catch (error) {
+      if (error !== this.#closing.signal.reason) throw error;
+    } finally {
+      this.close();
+    }
+  }
+
   close(): void {
+    this.#closing.abort();
     this.#unsubscribe();
     this.#requests.close();
     this.#frames?.close();
@@ -163,8 +233,16 @@ class Server implements KvServer {
   }
 
   async #handle(from: NodeId, request: Request): Promise<Response> {
+    const kind = request[0];
+    const dataCalls = kind === POLL || kind === HELLO ? 0 : 1;
     this.#calls += 1;
+    this.#dataCalls += dataCalls;
     try {
+      // A piece continues a read that was accepted earlier.
+      if (this.#isDraining && kind !== PIECE) {
+        const message = 'the server is shutting down; the call had no effect, so retry it';
+        throw new KvError('KV_UNAVAILABLE', message);
+      }
       if (this.#calls > MAX_CALLS) {
         throw new KvError('KV_UNAVAILABLE', `the server has ${MAX_CALLS} calls in progress`);
       }
@@ -173,7 +251,7 @@ class Server implements KvServer {
           return [true, this.#hello(from, request), null];
         case WRITE:
         case RESERVE_WRITE: {
-          const [kind, ack, fence, text, , , writes] = request;
+          const [, ack, fence, text, , , writes] = request;
           const options = callOptions(
             kind === WRITE ? { ack } : { ack, useReserve: true },
             this.#fences.decode(fence),
@@ -207,6 +285,8 @@ class Server implements KvServer {
       return encodeError(error);
     } finally {
       this.#calls -= 1;
+      this.#dataCalls -= dataCalls;
+      this.#dataCallsEnded += dataCalls;
     }
   }
 

@@ -192,6 +192,58 @@ describe('failover', () => {
   });
 });
 
+describe('a draining server', () => {
+  it('answers the write in progress, and sends the next one to another server', async () => {
+    let delay!: Promise<void>;
+    const { servers, kv, run, clock } = await setUp((store) => ({
+      batch: (writes, options) => delay.then(() => store.batch(writes, options)),
+    }));
+    delay = sleep(clock, 1_000);
+    const put = (key: string) => kv.put(key, 'v', { if: 'absent' });
+    const writing = put('first').then(() => put('second'));
+    await run(sleep(clock, 50));
+    expect(servers.a.status().calls).toBe(1);
+    await run(Promise.all([servers.a.drain(), writing]));
+    expect(kv.status().server).toBe('b');
+    expect(servers.a.status().clients).toBe(0);
+  });
+
+  it('moves a watch instead of waiting for it', async () => {
+    const { servers, kv, run, clock } = await setUp();
+    const watching = (async () => {
+      for await (const { type } of kv.watch('k')) if (type === 'put') return;
+    })();
+    await run(sleep(clock, 100));
+    const startMs = clock.monotonic();
+    await run(servers.a.drain());
+    expect(clock.monotonic() - startMs).toBeLessThan(500);
+    await run(Promise.all([kv.put('k', 'v'), watching]));
+  });
+
+  it.each(['timeout', 'abort', 'close'])('abandons a hung write on %s', async (end) => {
+    const { servers, kv, run, clock } = await setUp(() => ({ batch: () => new Promise(() => {}) }));
+    const writing = kv.put('k', 'v').catch((error: KvError) => error.code);
+    await run(sleep(clock, 50));
+    const abort = new AbortController();
+    const draining = servers.a.drain({ timeoutMs: 500, signal: abort.signal }).catch(String);
+    if (end === 'timeout') await run(sleep(clock, 500));
+    else if (end === 'abort') abort.abort('cancelled');
+    else servers.a.close();
+    expect(await draining).toBe(end === 'abort' ? 'cancelled' : undefined);
+    expect(servers.a.status().clients).toBe(0);
+    expect(await run(writing)).toBe('KV_UNCERTAIN');
+  });
+});
+
+it('a second client or server of one name is rejected with the remedy', async () => {
+  const { a, store, clock } = await setUp();
+  expect(() => serveKv(store, { transport: a, clock })).toThrow('its own name option');
+  await expect(connectKv({ transport: a, servers: ['b'], clock })).rejects.toMatchObject({
+    code: 'TRANSPORT_CHANNEL_IN_USE',
+    message: expect.stringContaining('its own name option'),
+  });
+});
+
 describe('messages', () => {
   it('the calls of a tick share a frame, and a slow one holds up no other', async () => {
     const { kv, run, sent } = await setUp(() => ({ get: () => new Promise(() => {}) }));
