@@ -38,7 +38,7 @@ export type {
   WriteOptions,
   Written,
 } from './kv.ts';
-export type { KvProblem, KvProblemKind } from './problem.ts';
+export { engineProblems, type KvProblem, type KvProblemKind } from './problem.ts';
 export {
   type ConnectKvOptions,
   connectKv,
@@ -46,7 +46,12 @@ export {
   type RemoteKv,
   type RemoteKvOptions,
 } from './remote/connect-kv.ts';
-export { type KvServer, type ServeKvOptions, serveKv } from './remote/serve-kv.ts';
+export {
+  type DrainOptions,
+  type KvServer,
+  type ServeKvOptions,
+  serveKv,
+} from './remote/serve-kv.ts';
 export { scan } from './scan.ts';
 export {
   type OpenKvOptions,

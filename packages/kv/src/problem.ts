@@ -1,3 +1,5 @@
+import { KvError } from './errors.ts';
+
 /**
  * What went wrong:
  * - `'foreign-peer'`: another node or shard belongs to a different installation.
@@ -5,6 +7,7 @@
  * - `'stale-data'`: a node or shard is empty or was restored, and lacks data that it once held.
  * - `'lost-writes'`: acknowledged writes were dropped, and are set aside or listed.
  * - `'disk-full'`: a disk rejects growth.
+ * - `'engine-failed'`: a storage engine had an I/O error or found corruption, and accepts no writes.
  * - `'clock-skew'`: a wall clock is, or was, too far from the others.
  * - `'lossy-failover'`: a store that others rely on can lose acknowledged writes in a failover.
  */
@@ -14,6 +17,7 @@ export type KvProblemKind =
   | 'stale-data'
   | 'lost-writes'
   | 'disk-full'
+  | 'engine-failed'
   | 'clock-skew'
   | 'lossy-failover';
 
@@ -30,4 +34,19 @@ export interface KvProblem {
   readonly message: string;
   /** The call or the operator's step that resolves it. */
   readonly remedy: string;
+}
+
+/**
+ * The problems of a store that `failure` has stopped. Being closed is not one.
+ *
+ * @private
+ */
+export function engineProblems(failure: Error | undefined): KvProblem[] {
+  const code = failure instanceof KvError ? failure.code : undefined;
+  if (failure === undefined || code === 'KV_CLOSED') return [];
+  const remedy =
+    code === 'KV_CORRUPT'
+      ? 'restart the node on an empty disk if other replicas have the data, or else on a backup'
+      : 'repair the disk, and restart the node';
+  return [{ kind: 'engine-failed', message: failure.message, remedy }];
 }

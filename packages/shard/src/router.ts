@@ -316,6 +316,8 @@ export class Router {
    * had no effect and other routes may succeed, and otherwise `error`.
    */
   rejected(error: unknown, ...routes: readonly Route[]): unknown {
+    if (routes[0] && hasCode(error, 'KV_FAILED'))
+      routes[0].shard.state.engineFailure = error as KvError;
     if (this.map.fixed) return error;
     for (const { shard } of routes) this.monitor.record(shard.state, error);
     if (routes[0] && hasCode(error, 'KV_UNAVAILABLE')) this.monitor.onUnavailable(routes[0].shard);

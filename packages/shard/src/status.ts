@@ -1,6 +1,6 @@
 /** The status of a router: what it last learned about each shard, and the problems that follow. */
 import { eitherSignal } from '@ds/internal';
-import type { KvHealth, KvProblem } from '@ds/kv';
+import { engineProblems, type KvHealth, type KvProblem } from '@ds/kv';
 import { headroomOf } from './backpressure.ts';
 import { hasCode, REBUILD_REMEDY, Refusal } from './errors.ts';
 import type { ShardEntry } from './map.ts';
@@ -137,7 +137,10 @@ function mapProblems({ monitor, map, mapKv, layout }: Router): KvProblem[] {
 function shardProblems(router: Router, entry: ShardEntry): KvProblem[] {
   const state = router.monitor.stateOf(entry);
   const { id: node } = entry;
-  const problems: KvProblem[] = [];
+  const problems: KvProblem[] = engineProblems(state.engineFailure).map((each) => ({
+    ...each,
+    node,
+  }));
   if (state.fault instanceof Refusal) problems.push(state.fault.problem);
   else if (state.fault) {
     const remedy = `pass the right store or, if it is lost, call replaceShard('${node}') with an empty one`;

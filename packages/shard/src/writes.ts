@@ -73,6 +73,7 @@ export function write(
   const forwarded = { ack: call.ack, fence, bookmark: undefined, signal: call.signal };
   return forwardPut(shard.kv, placed, first.value, forwarded).then(
     (version) => {
+      shard.state.engineFailure = undefined;
       router.monitor.onWritten(shard);
       return shard.versionPrefix + version;
     },
@@ -113,6 +114,7 @@ function routeWrite(
       const version = await send(router, routes, call, (owners, bookmark) =>
         shard.kv.batch(all, { ack, signal, bookmark, fence: [...owners, ...own], ...reserve }),
       );
+      shard.state.engineFailure = undefined;
       const isConfirmed = router.options.watermarkIntervalMs === 0 && !router.map.fixed;
       if (isConfirmed) await router.monitor.confirmWrite(shard);
       else router.monitor.onWritten(shard);

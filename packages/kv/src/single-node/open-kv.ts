@@ -13,7 +13,7 @@ import { createKv } from '../create-kv.ts';
 import { DiskSpace } from '../disk-space.ts';
 import { fenced, KvError } from '../errors.ts';
 import type { Guarantees, Kv } from '../kv.ts';
-import type { KvProblem } from '../problem.ts';
+import { engineProblems, type KvProblem } from '../problem.ts';
 import { WatchHub } from '../watch-hub.ts';
 import { Epochs } from './epochs.ts';
 import {
@@ -60,6 +60,7 @@ export interface SingleNodeStatus {
    *
    * - `'disk-full'`: puts reject with `KV_UNAVAILABLE` and have no effect. Reads, deletes and
    *   reopening continue. It ends within a second of space becoming free.
+   * - `'engine-failed'`: writes are rejected until the engine and the store are reopened.
    * - `'lost-writes'`: a bookmark has seen a write that the store lacks, which is a single node's
    *   only evidence of a restore. That bookmark is rejected, and the problem is listed until the
    *   store is reopened.
@@ -208,7 +209,7 @@ export async function openKv(options: OpenKvOptions): Promise<SingleNodeKv> {
     commits: log.commits,
     queued: log.queued,
     installationId: id,
-    problems: restore ? [...space.problems, restore] : space.problems,
+    problems: [...engineProblems(log.failure), ...space.problems, ...(restore ? [restore] : [])],
   });
   return Object.assign(kv, { status });
 }

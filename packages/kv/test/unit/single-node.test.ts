@@ -83,7 +83,7 @@ describe('group commit', () => {
     await expect(writing).rejects.toMatchObject({ code: 'KV_UNCERTAIN' });
     await expect(queued).rejects.toMatchObject({ code: 'KV_FAILED' });
     expect((await kv.get('a'))?.value).toBe('old');
-    expect(raw.status().state).toBe('failed');
+    expect(raw.status()).toMatchObject({ state: 'failed', problems: [{ kind: 'engine-failed' }] });
   });
 
   it('a stalled sync times out, and the queued writes have no effect', async () => {

@@ -108,6 +108,7 @@ sweepValidation(exported, {
   DiskSpace: {
     args: () => [{ store: new MemoryStore(), clock: new ManualClock(), onChange() {} }],
   },
+  engineProblems: 'receives only the failure that a topology has recorded',
   forwardGet: 'receives only a call that createKv has validated',
   forwardPut: 'as forwardGet',
   WatchHub: { args: () => [{ list: () => ({ entries: [], more: false }), maxBufferedBytes: 9 }] },

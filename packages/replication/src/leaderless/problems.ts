@@ -3,12 +3,13 @@
  *
  * Invariant: the list is computed from the node's state, so a problem leaves it once it is resolved.
  */
-import type { KvProblem } from '@ds/kv';
+import { engineProblems, type KvProblem } from '@ds/kv';
 import type { LocalNode } from './node.ts';
 
 export function problemsOf(node: LocalNode): KvProblem[] {
   return [
     ...node.installation.problems(),
+    ...engineProblems(node.replica.failure),
     ...staleData(node),
     ...lostWrites(node),
     ...node.replica.space.problems,

@@ -1,5 +1,5 @@
 /** The parts of a store's status and API that the single-leader and chain topologies share. */
-import type { KvProblem } from '@ds/kv';
+import { engineProblems, type KvProblem } from '@ds/kv';
 import type { ReplicaLog } from './replica-log.ts';
 
 /** A write that a failover or a restore discarded. */
@@ -20,8 +20,9 @@ export function diskFull(node?: string): KvProblem {
   return { kind: 'disk-full', ...(node !== undefined && { node }), message, remedy: FREE_SPACE };
 }
 
-export function problemsOfLog({ isFull, lostCount }: ReplicaLog): KvProblem[] {
-  const problems = isFull ? [diskFull()] : [];
+export function problemsOfLog({ failure, isFull, lostCount }: ReplicaLog): KvProblem[] {
+  const problems = engineProblems(failure);
+  if (isFull) problems.push(diskFull());
   if (lostCount === 0) return problems;
   const message = `this node has set aside ${lostCount} writes that the other nodes lack, and that may have been acknowledged`;
   const remedy =

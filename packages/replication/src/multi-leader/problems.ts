@@ -1,5 +1,5 @@
 /** What `status().problems` reports. Each problem is derived from the current state, and ends with it. */
-import type { KvProblem } from '@ds/kv';
+import { engineProblems, type KvProblem } from '@ds/kv';
 import { foreignPeer } from '../recovery/installation.ts';
 import { covers, type Origin } from './causality.ts';
 import type { Peer, Peers } from './peers.ts';
@@ -7,7 +7,11 @@ import type { Replica } from './replica.ts';
 
 export function problemsOf(replica: Replica, peers: Peers): KvProblem[] {
   const all = [...peers.all.values()];
-  const problems = [...replica.space.problems, ...replica.time.problems()];
+  const problems = [
+    ...engineProblems(replica.failure),
+    ...replica.space.problems,
+    ...replica.time.problems(),
+  ];
   for (const peer of all) {
     const { id, foreignId } = peer;
     if (foreignId !== undefined && peers.isInContact(peer)) {

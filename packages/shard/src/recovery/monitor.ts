@@ -54,6 +54,8 @@ const MAX_CLOSE_MS = 500;
 export class ShardState {
   /** Why the shard must not serve. */
   fault: Error | undefined;
+  /** The failure of the shard's engine, until a write succeeds again. */
+  engineFailure: KvError | undefined;
   /** Undefined until the first check. */
   isReachable: boolean | undefined;
   health: KvHealth = {};

@@ -1,5 +1,5 @@
 import { systemClock } from '@ds/clock';
-import { Bookmark, connectKv, type Kv, openKv, scan, serveKv } from '@ds/kv';
+import { Bookmark, connectKv, type Kv, KvError, openKv, scan, serveKv } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it } from 'vitest';
@@ -49,6 +49,25 @@ async function setUp(options: Partial<ShardedOptions> = { splitAt: ['m'] }) {
 }
 
 describe('routing', () => {
+  it('lists a failed engine until a write to its shard succeeds', async () => {
+    const store = await node();
+    let hasFailed = false;
+    const fail = () => Promise.reject(new KvError('KV_FAILED', 'EIO'));
+    const a: Kv = {
+      ...store,
+      put: (...args) => (hasFailed ? fail() : store.put(...args)),
+      batch: (...args) => (hasFailed ? fail() : store.batch(...args)),
+    };
+    await using kv = await openSharded({ name: 'shop', map: await node(), shards: { a } });
+    hasFailed = true;
+    await expect(kv.put('k', '')).rejects.toMatchObject(code('KV_FAILED'));
+    await kv.get('k');
+    expect(kv.status().problems).toMatchObject([{ kind: 'engine-failed', node: 'a' }]);
+    hasFailed = false;
+    await kv.put('k', '');
+    expect(kv.status().problems).toEqual([]);
+  });
+
   it('stores keys and values unchanged by range, and adopts an existing store', async () => {
     const [a, b] = [await node(), await node()];
     await a.put('old', 'value');
