@@ -3,7 +3,7 @@
  * watermark for it. No acknowledged write may then be lost, under any leader.
  */
 import { raftRules } from '../../src/core/safety-rules.ts';
-import type { LogPosition, LogWrite, RaftLog } from '../../src/log/raft-log.ts';
+import type { LogBase, LogPosition, LogWrite, RaftLog } from '../../src/log/raft-log.ts';
 import type { RaftNodeHandle } from '../../src/node/open-node.ts';
 import type { StoreDisk } from './crash-store.ts';
 
@@ -17,6 +17,8 @@ export class DiskRollback {
   readonly id: string;
   readonly store: StoreDisk;
   readonly #write: LogWrite;
+  /** During a restore, only the staged snapshot connects the store to the log. */
+  readonly #staged: { readonly base: LogBase; readonly chunks: Uint8Array[] } | undefined;
   readonly #end: LogPosition;
   readonly #disk: number;
   /** Members that have received a later watermark, and their last index at that time. */
@@ -29,6 +31,11 @@ export class DiskRollback {
     this.id = id;
     this.store = store;
     this.#write = { hardState, reset, entries };
+    const staged = log.stagedSnapshot();
+    this.#staged = staged && {
+      base: { index: staged.index, term: staged.term, configuration: staged.configuration },
+      chunks: Array.from(staged.chunks(), (chunk) => Uint8Array.from(chunk)),
+    };
     this.#end = node.core.end;
     this.#disk = hardState.disk ?? 0;
   }
@@ -48,5 +55,9 @@ export class DiskRollback {
   async writeTo(log: RaftLog): Promise<void> {
     log.write(this.#write);
     await log.sync();
+    if (this.#staged === undefined) return;
+    const stage = log.stageSnapshot(this.#staged.base);
+    for (const chunk of this.#staged.chunks) stage.append(chunk);
+    await stage.finish();
   }
 }

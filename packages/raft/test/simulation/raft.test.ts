@@ -38,3 +38,7 @@ it('a member that missed a change of disks learns of it from the new leader', as
 it('a node that bootstrapped alone and has an empty log forms no second cluster', async () => {
   await runRaft(5026);
 });
+
+it('a disk copied during a snapshot restore opens, and is detected as an older copy', async () => {
+  expect(await runRaft(4001125)).toMatchObject({ olderCopies: 1, noticed: 1 });
+});
