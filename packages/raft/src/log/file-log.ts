@@ -9,10 +9,10 @@
  * files.
  *
  * Invariants: records are contiguous from the first segment's start to `#end`; all bytes before
- * `#synced` are durable; a segment is deleted only after a synced record has made its entries
- * obsolete. After a failed write or sync nothing more is written, because the device's state is
- * unknown. The exception is creating a segment: without disk space or file descriptors for a new
- * one, the current one grows. If that fails too, the end of the segment serves as a reserve.
+ * `#synced` are durable; a segment is deleted only after synced records have made its entries and
+ * watermarks obsolete. After a failed write or sync nothing more is written, because the device's
+ * state is unknown. The exception is creating a segment: without disk space or file descriptors for
+ * a new one, the current one grows. If that fails too, the end of the segment serves as a reserve.
  *
  * Cost: one file write per `write`, one datasync per batch, 8 bytes of memory per entry.
  */
@@ -26,6 +26,7 @@ import type { LogIndex } from './log-index.ts';
 import { segmentPath } from './log-names.ts';
 import { corrupt, type ReadLog, type Segment } from './log-recovery.ts';
 import type {
+  HardState,
   LogBase,
   LogWrite,
   RaftLog,
@@ -82,6 +83,11 @@ export class FileRaftLog implements RaftLog {
    * synced.
    */
   #obsoletedAt = 0;
+  /**
+   * Position of the watermarks as of the last sync. Their segment must stay: the next one repeats
+   * them, but a crash may have torn that record off.
+   */
+  #syncedWatermarksAt: number | undefined;
   #removing: Promise<void> | undefined;
   #failure: RaftError | undefined;
   #closing: Promise<void> | undefined;
@@ -185,10 +191,7 @@ export class FileRaftLog implements RaftLog {
     this.#ensureRoom(size);
     writer.start(this.#end);
     if (this.#announced < this.#synced) writer.add({ kind: 'synced', before: this.#synced });
-    if (hardState !== undefined) {
-      writer.add({ kind: 'hard-state', hardState });
-      this.#index.hardState = hardState;
-    }
+    if (hardState !== undefined) this.#addHardState(hardState);
     if (reset !== undefined) {
       const record = { kind: 'reset', base: reset } as const;
       this.#index.replay(record, writer.position);
@@ -209,6 +212,12 @@ export class FileRaftLog implements RaftLog {
     this.#announced = this.#synced;
     this.#needsSyncUpTo = this.#end;
     if (compact !== undefined || reset !== undefined || replaces) this.#obsoletedAt = this.#end;
+  }
+
+  #addHardState(hardState: HardState): void {
+    const record = { kind: 'hard-state', hardState } as const;
+    this.#index.replay(record, this.#writer.position);
+    this.#writer.add(record);
   }
 
   /** Writes the buffered records to the current segment. */
@@ -275,7 +284,7 @@ export class FileRaftLog implements RaftLog {
     this.#writer.start(start);
     this.#writer.add({ kind: 'compact', base: known });
     // The header holds the hard state except for the watermarks.
-    if (hardState.holdings !== undefined) this.#writer.add({ kind: 'hard-state', hardState });
+    if (hardState.holdings !== undefined) this.#addHardState(hardState);
     this.#put();
   }
 
@@ -283,6 +292,7 @@ export class FileRaftLog implements RaftLog {
     if (this.#failure !== undefined) throw this.#failure;
     const end = this.#end;
     const needed = this.#needsSyncUpTo;
+    const { watermarksPosition } = this.#index;
     const syncs = Array.from(this.#unsynced, (file) => file.datasync());
     this.#unsynced.clear();
     if (this.#directoryUnsynced) {
@@ -292,6 +302,7 @@ export class FileRaftLog implements RaftLog {
     try {
       await (syncs.length === 1 ? syncs[0] : Promise.all(syncs));
       this.#synced = end;
+      this.#syncedWatermarksAt = watermarksPosition;
       // If more writes are pending, the next one carries the `synced` record.
       if (this.#needsSyncUpTo === needed) this.#announceSoon();
       if (this.#removing === undefined && this.#hasRemovable) this.#startRemoving();
@@ -360,7 +371,10 @@ export class FileRaftLog implements RaftLog {
   get #hasRemovable(): boolean {
     const next = this.#segments[1];
     if (next === undefined || this.#obsoletedAt > this.#synced) return false;
-    const needed = this.#index.firstPosition ?? this.#end;
+    const needed = Math.min(
+      this.#index.firstPosition ?? this.#end,
+      this.#syncedWatermarksAt ?? this.#end,
+    );
     return this.#settings.rules.mayRemove(next.start, needed, this.#synced);
   }
 

@@ -16,6 +16,8 @@ import { TermRuns } from './term-runs.ts';
 
 export class LogIndex {
   hardState: HardState;
+  /** Position of the last hard state record, if it has watermarks, which no header repeats. */
+  watermarksPosition: number | undefined;
   #base: LogPosition;
   /** Terms of the entries whose positions are known. Its base precedes the first of them. */
   readonly #terms: TermRuns;
@@ -68,6 +70,7 @@ export class LogIndex {
         return this.append(record.entry, position);
       case 'hard-state':
         this.hardState = record.hardState;
+        this.watermarksPosition = record.hardState.holdings?.length ? position : undefined;
         return true;
       case 'reset':
         this.#reset(record.base);

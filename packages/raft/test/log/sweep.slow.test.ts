@@ -34,6 +34,14 @@ it.each([3_866_248_805, 3_866_248_806])(
   },
 );
 
+// These seeds tear a new segment between its first two records, and then compact the log.
+it.each([4_001_242, 4_001_277])(
+  'watermarks survive a torn segment start (seed %i)',
+  async (seed) => {
+    await sweepLog(seed);
+  },
+);
+
 /** Asserts that faults were injected into every kind of disk call. */
 function expectCoverage(runs: readonly SweepCoverage[]): void {
   const met = new Set(runs.flatMap((coverage) => Object.keys(coverage)));

@@ -7,6 +7,7 @@ import { MemoryFileSystem } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
 import { type LogEntry, openRaftLog, type RaftLog } from '../../src/index.ts';
 import { inspect } from '../../src/log/inspect.ts';
+import { HEADER_BYTES } from '../../src/log/segment-format.ts';
 import { initialConfiguration } from '../../src/members/configuration.ts';
 import { encodeConfiguration } from '../../src/members/configuration-codec.ts';
 import { writeGoldenLog } from '../golden-log.ts';
@@ -65,6 +66,58 @@ function afterPowerCut(
   }
   return copy;
 }
+
+describe('a segment that is torn within its first records', () => {
+  const hardState = { term: 1, votedFor: 'b', holdings: [{ disk: 7, index: 1, term: 1 }] };
+  const compact = { index: 1, term: 1, configuration };
+
+  /** The log's files for each length at which the second segment may have been torn. */
+  async function tornLogs(): Promise<MemoryFileSystem[]> {
+    const fileSystem = new MemoryFileSystem();
+    const log = await open(fileSystem, { segmentBytes: 4096 });
+    log.write({ hardState, reset: { index: 0, term: 0, configuration }, entries: [] });
+    for (const index of [1, 2]) await append(log, entry(index, 1, 'x'.repeat(1_500)));
+    await log.close();
+    const [, second] = segments(fileSystem);
+    return Array.from({ length: 32 }, (_, words) =>
+      afterPowerCut(fileSystem, (name, bytes) =>
+        name === second ? bytes.fill(0, HEADER_BYTES + 8 * words) : bytes,
+      ),
+    );
+  }
+
+  it('loses no watermarks in a compaction', async () => {
+    for (const fileSystem of await tornLogs()) {
+      const log = await open(fileSystem, { segmentBytes: 4096 });
+      log.write({ entries: [], compact });
+      await log.close();
+      const again = await open(fileSystem);
+      expect(again.recovered().hardState).toEqual(hardState);
+      await again.close();
+    }
+  });
+
+  it('keeps its predecessor exactly until the next hard state is durable', async () => {
+    for (const fileSystem of await tornLogs()) {
+      let duringSync = (): void => {};
+      const observed = alteredFiles(fileSystem, () => ({ datasync: async () => duringSync() }));
+      const log = await open(observed, { segmentBytes: 4096 });
+      const durable = new Map<string, Uint8Array>();
+      log.write({ entries: [], compact });
+      duringSync = () => {
+        duringSync = () => {};
+        afterPowerCut(fileSystem, (name, bytes) => void durable.set(name, bytes));
+        log.write({ hardState: { ...hardState, term: 2 }, entries: [] });
+      };
+      await log.sync();
+      const again = await open(afterPowerCut(fileSystem, (name) => durable.get(name)));
+      expect(again.recovered().hardState).toEqual(hardState);
+      await again.close();
+      await log.close();
+      expect(segments(fileSystem)).toHaveLength(1);
+    }
+  });
+});
 
 describe('the log on disk', () => {
   it('grows the current segment while it cannot create another', async () => {
