@@ -25,6 +25,8 @@ const CODES: Readonly<Record<string, StorageErrorCode>> = {
   EISDIR: 'STORAGE_NOT_A_FILE',
   ENOSPC: 'STORAGE_FULL',
   EDQUOT: 'STORAGE_FULL',
+  // A limit on the size of one file, such as `ulimit -f`. Node ignores the accompanying SIGXFSZ.
+  EFBIG: 'STORAGE_FULL',
   EMFILE: 'STORAGE_TOO_MANY_FILES',
   ENFILE: 'STORAGE_TOO_MANY_FILES',
 };

@@ -210,7 +210,7 @@ class LockFiles implements LockMedium<LockRecord> {
 
 function isFull(error: unknown): boolean {
   const { code = '' } = error as NodeJS.ErrnoException;
-  return code === 'ENOSPC' || code === 'EDQUOT';
+  return code === 'ENOSPC' || code === 'EDQUOT' || code === 'EFBIG';
 }
 
 /** Removes a record, but keeps its directory if that contains foreign files. */

@@ -122,6 +122,24 @@ describe('nodeFileSystem', () => {
     file.close();
   });
 
+  it.each(['ENOSPC', 'EDQUOT', 'EFBIG'])('reports %s from a write as a full disk', (code) => {
+    const file = fileSystem.open(join(directory, 'file'), { mode: 'create' });
+    const { writeSync } = fs;
+    fs.writeSync = () => {
+      throw Object.assign(new Error(code), { code });
+    };
+    syncBuiltinESMExports();
+    try {
+      const full = expect.objectContaining({ code: 'STORAGE_FULL' });
+      expect(() => file.write(0, new Uint8Array(1))).toThrow(full);
+      expect(() => file.preallocate(1)).toThrow(full);
+    } finally {
+      fs.writeSync = writeSync;
+      syncBuiltinESMExports();
+      file.close();
+    }
+  });
+
   it('reports ENOSPC from a sync as a failure, because the state of the data is unknown', async () => {
     const file = fileSystem.open(join(directory, 'file'), { mode: 'create' });
     const { fdatasync } = fs;
