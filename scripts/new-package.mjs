@@ -38,7 +38,7 @@ function manifest() {
     type: 'module',
     sideEffects: false,
     engines: { node: '>=20.19' },
-    files: ['dist', 'src'],
+    files: ['dist', 'docs', 'src'],
     main: './dist/index.cjs',
     module: './dist/index.js',
     types: './dist/index.d.ts',

@@ -10,12 +10,15 @@ export interface PackagePage {
     readonly name: string;
     readonly description?: string;
     readonly license?: string;
+    readonly files?: readonly string[];
     readonly ds?: { readonly browserSafe?: boolean; readonly reason?: string };
     readonly scripts?: Readonly<Record<string, string>>;
     readonly exports?: Readonly<Record<string, unknown>>;
     readonly typesVersions?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   };
   readonly readme: string;
+  /** Whether the package has a docs/ folder. */
+  readonly hasDocs: boolean;
   /** The source of src/errors.ts, where there is one. */
   readonly errors?: string | undefined;
   /** The text of docs/errors.md, if it exists. */
@@ -23,9 +26,9 @@ export interface PackagePage {
 }
 
 export function pageFaults(page: PackagePage): Fault[] {
-  const { folder, manifest, readme, errors = '', errorsPage = '' } = page;
+  const { folder, readme, errors = '', errorsPage = '' } = page;
   return [
-    ...manifestFaults(manifest).map((wrong) => `${folder}/package.json: ${wrong}`),
+    ...manifestFaults(page).map((wrong) => `${folder}/package.json: ${wrong}`),
     ...[
       ...openingFaults(readme),
       ...errorFaults(readme + errorsPage, errors),
@@ -35,7 +38,7 @@ export function pageFaults(page: PackagePage): Fault[] {
   ];
 }
 
-function manifestFaults(manifest: PackagePage['manifest']): string[] {
+function manifestFaults({ manifest, hasDocs }: PackagePage): string[] {
   const { description, license, ds, scripts, exports = {}, typesVersions } = manifest;
   const faults: string[] = [];
   if (scripts?.prepack === undefined || scripts.prepack !== scripts.build) {
@@ -45,6 +48,9 @@ function manifestFaults(manifest: PackagePage['manifest']): string[] {
     const name = entry.slice('./'.length);
     if (name === '' || typeof target === 'string' || typesVersions?.['*']?.[name]) continue;
     faults.push(`no "typesVersions" for ${name}, by which the resolution node10 finds its types`);
+  }
+  if (hasDocs && !manifest.files?.includes('docs')) {
+    faults.push('no "docs" in "files": the links of the installed README would be broken');
   }
   if (!description) faults.push('no description');
   if (license !== 'MIT') faults.push('no license');

@@ -31,6 +31,7 @@ export function packagePages(): PackagePage[] {
       folder: relative(ROOT, dir),
       manifest: manifest as PackageManifest,
       readme: readFileSync(join(dir, 'README.md'), 'utf8'),
+      hasDocs: existsSync(join(dir, 'docs')),
       errors: readIfThere(join(dir, 'src/errors.ts')),
       errorsPage: readIfThere(join(dir, 'docs/errors.md')),
     }));
