@@ -12,7 +12,16 @@
  *
  * Invariant: an excluded node receives no requests, and the others keep their order and keys.
  */
-import { argument, checkOptions, type Fields, flag, integer, number, required } from '@ds/internal';
+import {
+  argument,
+  backoffMs,
+  checkOptions,
+  type Fields,
+  flag,
+  integer,
+  number,
+  required,
+} from '@ds/internal';
 import { HashringError } from './errors.ts';
 import type { Key } from './hash/key.ts';
 import { type GivenNode, NODES, readNodes } from './nodes.ts';
@@ -185,7 +194,8 @@ export abstract class Balancer<Options extends BalancerOptions = BalancerOptions
   }
 
   #backOff(server: Counts): void {
-    const rounds = Math.min(2 ** (server.failures - 1), MAX_BACKOFF_ROUNDS);
+    // The balancer has no clock, so its unit of time is a round of requests.
+    const rounds = backoffMs(server.failures - 1, 1, MAX_BACKOFF_ROUNDS);
     server.backoffUntil = this.#requests + 1 + rounds * this.servers.length;
   }
 

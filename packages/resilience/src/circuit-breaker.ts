@@ -25,6 +25,7 @@
 import { type Clock, systemClock } from '@ds/clock';
 import {
   argument,
+  backoffMs,
   callable,
   checkOperation,
   checkOptions,
@@ -294,7 +295,7 @@ export class CircuitBreaker {
   #finishTrial(outcome: Outcome, isLatest: boolean): void {
     if (isLatest) this.#trying = false;
     if (outcome === 'failure') {
-      this.#change(true, Math.min(2 * this.#openMs, this.#options.maxOpenMs));
+      this.#change(true, backoffMs(1, this.#openMs, this.#options.maxOpenMs));
       return;
     }
     if (outcome === 'success') this.#succeeded += 1;

@@ -16,6 +16,7 @@
  * journal has an advisory lock, commit-lock.ts replaces step 1.
  */
 import type { Clock } from '@ds/clock';
+import { backoffMs } from '@ds/internal';
 
 /** The window's limit. On a slow journal it must still leave room for every process's commit. */
 const MAX_WINDOW_MS = 1_000;
@@ -148,8 +149,8 @@ export class Contention {
       this.#windowMs = this.#windowMs > this.#latencyMs ? this.#windowMs * WINDOW_DECAY : 0;
       this.notBeforeMs = nowMs + this.#draw(this.#windowMs);
     } else if (hasRead) {
-      const grownMs = 2 * Math.max(this.#idlePollMs, 2 * this.#latencyMs);
-      this.#idlePollMs = Math.min(MAX_IDLE_POLL_MS, this.#maxWaitMs, grownMs);
+      const lastMs = Math.max(this.#idlePollMs, 2 * this.#latencyMs);
+      this.#idlePollMs = backoffMs(1, lastMs, Math.min(MAX_IDLE_POLL_MS, this.#maxWaitMs));
     }
   }
 
@@ -159,8 +160,8 @@ export class Contention {
    *   for a turn would only add to the congestion.
    */
   conflicted(isMonopolized: boolean): 'wait' | 'request' | 'retry' {
-    const grownMs = WINDOW_GROWTH * Math.max(this.#windowMs, this.#latencyMs);
-    this.#windowMs = Math.min(this.#maxWindowMs, grownMs);
+    const lastMs = Math.max(this.#windowMs, this.#latencyMs);
+    this.#windowMs = backoffMs(1, lastMs, this.#maxWindowMs, WINDOW_GROWTH);
     this.notBeforeMs = this.#clock.monotonic() + this.#draw(this.#windowMs);
     this.#conflicts += 1;
     // The winner pauses only after it has read the request. A backoff would miss that pause.
@@ -176,7 +177,10 @@ export class Contention {
    * @param deadlineMs the monotonic time by which a call or an extension should commit
    */
   retryMs(deadlineMs: number): number {
-    const maxMs = Math.max(MAX_PAUSE_MS, 2 ** (this.#conflicts + 1) * this.#latencyMs);
+    const maxMs = Math.max(
+      MAX_PAUSE_MS,
+      backoffMs(this.#conflicts + 1, this.#latencyMs, this.#windowMs),
+    );
     // Leaves time for several attempts. The floor prevents a storm of retries near the deadline.
     const spareMs = Math.max((deadlineMs - this.#clock.monotonic()) / 4, 4 * this.#latencyMs);
     return this.#draw(Math.min(this.#windowMs, maxMs, spareMs));
@@ -199,10 +203,9 @@ export class Contention {
   pollMs(hasFreeSlots: boolean): number | undefined {
     if (this.isOnStandby) {
       // Processes that take turns may all go on standby together, so they check again soon.
-      const pollMs = this.#isOrdered
-        ? 2 ** this.#saturatedSamples * SAMPLE_LATENCIES * this.#commitMs
-        : STANDBY_POLL_LATENCIES * this.#latencyMs;
-      const standbyMs = Math.min(this.#maxWindowMs, pollMs);
+      const standbyMs = this.#isOrdered
+        ? backoffMs(this.#saturatedSamples, SAMPLE_LATENCIES * this.#commitMs, this.#maxWindowMs)
+        : Math.min(this.#maxWindowMs, STANDBY_POLL_LATENCIES * this.#latencyMs);
       return standbyMs / 2 + this.#draw(standbyMs / 2);
     }
     if (this.#latencyMs === 0 || this.#clock.monotonic() >= this.#sharedUntilMs) return undefined;

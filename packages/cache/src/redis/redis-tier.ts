@@ -17,6 +17,7 @@
 
 import { type Clock, systemClock, type Timer } from '@ds/clock';
 import {
+  backoffMs,
   checkOptions,
   type Fields,
   object,
@@ -85,6 +86,7 @@ const FIELDS: Fields<RedisTierOptions> = {
  * reconnect.
  */
 const MAX_MISSED_DELETIONS = 10_000;
+const RETRY_STEP_MS = 50;
 const MAX_RETRY_MS = 2_000;
 
 /**
@@ -105,7 +107,7 @@ export class RedisTier implements Tier {
   readonly #missedKeys = new Set<string>();
   readonly #missedTags = new Set<string>();
   #missedClear = false;
-  #retryMs = 0;
+  #retries = 0;
   #timer: Timer | undefined;
   #closed = false;
 
@@ -276,7 +278,7 @@ export class RedisTier implements Tier {
     this.#session = session;
     this.#problem = undefined;
     this.#report(full);
-    this.#retryMs = 0;
+    this.#retries = 0;
     this.#heartbeat(session);
   }
 
@@ -345,8 +347,10 @@ export class RedisTier implements Tier {
     this.#problem = error;
     if (tierUnavailable.hasSubscribers) tierUnavailable.publish({ error });
     this.#timer?.cancel();
-    this.#after(this.#retryMs * (0.5 + this.#options.random()), () => void this.#open());
-    this.#retryMs = Math.min(MAX_RETRY_MS, 2 * this.#retryMs + 50);
+    // Shifted by one step, so that the first attempt to reconnect is immediate.
+    const delayMs =
+      backoffMs(this.#retries++, RETRY_STEP_MS, MAX_RETRY_MS + RETRY_STEP_MS) - RETRY_STEP_MS;
+    this.#after(delayMs * (0.5 + this.#options.random()), () => void this.#open());
   }
 }
 

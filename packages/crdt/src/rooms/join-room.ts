@@ -9,6 +9,7 @@
 import { type Clock, systemClock, type Timer } from '@ds/clock';
 import {
   argument,
+  backoffMs,
   checkOptions,
   type Fields,
   number,
@@ -422,7 +423,7 @@ export class Room<P extends Presence = Presence> {
   #scheduleRetry(): void {
     this.#retry ??= this.#clock.setTimer(this.#retryMs, () => {
       this.#retry = undefined;
-      this.#retryMs = Math.min(2 * this.#retryMs, this.#exchangeMs);
+      this.#retryMs = backoffMs(1, this.#retryMs, this.#exchangeMs);
       for (const [server, access] of this.#servers) {
         // A read-only client sends no updates for the server to reject, so report the problem
         // locally.
