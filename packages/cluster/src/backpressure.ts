@@ -1,24 +1,13 @@
-/**
- * Backpressure on large writes.
- *
- * A write that was sent cannot be withdrawn. If the backlog took longer to commit than a request
- * may wait, the cluster would work only on writes that time out, and on their retries. So large
- * writes first wait for room in a window of bytes, and their timeout starts when they enter it.
- *
- * Small writes bypass the window: the limits on pending requests already bound their bytes.
- */
+/** Backpressure on the large writes of a client. `WriteWindow` explains why. */
 import { type Clock, deadline } from '@ds/clock';
-import { eitherSignal } from '@ds/internal';
+import { eitherSignal, type WriteWindow } from '@ds/internal';
 import { createKv, type Kv, KvError, type Write } from '@ds/kv';
-import type { Semaphore } from './semaphore.ts';
 
-export const MAX_SMALL_WRITE_BYTES = 4_096;
 /** Just below the send queue of a client's connection, so that small requests still fit. */
 export const SEND_WINDOW_BYTES = 2_050_000;
 
 export interface BackpressureOptions {
-  /** Has one permit per byte. */
-  readonly window: Semaphore;
+  readonly window: WriteWindow;
   /** A write that has waited this long fails with `KV_UNAVAILABLE`. */
   readonly maxWaitMs: number;
   readonly clock: Clock;
@@ -57,12 +46,13 @@ export function withBackpressure(kv: Kv, { window, maxWaitMs, clock }: Backpress
     ...kv,
     put(key, value, options) {
       const bytes = lengthOf(key) + lengthOf(value);
-      if (bytes <= MAX_SMALL_WRITE_BYTES) return kv.put(key, value, options);
+      if (window.mayBypass(bytes)) return kv.put(key, value, options);
       return writeLarge(bytes, (to) => to.put(key, value, options));
     },
+    delete: (key, options) => (window.hasWaiters ? queued : kv).delete(key, options),
     batch(writes, options) {
       const bytes = batchBytes(writes);
-      if (bytes <= MAX_SMALL_WRITE_BYTES) return kv.batch(writes, options);
+      if (window.mayBypass(bytes)) return kv.batch(writes, options);
       return writeLarge(bytes, (to) => to.batch(writes, options));
     },
     close: queued.close,

@@ -23,6 +23,7 @@ import {
   orAborted,
   renameOptions,
   validator,
+  WriteWindow,
 } from '@ds/internal';
 import type { Kv } from '@ds/kv';
 import type { RaftClient } from '@ds/raft';
@@ -37,7 +38,7 @@ import {
   openLease,
 } from '@ds/raft/coordination';
 import type { Encoding } from '@ds/txn';
-import { MAX_SMALL_WRITE_BYTES, SEND_WINDOW_BYTES } from './backpressure.ts';
+import { SEND_WINDOW_BYTES } from './backpressure.ts';
 import { batchOperations } from './batch.ts';
 import type {
   BatchOperation,
@@ -61,7 +62,6 @@ import { ExpiringKeys, type KeyLease } from './expiring-keys.ts';
 import { LockAcquirer } from './lock-acquirer.ts';
 import type { Due, Turn } from './lock-queues.ts';
 import { expiryOf } from './lock-ticket.ts';
-import { Semaphore } from './semaphore.ts';
 import type { OpenStoreOptions, Store, StoreDefinition } from './stores/store.ts';
 import { NAME, PREFIX, VERSION } from './validators.ts';
 import { keyOf, lockOf, valueToPut } from './values.ts';
@@ -115,7 +115,7 @@ export abstract class ClusterApi implements ClusterClient {
   /** Critical sections and writes that `close` waits for. */
   readonly #inFlight = new Set<Promise<unknown>>();
   /** Lease renewals and lock commands bypass it. */
-  readonly #sendWindow = new Semaphore(SEND_WINDOW_BYTES);
+  readonly #sendWindow = new WriteWindow(SEND_WINDOW_BYTES);
   readonly #acquirer: LockAcquirer;
   readonly #expiring = new ExpiringKeys({
     send: (command, signal) => this.#send(command, signal),
@@ -486,8 +486,9 @@ export abstract class ClusterApi implements ClusterClient {
     const until = eitherSignal(signal, this.#abandon.signal);
     const bytes = encodeCommand(command);
     const send = () => this.#parts.client.propose(bytes, { signal: until });
-    const isSmall = bytes.length <= MAX_SMALL_WRITE_BYTES;
-    return decodeResult(await (isSmall ? send() : this.#sendWindow.run(send, until, bytes.length)));
+    const window = this.#sendWindow;
+    const sent = window.mayBypass(bytes.length) ? send() : window.run(send, until, bytes.length);
+    return decodeResult(await sent);
   }
 }
 

@@ -11,13 +11,14 @@
  * The state machine has one limit for all leases and one for all leased keys. Keys with a TTL leave
  * a tenth of both to locks.
  */
+
+import { Semaphore } from '@ds/internal';
 import { RaftError } from '@ds/raft';
 import type {
   CoordinationCommand,
   CoordinationMachine,
   CoordinationResult,
 } from '@ds/raft/coordination';
-import { Semaphore } from './semaphore.ts';
 import { keyOf } from './values.ts';
 
 export interface KeyLease {

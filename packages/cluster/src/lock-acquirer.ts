@@ -15,12 +15,11 @@
  * there is one commit with a hand-over, and two without.
  */
 import { type Clock, sleep } from '@ds/clock';
-import { eitherSignal, orAborted } from '@ds/internal';
+import { eitherSignal, orAborted, Semaphore } from '@ds/internal';
 import { RaftError } from '@ds/raft';
 import { type Execute, type HeldLock, type Lease, tryAcquireLock } from '@ds/raft/coordination';
 import type { Due, Turn } from './lock-queues.ts';
 import { Ticket } from './lock-ticket.ts';
-import { Semaphore } from './semaphore.ts';
 import { lockOf, ticketOf } from './values.ts';
 
 export interface LockAcquirerOptions {

@@ -6,9 +6,8 @@
  *
  * Cost: O(1) per change of a lock or queue key. A change wakes only the next waiter.
  */
-import { offAbort, onAbort } from '@ds/internal';
+import { KeyedQueue, offAbort, onAbort } from '@ds/internal';
 import type { CoordinationEvent, CoordinationMachine } from '@ds/raft/coordination';
-import { KeyedQueue } from './keyed-queue.ts';
 import { LOCK_PREFIX, lockOfTicket, nameOf, ownerOf, TICKET_PREFIX } from './values.ts';
 
 /** A caller's position in the queue of a lock. */

@@ -23,7 +23,6 @@ import type { CoordinationMachine } from '@ds/raft/coordination';
 import { createRaftKv } from '@ds/raft/kv';
 import type { Transport } from '@ds/transport';
 import type { Encoding } from '@ds/txn';
-import { withBackpressure } from './backpressure.ts';
 import { writeBackup } from './backup-format.ts';
 import { authorizeClient } from './client-permissions.ts';
 import type {
@@ -48,7 +47,6 @@ import { type Due, LockQueues, type Turn } from './lock-queues.ts';
 import { MemberChanges } from './member-changes.ts';
 import { announceMembers } from './member-discovery.ts';
 import { ReadServer } from './read-server.ts';
-import { Semaphore } from './semaphore.ts';
 import { LazyStores, type StoreSettings } from './stores/lazy-stores.ts';
 import type { OpenStoreOptions, Store, StoreDefinition, Stores } from './stores/store.ts';
 import { decodeValue, KV_PREFIX, keyOf, lockOf, nameOf, ownerOf } from './values.ts';
@@ -73,11 +71,6 @@ export interface MemberParts {
   readonly closeResources: () => Promise<void>;
 }
 
-/** The windows of three members together stay below the 16 MiB that the leader accepts. */
-const KV_WINDOW_BYTES = 4 * 2 ** 20;
-/** With 5 s for the commit, a write ends well before its client's timeout of 15 s. */
-const KV_MAX_WAIT_MS = 5_000;
-
 export class ClusterMember extends ClusterApi implements Cluster {
   readonly transport: Transport;
   readonly stores: Stores;
@@ -90,8 +83,6 @@ export class ClusterMember extends ClusterApi implements Cluster {
   readonly #client: RaftClient;
   /** A handle of its own, so that closing `kv` does not affect clients. */
   readonly #served: { readonly kv: Kv; readonly server: KvServer } | undefined;
-  /** Shared by this member's own writes and those of its clients. */
-  readonly #kvWindow = new Semaphore(KV_WINDOW_BYTES);
   #ring: CurrentRing | undefined;
   #closing: Promise<void> | undefined;
 
@@ -298,8 +289,7 @@ export class ClusterMember extends ClusterApi implements Cluster {
     const client = this.#client;
     // As text, this internal prefix would become the store's name in telemetry.
     const namespace = new TextEncoder().encode(KV_PREFIX);
-    const kv = createRaftKv({ node, machine, transport, clock, client, namespace });
-    return withBackpressure(kv, { window: this.#kvWindow, maxWaitMs: KV_MAX_WAIT_MS, clock });
+    return createRaftKv({ node, machine, transport, clock, client, namespace });
   }
 
   protected async closeResources(): Promise<void> {

@@ -5,6 +5,7 @@
  * it. Any other member forwards them. See read-server.ts for scans and watches.
  */
 import { type Clock, sleep } from '@ds/clock';
+import { WriteWindow } from '@ds/internal';
 import { createKv, createRemoteKv, type Kv, KvError } from '@ds/kv';
 import { RaftClient, RaftError } from '@ds/raft';
 import { raftKvGuarantees } from '@ds/raft/kv';
@@ -26,7 +27,6 @@ import {
   encodeQuery,
   type Page,
 } from './read-messages.ts';
-import { Semaphore } from './semaphore.ts';
 import type { ClientStores } from './stores/client-stores.ts';
 import type { OpenStoreOptions, Store, StoreDefinition } from './stores/store.ts';
 import { KV_PREFIX } from './values.ts';
@@ -65,7 +65,7 @@ export class RemoteClient extends ClusterApi {
   readonly #random: () => number;
   readonly #onProblem: (problem: string) => void;
   readonly #storesModule: StoresModule | undefined;
-  readonly #kvWindow = new Semaphore(SEND_WINDOW_BYTES);
+  readonly #kvWindow = new WriteWindow(SEND_WINDOW_BYTES);
   #stores: ClientStores | undefined;
   /** The members, starting with the leader if it is known. */
   #servers: readonly string[];

@@ -4,10 +4,9 @@
  * Pending changes are coalesced per key, so a slow consumer costs O(keys) memory. After a snapshot
  * is installed, the watcher diffs the delivered versions against the new state.
  */
-import { offAbort, onAbort } from '@ds/internal';
+import { KeyedQueue, offAbort, onAbort } from '@ds/internal';
 import type { CoordinationEvent, CoordinationMachine } from '@ds/raft/coordination';
 import type { Change } from './cluster.ts';
-import { KeyedQueue } from './keyed-queue.ts';
 import { decodeValue, keyOf, nameOf } from './values.ts';
 
 export class Watcher {

@@ -42,6 +42,7 @@ export {
   jsonText,
   lenientJsonText,
 } from './json.ts';
+export { KeyedQueue } from './keyed-queue.ts';
 export { concat, prefixEnd, showKey, successor } from './keys.ts';
 export { offAbort, onAbort, orAborted } from './on-abort.ts';
 export {
@@ -60,6 +61,7 @@ export { checkOperation, rejectPromise, requireSync } from './promises.ts';
 export { RepeatedKeys } from './repeated-keys.ts';
 export { type Coverage, type RuleTest, registerRules, unsupported } from './rule-tests.ts';
 export { invokeSafely } from './safe-callback.ts';
+export { Semaphore } from './semaphore.ts';
 export {
   captureTraceScope,
   isTracing,
@@ -87,4 +89,5 @@ export {
 } from './validators.ts';
 export { Waiters } from './waiters.ts';
 export { copyWireData, measureWireData, WireDataError } from './wire-data.ts';
+export { WriteWindow } from './write-window.ts';
 export { xxh32 } from './xxh32.ts';

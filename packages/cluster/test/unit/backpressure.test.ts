@@ -1,10 +1,10 @@
 import { ManualClock } from '@ds/clock/memory';
+import { WriteWindow } from '@ds/internal';
 import { type Kv, openKv } from '@ds/kv';
 import { RaftClient } from '@ds/raft';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { withBackpressure } from '../../src/backpressure.ts';
-import { Semaphore } from '../../src/semaphore.ts';
 import { openManualCluster } from '../manual-cluster.ts';
 
 const large = (): Uint8Array => new Uint8Array(6_000).fill(1);
@@ -16,15 +16,16 @@ async function openCongested() {
   let commit = (): void => {};
   const committed = new Promise<string>((resolve) => (commit = () => resolve('1')));
   const put: Kv['put'] = (key, ...rest) => (key === 'slow' ? committed : store.put(key, ...rest));
-  const window = new Semaphore(10_000);
+  const window = new WriteWindow(10_000);
   const kv = withBackpressure({ ...store, put }, { window, maxWaitMs: 1_000, clock });
   onTestFinished(() => kv.close());
   void kv.put('slow', large());
   return { kv, clock, window, commit };
 }
 
-it('large writes wait in order with their arguments copied, and small ones pass', async () => {
+it('large writes wait in order with their arguments copied', async () => {
   const { kv, commit } = await openCongested();
+  await kv.put('small', 'x');
   const value = large();
   const first = kv.batch([
     { type: 'put', key: 'k', value },
@@ -33,7 +34,6 @@ it('large writes wait in order with their arguments copied, and small ones pass'
   ]);
   const second = kv.put('k', value.fill(2), { if: 'absent' });
   await expect(kv.put('', value)).rejects.toThrow(RangeError);
-  await kv.put('small', 'x');
   expect(await kv.get('k')).toBeUndefined();
   commit();
   await expect(second).rejects.toMatchObject({ code: 'KV_CONFLICT' });
@@ -68,6 +68,28 @@ it('after a reset, earlier writes neither fill nor free the window', async () =>
   commit();
   await kv.get('k');
   expect(window.isIdle).toBe(true);
+});
+
+it('small writes do not overtake the large ones before them', async () => {
+  const { group, a, settled } = await openManualCluster();
+  const client = group.connect();
+  const value = new Uint8Array(900_000);
+  for (const store of [a, a.kv, client, client.kv]) {
+    await settled(store.get('connected'));
+    const burst = [...'uvwxyz'].map((key) => store.put(key, value));
+    const small = store.put('y', value.subarray(0, 1));
+    await settled(Promise.all([...burst, small, store.delete('z')]));
+    expect(Number(await small)).toBeGreaterThan(Number(await burst.at(-1)));
+    expect((await settled(store.get('z'))) === undefined).toBe(true);
+  }
+});
+
+it('a write cannot overtake one that the window has just admitted', async () => {
+  const { kv, window } = await openCongested();
+  const put = kv.put('k', large());
+  window.reset();
+  await Promise.all([put, kv.delete('k')]);
+  expect(await kv.get('k')).toBeUndefined();
 });
 
 it('members and clients hold back the excess of a burst of large writes', async () => {

@@ -21,6 +21,7 @@ import {
   onAbort,
   positive,
   required,
+  WriteWindow,
 } from '@ds/internal';
 import {
   type BackendSnapshot,
@@ -67,7 +68,11 @@ export interface RaftKvOptions {
   readonly client?: Pick<RaftClient, 'propose'> | undefined;
   /** A prefix of up to 64 bytes, hidden from callers, for all keys in the machine. @default '' */
   readonly namespace?: Text | undefined;
-  /** Timeout of a call. It may fire up to 5% late. @default 5000 */
+  /**
+   * Timeout of a call. It may fire up to 5% late. Behind 4 MiB of uncommitted large writes, a write
+   * first waits up to as long again.
+   * @default 5000
+   */
   readonly timeoutMs?: number | undefined;
   /** Drives timers and timeouts. @default systemClock */
   readonly clock?: Clock | undefined;
@@ -96,6 +101,8 @@ const HEADER_BYTES = 512;
 /** An operation's tag, version and lengths. */
 const OPERATION_BYTES = 16;
 const MIN_MESSAGE_BYTES = 4_096;
+/** The windows of three members together stay below the 16 MiB that the leader accepts. */
+const WINDOW_BYTES = 4 * 2 ** 20;
 
 /**
  * The guarantees of `createRaftKv` with this namespace and transport message size. Pass them to
@@ -150,6 +157,7 @@ class RaftBackend {
   readonly #client: Pick<RaftClient, 'propose'>;
   readonly #ownClient: RaftClient | undefined;
   readonly #timeouts: CallTimeouts;
+  readonly #window = new WriteWindow(WINDOW_BYTES);
   readonly #hub: WatchHub;
   readonly #unsubscribe: Unsubscribe;
   #unwatch: Unsubscribe | undefined;
@@ -197,15 +205,51 @@ class RaftBackend {
     return this.#read(call, (reader) => this.#keys.range(reader, page));
   }
 
-  async write(writes: readonly CheckedWrite[], call: WriteCall): Promise<Version> {
-    const { fence, bookmark } = call;
+  write(writes: readonly CheckedWrite[], call: WriteCall): Promise<Version> {
+    const { fence } = call;
     const command = this.#keys.command(writes, fence);
     if (writes.length + fence.length > MAX_OPERATIONS || command.length > this.#maxCommandBytes) {
       const message =
         `${writes.length} writes and ${fence.length} fences of ${command.length} bytes exceed the ` +
         `limit of ${MAX_OPERATIONS} operations or ${this.#maxCommandBytes} bytes; split the batch`;
-      throw new KvError('KV_TOO_LARGE', message);
+      return Promise.reject(new KvError('KV_TOO_LARGE', message));
     }
+    return this.#window.mayBypass(command.length)
+      ? this.#propose(command, writes, call)
+      : this.#inWindow(command.length, call, () => this.#propose(command, writes, call));
+  }
+
+  async #inWindow(
+    bytes: number,
+    call: WriteCall,
+    propose: () => Promise<Version>,
+  ): Promise<Version> {
+    const timeout = this.#timeouts.start();
+    const signal = eitherSignal(call.signal, timeout.signal);
+    const start = (): Promise<Version> => {
+      // The store may have closed since the window admitted this write.
+      signal.throwIfAborted();
+      return propose();
+    };
+    try {
+      return await this.#window.run(start, signal, bytes);
+    } catch (error) {
+      if (error instanceof KvError || error !== timeout.signal.reason) throw error;
+      const message =
+        'the write timed out behind earlier writes, and had no effect; ' +
+        'retry with less concurrency, or check the members and their disks';
+      throw new KvError('KV_UNAVAILABLE', message);
+    } finally {
+      this.#timeouts.end(timeout);
+    }
+  }
+
+  async #propose(
+    command: Uint8Array,
+    writes: readonly CheckedWrite[],
+    call: WriteCall,
+  ): Promise<Version> {
+    const { fence, bookmark } = call;
     if (this.#node.isOutOfSpace && writes.some(({ type }) => type === 'put')) {
       const message =
         'the write had no effect, because the disks of too many members are full; ' +

@@ -1,6 +1,7 @@
 /** Limits the total weight of concurrent tasks, and starts waiting ones in FIFO order. */
-import { offAbort, onAbort } from '@ds/internal';
+
 import { KeyedQueue } from './keyed-queue.ts';
+import { offAbort, onAbort } from './on-abort.ts';
 
 interface Waiter {
   readonly weight: number;
@@ -16,6 +17,8 @@ export class Semaphore {
   readonly #permits: number;
   readonly #waiting = new KeyedQueue<() => void, Waiter>();
   #usage: Usage = { weight: 0 };
+  /** Tasks that have their permits, and start in a later microtask. */
+  #resuming = 0;
 
   constructor(permits: number) {
     this.#permits = permits;
@@ -25,15 +28,21 @@ export class Semaphore {
     return this.#usage.weight === 0;
   }
 
+  get hasWaiters(): boolean {
+    return this.#waiting.size > 0 || this.#resuming > 0;
+  }
+
   /** Whether `run` would start a task of this weight synchronously. */
   hasRoom(weight: number): boolean {
-    return this.#waiting.size === 0 && this.#fits(weight);
+    return !this.hasWaiters && this.#fits(weight);
   }
 
   /** `signal` cancels only the wait for a permit. A task that exceeds the limit runs alone. */
   async run<T>(task: () => Promise<T>, signal: AbortSignal | undefined, weight = 1): Promise<T> {
     signal?.throwIfAborted();
-    const usage = this.hasRoom(weight) ? this.#take(weight) : await this.#permit(weight, signal);
+    const waits = !this.hasRoom(weight);
+    const usage = waits ? await this.#permit(weight, signal) : this.#take(weight);
+    if (waits) this.#resuming -= 1;
     try {
       return await task();
     } finally {
@@ -72,10 +81,12 @@ export class Semaphore {
       const start = (): void => {
         this.#waiting.delete(abort);
         offAbort(signal, abort);
+        this.#resuming += 1;
         resolve(this.#take(weight));
       };
       this.#waiting.push(abort, { weight, start });
       onAbort(signal, abort);
+      this.#startWaiting();
     });
   }
 }
