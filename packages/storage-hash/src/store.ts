@@ -389,7 +389,9 @@ export class HashStore implements KeyValueStore {
     this.#state.checkNotFailed();
     if (!this.#lacksRoomFor(batch)) return this.#apply(batch, durable);
     const { directory: path } = this.#options;
-    const message = `the disk of ${path} is full, so nothing was written; delete keys or free space`;
+    const message =
+      `the disk of ${path} is full, or a quota or file size limit is reached, so nothing was ` +
+      'written; delete keys, free space or raise the limit';
     throw new StorageError('STORAGE_FULL', message, { path });
   }
 
