@@ -374,7 +374,8 @@ export abstract class ClusterApi implements ClusterClient {
     // Bound the wait: neither a callback that ignores its signal nor a write without a quorum may
     // block shutdown.
     const timeout = deadline(clock, this.#stopTimeoutMs);
-    await orAborted(Promise.allSettled(this.#inFlight), timeout.signal).catch(() => {});
+    const pending = [...this.#inFlight, ...this.drainServers()];
+    await orAborted(Promise.allSettled(pending), timeout.signal).catch(() => {});
     timeout[Symbol.dispose]();
     const message = `still pending ${this.#stopTimeoutMs / 1_000} s after the cluster was closed`;
     this.#abandon.abort(new ClusterError('CLUSTER_CLOSED', message));
@@ -383,6 +384,11 @@ export abstract class ClusterApi implements ClusterClient {
     client.close();
     await journal;
     await this.closeResources();
+  }
+
+  /** Stops accepting the calls of other processes. `close` waits for those in progress. */
+  protected drainServers(): Promise<void>[] {
+    return [];
   }
 
   /** Whether this process may hold locks. Its locks expire one lease TTL after this turns false. */

@@ -63,6 +63,8 @@ export interface MemberParts {
   readonly clock: Clock;
   readonly random: () => number;
   readonly leaseMs: number | undefined;
+  /** Whether `close` drains the clients of `kv`, which needs a clock that advances by itself. */
+  readonly drainsOnClose?: boolean | undefined;
   readonly onProblem: ((problem: string) => void) | undefined;
   /** The members that join without a vote. */
   readonly nonVoters: readonly string[];
@@ -290,6 +292,10 @@ export class ClusterMember extends ClusterApi implements Cluster {
     // As text, this internal prefix would become the store's name in telemetry.
     const namespace = new TextEncoder().encode(KV_PREFIX);
     return createRaftKv({ node, machine, transport, clock, client, namespace });
+  }
+
+  protected override drainServers(): Promise<void>[] {
+    return this.#served && this.#parts.drainsOnClose ? [this.#served.server.drain()] : [];
   }
 
   protected async closeResources(): Promise<void> {

@@ -245,6 +245,7 @@ export async function openCluster(
     ...{ name: given.name, directory, leaseMs, onProblem, nonVoters, zone, merges, removeTree },
     fileSystem: nodeFileSystem(),
     clock: systemClock,
+    drainsOnClose: true,
   });
   admitClients?.();
   return member;

@@ -37,6 +37,7 @@ export interface OpenMemberOptions {
   readonly onProblem?: ((problem: string) => void) | undefined;
   /** Lease TTL: how long a dead process keeps its locks. @default 5000 */
   readonly leaseMs?: number | undefined;
+  readonly drainsOnClose?: boolean | undefined;
   /** Overrides for Raft and storage, used by simulations to shrink timeouts and sizes. */
   readonly raft?: Partial<RaftNodeOptions> | undefined;
   readonly log?: Pick<RaftLogOptions, 'segmentBytes'> | undefined;
@@ -92,6 +93,7 @@ export async function openMember(
         clock,
         random,
         leaseMs,
+        drainsOnClose: options.drainsOnClose,
         onProblem,
         closeResources,
         nonVoters,

@@ -1,10 +1,11 @@
 /** Connection errors and their messages, with real sockets. */
+import { channel } from 'node:diagnostics_channel';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
 import { ManualClock } from '@ds/clock/memory';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { connectWithClock } from '../../src/connect-cluster.ts';
 import { type Cluster, connectCluster, openCluster } from '../../src/index.ts';
 import { freeAddress } from '../free-address.ts';
@@ -35,6 +36,23 @@ it('a client authenticates with its token, also during rotation', async () => {
     await client.put('by', token);
     expect(await opened[0]!.get('by')).toBe(token);
   }
+});
+
+it('a closing member answers the kv writes in progress', async () => {
+  const members = { a: await open(TOKEN) };
+  const a = opened.at(-1)!;
+  await using client = await connectCluster({ members, token: TOKEN, onProblem: () => {} });
+  await client.kv.put('connected', '');
+  // The client's call starts first, and then the member's.
+  let calls = 0;
+  const start = channel('ds:kv:call');
+  const closeDuringWrite = (): void => {
+    if (++calls === 2) queueMicrotask(() => void a.close());
+  };
+  start.subscribe(closeDuringWrite);
+  onTestFinished(() => void start.unsubscribe(closeDuringWrite));
+  await expect(client.kv.put('k', 'v')).resolves.toBeTypeOf('string');
+  await expect(a.get('k')).rejects.toMatchObject({ code: 'CLUSTER_CLOSED' });
 });
 
 it('a client follows the replacement of the only member that it was given', async () => {
