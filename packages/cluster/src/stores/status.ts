@@ -69,11 +69,13 @@ function problemsOf(
   }
   for (const { shard, member, role, error, problems: own } of replicas) {
     const where = `shard ${shard} on '${member}'`;
-    for (const { message, remedy } of own) problems.push(`${where}: ${message}; ${remedy}`);
+    const engine = role === 'failed' ? own.find(({ kind }) => kind === 'engine-failed') : undefined;
+    for (const { message, remedy } of own.filter((problem) => problem !== engine)) {
+      problems.push(`${where}: ${message}; ${remedy}`);
+    }
     if (role !== 'failed') continue;
-    problems.push(
-      `${where} has failed (${error ?? 'see its alerts'}); fix the cause, or rebuild it`,
-    );
+    const cause = error ?? engine?.message ?? 'see its alerts';
+    problems.push(`${where} has failed (${cause}); fix the cause, or rebuild it`);
   }
   return problems;
 }

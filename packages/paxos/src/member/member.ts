@@ -8,7 +8,7 @@
 import { type Clock, systemClock, type Timer } from '@ds/clock';
 import { Waiters } from '@ds/internal';
 import { among, checked, positive, record, type Shape } from '@ds/internal/calls';
-import type { KvProblem } from '@ds/kv';
+import { engineProblems, type KvProblem } from '@ds/kv';
 import type { Channel, NodeId, Transport } from '@ds/transport';
 import { PaxosError } from '../errors.ts';
 import { type PaxosOptions, sortedMembers } from '../options.ts';
@@ -234,11 +234,12 @@ export class Member<Message extends { readonly type: string }> {
   status(): PaxosStatus {
     const running = this.identity.isVoter() ? 'open' : 'joining';
     const stopped = this.#closing || this.#stopped?.code === 'PAXOS_CLOSED' ? 'closed' : 'failed';
+    const failure = stopped === 'failed' ? this.#stopped : undefined;
     return {
       self: this.self,
       state: this.#stopped ? stopped : running,
       installationId: this.identity.installation ?? undefined,
-      problems: [...this.identity.problems(), ...this.#diskProblems()],
+      problems: [...this.identity.problems(), ...engineProblems(failure), ...this.#diskProblems()],
     };
   }
 

@@ -171,6 +171,7 @@ it.each(['live', 'catching up'])(
     if (mode === 'catching up') await group.start('a');
     await group.advance(1000, () => group.at('a').status().state === 'failed');
     expect(group.at('a').status().state).toBe('failed');
+    expect(group.at('a').status().problems).toMatchObject([{ kind: 'engine-failed' }]);
     await group.stop('a');
     store.get = get;
     await group.start('a');

@@ -490,7 +490,7 @@ export class RaftDriver {
 
   // --- Shutdown --------------------------------------------------------------------------------
 
-  #fail(cause: unknown, finding?: Finding): void {
+  #fail(cause: unknown, finding: Finding = { kind: 'engine-failed' }): void {
     if (this.#state !== 'open') return;
     this.#failure = cause;
     this.#stop('failed', failed(cause));

@@ -84,6 +84,7 @@ describe('a member', () => {
     const uncertain = { code: 'RAFT_UNCERTAIN', cause: failed };
     await expect(driven(clock, node.propose(Uint8Array.of(7)))).rejects.toMatchObject(uncertain);
     expect(node.status()).toMatchObject({ state: 'failed', failure: 'the disk is gone' });
+    expect(node.status().problems).toMatchObject([{ kind: 'engine-failed' }]);
     await expect(node.propose(Uint8Array.of(7))).rejects.toEqual(failed);
     await node.close();
   });

@@ -16,6 +16,8 @@ export interface OperatorAlertsOptions {
 
 const REMEDIES = {
   'disk-full': 'delete keys or free disk space; writes then resume without a restart',
+  'engine-failed':
+    'repair the disk or the state machine, and restart the member; if its data is corrupt, remove it, empty its directory and add it again',
   'foreign-peer':
     'restart the misplaced member on its own disk; or remove it, empty its directory and add it again',
   'foreign-disk': 'set the data directory aside, restart the member empty, and add it again',
