@@ -147,8 +147,8 @@ export class LockAcquirer {
       const taken = await this.#take(lock, lease, signal);
       return taken === 'full' ? undefined : taken;
     } finally {
-      // Not awaited: it retries in the background for as long as the lease lasts.
-      if (!isHeld) void ticket.release();
+      // Not awaited: it retries in the background.
+      if (!isHeld) void ticket.withdraw();
     }
   }
 

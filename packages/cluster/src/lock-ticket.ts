@@ -50,6 +50,7 @@ export class Ticket implements HeldLock {
   /** Created on demand, because aborting it would delay every hand-over. */
   #lost: AbortController | undefined;
   #isReleased = false;
+  #isWithdrawn = false;
   /** The version with which the queue key was created. */
   #ticket = 0;
   #after = 0;
@@ -116,6 +117,16 @@ export class Ticket implements HeldLock {
   release(): Promise<void> {
     this.#releasing ??= this.#release();
     return this.#releasing;
+  }
+
+  /**
+   * Releases a ticket whose caller never got the lock, even if the lease is lost. The cluster may
+   * keep that lease for another TTL, and a hand-over to it would stall the queue meanwhile.
+   * A holder must not do this, because its critical section may need that time to stop.
+   */
+  withdraw(): Promise<void> {
+    this.#isWithdrawn = true;
+    return this.release();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -187,7 +198,7 @@ export class Ticket implements HeldLock {
     throw new RaftError('RAFT_UNCERTAIN', 'the lease ended while waiting for the lock');
   }
 
-  /** Retries a batch until it has a result. Returns `undefined` if the lease ends first. */
+  /** Retries a batch until it has a result. Returns `undefined` if it leaves the keys to expire. */
   async #persist(
     operations: readonly CoordinationOperation[],
     attachTo?: number,
@@ -205,6 +216,8 @@ export class Ticket implements HeldLock {
         await sleep(clock, backoff.nextMs(), signal).catch(() => {});
       }
     }
-    return undefined;
+    if (!this.#isWithdrawn) return undefined;
+    // The client retries until it reconnects or closes. If it fails, the keys expire with the lease.
+    return execute(command, { signal: undefined }).then(decodeResult, () => undefined);
   }
 }

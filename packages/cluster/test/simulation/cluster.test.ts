@@ -1,5 +1,5 @@
 import { simulation } from '@ds/sim/vitest';
-import { expect } from 'vitest';
+import { expect, it } from 'vitest';
 import { type ClusterRun, runCluster } from './scenario.ts';
 
 simulation(
@@ -7,6 +7,10 @@ simulation(
   { seeds: 20, evidence: checkCoverage },
   (seed) => runCluster(seed),
 );
+
+it('the old queue key of a waiter that lost its lease does not stall the job', async () => {
+  expect((await runCluster(5_000_447)).holders).toBeGreaterThan(1);
+});
 
 /** Checks that the runs covered the interesting cases. */
 function checkCoverage(runs: readonly ClusterRun[]): void {
