@@ -82,8 +82,6 @@ export class Replica {
   #open: Group | undefined;
   #committing: Group | undefined;
   #committingSince = 0;
-  /** The size of the admitted writes that still read their key from the other replicas. */
-  reservedBytes = 0;
   #betweenCommits: (() => void)[] = [];
 
   constructor(settings: Settings, metadata: Metadata, events: ReplicaEvents) {
@@ -108,11 +106,6 @@ export class Replica {
   /** Whether new writes must wait before this node coordinates them. */
   get isBacklogged(): boolean {
     return this.backlogBytes >= BACKLOGGED_BYTES;
-  }
-
-  /** Like `isBacklogged`, once the admitted writes have been stored. */
-  get isFullyReserved(): boolean {
-    return this.backlogBytes + this.reservedBytes >= BACKLOGGED_BYTES;
   }
 
   /** Whether the backlog has not moved for as long as a write may wait. */
@@ -306,7 +299,7 @@ export class Replica {
           group.reject(this.failure);
         }
       }
-      const wasBacklogged = this.isFullyReserved;
+      const wasBacklogged = this.isBacklogged;
       this.#committing = undefined;
       for (const task of this.#betweenCommits.splice(0)) task();
       // Deferred, because a change made between two commits would start a second loop.

@@ -1,7 +1,8 @@
 /**
  * Routes puts and deletes. Each step has a method of its name.
  *
- * 1. Wait until enough replicas are reachable, so that a failure up to here has no effect.
+ * 1. Wait until enough replicas are reachable and, on a home replica, until the write fits the
+ *    window and the disk's backlog. A failure up to here has no effect.
  * 2. On a home replica: refresh the key's state from the others if the write depends on it, and
  *    coordinate, which gives the write its dot and replicates it (`write-quorum.ts`).
  * 3. Elsewhere, or on a full or stalled disk: forward the write to a home replica, which never
@@ -35,11 +36,20 @@ interface Refreshed {
 
 const NOT_REFRESHED: Refreshed = { state: EMPTY, isComplete: false };
 
+/**
+ * Bounds the writes in progress. The local backlog alone would not: a node with a fast disk would
+ * keep issuing writes that its peers cannot sync in time. It is below the transports' send queues,
+ * because a request that they reject waits for the next poll.
+ */
+const WINDOW_BYTES = 2 * 2 ** 20;
+
 export class Writes {
   readonly #node: LocalNode;
   readonly #peers: Peers;
   readonly #reads: Reads;
   readonly #hints: HintedHandoff;
+  /** Each level has its own window, since a fault may block only the stronger ones. */
+  readonly #admittedBytes = { one: 0, quorum: 0, all: 0 };
 
   constructor(node: LocalNode, peers: Peers, reads: Reads, hints: HintedHandoff) {
     this.#node = node;
@@ -62,30 +72,29 @@ export class Writes {
           "this node's clock is ahead of the cluster; correct it",
         );
       }
-      if (this.#canCoordinate(mutation)) {
-        if (this.#mustQueue(mutation)) {
-          await this.#awaitBacklog(mutation, call);
-          continue;
-        }
-        const { incarnation, placement } = node;
-        const refreshing = this.#refresh(mutation, call);
-        let refreshed = NOT_REFRESHED;
-        if (refreshing !== undefined) {
-          // Otherwise every queued write would read its key each time that a few of them fit.
-          const bytes = mutation.key.length + (mutation.value?.length ?? 0);
-          node.replica.reservedBytes += bytes;
-          try {
-            refreshed = await refreshing;
-          } finally {
-            node.replica.reservedBytes -= bytes;
-          }
-        }
-        if (incarnation !== node.incarnation || !this.#canCoordinate(mutation)) continue;
-        const isComplete = refreshed.isComplete && placement === node.placement;
-        return await this.#coordinate(mutation, { state: refreshed.state, isComplete }, call);
+      const coordinates = this.#canCoordinate(mutation);
+      if (isForwarded && !coordinates) throw this.#refusal(mutation);
+      const isStalledHome = node.replica.isStalled && node.isHome(mutation.key);
+      if ((coordinates || isStalledHome) && this.#mustQueue(mutation)) {
+        await this.#awaitBacklog(mutation, call);
+        continue;
       }
-      if (isForwarded) throw this.#refusal(mutation);
-      const version = await this.#delegate(mutation, call);
+      if (coordinates) {
+        const { incarnation, placement } = node;
+        this.#admittedBytes[mutation.ack] += bytesOf(mutation);
+        try {
+          const refreshing = this.#refresh(mutation, call);
+          const refreshed = refreshing === undefined ? NOT_REFRESHED : await refreshing;
+          if (incarnation !== node.incarnation || !this.#canCoordinate(mutation)) continue;
+          const isComplete = refreshed.isComplete && placement === node.placement;
+          return await this.#coordinate(mutation, { state: refreshed.state, isComplete }, call);
+        } finally {
+          this.#release(mutation);
+        }
+      }
+      const version = await (isStalledHome
+        ? this.#bypassStall(mutation, call)
+        : this.#delegate(mutation, call));
       if (version !== undefined) return version;
       await call.until((retry) => retry && call.remainingMs > 0);
     }
@@ -95,19 +104,27 @@ export class Writes {
     return call.until(() => this.#isPossible(mutation));
   }
 
-  /** `ack: 'one'` must not wait for the reads of other writes, which a partition can block. */
   #mustQueue({ ack }: Mutation): boolean {
     const { replica } = this.#node;
-    return ack === 'one' ? replica.isBacklogged : replica.isFullyReserved;
+    return this.#admittedBytes[ack] >= WINDOW_BYTES || (replica.isBacklogged && !replica.isStalled);
+  }
+
+  #release(mutation: Mutation): void {
+    const wasQueueing = this.#mustQueue(mutation);
+    this.#admittedBytes[mutation.ack] -= bytesOf(mutation);
+    if (wasQueueing && !this.#mustQueue(mutation)) this.#node.changed();
   }
 
   /** Gives up after half of the timeout, since a write issued later might end as uncertain. */
   #awaitBacklog(mutation: Mutation, call: Call): Promise<void> {
     const { replica, settings } = this.#node;
     return call.until(() => {
-      if (!this.#mustQueue(mutation) || replica.isStalled) return true;
+      if (!this.#mustQueue(mutation)) return true;
       if (call.remainingMs >= settings.timeoutMs / 2) return false;
-      throw overloaded(settings.self, replica.backlogBytes + replica.reservedBytes);
+      throw overloaded(
+        settings.self,
+        Math.max(replica.backlogBytes, this.#admittedBytes[mutation.ack]),
+      );
     });
   }
 
@@ -181,6 +198,19 @@ export class Writes {
       throw uncertain(key, cause);
     } finally {
       quorum.release();
+    }
+  }
+
+  /** Delegates within the window, and like `#awaitBacklog` gives up after half of the timeout. */
+  async #bypassStall(mutation: Mutation, call: Call): Promise<string | undefined> {
+    const { replica, settings } = this.#node;
+    this.#admittedBytes[mutation.ack] += bytesOf(mutation);
+    try {
+      const version = await this.#delegate(mutation, call);
+      if (version !== undefined || call.remainingMs >= settings.timeoutMs / 2) return version;
+      throw overloaded(settings.self, replica.backlogBytes);
+    } finally {
+      this.#release(mutation);
     }
   }
 
@@ -259,4 +289,8 @@ export class Writes {
     await node.replica.flushed().catch((cause) => Promise.reject(uncertain(key, cause)));
     return version;
   }
+}
+
+function bytesOf({ key, value }: Mutation): number {
+  return key.length + (value?.length ?? 0);
 }

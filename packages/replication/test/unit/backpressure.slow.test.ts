@@ -1,10 +1,11 @@
 /** Writes that exceed the backlog of a replica wait before they are issued. */
 import { ManualClock } from '@ds/clock/memory';
-import { type KvError, openKv } from '@ds/kv';
+import { type Ack, type KvError, openKv } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { openChain, openSingleLeader } from '../../src/index.ts';
+import { Peers } from '../../src/leaderless/peers.ts';
 import { Reads } from '../../src/leaderless/reads.ts';
 import { Cluster } from './cluster.ts';
 
@@ -68,10 +69,19 @@ describe.each(['single leader', 'chain'])('an overloaded %s', (topology) => {
 
 describe('a leaderless replica whose disk hangs', () => {
   const LARGE = new Uint8Array(120_000);
+  /** The number of such values that fill a coordinator's window. */
+  const WINDOW = 18;
+  const BURST = Array.from({ length: WINDOW + 5 }, (_, n) => `burst${n}`);
+  const FAILURES = BURST.map((_, n) => (n < WINDOW ? 'KV_UNCERTAIN' : 'KV_UNAVAILABLE'));
 
-  /** Holds back the writes of the node a, and records the size of each batch. */
-  function hang(c: Cluster) {
-    const store = c.stores.get('a')!;
+  function burst(c: Cluster, ack: Ack): Promise<string[]> {
+    const puts = BURST.map((key) => c.node('a').put(key, LARGE, { ack }));
+    return Promise.all(puts.map((put) => put.catch((error: KvError) => error.code)));
+  }
+
+  /** Holds back the writes of a node, and records the size of each batch. */
+  function hang(c: Cluster, id = 'a') {
+    const store = c.stores.get(id)!;
     const write = store.write.bind(store);
     const batchBytes: number[] = [];
     let resume!: () => void;
@@ -104,5 +114,35 @@ describe('a leaderless replica whose disk hangs', () => {
       await c.until(() => c.node('a').status().keys === 90);
       expect(Math.max(...batchBytes)).toBeLessThan(9 * 2 ** 20);
       expect(reads).toHaveBeenCalledTimes(90);
+    }));
+
+  it('makes a coordinator that needs it reject the excess writes without effect', () =>
+    new Cluster('abc').run('abc', async (c) => {
+      const disks = [hang(c, 'b'), hang(c, 'c')];
+      expect(await burst(c, 'quorum')).toEqual(FAILURES);
+      for (const { resume } of disks) resume();
+      await c.node('a').put('last', LARGE);
+      for (const key of BURST.slice(WINDOW)) expect(await c.node('a').get(key)).toBeUndefined();
+    }));
+
+  it('does not block the levels that can do without it', () =>
+    new Cluster('abc').run('abc', async (c) => {
+      hang(c, 'b');
+      const blocked = burst(c, 'all');
+      await c.node('a').put('quorum', LARGE);
+      await c.node('a').put('one', LARGE, { ack: 'one' });
+      expect(await blocked).toEqual(FAILURES);
+    }));
+
+  it('forwards at most a window of writes at a time', () =>
+    new Cluster('abc').run('abc', async (c) => {
+      hang(c);
+      using calls = vi.spyOn(Peers.prototype, 'call');
+      const forwarded = () => calls.mock.calls.filter(([, method]) => method === 'write').length;
+      for (let n = 0; forwarded() === 0; n += 1) await c.node('a').put(`k${n}`, LARGE);
+      calls.mockClear();
+      hang(c, 'b');
+      expect(await burst(c, 'quorum')).toEqual(FAILURES);
+      expect(forwarded()).toBe(WINDOW);
     }));
 });
