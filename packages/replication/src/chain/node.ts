@@ -432,7 +432,9 @@ export class ChainNode {
     }
     const feed = this.#feed;
     if (this.isTail && view?.revokedAt === 0 && feed?.state === 'streaming') {
-      if (feed.durable >= this.#recentlyDurable) this.#handoverAt ??= log.last.position;
+      // The log may have been truncated since the last tick, while this node itself was joining.
+      const target = Math.min(this.#recentlyDurable, log.durable);
+      if (feed.durable >= target) this.#handoverAt ??= log.last.position;
       if (!this.#isRefreshing && this.hasCaughtUp(feed)) void this.refresh();
     }
     if (log.committed === this.#committed && !log.failure) return;

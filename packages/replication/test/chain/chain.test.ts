@@ -1,5 +1,5 @@
 import { simulation } from '@ds/sim/vitest';
-import { describe, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { RECOVERY } from './recovery.ts';
 import { runChain } from './scenario.ts';
 import { BAD_INPUT, FAULTS } from './schedules.ts';
@@ -9,6 +9,10 @@ simulation(
   { seeds: 10, shrinkRuns: 0 },
   (seed) => runChain(seed),
 );
+
+it('a tail whose log was just truncated promotes the joining node of an idle chain', async () => {
+  expect((await runChain(5_000_352)).reorderedChains).toBe(1);
+});
 
 describe('scripted faults', () => {
   for (const [title, schedule] of Object.entries(FAULTS)) it(title, schedule);
