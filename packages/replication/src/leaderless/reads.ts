@@ -7,7 +7,13 @@
 import { byteString, successor } from '@ds/internal';
 import type { Entry, PageRequest } from '@ds/kv';
 import { compareBytes } from '@ds/storage';
-import { decodeState, EMPTY, encodeState, type KeyState } from '../conflicts/key-state.ts';
+import {
+  decodeState,
+  EMPTY,
+  encodeState,
+  type KeyState,
+  latestStamp,
+} from '../conflicts/key-state.ts';
 import { publish } from '../diagnostics.ts';
 import type { Call } from './call.ts';
 import { type Homes, partitionOf } from './membership.ts';
@@ -171,6 +177,8 @@ export class Reads {
       joined = this.#node.resolution.join(joined, decodeState(bytes));
       previous = bytes;
     }
+    // This node's next write must beat what it has read, even if no quorum holds that yet.
+    this.#node.time.observe(latestStamp(joined));
     return joined;
   }
 

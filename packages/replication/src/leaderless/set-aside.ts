@@ -179,18 +179,23 @@ export class SetAside {
   }
 
   async #dropIfCollected(held: Held, theirs: KeyState, collected: number): Promise<void> {
-    const { safety } = this.#node;
+    const { safety, resolution, time } = this.#node;
     const ours = decodeState(held.bytes);
     const missing = this.#missingIn(theirs, ours);
-    if (missing === undefined) return;
-    if (safety.mayBeCollected(latestStamp(ours), collected)) {
+    if (missing !== undefined && safety.mayBeCollected(latestStamp(ours), collected)) {
       return this.#replace(held, undefined, missing);
     }
-    // The key was written after the restore. Only its older siblings can have been deleted.
-    const deleted = missing.siblings.filter(({ stamp }) => safety.mayBeCollected(stamp, collected));
-    if (deleted.length === 0) return;
+    // If the key was written after the restore, only its older siblings can have been deleted.
+    const deleted = (missing ?? EMPTY).siblings.filter(({ stamp }) =>
+      safety.mayBeCollected(stamp, collected),
+    );
     const siblings = ours.siblings.filter((sibling) => !includes(deleted, sibling));
-    await this.#replace(held, { ...ours, siblings }, { ...ours, siblings: deleted });
+    // Superseded values cannot wait for repair: the witnesses may be about to drop the tombstone.
+    const kept = resolution.join(theirs, { ...ours, siblings });
+    if (ours.siblings.every((sibling) => includes(kept.siblings, sibling))) return;
+    time.observe(latestStamp(kept));
+    const lost = deleted.length > 0 ? { ...ours, siblings: deleted } : undefined;
+    await this.#replace(held, kept, lost);
   }
 
   /**

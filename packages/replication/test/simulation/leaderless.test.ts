@@ -31,6 +31,13 @@ it('the simulated runs reach every fault and every repair mechanism', async () =
   expect(sum('writes')).toBeGreaterThan(15 * runs.length);
 });
 
+it.each([
+  ['a disk restored during a tombstone collection brings no deleted value back', 6_001_743],
+  ['a last-wins delete beats the write in progress that its coordinator has read', 6_001_747],
+])('%s', async (_, seed) => {
+  expect((await runLeaderless(seed)).freshReads).toBeGreaterThan(0);
+});
+
 describe('scripted faults', () => {
   for (const [title, schedule] of Object.entries(SCHEDULES)) it(title, schedule);
 });
