@@ -97,7 +97,11 @@ export async function runChain(seed: number): Promise<ChainRun> {
     await world.runFor(options.timeoutMs);
     await cluster.until(() => ids.every((id) => cluster.isRunning(id)), 'a node is down');
     if (counts.removals > 0) {
-      await cluster.run(Promise.all(ids.map((id) => cluster.node(ids[0]!).addNode(id))));
+      const node = cluster.node(ids[0]!);
+      // Messages delayed during the faults can still block the link to the authority.
+      const hasAuthority = () => (node.status().error as KvError)?.code !== 'KV_UNAVAILABLE';
+      await cluster.until(hasAuthority, 'the authority stays unreachable');
+      await cluster.run(Promise.all(ids.map((id) => node.addNode(id))));
     }
     await cluster.settled();
     await clients.finish();
