@@ -99,7 +99,14 @@ async function checkConvergence(cluster: SimulatedLeaders, workload: Workload): 
   // Clients finish, and delayed messages arrive.
   await world.runFor(500);
   await cluster.level();
-  await cluster.run(Promise.all(members.map((id) => workload.put(id))));
+  // Levelling uses only the links between neighbors. A delayed message may still block the link to
+  // a home leader.
+  const put = (id: string, retries = 3): Promise<unknown> =>
+    workload.put(id).catch((error) => {
+      if (retries === 0 || error?.cause?.code !== 'REQUEST_TIMED_OUT') throw error;
+      return put(id, retries - 1);
+    });
+  await cluster.run(Promise.all(members.map((id) => put(id))));
   await cluster.level();
   const states = await cluster.run(
     Promise.all(members.map((id) => workload.read(id, undefined, true))),
