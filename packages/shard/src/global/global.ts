@@ -83,7 +83,10 @@ export class GlobalIndexes implements IndexDriver {
   /** Applies the markers of a build, or deletes the entries of a dropped index if it has the store. */
   async finish(listed: ListedIndex, call: IndexCallOptions): Promise<void> {
     const signal = eitherSignal(call.signal, this.#router.signal);
-    if (listed.state !== 'dropping') return this.#indexer.pass(this.#resolve(listed), signal);
+    if (listed.state !== 'dropping') {
+      await this.#indexer.pass(this.#resolve(listed), signal);
+      return this.#deleteOrphans(this.#resolve(listed), signal);
+    }
     if (!this.#router.options.definitions.get(listed.name)?.store) return;
     const { store, entryPrefix: prefix } = this.#resolve(listed);
     for (let more = true; more; ) {
@@ -165,8 +168,8 @@ export class GlobalIndexes implements IndexDriver {
       }
     };
     const checkEntry = async (entry: Entry): Promise<void> => {
-      const { id, key, record } = await this.#lookUp(index, entry, call, loadRecord);
-      if (storedKeys(index, record?.value, key).has(id) || updatesOf(index, record).has(id)) return;
+      const key = await this.#orphanedKey(index, entry, call);
+      if (!key) return;
       if ((await store.get(entry.key, options))?.version === entry.version) report('extra', key);
     };
     for await (const { records } of recordPages(router, call)) {
@@ -196,6 +199,40 @@ export class GlobalIndexes implements IndexDriver {
     const error = this.#indexer.errors.get(listed.id);
     const ageMs = Math.max(0, this.#router.clock.now() - oldestMs);
     return { records, ageMs, ...(error !== undefined && { error }) };
+  }
+
+  /**
+   * Until a build has fenced every range, a router with an older map can overwrite, without a
+   * marker, a record that is already indexed. This deletes the entries left behind, by steps 1 to 3
+   * of the indexer. Placeholders go too, so that a stalled indexer cannot complete them.
+   */
+  async #deleteOrphans(index: GlobalIndex, signal: AbortSignal): Promise<void> {
+    const { store, entryPrefix: prefix } = index;
+    const options = { consistency: 'linearizable', signal } as const;
+    const deleteIfOrphaned = async (scanned: Entry): Promise<void> => {
+      let entry: Entry | undefined = scanned;
+      while (entry && (await this.#orphanedKey(index, entry, { signal }))) {
+        if (await this.#indexer.write(store, entry, false, signal)) return;
+        entry = await store.get(scanned.key, options);
+      }
+    };
+    const group: Entry[] = [];
+    for await (const entry of scan(store, { prefix }, options)) {
+      if (group.push(entry) === PAGE_RECORDS) await settled(group.splice(0).map(deleteIfOrphaned));
+    }
+    await settled(group.map(deleteIfOrphaned));
+  }
+
+  /** The key of an entry's record, if neither its value nor its marker accounts for the entry. */
+  async #orphanedKey(
+    index: GlobalIndex,
+    entry: Entry,
+    call: RoutedCall,
+  ): Promise<Uint8Array | undefined> {
+    const { id, key, record } = await this.#lookUp(index, entry, call, loadRecord);
+    const isKnown =
+      storedKeys(index, record?.value, key).has(id) || updatesOf(index, record).has(id);
+    return isKnown ? undefined : key;
   }
 
   #resolve(listed: ListedIndex): GlobalIndex {

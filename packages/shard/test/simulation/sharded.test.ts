@@ -31,3 +31,10 @@ describe('no write of a stalled mover does damage', () => {
 describe('bugs reported against other systems', () => {
   for (const [title, schedule] of Object.entries(REPORTS)) it(title, schedule);
 });
+
+it.each([5_000_049, 5_001_118])(
+  'a build deletes the global entry that a stale router orphaned (seed %i)',
+  async (seed) => {
+    expect((await runSharded(seed)).writes).toBeGreaterThan(0);
+  },
+);
