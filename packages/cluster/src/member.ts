@@ -63,7 +63,7 @@ export interface MemberParts {
   readonly clock: Clock;
   readonly random: () => number;
   readonly leaseMs: number | undefined;
-  /** Whether `close` drains the clients of `kv`, which needs a clock that advances by itself. */
+  /** Whether `close` drains the clients of `kv`. A drain would hang on a manual clock. */
   readonly drainsOnClose?: boolean | undefined;
   readonly onProblem: ((problem: string) => void) | undefined;
   /** The members that join without a vote. */
