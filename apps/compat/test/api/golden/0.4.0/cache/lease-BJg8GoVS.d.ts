@@ -1,0 +1,12 @@
+import { Clock } from "@ds/clock";
+interface Instant {
+    readonly monotonicMs: number;
+    readonly wallMs: number;
+}
+declare class Lease {
+    #private;
+    extend(from: Instant, forMs: number): void;
+    end(): void;
+    holds(clock: Clock): boolean;
+}
+export { Lease as t };
