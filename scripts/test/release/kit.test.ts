@@ -28,7 +28,7 @@ const LOADABLE = ENTRIES.filter((entry) => entry !== '@ds/kit/sim/vitest');
 
 const scratch = temporaryDirectory();
 const clone = join(scratch, 'clone');
-const sources = { git: `git+${pathToFileURL(clone)}`, tarball: join(clone, 'ds-kit-0.3.0.tgz') };
+const sources = { git: `git+${pathToFileURL(clone)}`, tarball: join(clone, 'ds-kit-0.4.0.tgz') };
 
 beforeAll(async () => {
   const listed = await run(ROOT, 'git', 'ls-files', '-z', '-co', '--exclude-standard');
