@@ -157,7 +157,10 @@ export class Comparison {
     for (const [index, argument] of before.arguments.entries()) {
       const other = after.arguments[index];
       if (other === undefined) this.#report(`${at}<${index}>`, 'removed');
-      else this.#compare(argument, withoutAddedFields(other), flow, `${at}<${index}>`);
+      else {
+        const comparable = addsFields(argument) ? other : withoutAddedFields(other);
+        this.#compare(argument, comparable, flow, `${at}<${index}>`);
+      }
     }
     return true;
   }
@@ -422,9 +425,16 @@ function variantsOf(type: ts.Type): readonly ts.Type[] {
   return type.isUnion() ? type.types : [type];
 }
 
-/** `WithFields<T, …>` adds members to the `T` that a callback receives, which breaks no callback. */
+function addsFields(type: ts.Type): boolean {
+  return type.aliasSymbol?.name === 'WithFields';
+}
+
+/**
+ * `WithFields<T, …>` adds members to the `T` that a callback receives, which breaks no callback of
+ * a release that passed a plain `T`.
+ */
 function withoutAddedFields(type: ts.Type): ts.Type {
-  return type.aliasSymbol?.name === 'WithFields' ? type.aliasTypeArguments![0]! : type;
+  return addsFields(type) ? type.aliasTypeArguments![0]! : type;
 }
 
 function isObject(type: ts.Type): boolean {

@@ -7,6 +7,7 @@ import { SAGA_FORMATS } from './saga.ts';
 import { STORAGE_FORMATS } from './storage.ts';
 import { VALUE_FORMATS } from './values.ts';
 
+export { CLUSTER_STORE_FORMATS } from './cluster-stores.ts';
 export { KV_FORMATS } from './kv.ts';
 export { POSTGRES_FORMATS } from './postgres.ts';
 export { PROGRAM_FORMATS } from './programs.ts';

@@ -22,6 +22,8 @@ describe('libraries', () => testGoldens(formats.LIBRARY_FORMATS, () => undefined
 
 describe('Kv stores', () => testGoldens(formats.KV_FORMATS, () => undefined));
 
+describe('stores of a cluster', () => testGoldens(formats.CLUSTER_STORE_FORMATS, () => undefined));
+
 describe('programs', () => {
   let project: string;
 

@@ -22,6 +22,10 @@ const SEALED: Record<string, { readonly lines: number; readonly sha256: string }
     lines: 44,
     sha256: 'f799bfb707512569cf00bbe4225f22f4f94f469a287fce19858cacfad8424f08',
   },
+  '0.4.0': {
+    lines: 508,
+    sha256: '71a5104e9f226289fefce4ca2d684cd0ab546b6079287fb8c5f1fb9f7260436f',
+  },
 };
 
 const manifestOf = (release: string): string[] =>

@@ -18,13 +18,14 @@ const checkout = realpathSync(given);
 
 function resolveId(specifier: string): string | undefined {
   const [, name, subpath = ''] = /^@ds\/([^/]+)(\/.+)?$/.exec(specifier) ?? [];
-  if (isHere || name === undefined) return undefined;
+  // The helpers of `@ds/internal` belong to these tests, and have no build.
+  if (isHere || name === undefined || name === 'internal') return undefined;
   const directory = join(checkout, 'packages', name);
-  // The formats of a later package are imported, but not written.
+  // The formats of a later package or entry point are imported, but not written.
   if (!existsSync(directory)) return undefined;
   const { exports } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'));
   const entry = exports[`.${subpath}`];
-  return join(directory, (entry.import ?? entry).default);
+  return entry && join(directory, (entry.import ?? entry).default);
 }
 
 // vitest passes the conditions on to Node, which would resolve a release's imports to its sources.

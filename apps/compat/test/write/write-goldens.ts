@@ -51,6 +51,10 @@ writeAll(formats.LIBRARY_FORMATS, async () => undefined);
 
 if (existsSync(join(checkout, 'packages/kv'))) writeAll(formats.KV_FORMATS, async () => undefined);
 
+if (existsSync(join(checkout, 'packages/cluster/src/stores'))) {
+  writeAll(formats.CLUSTER_STORE_FORMATS, async () => undefined);
+}
+
 writeAll(formats.PROGRAM_FORMATS, async () => ({
   server: join(checkout, 'apps/kv-store/dist/server.js'),
   dskv: join(checkout, 'apps/kv-store/dist/dskv.js'),
