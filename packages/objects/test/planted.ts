@@ -4,6 +4,8 @@
  */
 import { type Entry, type Kv, KvError, type Write } from '@ds/kv';
 import { type CaughtBug, findPlantedBug, type SoakOptions } from '@ds/sim';
+import { includesCopy } from '../src/replicated/records.ts';
+import { runRestores } from './simulation/restore-scenario.ts';
 import { override, type Plant, runObjects } from './simulation/scenario.ts';
 
 /** Rewrites or drops the writes of a batch. */
@@ -47,10 +49,19 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     rules: { mayDropCopies: () => true },
   },
   'the sweep removes a copy that a running repair has just made': {
+    scenario: runRestores,
     rules: {
       isSuperseded: ({ node, generation }, { replicas }) =>
         !replicas.some((each) => each.node === node && each.generation === generation),
     },
+  },
+  'repair adopts a superseded copy, whose removal is on its way': {
+    scenario: runRestores,
+    rules: { mayAdopt: (copy, { replicas }) => !includesCopy(replicas, copy) },
+  },
+  'repair ignores copies that are newer than a restored record': {
+    scenario: runRestores,
+    rules: { mayAdopt: () => false },
   },
   'the chunks of an open upload count as orphans': {
     rules: { isOrphan: (state) => state === 'unknown' || state === 'open' },
@@ -105,13 +116,14 @@ export async function run(options: SoakOptions): Promise<{ bugs: CaughtBug[] }> 
 }
 
 export function huntBug(name: string, plant: Plant, options: SoakOptions): Promise<CaughtBug> {
+  const { scenario = runObjects } = plant;
   return findPlantedBug(name, options, async (seed) => {
     try {
-      await runObjects(seed, plant);
+      await scenario(seed, plant);
       return undefined;
     } catch (error) {
       // The same seed must pass without the bug, or the failure proves nothing.
-      const { events } = await runObjects(seed);
+      const { events } = await scenario(seed);
       return { events, message: (error as Error).message };
     }
   });

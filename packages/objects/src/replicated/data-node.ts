@@ -85,7 +85,7 @@ export class DataNode {
           return { data: readBlocks(file, size, request.start, request.end) };
         });
       case 'verify':
-        return this.#verify(request.name);
+        return this.#verify(request.name, request.sync === true);
       case 'status': {
         const repairs = this.#options.canRepair();
         return { shards: this.#tree.shards(), corrupt: [...this.#corrupt], repairs };
@@ -173,7 +173,7 @@ export class DataNode {
     }
   }
 
-  async #verify(name: string): Promise<Responses['verify']> {
+  async #verify(name: string, syncs: boolean): Promise<Responses['verify']> {
     try {
       await this.#withCopy(name, async (file, size) => {
         for (let at = 0; at < size; at += MAX_PIECE_BYTES) {
@@ -181,6 +181,7 @@ export class DataNode {
           await this.#yielder.due(16);
         }
       });
+      if (syncs) await this.#tree.sync(name);
       return { isIntact: true };
     } catch (error) {
       if (hasCode(error, 'OBJECTS_NOT_FOUND', 'OBJECTS_CORRUPT', 'STORAGE_IO')) {

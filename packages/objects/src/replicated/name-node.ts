@@ -30,7 +30,6 @@ import {
   IDENTITY,
   MANIFEST,
   type Manifest,
-  type Replica,
   randomId,
   TOMBSTONE,
 } from './records.ts';
@@ -257,10 +256,14 @@ export class NameNode {
     for await (const entry of this.#scan('c', signal)) yield this.#chunkOf(entry);
   }
 
-  /** Starts the next generation of `chunk`. Returns false if its record has changed. */
-  setReplicas(chunk: Chunk, replicas: readonly Replica[], signal: AbortSignal): Promise<boolean> {
+  /** Starts a later generation of `chunk`. Returns false if its record has changed. */
+  setReplicas(
+    chunk: Chunk,
+    change: Pick<ChunkRecord, 'generation' | 'replicas'>,
+    signal: AbortSignal,
+  ): Promise<boolean> {
     const { id, version, ...record } = chunk;
-    const next: ChunkRecord = { ...record, generation: record.generation + 1, replicas };
+    const next: ChunkRecord = { ...record, ...change };
     return this.#tryBatch([put(this.#key('c', id), next, { version })], signal);
   }
 

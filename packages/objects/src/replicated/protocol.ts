@@ -41,7 +41,8 @@ export interface Failure {
 export type Request =
   | WriteRequest
   | { readonly type: 'read'; readonly name: string; readonly start: number; readonly end: number }
-  | { readonly type: 'verify'; readonly name: string }
+  /** With `sync`, an intact copy is also made durable. */
+  | { readonly type: 'verify'; readonly name: string; readonly sync?: boolean }
   | { readonly type: 'status' }
   | { readonly type: 'inventory'; readonly shard: string; readonly after: string }
   /** Each name is that of a copy, or the id of a blob, which stands for all its copies. */
@@ -80,7 +81,7 @@ const REQUESTS: Readonly<Record<Request['type'], Shape>> = {
     forward: listOf(isText),
   },
   read: { name: isCopy, start: isCount, end: isCount },
-  verify: { name: isCopy },
+  verify: { name: isCopy, sync: (value) => value === undefined || isFlag(value) },
   status: {},
   inventory: { shard: matching(SHARD), after: isText },
   remove: { names: listOf((name) => isCopy(name) || matching(BLOB_ID)(name)) },

@@ -1,6 +1,9 @@
 /**
  * Reads a chunk from its nearest healthy replica. Each piece fails over on its own, so a chunk stays
  * readable while every piece is intact somewhere.
+ *
+ * The record says where to look first. If none of its copies serves a piece, every node is asked for
+ * copies of other generations, because a restored name node does not know of later repairs.
  */
 import { crc32 } from '@ds/storage';
 import type { ByteRange } from '../create-store.ts';
@@ -9,7 +12,19 @@ import { type Context, WINDOW_PIECES } from './context.ts';
 import { describeFailures, failureOf } from './peers.ts';
 import { distance } from './placement.ts';
 import type { Failure } from './protocol.ts';
-import { blobOf, type Chunk, copyName } from './records.ts';
+import {
+  blobOf,
+  type Chunk,
+  copyName,
+  includesCopy,
+  parseCopyName,
+  type Replica,
+} from './records.ts';
+
+/** The unlisted copies that one read has found, which spares its later pieces the search. */
+interface Found {
+  copies: readonly Replica[];
+}
 
 /** Yields `range` of the chunk, and reads a few pieces ahead. */
 export async function* readChunk(
@@ -20,11 +35,12 @@ export async function* readChunk(
 ): AsyncGenerator<Uint8Array> {
   const { pieceBytes } = context;
   const ahead: Promise<Uint8Array>[] = [];
+  const found: Found = { copies: [] };
   let crc = 0;
   for (let at = start; at < end || ahead.length > 0; ) {
     while (at < end && ahead.length < WINDOW_PIECES) {
       const next = Math.min(end, at - (at % pieceBytes) + pieceBytes);
-      const piece = readPiece(context, chunk, { start: at, end: next }, signal);
+      const piece = readPiece(context, chunk, { start: at, end: next }, found, signal);
       // Its failure is thrown when it is awaited below, unless the caller has stopped reading.
       piece.catch(() => {});
       ahead.push(piece);
@@ -46,6 +62,7 @@ async function readPiece(
   context: Context,
   first: Chunk,
   range: ByteRange,
+  found: Found,
   signal: AbortSignal,
 ): Promise<Uint8Array> {
   const { peers, nameNode } = context;
@@ -56,7 +73,10 @@ async function readPiece(
   let isLastResort = false;
   for (;;) {
     const failures: Failure[] = [];
-    const replicas = chunk.replicas.toSorted((a, b) => cost(a.node) - cost(b.node));
+    if (isLastResort) found.copies = await unlistedCopies(context, chunk, failures, signal);
+    const replicas = [...found.copies, ...chunk.replicas].sort(
+      (a, b) => cost(a.node) - cost(b.node),
+    );
     for (const { node, generation } of replicas) {
       try {
         const request = { type: 'read', name: copyName(chunk.id, generation), ...range } as const;
@@ -75,13 +95,39 @@ async function readPiece(
       chunk = current;
     } else if (!current || (await nameNode.stateOf(blobOf(chunk.id), signal)) !== 'live') {
       throw changed(chunk.key);
-    } else if (isLost || isLastResort) {
+    } else if (isLastResort) {
       const code = isLost ? 'OBJECTS_CORRUPT' : 'OBJECTS_UNAVAILABLE';
       throw unreadable(code, chunk, describeFailures(failures));
     } else {
       isLastResort = true;
     }
   }
+}
+
+/** Adds the nodes that could not be asked to `failures`: the chunk may be intact on them. */
+async function unlistedCopies(
+  { peers, view }: Context,
+  chunk: Chunk,
+  failures: Failure[],
+  signal: AbortSignal,
+): Promise<Replica[]> {
+  // The names of a chunk's copies directly follow its id.
+  const request = { type: 'inventory', shard: chunk.id.slice(0, 2), after: chunk.id } as const;
+  const copiesOn = async (node: string): Promise<Replica[]> => {
+    try {
+      const { names } = await peers.call(node, request, signal);
+      return names
+        .map(parseCopyName)
+        .filter((name) => name.chunk === chunk.id)
+        .map(({ generation }) => ({ node, generation }));
+    } catch (error) {
+      signal.throwIfAborted();
+      failures.push(failureOf(node, error));
+      return [];
+    }
+  };
+  const copies = await Promise.all(view().nodes.map(({ id }) => copiesOn(id)));
+  return copies.flat().filter((copy) => !includesCopy(chunk.replicas, copy));
 }
 
 export function changed(key: string): ObjectsError {

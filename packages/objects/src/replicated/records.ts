@@ -18,7 +18,7 @@ export interface Manifest extends Omit<ObjectInfo, 'key'> {
 
 export interface Replica {
   readonly node: string;
-  /** The generation of the chunk's record that first listed this copy. */
+  /** The generation of the chunk's record for which this copy was written. */
   readonly generation: number;
 }
 
@@ -27,7 +27,7 @@ export interface ChunkRecord {
   readonly key: string;
   readonly size: number;
   readonly crc: number;
-  /** 0 at first, and one more after each change of `replicas`. */
+  /** 0 at first, and greater after each change of `replicas`. */
   readonly generation: number;
   readonly replicas: readonly Replica[];
 }
@@ -53,6 +53,10 @@ export function chunkId(blob: string, index: number): string {
 
 export function copyName(chunk: string, generation: number): string {
   return `${chunk}-${generation}`;
+}
+
+export function includesCopy(copies: readonly Replica[], { node, generation }: Replica): boolean {
+  return copies.some((each) => each.node === node && each.generation === generation);
 }
 
 /** The blob of a chunk id or of a copy's name. */

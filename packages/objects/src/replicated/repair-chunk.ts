@@ -1,28 +1,32 @@
 /**
  * Brings one chunk to `replicas` intact copies on its preferred nodes.
  *
- * 1. Verify the checksums of every listed copy.
- * 2. Write copies of the next generation to the targets that have none.
- * 3. Replace the record, if it is unchanged. It drops other copies only if all targets are intact.
- * 4. Remove the files that the new record supersedes.
+ * 1. Adopt copies that are newer than the record (adopt-copies.ts).
+ * 2. Verify the checksums of every listed copy.
+ * 3. Write copies of the next generation to the targets that have none.
+ * 4. Replace the record, if it is unchanged. It drops other copies only if all targets are intact.
+ * 5. Remove the files that the record supersedes; unlisted ones only if all targets are intact.
  *
- * Any number of nodes may do this concurrently, with different views: one wins step 3, and no copy is
+ * Any number of nodes may do this concurrently, with different views: one wins step 4, and no copy is
  * removed while any record can still come to list it.
  */
 import { hasCode } from '../errors.ts';
+import { adoptCopies } from './adopt-copies.ts';
 import type { Context } from './context.ts';
 import { sendCopies } from './pipeline.ts';
 import { place, storageNodes } from './placement.ts';
 import { readChunk } from './read-chunk.ts';
-import { type Chunk, copyName, type Replica } from './records.ts';
+import { type Chunk, copyName, includesCopy, type Replica } from './records.ts';
 import type { RepairPass } from './repair-pass.ts';
 
 const MAX_LOST_KEYS = 1000;
 
 export interface ChunkTask {
   readonly chunk: Chunk;
-  /** The listed nodes whose inventory has the copy. */
-  readonly present: readonly string[];
+  /** Every copy of the chunk that an inventory has, listed or not. */
+  readonly files: readonly Replica[];
+  /** Those of `files` in which no read has found corruption. */
+  readonly unsuspected: readonly Replica[];
   /** Nodes that went away too recently for their copies to be replaced. */
   readonly awaited: ReadonlySet<string>;
   readonly scrub: boolean;
@@ -31,13 +35,26 @@ export interface ChunkTask {
 export async function repairChunk(
   context: Context,
   pass: RepairPass,
-  { chunk, present, awaited, scrub }: ChunkTask,
+  task: ChunkTask,
+): Promise<void> {
+  const chunk = await adoptCopies(context, pass, task.chunk, task.files);
+  if (chunk !== undefined) await replicate(context, pass, { ...task, chunk });
+}
+
+async function replicate(
+  context: Context,
+  pass: RepairPass,
+  { chunk, files, unsuspected, awaited, scrub }: ChunkTask,
 ): Promise<void> {
   const { nameNode, rules } = context;
   const { view, report, signal } = pass;
   const storing = storageNodes(view);
   const wanted = Math.min(context.replicas, storing.length);
   const listed = chunk.replicas.map(({ node }) => node);
+  const present = chunk.replicas
+    .filter((replica) => includesCopy(unsuspected, replica))
+    .map(({ node }) => node);
+  const unlisted = files.filter((copy) => !includesCopy(chunk.replicas, copy));
   // An absent storage node keeps its place in the record, and needs no copy when it returns.
   const isAway = (node: string): boolean => !pass.responds(node) && storing.includes(node);
   const targetsGiven = (holders: readonly string[]): string[] => {
@@ -57,19 +74,21 @@ export async function repairChunk(
   const toMove = listed.filter(
     (node) => isDraining(node) && (present.includes(node) || !pass.responds(node)),
   );
-  report.drainingCopies += toMove.length;
+  // Without a listed copy, an unlisted one may be the last.
+  const toRescue = present.length === 0 ? unlisted.filter(({ node }) => isDraining(node)) : [];
+  report.drainingCopies += toMove.length + toRescue.length;
 
   const targets = targetsGiven(present);
   const isInPlace = (node: string): boolean =>
     isAway(node) || (present.includes(node) && targets.includes(node));
   const isSettled = targets.every(isInPlace) && listed.every(isInPlace);
-  if (isSettled && !scrub) {
+  if (isSettled && unlisted.length === 0 && !scrub) {
     if (present.length < context.replicas) report.underReplicated += 1;
     return;
   }
 
   const { intact, damaged } = await verifyCopies(pass, chunk);
-  if (intact.length === 0 && damaged === 0) {
+  if (intact.length === 0 && damaged === 0 && unlisted.length === 0) {
     report.underReplicated += 1;
     return;
   }
@@ -92,13 +111,21 @@ export async function repairChunk(
     !created.includes(node) && (!mayDrop || intactTargets.includes(node) || isAway(node));
   const dropped = chunk.replicas.filter((replica) => !stays(replica));
   const added = created.map((node) => ({ node, generation }));
+  let record = chunk;
   if (dropped.length > 0 || added.length > 0) {
-    if (!(await nameNode.setReplicas(chunk, [...chunk.replicas.filter(stays), ...added], signal))) {
-      // After another repair, the sweep judges the new copies. After a collection, nothing would.
+    const change = { generation, replicas: [...chunk.replicas.filter(stays), ...added] };
+    record = { ...chunk, ...change };
+    if (!(await nameNode.setReplicas(chunk, change, signal))) {
+      // After another repair, the next pass judges the new copies. After a collection, nothing would.
       if ((await nameNode.chunk(chunk.id, signal)) === undefined) await remove(pass, chunk, added);
       return;
     }
     await remove(pass, chunk, dropped);
+  }
+  // A restored record may list only copies that are gone, so by itself it proves nothing.
+  if (mayDrop) {
+    const superseded = unlisted.filter((copy) => rules.isSuperseded(copy, record));
+    await remove(pass, chunk, superseded);
   }
   report.damagedCopies += damaged;
   report.createdCopies += created.length;

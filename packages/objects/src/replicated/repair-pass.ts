@@ -12,6 +12,8 @@ export interface RepairReport {
   readonly damagedCopies: number;
   /** Copies that the pass wrote. */
   readonly createdCopies: number;
+  /** Intact copies that the name node did not list, as after its restore, and now does. */
+  readonly adoptedCopies?: number;
   /** Files of deleted objects, failed uploads and replaced copies. */
   readonly removedCopies: number;
   /** Chunks that still have fewer reachable copies than `replicas`. */
@@ -31,7 +33,9 @@ export interface RepairReport {
 }
 
 type Tally = {
-  -readonly [Name in keyof RepairReport]: RepairReport[Name] extends number ? number : string[];
+  -readonly [Name in keyof RepairReport]-?: RepairReport[Name] extends readonly string[]
+    ? string[]
+    : number;
 };
 
 export class RepairPass {
@@ -43,6 +47,7 @@ export class RepairPass {
     chunks: 0,
     damagedCopies: 0,
     createdCopies: 0,
+    adoptedCopies: 0,
     removedCopies: 0,
     underReplicated: 0,
     drainingCopies: 0,

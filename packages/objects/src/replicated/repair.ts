@@ -1,6 +1,6 @@
 /**
  * Repair compares the name node's records with the data nodes' files. One pass covers the store:
- * it collects garbage, and then, shard by shard, repairs chunks and sweeps superseded files.
+ * it collects garbage, and then, shard by shard, repairs chunks and looks for orphans.
  *
  * In the background, the first node of the view that responds and can repair runs the passes. That
  * election only saves work: concurrent passes are safe.
@@ -15,7 +15,7 @@ import { ObjectsError } from '../errors.ts';
 import type { Context } from './context.ts';
 import { GarbageCollector } from './garbage-collector.ts';
 import type { Responses } from './protocol.ts';
-import { blobOf, type Chunk, copyName, parseCopyName } from './records.ts';
+import { blobOf, type Chunk, copyName, parseCopyName, type Replica } from './records.ts';
 import { repairChunk } from './repair-chunk.ts';
 import { RepairPass, type RepairReport } from './repair-pass.ts';
 
@@ -132,44 +132,47 @@ export class Repairer {
 
   async #visit(pass: RepairPass, survey: Survey, shard: string, chunks: Chunk[]): Promise<void> {
     const { statuses, awaited, dead, settings } = survey;
-    const inventories = new Map(
-      await Promise.all(
-        [...statuses].map(async ([node, { shards }]) => {
-          const names = shards.includes(shard) ? await inventoryOf(pass, node, shard) : [];
-          return [node, new Set(names)] as const;
-        }),
-      ),
-    );
     // Inventories only select the chunks to look at. Every change follows a fresh verification.
-    const seemsIntact = (node: string, name: string): boolean =>
-      inventories.get(node)?.has(name) === true && !statuses.get(node)!.corrupt.includes(name);
+    const filesOf = new Map<string, Replica[]>();
+    const inventories = await Promise.all(
+      [...statuses].map(async ([node, { shards }]) => ({
+        node,
+        names: shards.includes(shard) ? await inventoryOf(pass, node, shard) : [],
+      })),
+    );
+    for (const { node, names } of inventories) {
+      for (const { chunk, generation } of names.map(parseCopyName)) {
+        filesOf.set(chunk, [...(filesOf.get(chunk) ?? []), { node, generation }]);
+      }
+    }
     const queue = chunks.filter(({ id }) => !dead.has(blobOf(id)));
     pass.report.chunks += queue.length;
     const work = async (): Promise<void> => {
       for (let chunk = queue.pop(); chunk; chunk = queue.pop()) {
-        const { id, replicas } = chunk;
-        const present = replicas
-          .filter(({ node, generation }) => seemsIntact(node, copyName(id, generation)))
-          .map(({ node }) => node);
+        const { id } = chunk;
+        const files = filesOf.get(id) ?? [];
+        const unsuspected = files.filter(
+          ({ node, generation }) => !statuses.get(node)!.corrupt.includes(copyName(id, generation)),
+        );
         const scrub = this.#context.random() < settings.scrubShare;
-        await repairChunk(this.#context, pass, { chunk, present, awaited, scrub });
+        await repairChunk(this.#context, pass, { chunk, files, unsuspected, awaited, scrub });
       }
     };
     // No worker may outlive a failed pass.
     const results = await Promise.allSettled(Array.from({ length: CONCURRENT_CHUNKS }, work));
     for (const result of results) if (result.status === 'rejected') throw result.reason;
-    await this.#sweep(pass, survey, chunks, inventories);
+    await this.#findOrphans(pass, survey, chunks, inventories);
   }
 
-  /** Removes the files that no record can list any more, and counts orphans. */
-  async #sweep(
+  /** Counts, or on request removes, the files of blobs that the name node does not know. */
+  async #findOrphans(
     pass: RepairPass,
     { dead, settings }: Survey,
     chunks: readonly Chunk[],
-    inventories: ReadonlyMap<string, ReadonlySet<string>>,
+    inventories: readonly { node: string; names: readonly string[] }[],
   ): Promise<void> {
     const { nameNode, rules } = this.#context;
-    const records = new Map(chunks.map((chunk) => [chunk.id, chunk]));
+    const recorded = new Set(chunks.map(({ id }) => id));
     const verdicts = new Map<string, boolean>();
     const isOrphan = async (blob: string): Promise<boolean> => {
       if (!verdicts.has(blob)) {
@@ -177,18 +180,13 @@ export class Repairer {
       }
       return verdicts.get(blob)!;
     };
-    for (const [node, names] of inventories) {
+    for (const { node, names } of inventories) {
       const doomed: string[] = [];
       for (const name of names) {
-        if (dead.has(blobOf(name))) continue;
-        const { chunk, generation } = parseCopyName(name);
-        const record = records.get(chunk);
-        if (record !== undefined) {
-          if (rules.isSuperseded({ node, generation }, record)) doomed.push(name);
-        } else if (await isOrphan(blobOf(name))) {
-          if (settings.removeOrphans) doomed.push(name);
-          else pass.report.orphans += 1;
-        }
+        if (dead.has(blobOf(name)) || recorded.has(parseCopyName(name).chunk)) continue;
+        if (!(await isOrphan(blobOf(name)))) continue;
+        if (settings.removeOrphans) doomed.push(name);
+        else pass.report.orphans += 1;
       }
       await pass.remove(node, doomed);
     }

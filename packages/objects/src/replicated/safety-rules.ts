@@ -4,7 +4,7 @@
  */
 import type { View } from '@ds/hashring';
 import { storageNodes, zoneOf } from './placement.ts';
-import type { ChunkRecord, Replica } from './records.ts';
+import { type ChunkRecord, includesCopy, type Replica } from './records.ts';
 
 export interface SafetyRules {
   /** Whether a chunk with copies on `nodes` may be acknowledged. */
@@ -16,7 +16,9 @@ export interface SafetyRules {
     wanted: number,
     minReplicas: number,
   ): boolean;
-  /** Whether a file may be removed, given any past or present record of its chunk. */
+  /** Whether the next record may list a file that `record` does not. */
+  mayAdopt(copy: Replica, record: ChunkRecord): boolean;
+  /** Whether no later record can list a file, given any past or present record of its chunk. */
   isSuperseded(copy: Replica, record: ChunkRecord): boolean;
   /** Whether a file without a chunk record belongs to nothing. */
   isOrphan(state: 'open' | 'live' | 'dead' | 'unknown'): boolean;
@@ -37,11 +39,12 @@ export const SAFE_RULES: SafetyRules = {
     intactTargets.length >= wanted &&
     SAFE_RULES.isDurable(view, intactTargets, Math.min(minReplicas, wanted)),
 
-  // Only the change to generation g can list a copy of generation g. Once the record has reached g
-  // without the copy, no later record lists it, so even a long-delayed removal is safe.
-  isSuperseded: ({ node, generation }, record) =>
-    record.generation >= generation &&
-    !record.replicas.some((each) => each.node === node && each.generation === generation),
+  mayAdopt: (copy, record) => copy.generation > record.generation,
+
+  // Only a change from below generation g can list a copy of generation g. Once the record has
+  // reached g without the copy, no later record lists it, so even a long-delayed removal is safe.
+  isSuperseded: (copy, record) =>
+    record.generation >= copy.generation && !includesCopy(record.replicas, copy),
 
   // The chunks of an open upload reach the disks before their records exist.
   isOrphan: (state) => state === 'unknown',

@@ -1,11 +1,24 @@
 import { simulation } from '@ds/sim/vitest';
 import { expect, it } from 'vitest';
+import { type RestoreRun, runRestores } from './restore-scenario.ts';
 import { type ObjectsRun, runObjects } from './scenario.ts';
 
 simulation(
   'a published object stays readable and exact, a deleted one never returns, and only garbage is collected',
   { seeds: 100, evidence: metEnough },
   (seed) => runObjects(seed),
+);
+
+simulation(
+  'an object of a restored name node stays readable, wherever repairs have moved its chunks',
+  {
+    seeds: 60,
+    evidence(runs: readonly RestoreRun[]) {
+      const adopting = runs.filter(({ adoptedCopies }) => adoptedCopies > 0);
+      expect(adopting.length).toBeGreaterThan(runs.length / 3);
+    },
+  },
+  (seed) => runRestores(seed),
 );
 
 /** Checks that the runs covered enough faults to be meaningful. */

@@ -4,7 +4,6 @@ import { huntBug, PLANTS } from '../planted.ts';
 /** Where the search for each bug starts, so that this test is short. */
 const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'copies in one zone are enough': 27,
-  'the sweep removes a copy that a running repair has just made': 79,
   'one copy is enough': 8,
   'repair drops copies before their replacements exist': 157,
   'the chunks of an open upload count as orphans': 14,

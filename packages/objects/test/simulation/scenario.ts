@@ -36,6 +36,8 @@ import { Workload } from './workload.ts';
 
 /** A planted bug. */
 export interface Plant {
+  /** The scenario that detects it. @default runObjects */
+  readonly scenario?: (seed: number, plant?: Plant) => Promise<{ readonly events: number }>;
   readonly rules?: Partial<SafetyRules>;
   wrapKv?(sound: Kv): Kv;
   wrapFileSystem?(sound: FileSystem): FileSystem;
@@ -394,14 +396,19 @@ class Scenario {
     return this.#world.runUntil(() => ids.every(isRunning), { withinMs: SETTLE_MS });
   }
 
-  async #complete(work: Promise<void>): Promise<void> {
-    let isSettled = false;
-    void Promise.allSettled([work]).then(() => {
-      isSettled = true;
-    });
-    await this.#world.runUntil(() => isSettled, { withinMs: SETTLE_MS });
-    return work;
+  #complete(work: Promise<void>): Promise<void> {
+    return complete(this.#world, work);
   }
+}
+
+/** Runs the world until `work` has settled. */
+export async function complete(world: World, work: Promise<void>): Promise<void> {
+  let isSettled = false;
+  void Promise.allSettled([work]).then(() => {
+    isSettled = true;
+  });
+  await world.runUntil(() => isSettled, { withinMs: SETTLE_MS });
+  return work;
 }
 
 /** Replaces some methods of an object whose others use private fields. */

@@ -1,5 +1,6 @@
 import { Rendezvous } from '@ds/hashring';
 import { openKv, scan } from '@ds/kv';
+import type { SimDisk } from '@ds/sim';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 import { digestAt, md5, outcome, pattern, textAt } from '../../src/conformance/context.ts';
@@ -145,6 +146,67 @@ it('an old backup of the name node erases no newer object', async () => {
   expect(await textAt(nodes.at('a1'), 'k')).toBe('newer');
   await restartOn(old);
   expect(await nodes.at('a1').repair({ removeOrphans: true })).toMatchObject({ removedCopies: 3 });
+});
+
+/** Returns a function that restarts the nodes on a `Kv` with today's records. */
+async function backUp(nodes: Nodes): Promise<() => Promise<void>> {
+  const { entries } = await nodes.kv.range();
+  return async () => {
+    await nodes.stop(...THREE);
+    nodes.kv = await openKv({ store: new MemoryStore() });
+    for (const { key, value } of entries) await nodes.kv.put(key, value);
+    for (const id of THREE) await nodes.start(id);
+  };
+}
+
+async function replaceDisk(nodes: Nodes, id: string, disk?: SimDisk): Promise<void> {
+  await nodes.stop(id);
+  if (disk) nodes.disks.set(id, disk);
+  else nodes.disks.delete(id);
+  await nodes.start(id);
+}
+
+it('a restored name node reads and adopts the copies that repair has made since', async () => {
+  await using nodes = await Nodes.open(THREE);
+  await nodes.at('a1').put('k', 'content');
+  const restore = await backUp(nodes);
+  for (const id of THREE) {
+    await replaceDisk(nodes, id);
+    await nodes.at(id).repair();
+  }
+  await restore();
+  expect(await textAt(nodes.at('a1'), 'k')).toBe('content');
+  const adopted = { adoptedCopies: 3, createdCopies: 0, removedCopies: 0, lost: [] };
+  expect(await nodes.at('a1').repair({ scrub: false })).toMatchObject(adopted);
+  expect(await nodes.at('a1').repair()).toMatchObject({ adoptedCopies: 0, damagedCopies: 0 });
+});
+
+it('a superseded copy that is the last one is kept until it has been replaced', async () => {
+  await using nodes = await Nodes.open(THREE);
+  await nodes.at('a1').put('k', 'content');
+  const oldest = nodes.disks.get('c1')!;
+  await replaceDisk(nodes, 'c1');
+  await nodes.at('a1').repair();
+  for (const id of THREE) await replaceDisk(nodes, id, id === 'c1' ? oldest : undefined);
+
+  const { capacityBytes } = oldest.status();
+  for (const disk of nodes.disks.values()) disk.configure({ capacityBytes: 1 });
+  expect(await nodes.at('a1').repair()).toMatchObject({ lost: [], removedCopies: 0 });
+  expect(await textAt(nodes.at('a1'), 'k')).toBe('content');
+  for (const disk of nodes.disks.values()) disk.configure({ capacityBytes });
+  expect(await nodes.at('a1').repair()).toMatchObject({ createdCopies: 3, removedCopies: 1 });
+});
+
+it('an object is not reported as lost while a node that may have it is away', async () => {
+  await using nodes = await Nodes.open(THREE, { replicas: 1 });
+  await nodes.at('a1').put('k', 'content');
+  const holder = (await nodes.at('a1').locate('k'))![0]!.nodes[0]!;
+  const away = THREE.find((id) => id !== holder)!;
+  await replaceDisk(nodes, holder);
+  await nodes.stop(away);
+  expect(await nodes.at(holder).repair()).toMatchObject({ lost: [], underReplicated: 1 });
+  await nodes.start(away);
+  expect((await nodes.at(holder).repair()).lost).toEqual(['k']);
 });
 
 it('a directory is rejected beside an empty Kv, another store, or on another node', async () => {
