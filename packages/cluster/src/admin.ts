@@ -5,6 +5,7 @@ export {
   createAdminHandler,
 } from './admin/handler.ts';
 export { type BackupStoresOptions, backupStores } from './backup/backup-stores.ts';
+export type { RestoredObjectStore } from './backup/restore-objects.ts';
 export {
   type RestoredStore,
   type RestoreProgress,
@@ -14,6 +15,7 @@ export {
   type SiblingMerge,
 } from './backup/restore-stores.ts';
 export {
+  type BackedUpObjectStore,
   type BackedUpStore,
   type BackupSummary,
   extractClusterState,

@@ -21,6 +21,8 @@ import { isSameSecret, PAGE_HEADERS } from '@ds/internal/operator-http';
 import { Gauge } from 'prom-client';
 import { type BackupStoresOptions, backupStores, MEMBER } from '../backup/backup-stores.ts';
 import { failureFrame } from '../backup/format.ts';
+import { decodePieces } from '../backup/object-pieces.ts';
+import { MemberObjectsTarget } from '../backup/objects-target.ts';
 import { decodeRecords } from '../backup/records.ts';
 import { MemberRestoreTarget } from '../backup/restore-target.ts';
 import type { Cluster } from '../cluster.ts';
@@ -172,6 +174,12 @@ class Routes {
       const records = decodeRecords(body);
       return this.#run(response, signal, () => target.write(store, records));
     }
+    if (operation === 'write-objects') {
+      const store = argument('the request: store', url.searchParams.get('store'), name);
+      const target = new MemberObjectsTarget(this.#cluster, signal);
+      const pieces = decodePieces(body);
+      return this.#run(response, signal, () => target.write(store, pieces));
+    }
     const given: unknown = body.length === 0 ? {} : JSON.parse(body.toString());
     if (operation === 'backup') {
       const { stores } = checkOptions(
@@ -181,7 +189,9 @@ class Routes {
           stores: arrayOf(name),
         } as Fields<BackupStoresOptions>,
       );
-      return this.#sendBackup(stores, response, signal);
+      // Only on request, because a client of 0.4.0 cannot read them.
+      const objects = url.searchParams.get('objects') === 'true';
+      return this.#sendBackup({ stores, objects }, response, signal);
     }
     if (!Object.hasOwn(OPERATIONS, operation)) {
       throw new RangeError(`this member has no operation '${operation}'; upgrade it`);
@@ -220,12 +230,12 @@ class Routes {
   }
 
   async #sendBackup(
-    stores: BackupStoresOptions['stores'],
+    { stores, objects }: BackupStoresOptions,
     response: ServerResponse,
     signal: AbortSignal,
   ): Promise<void> {
     try {
-      for await (const chunk of backupStores(this.#cluster, { stores, signal })) {
+      for await (const chunk of backupStores(this.#cluster, { stores, objects, signal })) {
         if (!response.headersSent) {
           response.writeHead(200, { ...PAGE_HEADERS, 'Content-Type': 'application/octet-stream' });
         }

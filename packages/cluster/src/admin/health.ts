@@ -2,6 +2,7 @@
 import { type Clock, deadline } from '@ds/clock';
 import { storesBeingRestored } from '../backup/restore-target.ts';
 import type { Cluster } from '../cluster.ts';
+import { storeHostOf } from '../stores/lazy-stores.ts';
 import type { StoresStatus } from '../stores/store.ts';
 
 export interface ClusterReport extends StoresStatus {
@@ -53,7 +54,9 @@ export async function reportOf(
   const problems: string[] = [];
   using limit = deadline(clock, QUORUM_MS, signal);
   try {
-    for (const store of await storesBeingRestored(cluster, status.stores, limit.signal)) {
+    const restoring = await storesBeingRestored(cluster, status.stores, limit.signal);
+    const objectStores = await (await storeHostOf(cluster)).objects.restoreMarks(limit.signal);
+    for (const store of [...restoring, ...objectStores.keys()]) {
       problems.push(`${store}: its restore is not finished; if it was interrupted, run it again`);
     }
   } catch (error) {

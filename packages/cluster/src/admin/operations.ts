@@ -17,6 +17,7 @@ import {
   validator,
 } from '@ds/internal';
 import { type Entry, scan } from '@ds/kv';
+import { MemberObjectsTarget, type ObjectStorePlan } from '../backup/objects-target.ts';
 import { MemberRestoreTarget, type StorePlan } from '../backup/restore-target.ts';
 import type { Cluster } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
@@ -53,11 +54,16 @@ const base64 = validator<string>(
 );
 const STORE = { store: required(name) };
 const MEMBER = { member: required(name) };
+const OBJECT_PLANS = {
+  digest: required(name),
+  stores: required(arrayOf(object<ObjectStorePlan>('a plan'))),
+};
 const KEY = { ...STORE, key: required(base64) };
 
 type OfStore = { store: string };
 type OfMember = { member: string };
 type OfShard = OfStore & OfMember & { shard?: number | undefined };
+type ObjectPlans = { digest: string; stores: readonly ObjectStorePlan[] };
 type OfKey = OfStore & { key: string };
 
 function operation<Arguments, Result>(
@@ -89,6 +95,9 @@ export interface Operations {
   scan: Operation<OfStore & { prefix: string; limit?: number | undefined }, void>;
   'begin-restore': Operation<{ digest: string; stores: readonly StorePlan[] }, void>;
   'finish-restore': Operation<OfStore & { records: number }, void>;
+  'check-objects-restore': Operation<ObjectPlans, void>;
+  'begin-objects-restore': Operation<ObjectPlans, number[]>;
+  'finish-objects-restore': Operation<OfStore, void>;
 }
 
 export const OPERATIONS: Operations = {
@@ -200,6 +209,15 @@ export const OPERATIONS: Operations = {
     { ...STORE, records: required(integer(0)) },
     ({ store, records }: OfStore & { records: number }, { cluster, signal }) =>
       new MemberRestoreTarget(cluster, signal).finish(store, records),
+  ),
+  'check-objects-restore': operation(OBJECT_PLANS, ({ digest, stores }: ObjectPlans, call) =>
+    new MemberObjectsTarget(call.cluster, call.signal).check(digest, stores),
+  ),
+  'begin-objects-restore': operation(OBJECT_PLANS, ({ digest, stores }: ObjectPlans, call) =>
+    new MemberObjectsTarget(call.cluster, call.signal).begin(digest, stores),
+  ),
+  'finish-objects-restore': operation(STORE, ({ store }: OfStore, { cluster, signal }) =>
+    new MemberObjectsTarget(cluster, signal).finish(store),
   ),
 };
 

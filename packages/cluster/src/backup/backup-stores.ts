@@ -8,6 +8,7 @@ import {
   checkOptions,
   eitherSignal,
   type Fields,
+  flag,
   name,
   object,
   type Validator,
@@ -20,6 +21,7 @@ import type { StoreHost } from '../stores/host.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
 import type { StoreInfo } from '../stores/store.ts';
 import { closable } from '../watcher.ts';
+import { objectStoreSections } from './backup-objects.ts';
 import { type Section, writeSections } from './format.ts';
 import { bytesOfRecord } from './records.ts';
 import { storesBeingRestored } from './restore-target.ts';
@@ -28,17 +30,23 @@ import { StoreView } from './store-view.ts';
 /** Options of {@link backupStores}. */
 export interface BackupStoresOptions extends WaitOptions {
   /**
-   * Backs up only these stores, and not the cluster's own state.
+   * Backs up only the stores and object stores of these names, and not the cluster's own state.
    *
    * @default every store, and the cluster's own keys and journal
    */
   readonly stores?: readonly string[] | undefined;
+  /** Whether object stores are included. @default true */
+  readonly objects?: boolean | undefined;
 }
 
 export const MEMBER: Validator<Cluster> = object<Cluster>('a member from openCluster', 'backup');
 /** Longer than a failover. */
 const OPEN_MS = 15_000;
-const FIELDS: Fields<BackupStoresOptions> = { stores: arrayOf(name), signal: abortSignal };
+const FIELDS: Fields<BackupStoresOptions> = {
+  stores: arrayOf(name),
+  objects: flag,
+  signal: abortSignal,
+};
 
 /**
  * Streams a [backup](../../docs/backup.md) from a member. Each ordered store is one point in time,
@@ -55,29 +63,40 @@ export function backupStores(
   options: BackupStoresOptions = {},
 ): AsyncIterable<Uint8Array> {
   argument('backupStores: the cluster', cluster, MEMBER);
-  const { stores, signal } = checkOptions('backupStores', options, FIELDS);
+  const { stores, objects = true, signal } = checkOptions('backupStores', options, FIELDS);
   if (stores?.length === 0) {
     throw new RangeError('backupStores: stores is empty: name a store, or omit it for all');
   }
-  return closable((end) => writeSections(sectionsOf(cluster, stores, eitherSignal(signal, end))));
+  return closable((end) =>
+    writeSections(sectionsOf(cluster, stores, objects, eitherSignal(signal, end))),
+  );
 }
 
 async function* sectionsOf(
   cluster: Cluster,
   wanted: readonly string[] | undefined,
+  hasObjects: boolean,
   signal: AbortSignal,
 ): AsyncGenerator<Section> {
   const host = await storeHostOf(cluster);
   const { clock, name: clusterName } = host.parts;
   const all = (await cluster.stores.list({ signal })).map((store) => store.name);
-  const unknown = wanted?.find((store) => !all.includes(store));
-  if (unknown !== undefined) throw notFound(unknown, all);
+  const allObjectStores = hasObjects ? await host.objects.list(signal) : [];
+  const known = [...new Set([...all, ...allObjectStores.map((store) => store.name)])];
+  const unknown = wanted?.find((store) => !known.includes(store));
+  if (unknown !== undefined) throw notFound(unknown, known);
+  const objectStores = allObjectStores.filter((store) => wanted?.includes(store.name) ?? true);
 
-  yield { type: 'manifest', cluster: clusterName, createdAtMs: clock.now() };
+  yield {
+    type: 'manifest',
+    cluster: clusterName,
+    createdAtMs: clock.now(),
+    objectStores: hasObjects ? objectStores.length : undefined,
+  };
   if (wanted === undefined) {
     for await (const bytes of cluster.backup({ signal })) yield { type: 'cluster-state', bytes };
   }
-  for (const storeName of new Set(wanted ?? all)) {
+  for (const storeName of new Set(wanted?.filter((store) => all.includes(store)) ?? all)) {
     // Listed again, because replicas may have moved while the previous store was read.
     const store = (await cluster.stores.list({ signal })).find((each) => each.name === storeName);
     if (store === undefined && wanted) throw notFound(storeName, all);
@@ -85,6 +104,8 @@ async function* sectionsOf(
     yield { type: 'store', name: storeName, definition: store.definition };
     yield* contentsOf(cluster, host, store, signal);
   }
+  // Last, so that the objects to which the other stores refer are in the backup.
+  for (const store of objectStores) yield* objectStoreSections(host.objects, store, signal);
 }
 
 /** The pages and the trailer of one store. */

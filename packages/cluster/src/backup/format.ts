@@ -9,6 +9,7 @@ import { createHash } from 'node:crypto';
 import { crc32, isPlainObject } from '@ds/internal';
 import { ClusterError } from '../errors.ts';
 import type { StoreDefinition } from '../stores/store.ts';
+import { decodePieces, encodePieces, type ObjectPiece, PieceCounter } from './object-pieces.ts';
 import { bytesOfRecord, decodeRecords, encodeRecords, type StoreRecord } from './records.ts';
 
 export interface Manifest {
@@ -34,13 +35,39 @@ export interface StoreTrailer {
   readonly warnings: readonly string[];
 }
 
-/** In order: the manifest, any cluster state, then for each store a header, pages and a trailer. */
+export interface ObjectStoreHeader {
+  /** The store's name when it was backed up. */
+  readonly name: string;
+  /** The copies of each chunk. */
+  readonly replicas: number;
+}
+
+export interface ObjectStoreTrailer {
+  /** The number of objects. */
+  readonly objects: number;
+  /** Their sizes, added up. */
+  readonly bytes: number;
+  /** Which objects are missing, and why. */
+  readonly warnings: readonly string[];
+}
+
+/**
+ * In order: the manifest, any cluster state, and then a header, pages and a trailer for each store,
+ * and for each object store.
+ */
 export type Section =
-  | ({ readonly type: 'manifest' } & Manifest)
+  | ({
+      readonly type: 'manifest';
+      /** How many object stores follow. Absent if the writer did not look for any. */
+      readonly objectStores?: number | undefined;
+    } & Manifest)
   | { readonly type: 'cluster-state'; readonly bytes: Uint8Array }
   | ({ readonly type: 'store' } & StoreHeader)
   | { readonly type: 'page'; readonly records: readonly StoreRecord[] }
-  | ({ readonly type: 'store-end' } & StoreTrailer);
+  | ({ readonly type: 'store-end' } & StoreTrailer)
+  | ({ readonly type: 'object-store' } & ObjectStoreHeader)
+  | { readonly type: 'object-page'; readonly pieces: readonly ObjectPiece[] }
+  | ({ readonly type: 'object-store-end' } & ObjectStoreTrailer);
 
 export interface End {
   readonly type: 'end';
@@ -57,22 +84,29 @@ const FRAME_TYPES = [
   'page',
   'store-end',
   'failure',
+  'object-store',
+  'object-page',
+  'object-store-end',
 ] as const;
 type FrameType = (typeof FRAME_TYPES)[number];
 
 /** The frames that may follow each frame. */
 const SUCCESSORS: Readonly<Record<Section['type'] | 'start', readonly FrameType[]>> = {
   start: ['manifest'],
-  manifest: ['cluster-state', 'store', 'end'],
-  'cluster-state': ['cluster-state', 'store', 'end'],
+  manifest: ['cluster-state', 'store', 'object-store', 'end'],
+  'cluster-state': ['cluster-state', 'store', 'object-store', 'end'],
   store: ['page', 'store-end'],
   page: ['page', 'store-end'],
-  'store-end': ['store', 'end'],
+  'store-end': ['store', 'object-store', 'end'],
+  'object-store': ['object-page', 'object-store-end'],
+  'object-page': ['object-page', 'object-store-end'],
+  'object-store-end': ['object-store', 'end'],
 };
 
 const MAGIC = 'DSSTORES';
 const CLUSTER_BACKUP_MAGIC = 'DSCLUSBK';
-const VERSION = 1;
+/** Version 2 adds object stores. A backup without any has version 1, which 0.4.0 can restore. */
+const VERSION = 2;
 const FRAME_HEADER_BYTES = 13;
 const MAX_FRAME_BYTES = 2 ** 26;
 const encoder = new TextEncoder();
@@ -86,11 +120,12 @@ export async function* writeSections(
     digest.update(bytes);
     return bytes;
   };
-  let preamble: Uint8Array | undefined = Uint8Array.of(...encoder.encode(MAGIC), 0, 0, 0, VERSION);
   for await (const section of sections) {
-    // After the first section, so that a backup that cannot start yields no bytes.
-    if (preamble) yield hashed(preamble);
-    preamble = undefined;
+    // Only now, so that a backup that cannot start yields no bytes.
+    if (section.type === 'manifest') {
+      const version = section.objectStores ? VERSION : 1;
+      yield hashed(Uint8Array.of(...encoder.encode(MAGIC), 0, 0, 0, version));
+    }
     yield hashed(frameOf(section.type, payloadOf(section)));
   }
   yield frameOf('end', digest.digest());
@@ -103,6 +138,7 @@ export function failureFrame(message: string): Uint8Array {
 
 function payloadOf(section: Section): Uint8Array {
   if (section.type === 'page') return encodeRecords(section.records);
+  if (section.type === 'object-page') return encodePieces(section.pieces);
   if (section.type === 'cluster-state') return section.bytes;
   return encoder.encode(JSON.stringify({ ...section, type: undefined }));
 }
@@ -133,6 +169,7 @@ export async function* readSections(source: Bytes): AsyncGenerator<Section | End
     await readPreamble(input);
     const names = new Set<string>();
     let previous: Section['type'] | 'start' = 'start';
+    const objectStores = new ObjectStoreChecker();
     let counted = { records: 0, bytes: 0 };
     for (;;) {
       const { offset } = input;
@@ -160,11 +197,38 @@ export async function* readSections(source: Bytes): AsyncGenerator<Section | End
         const isComplete = section.records === counted.records && section.bytes === counted.bytes;
         if (!isComplete) throw invalid(`is corrupt, a page is missing before byte ${offset}`);
       }
+      if (!objectStores.accepts(section)) throw corruptAt(offset);
       previous = section.type;
       yield section;
     }
   } finally {
     await input.close();
+  }
+}
+
+/** Checks that object stores have distinct names, whole objects, and what their trailers count. */
+class ObjectStoreChecker {
+  readonly #names = new Set<string>();
+  #counter = new PieceCounter();
+
+  accepts(section: Section): boolean {
+    const counter = this.#counter;
+    switch (section.type) {
+      case 'object-store': {
+        const isNew = !this.#names.has(section.name);
+        this.#names.add(section.name);
+        this.#counter = new PieceCounter();
+        return isNew;
+      }
+      case 'object-page':
+        return section.pieces.every((piece) => counter.add(piece));
+      case 'object-store-end': {
+        const isCounted = section.objects === counter.objects && section.bytes === counter.bytes;
+        return isCounted && counter.isBetweenObjects;
+      }
+      default:
+        return true;
+    }
   }
 }
 
@@ -177,9 +241,9 @@ async function readPreamble(input: Input): Promise<void> {
     throw invalid('has an unknown format', "pass the output of 'ds-cluster backup'");
   }
   const version = viewOf(await input.take(4)).getUint32(0);
-  if (version === VERSION) return;
+  if (version >= 1 && version <= VERSION) return;
   throw invalid(
-    `has format ${version}, but only format ${VERSION} is supported`,
+    `has format ${version}, but only formats up to ${VERSION} are supported`,
     'restore it with the version of @ds/cluster that wrote it',
   );
 }
@@ -200,6 +264,7 @@ async function readFrame(input: Input): Promise<{ type: FrameType; payload: Uint
 function sectionOf(type: Section['type'], payload: Uint8Array, offset: number): Section {
   try {
     if (type === 'page') return { type, records: decodeRecords(payload) };
+    if (type === 'object-page') return { type, pieces: decodePieces(payload) };
     if (type === 'cluster-state') return { type, bytes: payload };
     const section = { ...JSON.parse(decoder.decode(payload)), type } as Section;
     if (hasFields(section)) return section;
@@ -218,6 +283,10 @@ function hasFields(section: Section): boolean {
       return isText(section.name) && isPlainObject(section.definition);
     case 'store-end':
       return Number.isFinite(section.pausedMs) && section.warnings.every(isText);
+    case 'object-store':
+      return isText(section.name) && Number.isSafeInteger(section.replicas);
+    case 'object-store-end':
+      return section.warnings.every(isText);
     default:
       return true;
   }

@@ -16,6 +16,7 @@ import {
   callable,
   checkOptions,
   type Fields,
+  flag,
   invokeSafely,
   name,
   object,
@@ -30,7 +31,10 @@ import { storeHostOf } from '../stores/lazy-stores.ts';
 import type { StoreDefinition, StoreInfo } from '../stores/store.ts';
 import { MEMBER } from './backup-stores.ts';
 import { type Bytes, invalid } from './format.ts';
+import { completesObject, type ObjectPiece } from './object-pieces.ts';
+import { MemberObjectsTarget, type ObjectsTarget } from './objects-target.ts';
 import { bytesOfRecord, type StoreRecord } from './records.ts';
+import { ObjectsRestore, type RestoredObjectStore } from './restore-objects.ts';
 import { MemberRestoreTarget, type RestoreTarget, rejected } from './restore-target.ts';
 import { hasTransactions } from './store-view.ts';
 import { type BackupSummary, BYTES, type StoreStart, visitBackup } from './verify-backup.ts';
@@ -47,7 +51,7 @@ export interface RestoreProgress {
   readonly phase: 'verifying' | 'writing';
   /** The store being read. */
   readonly store: string;
-  /** The records of this phase so far, over all stores. */
+  /** The records and objects of this phase so far, over all stores. */
   readonly records: number;
   /** The bytes of those records. */
   readonly bytes: number;
@@ -59,7 +63,7 @@ export interface RestoreProgress {
 export interface RestoreStoresOptions extends WaitOptions {
   /** Opens the backup from its start, such as `() => createReadStream(file)`. Called twice. */
   readonly read: () => Bytes;
-  /** The stores to restore. @default every store in the backup */
+  /** The stores and object stores to restore. @default every store in the backup */
   readonly stores?: readonly string[] | undefined;
   /**
    * New definitions, by store.
@@ -67,7 +71,9 @@ export interface RestoreStoresOptions extends WaitOptions {
    * @default that of an existing empty store, or else that in the backup
    */
   readonly definitions?: Readonly<Record<string, StoreDefinition>> | undefined;
-  /** New names, by store. */
+  /** Whether object stores are restored. @default true */
+  readonly objects?: boolean | undefined;
+  /** New names, by store or object store. */
   readonly rename?: Readonly<Record<string, string>> | undefined;
   /** Required to restore siblings into a store that keeps none. Called twice for each such key. */
   readonly merge?: SiblingMerge | undefined;
@@ -93,12 +99,15 @@ export interface RestoreStoresResult {
   readonly backup: BackupSummary;
   /** The stores that were restored. */
   readonly stores: readonly RestoredStore[];
+  /** The object stores that were restored. Absent if there are none. */
+  readonly objectStores?: readonly RestoredObjectStore[];
 }
 
 const FIELDS: Fields<RestoreStoresOptions> = {
   read: required(callable),
   stores: arrayOf(name),
   definitions: recordOf(object<StoreDefinition>('a store definition')),
+  objects: flag,
   rename: recordOf(name),
   merge: syncFunction,
   onProgress: callable,
@@ -109,7 +118,13 @@ const PAGES_IN_FLIGHT = 4;
 /** Longer than a failover or a restart. */
 const RETRY_FOR_MS = 60_000;
 const RETRY_MS = 250;
-const TRANSIENT = ['KV_UNAVAILABLE', 'KV_UNCERTAIN', 'CLUSTER_NOT_CONNECTED'];
+const TRANSIENT = [
+  'KV_UNAVAILABLE',
+  'KV_UNCERTAIN',
+  'CLUSTER_NOT_CONNECTED',
+  'OBJECTS_UNAVAILABLE',
+  'OBJECTS_UNCERTAIN',
+];
 
 /**
  * Verifies a backup, and then writes its stores into the running cluster of a member. After an
@@ -133,7 +148,8 @@ export async function restoreStores(
   argument('restoreStores: the cluster', cluster, MEMBER);
   const given = checkOptions('restoreStores', options, FIELDS);
   const { clock } = (await storeHostOf(cluster)).parts;
-  return new Restore(new MemberRestoreTarget(cluster, given.signal), clock, given).run();
+  const target = new MemberRestoreTarget(cluster, given.signal);
+  return new Restore(target, new MemberObjectsTarget(cluster, given.signal), clock, given).run();
 }
 
 interface Plan {
@@ -146,6 +162,7 @@ interface Plan {
 
 export class Restore {
   readonly #target: RestoreTarget;
+  readonly #objects: ObjectsRestore;
   readonly #clock: Clock;
   readonly #options: RestoreStoresOptions;
   /** By name in the backup. */
@@ -153,11 +170,21 @@ export class Restore {
   #existing: readonly StoreInfo[] = [];
   #progress = { records: 0, bytes: 0 };
 
-  constructor(target: RestoreTarget, clock: Clock, options: RestoreStoresOptions) {
+  constructor(
+    target: RestoreTarget,
+    objectsTarget: ObjectsTarget,
+    clock: Clock,
+    options: RestoreStoresOptions,
+  ) {
     if (options.stores?.length === 0) {
       throw new RangeError('restoreStores: stores is empty: name a store, or omit it for all');
     }
     this.#target = target;
+    this.#objects = new ObjectsRestore({
+      target: objectsTarget,
+      nameOf: (store) => own(options.rename, store) ?? store,
+      retrying: (step) => this.#retrying(step),
+    });
     this.#clock = clock;
     this.#options = options;
   }
@@ -167,30 +194,39 @@ export class Restore {
     const backup = await this.#verify();
     const selected = backup.stores.filter(({ name }) => this.#isSelected(name));
     const plans = selected.map((store) => this.#planOf(store));
-    this.#checkNames(backup, plans);
+    const selectedObjects = (backup.objectStores ?? []).filter(({ name }) =>
+      this.#areObjectsSelected(name),
+    );
+    this.#checkNames(backup);
+    checkDistinct(plans);
+    checkDistinct(this.#objects.plansOf(selectedObjects));
     const stores = plans.map(({ name, definition, merged }, index) => {
       return { name, definition, records: selected[index]!.records, merged };
     });
 
+    // An object store cannot be dropped, so it is checked first and created last.
+    await this.#objects.check(backup.digest, selectedObjects);
     await this.#target.begin(
       backup.digest,
       plans.map(({ merged: _, ...plan }) => plan),
     );
+    const objectStores = await this.#objects.begin(backup.digest, selectedObjects);
     await this.#write(
       backup,
-      selected.reduce((sum, store) => sum + store.bytes, 0),
+      [...selected, ...selectedObjects].reduce((sum, store) => sum + store.bytes, 0),
     );
     // Only now, so that a repeated restore finds every store marked.
     for (const { name, records } of stores) {
       await this.#retrying(() => this.#target.finish(name, records));
     }
-    return { backup, stores };
+    await this.#objects.finish(objectStores);
+    return { backup, stores, ...(objectStores.length > 0 && { objectStores }) };
   }
 
   async #verify(): Promise<BackupSummary> {
     // Damage is reported first, since no option can make up for it.
     let misfit: unknown;
-    const backup = await visitBackup(this.#read(), async (store, records) => {
+    const measureRecords = async (store: StoreStart, records: readonly StoreRecord[]) => {
       await sleep(this.#clock, 0, this.#options.signal);
       if (!this.#isSelected(store.name) || misfit) return;
       try {
@@ -198,7 +234,13 @@ export class Restore {
       } catch (error) {
         misfit = error;
       }
-      this.#report('verifying', store.name, records, undefined);
+      this.#report('verifying', store.name, amountOfRecords(records), undefined);
+    };
+    const backup = await visitBackup(this.#read(), measureRecords, async (store, pieces) => {
+      await sleep(this.#clock, 0, this.#options.signal);
+      if (!this.#areObjectsSelected(store)) return;
+      this.#objects.measure(store, pieces);
+      this.#report('verifying', store, amountOfPieces(pieces), undefined);
     });
     if (misfit) throw misfit;
     return backup;
@@ -224,19 +266,25 @@ export class Restore {
   async #write(verified: BackupSummary, totalBytes: number): Promise<void> {
     this.#progress = { records: 0, bytes: 0 };
     const writing: Promise<void>[] = [];
+    const writeRecords = async (store: StoreStart, records: readonly StoreRecord[]) => {
+      if (!this.#isSelected(store.name)) return;
+      const plan = this.#plans.get(store.name);
+      if (!plan) throw changed();
+      const converted = records.map((record) => this.#converted(store, record));
+      const written = this.#retrying(() => this.#target.write(plan.name, converted)).then(() =>
+        this.#report('writing', store.name, amountOfRecords(records), totalBytes),
+      );
+      // Marks the failure as handled until its turn comes.
+      void Promise.allSettled([written]);
+      if (writing.push(written) === PAGES_IN_FLIGHT) await writing.shift();
+    };
+    const writeObjects = async (store: string, pieces: readonly ObjectPiece[]) => {
+      if (!this.#areObjectsSelected(store)) return;
+      await this.#objects.write(store, pieces);
+      this.#report('writing', store, amountOfPieces(pieces), totalBytes);
+    };
     try {
-      const { digest } = await visitBackup(this.#read(), async (store, records) => {
-        if (!this.#isSelected(store.name)) return;
-        const plan = this.#plans.get(store.name);
-        if (!plan) throw changed();
-        const converted = records.map((record) => this.#converted(store, record));
-        const written = this.#retrying(() => this.#target.write(plan.name, converted)).then(() =>
-          this.#report('writing', store.name, records, totalBytes),
-        );
-        // Marks the failure as handled until its turn comes.
-        void Promise.allSettled([written]);
-        if (writing.push(written) === PAGES_IN_FLIGHT) await writing.shift();
-      });
+      const { digest } = await visitBackup(this.#read(), writeRecords, writeObjects);
       await Promise.all(writing);
       if (digest !== verified.digest) throw changed();
     } finally {
@@ -252,6 +300,10 @@ export class Restore {
     return this.#options.stores?.includes(store) ?? true;
   }
 
+  #areObjectsSelected(store: string): boolean {
+    return this.#options.objects !== false && this.#isSelected(store);
+  }
+
   #planOf(store: StoreStart): Plan {
     const known = this.#plans.get(store.name);
     if (known) return known;
@@ -265,18 +317,19 @@ export class Restore {
     return plan;
   }
 
-  #checkNames(backup: BackupSummary, plans: readonly Plan[]): void {
+  #checkNames(backup: BackupSummary): void {
     const { stores = [], definitions = {}, rename = {} } = this.#options;
-    const held = backup.stores.map((store) => store.name);
+    const definable = backup.stores.map((store) => store.name);
+    const held = [...definable, ...(backup.objectStores ?? []).map((store) => store.name)];
     for (const name of [...stores, ...Object.keys(definitions), ...Object.keys(rename)]) {
       if (held.includes(name)) continue;
       const message = `the backup has no store '${name}'; it has [${held.join(', ')}]`;
       throw new ClusterError('CLUSTER_STORE_NOT_FOUND', message);
     }
-    const twice = plans.find((plan) =>
-      plans.some((other) => other !== plan && other.name === plan.name),
-    );
-    if (twice) throw rejected(twice, 'two stores would get this name', 'rename one of them');
+    const name = Object.keys(definitions).find((each) => !definable.includes(each));
+    if (name === undefined) return;
+    const remedy = 'for another number of replicas, create it before the restore';
+    throw rejected({ name }, 'an object store takes no definition', remedy);
   }
 
   #converted(store: StoreStart, record: StoreRecord): StoreRecord {
@@ -293,7 +346,7 @@ export class Restore {
     return { key, values: [argument('restoreStores: the result of merge', value, bytesKind)] };
   }
 
-  async #retrying(step: () => Promise<void>): Promise<void> {
+  async #retrying<T>(step: () => Promise<T>): Promise<T> {
     const endsAtMs = this.#clock.monotonic() + RETRY_FOR_MS;
     for (;;) {
       try {
@@ -309,15 +362,34 @@ export class Restore {
   #report(
     phase: RestoreProgress['phase'],
     store: string,
-    records: readonly StoreRecord[],
+    { records, bytes }: Amount,
     totalBytes: number | undefined,
   ): void {
-    this.#progress.records += records.length;
-    for (const record of records) this.#progress.bytes += bytesOfRecord(record);
+    this.#progress.records += records;
+    this.#progress.bytes += bytes;
     const { onProgress } = this.#options;
     if (!onProgress) return;
     invokeSafely('restoreStores', onProgress, { phase, store, ...this.#progress, totalBytes });
   }
+}
+
+type Amount = Pick<RestoreProgress, 'records' | 'bytes'>;
+
+function amountOfRecords(records: readonly StoreRecord[]): Amount {
+  const bytes = records.reduce((sum, record) => sum + bytesOfRecord(record), 0);
+  return { records: records.length, bytes };
+}
+
+function amountOfPieces(pieces: readonly ObjectPiece[]): Amount {
+  const bytes = pieces.reduce((sum, piece) => sum + piece.bytes.length, 0);
+  return { records: pieces.filter(completesObject).length, bytes };
+}
+
+function checkDistinct(plans: readonly { readonly name: string }[]): void {
+  const twice = plans.find((plan) =>
+    plans.some((other) => other !== plan && other.name === plan.name),
+  );
+  if (twice) throw rejected(twice, 'two stores would get this name', 'rename one of them');
 }
 
 /** A store with a merge function takes the siblings, and merges them itself. */

@@ -6,10 +6,13 @@ import {
   type End,
   invalid,
   type Manifest,
+  type ObjectStoreHeader,
+  type ObjectStoreTrailer,
   readSections,
   type Section,
   type StoreTrailer,
 } from './format.ts';
+import type { ObjectPiece } from './object-pieces.ts';
 import type { StoreRecord } from './records.ts';
 
 /** One store in a backup. */
@@ -20,6 +23,9 @@ export interface BackedUpStore extends StoreTrailer {
   readonly definition: StoreDefinition;
 }
 
+/** One object store in a backup. */
+export interface BackedUpObjectStore extends ObjectStoreHeader, ObjectStoreTrailer {}
+
 /** The contents of a verified backup. */
 export interface BackupSummary extends Manifest {
   /** The SHA-256 that closes the backup, in hexadecimal. */
@@ -28,6 +34,8 @@ export interface BackupSummary extends Manifest {
   readonly hasClusterState: boolean;
   /** The stores, in the order of the file. */
   readonly stores: readonly BackedUpStore[];
+  /** The object stores. Absent if they were excluded, or if a member of 0.4.0 wrote the backup. */
+  readonly objectStores?: readonly BackedUpObjectStore[];
 }
 
 export type StoreStart = Pick<BackedUpStore, 'name' | 'definition'>;
@@ -50,15 +58,18 @@ export async function verifyBackup(backup: Bytes): Promise<BackupSummary> {
   return visitBackup(argument('verifyBackup: the backup', backup, BYTES), () => {});
 }
 
-/** Calls `visit` for each page. The pages are certain only once the call has resolved. */
+/** Calls `visit` or `visitObjects` for each page. The pages are certain only once the call has resolved. */
 export async function visitBackup(
   backup: Bytes,
   visit: (store: StoreStart, records: readonly StoreRecord[]) => unknown,
+  visitObjects: (store: string, pieces: readonly ObjectPiece[]) => unknown = () => {},
 ): Promise<BackupSummary> {
   const summary = new SummaryBuilder();
   for await (const section of readSections(backup)) {
     summary.add(section);
     if (section.type === 'page') await visit(summary.store, section.records);
+    if (section.type === 'object-page')
+      await visitObjects(summary.objectStore.name, section.pieces);
   }
   return summary.result;
 }
@@ -66,21 +77,30 @@ export async function visitBackup(
 export class SummaryBuilder {
   /** The store that is being read. */
   store!: StoreStart;
+  /** The object store that is being read. */
+  objectStore!: ObjectStoreHeader;
   /** Set by the end of the backup. */
   result!: BackupSummary;
   readonly #stores: BackedUpStore[] = [];
+  #objectStores: BackedUpObjectStore[] | undefined;
   #manifest!: Manifest;
   #hasClusterState = false;
 
   add(section: Section | End): void {
     if (section.type === 'manifest') {
       this.#manifest = { cluster: section.cluster, createdAtMs: section.createdAtMs };
+      if (section.objectStores !== undefined) this.#objectStores = [];
     } else if (section.type === 'cluster-state') this.#hasClusterState = true;
     else if (section.type === 'store') {
       this.store = { name: section.name, definition: section.definition };
     } else if (section.type === 'store-end') {
       const { records, bytes, pausedMs, warnings } = section;
       this.#stores.push({ ...this.store, records, bytes, pausedMs, warnings });
+    } else if (section.type === 'object-store') {
+      this.objectStore = { name: section.name, replicas: section.replicas };
+    } else if (section.type === 'object-store-end') {
+      const { objects, bytes, warnings } = section;
+      (this.#objectStores ??= []).push({ ...this.objectStore, objects, bytes, warnings });
     } else if (section.type === 'end') {
       const hasClusterState = this.#hasClusterState;
       this.result = {
@@ -88,6 +108,7 @@ export class SummaryBuilder {
         digest: section.digest,
         hasClusterState,
         stores: this.#stores,
+        ...(this.#objectStores && { objectStores: this.#objectStores }),
       };
     }
   }

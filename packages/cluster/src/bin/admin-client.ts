@@ -6,6 +6,8 @@ import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import type { Operations } from '../admin/operations.ts';
 import { ADMIN_PATH, HEARTBEAT_MS, type Line } from '../admin/protocol.ts';
+import { encodePieces } from '../backup/object-pieces.ts';
+import type { ObjectsTarget } from '../backup/objects-target.ts';
 import { encodeRecords } from '../backup/records.ts';
 import type { RestoreTarget } from '../backup/restore-target.ts';
 import { CommandError, invalid } from './failure.ts';
@@ -61,13 +63,18 @@ export class AdminClient {
     await this.call('list', {});
   }
 
-  async *backup(stores: readonly string[] | undefined): AsyncGenerator<Uint8Array> {
+  async *backup(
+    stores: readonly string[] | undefined,
+    objects: boolean,
+  ): AsyncGenerator<Uint8Array> {
     const { signal } = this.#options;
     await this.findQuorum();
     const endpoint = this.#options.endpoints[this.#current]!;
     try {
       const body = JSON.stringify({ stores });
-      const response = await this.#post(endpoint, 'backup', body, signal, BACKUP_SILENCE_MS);
+      // In the query, which a member of 0.4.0 ignores.
+      const path = `backup?objects=${objects}`;
+      const response = await this.#post(endpoint, path, body, signal, BACKUP_SILENCE_MS);
       if (response.statusCode !== 200) await resultOf(response, endpoint, {});
       yield* response;
     } catch (error) {
@@ -87,6 +94,19 @@ export class AdminClient {
         );
       },
       finish: (store, records) => this.call('finish-restore', { store, records }, { isLong: true }),
+    };
+  }
+
+  objectsTarget(): ObjectsTarget {
+    const long = { isLong: true };
+    return {
+      check: (digest, stores) => this.call('check-objects-restore', { digest, stores }, long),
+      begin: (digest, stores) => this.call('begin-objects-restore', { digest, stores }, long),
+      write: (store, pieces) => {
+        const path = `write-objects?${new URLSearchParams({ store })}`;
+        return this.#call(path, encodePieces(pieces), long) as Promise<string[]>;
+      },
+      finish: (store) => this.call('finish-objects-restore', { store }, long),
     };
   }
 

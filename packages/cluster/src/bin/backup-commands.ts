@@ -4,6 +4,7 @@ import { isPlainObject } from '@ds/internal';
 import { type Command, InvalidArgumentError } from 'commander';
 import { showBytes } from '../admin/tables.ts';
 import { readSections } from '../backup/format.ts';
+import { completesObject } from '../backup/object-pieces.ts';
 import { Restore, type RestoreProgress, type SiblingMerge } from '../backup/restore-stores.ts';
 import { type BackupSummary, SummaryBuilder } from '../backup/verify-backup.ts';
 import type { StoreDefinition } from '../stores/store.ts';
@@ -13,8 +14,12 @@ import { action, repeated, type Session } from './session.ts';
 import { importModule } from './settings.ts';
 import { linesOf, note, Progress, tableOf } from './terminal.ts';
 
-interface RestoreOptions {
+interface Selection {
   readonly store?: readonly string[];
+  readonly objects: boolean;
+}
+
+interface RestoreOptions extends Selection {
   readonly define?: Readonly<Record<string, StoreDefinition>>;
   readonly rename?: Readonly<Record<string, string>>;
   readonly merge?: string;
@@ -25,6 +30,7 @@ export function addBackupCommands(program: Command): void {
     .command('backup <location>')
     .description("Backs up the running cluster to a file, s3://BUCKET/KEY, or '-' for stdout.")
     .option('--store <name>', 'only this store; repeatable', repeated)
+    .option('--no-objects', 'leaves out the object stores')
     .action(action(backup));
   program
     .command('verify <location>')
@@ -34,6 +40,7 @@ export function addBackupCommands(program: Command): void {
     .command('restore <location>')
     .description('Verifies a backup, and restores its stores into the running cluster.')
     .option('--store <name>', 'only this store; repeatable', repeated)
+    .option('--no-objects', 'leaves out the object stores')
     .option('--define <store=json>', "a store's new definition; repeatable", assignment(definition))
     .option('--rename <store=name>', "a store's new name; repeatable", assignment(String))
     .option('--merge <module>', "merges siblings: a module's default export, or 'newest'")
@@ -43,14 +50,14 @@ export function addBackupCommands(program: Command): void {
 async function backup(
   session: Session,
   where: string,
-  { store: stores }: { store?: readonly string[] },
+  { store: stores, objects }: Selection,
 ): Promise<void> {
   const location = await openLocation(where);
   const { client } = session;
   if (await location.exists()) await session.confirm(`This replaces the backup '${where}'.`);
   const summary = new SummaryBuilder();
   try {
-    await location.write(verified(session, 'backing up', client.backup(stores), summary));
+    await location.write(verified(session, 'backing up', client.backup(stores, objects), summary));
   } catch (error) {
     // Neither is the caller's mistake, nor as harmless as a closed pipe is for a listing.
     const { code, message } = error as CommandError;
@@ -59,6 +66,9 @@ async function backup(
   }
   if (where !== '-') await session.print(summary.result, summaryText(summary.result));
   warn(summary.result);
+  if (objects && summary.result.objectStores === undefined) {
+    note('warning: the member is of 0.4.0, and has left out any object stores; upgrade it');
+  }
 }
 
 async function verify(session: Session, where: string): Promise<void> {
@@ -77,9 +87,11 @@ async function restore(session: Session, where: string, options: RestoreOptions)
     const share = totalBytes ? ` (${Math.floor((100 * bytes) / totalBytes)}%)` : '';
     progress.show(`${phase} ${store}: ${records} records, ${showBytes(bytes)}${share}`);
   };
-  const result = await new Restore(session.client.restoreTarget(), systemClock, {
+  const { client } = session;
+  const result = await new Restore(client.restoreTarget(), client.objectsTarget(), systemClock, {
     read: () => location.read(),
     stores: options.store,
+    objects: options.objects,
     definitions: options.define,
     rename: options.rename,
     merge: options.merge === undefined ? undefined : await mergeOf(options.merge),
@@ -90,6 +102,9 @@ async function restore(session: Session, where: string, options: RestoreOptions)
   const rows = result.stores.map(({ name, definition, records, merged }) => {
     return [name, definition.topology, String(records), String(merged)];
   });
+  for (const { name, objects } of result.objectStores ?? []) {
+    rows.push([name, 'objects', String(objects), '0']);
+  }
   await session.print(result, tableOf([['Restored', 'Topology', 'Records', 'Merged'], ...rows]));
   warn(result.backup);
   if (result.backup.hasClusterState && !options.store && !session.isJson) {
@@ -107,6 +122,8 @@ async function* verified(
   using progress = new Progress();
   const unsent: Uint8Array[] = [];
   const total = { records: 0, bytes: 0 };
+  const show = (store: string): void =>
+    progress.show(`${verb} ${store}: ${total.records} records, ${showBytes(total.bytes)}`);
   async function* recorded(): AsyncGenerator<Uint8Array> {
     for await (const chunk of chunks) {
       signal.throwIfAborted();
@@ -118,26 +135,32 @@ async function* verified(
   for await (const section of readSections(recorded())) {
     summary.add(section);
     yield* unsent.splice(0);
-    if (section.type !== 'page') continue;
-    total.records += section.records.length;
-    progress.show(
-      `${verb} ${summary.store.name}: ${total.records} records, ${showBytes(total.bytes)}`,
-    );
+    if (section.type === 'page') {
+      total.records += section.records.length;
+      show(summary.store.name);
+    } else if (section.type === 'object-page') {
+      total.records += section.pieces.filter(completesObject).length;
+      show(summary.objectStore.name);
+    }
   }
 }
 
-function summaryText({ cluster, createdAtMs, digest, stores }: BackupSummary): string {
+function summaryText(summary: BackupSummary): string {
+  const { cluster, createdAtMs, digest, stores, objectStores = [] } = summary;
   const rows = stores.map(({ name, definition, records, bytes, pausedMs }) => {
     return [name, String(definition.topology), String(records), showBytes(bytes), `${pausedMs} ms`];
   });
+  for (const { name, objects, bytes } of objectStores) {
+    rows.push([name, 'objects', String(objects), showBytes(bytes), '0 ms']);
+  }
   const head = linesOf(
     `cluster ${cluster}, ${new Date(createdAtMs).toISOString()}, digest ${digest}`,
   );
   return `${head}\n${tableOf([['Store', 'Topology', 'Records', 'Size', 'Paused'], ...rows])}`;
 }
 
-function warn({ stores }: BackupSummary): void {
-  for (const { name, warnings } of stores) {
+function warn({ stores, objectStores = [] }: BackupSummary): void {
+  for (const { name, warnings } of [...stores, ...objectStores]) {
     for (const warning of warnings) note(`warning: ${name}: ${warning}`);
   }
 }

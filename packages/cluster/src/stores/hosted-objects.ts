@@ -15,7 +15,7 @@ import {
   show,
   validator,
 } from '@ds/internal';
-import type { Kv } from '@ds/kv';
+import { type Kv, scan } from '@ds/kv';
 import type { RepairReport, ReplicatedObjects } from '@ds/objects';
 import type { Transport } from '@ds/transport';
 import type { ObjectsOptions } from '../cluster.ts';
@@ -32,6 +32,7 @@ interface Definition {
 
 const FORMAT = 1;
 const DEFINITIONS = 'definition/';
+const RESTORE_MARKS = 'restoring/';
 const RETRY_MS = 500;
 /** How long `objects()` waits for the other members to open the store. */
 const PEERS_MS = 3_000;
@@ -125,6 +126,43 @@ export class HostedObjects {
     return (this.#definitions = new Map(entries));
   }
 
+  /** The stores that were created before the call. */
+  async list(signal: AbortSignal): Promise<{ name: string; replicas: number }[]> {
+    const definitions = await this.#entries(DEFINITIONS, signal);
+    return definitions.map(([name, value]) => ({
+      name,
+      replicas: decodeDefinition(value).replicas,
+    }));
+  }
+
+  /** This member's node of a store that exists. The caller must not close it. */
+  async open(name: string, signal: AbortSignal): Promise<ReplicatedObjects> {
+    await this.#host.started(signal);
+    return orAborted(this.#open(name), signal);
+  }
+
+  /** The longest key that a store of this name can hold. */
+  maxKeyBytes(name: string): number {
+    return this.#records().guarantees.maxKeyBytes - `${prefixOf(name)}o/`.length;
+  }
+
+  /** For each store whose restore is running or was interrupted, the digest of the backup. */
+  async restoreMarks(signal: AbortSignal): Promise<Map<string, string>> {
+    const marks = await this.#entries(RESTORE_MARKS, signal);
+    return new Map(marks.map(([name, digest]) => [name, decoder.decode(digest)]));
+  }
+
+  async setRestoreMark(
+    name: string,
+    digest: string | undefined,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const [kv, key] = [this.#records(), RESTORE_MARKS + name];
+    await this.#retry<unknown>(signal, () =>
+      digest === undefined ? kv.delete(key, { signal }) : kv.put(key, digest, { signal }),
+    );
+  }
+
   /**
    * Repairs until draining members hold no chunk.
    * @param isNeeded ends the wait by returning false, or by throwing
@@ -175,8 +213,15 @@ export class HostedObjects {
     const minReplicas = (): number =>
       Math.max(1, Math.min(Math.floor(replicas / 2) + 1, this.#stayingMembers().length));
     const store = await openReplicatedObjects({
-      ...{ kv, name, replicas, minReplicas, fileSystem, clock, random, signal },
-      prefix: `store/${name}/`,
+      kv,
+      name,
+      replicas,
+      minReplicas,
+      fileSystem,
+      clock,
+      random,
+      signal,
+      prefix: prefixOf(name),
       directory: `${parts.directory.replace(/stores$/, 'objects')}/${name}`,
       transport: this.#transport(),
       view: () => this.#currentView(),
@@ -199,6 +244,17 @@ export class HostedObjects {
           if (codeOf(error) !== 'KV_CONFLICT') throw error;
         });
       }
+    });
+  }
+
+  /** The records under `prefix`, by the rest of their keys. */
+  #entries(prefix: string, signal: AbortSignal): Promise<[string, Uint8Array][]> {
+    return this.#retry(signal, async () => {
+      const entries: [string, Uint8Array][] = [];
+      for await (const { key, value } of scan(this.#records(), { prefix }, { signal })) {
+        entries.push([decoder.decode(key).slice(prefix.length), value]);
+      }
+      return entries;
     });
   }
 
@@ -264,6 +320,11 @@ export class HostedObjects {
       await pause(this.#host.parts.clock, signal, RETRY_MS);
     }
   }
+}
+
+/** Where a store's name node keeps its records. */
+function prefixOf(name: string): string {
+  return `store/${name}/`;
 }
 
 /** A cluster with fewer members than replicas is always under-replicated, which is no alert. */

@@ -8,6 +8,7 @@ import {
   type Section,
   writeSections,
 } from '../../src/backup/format.ts';
+import { decodePieces, encodePieces, type ObjectPiece } from '../../src/backup/object-pieces.ts';
 import { decodeRecords, encodeRecords } from '../../src/backup/records.ts';
 import { extractClusterState, verifyBackup } from '../../src/backup/verify-backup.ts';
 import { collect } from './contents.ts';
@@ -66,7 +67,7 @@ describe('the backup format of stores', () => {
   it('names the cause for another format, a later version and an abandoned backup', async () => {
     await expect(verifyBackup([golden('format-1.backup')])).rejects.toThrow('restoreCluster');
     await expect(verifyBackup([bytes('key,value\n')])).rejects.toThrow('unknown format');
-    await expect(verifyBackup([bytes('DSSTORES\0\0\0\x02')])).rejects.toThrow('has format 2');
+    await expect(verifyBackup([bytes('DSSTORES\0\0\0\x7f')])).rejects.toThrow('has format 127');
     const abandoned = [file.subarray(0, 12), failureFrame('no quorum')];
     await expect(verifyBackup(abandoned)).rejects.toThrow('abandoned by its writer (no quorum)');
   });
@@ -91,5 +92,68 @@ describe('the backup format of stores', () => {
     });
     fc.assert(roundTrip, { seed: 1, numRuns: 50 });
     fc.assert(garbage, { seed: 1, numRuns: 300 });
+  });
+});
+
+describe('object stores in a backup', () => {
+  const piece = (key: string, offset: number, content: string): ObjectPiece => ({
+    key,
+    size: 4,
+    version: 'v',
+    contentType: 'text/plain',
+    metadata: { owner: 'ada' },
+    offset,
+    bytes: bytes(content),
+  });
+  const sectionsWith = (...pages: ObjectPiece[][]): Section[] => [
+    { type: 'manifest', cluster: 'shop', createdAtMs: 1_800_000_000_000, objectStores: 1 },
+    { type: 'object-store', name: 'photos', replicas: 3 },
+    ...pages.map((pieces): Section => ({ type: 'object-page', pieces })),
+    { type: 'object-store-end', objects: 1, bytes: 4, warnings: ['dog is missing'] },
+  ];
+  const [first, second] = [piece('cät', 0, 'me'), piece('cät', 2, 'ow')];
+  const abandoned: ObjectPiece[] = [
+    piece('dog', 0, 'w'),
+    { ...piece('dog', 1, ''), isAbandoned: true },
+  ];
+
+  it('reads the golden file, and writes the same bytes', async () => {
+    const sections = sectionsWith([first], [second, ...abandoned]);
+    const file = golden('stores-2.backup');
+    const read = [];
+    for await (const section of readSections([file])) read.push(section);
+    expect(read.slice(0, -1)).toEqual(sections);
+    expect(Buffer.concat(await collect(writeSections(sections)))).toEqual(file);
+  });
+
+  it('rejects pieces that are missing, repeated, reordered or of another object', async () => {
+    const foreign = { ...second, version: 'w' };
+    for (const pieces of [
+      [second],
+      [first, first, second],
+      [second, first],
+      [first, foreign],
+      [first, second, abandoned[0]!],
+    ]) {
+      await expect(verifyBackup(writeSections(sectionsWith(pieces)))).rejects.toMatchObject(
+        INVALID,
+      );
+    }
+  });
+
+  it('decodes a damaged page to pieces within their objects, or throws a parse error', () => {
+    const page = encodePieces([first, second]);
+    const damage = fc.property(fc.nat(page.length - 1), fc.nat(255), (at, byte) => {
+      let pieces: ObjectPiece[];
+      try {
+        pieces = decodePieces(page.with(at, byte));
+      } catch (error) {
+        expect((error as Error).name).toMatch(/^(Range|Syntax)Error$/);
+        return;
+      }
+      for (const each of pieces)
+        expect(each.offset + each.bytes.length).toBeLessThanOrEqual(each.size);
+    });
+    fc.assert(damage, { seed: 1, numRuns: 300 });
   });
 });

@@ -36,7 +36,7 @@ async function serve(options: admin.AdminHandlerOptions) {
 describe('the HTTP interface', () => {
   it('runs no operation without a token of the administration', async () => {
     const [on, off] = [await serve({ token: ['x'.repeat(32), token] }), await serve({})];
-    for (const operation of [...Object.keys(OPERATIONS), 'backup', 'write-page']) {
+    for (const operation of [...Object.keys(OPERATIONS), 'backup', 'write-page', 'write-objects']) {
       expect((await on.post(operation, token.slice(1))).status).toBe(401);
       expect((await off.post(operation, '')).status).toBe(401);
     }
@@ -48,6 +48,7 @@ describe('the HTTP interface', () => {
     ['list', '{"all":true}'],
     ['get', '{"store":"s","key":"not base64"}'],
     ['write-page?store=s', '\x05x'],
+    ['write-objects?store=s', '\x01k\x02\x02{}\x00'],
     ['constructor', '{}'],
   ])('rejects %s with the body %s', async (operation, body) => {
     const { post } = await serve({ token });

@@ -1,0 +1,205 @@
+/** Object stores in backups and restores, on members in memory. */
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { stallFreeClock as clock } from '@ds/internal/stall-free-clock';
+import { listAll } from '@ds/objects';
+import type { FileSystem } from '@ds/storage';
+import { MemoryFileSystem } from '@ds/storage/memory';
+import { MemoryNetwork } from '@ds/transport/memory';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { reportOf } from '../../src/admin/health.ts';
+import { backupStores, createAdminHandler, restoreStores, verifyBackup } from '../../src/admin.ts';
+import { readSections } from '../../src/backup/format.ts';
+import { MemberObjectsTarget } from '../../src/backup/objects-target.ts';
+import { createProgram } from '../../src/bin/program.ts';
+import type { Cluster } from '../../src/index.ts';
+import { openMember } from '../../src/open-member.ts';
+import { collect } from './contents.ts';
+
+const TOKEN = 't'.repeat(32);
+const MIB = 2 ** 20;
+const LARGE = Buffer.alloc(3 * MIB + 5, 'a period that no piece size divides');
+
+async function open(
+  members = ['a'],
+  diskOf: () => FileSystem = () => new MemoryFileSystem(),
+): Promise<[Cluster, ...Cluster[]]> {
+  const network = new MemoryNetwork();
+  const start = async (self: string): Promise<Cluster> => {
+    const member = await openMember({
+      name: 'test',
+      self,
+      members,
+      directory: 'data',
+      clock,
+      transport: network.join(self),
+      fileSystem: diskOf(),
+      onProblem() {},
+    });
+    onTestFinished(() => member.close());
+    return member;
+  };
+  return (await Promise.all(members.map(start))) as [Cluster, ...Cluster[]];
+}
+
+async function fill(member: Cluster): Promise<void> {
+  const files = await member.objects('files', { replicas: 2 });
+  await files.put('\ufeffempty', '');
+  await files.put('large', LARGE, { contentType: 'video/mp4', metadata: { owner: 'ada' } });
+  await Promise.all(Array.from({ length: 20 }, (_, i) => files.put(`small/é${i}`, `text ${i}`)));
+}
+
+/** A version is the digest of the content, which each put has computed. */
+async function contentsOf(member: Cluster, name = 'files'): Promise<unknown[]> {
+  const store = await member.objects(name);
+  const contents: unknown[] = [];
+  for await (const { key } of listAll(store)) {
+    const { version, contentType, metadata, bytes } = (await store.get(key))!;
+    contents.push([key, version, contentType, metadata, (await bytes()).length]);
+  }
+  return contents;
+}
+
+async function serve(member: Cluster): Promise<string> {
+  const handler = createAdminHandler(member, { token: TOKEN });
+  const server = createServer(handler).listen(0, '127.0.0.1');
+  onTestFinished(() => {
+    handler.close();
+    server.close().closeAllConnections();
+  });
+  await once(server, 'listening');
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+/** Runs `ds-cluster`, and returns what it printed. */
+async function command(member: Cluster, ...words: string[]): Promise<string> {
+  const endpoint = await serve(member);
+  let output = '';
+  vi.stubEnv('DS_CLUSTER_ADMIN_TOKEN', TOKEN);
+  // A command leaves its signal handlers to the end of its process.
+  const spies = [
+    vi.spyOn(process, 'once').mockReturnThis(),
+    ...[process.stdout, process.stderr].map((stream) =>
+      vi.spyOn(stream, 'write').mockImplementation((chunk, written) => {
+        output += chunk;
+        (written as unknown as (() => void) | undefined)?.();
+        return true;
+      }),
+    ),
+  ];
+  try {
+    await createProgram().parseAsync(['-y', '-e', endpoint, ...words], { from: 'user' });
+    return output;
+  } finally {
+    vi.unstubAllEnvs();
+    for (const spy of spies) spy.mockRestore();
+  }
+}
+
+it('ds-cluster restores object stores into another cluster', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'ds-objects-backup-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const file = join(directory, 'monday.backup');
+  const [[old], [a, b]] = await Promise.all([open(), open(['a', 'b', 'c'])]);
+  await fill(old);
+  await old.objects('unused');
+  await (await old.store('files', { topology: 'single' })).put('key', 'value');
+
+  expect(await command(old, 'backup', file)).toMatch(/files +objects +22 /);
+  expect(await command(a, 'restore', file)).toMatch(/files +objects +22 .*unused +objects +0 /s);
+  expect(await contentsOf(b!)).toEqual(await contentsOf(old));
+  const files = await b!.objects('files', { replicas: 2 });
+  expect(LARGE.equals(await (await files.get('large'))!.bytes())).toBe(true);
+  expect(await (await b!.store('files')).get('key')).toBeDefined();
+  expect(await command(old, 'backup', file, '--no-objects')).not.toMatch(/objects|warning/);
+});
+
+it('a client of 0.4.0 gets a backup that it can read', async () => {
+  const [member] = await open();
+  await member.objects('files');
+  const request = { method: 'POST', headers: { authorization: `Bearer ${TOKEN}` } };
+  const response = await fetch(`${await serve(member)}/admin/v1/backup`, request);
+  expect(Buffer.from(await response.arrayBuffer()).toString('latin1', 0, 12)).toBe(
+    'DSSTORES\0\0\0\x01',
+  );
+});
+
+it('a restore that does not fit an object store changes nothing', async () => {
+  const [member] = await open();
+  const files = await member.objects('files');
+  await files.put('k'.repeat(1000), 'content');
+  await member.store('keys', { topology: 'single' });
+  const backup = await collect(backupStores(member, { stores: ['files', 'keys'] }));
+  const restoreAs = (name: string) =>
+    restoreStores(member, { read: () => backup, rename: { files: name, keys: 'new' } });
+  await expect(restoreAs('files')).rejects.toThrow('it has objects');
+  await expect(restoreAs('Upper')).rejects.toThrow('lower-case');
+  await expect(restoreAs('n'.repeat(48))).rejects.toThrow('a key has 1000 bytes');
+  expect(await member.stores.list()).toHaveLength(1);
+  expect((await restoreAs('copy')).objectStores).toEqual([
+    { name: 'copy', replicas: 3, objects: 1 },
+  ]);
+});
+
+it('an interrupted restore is reported, and continues when it is repeated', async () => {
+  const [[old], [member]] = await Promise.all([open(), open()]);
+  await fill(old);
+  const backup = await collect(backupStores(old));
+  const stop = new AbortController();
+  const onProgress = ({ phase, bytes }: { phase: string; bytes: number }): void => {
+    if (phase === 'writing' && bytes > MIB) stop.abort(new Error('stopped'));
+  };
+  const options = { read: () => backup, onProgress, signal: stop.signal };
+  await expect(restoreStores(member, options)).rejects.toThrow('stopped');
+  const problems = async () =>
+    (await reportOf(member, clock, new AbortController().signal)).problems;
+  expect(await problems()).toContainEqual(expect.stringContaining('files: its restore is not'));
+  expect((await verifyBackup(backupStores(member))).objectStores).toMatchObject([
+    { objects: 0, warnings: [expect.stringContaining('not finished')] },
+  ]);
+
+  await restoreStores(member, { read: () => backup });
+  expect(await contentsOf(member)).toEqual(await contentsOf(old));
+  expect((await problems()).join()).not.toContain('restore');
+});
+
+it('a repeated page has no effect, and one after a gap is refused', async () => {
+  const [[old], [member]] = await Promise.all([open(), open()]);
+  await fill(old);
+  const pages = [];
+  for await (const section of readSections(backupStores(old))) {
+    if (section.type === 'object-page') pages.push(section.pieces);
+  }
+  const target = new MemberObjectsTarget(member, undefined);
+  await target.begin('digest', [{ name: 'files', replicas: 1, maxKeyBytes: 9 }]);
+  expect(await target.write('files', pages[1]!)).toEqual(['large']);
+  for (const page of pages.flatMap((each) => [each, each])) {
+    expect(await target.write('files', page)).toEqual([]);
+  }
+  expect(await contentsOf(member)).toEqual(await contentsOf(old));
+});
+
+it('an object that is corrupt in its middle is named, and the others are restored', async () => {
+  const disk = new MemoryFileSystem();
+  const [[old], [member]] = await Promise.all([open(['a'], () => disk), open()]);
+  await fill(old);
+  const root = 'data/objects/files';
+  for (const shard of disk.list(root).filter((name) => /^\w\w$/.test(name))) {
+    for (const name of disk.list(`${root}/${shard}`)) {
+      const file = disk.open(`${root}/${shard}/${name}`, { mode: 'write' });
+      if (file.size() > 3 * MIB) file.write(2.5 * MIB, Buffer.from('rot'));
+      file.close();
+    }
+  }
+  const backup = await collect(backupStores(old));
+  const result = await restoreStores(member, { read: () => backup });
+  expect(result.backup.objectStores).toMatchObject([
+    { objects: 21, warnings: [expect.stringMatching(/large.*no intact copy/)] },
+  ]);
+  await (await old.objects('files')).delete('large');
+  expect(await contentsOf(member)).toEqual(await contentsOf(old));
+});
