@@ -9,6 +9,7 @@ import { eitherSignal, orAborted } from '@ds/internal';
 import { type MemberChange, RaftError, type RaftNode } from '@ds/raft';
 import { LeaderRouter, MemberChanger } from '@ds/raft/server';
 import { Requests, type Transport, TransportError } from '@ds/transport';
+import { RELEASE, RELEASE_3_OR_EARLIER } from './release-gate.ts';
 
 export interface MemberChangesOptions {
   readonly node: RaftNode;
@@ -26,11 +27,18 @@ const ADMISSION_INTERVAL_MS = 200;
 
 const TYPES = ['voter', 'learner', 'remove'] as const;
 
+/**
+ * Asks for a member's release. No node has this id, so no release changes anything: 0.3.0 and
+ * earlier cannot decode the type, 0.4.0 rejects the id, and later ones answer with their number.
+ */
+const RELEASE_PROBE: MemberChange = { type: 'learner', id: '' };
+const PROBE_MS = 2_000;
+
 export class MemberChanges {
   readonly #node: RaftNode;
   readonly #router: LeaderRouter;
   readonly #changer: MemberChanger;
-  readonly #requests: Requests<MemberChange, null>;
+  readonly #requests: Requests<MemberChange, number | null>;
   #admission: Timer | undefined;
 
   constructor(options: MemberChangesOptions) {
@@ -38,15 +46,17 @@ export class MemberChanges {
     this.#node = node;
     this.#router = new LeaderRouter({ node, clock, isRetryable: isTransient });
     this.#changer = new MemberChanger({ node, transport, clock });
-    this.#requests = new Requests<MemberChange, null>({
+    this.#requests = new Requests<MemberChange, number | null>({
       transport,
       clock,
       random,
       name: 'cluster-members',
       decodeRequest,
-      decodeResponse: () => null,
+      decodeResponse: (plain) => (Number.isSafeInteger(plain) ? (plain as number) : null),
     });
-    this.#requests.serve((_from, change, { signal }) => this.#changeAsLeader(change, signal));
+    this.#requests.serve((_from, change, { signal }) =>
+      change.id === RELEASE_PROBE.id ? RELEASE : this.#changeAsLeader(change, signal),
+    );
     this.#admit(options.nonVoters, clock);
   }
 
@@ -66,6 +76,18 @@ export class MemberChanges {
       );
     });
     await orAborted(changed, signal);
+  }
+
+  /** Undefined if the member did not answer. */
+  async releaseOf(member: string): Promise<number | undefined> {
+    try {
+      const release = await this.#requests.request(member, RELEASE_PROBE, { timeoutMs: PROBE_MS });
+      return release ?? undefined;
+    } catch (error) {
+      const { code, remoteCode } = Object(error);
+      if (remoteCode === 'REQUEST_MALFORMED') return RELEASE_3_OR_EARLIER;
+      return code === 'REQUEST_FAILED' ? RELEASE_3_OR_EARLIER + 1 : undefined;
+    }
   }
 
   close(): void {
@@ -98,7 +120,8 @@ export class MemberChanges {
     });
     const signal = eitherSignal(caller, deposed.signal);
     try {
-      return await this.#requests.request(leader, change, { timeoutMs: ATTEMPT_MS, signal });
+      await this.#requests.request(leader, change, { timeoutMs: ATTEMPT_MS, signal });
+      return null;
     } finally {
       unsubscribe();
     }

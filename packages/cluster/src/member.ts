@@ -47,6 +47,7 @@ import { type Due, LockQueues, type Turn } from './lock-queues.ts';
 import { MemberChanges } from './member-changes.ts';
 import { announceMembers } from './member-discovery.ts';
 import { ReadServer } from './read-server.ts';
+import type { ReleaseGate } from './release-gate.ts';
 import { LazyStores, type StoreSettings } from './stores/lazy-stores.ts';
 import type { OpenStoreOptions, Store, StoreDefinition, Stores } from './stores/store.ts';
 import { decodeValue, KV_PREFIX, keyOf, lockOf, nameOf, ownerOf } from './values.ts';
@@ -58,6 +59,8 @@ export interface MemberParts {
   /** Disk usage of the store beneath the state machine. */
   readonly storeBytes: () => number;
   readonly transport: Transport;
+  /** The gate of which `transport` is the gated side, if releases are checked. */
+  readonly gate?: ReleaseGate | undefined;
   /** The transport on which clients connect. */
   readonly clientTransport: Transport | undefined;
   readonly clock: Clock;
@@ -108,9 +111,10 @@ export class ClusterMember extends ClusterApi implements Cluster {
     });
     super({ self: node.self, client, clock, random, leaseMs, onProblem });
     this.#queues = queues;
-    this.transport = transport;
+    this.transport = parts.gate?.ungated ?? transport;
     this.#parts = parts;
     this.#changes = new MemberChanges(parts);
+    parts.gate?.start((member) => this.#changes.releaseOf(member));
     this.#readServer = readServer;
     this.#stopAnnouncing = clientTransport && announceMembers(node, clientTransport, clock);
     this.#client = client;
@@ -147,7 +151,7 @@ export class ClusterMember extends ClusterApi implements Cluster {
       // The state machine is unreadable while it installs a snapshot.
       leases: isRunning && !machine.isRestoring ? machine.leases : 0,
       storeBytes: isRunning ? storeBytes() : 0,
-      problem: raft.failure ?? raft.problem,
+      problem: raft.failure ?? this.#parts.gate?.problem ?? raft.problem,
       raft,
     };
   }
@@ -305,6 +309,7 @@ export class ClusterMember extends ClusterApi implements Cluster {
     this.#readServer?.close();
     this.#ring?.close();
     this.#changes.close();
+    this.#parts.gate?.close();
     await this.#parts.node.close();
     await this.#parts.closeResources();
   }

@@ -27,6 +27,7 @@ import type { Cluster } from './cluster.ts';
 import { warn } from './errors.ts';
 import { type OpenMemberOptions, openMember } from './open-member.ts';
 import { readFile } from './read-file.ts';
+import { ReleaseGate } from './release-gate.ts';
 import { removeTree } from './remove-tree.ts';
 import type { MergeFunction } from './stores/store.ts';
 import { LEASE_TTL } from './validators.ts';
@@ -240,8 +241,11 @@ export async function openCluster(
   const { admitClients, ...network } = transport
     ? borrowNetwork(transport, given)
     : await openOwnNetwork(given);
+  const gate = new ReleaseGate(network.transport, onProblem);
   const member = await openMember({
     ...network,
+    transport: gate.gated,
+    gate,
     ...{ name: given.name, directory, leaseMs, onProblem, nonVoters, zone, merges, removeTree },
     fileSystem: nodeFileSystem(),
     clock: systemClock,

@@ -9,6 +9,7 @@ import { type LsmStoreOptions, openLsmStore } from '@ds/storage-lsm';
 import type { Transport } from '@ds/transport';
 import type { Cluster } from './cluster.ts';
 import { ClusterMember } from './member.ts';
+import type { ReleaseGate } from './release-gate.ts';
 import type { StoreSettings } from './stores/lazy-stores.ts';
 import type { MergeFunction } from './stores/store.ts';
 
@@ -25,6 +26,8 @@ export interface OpenMemberOptions {
   /** This member's advertised address. Without one, the transport must find the peers itself. */
   readonly address?: string | undefined;
   readonly transport: Transport;
+  /** The gate of which `transport` is the gated side. Simulated members all run one release. */
+  readonly gate?: ReleaseGate | undefined;
   /** The transport on which clients connect. */
   readonly clientTransport?: Transport | undefined;
   /** Closes both transports, on close or after a failed open. @default closes `transport` */
@@ -98,6 +101,7 @@ export async function openMember(
         closeResources,
         nonVoters,
       },
+      gate: options.gate,
       stores: {
         ...{ name, members, fileSystem, removeTree, zone },
         directory: `${fileSystem.resolve(directory)}/stores`,

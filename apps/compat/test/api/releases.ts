@@ -5,11 +5,15 @@ import { fileURLToPath } from 'node:url';
 
 export const ROOT: string = resolve(fileURLToPath(import.meta.url), '../../../../..');
 
+const page = readFileSync(join(ROOT, 'docs/compatibility.md'), 'utf8');
+const releases = [...page.matchAll(/^\| (\d+\.\d+\.\d+) \| ([0-9a-f]{7,40}) \|$/gm)];
+
+/** The last release in docs/compatibility.md, which the current sources must talk to. */
+export const PREVIOUS_RELEASE: string = releases.at(-1)![1]!;
+
 /** The commit of a released version, from the table in docs/compatibility.md. */
 export function commitOf(version: string): string {
-  const page = readFileSync(join(ROOT, 'docs/compatibility.md'), 'utf8');
-  const rows = [...page.matchAll(/^\| (\d+\.\d+\.\d+) \| ([0-9a-f]{7,40}) \|$/gm)];
-  const commit = rows.find((row) => row[1] === version)?.[2];
+  const commit = releases.find((row) => row[1] === version)?.[2];
   if (commit === undefined) throw new Error(`docs/compatibility.md lists no release ${version}`);
   return commit;
 }

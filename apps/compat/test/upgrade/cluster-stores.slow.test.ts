@@ -1,4 +1,4 @@
-/** Stores in a cluster of which one member still runs release 0.3.0. */
+/** Stores in a cluster of which one member still runs the previous release. */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { openCluster } from '@ds/cluster';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { PREVIOUS_RELEASE } from '../api/releases.ts';
 import { freeAddresses } from './addresses.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 
@@ -21,18 +22,18 @@ function retrying<T>(call: () => Promise<T>): Promise<T> {
   });
 }
 
-const TITLE = 'a member of 0.3.0 stays in a cluster with stores, and gets replicas once upgraded';
+const TITLE = `a member of ${PREVIOUS_RELEASE} holds replicas beside current ones, and upgrades`;
 
 test(TITLE, async (context) => {
-  if (!hasRelease('0.3.0')) {
-    const reason = 'release 0.3.0 is not in this clone: run git fetch --unshallow';
+  if (!hasRelease(PREVIOUS_RELEASE)) {
+    const reason = `release ${PREVIOUS_RELEASE} is not in this clone: run git fetch --unshallow`;
     if (process.env.CI === 'true') throw new Error(reason);
     context.skip(reason);
   }
   const work = mkdtempSync(join(tmpdir(), 'ds-upgrade-'));
   onTestFinished(() => rmSync(work, { recursive: true, force: true, maxRetries: 5 }));
   const program = join(work, 'old.mjs');
-  extractRelease('0.3.0', join(work, 'release'));
+  extractRelease(PREVIOUS_RELEASE, join(work, 'release'));
   await bundle(join(import.meta.dirname, 'idle-member.ts'), join(work, 'release'), program);
   const members = await freeAddresses(['a', 'b', 'c']);
   const key = 'a secret of more than 32 characters';
@@ -59,11 +60,10 @@ test(TITLE, async (context) => {
   old.send('after');
   expect((await once(old, 'message'))[0]).toBe('the stores');
   await vi.waitFor(async () => {
-    expect((await b.stores.status()).members).toMatchObject([
-      { name: 'a', isVoter: true, isReachable: true, hostsStores: false },
-      { hostsStores: true },
-      { hostsStores: true },
-    ]);
+    await b.stores.settle();
+    const { stores } = await b.stores.status();
+    const serving = stores.map(({ replicas }) => replicas.filter(({ isServing }) => isServing));
+    expect(serving.map(({ length }) => length)).toEqual([3, 3, 3]);
   }, PATIENT);
 
   old.kill('SIGKILL');

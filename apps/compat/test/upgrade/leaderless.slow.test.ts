@@ -1,4 +1,4 @@
-/** A leaderless cluster of 0.3.0 upgrades one node at a time, under load. */
+/** A leaderless cluster of the previous release upgrades one node at a time, under load. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,9 +12,10 @@ import { MemoryStore } from '@ds/storage/memory';
 import type { Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, onTestFinished, type TestContext, test } from 'vitest';
+import { PREVIOUS_RELEASE } from '../api/releases.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 
-const RELEASE = '0.3.0';
+const RELEASE = PREVIOUS_RELEASE;
 const NODES = ['a', 'b', 'c', 'd'];
 
 type Open = typeof openLeaderless;

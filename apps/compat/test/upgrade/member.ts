@@ -48,8 +48,7 @@ const WRITES: Record<Kind, (id: string) => Promise<unknown>> = {
 };
 
 let isWriting = true;
-const kinds: Kind[] = ['put', 'lock', 'append'];
-if (typeof cluster.batch === 'function') kinds.push('batch', 'ttl', 'kv');
+const kinds = Object.keys(WRITES) as Kind[];
 const writers = kinds.map(async (kind) => {
   for (let serial = 0; isWriting; serial += 1) {
     const id = `${run}-${serial}`;

@@ -1,4 +1,4 @@
-/** Leaders, servers and clients of 0.3.0 beside current ones, in one process. */
+/** Leaders, servers and clients of releases beside current ones, in one process. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,10 +10,13 @@ import { MemoryStore } from '@ds/storage/memory';
 import type { Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { afterAll, beforeEach, expect, test, vi } from 'vitest';
+import { PREVIOUS_RELEASE } from '../api/releases.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 import * as current from './multi-leader-api.ts';
 
-const RELEASE = '0.3.0';
+const RELEASE = PREVIOUS_RELEASE;
+/** The first release with a remote `Kv`. */
+const OLDEST_CLIENT = '0.3.0';
 const NAMES = ['a', 'b', 'c'];
 const PATIENT = { timeout: 180_000, interval: 20 };
 
@@ -22,17 +25,20 @@ type Api = typeof current;
 const work = mkdtempSync(join(tmpdir(), 'ds-upgrade-'));
 let released: Api;
 
+async function importRelease(version: string): Promise<Api> {
+  const [checkout, file] = [join(work, version), join(work, `${version}.mjs`)];
+  extractRelease(version, checkout);
+  await bundle(join(import.meta.dirname, 'multi-leader-api.ts'), checkout, file);
+  return import(pathToFileURL(file).href);
+}
+
 beforeEach(async (context) => {
   if (!hasRelease(RELEASE)) {
     const reason = `release ${RELEASE} is not in this clone: run git fetch --unshallow`;
     if (process.env.CI === 'true') throw new Error(reason);
     context.skip(reason);
   }
-  if (released) return;
-  const [checkout, file] = [join(work, 'release'), join(work, 'released.mjs')];
-  extractRelease(RELEASE, checkout);
-  await bundle(join(import.meta.dirname, 'multi-leader-api.ts'), checkout, file);
-  released = await import(pathToFileURL(file).href);
+  released ??= await importRelease(RELEASE);
 });
 
 afterAll(() => rmSync(work, { recursive: true, force: true }));
@@ -61,7 +67,7 @@ test.each([
     const transport = network.join(id);
     const kv = await api.openMultiLeader({
       ...{ cluster: 'shop', transport, store: stores.get(id)!, neighbors: NAMES, maxLogBytes },
-      ...(api === current && { installationId: 'production' }),
+      installationId: 'production',
     });
     running.set(id, { kv, transport, load: write(id, kv) });
   }
@@ -110,10 +116,11 @@ test.each([
   await Promise.all(leaders.map(({ kv }) => kv.close()));
 });
 
-test(`remote clients and servers of ${RELEASE} work with current ones`, async () => {
+test(`remote clients and servers of ${OLDEST_CLIENT} work with current ones`, async () => {
+  const oldest = await importRelease(OLDEST_CLIENT);
   for (const [server, client] of [
-    [released, current],
-    [current, released],
+    [oldest, current],
+    [current, oldest],
   ] as const) {
     const network = new MemoryNetwork();
     const transport = network.join('a');

@@ -1,4 +1,4 @@
-/** Single-leader stores and chains of 0.3.0 upgrade one node at a time, under load. */
+/** Single-leader stores and chains upgrade one node at a time, under load. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,11 +12,12 @@ import { MemoryStore } from '@ds/storage/memory';
 import type { Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { PREVIOUS_RELEASE } from '../api/releases.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 
-const RELEASE = '0.3.0';
+const RELEASE = PREVIOUS_RELEASE;
 const NODES = ['a', 'b', 'c'];
-/** Enough for a node of this checkout to want to trim its epoch table, which 0.3.0 cannot follow. */
+/** Enough for a node to trim its epoch table, which 0.3.0 never did. */
 const EPOCHS = 270;
 const EPOCH_TABLE = Uint8Array.of(0x65);
 
@@ -113,13 +114,19 @@ class Site {
 describe.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(`nodes of ${RELEASE}`, () => {
   let work: string;
   let released: Version;
+  let untrimmed: Version;
+
+  async function importRelease(version: string): Promise<Version> {
+    const [checkout, file] = [join(work, version), join(work, `${version}.mjs`)];
+    extractRelease(version, checkout);
+    await bundle(join(import.meta.dirname, 'released-log.ts'), checkout, file);
+    return import(pathToFileURL(file).href);
+  }
 
   beforeAll(async () => {
     work = mkdtempSync(join(tmpdir(), 'ds-replicated-log-'));
-    const [checkout, file] = [join(work, RELEASE), join(work, 'log.mjs')];
-    extractRelease(RELEASE, checkout);
-    await bundle(join(import.meta.dirname, 'released-log.ts'), checkout, file);
-    released = await import(pathToFileURL(file).href);
+    released = await importRelease(RELEASE);
+    untrimmed = await importRelease('0.3.0');
   });
   afterAll(() => rmSync(work, { recursive: true, force: true }));
 
@@ -152,21 +159,15 @@ describe.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(`nodes of ${R
         const goal = expected.size + 20;
         await site.until(() => expected.size >= goal);
       };
-      const tableBytes = () => NODES.map((id) => site.disks.get(id)!.get(EPOCH_TABLE)!.length);
 
       await site.run(async () => {
         for (const id of NODES) await site.start(id, released);
         await site.ready();
         await site.newEpoch('a', released);
         const version = await site.node('a').put('old', 'value');
-        // One order suffices for the long history, which takes most of the time.
-        const isOld = order === 'abc';
-        while (isOld && site.node('a').status().epoch < EPOCHS) await site.newEpoch('a', released);
-        const [before] = tableBytes();
         const clients = NODES.map(client);
         for (const id of order) {
           await progress();
-          expect(Math.min(...tableBytes())).toBeGreaterThanOrEqual(before!);
           await site.stop(id);
           await sleep(site.clock, 600);
           await site.start(id, current);
@@ -175,7 +176,6 @@ describe.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(`nodes of ${R
         await progress();
         isLoaded = false;
         await Promise.all(clients);
-        if (isOld) await site.until(() => Math.max(...tableBytes()) < before!);
 
         const { installationId } = site.node('a').status();
         expect(installationId).toBeDefined();
@@ -185,6 +185,30 @@ describe.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(`nodes of ${R
           expect([...expected].filter(([key, value]) => found.get(key) !== value)).toEqual([]);
           expect((await kv.get('old', { consistency: 'stale' }))?.version).toBe(version);
           expect(site.node(id).status()).toMatchObject({ installationId, problems: [] });
+        }
+      });
+    },
+  );
+
+  test.for(['single-leader', 'chain'])(
+    'the disks of a %s store of 0.3.0 keep their versions when their epoch table is trimmed',
+    async (topology) => {
+      const site = new Site(topology);
+      const tableBytes = () => NODES.map((id) => site.disks.get(id)!.get(EPOCH_TABLE)!.length);
+      await site.run(async () => {
+        for (const id of NODES) await site.start(id, untrimmed);
+        await site.ready();
+        await site.newEpoch('a', untrimmed);
+        const version = await site.node('a').put('old', 'value');
+        while (site.node('a').status().epoch < EPOCHS) await site.newEpoch('a', untrimmed);
+        const [before] = tableBytes();
+        for (const id of NODES) await site.stop(id);
+        for (const id of NODES) await site.start(id, current);
+        await site.ready();
+        await site.node('a').put('new', 'value');
+        await site.until(() => Math.max(...tableBytes()) < before!);
+        for (const id of NODES) {
+          expect((await site.node(id).get('old', { consistency: 'stale' }))?.version).toBe(version);
         }
       });
     },

@@ -5,22 +5,19 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { ROOT } from '../api/releases.ts';
+import { PREVIOUS_RELEASE, ROOT } from '../api/releases.ts';
 import { freeAddresses } from './addresses.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 import type { Kind, Replica, Report } from './member.ts';
 
 const NAMES = ['a', 'b', 'c'];
-const ALL_KINDS = ['put', 'lock', 'append', 'batch', 'ttl', 'kv'] as const;
-const KINDS = { '0.2.0': ['put', 'lock', 'append'], '0.3.0': ALL_KINDS, new: ALL_KINDS } as const;
+const KINDS = ['put', 'lock', 'append', 'batch', 'ttl', 'kv'] as const;
 /** Acknowledged writes of each kind that every member adds at each stage of the upgrade. */
 const WRITES_PER_STAGE = 10;
 const PATIENT = { timeout: 180_000, interval: 100 };
 
-type Version = keyof typeof KINDS;
-
 let work: string;
-const running = new Map<string, { child: ChildProcess; version: Version }>();
+const running = new Map<string, { child: ChildProcess; version: string }>();
 const acknowledged: { kind: Kind; id: string }[] = [];
 
 beforeEach(() => {
@@ -34,10 +31,10 @@ afterEach(() => {
   rmSync(work, { recursive: true, force: true, maxRetries: 5 });
 });
 
-function start(self: string, version: Version, members: Record<string, string>): void {
+function start(self: string, version: string, members: Record<string, string>): void {
   const key = 'a secret of more than 32 characters';
-  // A stall must not cost a member its lock. 0.2.0 has no such option.
-  const lease = version === '0.2.0' ? {} : { leaseMs: 60_000 };
+  // A stall must not cost a member its lock.
+  const lease = { leaseMs: 60_000 };
   const options = { name: 'upgrade', self, members, key, directory: join(work, self), ...lease };
   const args = [JSON.stringify([`${self}-${version}`, options])];
   const child = fork(join(work, `${version}.mjs`), args, { execArgv: [] });
@@ -54,13 +51,13 @@ async function stop(self: string): Promise<void> {
   running.delete(self);
 }
 
-/** Waits until every running member has completed more writes of every kind that it supports. */
+/** Waits until every running member has completed more writes of every kind. */
 async function progress(): Promise<void> {
   const from = acknowledged.length;
   await vi.waitFor(() => {
     const recent = acknowledged.slice(from);
     for (const [self, { version }] of running) {
-      for (const kind of KINDS[version]) {
+      for (const kind of KINDS) {
         const { length } = recent.filter((ack) => ack.kind === kind && ack.id.startsWith(self));
         expect(length, `${kind} on ${self} (${version})`).toBeGreaterThanOrEqual(WRITES_PER_STAGE);
       }
@@ -82,9 +79,10 @@ function readReplicas(): Promise<Replica[]> {
   return Promise.all([...running.values()].map(read));
 }
 
-const TITLE = 'a rolling upgrade from %s under load loses no acknowledged write';
+const TITLE = `a rolling upgrade from ${PREVIOUS_RELEASE} under load loses no acknowledged write`;
 
-test.for(['0.2.0', '0.3.0'] as const)(TITLE, async (release, context) => {
+test(TITLE, async (context) => {
+  const release = PREVIOUS_RELEASE;
   if (!hasRelease(release)) {
     const reason = `release ${release} is not in this clone: run git fetch --unshallow`;
     if (process.env.CI === 'true') throw new Error(reason);
@@ -130,6 +128,4 @@ test.for(['0.2.0', '0.3.0'] as const)(TITLE, async (release, context) => {
     const ids = acknowledged.filter((ack) => ack.kind === kind).map(({ id }) => id);
     expect(found.sort(), kind).toEqual(ids.sort());
   }
-  // 0.2.0 has no batches, which confirms that the old processes ran the release's code.
-  expect(under('left/').some((id) => String(id).includes(release))).toBe(release !== '0.2.0');
 });

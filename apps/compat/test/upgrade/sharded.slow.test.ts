@@ -1,4 +1,4 @@
-/** A sharded store of 0.3.0 is upgraded one server and one router at a time, under load and moves. */
+/** A sharded store is upgraded one server and one router at a time, under load and moves. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,12 +7,12 @@ import { systemClock } from '@ds/clock';
 import type { ShardedKv } from '@ds/shard';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { ROOT } from '../api/releases.ts';
+import { PREVIOUS_RELEASE, ROOT } from '../api/releases.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 
 type Modules = typeof import('./shard-modules.ts');
 
-const RELEASE = '0.3.0';
+const RELEASE = PREVIOUS_RELEASE;
 const KEYS = [...'acegikmoqsuw'];
 
 describe.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(

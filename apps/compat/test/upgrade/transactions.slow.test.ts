@@ -12,13 +12,15 @@ import { MemoryStore } from '@ds/storage/memory';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 // @boundaries-ignore the tests of @ds/txn own the workload and its invariants
 import { runModelShards } from '../../../../packages/txn/test/simulation/model-shards.ts';
+import { PREVIOUS_RELEASE } from '../api/releases.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 import * as current from './released-transactions.ts';
 
-const RELEASE = '0.3.0';
+/** Coordinators are clients of a store, and leave intents in it, so older ones stay supported. */
+const RELEASES = ['0.3.0', PREVIOUS_RELEASE];
 const KEYS = ['ada', 'kim', 'zoe'];
 const text = (bytes: Uint8Array): string => String.fromCharCode(...bytes);
-/** As the release requires, the function ignores intents and reserved keys. */
+/** As 0.3.0 requires, the function ignores intents and reserved keys. */
 const indexes = {
   value: {
     keys: (value: Uint8Array, key: Uint8Array) =>
@@ -26,16 +28,16 @@ const indexes = {
   },
 };
 
-describe.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(
-  `transactions and ${RELEASE}`,
-  () => {
+describe.skipIf(!RELEASES.every(hasRelease) && process.env.CI !== 'true').each(RELEASES)(
+  'transactions and %s',
+  (release) => {
     const versions = { old: current, new: current };
     let work: string;
 
     beforeAll(async () => {
       work = mkdtempSync(join(tmpdir(), 'ds-transactions-'));
       const file = join(work, 'old.mjs');
-      extractRelease(RELEASE, join(work, 'release'));
+      extractRelease(release, join(work, 'release'));
       await bundle(
         join(import.meta.dirname, 'released-transactions.ts'),
         join(work, 'release'),

@@ -1,0 +1,66 @@
+import { ManualClock } from '@ds/clock/memory';
+import { MemoryNetwork } from '@ds/transport/memory';
+import { expect, it } from 'vitest';
+import { RELEASE, ReleaseGate } from '../../src/release-gate.ts';
+
+/** The gate of 'here', whose peer gives `answers` in turn when it is asked for its release. */
+async function connect(...answers: (number | undefined)[]) {
+  const clock = new ManualClock();
+  const network = new MemoryNetwork({ clock });
+  const problems: string[] = [];
+  const gate = new ReleaseGate(network.join('here'), (problem) => problems.push(problem));
+  const theirs = network.join('there').channel('raft', Number);
+  await clock.run(10);
+  const [received, events] = [[] as number[], [] as string[]];
+  const ours = gate.gated.channel('raft', Number);
+  ours.onMessage((_, message) => received.push(message));
+  gate.gated.onPeer(({ kind }) => events.push(kind));
+  gate.start(async () => answers.shift());
+  const receive = async (...messages: number[]): Promise<void> => {
+    for (const message of messages) {
+      theirs.send('here', message);
+      await clock.run(10);
+    }
+  };
+  return { clock, network, gate, ours, receive, received, events, problems };
+}
+
+it.each([RELEASE - 1, RELEASE, RELEASE + 1])(
+  'admits release %i, and asks once',
+  async (release) => {
+    const { gate, receive, received, problems } = await connect(release, 0);
+    await receive(1, 2, 3);
+    expect([received, problems, gate.problem]).toEqual([[1, 2, 3], [], undefined]);
+  },
+);
+
+it.each([RELEASE - 2, RELEASE + 2])(
+  'disconnects release %i in both directions',
+  async (release) => {
+    const { gate, ours, receive, received, events, problems } = await connect(release);
+    await receive(1, 2);
+    expect(received).toEqual([1]);
+    expect(ours.send('there', 1)).toBe('unreachable');
+    expect([events, [...gate.gated.peers()]]).toEqual([['down'], []]);
+    expect(problems).toEqual([gate.gated.problemWith!('there')!.message]);
+    expect(problems[0]).toContain(`to 0.${Math.min(release, RELEASE) + 1}.0 first`);
+    expect([...gate.ungated.peers()]).toEqual(['there']);
+  },
+);
+
+it('does not take silence for an old release, and asks again', async () => {
+  const { receive, received } = await connect(undefined, undefined, RELEASE - 2);
+  await receive(1, 2, 3, 4);
+  expect(received).toEqual([1, 2, 3]);
+});
+
+it('admits a refused member that reconnects with a later release', async () => {
+  const { clock, network, gate, receive, received, events } = await connect(RELEASE - 2, RELEASE);
+  await receive(1, 2);
+  network.cut('here', 'there');
+  await clock.run(10);
+  network.heal('here', 'there');
+  await clock.run(10);
+  await receive(3, 4);
+  expect([received, events, gate.problem]).toEqual([[1, 3, 4], ['down', 'up'], undefined]);
+});
