@@ -4,9 +4,12 @@
  * Invariant: a reader that reaches the end without error has seen exactly the bytes written.
  * Cost: one frame in memory, whatever the size of the backup or of a corrupt length field.
  */
+
 import { createHash } from 'node:crypto';
+import { type Clock, sleep } from '@ds/clock';
 import { crc32 } from '@ds/internal';
 import type { LogPosition, MachineSnapshot } from '@ds/raft';
+import type { CoordinationMachine } from '@ds/raft/coordination';
 import type { File } from '@ds/storage';
 import { ClusterError } from './errors.ts';
 
@@ -104,4 +107,22 @@ function frameOf(payload: Uint8Array): Uint8Array {
 
 function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+}
+
+/** Streams a backup of the machine's current state. */
+export async function* streamState(
+  machine: CoordinationMachine,
+  clock: Clock,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  const snapshot = machine.snapshot();
+  try {
+    for (const chunk of writeBackup(snapshot)) {
+      yield chunk;
+      // A consumer that never waits for I/O must not starve heartbeats.
+      await sleep(clock, 0, signal);
+    }
+  } finally {
+    snapshot.release();
+  }
 }

@@ -33,20 +33,27 @@ export function deferringJoins(node: RaftNode, queues: LockQueues, clock: Clock)
     timer ??= clock.setTimer(MAX_DELAY_MS, flush);
     return new Promise((resolve) => held.push(() => resolve(node.propose(command, options))));
   };
+  return withOverrides(node, { propose });
+}
+
+/** Returns a view of `node` in which some methods are replaced. */
+export function withOverrides(node: RaftNode, overrides: Partial<RaftNode>): RaftNode {
+  const { close = (options) => node.close(options) } = overrides;
   return {
     self: node.self,
     get isOutOfSpace() {
       return node.isOutOfSpace === true;
     },
-    propose,
+    propose: (command, options) => node.propose(command, options),
     readIndex: (options) => node.readIndex(options),
     registerSession: (options) => node.registerSession(options),
     status: () => node.status(),
     transferLeadership: (to, options) => node.transferLeadership(to, options),
     changeMembers: (changes, options) => node.changeMembers(changes, options),
     onChange: (listener) => node.onChange(listener),
-    close: (options) => node.close(options),
-    [Symbol.asyncDispose]: () => node.close(),
+    ...overrides,
+    close,
+    [Symbol.asyncDispose]: () => close(),
   };
 }
 

@@ -7,12 +7,15 @@
 import type { Clock, Timer } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
 import { type MemberChange, RaftError, type RaftNode } from '@ds/raft';
+import type { CoordinationMachine } from '@ds/raft/coordination';
 import { LeaderRouter, MemberChanger } from '@ds/raft/server';
 import { Requests, type Transport, TransportError } from '@ds/transport';
 import { RELEASE, RELEASE_3_OR_EARLIER } from './release-gate.ts';
+import { mayJoin } from './removed-members.ts';
 
 export interface MemberChangesOptions {
   readonly node: RaftNode;
+  readonly machine: CoordinationMachine;
   readonly transport: Transport;
   readonly clock: Clock;
   readonly random: () => number;
@@ -36,6 +39,7 @@ const PROBE_MS = 2_000;
 
 export class MemberChanges {
   readonly #node: RaftNode;
+  readonly #machine: CoordinationMachine;
   readonly #router: LeaderRouter;
   readonly #changer: MemberChanger;
   readonly #requests: Requests<MemberChange, number | null>;
@@ -44,6 +48,7 @@ export class MemberChanges {
   constructor(options: MemberChangesOptions) {
     const { node, transport, clock, random } = options;
     this.#node = node;
+    this.#machine = options.machine;
     this.#router = new LeaderRouter({ node, clock, isRetryable: isTransient });
     this.#changer = new MemberChanger({ node, transport, clock });
     this.#requests = new Requests<MemberChange, number | null>({
@@ -99,9 +104,12 @@ export class MemberChanges {
   /** Admits each of `expected` once, so that a removed one stays out. */
   #admit(expected: readonly string[], clock: Clock): void {
     if (expected.length === 0) return;
-    const { members, joinRequests = [] } = this.#node.status();
+    const status = this.#node.status();
+    const { members, joinRequests = [] } = status;
     const waiting = expected.filter((id) => !members.includes(id));
-    const id = waiting.find((each) => joinRequests.includes(each));
+    const id = waiting.find(
+      (each) => joinRequests.includes(each) && mayJoin(each, status, this.#machine),
+    );
     // After a failure the node is still waiting, and is tried again.
     if (id !== undefined) this.#node.changeMembers([{ type: 'learner', id }]).catch(() => {});
     this.#admission = clock.setTimer(ADMISSION_INTERVAL_MS, () => this.#admit(waiting, clock));

@@ -5,7 +5,7 @@
  * `clientTransport`, if there is one.
  */
 
-import { type Clock, sleep } from '@ds/clock';
+import type { Clock } from '@ds/clock';
 import type { HashRing } from '@ds/hashring';
 import {
   argument,
@@ -23,7 +23,7 @@ import type { CoordinationMachine } from '@ds/raft/coordination';
 import { createRaftKv } from '@ds/raft/kv';
 import type { Transport } from '@ds/transport';
 import type { Encoding } from '@ds/txn';
-import { writeBackup } from './backup-format.ts';
+import { streamState } from './backup-format.ts';
 import { authorizeClient } from './client-permissions.ts';
 import type {
   AddMemberOptions,
@@ -48,6 +48,7 @@ import { MemberChanges } from './member-changes.ts';
 import { announceMembers } from './member-discovery.ts';
 import { ReadServer } from './read-server.ts';
 import type { ReleaseGate } from './release-gate.ts';
+import { isMarkedRemoved, markRemoved, unmarkRemoved } from './removed-members.ts';
 import { LazyStores, type StoreSettings } from './stores/lazy-stores.ts';
 import type { OpenStoreOptions, Store, StoreDefinition, Stores } from './stores/store.ts';
 import { decodeValue, KV_PREFIX, keyOf, lockOf, nameOf, ownerOf } from './values.ts';
@@ -165,16 +166,7 @@ export class ClusterMember extends ClusterApi implements Cluster {
     const { node, machine, clock } = this.#parts;
     const signal = this.callSignal(given);
     await node.readIndex({ signal });
-    const snapshot = machine.snapshot();
-    try {
-      for (const chunk of writeBackup(snapshot)) {
-        yield chunk;
-        // A consumer that never waits for I/O must not starve heartbeats.
-        await sleep(clock, 0, signal);
-      }
-    } finally {
-      snapshot.release();
-    }
+    yield* streamState(machine, clock, signal);
   }
 
   /** An arrow function, so that it can be passed unbound: `view: cluster.ring`. */
@@ -208,6 +200,9 @@ export class ClusterMember extends ClusterApi implements Cluster {
     const signal = this.callSignal(given.signal);
     await this.#changes.change({ type: voter ? 'voter' : 'learner', id: node }, signal);
     await this.#lazyStores.host?.administration.readmit(node, signal);
+    if (isMarkedRemoved(node, this.#parts.machine)) {
+      await this.#client.propose(unmarkRemoved(node), { signal });
+    }
   }
 
   async remove(node: string, options: WaitOptions = {}): Promise<void> {
@@ -216,6 +211,10 @@ export class ClusterMember extends ClusterApi implements Cluster {
     if (this.#lazyStores.isActive) {
       const { administration } = await orAborted(this.#lazyStores.load(), signal);
       await administration.evacuate(node, signal);
+    }
+    const status = this.#parts.node.status();
+    if (status.members.includes(node)) {
+      await this.#client.propose(markRemoved(node, status), { signal });
     }
     await this.#changes.change({ type: 'remove', id: node }, signal);
   }

@@ -1,5 +1,6 @@
 /** Opens a member on injected ports: real ones in production, simulated ones in tests. */
 import type { Clock } from '@ds/clock';
+import { invokeSafely } from '@ds/internal';
 import { applyJournal } from '@ds/journal/machine';
 import type { RaftLogOptions, RaftNodeOptions } from '@ds/raft';
 import { openCoordinationMachine } from '@ds/raft/coordination';
@@ -8,8 +9,11 @@ import type { FileSystem } from '@ds/storage';
 import { type LsmStoreOptions, openLsmStore } from '@ds/storage-lsm';
 import type { Transport } from '@ds/transport';
 import type { Cluster } from './cluster.ts';
+import { guardDisk } from './disk-guard.ts';
+import { warn } from './errors.ts';
 import { ClusterMember } from './member.ts';
 import type { ReleaseGate } from './release-gate.ts';
+import { mayJoin } from './removed-members.ts';
 import type { StoreSettings } from './stores/lazy-stores.ts';
 import type { MergeFunction } from './stores/store.ts';
 
@@ -67,12 +71,14 @@ export async function openMember(
   const { nonVoters = [], zone, merges = {}, removeTree } = options;
   const voters = nonVoters.includes(self) ? [] : members.filter((id) => !nonVoters.includes(id));
   const opened: { close(): unknown }[] = [{ close: closeNetwork }];
+  let admits: ((member: string) => boolean) | undefined;
   try {
-    const { node, machine, store } = await openReplica({
+    const replica = await openReplica({
       ...{ self, clusterId: name, fileSystem, directory, random, ...options.log },
       openStore: (location) => openLsmStore({ ...options.store, ...location }),
       openMachine: (store) => openCoordinationMachine({ store, apply: applyJournal }),
       raft: {
+        mayJoin: (member) => admits?.(member) ?? false,
         deferredAppendIntervalMs: DEFERRED_APPEND_INTERVAL_MS,
         ...{ followerApplyIntervalMs: FOLLOWER_APPLY_INTERVAL_MS, ...raft, members: voters, clock },
         ...(address === undefined
@@ -81,6 +87,14 @@ export async function openMember(
         ...(onProblem && { onProblem }),
       },
     });
+    const { machine, store } = replica;
+    const { node, diskChecked } = guardDisk({
+      node: replica.node,
+      voters: members.filter((id) => !nonVoters.includes(id)),
+      clock,
+      onProblem: (problem) => invokeSafely('cluster', onProblem ?? warn, problem),
+    });
+    admits = (member) => mayJoin(member, node.status(), machine);
     opened.push(store, node);
     const closeResources = async (): Promise<void> => {
       await store.close();
@@ -108,6 +122,7 @@ export async function openMember(
         merges: new Map(Object.entries(merges)),
         ...{ lsm: options.store, segmentBytes: options.log?.segmentBytes },
         module: options.storesModule,
+        diskChecked,
       },
     });
   } catch (error) {

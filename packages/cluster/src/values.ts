@@ -60,6 +60,8 @@ export const lockOfTicket = (name: string): string => name.slice(0, name.lastInd
 export const KV_PREFIX = 'v';
 /** Begins the names of the locks that nominate the leaders of stores. No user's name has a NUL. */
 export const STORE_LOCKS = '\0store/';
+/** The prefix of the marks of removed members (removed-members.ts). */
+export const REMOVED_PREFIX = 'r';
 /** The key that lists unresponsive members (current-ring.ts). */
 export const DOWN_MEMBERS_KEY = 'away';
 

@@ -12,6 +12,8 @@ import {
   checkOptions,
   eitherSignal,
   type Fields,
+  flag,
+  integer,
   name,
   offAbort,
   onAbort,
@@ -30,8 +32,16 @@ import { ClusterMetrics } from '../cluster-metrics.ts';
 import { ClusterError } from '../errors.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
 import { reportOf, whyNotReady } from './health.ts';
-import { type Call, OPERATIONS, type Operation, type Operations } from './operations.ts';
-import { ADMIN_PATH, HEARTBEAT_MS, type Line, type WireError, wireError } from './protocol.ts';
+import { OPERATIONS, type Operation, type Operations } from './operations.ts';
+import {
+  ADMIN_PATH,
+  type Call,
+  HEARTBEAT_MS,
+  type Line,
+  STALL_TIMEOUT_MS,
+  type WireError,
+  wireError,
+} from './protocol.ts';
 import { statusPage } from './status-page.ts';
 
 /** Options of {@link createAdminHandler}. */
@@ -182,22 +192,26 @@ class Routes {
     }
     const given: unknown = body.length === 0 ? {} : JSON.parse(body.toString());
     if (operation === 'backup') {
-      const { stores } = checkOptions(
+      const options = checkOptions(
         'the request',
         given as BackupStoresOptions,
         {
           stores: arrayOf(name),
+          allowStale: flag,
         } as Fields<BackupStoresOptions>,
       );
       // Only on request, because a client of 0.4.0 cannot read them.
       const objects = url.searchParams.get('objects') === 'true';
-      return this.#sendBackup({ stores, objects }, response, signal);
+      return this.#sendBackup({ ...options, objects }, response, signal);
     }
     if (!Object.hasOwn(OPERATIONS, operation)) {
       throw new RangeError(`this member has no operation '${operation}'; upgrade it`);
     }
     const run: Operation = OPERATIONS[operation as keyof Operations];
-    await this.#run(response, signal, (call) => run(given as never, call));
+    // In the query, which members of earlier releases ignore.
+    const stallTimeoutMs = Number(url.searchParams.get('stallTimeoutMs') ?? STALL_TIMEOUT_MS);
+    argument('the request: stallTimeoutMs', stallTimeoutMs, integer(1));
+    await this.#run(response, signal, (call) => run(given as never, { ...call, stallTimeoutMs }));
   }
 
   #refusalOf({ headers }: IncomingMessage): string | undefined {
@@ -210,7 +224,7 @@ class Routes {
   async #run(
     response: ServerResponse,
     signal: AbortSignal,
-    run: (call: Call) => Promise<unknown>,
+    run: (call: Omit<Call, 'stallTimeoutMs'>) => Promise<unknown>,
   ): Promise<void> {
     const clock = this.#clock;
     response.writeHead(200, { ...PAGE_HEADERS, 'Content-Type': 'application/x-ndjson' });
@@ -230,12 +244,12 @@ class Routes {
   }
 
   async #sendBackup(
-    { stores, objects }: BackupStoresOptions,
+    options: BackupStoresOptions,
     response: ServerResponse,
     signal: AbortSignal,
   ): Promise<void> {
     try {
-      for await (const chunk of backupStores(this.#cluster, { stores, objects, signal })) {
+      for await (const chunk of backupStores(this.#cluster, { ...options, signal })) {
         if (!response.headersSent) {
           response.writeHead(200, { ...PAGE_HEADERS, 'Content-Type': 'application/octet-stream' });
         }
@@ -247,8 +261,8 @@ class Routes {
       response.write(failureFrame(wireError(error).message), () => response.destroy());
       return;
     }
-    // A backup of some stores must not silence the alert about that of all.
-    if (stores !== undefined) response.end();
+    // A backup of some stores, or a stale one, must not silence the alert about that of all.
+    if (options.stores !== undefined || options.allowStale) response.end();
     else response.end(() => this.#lastBackup.set(this.#clock.now() / 1_000));
   }
 

@@ -44,6 +44,17 @@ export async function whyNotReady(cluster: Cluster, clock: Clock): Promise<strin
   }
 }
 
+/** Completes an alert about a member on a new or restored disk with the commands that replace it. */
+export function withCommands(alert: string, cluster: Cluster): string {
+  const { self, problems = [] } = cluster.status().raft;
+  const problem = problems.find(({ kind, message }) => kind === 'stale-data' && message === alert);
+  if (problem === undefined) return alert;
+  const member = problem.node ?? self;
+  const remove = `\`ds-cluster members remove ${member} --no-wait\``;
+  const add = `\`ds-cluster members add ${member}\``;
+  return `${alert}. To replace '${member}', keep it running on an empty directory, and at another member's endpoint run ${remove} and then ${add}`;
+}
+
 /** Needs no quorum. */
 export async function reportOf(
   cluster: Cluster,
@@ -62,10 +73,12 @@ export async function reportOf(
   } catch (error) {
     signal.throwIfAborted();
     if (!limit.signal.aborted) throw error;
-    problems.push(`${cluster.self}: cannot reach a majority of the voters`);
+    problems.push(
+      `${cluster.self}: cannot reach a majority of the voters; start them or, if they are lost, run \`ds-cluster backup FILE --allow-stale\`, stop this member and run \`ds-cluster force-new-cluster\``,
+    );
   }
   const { self, leader = null, problem } = cluster.status();
-  if (problem !== undefined) problems.push(`${self}: ${problem}`);
+  if (problem !== undefined) problems.push(`${self}: ${withCommands(problem, cluster)}`);
   for (const { name, isReachable, setAside } of status.members) {
     if (!isReachable) problems.push(`${name}: unreachable; start it, or replace it`);
     for (const directory of setAside) {

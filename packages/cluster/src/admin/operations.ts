@@ -2,7 +2,6 @@
  * The operations of the administration protocol (docs/cli.md), as they run on a member. Arguments
  * and results are JSON, with keys and values in base64.
  */
-import type { Clock } from '@ds/clock';
 import {
   arrayOf,
   checkOptions,
@@ -19,19 +18,14 @@ import {
 import { type Entry, scan } from '@ds/kv';
 import { MemberObjectsTarget, type ObjectStorePlan } from '../backup/objects-target.ts';
 import { MemberRestoreTarget, type StorePlan } from '../backup/restore-target.ts';
-import type { Cluster } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
-import type { MoveOptions, StoreDefinition, StoreInfo } from '../stores/store.ts';
+import type { StoreHost } from '../stores/host.ts';
+import { leaversOf } from '../stores/records.ts';
+import { creationProblem } from '../stores/status.ts';
+import type { StoreDefinition, StoreInfo } from '../stores/store.ts';
 import { type ClusterReport, reportOf } from './health.ts';
-
-export interface Call {
-  readonly cluster: Cluster;
-  readonly clock: Clock;
-  /** Aborts when the caller disconnects. */
-  readonly signal: AbortSignal;
-  /** Sends progress or one item of a listing, and resolves when the connection can take more. */
-  emit(item: unknown): Promise<void>;
-}
+import type { Call } from './protocol.ts';
+import { type Needs, supervised } from './supervisor.ts';
 
 export interface WireEntry {
   readonly key: string;
@@ -108,28 +102,41 @@ export const OPERATIONS: Operations = {
   'add-member': operation(
     { ...MEMBER, voter: flag },
     async ({ member, voter }: OfMember & { voter?: boolean | undefined }, call) => {
-      await call.cluster.add(member, { voter, signal: call.signal });
-      await call.cluster.stores.settle(moving(call));
+      const needs: Needs = {
+        shard: () => false,
+        obstacle: (host) => whyNotJoined(member, host),
+        aftermath: `If \`ds-cluster members\` lists '${member}', it still joins once it can`,
+      };
+      await supervised(call, needs, ({ signal }) => call.cluster.add(member, { voter, signal }));
+      await settle(call, `'${member}' was added`);
     },
   ),
   'remove-member': operation(
     { ...MEMBER, wait: required(flag) },
     async ({ member, wait }: OfMember & { wait: boolean }, call) => {
-      const { cluster, signal } = call;
+      const { cluster } = call;
       if (member === cluster.self) {
         const message = `'${member}' cannot report on its own removal; pass another member's endpoint`;
         throw new ClusterError('CLUSTER_NOT_CONNECTED', message);
       }
-      await cluster.remove(member, { signal });
-      if (wait) await cluster.stores.settle(moving(call));
+      const needs: Needs = {
+        // A member that is down is removed without moving anything.
+        shard: ({ blocksMove }, host) => blocksMove && host.heartbeats.isAlive(member),
+        obstacle: (host) => (host.heartbeats.isAlive(member) ? whyNotRetired(host) : undefined),
+        aftermath: continues(`members add ${member}`),
+      };
+      await supervised(call, needs, ({ signal }) => cluster.remove(member, { signal }));
+      if (wait) await settle(call, `'${member}' was removed`);
     },
   ),
-  drain: operation(MEMBER, ({ member }: OfMember, call) =>
-    call.cluster.stores.drain(member, moving(call)),
-  ),
+  drain: operation(MEMBER, ({ member }: OfMember, call) => {
+    const needs = { obstacle: whyNotRetired, aftermath: continues(`drain ${member} --undo`) };
+    return supervised(call, needs, (options) => call.cluster.stores.drain(member, options));
+  }),
   undrain: operation(MEMBER, async ({ member }: OfMember, call) => {
-    await call.cluster.stores.undrain(member, { signal: call.signal });
-    await call.cluster.stores.settle(moving(call));
+    const needs = { shard: () => false, aftermath: 'Repeat the command' };
+    await supervised(call, needs, ({ signal }) => call.cluster.stores.undrain(member, { signal }));
+    await settle(call, `'${member}' may hold replicas again`);
   }),
 
   list: operation({}, (_: object, { cluster, signal }) => cluster.stores.list({ signal })),
@@ -148,22 +155,45 @@ export const OPERATIONS: Operations = {
   ),
   promote: operation(
     { ...STORE, ...MEMBER, shard: integer(0), force: flag },
-    (
-      { store, member, ...options }: OfShard & { force?: boolean | undefined },
-      { cluster, signal },
-    ) => cluster.stores.promote(store, member, { ...options, signal }),
+    ({ store, member, ...options }: OfShard & { force?: boolean | undefined }, call) => {
+      const needs = {
+        ...needsStore(store, options.force),
+        obstacle: () => whyNotLeading(store, member),
+      };
+      return supervised(call, needs, ({ signal }) =>
+        call.cluster.stores.promote(store, member, { ...options, signal }),
+      );
+    },
   ),
   repair: operation(
     { ...STORE, acceptDataLoss: flag },
-    (
-      { store, ...options }: OfStore & { acceptDataLoss?: boolean | undefined },
-      { cluster, signal },
-    ) => cluster.stores.repair(store, { ...options, signal }),
+    ({ store, ...options }: OfStore & { acceptDataLoss?: boolean | undefined }, call) => {
+      const needs: Needs = {
+        ...needsStore(store, options.acceptDataLoss),
+        obstacle: (host) => {
+          const record = host.catalog.stores.get(store);
+          return record?.isReady === false ? creationProblem(host, record) : undefined;
+        },
+        isLocal: true,
+      };
+      return supervised(call, needs, ({ signal }) =>
+        call.cluster.stores.repair(store, { ...options, signal }),
+      );
+    },
   ),
   rebuild: operation(
     { ...STORE, ...MEMBER, shard: integer(0) },
-    ({ store, member, shard }: OfShard, { cluster, signal }) =>
-      cluster.stores.rebuild(store, member, { shard, signal }),
+    ({ store, member, shard }: OfShard, call) => {
+      const needs: Needs = {
+        shard: (found) => found.blocksMove || (found.store === store && found.isUnavailable),
+        obstacle: ({ heartbeats }) =>
+          heartbeats.isAlive(member) ? undefined : `'${member}' does not answer; start it`,
+        aftermath: 'The copy continues once that is resolved',
+      };
+      return supervised(call, needs, ({ signal }) =>
+        call.cluster.stores.rebuild(store, member, { shard, signal }),
+      );
+    },
   ),
   'lost-writes': operation(STORE, async ({ store }: OfStore, { cluster, signal, emit }) => {
     for await (const { key, value, transaction } of cluster.stores.lostWrites(store, { signal })) {
@@ -221,9 +251,57 @@ export const OPERATIONS: Operations = {
   ),
 };
 
-function moving({ signal, emit }: Call): MoveOptions {
-  // A closed connection aborts the operation through `signal`.
-  return { signal, onProgress: (progress) => void Promise.allSettled([emit(progress)]) };
+const continues = (cancel: string): string =>
+  `What has begun continues; \`ds-cluster ${cancel}\` cancels it`;
+
+/** For the operations on one store. A forced one runs although the store cannot serve. */
+function needsStore(name: string, isForced = false): Needs {
+  return {
+    shard: ({ store, isUnavailable }) => store === name && isUnavailable && !isForced,
+    aftermath: 'Repeat the command once that is resolved',
+  };
+}
+
+/** Waits for the moves that follow a completed change. */
+function settle(call: Call, done: string): Promise<void> {
+  const obstacle = (host: StoreHost): string | undefined => {
+    const store = [...host.catalog.stores.values()].find(({ isReady }) => !isReady);
+    if (store !== undefined) return `${store.name}: ${creationProblem(host, store)}`;
+    return whyNotRetired(host);
+  };
+  const aftermath = `${done}, and its replicas move once that is resolved`;
+  return supervised(call, { obstacle, aftermath }, (options) =>
+    call.cluster.stores.settle(options),
+  );
+}
+
+/** A replica that has been replaced still hands over its writes, which can fail. */
+function whyNotRetired(host: StoreHost): string | undefined {
+  const { stores, isAlive } = host.layout();
+  for (const { name, shards } of stores.values()) {
+    for (const [index, shard] of shards.entries()) {
+      const leaver = leaversOf(shard).find(isAlive);
+      const down = shard.members.filter((member) => !isAlive(member));
+      if (leaver === undefined || down.length === 0) continue;
+      return `${name}: '${leaver}' hands shard ${index} over to ${down.join(', ')}; start or remove those`;
+    }
+  }
+  return undefined;
+}
+
+function whyNotJoined(member: string, { parts, heartbeats }: StoreHost): string | undefined {
+  const { node, transport } = parts;
+  if (heartbeats.isAlive(member)) return undefined;
+  if ([...transport.peers()].includes(member)) {
+    const cause = node.status().problems?.find((problem) => problem.node === member)?.message;
+    return cause ?? `'${member}' has not caught up; see its log`;
+  }
+  const remedy = 'start it on an empty directory, with the key and the current members';
+  return `${transport.problemWith?.(member)?.message ?? `'${member}' is not connected`}; ${remedy}`;
+}
+
+function whyNotLeading(store: string, member: string): string {
+  return `'${member}' does not lead '${store}' yet; see \`ds-cluster stores show ${store}\``;
 }
 
 function wireEntry({ key, value, version, siblings }: Entry): WireEntry {

@@ -1,8 +1,31 @@
 /** What both ends of the administration protocol share (docs/cli.md). */
+import type { Clock } from '@ds/clock';
+import type { Cluster } from '../cluster.ts';
 
 export const ADMIN_PATH = '/admin/v1/';
 /** A running call sends a blank line this often, so that silence means a lost member. */
 export const HEARTBEAT_MS = 2_000;
+
+/** How long an operation waits for a member or a quorum, unless the request says otherwise. */
+export const STALL_TIMEOUT_MS = 60_000;
+
+/** An operation's context on the member. */
+export interface Call {
+  readonly cluster: Cluster;
+  readonly clock: Clock;
+  /** Aborts when the caller disconnects. */
+  readonly signal: AbortSignal;
+  readonly stallTimeoutMs: number;
+  /** Sends progress or one item of a listing, and resolves when the connection can take more. */
+  emit(item: unknown): Promise<void>;
+}
+
+export interface Progress {
+  /** The shards that are left to move. */
+  readonly remaining: number;
+  /** What holds the operation up, with the remedy. */
+  readonly waitingFor?: string | undefined;
+}
 
 export interface WireError {
   /** A code of a package, or one of `INVALID_ARGUMENT`, `UNAUTHORIZED` and `INTERNAL`. */

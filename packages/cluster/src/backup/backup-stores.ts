@@ -14,17 +14,21 @@ import {
   type Validator,
 } from '@ds/internal';
 import { KvError } from '@ds/kv';
-import type { ShardedKv } from '@ds/shard';
+import type { Cut, ShardedKv } from '@ds/shard';
+import { streamState } from '../backup-format.ts';
 import type { Cluster, WaitOptions } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
 import type { StoreHost } from '../stores/host.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
+import { surveyOf } from '../stores/status.ts';
 import type { StoreInfo } from '../stores/store.ts';
+import { within } from '../stores/waiting.ts';
 import { closable } from '../watcher.ts';
 import { objectStoreSections } from './backup-objects.ts';
 import { type Section, writeSections } from './format.ts';
 import { bytesOfRecord } from './records.ts';
 import { storesBeingRestored } from './restore-target.ts';
+import { STALE_WARNING, staleCut } from './stale-cut.ts';
 import { StoreView } from './store-view.ts';
 
 /** Options of {@link backupStores}. */
@@ -37,21 +41,30 @@ export interface BackupStoresOptions extends WaitOptions {
   readonly stores?: readonly string[] | undefined;
   /** Whether object stores are included. @default true */
   readonly objects?: boolean | undefined;
+  /**
+   * Reads whatever has no quorum from a surviving replica instead of failing. Recent writes may then
+   * be missing, and the backup holds a warning for each such store. Object stores are left out.
+   *
+   * @default false
+   */
+  readonly allowStale?: boolean | undefined;
 }
 
 export const MEMBER: Validator<Cluster> = object<Cluster>('a member from openCluster', 'backup');
 /** Longer than a failover. */
 const OPEN_MS = 15_000;
+const QUORUM_MS = 3_000;
 const FIELDS: Fields<BackupStoresOptions> = {
   stores: arrayOf(name),
   objects: flag,
+  allowStale: flag,
   signal: abortSignal,
 };
 
 /**
  * Streams a [backup](../../docs/backup.md) from a member. Each ordered store is one point in time,
  * and every store has the writes that were acknowledged before the iteration began. Needs a
- * majority of the voters. Memory: a few pages.
+ * majority of the voters, unless `allowStale` is set. Memory: a few pages.
  *
  * @example
  * ```ts
@@ -63,9 +76,19 @@ export function backupStores(
   options: BackupStoresOptions = {},
 ): AsyncIterable<Uint8Array> {
   argument('backupStores: the cluster', cluster, MEMBER);
-  const { stores, objects = true, signal } = checkOptions('backupStores', options, FIELDS);
+  const {
+    stores,
+    objects = true,
+    allowStale,
+    signal,
+  } = checkOptions('backupStores', options, FIELDS);
   if (stores?.length === 0) {
     throw new RangeError('backupStores: stores is empty: name a store, or omit it for all');
+  }
+  if (allowStale) {
+    return closable((end) =>
+      writeSections(staleSectionsOf(cluster, stores, eitherSignal(signal, end))),
+    );
   }
   return closable((end) =>
     writeSections(sectionsOf(cluster, stores, objects, eitherSignal(signal, end))),
@@ -108,12 +131,48 @@ async function* sectionsOf(
   for (const store of objectStores) yield* objectStoreSections(host.objects, store, signal);
 }
 
-/** The pages and the trailer of one store. */
+/** Takes the definitions and the cluster's own state from this member's copy. */
+async function* staleSectionsOf(
+  cluster: Cluster,
+  wanted: readonly string[] | undefined,
+  signal: AbortSignal,
+): AsyncGenerator<Section> {
+  const host = await storeHostOf(cluster);
+  const { clock, machine, name: clusterName } = host.parts;
+  await host.started(signal);
+  const hasQuorum = await within(clock, QUORUM_MS, signal, (limit) => host.catalog.sync(limit));
+  const all = [...host.catalog.stores.keys()];
+  const unknown = wanted?.find((store) => !all.includes(store));
+  if (unknown !== undefined) throw notFound(unknown, all);
+
+  yield { type: 'manifest', cluster: clusterName, createdAtMs: clock.now() };
+  if (wanted === undefined) {
+    for await (const bytes of streamState(machine, clock, signal)) {
+      yield { type: 'cluster-state', bytes };
+    }
+  }
+  for (const storeName of new Set(wanted ?? all)) {
+    const { status, diagnoses } = await surveyOf(host, signal);
+    const store = status.stores.find((each) => each.name === storeName);
+    const record = host.catalog.stores.get(storeName);
+    if (store === undefined || record === undefined) throw notFound(storeName, all);
+    const isDown = diagnoses.some((each) => each.store === storeName && each.isUnavailable);
+    const cut = hasQuorum && !isDown ? undefined : () => staleCut(host, record, store, signal);
+    yield { type: 'store', name: storeName, definition: store.definition };
+    yield* contentsOf(cluster, host, store, signal, cut);
+  }
+}
+
+/**
+ * The pages and the trailer of one store.
+ * @param cut reads the store without a quorum
+ */
 async function* contentsOf(
   cluster: Cluster,
   host: StoreHost,
   store: StoreInfo,
   signal: AbortSignal,
+  cut?: () => Promise<Cut>,
 ): AsyncGenerator<Section> {
   const total = { records: 0, bytes: 0 };
   // It has accepted no write, and its replicas may be unable to start.
@@ -122,17 +181,18 @@ async function* contentsOf(
     return;
   }
   const isBeingRestored = async (): Promise<boolean> =>
-    (await storesBeingRestored(cluster, [store], signal)).length > 0;
+    cut === undefined && (await storesBeingRestored(cluster, [store], signal)).length > 0;
   const wasBeingRestored = await isBeingRestored();
-  const router = store.shards.length > 1 ? await routerOf(host, store.name, signal) : undefined;
+  const router =
+    store.shards.length > 1 && !cut ? await routerOf(host, store.name, signal) : undefined;
   const { readers, parts } = host;
-  const view = new StoreView(store, { readers, clock: parts.clock, router, signal });
+  const view = new StoreView(store, { readers, clock: parts.clock, router, cut, signal });
   for await (const records of view.pages()) {
     total.records += records.length;
     for (const record of records) total.bytes += bytesOfRecord(record);
     if (records.length > 0) yield { type: 'page', records };
   }
-  const warnings = [...view.warnings];
+  const warnings = cut ? [STALE_WARNING] : [...view.warnings];
   if (wasBeingRestored || (await isBeingRestored())) {
     warnings.push('its restore was not finished, so it lacks records of the earlier backup');
   }

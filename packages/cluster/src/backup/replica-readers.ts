@@ -7,6 +7,8 @@
  * - `'session'`: a multi-leader replica waits for a bookmark, and adds its own position to it.
  * - `'quorum'`: a leaderless replica delivers its hints and reconciles its keys.
  *
+ * A `'stale'` reader confirms nothing, and so needs no quorum.
+ *
  * Every request is idempotent. A page travels in pieces, since it may exceed a message. A reader
  * that is not renewed expires, so that a dead member's backup pins no data.
  */
@@ -38,7 +40,7 @@ export interface ReaderTarget {
   readonly store: string;
   readonly storeId: string;
   readonly shard: number;
-  readonly kind: 'snapshot' | 'session' | 'quorum';
+  readonly kind: 'snapshot' | 'session' | 'quorum' | 'stale';
   readonly bookmark?: string;
 }
 
@@ -149,6 +151,9 @@ export class ReplicaReaders {
     const state = { isComplete: replica.state().isComplete, bookmark: '' };
     if (target.kind === 'snapshot') return { ...(await kv.snapshot!({ signal })), ...state };
     const live = { ...state, range: (bounds?: Bounds) => kv.range(bounds), close: async () => {} };
+    if (target.kind === 'stale') {
+      return { ...live, range: (bounds) => kv.range(bounds, { consistency: 'stale' }) };
+    }
     if (target.kind === 'quorum') {
       await kv.repair!();
       return live;
@@ -237,7 +242,7 @@ const REQUEST_FIELDS: Readonly<Record<Request['type'], Fields<object>>> = {
     store: required(name),
     storeId: required(name),
     shard: required(integer(0)),
-    kind: required(oneOf('snapshot', 'session', 'quorum')),
+    kind: required(oneOf('snapshot', 'session', 'quorum', 'stale')),
     bookmark: text,
   },
   read: {

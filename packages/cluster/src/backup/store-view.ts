@@ -22,6 +22,8 @@ export interface ViewParts {
   readonly clock: Clock;
   /** Undefined for a store with one shard. */
   readonly router: ShardedKv | undefined;
+  /** Replaces the consistent cut. */
+  readonly cut?: (() => Promise<Cut>) | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -51,7 +53,7 @@ export class StoreView {
   }
 
   async *pages(): AsyncGenerator<StoreRecord[]> {
-    await using cut = await this.#takeCut();
+    await using cut = await (this.#parts.cut?.() ?? this.#takeCut());
     this.#cut = cut;
     const isPlain = !hasTransactions(this.#store.definition);
     for await (const entries of cut.pages()) {

@@ -5,7 +5,13 @@
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import type { Operations } from '../admin/operations.ts';
-import { ADMIN_PATH, HEARTBEAT_MS, type Line } from '../admin/protocol.ts';
+import {
+  ADMIN_PATH,
+  HEARTBEAT_MS,
+  type Line,
+  type Progress,
+  STALL_TIMEOUT_MS,
+} from '../admin/protocol.ts';
 import { encodePieces } from '../backup/object-pieces.ts';
 import type { ObjectsTarget } from '../backup/objects-target.ts';
 import { encodeRecords } from '../backup/records.ts';
@@ -19,6 +25,8 @@ export interface AdminClientOptions {
   readonly ca: string | undefined;
   /** For the calls that are not `isLong`. */
   readonly timeoutMs: number;
+  /** For those that are: how long the member may be unable to work on them. */
+  readonly stallTimeoutMs: number;
   readonly signal: AbortSignal;
 }
 
@@ -26,7 +34,7 @@ export interface CallOptions {
   /** Waits for as long as the member works on it. */
   readonly isLong?: boolean;
   /** Receives progress, which may start again on another member. */
-  readonly onProgress?: (progress: { remaining: number }) => void;
+  readonly onProgress?: (progress: Progress) => void;
   /** Receives the entries of a listing. */
   readonly onEntry?: (entry: never) => Promise<void>;
 }
@@ -55,7 +63,9 @@ export class AdminClient {
     given: Parameters<Operations[Name]>[0],
     options: CallOptions = {},
   ): Promise<Awaited<ReturnType<Operations[Name]>>> {
-    return this.#call(name, JSON.stringify(given), options) as Promise<never>;
+    const { stallTimeoutMs } = this.#options;
+    const query = stallTimeoutMs === STALL_TIMEOUT_MS ? '' : `?stallTimeoutMs=${stallTimeoutMs}`;
+    return this.#call(name + query, JSON.stringify(given), options) as Promise<never>;
   }
 
   /** Finds a member with a quorum within the timeout, before a long call would wait for one forever. */
@@ -66,12 +76,13 @@ export class AdminClient {
   async *backup(
     stores: readonly string[] | undefined,
     objects: boolean,
+    allowStale?: true,
   ): AsyncGenerator<Uint8Array> {
     const { signal } = this.#options;
-    await this.findQuorum();
+    await (allowStale ? this.call('status', {}) : this.findQuorum());
     const endpoint = this.#options.endpoints[this.#current]!;
     try {
-      const body = JSON.stringify({ stores });
+      const body = JSON.stringify({ stores, allowStale });
       // In the query, which a member of 0.4.0 ignores.
       const path = `backup?objects=${objects}`;
       const response = await this.#post(endpoint, path, body, signal, BACKUP_SILENCE_MS);
@@ -202,7 +213,7 @@ async function resultOf(
         throw new CommandError(code, code === UNREACHABLE ? `${endpoint}: ${message}` : message);
       }
       if (onEntry) await onEntry(line.item as never);
-      else onProgress?.(line.item as { remaining: number });
+      else onProgress?.(line.item as Progress);
     }
   }
   throw new Error('the response ended early');

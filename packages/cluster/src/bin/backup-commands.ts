@@ -31,6 +31,7 @@ export function addBackupCommands(program: Command): void {
     .description("Backs up the running cluster to a file, s3://BUCKET/KEY, or '-' for stdout.")
     .option('--store <name>', 'only this store; repeatable', repeated)
     .option('--no-objects', 'leaves out the object stores')
+    .option('--allow-stale', 'read a surviving replica where there is no quorum; without objects')
     .action(action(backup));
   program
     .command('verify <location>')
@@ -50,14 +51,16 @@ export function addBackupCommands(program: Command): void {
 async function backup(
   session: Session,
   where: string,
-  { store: stores, objects }: Selection,
+  { store: stores, objects, allowStale }: Selection & { allowStale?: true },
 ): Promise<void> {
   const location = await openLocation(where);
   const { client } = session;
   if (await location.exists()) await session.confirm(`This replaces the backup '${where}'.`);
   const summary = new SummaryBuilder();
   try {
-    await location.write(verified(session, 'backing up', client.backup(stores, objects), summary));
+    await location.write(
+      verified(session, 'backing up', client.backup(stores, objects, allowStale), summary),
+    );
   } catch (error) {
     // Neither is the caller's mistake, nor as harmless as a closed pipe is for a listing.
     const { code, message } = error as CommandError;

@@ -63,6 +63,7 @@ function addMembers(members: Command): void {
       action(async (session, member: string, given: { voter?: true; nonVoter?: true }) => {
         const voter = given.nonVoter ? false : given.voter;
         note(`waiting for '${member}' to connect and catch up`);
+        session.aftermath = cancelledBy(`members remove ${member}`);
         await moving(session, (how) => session.client.call('add-member', { member, voter }, how));
         await session.print({ added: member }, linesOf(`added ${member}`));
       }),
@@ -79,8 +80,11 @@ function addMembers(members: Command): void {
           throw invalid(`there is no member '${member}'; the members are ${names.join(', ')}`);
         }
         await session.confirm(`This permanently removes '${member}' from the cluster.`, member);
+        session.aftermath = cancelledBy(`members add ${member}`);
         await moving(session, (how) => session.client.call('remove-member', { member, wait }, how));
-        const text = linesOf(`removed ${member}; stop it, and delete its directory`);
+        const text = linesOf(
+          `removed ${member}; stop it and delete its directory, or add it again if that is empty`,
+        );
         await session.print({ removed: member }, text);
       }),
     );
@@ -182,12 +186,14 @@ async function promote(
       store,
     );
   }
-  await session.client.findQuorum();
-  await session.client.call('promote', { store, member, ...options }, { isLong: true });
+  await moving(session, (how) =>
+    session.client.call('promote', { store, member, ...options }, how),
+  );
   await session.print({ store, promoted: member }, linesOf(`promoted ${member} in ${store}`));
 }
 
 async function drain(session: Session, member: string, { undo }: { undo?: true }): Promise<void> {
+  session.aftermath = cancelledBy(undo ? `drain ${member}` : `drain ${member} --undo`);
   await moving(session, (how) => session.client.call(undo ? 'undrain' : 'drain', { member }, how));
   const text = linesOf(undo ? `${member} holds replicas again` : `${member} holds no replicas`);
   await session.print({ member, isDraining: !undo }, text);
@@ -210,9 +216,8 @@ async function repair(
       `This replaces the replicas of '${store}' on '${member}' by new copies.`,
       store,
     );
-    await session.client.findQuorum();
     note(`copying ${store} to ${member}`);
-    await session.client.call('rebuild', { store, member, shard }, { isLong: true });
+    await moving(session, (how) => session.client.call('rebuild', { store, member, shard }, how));
   } else {
     if (acceptDataLoss) {
       await session.confirm(
@@ -221,7 +226,7 @@ async function repair(
       );
     }
     note(`repairing ${store}`);
-    await session.client.call('repair', { store, acceptDataLoss }, { isLong: true });
+    await showingProgress((how) => session.client.call('repair', { store, acceptDataLoss }, how));
   }
   await session.print({ repaired: store }, linesOf(`repaired ${store}`));
 }
@@ -250,9 +255,24 @@ async function moving(
   call: (options: CallOptions) => Promise<unknown>,
 ): Promise<void> {
   await session.client.findQuorum();
+  await showingProgress(call);
+}
+
+async function showingProgress(call: (options: CallOptions) => Promise<unknown>): Promise<void> {
   using progress = new Progress();
+  let noted: string | undefined;
   await call({
     isLong: true,
-    onProgress: ({ remaining }) => progress.show(`shards left to move: ${remaining}`),
+    onProgress: ({ remaining, waitingFor }) => {
+      if (waitingFor !== undefined && waitingFor !== noted) {
+        progress.clear();
+        note(`waiting: ${waitingFor}`);
+      } else if (remaining > 0) progress.show(`shards left to move: ${remaining}`);
+      noted = waitingFor;
+    },
   });
+}
+
+function cancelledBy(command: string): string {
+  return `what has begun continues, until \`ds-cluster ${command}\` cancels it`;
 }

@@ -18,7 +18,7 @@ export const EXIT_CODES = `Exit codes:
   0    success
   1    the key was not found, or the cluster has problems
   2    invalid arguments, settings, token or backup, or no confirmation; nothing was changed
-  3    the cluster did not answer; a change may or may not have taken effect
+  3    the cluster did not answer, or stalled; a change may or may not have taken effect
   4    any other error
   130  interrupted`;
 
@@ -38,6 +38,7 @@ const BY_CODE: Readonly<Record<string, number>> = {
   KV_UNSUPPORTED: 2,
   CLUSTER_NOT_CONNECTED: 3,
   CLUSTER_CLOSED: 3,
+  CLUSTER_STALLED: 3,
   KV_UNAVAILABLE: 3,
   KV_UNCERTAIN: 3,
   OBJECTS_UNAVAILABLE: 3,

@@ -1,5 +1,6 @@
 /** The command tree of `ds-cluster`. Errors are thrown; it never exits the process. */
 import { Command, Option } from 'commander';
+import { STALL_TIMEOUT_MS } from '../admin/protocol.ts';
 import { addBackupCommands } from './backup-commands.ts';
 import { addClusterCommands } from './cluster-commands.ts';
 import { EXIT_CODES, invalid } from './failure.ts';
@@ -41,6 +42,12 @@ export function createProgram(): Command {
     )
     .addOption(new Option('--ca <file>', 'the CA of https:// endpoints').env('DS_CLUSTER_TLS_CA'))
     .option('--timeout <ms>', 'timeout of a short request to one member', integerFrom(1), 15_000)
+    .option(
+      '--stall-timeout <ms>',
+      'how long a move or repair may be held up',
+      integerFrom(1),
+      STALL_TIMEOUT_MS,
+    )
     .option('--json', 'print results and errors as JSON, one document per line')
     .option('-y, --yes', 'confirm a destructive command')
     .addHelpText('after', EXAMPLES)

@@ -7,6 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { escapeControls } from '@ds/internal/terminal';
 import { Certificates } from '@ds/transport-ws';
 import { createAdminHandler } from '../admin/handler.ts';
+import { withCommands } from '../admin/health.ts';
 import type { Cluster } from '../cluster.ts';
 import { openCluster } from '../open-cluster.ts';
 import { CommandError, invalid } from './failure.ts';
@@ -24,12 +25,18 @@ export async function serve(settings: Settings, isJson: boolean, stop: AbortSign
     const text = `${time} ${level} ${escapeControls(message)}`;
     console.log(isJson ? JSON.stringify({ time, level, message }) : text);
   };
-  const onProblem = (problem: string): void => log('warn', problem);
+  let opened: Cluster | undefined;
+  const onProblem = (problem: string): void =>
+    log('warn', opened ? withCommands(problem, opened) : problem);
+  // A closed terminal or a log rotation must not stop a member.
+  process.on('SIGHUP', () => log('info', 'ignoring SIGHUP; settings are read only at the start'));
   // The port first, so that a conflict is found before the directory is created.
   let answer: RequestListener = (_request, response) => response.writeHead(503).end('starting\n');
   const server = await listen(settings, (...exchange) => answer(...exchange), onProblem);
+  let failure: string | undefined;
   try {
     await using cluster = await openCluster({ ...settings.member, onProblem });
+    opened = cluster;
     const { adminTokens } = settings;
     using handler = createAdminHandler(
       cluster,
@@ -44,11 +51,17 @@ export async function serve(settings: Settings, isJson: boolean, stop: AbortSign
       log('warn', 'administration is off, because adminToken is not set');
 
     await untilStopped(cluster, stop);
+    failure = cluster.status().raft.failure;
+    log(failure ? 'warn' : 'info', `stopping: ${failure ?? `received ${stop.reason.cause}`}`);
+    if (failure !== undefined) throw stopped(failure);
     handler.close();
     log('info', 'handing over');
     await cluster.stores.handOver({ signal: AbortSignal.timeout(HAND_OVER_MS) }).catch((error) => {
       log('warn', `the handover is incomplete, so the others will fail over: ${error.message}`);
     });
+  } catch (error) {
+    // Closing a member that has failed may fail too, which must not hide the cause.
+    throw failure === undefined ? error : stopped(failure, error);
   } finally {
     server.close();
     server.closeAllConnections();
@@ -86,15 +99,17 @@ function urlOf(server: Server, { member }: Settings): string {
   return `${member.tls ? 'https' : 'http'}://${host}:${port}`;
 }
 
-/** Rejects if the member fails, so that the process exits and its supervisor sees it. */
+function stopped(failure: string, cause?: unknown): CommandError {
+  return new CommandError('RAFT_FAILED', `the member has stopped: ${failure}`, { cause });
+}
+
+/** Also resolves if the member fails, so that the process exits and its supervisor sees it. */
 function untilStopped(cluster: Cluster, stop: AbortSignal): Promise<void> {
-  return new Promise((resolve, reject) => {
+  return new Promise((resolve) => {
     const check = (): void => {
-      const { failure } = cluster.status().raft;
-      if (failure === undefined && !stop.aborted) return;
+      if (cluster.status().raft.failure === undefined && !stop.aborted) return;
       clearInterval(timer);
-      if (failure === undefined) resolve();
-      else reject(new CommandError('RAFT_FAILED', `the member has stopped: ${failure}`));
+      resolve();
     };
     const timer = setInterval(check, CHECK_MS);
     stop.addEventListener('abort', check);

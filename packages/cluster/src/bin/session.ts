@@ -12,12 +12,16 @@ interface GlobalOptions {
   readonly tokenFile?: string;
   readonly ca?: string;
   readonly timeout: number;
+  readonly stallTimeout: number;
   readonly json?: true;
   readonly yes?: true;
 }
 
 export class Session {
+  /** The cause of its reason is the name of the signal. */
   readonly signal: AbortSignal;
+  /** What an interruption leaves behind. */
+  aftermath = 'a move that has begun continues';
   readonly isJson: boolean;
   readonly #options: GlobalOptions;
   #client: AdminClient | undefined;
@@ -26,13 +30,17 @@ export class Session {
     this.#options = command.optsWithGlobals();
     this.isJson = this.#options.json === true;
     const interrupted = new AbortController();
-    const reason = new CommandError('INTERRUPTED', 'interrupted; a move that has begun continues');
-    for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => interrupted.abort(reason));
+    for (const name of ['SIGINT', 'SIGTERM']) {
+      process.once(name, () => {
+        const message = `interrupted; ${this.aftermath}`;
+        interrupted.abort(new CommandError('INTERRUPTED', message, { cause: name }));
+      });
+    }
     this.signal = interrupted.signal;
   }
 
   get client(): AdminClient {
-    const { endpoints, tokenFile, ca, timeout } = this.#options;
+    const { endpoints, tokenFile, ca, timeout, stallTimeout } = this.#options;
     if (this.#client) return this.#client;
     const text = tokenFile
       ? readText('--token-file', tokenFile)
@@ -44,7 +52,10 @@ export class Session {
     this.#client = new AdminClient({
       endpoints: endpoints.split(',').map((endpoint) => endpoint.trim()),
       ca: ca === undefined ? undefined : readAuthorities(ca),
-      ...{ token, timeoutMs: timeout, signal: this.signal },
+      token,
+      timeoutMs: timeout,
+      stallTimeoutMs: stallTimeout,
+      signal: this.signal,
     });
     return this.#client;
   }

@@ -17,6 +17,7 @@ import {
 } from '@ds/internal';
 import type { WaitOptions } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
+import { isIntact, quorumOf } from './availability.ts';
 import { hasLeader, STORE_NAME } from './definition.ts';
 import type { StoreHost } from './host.ts';
 import { userWriteOf } from './ordered-store.ts';
@@ -48,7 +49,7 @@ import type {
   Stores,
   StoresStatus,
 } from './store.ts';
-import { isFull, withoutMember } from './topologies/raft.ts';
+import { withoutMember } from './topologies/raft.ts';
 import { messageOf, pause, until } from './waiting.ts';
 
 const WAIT: Fields<WaitOptions> = { signal: signalKind };
@@ -99,6 +100,7 @@ export class Administration implements Stores {
     const layout = this.#host.layout();
     this.#checkMember('drain', member);
     for (const { store, shard } of shardsOf(layout, member)) {
+      checkQuorum(`'${member}' was not drained`, { store, shard }, layout);
       const isOptional = store.definition.replicas === 'all' && shard.members.length > 1;
       if (isOptional || hasSuccessor(store, shard, member, layout)) continue;
       throw unsafe(
@@ -141,6 +143,11 @@ export class Administration implements Stores {
     const layout = host.layout();
     if (!layout.members.includes(member) || !layout.isAlive(member)) return;
     checkRemovable(layout, member);
+    this.#checkVotersWithout(member);
+    for (const held of shardsOf(layout, member)) {
+      checkQuorum(`'${member}' was not removed`, held, layout);
+      checkQuorumWithout(member, held, layout);
+    }
     await this.#setState(member, 'leaving', signal);
     await this.#wait(signal, undefined, (now) => {
       if (now.hosts.get(member)?.state === 'active') throw unsafe(`'${member}' was added again`);
@@ -197,6 +204,10 @@ export class Administration implements Stores {
     }
     if (!this.#host.heartbeats.isAlive(member)) {
       throw unsafe(`'${member}' was not promoted, because it is not reachable; start it first`);
+    }
+    for (const index of force ? [] : indexes) {
+      const held = { store, shard: store.shards[index]! };
+      checkQuorum(`'${member}' was not promoted`, held, this.#host.layout());
     }
     const isLeading = async (index: number): Promise<boolean> => {
       const { replicas } = await calls.report(member, signal);
@@ -338,6 +349,18 @@ export class Administration implements Stores {
     );
   }
 
+  /** Raft would refuse the removal too, but only after the replicas have moved. */
+  #checkVotersWithout(member: string): void {
+    const { node, transport } = this.#host.parts;
+    const others = node.status().configuration.voters.filter((voter) => voter !== member);
+    const connected = [node.self, ...transport.peers()];
+    const down = others.filter((voter) => !connected.includes(voter));
+    if (down.length === 0 || down.length * 2 < others.length) return;
+    throw unsafe(
+      `'${member}' was not removed, because the voters would lose their majority; start or remove ${down.join(', ')} first`,
+    );
+  }
+
   #shardsOn(who: string, store: StoreRecord, member: string, only: number | undefined): number[] {
     const held = [...store.shards.keys()].filter((i) => store.shards[i]!.members.includes(member));
     const indexes = held.filter((index) => only === undefined || index === only);
@@ -405,15 +428,8 @@ export class Administration implements Stores {
     const replicas = reports
       .flatMap((report) => report.replicas)
       .filter((each) => each.store === store.name && each.shard === index);
-    const healthy = replicas.filter(
-      ({ isServing, problems }) =>
-        (isServing || isFull(problems)) &&
-        problems.every(({ kind, node }) => kind !== 'stale-data' || node),
-    );
     const { length } = store.shards[index]!.settled;
-    return store.definition.mode === 'synchronous'
-      ? healthy.length < length
-      : healthy.length * 2 <= length;
+    return replicas.filter(isIntact).length < quorumOf(store.definition, length);
   }
 
   #setState(member: string, state: HostRecord['state'], signal: AbortSignal): Promise<void> {
@@ -458,6 +474,26 @@ function shardsOf({ stores, isAlive }: Layout, member: string): Held[] {
 function isStuck({ store, shard }: Held, member: string, layout: Layout): boolean {
   const cannotShrink = neverShrinks(store.definition) || shard.members.length === 1;
   return cannotShrink && !hasSuccessor(store, shard, member, layout);
+}
+
+/** A shard without a quorum can neither move nor change its leader. */
+function checkQuorum(refusal: string, { store, shard }: Held, layout: Layout): void {
+  const down = shard.settled.filter((id) => !layout.isAlive(id));
+  const up = shard.settled.length - down.length;
+  if (isMoving(shard) || up >= quorumOf(store.definition, shard.settled.length)) return;
+  throw unsafe(
+    `${refusal}, because '${store.name}' has no quorum without ${down.join(', ')}; start or remove those first`,
+  );
+}
+
+function checkQuorumWithout(member: string, { store, shard }: Held, layout: Layout): void {
+  const others = shard.members.filter((id) => id !== member);
+  const down = others.filter((id) => !layout.isAlive(id));
+  if (down.length === 0 || hasSuccessor(store, shard, member, layout)) return;
+  if (others.length - down.length >= quorumOf(store.definition, others.length)) return;
+  throw unsafe(
+    `'${member}' was not removed, because '${store.name}' would lose its quorum; start or remove ${down.join(', ')} first`,
+  );
 }
 
 /** For a member that was up when its removal began, whose directory the operator deletes next. */

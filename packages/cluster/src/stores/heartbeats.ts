@@ -34,7 +34,8 @@ export class Heartbeats {
       heartbeats.onMessage((from, flags) => {
         const isNew = !this.isAlive(from);
         this.#heard.set(from, { atMs: clock.monotonic(), flags, isConnected: true });
-        if (isNew) heartbeats.send(from, ownFlags());
+        // A node that has not joined, as on an empty volume, must not pass for its predecessor.
+        if (isNew && parts.node.status().members.includes(from)) heartbeats.send(from, ownFlags());
       }),
       transport.onPeer(({ kind, peer }) => {
         const heard = this.#heard.get(peer);

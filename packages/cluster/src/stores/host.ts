@@ -24,6 +24,7 @@ import { HostedObjects } from './hosted-objects.ts';
 import { HostedStore } from './hosted-store.ts';
 import type { HostParts } from './lazy-stores.ts';
 import { MemberCalls } from './member-calls.ts';
+import { MoveProgress } from './move-progress.ts';
 import { type Layout, placeStore } from './placement.ts';
 import { Planner, randomId } from './planner.ts';
 import type { HostRecord } from './records.ts';
@@ -53,6 +54,7 @@ export class StoreHost {
   readonly raftGroups: Map<string, RaftGroups> = new Map();
   readonly engines: Map<string, KeyValueStore> = new Map();
   readonly calls: MemberCalls;
+  readonly moves: MoveProgress;
   readonly readers: ReplicaReaders;
   readonly objects: HostedObjects;
   readonly planner: Planner = new Planner(this);
@@ -81,6 +83,7 @@ export class StoreHost {
       this.#tick();
     });
     this.heartbeats = new Heartbeats(parts, () => this.#flags());
+    this.moves = new MoveProgress(parts.clock);
     this.calls = new MemberCalls(this);
     this.readers = new ReplicaReaders({ ...parts, localReplica: this.localReplica.bind(this) });
     this.objects = new HostedObjects(this);
@@ -213,6 +216,7 @@ export class StoreHost {
   async #start(): Promise<void> {
     const { catalog, closed } = this;
     const { clock } = this.parts;
+    if (this.parts.diskChecked) await this.parts.diskChecked;
     // A failure of the node is reported by `#rejection` and by the member's own alerts.
     const confirming = catalog.sync(closed).catch(() => {});
     await Promise.race([
@@ -272,6 +276,7 @@ export class StoreHost {
     );
     this.objects.tick();
     this.heartbeats.tick();
+    this.moves.tick(catalog.stores, () => this.localStatus());
     this.#register();
     this.#sweep();
     this.planner.tick();

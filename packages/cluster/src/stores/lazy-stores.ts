@@ -33,6 +33,8 @@ export interface StoreSettings {
   readonly lsm: Partial<LsmStoreOptions> | undefined;
   readonly segmentBytes: number | undefined;
   readonly module: HostModule | undefined;
+  /** No replica opens before this. See disk-guard.ts. */
+  readonly diskChecked?: Promise<void> | undefined;
 }
 
 export interface HostParts extends StoreSettings {

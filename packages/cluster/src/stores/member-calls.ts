@@ -12,6 +12,8 @@ import type { ReplicaStatus } from './store.ts';
 export interface MemberReport {
   readonly replicas: readonly ReplicaStatus[];
   readonly setAside: readonly string[];
+  /** See `MoveProgress`. Absent before 0.5.0. */
+  readonly idleMoves?: readonly string[];
 }
 
 /**
@@ -95,7 +97,7 @@ export class MemberCalls {
     if (action === 'status') {
       // An operator may have deleted some since the last sweep.
       const setAside = host.setAside.filter((directory) => hasFiles(host.parts, directory));
-      return { replicas: host.localStatus(), setAside };
+      return { replicas: host.localStatus(), setAside, idleMoves: host.moves.idle() };
     }
     if (!ACTION.accepts(action) || !isStoreId(id) || !integer(0).accepts(shard)) {
       throw new TypeError('malformed request about a replica');

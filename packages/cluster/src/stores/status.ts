@@ -1,11 +1,33 @@
 /** Combines the catalog with the reports of all reachable members. */
+import { type Diagnosis, describeDiagnoses, diagnose } from './availability.ts';
 import type { StoreHost } from './host.ts';
 import type { MemberReport } from './member-calls.ts';
+import { shardKey } from './move-progress.ts';
 import { type Layout, wantedReplicas } from './placement.ts';
-import { infoOf, type StoreRecord } from './records.ts';
+import { infoOf, isMoving, type StoreRecord } from './records.ts';
 import type { MemberStatus, ReplicaStatus, StoresStatus } from './store.ts';
+import { pause } from './waiting.ts';
+
+export interface Survey {
+  readonly status: StoresStatus;
+  readonly diagnoses: readonly Diagnosis[];
+}
+
+/** Longer than an election or the start of a replica, which need no operator. */
+const TRANSIENT_MS = 2_000;
+const RETRY_MS = 250;
 
 export async function statusOf(host: StoreHost, signal: AbortSignal): Promise<StoresStatus> {
+  const { clock } = host.parts;
+  const untilMs = clock.monotonic() + TRANSIENT_MS;
+  for (; ; await pause(clock, signal, RETRY_MS)) {
+    const { status, diagnoses } = await surveyOf(host, signal);
+    const isTransient = diagnoses.some(({ cause }) => cause === 'transient');
+    if (!isTransient || clock.monotonic() >= untilMs) return status;
+  }
+}
+
+export async function surveyOf(host: StoreHost, signal: AbortSignal): Promise<Survey> {
   const { node, transport } = host.parts;
   const isFresh = host.catalog.isConfirmed && !host.catalog.hosts.has(node.self);
   if (isFresh) await host.awaitHosts(signal);
@@ -37,18 +59,57 @@ export async function statusOf(host: StoreHost, signal: AbortSignal): Promise<St
     };
   });
   const all = [...reports.values()].flatMap(({ replicas }) => replicas);
-  return {
-    members,
-    stores: stores.map((store) => {
-      const replicas = all.filter((replica) => replica.store === store.name);
-      const problems = problemsOf(store, replicas, layout, (member) => reports.has(member));
-      return { ...infoOf(store), replicas, problems };
-    }),
-  };
+  const diagnoses: Diagnosis[] = [];
+  const statuses = stores.map((store) => {
+    const replicas = all.filter((replica) => replica.store === store.name);
+    const own = store.isReady ? diagnosesOf(store, replicas, layout, reports) : [];
+    diagnoses.push(...own);
+    const problems = [
+      ...(store.isReady ? describeDiagnoses(own) : [creationProblem(host, store)]),
+      ...problemsOf(store, replicas, layout, (member) => reports.has(member)),
+    ];
+    return { ...infoOf(store), replicas, problems };
+  });
+  return { status: { members, stores: statuses }, diagnoses };
+}
+
+export function creationProblem({ planner }: StoreHost, { id, name }: StoreRecord): string {
+  const obstacle = planner.obstacles.get(id) ?? 'its replicas are starting';
+  const remedy = `if this lasts, start its members or run \`ds-cluster stores drop ${name}\``;
+  return `its creation has not finished (${obstacle}); ${remedy}`;
+}
+
+function diagnosesOf(
+  { name, definition, shards }: StoreRecord,
+  replicas: readonly ReplicaStatus[],
+  layout: Layout,
+  reports: ReadonlyMap<string, MemberReport>,
+): Diagnosis[] {
+  return shards.flatMap((record, shard) => {
+    const { members, settled } = record;
+    // The replicas that stay grow with every write, so only those that join show the progress.
+    const joining = members.filter((member) => !settled.includes(member));
+    const watched = (joining.length > 0 ? joining : members).filter((id) => reports.has(id));
+    const isIdleOn = (member: string): boolean =>
+      reports.get(member)!.idleMoves?.includes(shardKey(name, shard)) === true;
+    const diagnosis = diagnose({
+      store: name,
+      definition,
+      shard,
+      members,
+      settled,
+      isMoving: isMoving(record),
+      isIdle: watched.length > 0 && watched.every(isIdleOn),
+      replicas: replicas.filter((replica) => replica.shard === shard),
+      hasAnswered: (member) => reports.has(member),
+      isRemoved: (member) => !layout.members.includes(member),
+    });
+    return diagnosis ?? [];
+  });
 }
 
 function problemsOf(
-  { definition, shards }: StoreRecord,
+  { name, definition, shards }: StoreRecord,
   replicas: readonly ReplicaStatus[],
   layout: Layout,
   hasAnswered: (member: string) => boolean,
@@ -70,8 +131,10 @@ function problemsOf(
   for (const { shard, member, role, error, problems: own } of replicas) {
     const where = `shard ${shard} on '${member}'`;
     const engine = role === 'failed' ? own.find(({ kind }) => kind === 'engine-failed') : undefined;
-    for (const { message, remedy } of own.filter((problem) => problem !== engine)) {
-      problems.push(`${where}: ${message}; ${remedy}`);
+    for (const { kind, message, remedy } of own.filter((problem) => problem !== engine)) {
+      const command =
+        kind === 'lost-writes' ? ` (\`ds-cluster lost-writes ${name}\`, then --clear)` : '';
+      problems.push(`${where}: ${message}; ${remedy}${command}`);
     }
     if (role !== 'failed') continue;
     const cause = error ?? engine?.message ?? 'see its alerts';

@@ -145,6 +145,12 @@ export interface RaftNodeOptions {
    * @default console.warn
    */
   readonly onProblem?: (problem: string) => void;
+  /**
+   * Asked on the leader before it adds an empty node of `members` automatically. Return false for
+   * one that was removed on purpose; `changeMembers` can still add it.
+   * @default every such node joins
+   */
+  readonly mayJoin?: (node: NodeId) => boolean;
 }
 
 /** A transport that may accept peer addresses (`setPeer`) and report them (`status().links`). */

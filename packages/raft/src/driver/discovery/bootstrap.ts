@@ -213,7 +213,8 @@ export class Bootstrap {
     if (!isMember) {
       if (!isEmpty) return;
       this.#joinRequests.set(from, reported);
-      if (options.members.includes(from)) this.#change({ type: 'voter', id: from, ...reported });
+      const isExpected = options.members.includes(from) && options.mayJoin(from);
+      if (isExpected) this.#change({ type: 'voter', id: from, ...reported });
       return;
     }
     if (!this.#identity.checkPeerDisk(from, reported.disk)) return;

@@ -1,0 +1,240 @@
+/** The operator's mistakes and disasters, handled as the operations guide and `status` say. */
+import { deadline } from '@ds/clock';
+import { describe, expect, it } from 'vitest';
+import { reportOf } from '../../src/admin/health.ts';
+import { OPERATIONS, type Operations } from '../../src/admin/operations.ts';
+import type { Call, Progress } from '../../src/admin/protocol.ts';
+import { backupStores, restoreStores, verifyBackup } from '../../src/admin.ts';
+import { forceNewClusterOn } from '../../src/force-new-cluster.ts';
+import type { Cluster, StoreDefinition } from '../../src/index.ts';
+import { storeHostOf } from '../../src/stores/lazy-stores.ts';
+import { collect } from '../backup/contents.ts';
+import { SimulatedCluster } from './simulated-cluster.ts';
+
+const TEXT = { encoding: 'text' } as const;
+const DEFINITIONS: Readonly<Record<string, StoreDefinition>> = {
+  raft: { topology: 'raft', shards: 2 },
+  semi: { topology: 'single-leader' },
+  synchronous: { topology: 'single-leader', mode: 'synchronous' },
+  asynchronous: { topology: 'single-leader', mode: 'asynchronous' },
+  chain: { topology: 'chain' },
+  multi: { topology: 'multi-leader' },
+  leaderless: { topology: 'leaderless', shards: 2 },
+};
+
+/** Runs the commands of `ds-cluster` on one member. */
+class Operator {
+  readonly progress: Progress[] = [];
+  readonly #cluster: SimulatedCluster;
+  readonly #id: string;
+
+  constructor(cluster: SimulatedCluster, id: string) {
+    this.#cluster = cluster;
+    this.#id = id;
+  }
+
+  async run<Name extends keyof Operations>(name: Name, given: Parameters<Operations[Name]>[0]) {
+    return this.#cluster.run<unknown>(OPERATIONS[name](given as never, await this.#call()));
+  }
+
+  async problems(): Promise<readonly string[]> {
+    const { cluster, clock, signal } = await this.#call();
+    return (await this.#cluster.run(reportOf(cluster, clock, signal))).problems;
+  }
+
+  /** Runs the forced recoveries that `status` names. */
+  async followRemedies(): Promise<void> {
+    const text = (await this.problems()).join('\n');
+    for (const [, store, member] of text.matchAll(/`ds-cluster promote (\S+) (\S+) --force`/g)) {
+      await this.run('promote', { store: store!, member: member!, force: true });
+    }
+    for (const [, store] of text.matchAll(/`ds-cluster repair (\S+) --accept-data-loss`/g)) {
+      await this.run('repair', { store: store!, acceptDataLoss: true });
+    }
+  }
+
+  async #call(): Promise<Call> {
+    const cluster = await this.#cluster.member(this.#id);
+    const { clock } = (await storeHostOf(cluster)).parts;
+    const emit = async (item: unknown) => void this.progress.push(item as Progress);
+    return { cluster, clock, signal: new AbortController().signal, stallTimeoutMs: 20_000, emit };
+  }
+}
+
+async function fill(cluster: SimulatedCluster, via: Cluster, ...names: string[]): Promise<void> {
+  const create = async (name: string) => (await via.store(name, DEFINITIONS[name])).put('k', name);
+  await cluster.run(Promise.all(names.map(create)));
+  await cluster.world.runFor(2_000);
+}
+
+async function expectServing(cluster: SimulatedCluster, id: string, name: string): Promise<void> {
+  const store = await cluster.run((await cluster.member(id)).store(name, undefined, TEXT));
+  expect((await cluster.run(store.get('k')))?.value).toBe(name);
+  await cluster.run(store.put('later', 'written'));
+}
+
+it('a member on the disk of a single node acknowledges nothing, and keeps that data', async () => {
+  await using cluster = new SimulatedCluster();
+  const { world } = cluster;
+  await fill(cluster, await cluster.member('a'), 'raft');
+  const restart = (directory: string, members: string[]): Promise<Cluster> => {
+    world.crash('c', { disk: 'process' });
+    world.restart('c', cluster.opener({ directory, members }));
+    return cluster.member('c');
+  };
+  await cluster.run((await restart('staging', ['c'])).store('raft', DEFINITIONS.raft));
+  await cluster.run((await cluster.member('c')).put('origin', 'staging'));
+
+  const c = await restart('staging', ['a', 'b', 'c']);
+  const { signal } = deadline((await storeHostOf(c)).parts.clock, 5_000);
+  const calls = [c.put('k', 'v', { signal }), c.get('origin'), c.kv.put('k', 'v'), c.store('raft')];
+  const outcomes = await cluster.run(Promise.allSettled(calls));
+  expect(outcomes.map(({ status }) => status)).toEqual(calls.map(() => 'rejected'));
+  expect(c.status().isHealthy).toBe(false);
+  expect(c.status().problem).toContain('belongs to another installation');
+  await expectServing(cluster, 'a', 'raft');
+
+  expect(await cluster.run((await restart('staging', ['c'])).get('origin'))).toBe('staging');
+  await restart('data', ['a', 'b', 'c']);
+  await expectServing(cluster, 'c', 'raft');
+});
+
+it('a member on an empty volume is replaced by its name, and only by the operator', async () => {
+  await using cluster = new SimulatedCluster();
+  const { world } = cluster;
+  const operator = new Operator(cluster, 'a');
+  const a = await cluster.member('a');
+  const names = ['raft', 'semi', 'chain', 'multi', 'leaderless'];
+  await fill(cluster, a, ...names);
+  world.crash('c', { disk: 'lost' });
+  world.restart('c');
+  await world.runFor(1_000);
+  await operator.run('remove-member', { member: 'c', wait: false });
+  for (const id of ['a', 'b']) {
+    world.crash(id);
+    world.restart(id);
+  }
+  await world.runFor(8_000);
+  expect((await cluster.member('a')).status().raft.members).toEqual(['a', 'b']);
+  await operator.run('add-member', { member: 'c' });
+  await world.runFor(5_000);
+  expect(await operator.problems()).toEqual([]);
+  for (const name of names) await expectServing(cluster, 'c', name);
+});
+
+describe.each([
+  ['new names', ['d', 'e']],
+  ['the same names, as in a StatefulSet', ['b', 'c']],
+])('the disaster guide, with %s', (_, replacements) => {
+  it.each(Object.keys(DEFINITIONS))('recovers the store %s from one survivor', async (name) => {
+    await using cluster = new SimulatedCluster();
+    const { world } = cluster;
+    const operator = new Operator(cluster, 'a');
+    await fill(cluster, await cluster.member('a'), name);
+    for (const id of ['b', 'c']) world.crash(id, { disk: 'lost' });
+    world.crash('a', { disk: 'process' });
+    const survivor = { name: 'simulated', directory: 'data', self: 'a' };
+    const members = ['a', ...replacements];
+    world.restart('a', async (environment) => {
+      await forceNewClusterOn(environment.fileSystem, survivor, environment.random);
+      return cluster.opener({ members })(environment);
+    });
+    for (const id of replacements) {
+      if (id === 'b' || id === 'c') world.restart(id);
+      else cluster.start(id, { members });
+    }
+    await world.runFor(10_000);
+    await operator.followRemedies();
+    await world.runFor(12_000);
+    await expectServing(cluster, replacements[0]!, name);
+    const problems = await operator.problems();
+    expect(problems.filter((problem) => !/is set aside|lost-writes/.test(problem))).toEqual([]);
+  });
+});
+
+it.each(['running', 'restarted'])(
+  'a %s survivor without a majority is backed up',
+  async (state) => {
+    await using cluster = new SimulatedCluster();
+    const { world } = cluster;
+    const names = Object.keys(DEFINITIONS);
+    await cluster.run((await cluster.member('a')).put('own', 'key'));
+    await fill(cluster, await cluster.member('a'), ...names);
+    // A replica records that a write has committed together with the next one.
+    const a = await cluster.member('a');
+    await cluster.run(
+      Promise.all(names.map(async (name) => (await a.store(name)).put('next', ''))),
+    );
+    await world.runFor(1_000);
+    for (const id of ['b', 'c']) world.crash(id);
+    if (state === 'restarted') {
+      world.crash('a', { disk: 'process' });
+      world.restart('a');
+    }
+    await world.runFor(5_000);
+    const stale = backupStores(await cluster.member('a'), { allowStale: true });
+    const backup = await cluster.run(collect(stale));
+    const { stores, hasClusterState } = await verifyBackup(backup);
+    expect(hasClusterState).toBe(true);
+    expect(stores.map(({ name }) => name)).toEqual(names.toSorted());
+    expect(stores.find(({ name }) => name === 'raft')?.warnings.join()).toContain(
+      'without a quorum',
+    );
+
+    cluster.start('new', { members: ['new'] });
+    await cluster.run(restoreStores(await cluster.member('new'), { read: () => backup }));
+    for (const name of names) await expectServing(cluster, 'new', name);
+  },
+);
+
+describe('a command', () => {
+  it('says that it waits for a member that never connects, and then ends', async () => {
+    await using cluster = new SimulatedCluster();
+    const operator = new Operator(cluster, 'a');
+    const adding = operator.run('add-member', { member: 'typo' });
+    await expect(adding).rejects.toMatchObject({ code: 'CLUSTER_STALLED' });
+    expect(operator.progress.at(-1)?.waitingFor).toContain('start it on an empty directory');
+    expect((await cluster.member('a')).status().raft.members).toEqual(['a', 'b', 'c']);
+  });
+
+  it('ends when the voters lose their majority', async () => {
+    await using cluster = new SimulatedCluster();
+    await fill(cluster, await cluster.member('a'), 'raft');
+    for (const id of ['b', 'c']) cluster.world.crash(id);
+    const operator = new Operator(cluster, 'a');
+    await expect(operator.run('drain', { member: 'b' })).rejects.toThrow('majority of the voters');
+    await expect(operator.run('repair', { store: 'raft' })).rejects.toThrow();
+  });
+
+  it('refuses a removal that would cost a quorum, and changes nothing', async () => {
+    await using cluster = new SimulatedCluster();
+    const a = await cluster.member('a');
+    await fill(cluster, a, 'raft');
+    cluster.world.crash('c');
+    await cluster.world.runFor(4_000);
+    const removing = new Operator(cluster, 'a').run('remove-member', { member: 'b', wait: true });
+    await expect(removing).rejects.toMatchObject({ code: 'CLUSTER_UNSAFE_CHANGE' });
+    const { members } = await cluster.run(a.stores.status());
+    expect(members.filter(({ isDraining }) => isDraining)).toEqual([]);
+  });
+
+  it('does not wait for a shard that has lost its quorum, and names the remedy', async () => {
+    await using cluster = new SimulatedCluster({ members: [...'abcde'] });
+    const a = await cluster.member('a');
+    await fill(cluster, a, 'semi');
+    const [info] = await cluster.run(a.stores.list());
+    const [survivor, first, second] = info!.shards[0]!.members.toReversed() as string[];
+    const operator = new Operator(cluster, survivor!);
+    for (const id of [first!, second!]) cluster.world.crash(id);
+    await cluster.world.runFor(5_000);
+    expect((await operator.problems()).join()).toContain('semi: shard 0 cannot serve');
+    const promoting = operator.run('promote', { store: 'semi', member: survivor! });
+    await expect(promoting).rejects.toThrow('has no quorum');
+    await operator.run('remove-member', { member: first!, wait: false });
+    const removing = operator.run('remove-member', { member: second!, wait: true });
+    await expect(removing).rejects.toThrow(/^cannot finish.*promote semi . --force.*was removed/);
+    await operator.followRemedies();
+    await cluster.world.runFor(12_000);
+    await expectServing(cluster, survivor!, 'semi');
+  });
+});
