@@ -169,8 +169,28 @@ export class Members {
 
   /** Makes a linearizable read on the member. */
   async probe(link: Link, signal: AbortSignal): Promise<void> {
-    const body = { key: this.#options.probeKey, count_only: true };
-    await this.#read(link, '/v3/kv/range', body, signal);
+    await this.#read(link, '/v3/kv/range', this.#probeBody, signal);
+  }
+
+  get #probeBody(): object {
+    return { key: this.#options.probeKey, count_only: true };
+  }
+
+  /** Like `probe`, but replaces a token that the member refuses. Returns the link that worked. */
+  async probeRenewing(link: Link, signal: AbortSignal): Promise<Link> {
+    for (let current = link, refusals = 1; ; refusals += 1) {
+      try {
+        await this.probe(current, signal);
+        return current;
+      } catch (error) {
+        const isRefusal = error instanceof GatewayError && REFUSALS.includes(error.failure);
+        if (!isRefusal || refusals === MAX_REFUSALS) throw error;
+      }
+      // A call renews the shared token, so that many watches cause one login.
+      await this.call('/v3/kv/range', this.#probeBody, 'read', signal);
+      const { token } = await orAborted(this.link(), signal);
+      current = { gateway: link.gateway, token };
+    }
   }
 
   close(): void {

@@ -104,13 +104,15 @@ async function* follow(
 }
 
 /**
- * Rejects when the member stops answering, which an idle stream does not reveal, and when the
- * token has expired. The watch then resumes with a new one.
+ * Rejects when the member stops answering, which an idle stream does not reveal, or when the user
+ * has lost access. etcd checks a stream's token only when the watch is created, so an expired token
+ * is renewed for the probes alone. Restarting a quiet stream would ask for a compacted revision.
  */
-async function monitor(source: WatchSource, link: Link, signal: AbortSignal): Promise<never> {
+async function monitor(source: WatchSource, first: Link, signal: AbortSignal): Promise<never> {
+  let link = first;
   for (;;) {
     await sleep(systemClock, source.timeoutMs, signal);
-    await runPolling(() => source.members.probe(link, signal));
+    link = await runPolling(() => source.members.probeRenewing(link, signal));
   }
 }
 

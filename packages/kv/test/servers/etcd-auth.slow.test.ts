@@ -139,6 +139,28 @@ describeWithEtcd('a Kv on etcd with authentication', () => {
     });
   });
 
+  it('a quiet watch outlasts expired tokens and compactions without a reset', async () => {
+    const kv = await connect({ ...login, timeoutMs: 3_000 });
+    const next = watching(kv);
+    await next(1);
+    const change = next(1);
+    // Three lifetimes of a token include a probe with an expired one.
+    for (let round = 0; round < 3; round += 1) {
+      const token = await vi.waitFor(async () => {
+        const token = await tokenOf('root');
+        const put = () =>
+          etcd.ask<{ header: { revision: string } }>('kv/put', { key: btoa('other') }, { token });
+        await put();
+        await etcd.ask('kv/compaction', { revision: (await put()).header.revision }, { token });
+        return token;
+      }, PATIENT);
+      const read = () => etcd.ask('kv/range', { key: btoa('other') }, { token });
+      await vi.waitFor(() => expect(read()).rejects.toThrow(), PATIENT);
+    }
+    await kv.put('a', '1');
+    expect(await change).toEqual(['a=1']);
+  });
+
   it('passes over an untrusted endpoint, also while the healthy one restarts', async () => {
     const untrusted = createServer(identity).listen(0, '127.0.0.1');
     onTestFinished(() => void untrusted.close());
