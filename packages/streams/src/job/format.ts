@@ -1,6 +1,7 @@
 /** Stream names and record layouts of a job. docs/format.md describes them. */
 import type { JournalRecord, NewRecord } from '@ds/journal';
 import { StreamsError } from '../errors.ts';
+import type { ClockHistory } from './credible-time.ts';
 
 /** The format of new jobs. A job of format 1 keeps it, so that workers of 0.3.0 can share it. */
 export const FORMAT = 2;
@@ -44,6 +45,8 @@ export interface Cursor {
   drained: boolean;
   /** The id of the last barrier received. */
   barrier?: number;
+  /** Of a source: how its event times have compared with their append times. */
+  clocks?: ClockHistory;
 }
 
 /** The source message that caused a record: the id of its stage, its partition and its offset. */

@@ -16,6 +16,7 @@ import { StreamsError } from '../errors.ts';
 import type { Emit, GraphNode, Reject } from '../graph.ts';
 import { eventTime, isTimestamp, Task } from '../task.ts';
 import { checkInput } from '../test-driver.ts';
+import { judgeTime } from './credible-time.ts';
 import type { Rejected, SinkBuffer } from './dead-letters.ts';
 import {
   type Barrier,
@@ -290,7 +291,8 @@ export class Processor {
     const time = eventTime(source, value, timestamp);
     const receivedAt = appendedAt ?? nowMs;
     const isValid = isTimestamp(time) && time <= receivedAt + source.maxFutureMs;
-    const credible = isValid ? credibleTime(time, appendedAt) : -Infinity;
+    const judged = isValid ? judgeTime(time, appendedAt, cursor.clocks) : undefined;
+    const credible = judged?.credible ?? -Infinity;
     // On equal timestamps a row precedes the events that read it.
     const logical = timeless ? this.time : Math.max(this.time, credible - (source.table ? 0.5 : 0));
     if (logical > cutTime) return false;
@@ -308,6 +310,7 @@ export class Processor {
     }
     this.origin = undefined;
     cursor.offset = offset;
+    if (judged?.clocks) cursor.clocks = judged.clocks;
     buffer.shift();
     this.#announce();
     return true;
@@ -470,13 +473,4 @@ export class Processor {
       this.rejected.push({ operator, message, origin: this.origin, cause });
     };
   }
-}
-
-/**
- * The event time that a record proves to have been reached. One that was appended before it
- * happened has a wrong clock, and counts as far behind its append time as it claims to be ahead.
- * A slightly fast producer then still closes windows, and a wrong time zone closes none early.
- */
-function credibleTime(time: number, appendedAt: number | undefined): number {
-  return Math.floor(appendedAt === undefined ? time : Math.min(time, 2 * appendedAt - time));
 }

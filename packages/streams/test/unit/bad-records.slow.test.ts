@@ -29,6 +29,16 @@ it('a record from the future is accepted, but closes no window of the present', 
   expect(await valuesOf(out)).toEqual([{ start, end: start + 10, value: 2 }]);
 });
 
+it('event times that run ahead of the clock close windows, also across a restart', async () => {
+  const { input, out, finish } = await brokered();
+  const start = Math.floor(Date.now() / 10) * 10 + HOUR_MS;
+  await input.publish([start, start + 3 * HOUR_MS, start + 1].map((time) => event(1, time)));
+  await finish(counting);
+  await input.publish([event(1, start + 10)]);
+  await finish(counting);
+  expect(await valuesOf(out)).toEqual([{ start, end: start + 10, value: 2 }]);
+});
+
 it('a replay judges the future by the append time, not by its own clock', async () => {
   const { out, open } = await brokered();
   async function* read() {

@@ -1,0 +1,62 @@
+/**
+ * Decides how far a record may move the watermark of its source partition.
+ *
+ * A record that was appended before it happened has a wrong clock, or belongs to a stream that runs
+ * ahead of the wall clock, such as a test. Believing the former would make all correct records late,
+ * and doubting the latter would leave its windows open. The partition's records vote:
+ *
+ *  1. A punctual record (not ahead of its append time) is believed, and adds a vote.
+ *  2. A record that is ahead takes one vote away, and counts as far behind its append time as it
+ *     claims to be ahead. A slightly fast producer then still closes windows.
+ *  3. With no vote left, the partition runs ahead. A record is believed if it is an ordinary step
+ *     from the previous one that was ahead. After a leap, the earlier of the two times counts, so a
+ *     stray record has no effect and a real gap is believed one record later.
+ *
+ * Invariant: the result depends only on the partition's records, so a replay repeats it.
+ */
+
+/** Stored with the partition's cursor. */
+export type ClockHistory = readonly [
+  votes: number,
+  /** The time of the last record that was ahead, and its distance from the one before. */
+  aheadTime?: number,
+  stepMs?: number,
+];
+
+export interface Judgement {
+  /** The event time that the record proves to have been reached. */
+  readonly credible: number;
+  readonly clocks: ClockHistory | undefined;
+}
+
+/** The longest burst from a wrong clock that a partition with punctual records withstands. */
+const MAX_VOTES = 1_000;
+/** A step up to this long is ordinary in a partition that runs ahead. */
+const ORDINARY_STEP_MS = 300_000;
+/** Scales that step down for a partition that is ahead only by the skew of its producer's clock. */
+const STEP_PER_LEAD = 100;
+
+export function judgeTime(
+  eventTime: number,
+  appendedAt: number | undefined,
+  clocks: ClockHistory | undefined,
+): Judgement {
+  const time = Math.floor(eventTime);
+  if (appendedAt === undefined) return { credible: time, clocks };
+  const [votes, previous, previousStepMs = 0] = clocks ?? [0];
+  if (time <= appendedAt) {
+    if (votes === MAX_VOTES) return { credible: time, clocks };
+    const next: ClockHistory =
+      previous === undefined ? [votes + 1] : [votes + 1, previous, previousStepMs];
+    return { credible: time, clocks: next };
+  }
+
+  const mirrored = Math.floor(2 * appendedAt - time);
+  const stepMs = time - (previous ?? time);
+  const next: ClockHistory = [Math.max(0, votes - 1), time, stepMs];
+  if (votes > 0 || previous === undefined) return { credible: mirrored, clocks: next };
+
+  const ordinaryMs = Math.min(ORDINARY_STEP_MS, STEP_PER_LEAD * (previous - appendedAt));
+  const isLeap = stepMs > Math.max(0, ordinaryMs, 2 * previousStepMs);
+  return { credible: isLeap ? Math.max(previous, mirrored) : time, clocks: next };
+}
