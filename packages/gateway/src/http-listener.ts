@@ -14,7 +14,8 @@ import type { ConnectionSettings } from './settings.ts';
 import type { TlsMaterial } from './tls-files.ts';
 
 export const MAX_CONNECTIONS = 100_000;
-const HEADERS_TIMEOUT_MS = 10_000;
+const HEADERS_TIMEOUT_MS = 60_000;
+const TLS_HANDSHAKE_TIMEOUT_MS = 10_000;
 const REQUEST_TIMEOUT_MS = 300_000;
 /** Longer than the 60 s of common load balancers, so that they close an idle connection first. */
 const KEEP_ALIVE_MS = 75_000;
@@ -56,7 +57,7 @@ export class HttpListener extends Listening {
       keepAlive: true,
       keepAliveInitialDelay: 60_000,
     };
-    const secure = { ...tls, requestCert: !!tls?.ca, handshakeTimeout: HEADERS_TIMEOUT_MS };
+    const secure = { ...tls, requestCert: !!tls?.ca, handshakeTimeout: TLS_HANDSHAKE_TIMEOUT_MS };
     const server = tls ? createTlsServer({ ...options, ...secure }) : createServer(options);
     super(server);
     this.#server = server as Server;

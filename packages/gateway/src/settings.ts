@@ -32,7 +32,7 @@ import { prefixOf } from './target.ts';
 
 /** Limits on the connections of callers. */
 export interface ConnectionSettings {
-  /** Time for a caller to send its request headers, after which it gets 408. @default 10_000 */
+  /** Time for a caller to send its request headers, after which it gets 408. @default 60_000 */
   readonly headersTimeoutMs?: number;
   /** Time for a caller to send its whole request, after which it gets 408. @default 300_000 */
   readonly requestTimeoutMs?: number;
