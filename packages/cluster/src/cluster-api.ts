@@ -40,6 +40,7 @@ import {
 import type { Encoding } from '@ds/txn';
 import { SEND_WINDOW_BYTES } from './backpressure.ts';
 import { batchOperations } from './batch.ts';
+import { CallSignals } from './call-signals.ts';
 import type {
   BatchOperation,
   BatchOptions,
@@ -112,6 +113,8 @@ export abstract class ClusterApi implements ClusterClient {
   readonly #closing = new AbortController();
   /** Aborts when `close` stops waiting for in-flight operations. */
   readonly #abandon = new AbortController();
+  readonly #untilClosing = new CallSignals(this.#closing.signal);
+  readonly #untilAbandoned = new CallSignals(this.#abandon.signal);
   /** Critical sections and writes that `close` waits for. */
   readonly #inFlight = new Set<Promise<unknown>>();
   /** Lease renewals and lock commands bypass it. */
@@ -119,7 +122,7 @@ export abstract class ClusterApi implements ClusterClient {
   readonly #acquirer: LockAcquirer;
   readonly #expiring = new ExpiringKeys({
     send: (command, signal) => this.#send(command, signal),
-    read: (key, signal) => this.findLease(key, eitherSignal(signal, this.#abandon.signal)),
+    read: (key, signal) => this.#untilAbandoned.run(signal, (until) => this.findLease(key, until)),
   });
   #hasWarnedOfLead = false;
   #heldLocks = 0;
@@ -167,7 +170,7 @@ export abstract class ClusterApi implements ClusterClient {
     argument('lead: the name', task, NAME);
     argument('lead: the work', work, callable);
     const { signal: given, holdUntilAborted } = checkOptions('lead', options, LEAD);
-    this.callSignal(given);
+    this.#checkOpen(given);
     const { clock } = this.#parts;
     const leading = async (held: LockHandle): Promise<void> => {
       const startedMs = clock.monotonic();
@@ -208,11 +211,12 @@ export abstract class ClusterApi implements ClusterClient {
     work: (held: LockHandle) => T | PromiseLike<T>,
     options: WaitOptions = {},
   ): Promise<T> {
-    const callSignal = this.callSignal(options.signal);
     const { clock, onProblem = warn } = this.#parts;
-    const request = { owner: this, lock, clock, onProblem, signal: callSignal };
-    const held = await acquireNested(request, (until) => this.#acquirer.acquire(lock, until));
-    return this.#runAndRelease(lock, held, work, callSignal);
+    return this.whileOpen(options.signal, async (callSignal) => {
+      const request = { owner: this, lock, clock, onProblem, signal: callSignal };
+      const held = await acquireNested(request, (until) => this.#acquirer.acquire(lock, until));
+      return this.#runAndRelease(lock, held, work, callSignal);
+    });
   }
 
   async tryLock<T>(
@@ -222,15 +226,18 @@ export abstract class ClusterApi implements ClusterClient {
   ): Promise<TryLockResult<T>> {
     argument('tryLock: the name', lock, NAME);
     argument('tryLock: the work', work, callable);
-    const callSignal = this.callSignal(checkOptions('tryLock', options, WAIT).signal);
-    const held = await this.#acquirer.tryAcquire(lock, callSignal);
-    if (held === undefined) return { acquired: false };
-    return { acquired: true, value: await this.#runAndRelease(lock, held, work, callSignal) };
+    const { signal } = checkOptions('tryLock', options, WAIT);
+    return this.whileOpen(signal, async (callSignal) => {
+      const held = await this.#acquirer.tryAcquire(lock, callSignal);
+      if (held === undefined) return { acquired: false };
+      return { acquired: true, value: await this.#runAndRelease(lock, held, work, callSignal) };
+    });
   }
 
   async lockHolder(lock: string, options: WaitOptions = {}): Promise<LockHolder | undefined> {
     argument('lockHolder: the name', lock, NAME);
-    return this.findHolder(lock, this.callSignal(checkOptions('lockHolder', options, WAIT).signal));
+    const { signal } = checkOptions('lockHolder', options, WAIT);
+    return this.whileOpen(signal, (until) => this.findHolder(lock, until));
   }
 
   async #runAndRelease<T>(
@@ -277,12 +284,14 @@ export abstract class ClusterApi implements ClusterClient {
 
   async entry(key: string, options: WaitOptions = {}): Promise<Entry | undefined> {
     argument('get: the key', key, NAME);
-    return this.find(key, this.callSignal(checkOptions('get', options, WAIT).signal));
+    const { signal } = checkOptions('get', options, WAIT);
+    return this.whileOpen(signal, (until) => this.find(key, until));
   }
 
   async entries(prefix: string, options: WaitOptions = {}): Promise<readonly Entry[]> {
     argument('entries: the prefix', prefix, PREFIX);
-    return this.findAll(prefix, this.callSignal(checkOptions('entries', options, WAIT).signal));
+    const { signal } = checkOptions('entries', options, WAIT);
+    return this.whileOpen(signal, (until) => this.findAll(prefix, until));
   }
 
   async put(key: string, value: unknown, options: PutOptions = NO_OPTIONS): Promise<number> {
@@ -405,7 +414,21 @@ export abstract class ClusterApi implements ClusterClient {
     return this.#closing.signal.aborted;
   }
 
-  /** A signal that aborts with the caller's signal or on `close`. */
+  /** Runs a call with a signal that aborts with the caller's signal or on `close`. */
+  protected whileOpen<T>(
+    signal: AbortSignal | undefined,
+    call: (signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
+    this.#checkOpen(signal);
+    return this.#untilClosing.run(signal, call);
+  }
+
+  #checkOpen(signal: AbortSignal | undefined): void {
+    signal?.throwIfAborted();
+    this.#closing.signal.throwIfAborted();
+  }
+
+  /** The signal of `whileOpen`, for work that outlives its call. It lasts until it is collected. */
   protected callSignal(signal: AbortSignal | undefined): AbortSignal {
     const callSignal = eitherSignal(signal, this.#closing.signal);
     callSignal.throwIfAborted();
@@ -478,7 +501,7 @@ export abstract class ClusterApi implements ClusterClient {
     signal: AbortSignal | undefined,
     send?: () => Promise<CoordinationResult>,
   ): Promise<CoordinationResult> {
-    this.callSignal(signal);
+    this.#checkOpen(signal);
     const answer = await this.#track(send?.() ?? this.#send(command, signal));
     const isFenced = 'onlyIf' in command && command.onlyIf !== undefined;
     if (!(isFenced && answer.status === 'conflict' && answer.operation === 0)) return answer;
@@ -489,11 +512,12 @@ export abstract class ClusterApi implements ClusterClient {
     command: CoordinationCommand,
     signal: AbortSignal | undefined,
   ): Promise<CoordinationResult> {
-    const until = eitherSignal(signal, this.#abandon.signal);
     const bytes = encodeCommand(command);
-    const send = () => this.#parts.client.propose(bytes, { signal: until });
     const window = this.#sendWindow;
-    const sent = window.mayBypass(bytes.length) ? send() : window.run(send, until, bytes.length);
+    const sent = this.#untilAbandoned.run(signal, (until) => {
+      const send = () => this.#parts.client.propose(bytes, { signal: until });
+      return window.mayBypass(bytes.length) ? send() : window.run(send, until, bytes.length);
+    });
     return decodeResult(await sent);
   }
 }

@@ -86,7 +86,7 @@ export interface PutOptions extends WriteOptions {
    * Deletes the key this long after the write, plus up to two seconds and any time without a
    * leader. An integer from 1 ms to one day. A later write replaces or removes the TTL.
    *
-   * A cluster holds up to 9,000 such keys, each with one lease, which a refresh renews. After an
+   * A cluster holds up to 10,000 such keys, each with one lease, which a refresh renews. After an
    * overwrite without a TTL, a `batch`, or a `delete` by a process that has set no TTL, the lease
    * counts until its TTL ends.
    *
@@ -220,7 +220,7 @@ export interface ClusterClient extends AsyncDisposable {
    * are served in FIFO order.
    *
    * A contended lock passes to the next waiter in one commit, and then counts twice towards the
-   * limit of 10,000 leased keys. A waiter that dies delays those behind it until its lease expires.
+   * limit of 10,000 locks and waiters. A waiter that dies delays those behind it until its lease expires.
    * One process queues up to 100 waiters per lock in the cluster; further ones join as these are
    * served.
    *

@@ -8,8 +8,7 @@
  * Invariant: a lease that a key has left never gets a key again, because step 2 requires a version
  * at which the key had that lease. Revoking it therefore deletes nothing.
  *
- * The state machine has one limit for all leases and one for all leased keys. Keys with a TTL leave
- * a tenth of both to locks.
+ * The state machine limits these keys separately from locks (ttl-allowance.ts).
  */
 
 import { Semaphore } from '@ds/internal';
@@ -44,8 +43,11 @@ export interface ExpiringKeysOptions {
   read(key: string, signal: AbortSignal | undefined): Promise<KeyLease | undefined>;
 }
 
-/** A key with a TTL gets no lease beyond this many, of the state machine's 10,000. */
-const MAX_LEASES = 9_000;
+/**
+ * A new key gets no lease beyond this many, of the state machine's 20,000. Leases can outlive their
+ * keys, and the processes that hold locks need one each.
+ */
+const MAX_LEASES = 19_000;
 /** Bounds the leases that a burst of writes can hold before it notices the limit. */
 const MAX_GRANTS_IN_FLIGHT = 128;
 /** After losing this many races for a key, a writer overwrites it whatever its lease is. */
@@ -154,19 +156,14 @@ export class ExpiringKeys {
     former: KeyLease | undefined,
     signal: AbortSignal | undefined,
   ): Promise<CoordinationResult> {
-    const { send, read } = this.#options;
+    const { send } = this.#options;
     // A key that only exchanges its lease adds none.
     const isAdding = former !== undefined && former.lease === 0;
     if (isAdding && former.leases >= MAX_LEASES) throw tooManyExpiring(key);
     const granted = await send({ kind: 'grant', ttlMs }, signal);
     if (granted.status !== 'ok') return granted;
     const lease = granted.number;
-    // Concurrent writers have all read the same count. A second read includes their leases.
-    const leases = isAdding ? ((await read(key, signal))?.leases ?? 0) : 0;
-    const result: CoordinationResult =
-      leases > MAX_LEASES
-        ? { status: 'too-many-leases', number: 0 }
-        : await send({ ...put, lease }, signal);
+    const result = await send({ ...put, lease }, signal);
     this.#revoke(result.status === 'ok' ? former?.lease : lease);
     return result;
   }
@@ -182,6 +179,6 @@ export class ExpiringKeys {
 function tooManyExpiring(key: string): RaftError {
   const message =
     `too many keys with a TTL: cannot put '${key}', because the cluster has reached its limit of ` +
-    '9,000 such keys; use a shorter ttlMs, delete some, or retry later';
+    '10,000 such keys; use a shorter ttlMs, delete some, or retry later';
   return new RaftError('RAFT_OVERLOADED', message, { retryAfterMs: 1_000 });
 }

@@ -175,6 +175,6 @@ export class LockAcquirer {
 function tooManyLocks(lock: string): RaftError {
   const message =
     `too many locks: cannot acquire '${lock}', because the cluster has reached its limit of ` +
-    '10,000 held locks, queued waiters and keys with a TTL; release locks or retry later';
+    '10,000 held locks and queued waiters; release locks or retry later';
   return new RaftError('RAFT_OVERLOADED', message, { retryAfterMs: 1_000 });
 }

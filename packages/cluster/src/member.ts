@@ -51,6 +51,7 @@ import type { ReleaseGate } from './release-gate.ts';
 import { isMarkedRemoved, markRemoved, unmarkRemoved } from './removed-members.ts';
 import { LazyStores, type StoreSettings } from './stores/lazy-stores.ts';
 import type { OpenStoreOptions, Store, StoreDefinition, Stores } from './stores/store.ts';
+import { enableTtlAllowance } from './ttl-allowance.ts';
 import { decodeValue, KV_PREFIX, keyOf, lockOf, nameOf, ownerOf } from './values.ts';
 import { closable, Watcher } from './watcher.ts';
 
@@ -86,6 +87,7 @@ export class ClusterMember extends ClusterApi implements Cluster {
   readonly #queues: LockQueues;
   readonly #readServer: ReadServer | undefined;
   readonly #stopAnnouncing: (() => void) | undefined;
+  readonly #stopEnabling: () => void;
   readonly #client: RaftClient;
   /** A handle of its own, so that closing `kv` does not affect clients. */
   readonly #served: { readonly kv: Kv; readonly server: KvServer } | undefined;
@@ -118,6 +120,7 @@ export class ClusterMember extends ClusterApi implements Cluster {
     parts.gate?.start((member) => this.#changes.releaseOf(member));
     this.#readServer = readServer;
     this.#stopAnnouncing = clientTransport && announceMembers(node, clientTransport, clock);
+    this.#stopEnabling = enableTtlAllowance(parts);
     this.#client = client;
     // The subscription lasts as long as the node.
     node.onChange(({ leader }) => {
@@ -285,7 +288,8 @@ export class ClusterMember extends ClusterApi implements Cluster {
     return openMemberJournal({
       ...{ machine, clock },
       propose: (command, options) => this.apply(command, options),
-      readIndex: async ({ signal }) => node.readIndex({ signal: this.callSignal(signal) }),
+      readIndex: async ({ signal }) =>
+        this.whileOpen(signal, (signal) => node.readIndex({ signal })),
     });
   }
 
@@ -305,6 +309,7 @@ export class ClusterMember extends ClusterApi implements Cluster {
     await this.#served?.kv.close();
     this.#served?.server.close();
     this.#stopAnnouncing?.();
+    this.#stopEnabling();
     this.#readServer?.close();
     this.#ring?.close();
     this.#changes.close();

@@ -16,6 +16,7 @@ import type { ReleaseGate } from './release-gate.ts';
 import { mayJoin } from './removed-members.ts';
 import type { StoreSettings } from './stores/lazy-stores.ts';
 import type { MergeFunction } from './stores/store.ts';
+import { TTL_ALLOWANCE } from './ttl-allowance.ts';
 
 export interface OpenMemberOptions {
   /** The cluster name. Nodes with different names do not bootstrap together. */
@@ -76,7 +77,8 @@ export async function openMember(
     const replica = await openReplica({
       ...{ self, clusterId: name, fileSystem, directory, random, ...options.log },
       openStore: (location) => openLsmStore({ ...options.store, ...location }),
-      openMachine: (store) => openCoordinationMachine({ store, apply: applyJournal }),
+      openMachine: (store) =>
+        openCoordinationMachine({ store, apply: applyJournal, secondAllowance: TTL_ALLOWANCE }),
       raft: {
         mayJoin: (member) => admits?.(member) ?? false,
         deferredAppendIntervalMs: DEFERRED_APPEND_INTERVAL_MS,

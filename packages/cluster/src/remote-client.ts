@@ -203,7 +203,7 @@ export class RemoteClient extends ClusterApi {
       propose: (command, options) => this.apply(command, options),
       query: async (journal, { signal }) => {
         const question = encodeQuery({ kind: 'journal', question: journal });
-        return this.#client.query(question, { signal: this.callSignal(signal) });
+        return this.whileOpen(signal, (until) => this.#client.query(question, { signal: until }));
       },
     });
   }

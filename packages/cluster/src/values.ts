@@ -64,6 +64,8 @@ export const STORE_LOCKS = '\0store/';
 export const REMOVED_PREFIX = 'r';
 /** The key that lists unresponsive members (current-ring.ts). */
 export const DOWN_MEMBERS_KEY = 'away';
+/** The key that separates the limits of locks and of keys with a TTL (ttl-allowance.ts). */
+export const TTL_ALLOWANCE_KEY = 'st';
 
 export const ownerOf = (value: Uint8Array): string => decoder.decode(value);
 

@@ -1,4 +1,5 @@
 /** Replicated keys with leases and watchers, and locks and leader election built on them. */
+
 export {
   type Batch,
   type Condition,
@@ -23,6 +24,7 @@ export {
   type LeaseClockOptions,
 } from './coordination/deprecated.ts';
 export { type Execute, type Lease, type LeaseOptions, openLease } from './coordination/lease.ts';
+export type { SecondAllowance } from './coordination/lease-table.ts';
 export {
   acquireLock,
   type HeldLock,

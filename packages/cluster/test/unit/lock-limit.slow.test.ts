@@ -26,17 +26,17 @@ it('10,000 locks requested together are granted, and one more is refused by name
   expect(await settled(waiting)).toBe('served');
 }, 240_000);
 
-it('keys with a TTL leave room for locks, and can be refreshed at their limit', async () => {
-  const { a, settled } = await openManualCluster();
+it('10,000 keys with a TTL take no room from locks, and can be refreshed at their limit', async () => {
+  const { a, settled, hold } = await openManualCluster();
+  const release = await hold(a, 'held');
   const put = (i: number) => a.put(`session/${i}`, i, { ttlMs: 3_600_000 });
   const results = await settled(
     Promise.allSettled(Array.from({ length: 10_100 }, (_, i) => put(i))),
   );
   const refused = results.filter((result) => result.status === 'rejected');
-  expect(new Set(refused.map(({ reason }) => reason.code))).toEqual(new Set(['RAFT_OVERLOADED']));
-  expect(refused.length).toBeGreaterThanOrEqual(1_100);
-  expect(refused.length).toBeLessThan(1_300);
+  expect(refused.map(({ reason }) => reason.code)).toEqual(Array(100).fill('RAFT_OVERLOADED'));
   await settled(put(0));
+  await release();
   const locks = Array.from({ length: 900 }, (_, i) => a.lock(`job/${i}`, () => i));
   expect(await settled(Promise.all(locks))).toHaveLength(900);
-});
+}, 240_000);

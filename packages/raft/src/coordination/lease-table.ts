@@ -4,6 +4,9 @@
  * Time is logical and advances only through the log (lease-clock.ts). Each lease lasts its TTL plus
  * `MAX_ADVANCE_MS`, because the next `advance` may include time from before the grant.
  *
+ * A second allowance (`SecondAllowance`) is consulted only where the shared limits would refuse,
+ * and stores nothing. Below those limits, members with and without it therefore stay identical.
+ *
  * Invariant: the numbers of leases and attached keys are cached, so writes cost nothing here while
  * there are none. Cost: two or three small records per change.
  */
@@ -18,6 +21,7 @@ import {
   LEASE_TOTALS_KEY,
   leaseIn,
   numbered,
+  recordKey,
   SPACE,
 } from './records.ts';
 
@@ -38,6 +42,15 @@ const NOTHING = new Uint8Array(0);
 export interface LeaseLimits {
   readonly maxLeases: number;
   readonly maxLeasedKeys: number;
+  readonly secondAllowance?: SecondAllowance<Uint8Array> | undefined;
+}
+
+/** Gives the keys under one prefix limits of their own, so that they cannot crowd out the others. */
+export interface SecondAllowance<Bytes> {
+  /** Leased keys with this prefix, and all others, may each reach `maxLeasedKeys`. */
+  readonly prefix: Bytes;
+  /** The allowance applies while this key exists. `maxLeases` then counts twice. */
+  readonly enabledBy: Bytes;
 }
 
 export interface LeaseTotals {
@@ -56,6 +69,8 @@ export function decodeLeaseTotals(bytes: Uint8Array | undefined): LeaseTotals {
 export class LeaseTable {
   readonly #limits: LeaseLimits;
   #totals: LeaseTotals | undefined;
+  /** Attached keys under the second allowance's prefix. Counted when first needed. */
+  #prefixedKeys: number | undefined;
 
   constructor(limits: LeaseLimits) {
     this.#limits = limits;
@@ -64,6 +79,7 @@ export class LeaseTable {
   /** Drops the cached totals after a rollback, so that they are reloaded from the store. */
   forget(): void {
     this.#totals = undefined;
+    this.#prefixedKeys = undefined;
   }
 
   tally(transaction: Transaction): LeaseTotals {
@@ -75,15 +91,31 @@ export class LeaseTable {
     return transaction.get(numbered(SPACE.lease, lease)) !== undefined;
   }
 
-  /** How many more keys can be attached to leases. */
+  /** How many more keys the shared limit allows. Negative if a second allowance is in use. */
   room(transaction: Transaction): number {
     return this.#limits.maxLeasedKeys - this.tally(transaction).keys;
+  }
+
+  /** Whether all of `keys`, which are distinct and have no lease, can be attached. */
+  canAttach(transaction: Transaction, keys: readonly Uint8Array[]): boolean {
+    if (keys.length <= this.room(transaction)) return true;
+    if (!this.#hasSecondAllowance(transaction)) return false;
+    this.#prefixedKeys ??= this.#countPrefixed(transaction);
+    const otherKeys = this.tally(transaction).keys - this.#prefixedKeys;
+    const prefixed = keys.filter((key) => this.#isPrefixed(key)).length;
+    const { maxLeasedKeys } = this.#limits;
+    return (
+      this.#prefixedKeys + prefixed <= maxLeasedKeys &&
+      otherKeys + (keys.length - prefixed) <= maxLeasedKeys
+    );
   }
 
   /** Returns false if `maxLeases` is reached. */
   grant(transaction: Transaction, lease: number, ttlMs: number): boolean {
     const tally = this.tally(transaction);
-    if (tally.leases >= this.#limits.maxLeases) return false;
+    const { maxLeases } = this.#limits;
+    if (tally.leases >= 2 * maxLeases) return false;
+    if (tally.leases >= maxLeases && !this.#hasSecondAllowance(transaction)) return false;
     this.#count(transaction, { ...tally, leases: tally.leases + 1 });
     this.#begin(transaction, lease, Math.min(Math.max(ttlMs, 1), MAX_TTL_MS));
     return true;
@@ -121,12 +153,31 @@ export class LeaseTable {
     const tally = this.tally(transaction);
     transaction.put(attachment(lease, key), NOTHING);
     this.#count(transaction, { ...tally, keys: tally.keys + 1 });
+    if (this.#prefixedKeys !== undefined && this.#isPrefixed(key)) this.#prefixedKeys += 1;
   }
 
   detach(transaction: Transaction, lease: number, key: Uint8Array): void {
     const tally = this.tally(transaction);
     transaction.delete(attachment(lease, key));
     this.#count(transaction, { ...tally, keys: tally.keys - 1 });
+    if (this.#prefixedKeys !== undefined && this.#isPrefixed(key)) this.#prefixedKeys -= 1;
+  }
+
+  #hasSecondAllowance(transaction: Transaction): boolean {
+    const key = this.#limits.secondAllowance?.enabledBy;
+    return key !== undefined && transaction.get(recordKey(key)) !== undefined;
+  }
+
+  #isPrefixed(key: Uint8Array): boolean {
+    return this.#limits.secondAllowance!.prefix.every((byte, at) => key[at] === byte);
+  }
+
+  #countPrefixed(transaction: Transaction): number {
+    let count = 0;
+    for (const { key } of transaction.range({ prefix: numbered(SPACE.attached) })) {
+      if (this.#isPrefixed(key.subarray(KEY_OVERHEAD_BYTES))) count += 1;
+    }
+    return count;
   }
 
   #begin(transaction: Transaction, lease: number, ttlMs: number): void {

@@ -149,13 +149,13 @@ export class CoordinationMap {
 
   /** Whether the puts fit in `maxLeasedKeys`. Keys that already have a lease do not count. */
   #hasRoom(changes: WriteSet, operations: readonly DecodedOperation[]): boolean {
-    const room = this.#leases.room(changes);
-    if (operations.length <= room) return true;
+    if (operations.length <= this.#leases.room(changes)) return true;
     const added = operations.filter(
       ({ type, key }) => type === 'put' && this.#record(changes, key)?.lease === undefined,
     );
     // Several puts of one key count once.
-    return new Set(added.map(({ key }) => textOf(key))).size <= room;
+    const distinct = new Map(added.map(({ key }) => [textOf(key), key]));
+    return this.#leases.canAttach(changes, [...distinct.values()]);
   }
 
   #put(changes: WriteSet, key: Uint8Array, record: CoordinationRecord): void {

@@ -25,6 +25,7 @@ import {
   type Fields,
   flag,
   integer,
+  object,
   required,
 } from '@ds/internal';
 import type { KeyValueStore, Transaction } from '@ds/storage';
@@ -41,7 +42,7 @@ import type { WriteSet } from '../state-machine/write-set.ts';
 import { store as storeKind } from '../validators.ts';
 import { type DecodedCommand, decodeCommand, MAX_KEY_BYTES } from './command-codec.ts';
 import { LeaseClock } from './lease-clock.ts';
-import { decodeLeaseTotals } from './lease-table.ts';
+import { decodeLeaseTotals, type SecondAllowance } from './lease-table.ts';
 import { type CoordinationEvent, CoordinationMap } from './map.ts';
 import { type CoordinationReader, type EntriesOptions, entriesIn, lookupIn } from './reader.ts';
 import {
@@ -70,6 +71,11 @@ export interface CoordinationMachineOptions {
    * deleted in one step, at about 10 us each. @default 10000
    */
   readonly maxLeasedKeys?: number;
+  /**
+   * Separate limits for the leased keys under a prefix. To add it to a running group, restart every
+   * member with it, and only then write its `enabledBy` key. @default none
+   */
+  readonly secondAllowance?: SecondAllowance<Text>;
   /**
    * Maximum key length. Must be equal on all members. The store must accept keys that are 10 bytes
    * longer.
@@ -120,6 +126,7 @@ const FIELDS: Fields<CoordinationMachineOptions> = {
   maxSessions: integer(1),
   maxLeases: integer(1),
   maxLeasedKeys: integer(1),
+  secondAllowance: object('{ prefix, enabledBy }'),
   maxKeyBytes: integer(1, MAX_KEY_BYTES),
   countsBytes: flag,
   apply: callable,
@@ -140,7 +147,17 @@ class Coordinator extends KeyValueMachine implements CoordinationMachine {
       maxKeyBytes: Math.max(maxKeyBytes + KEY_OVERHEAD_BYTES, EXPIRY_KEY_BYTES),
       apply: apply ?? (() => NOTHING),
     });
-    this.#map = new CoordinationMap({ maxLeases, maxLeasedKeys, maxKeyBytes, countsBytes });
+    const secondAllowance = options.secondAllowance && {
+      prefix: bytesOf('secondAllowance.prefix', options.secondAllowance.prefix).slice(),
+      enabledBy: bytesOf('secondAllowance.enabledBy', options.secondAllowance.enabledBy).slice(),
+    };
+    this.#map = new CoordinationMap({
+      maxLeases,
+      maxLeasedKeys,
+      secondAllowance,
+      maxKeyBytes,
+      countsBytes,
+    });
     this.#hasApply = apply !== undefined;
   }
 

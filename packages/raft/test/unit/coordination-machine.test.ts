@@ -242,6 +242,28 @@ describe('the coordination machine', () => {
     expect(answers.map(({ status }) => status)).toEqual(['too-many-leases', 'ok', 'ok']);
   });
 
+  it('counts a prefix separately from the entry that enables it, also after a restart', async () => {
+    const secondAllowance = { prefix: 't', enabledBy: 'on' };
+    const options = { store: new MemoryStore(), maxLeases: 1, maxLeasedKeys: 2, secondAllowance };
+    const machine = await openCoordinationMachine(options);
+    const applied = new Applied(machine);
+    const accepted = async (...commands: CoordinationCommand[]): Promise<boolean[]> =>
+      (await applied.take(...commands)).map(({ status }) => status === 'ok');
+    const grant = { kind: 'grant', ttlMs: 1_000 } as const;
+    const leased = (...keys: string[]) => keys.map((key) => put(key, '', { lease: 1 }));
+    await accepted(grant, ...leased('t1', 't2'));
+    expect(await accepted(grant, ...leased('a'))).toEqual([false, false]);
+    await accepted(put('on', ''));
+    expect(await accepted(grant, grant)).toEqual([true, false]);
+    expect(await accepted(...leased('t3', 'a', 'b', 'c'))).toEqual([false, true, true, false]);
+    await accepted({ kind: 'delete', key: 't1' });
+    expect(await accepted(...leased('c', 't3', 't4', 't2'))).toEqual([false, true, false, true]);
+    await accepted({ kind: 'delete', key: 'a' });
+    await machine.close();
+    Object.assign(applied, { machine: await openCoordinationMachine(options) });
+    expect(await accepted(...leased('t4', 'c', 'd'))).toEqual([false, true, false]);
+  });
+
   it('enforces maxKeyBytes with or without a lease', async () => {
     const store = new MemoryStore();
     const machine = await openCoordinationMachine({ store, maxKeyBytes: 4 });

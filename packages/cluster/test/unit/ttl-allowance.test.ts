@@ -1,0 +1,43 @@
+import { ManualClock } from '@ds/clock/memory';
+import type { RaftStatus } from '@ds/raft';
+import { encodeCommand, openCoordinationMachine } from '@ds/raft/coordination';
+import { MemoryStore } from '@ds/storage/memory';
+import { MemoryNetwork } from '@ds/transport/memory';
+import { expect, it } from 'vitest';
+import { enableTtlAllowance, TTL_ALLOWANCE } from '../../src/ttl-allowance.ts';
+
+it('the limits change only once every member has answered, and only once', async () => {
+  const clock = new ManualClock();
+  const network = new MemoryNetwork({ clock });
+  const members = ['a', 'b', 'c'];
+  const transports = members.map((id) => network.join(id));
+  const machine = await openCoordinationMachine({ store: new MemoryStore() });
+  let index = 0;
+  let applied: Promise<unknown> = Promise.resolve();
+  const propose = async (command: Uint8Array): Promise<Uint8Array> => {
+    index += 1;
+    const entry = { index, term: 1, kind: 'command', tag: undefined, command } as const;
+    await (applied = applied.then(() => machine.apply([entry])));
+    return new Uint8Array(0);
+  };
+  const upgrade = (at: number): void => {
+    const status = () =>
+      ({ role: at === 0 ? 'leader' : 'follower', members }) as unknown as RaftStatus;
+    const node = { self: members[at]!, status, propose };
+    enableTtlAllowance({ node, machine, transport: transports[at]!, clock });
+  };
+  const versionAfterWrite = async (): Promise<number | undefined> => {
+    await propose(encodeCommand({ kind: 'put', key: 'ksession', value: '', lease: 1 }));
+    await clock.run(1_000);
+    await applied;
+    return machine.lookup(TTL_ALLOWANCE.enabledBy)?.version;
+  };
+
+  await propose(encodeCommand({ kind: 'grant', ttlMs: 60_000 }));
+  upgrade(0);
+  upgrade(1);
+  expect(await versionAfterWrite()).toBeUndefined();
+  upgrade(2);
+  expect(await versionAfterWrite()).toBe(4);
+  expect(await versionAfterWrite()).toBe(4);
+});
