@@ -21,7 +21,7 @@ export interface CompactionStatus {
 /** The result of {@link LsmStore.status}. */
 export interface LsmStatus extends StoreStatus, Readonly<ReadStatistics> {
   /**
-   * `'slowed'`: writes are throttled and may wait for one slice of background work. `'held'`:
+   * `'slowed'`: writes are throttled and may wait for background work. `'held'`:
    * writes are stalled and queued, because the memtables or level 0 are full.
    */
   readonly writers: 'flowing' | 'slowed' | 'held';

@@ -167,7 +167,7 @@ export class LsmStore implements KeyValueStore {
       memtableIsFull: () => this.#memtable.bytes >= options.memtableBytes,
       diskIsFull: () => this.#reserve.isMissing,
       isWorking: () => this.#background.isRunning,
-      mergeProgress: () => this.#background.mergeProgress,
+      merge: () => this.#background.merge,
       apply: (batch, durable) => this.#apply(batch, durable),
     });
     this.#background.wake();
@@ -421,6 +421,7 @@ export class LsmStore implements KeyValueStore {
    * Applies a batch. With `mayWait`, a batch that hits a full disk waits for space to be reclaimed.
    */
   #apply(batch: Batch, durable: boolean, mayWait = false, mayBlock?: boolean): Promise<void> {
+    let grownBytes = 0;
     try {
       this.#state.checkNotFailed();
       if (batch.length > 0) {
@@ -431,7 +432,9 @@ export class LsmStore implements KeyValueStore {
         this.#state.guard(() => this.#recovered.log.append(operations, sequence));
         // A durable batch is flushed later, by group commit.
         if (!durable) this.#state.guard(() => this.#recovered.log.flushIfDue());
+        const formerBytes = this.#memtable.bytes;
         insertBatch(this.#memtable, operations, sequence, this.#snapshots.newestSequence);
+        grownBytes = this.#memtable.bytes - formerBytes;
         this.#lastSequence += batch.length;
         this.#deletedRanges.written(operations, this.#lastSequence);
         if (this.#reserve.isShort) this.#background.wake();
@@ -441,10 +444,13 @@ export class LsmStore implements KeyValueStore {
       this.#background.onDiskFull(error);
       return this.#hold(batch, durable);
     }
-    if (durable) return this.#commit.request(mayBlock);
+    const paid = this.#pressure.isSlowing ? this.#pressure.throttle(grownBytes) : undefined;
+    if (durable) {
+      const synced = this.#commit.request(mayBlock);
+      return paid === undefined ? synced : synced.then(() => paid);
+    }
     this.#acknowledgedSequence = this.#lastSequence;
-    if (this.#pressure.isSlowing) return this.#pressure.throttle(batch);
-    return this.#yielder.due(batch.length) ?? DONE;
+    return paid ?? this.#yielder.due(batch.length) ?? DONE;
   }
 
   #flushLog(): void {

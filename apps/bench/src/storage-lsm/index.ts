@@ -6,6 +6,7 @@
  */
 import type { Bench, Measure } from '../bench.ts';
 import { growth } from './growth.ts';
+import { measureSustained, SUSTAINED } from './sustained.ts';
 import { tiered } from './tiered.ts';
 import { COUNTED_PUTS } from './workload.ts';
 
@@ -25,7 +26,7 @@ export const bench: Bench = {
   package: 'storage-lsm',
   ours: 'ours',
   peers: [LEVEL, 'lmdb'],
-  settings: { records: '1000000' },
+  settings: { records: '1000000', 'sustained-seconds': '20' },
   keepsData: true,
   measures: [
     cost('a. sequential load', 'ratio >= 1'),
@@ -70,5 +71,6 @@ export const bench: Bench = {
     arguments: ['--only=writers'],
     operations: COUNTED_PUTS,
   },
+  once: { name: SUSTAINED, measure: measureSustained },
   instead: { growth, tiered },
 };

@@ -4,7 +4,8 @@
  *
  * `--records N` makes it smaller. `--only=writers` runs 12,800 durable puts of 64 writers and
  * nothing else: the part whose syncs are counted. `--only=growth` loads at random and reads.
- * `--rows c.` of the harness runs only the reads.
+ * `--only=sustained` runs the load of sustained.ts. `--rows c.` of the harness runs only the reads,
+ * and `--rows h.` only that load.
  */
 import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,6 +14,7 @@ import { parseArgs } from 'node:util';
 import type { RoundReport } from '../bench.ts';
 import { openRawFile, type RawFile } from './raw-file.ts';
 import { KEY_BYTES, type Put, Records, VALUE_BYTES, writeAbsentKey, writeKey } from './records.ts';
+import { sustainedLoad } from './sustained.ts';
 
 const READS = 200_000;
 const WARM_UP_READS = 20_000;
@@ -65,6 +67,7 @@ export async function runEngine({
       records: { type: 'string', default: '1000000' },
       only: { type: 'string' },
       folder: { type: 'string' },
+      'sustained-seconds': { type: 'string', default: '20' },
     },
   });
   // Not on a disk in memory, where a sync costs nothing: choose with TMPDIR.
@@ -73,7 +76,14 @@ export async function runEngine({
   try {
     const records = new Records(Number(values.records));
     if (values.only === 'writers') await countedPuts(await open(join(folder, 'counted')));
-    else if (process.env.DS_BENCH_ROWS?.split(',').every((row) => row.startsWith('c.'))) {
+    else if (values.only === 'sustained') {
+      const engine = await open(join(folder, 'sustained'));
+      const durationMs = 1_000 * Number(values['sustained-seconds']);
+      Object.assign(figures, await sustainedLoad(engine.load, records, durationMs));
+      await engine.close();
+    } else if (selectsOnly('h.')) {
+      // The harness runs that load once, after the rounds.
+    } else if (selectsOnly('c.')) {
       const kept = join(values.folder ?? folder, about.name.replaceAll('/', '-'));
       await readsOnly({ open, records, folder: kept, figures }, caches);
     } else if (values.only === 'growth') {
@@ -106,6 +116,10 @@ export async function runEngine({
     rmSync(folder, { recursive: true, force: true });
   }
   console.log(JSON.stringify({ ...about, figures } satisfies RoundReport));
+}
+
+function selectsOnly(prefix: string): boolean {
+  return process.env.DS_BENCH_ROWS?.split(',').every((row) => row.startsWith(prefix)) ?? false;
 }
 
 interface LoadContext {

@@ -2,8 +2,9 @@
  * Backpressure: throttles or stalls writes when flushes and compactions fall behind.
  *
  * Throttled (`'slowed'`): while there are many immutable memtables, many level-0 tables or much
- * compaction debt, every 64 KiB of writes waits for one slice of background work. A merge can take
- * seconds, so writes also keep pace with it, such that level 0 lasts to its end.
+ * compaction debt, a write is applied, but resolves only once the shared budget has paid for it.
+ * Each slice of background work refills the budget. A merge can take seconds, so it spreads the room
+ * that is left before a stall over the work that is left before level 0 is emptied.
  *
  * Stalled (`'held'`): if the memtable is full and one of those backlogs is at its limit, the batch
  * and all later ones are queued. Both states end as the background work progresses.
@@ -13,8 +14,12 @@ import { FifoQueue, isDeletion } from '@ds/storage/engine';
 import { debtBytes } from '../compaction/compaction.ts';
 import type { ResolvedOptions } from '../options.ts';
 import type { Layers } from '../read/read-view.ts';
+import type { CompactionStatus } from '../status.ts';
+import { WriteBudget } from './write-budget.ts';
 
-const SLOWED_BYTES_PER_SLICE = 64 * 1024;
+const MIN_BYTES_PER_SLICE = 64 * 1024;
+/** The share of the room that writes may plan to use. The rest is for the writes in flight. */
+const ROOM_SHARE = 0.75;
 
 /** `'raised'` throttles writes; `'high'` stalls them once the memtable is full. */
 export type PressureDegree = 'low' | 'raised' | 'high';
@@ -44,17 +49,18 @@ export interface BackPressureOptions {
   diskIsFull(): boolean;
   /** Whether the background loop is running and will therefore report progress. */
   isWorking(): boolean;
-  /** The share of the running compaction that is done, if there is one. */
-  mergeProgress(): number | undefined;
+  /** The running compaction, if there is one. */
+  merge(): CompactionStatus | undefined;
   apply(batch: Batch, durable: boolean): Promise<void>;
 }
 
 export class BackPressure {
   readonly #context: BackPressureOptions;
   readonly #held = new FifoQueue<HeldBatch>();
-  #slowed: { readonly untilProgress: number; readonly resolve: () => void }[] = [];
+  readonly #budget = new WriteBudget();
   #drained: (() => void)[] = [];
-  #unpaidBytes = 0;
+  /** The running merge's progress at the last refill. */
+  #entriesMerged = 0;
   #degrees: Pressure = { memtables: 'low', levelZero: 'low', debt: 'low' };
   isSlowing = false;
 
@@ -84,38 +90,54 @@ export class BackPressure {
     });
   }
 
-  /**
-   * Charges a throttled write, and delays it by one background slice once 64 KiB have accumulated.
-   */
-  throttle(batch: Batch): Promise<void> {
-    for (const operation of batch) {
-      if (operation.type === 'deleteRange') continue;
-      this.#unpaidBytes += operation.key.length;
-      if (operation.type === 'put') this.#unpaidBytes += operation.value.length;
-    }
-    if (this.#unpaidBytes < SLOWED_BYTES_PER_SLICE || !this.#context.isWorking()) {
-      return Promise.resolve();
-    }
-    const untilProgress = this.#progressThatPays(this.#unpaidBytes);
-    this.#unpaidBytes = 0;
-    return new Promise((resolve) => this.#slowed.push({ untilProgress, resolve }));
+  /** Charges the memtable bytes of a throttled write. Returns a promise if it must wait. */
+  throttle(bytes: number): Promise<void> | undefined {
+    const { options, isWorking } = this.#context;
+    if (bytes === 0 || !isWorking()) return undefined;
+    // However large a batch is, it fills only one memtable.
+    return this.#budget.charge(Math.min(bytes, options.memtableBytes));
   }
 
-  /** The share of the running merge that must be done before `bytes` of writes resolve. */
-  #progressThatPays(bytes: number): number {
-    const { options, mergeProgress, layers } = this.#context;
-    const progress = mergeProgress();
-    if (progress === undefined) return 0;
-    if (options.compaction === 'leveled') {
-      // A merge may start when level 0 is nearly full, so the pace depends on the room that is left.
-      const { version, immutables } = layers();
-      const free = options.levelZeroStop - version.levels[0]!.length - immutables.length;
-      const roomBytes = (Math.max(1, free) * options.memtableBytes) / 2;
-      return progress + ((1 - progress) * bytes) / roomBytes;
+  /** Refills the budget for the background work since the last call. */
+  #refill(): void {
+    const { options, isWorking } = this.#context;
+    const merge = this.#context.merge();
+    const before = this.#entriesMerged;
+    this.#entriesMerged = merge?.entriesRead ?? 0;
+    if (!this.isSlowing || !isWorking()) {
+      this.#budget.reset();
+      return;
     }
-    // Half of the room is a margin for the memtables that are yet to be flushed.
-    const tables = Math.max(1, options.levelZeroStop - options.levelZeroSlowdown) / 2;
-    return progress + bytes / (tables * options.memtableBytes);
+    const { levelZero, debt } = this.#degrees;
+    const waitsForMerge = merge !== undefined && (levelZero !== 'low' || debt !== 'low');
+    // A flush grants half of what it writes, and so gains on the writers.
+    const bytes = waitsForMerge
+      ? this.#earnedBy(merge, Math.min(before, merge.entriesRead))
+      : Math.max(MIN_BYTES_PER_SLICE, options.mergeSliceBytes / 2);
+    this.#budget.grant(bytes, options.memtableBytes / 8);
+  }
+
+  /** The bytes of writes that `merge` has paid for since it had read `before` entries. */
+  #earnedBy(merge: CompactionStatus, before: number): number {
+    let entriesLeft = Math.max(1, merge.entries - before);
+    if (merge.level > 0) {
+      // This merge frees no room in level 0. Others may follow, before the one that does.
+      const [zero, one] = this.#context.layers().version.levels;
+      for (const { facts } of [...zero!, ...one!]) entriesLeft += 2 * facts.entries;
+    }
+    return (ROOM_SHARE * this.#roomBytes() * (merge.entriesRead - before)) / entriesLeft;
+  }
+
+  /** The bytes that can be written before level 0 or the compaction debt stalls writes. */
+  #roomBytes(): number {
+    const { options, layers } = this.#context;
+    const { version, immutables, memtable } = layers();
+    const tables = options.levelZeroStop - version.levels[0]!.length;
+    const debtRoom = options.stopDebtBytes - debtBytes(version, options);
+    const flushable = Math.min(tables * options.memtableBytes, debtRoom);
+    // The stall begins when the active memtable is full too.
+    const memtables = (1 - immutables.length) * options.memtableBytes - memtable.bytes;
+    return Math.max(flushable + memtables, options.memtableBytes / 8);
   }
 
   /** The severity of each backlog. */
@@ -145,13 +167,7 @@ export class BackPressure {
   /** Resumes throttled and stalled writes, as far as the background's progress allows. */
   onProgress(): void {
     this.update();
-    const slowed = this.#slowed;
-    this.#slowed = [];
-    const progress = this.#context.mergeProgress() ?? Number.POSITIVE_INFINITY;
-    for (const write of slowed) {
-      if (progress < write.untilProgress) this.#slowed.push(write);
-      else write.resolve();
-    }
+    this.#refill();
     while (this.#held.length > 0 && !this.#isFull()) {
       const { batch, durable, resolve } = this.#held.shift()!;
       resolve(this.#context.apply(batch, durable));
@@ -179,7 +195,7 @@ export class BackPressure {
   /** After a fatal error: rejects all queued batches. */
   reject(error: StorageError): void {
     for (const { reject } of this.#held.takeAll()) reject(error);
-    for (const { resolve } of this.#slowed.splice(0)) resolve();
+    this.#budget.reset();
     this.#settleDrained();
   }
 

@@ -140,10 +140,9 @@ export class Background {
     return this.#running !== undefined;
   }
 
-  /** The share of the running compaction's entries that it has read, if there is one. */
-  get mergeProgress(): number | undefined {
-    const merge = this.isRunning && !this.#stopped ? this.#merge : undefined;
-    return merge && merge.entriesRead / Math.max(1, merge.entries);
+  /** The running compaction, if there is one. */
+  get merge(): CompactionStatus | undefined {
+    return this.isRunning && !this.#stopped ? this.#merge : undefined;
   }
 
   /** Starts the loop if there is work. */

@@ -165,6 +165,31 @@ describe('writers that run ahead', () => {
   });
 });
 
+it.each([false, true])('64 writers keep pace with a long merge (durable: %s)', async (durable) => {
+  const memtableBytes = 128 * 1024;
+  const sizes = { memtableBytes, tableBytes: memtableBytes, mergeSliceBytes: 16 * 1024 };
+  const levels = { levelZeroTrigger: 4, levelZeroSlowdown: 4, levelZeroStop: 10 };
+  const fileSystem = new MemoryFileSystem();
+  await using store = await openLsmStore({ ...sizes, ...levels, fileSystem, directory: 'data' });
+  const value = new Uint8Array(2_000);
+  /** For each large merge, the quarters of it in which a write was acknowledged. */
+  const quarters = new Map<number, Set<number>>();
+  let written = 0;
+  const writer = async (): Promise<void> => {
+    while (store.status().merges < 5) {
+      written += 1;
+      const key = text(`${(written * 7919) % 10_007}`);
+      await store.write([{ type: 'put', key, value }], { durable });
+      const { merge, merges } = store.status();
+      if (merge === undefined || merges < 3 || merges >= 5) continue;
+      const quarter = Math.min(3, Math.floor((4 * merge.entriesRead) / merge.entries));
+      quarters.set(merges, (quarters.get(merges) ?? new Set<number>()).add(quarter));
+    }
+  };
+  await Promise.all(Array.from({ length: 64 }, writer));
+  expect([...quarters.values()].map(({ size }) => size)).toEqual([4, 4]);
+});
+
 it('a writer that outruns the flushes is throttled, and level 0 never fills', async () => {
   const fileSystem = new MemoryFileSystem();
   const sizes = { memtableBytes: 256 * 1024, tableBytes: 128 * 1024 };

@@ -1,0 +1,88 @@
+/**
+ * Write latency under a load that outruns compaction: 64 writers, each awaiting a batch of eight
+ * random keys with 1,000-byte values, for `--sustained-seconds`.
+ */
+import type { RoundReport, Row, RunContext, Target } from '../bench.ts';
+import { isMet } from '../comparison.ts';
+import { runProgram } from '../rounds.ts';
+import { KEY_BYTES, type Put, type Records, writeKey } from './records.ts';
+
+export const SUSTAINED = 'h. sustained load, 64 writers';
+
+const WRITERS = 64;
+const BATCH_PUTS = 8;
+/** Each value joins this many of the data set, and is as compressible. */
+const VALUE_PARTS = 10;
+const VALUES = 1_000;
+
+/** The part that runs in each contender's process. */
+export async function sustainedLoad(
+  load: (batch: readonly Put[]) => Promise<void>,
+  records: Records,
+  durationMs: number,
+): Promise<Record<string, number>> {
+  const values = Array.from({ length: VALUES }, (_, value) =>
+    Buffer.concat(
+      Array.from({ length: VALUE_PARTS }, (_, i) => records.value(value * VALUE_PARTS + i)),
+    ),
+  );
+  const latenciesMs: number[] = [];
+  let random = 1;
+  const startMs = performance.now();
+  const writer = async (): Promise<void> => {
+    const batch = values
+      .slice(0, BATCH_PUTS)
+      .map((value) => ({ key: Buffer.alloc(KEY_BYTES), value }));
+    while (performance.now() - startMs < durationMs) {
+      for (const put of batch) {
+        random = (random * 48_271) % 2_147_483_647;
+        writeKey(random, put.key);
+        put.value = values[random % VALUES]!;
+      }
+      const sentMs = performance.now();
+      await load(batch);
+      latenciesMs.push(performance.now() - sentMs);
+    }
+  };
+  await Promise.all(Array.from({ length: WRITERS }, writer));
+  const bytes = latenciesMs.length * BATCH_PUTS * (KEY_BYTES + values[0]!.length);
+  const megabytesPerSecond = bytes / 1_000 / (performance.now() - startMs);
+  latenciesMs.sort((a, b) => a - b);
+  const p99Ms = latenciesMs[Math.floor(latenciesMs.length * 0.99)]!;
+  return { megabytesPerSecond, p99Ms, maxMs: latenciesMs.at(-1)! };
+}
+
+export async function measureSustained({ folder, settings, progress }: RunContext): Promise<Row[]> {
+  const run = async (program: string): Promise<RoundReport> => {
+    progress(`${SUSTAINED}: ${program}`);
+    const given = ['--only=sustained', `--sustained-seconds=${settings['sustained-seconds']}`];
+    const output = await runProgram([process.execPath, `${folder}/${program}.js`, ...given]);
+    return JSON.parse(output.trimEnd().split('\n').at(-1) ?? '');
+  };
+  const own = await run('ours');
+  const level = await run('classic-level');
+  const row = (name: string, figure: string, peerFigure: string, target: Target | null): Row => {
+    const [ours, peer] = [own.figures[figure]!, level.figures[peerFigure]!];
+    const unit = figure.endsWith('Ms') ? 'ms' : 'MB/s';
+    const ratio = unit === 'ms' ? peer / ours : ours / peer;
+    const met = target && isMet(target, { ours, ratio });
+    const spread = [ratio, ratio] as const;
+    return {
+      name: SUSTAINED + name,
+      unit,
+      ours,
+      peer,
+      peerName: level.name,
+      ratio,
+      spread,
+      target,
+      met,
+    };
+  };
+  return [
+    row('', 'megabytesPerSecond', 'megabytesPerSecond', null),
+    row(': p99', 'p99Ms', 'p99Ms', null),
+    row(': longest', 'maxMs', 'maxMs', null),
+    row(": longest, against the peer's p99", 'maxMs', 'p99Ms', 'ratio >= 0.1'),
+  ];
+}
