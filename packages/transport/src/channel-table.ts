@@ -15,6 +15,7 @@ import {
   type Validator,
   validator,
 } from '@ds/internal';
+import { isAuxiliary, secondName } from './auxiliary-channel.ts';
 import { TransportError } from './errors.ts';
 import type {
   Channel,
@@ -156,24 +157,21 @@ export class ChannelTable {
     this.checkOpen();
     argument('channel: the name', name, CHANNEL_NAME);
     argument(`channel '${name}': decode`, decode, callable);
-    if (this.#channels.has(name)) {
-      throw new TransportError('TRANSPORT_CHANNEL_IN_USE', `channel '${name}' is open already`);
-    }
     const messages = new Listeners<[from: NodeId, message: M]>(this.#onHandlerError);
     const drains = new Listeners<[peer: NodeId]>(this.#onHandlerError);
-    const entry: OpenChannel = { decode, messages: messages as Listeners<unknown[]>, drains };
-    this.#channels.set(name, entry);
+    const entry: OpenChannel = { name, decode, messages: messages as Listeners<unknown[]>, drains };
+    this.#register(entry);
     return {
       name,
-      send: (to, message) => this.#send(entry, name, to, message),
+      send: (to, message) => this.#send(entry, to, message),
       onMessage: (handle) => messages.add(handle),
       onDrain: (listener) => drains.add(listener),
       close: () => {
-        if (this.#channels.get(name) === entry) this.#channels.delete(name);
+        if (this.#channels.get(entry.name) === entry) this.#channels.delete(entry.name);
         messages.clear();
         drains.clear();
       },
-      isClosed: () => this.#channels.get(name) !== entry,
+      isClosed: () => this.#channels.get(entry.name) !== entry,
     };
   }
 
@@ -225,7 +223,29 @@ export class ChannelTable {
     if (this.#closed) throw new TransportError('TRANSPORT_CLOSED', 'the transport is closed');
   }
 
-  #send(entry: OpenChannel, name: string, to: NodeId, message: unknown): SendResult {
+  /** Of two channels with one name, an auxiliary one moves to its second name. */
+  #register(entry: OpenChannel): void {
+    const { name } = entry;
+    const holder = this.#channels.get(name);
+    this.#channels.set(name, holder === undefined ? entry : this.#resolveClash(holder, entry));
+  }
+
+  /** Returns the channel that keeps the name. */
+  #resolveClash(holder: OpenChannel, entry: OpenChannel): OpenChannel {
+    const [kept, moved] = isAuxiliary(entry.decode) ? [holder, entry] : [entry, holder];
+    const name = secondName(entry.name);
+    const canMove = isAuxiliary(moved.decode) && !isAuxiliary(kept.decode);
+    if (!canMove || name === undefined || this.#channels.has(name)) {
+      const message = `channel '${entry.name}' is open already`;
+      throw new TransportError('TRANSPORT_CHANNEL_IN_USE', message);
+    }
+    moved.name = name;
+    this.#channels.set(name, moved);
+    return kept;
+  }
+
+  #send(entry: OpenChannel, to: NodeId, message: unknown): SendResult {
+    const { name } = entry;
     this.checkOpen();
     if (this.#channels.get(name) !== entry) {
       throw new TransportError('TRANSPORT_CLOSED', `channel '${name}' is closed`);
@@ -246,6 +266,8 @@ export class ChannelTable {
 }
 
 interface OpenChannel {
+  /** The name on the wire. */
+  name: string;
   readonly decode: (plain: unknown) => unknown;
   readonly messages: Listeners<unknown[]>;
   readonly drains: Listeners<[peer: NodeId]>;

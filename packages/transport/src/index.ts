@@ -1,3 +1,4 @@
+export { auxiliary } from './auxiliary-channel.ts';
 export {
   ChannelTable,
   type ChannelTableOptions,

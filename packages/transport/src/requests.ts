@@ -27,6 +27,7 @@ import {
   required,
   runOperation,
 } from '@ds/internal';
+import { auxiliary, isAuxiliary } from './auxiliary-channel.ts';
 import { type RequestFacts, requested } from './diagnostics.ts';
 import { TransportError } from './errors.ts';
 import {
@@ -117,7 +118,8 @@ export class Requests<Request, Response> implements Disposable {
     checkOptions('Requests', options as RequestsOptions<unknown, unknown>, FIELDS);
     const { transport, name, clock, decodeRequest, decodeResponse, random = Math.random } = options;
     const { maxPending = 4096, maxServing = 4096, maxHeldBytes = 4 * 2 ** 20 } = options;
-    this.#channel = transport.channel(name, decodeFrame);
+    const decode = isAuxiliary(options.decodeRequest) ? auxiliary(decodeFrame) : decodeFrame;
+    this.#channel = transport.channel(name, decode);
     this.#decodeResponse = decodeResponse;
     const send = (to: NodeId, frame: Frame) => this.#channel.send(to, frame);
     const session = Math.floor(random() * 2 ** 48).toString(36);

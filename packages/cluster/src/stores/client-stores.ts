@@ -4,7 +4,7 @@
  */
 import type { Timer } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
-import { Requests, type Transport, TransportError } from '@ds/transport';
+import { auxiliary, Requests, type Transport, TransportError } from '@ds/transport';
 import type { Encoding } from '@ds/txn';
 import { decodeFollowed, decodeOpened } from './client-protocol.ts';
 import type { StoreRequest } from './definition.ts';
@@ -52,7 +52,7 @@ export class ClientStores {
     this.#parts = parts;
     this.#requests = new Requests({
       ...{ transport, clock, random, name: CLIENT_CHANNEL },
-      ...{ decodeRequest: decodeText, decodeResponse: decodeText },
+      ...{ decodeRequest: auxiliary(decodeText), decodeResponse: decodeText },
     });
   }
 

@@ -9,7 +9,7 @@ import type { RaftClient, RaftNode } from '@ds/raft';
 import type { CoordinationMachine } from '@ds/raft/coordination';
 import type { FileSystem } from '@ds/storage';
 import type { LsmStoreOptions } from '@ds/storage-lsm';
-import { type Channel, Requests, type Transport } from '@ds/transport';
+import { auxiliary, type Channel, Requests, type Transport } from '@ds/transport';
 import type { Cluster } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
 import type { StoreHost } from './host.ts';
@@ -101,7 +101,7 @@ export class LazyStores {
 
   constructor(parts: Omit<HostParts, 'heartbeats'>) {
     const { transport, clientTransport, clock } = parts;
-    const heartbeats = transport.channel('cluster-hosts', decodeFlags);
+    const heartbeats = transport.channel('cluster-hosts', auxiliary(decodeFlags));
     this.#parts = { ...parts, heartbeats };
     byAdministration.set(this.administration, this);
     heartbeats.onMessage(() => this.#wake());
@@ -110,7 +110,7 @@ export class LazyStores {
       new Requests({
         // It only serves, and so needs no random ids.
         ...{ transport: clientTransport, clock, random: () => 0, name: CLIENT_CHANNEL },
-        ...{ decodeRequest: decodeText, decodeResponse: decodeText },
+        ...{ decodeRequest: auxiliary(decodeText), decodeResponse: decodeText },
       });
     this.#clients?.serve(async (_from, request, { signal }) =>
       (await this.load()).answerClient(request, signal),

@@ -31,7 +31,7 @@ import {
   wireError,
   within,
 } from '@ds/internal/calls';
-import { measurePlain } from '@ds/transport';
+import { auxiliary, measurePlain } from '@ds/transport';
 import { KvError, type KvErrorCode } from '../errors.ts';
 import type {
   Ack,
@@ -182,7 +182,11 @@ const decodeFrame: (plain: unknown) => CallMessage<FramedCall, FramedResult> = c
 export const FRAME_FORMAT: Pick<
   CallChannelOptions<FramedCall, FramedResult>,
   'decode' | 'measure' | 'maxSharedBytes'
-> = { decode: decodeFrame, measure: measurePlain, maxSharedBytes: MIN_MESSAGE_BYTES };
+> = {
+  decode: /* @__PURE__ */ auxiliary(decodeFrame),
+  measure: measurePlain,
+  maxSharedBytes: MIN_MESSAGE_BYTES,
+};
 
 /** The name of the `CallChannel` beside the channel `name`, unless it would be too long. */
 export function framesChannel(name: string): string | undefined {

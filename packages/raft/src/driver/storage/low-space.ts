@@ -10,7 +10,7 @@
  * Invariant: these messages affect which proposals are admitted and who leads, never safety.
  */
 import type { Clock } from '@ds/clock';
-import type { Channel, NodeId } from '@ds/transport';
+import { auxiliary, type Channel, type NodeId } from '@ds/transport';
 import type { RaftCore } from '../../core/core.ts';
 import { majority } from '../../members/quorum.ts';
 import type { ResolvedOptions } from '../../node/options.ts';
@@ -114,7 +114,7 @@ function openChannel({
   channelName,
 }: LowSpaceOptions['options']): Channel<boolean> | undefined {
   try {
-    return transport.channel(`${channelName}.space`, decodeReport);
+    return transport.channel(`${channelName}.space`, auxiliary(decodeReport));
   } catch (error) {
     if (error instanceof RangeError || error instanceof TypeError) return undefined;
     throw error;
