@@ -1,7 +1,10 @@
+export type { CalendarUnit } from './series/calendar.ts';
 export type { Sample } from './series/chunk.ts';
 export {
   type AggregateOptions,
   type Bucket,
+  type CalendarAggregateOptions,
+  type CalendarSeriesIndex,
   openSeriesIndex,
   type SampleId,
   type SamplesOptions,

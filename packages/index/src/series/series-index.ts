@@ -3,14 +3,18 @@
  *
  * Invariant: the chunks of a source do not overlap, and none crosses a multiple of `partitionMs`.
  * A late sample therefore rewrites one chunk, and retention deletes key ranges without reading them.
+ *
+ * A small append writes a chunk of its own instead of rewriting the last one. These small chunks
+ * form the source's tail, which is compacted when it is long, or when the next partition begins.
  */
 import {
   argument,
   checkOptions,
   flag,
   integer,
-  required,
+  oneOf,
   show,
+  text,
   type Validator,
 } from '@ds/internal';
 import type { Entry, Operation, Reader, Transaction } from '@ds/storage';
@@ -26,6 +30,7 @@ import {
   type Prepared,
   StoredIndex,
 } from '../stored-index.ts';
+import { Calendar, type CalendarUnit, DAY_MS, floorTo, type Interval } from './calendar.ts';
 import {
   CHUNK_SAMPLES,
   decodeChunk,
@@ -38,7 +43,8 @@ import {
 } from './chunk.ts';
 
 const CHUNKS = 16;
-const DAY_MS = 86_400_000;
+/** A tail has fewer chunks than this, and each of them has fewer samples. */
+const TAIL_LIMIT = 32;
 const TIME: Validator<number> = integer(-MAX_MAGNITUDE, MAX_MAGNITUDE);
 const DURATION = integer(1, MAX_MAGNITUDE);
 /** Added to the times in keys, so that those before 1970 sort first. */
@@ -83,7 +89,7 @@ export interface SamplesOptions extends TimeRange {
 
 /** The options of {@link SeriesIndex.aggregate}. */
 export interface AggregateOptions extends TimeRange {
-  /** The length of a bucket. There are no calendar months or time zones. */
+  /** The length of a bucket. */
   readonly everyMs: number;
   /** A time at which a bucket starts. @default 0, so days start at midnight UTC */
   readonly origin?: number | undefined;
@@ -93,7 +99,15 @@ export interface AggregateOptions extends TimeRange {
   readonly maxSamples?: number | undefined;
 }
 
-/** The aggregates of the samples in one interval of `everyMs`. */
+/** The options of {@link CalendarSeriesIndex.aggregate} for buckets that follow a calendar. */
+export interface CalendarAggregateOptions extends Omit<AggregateOptions, 'everyMs' | 'origin'> {
+  /** The length of a bucket, which starts at local midnight. */
+  readonly every: CalendarUnit;
+  /** An IANA name, such as `'Europe/Paris'`. @default 'UTC' */
+  readonly timeZone?: string | undefined;
+}
+
+/** The aggregates of the samples in one interval. */
 export interface Bucket {
   /** The interval's first millisecond. */
   readonly start: number;
@@ -127,6 +141,13 @@ export interface SeriesIndex extends Index<number, SampleId> {
   dropBefore(time: number): Promise<number>;
 }
 
+/** The index that {@link openSeriesIndex} returns. */
+export interface CalendarSeriesIndex extends SeriesIndex {
+  /** The buckets that have samples, oldest first: of a fixed length, or by a calendar. */
+  aggregate(source: string, options: AggregateOptions | CalendarAggregateOptions): Bucket[];
+}
+
+type BucketOptions = Partial<AggregateOptions & CalendarAggregateOptions>;
 type Change = Prepared<SampleId, number>;
 
 /**
@@ -139,7 +160,7 @@ type Change = Prepared<SampleId, number>;
  * series.aggregate('cpu', { everyMs: 60_000 });
  * ```
  */
-export async function openSeriesIndex(options: SeriesIndexOptions): Promise<SeriesIndex> {
+export async function openSeriesIndex(options: SeriesIndexOptions): Promise<CalendarSeriesIndex> {
   const given = checkOptions('openSeriesIndex', options, {
     ...INDEX_FIELDS,
     partitionMs: DURATION,
@@ -148,7 +169,7 @@ export async function openSeriesIndex(options: SeriesIndexOptions): Promise<Seri
   return new ChunkedSeries(given, partitionMs).open('series', { partitionMs });
 }
 
-class ChunkedSeries extends StoredIndex<number, SampleId, number> implements SeriesIndex {
+class ChunkedSeries extends StoredIndex<number, SampleId, number> implements CalendarSeriesIndex {
   readonly #partitionMs: number;
 
   constructor(options: IndexOptions, partitionMs: number) {
@@ -186,23 +207,32 @@ class ChunkedSeries extends StoredIndex<number, SampleId, number> implements Ser
     return found;
   }
 
-  aggregate(source: string, options: AggregateOptions): Bucket[] {
+  aggregate(source: string, options: BucketOptions): Bucket[] {
     const given = checkOptions('aggregate', options, {
       ...RANGE_FIELDS,
-      everyMs: required(DURATION),
+      everyMs: DURATION,
+      every: oneOf('day', 'week', 'month', 'quarter', 'year'),
+      timeZone: text,
       origin: TIME,
       maxBuckets: integer(1),
     });
-    const { from = -MAX_MAGNITUDE, to = MAX_MAGNITUDE + 1, everyMs, origin = 0 } = given;
+    const { from = -MAX_MAGNITUDE, to = MAX_MAGNITUDE + 1 } = given;
     const work = new Budget('maxSamples', given.maxSamples ?? 10_000_000);
     const size = new Budget('maxBuckets', given.maxBuckets ?? 100_000);
-    const startOf = (time: number): number => origin + floorTo(time - origin, everyMs);
+    const intervalOf = intervalsOf(given);
+    let interval: Interval | undefined;
+    /** Times only ascend. */
+    const intervalAt = (time: number): Interval => {
+      if (interval === undefined || time >= interval.end) interval = intervalOf(time);
+      return interval;
+    };
     const buckets: { start: number; count: number; sum: number; min: number; max: number }[] = [];
     const add = (time: number, count: number, sum: number, min: number, max: number): void => {
       const bucket = buckets[buckets.length - 1];
-      if (bucket === undefined || time >= bucket.start + everyMs) {
+      const { start } = intervalAt(time);
+      if (bucket?.start !== start) {
         size.spend(1);
-        buckets.push({ start: startOf(time), count, sum, min, max });
+        buckets.push({ start, count, sum, min, max });
         return;
       }
       bucket.count += count;
@@ -214,7 +244,7 @@ class ChunkedSeries extends StoredIndex<number, SampleId, number> implements Ser
       const reader = new RecordReader(chunk.value);
       const summary: Summary = readSummary(reader);
       const { count, first, last, sum, min, max } = summary;
-      const isWhole = first >= from && last < to && startOf(first) === startOf(last);
+      const isWhole = first >= from && last < to && last < intervalAt(first).end;
       work.spend(isWhole ? 1 : count);
       if (isWhole) add(first, count, sum, min, max);
       else {
@@ -295,6 +325,13 @@ class ChunkedSeries extends StoredIndex<number, SampleId, number> implements Ser
     const later = [
       ...tx.range({ gt: this.#key(source, time), lt: this.#key(source, partitionEnd), limit: 2 }),
     ];
+    if (later.length === 0 && (before === undefined || summaryOf(before).last < time)) {
+      let next = start;
+      while (next < changes.length && changes[next]!.id.time < partitionEnd) next += 1;
+      const samples = mergeSamples([], changes.slice(start, next));
+      if (samples.length > 0) this.#append(tx, source, samples, before === undefined);
+      return next;
+    }
     // A sample before the partition's first chunk joins that chunk.
     const chunk = before ?? later.shift();
     const end = later[0]
@@ -305,15 +342,61 @@ class ChunkedSeries extends StoredIndex<number, SampleId, number> implements Ser
     while (next < changes.length && changes[next]!.id.time < end) next += 1;
     const samples = mergeSamples(former, changes.slice(start, next));
     if (chunk) tx.delete(chunk.key);
-    // Appends fill their chunks. Late samples split evenly, to leave room for more of them.
-    const isAppend = former.length === 0 || time > former.at(-1)!.time;
-    const size = isAppend
-      ? CHUNK_SAMPLES
-      : Math.ceil(samples.length / Math.ceil(samples.length / CHUNK_SAMPLES));
+    // Late samples split evenly, to leave room for more of them.
+    const size = Math.ceil(samples.length / Math.ceil(samples.length / CHUNK_SAMPLES));
+    this.#putChunks(tx, source, samples, size);
+    return next;
+  }
+
+  /** `samples` lie in one partition, after all of its chunks. */
+  #append(tx: Transaction, source: string, samples: readonly Sample[], isFirst: boolean): void {
+    const { time } = samples[0]!;
+    const partition = floorTo(time, this.#partitionMs);
+    if (isFirst) this.#compactBefore(tx, source, partition);
+    const { tail, head } = isFirst ? { tail: [], head: [] } : this.#tailOf(tx, source, partition);
+    const isDue = samples.length >= TAIL_LIMIT || tail.length + 1 >= TAIL_LIMIT;
+    this.#compact(tx, source, isDue ? [...head, ...tail] : [], samples);
+  }
+
+  /** Compacts the tail of the source's last partition before `partition`. */
+  #compactBefore(tx: Transaction, source: string, partition: number): void {
+    const bounds = { gte: this.keys.of(CHUNKS, source), lt: this.#key(source, partition) };
+    const [last] = tx.range({ ...bounds, reverse: true, limit: 1 });
+    if (last === undefined) return;
+    const earlier = floorTo(summaryOf(last).first, this.#partitionMs);
+    const { tail, head } = this.#tailOf(tx, source, earlier);
+    if (head.length + tail.length > 1) this.#compact(tx, source, [...head, ...tail], []);
+  }
+
+  /** The small chunks that end a partition, and the chunk before them if it has room. */
+  #tailOf(reader: Reader, source: string, partition: number): { tail: Entry[]; head: Entry[] } {
+    const gte = this.#key(source, partition);
+    const lt = this.#key(source, partition + this.#partitionMs);
+    const tail: Entry[] = [];
+    for (const chunk of reader.range({ gte, lt, reverse: true, limit: TAIL_LIMIT })) {
+      const count = new RecordReader(chunk.value).integer();
+      if (count >= TAIL_LIMIT) return { tail, head: count < CHUNK_SAMPLES ? [chunk] : [] };
+      tail.unshift(chunk);
+    }
+    return { tail, head: [] };
+  }
+
+  /** Replaces consecutive chunks by full ones that also hold the `appended` samples. */
+  #compact(
+    tx: Transaction,
+    source: string,
+    chunks: readonly Entry[],
+    appended: readonly Sample[],
+  ): void {
+    const former = chunks.flatMap(({ value }) => decodeChunk(value));
+    for (const { key } of chunks) tx.delete(key);
+    this.#putChunks(tx, source, former.concat(appended), CHUNK_SAMPLES);
+  }
+
+  #putChunks(tx: Transaction, source: string, samples: readonly Sample[], size: number): void {
     for (let at = 0; at < samples.length; at += size) {
       tx.put(this.#key(source, samples[at]!.time), encodeChunk(samples.slice(at, at + size)));
     }
-    return next;
   }
 
   /** The last chunk that starts in the partition of `time`, and not after it. */
@@ -335,9 +418,29 @@ class ChunkedSeries extends StoredIndex<number, SampleId, number> implements Ser
   }
 }
 
-/** The greatest multiple of `step` that is at most `time`. */
-function floorTo(time: number, step: number): number {
-  return time - (((time % step) + step) % step);
+function summaryOf(chunk: Entry): Summary {
+  return readSummary(new RecordReader(chunk.value));
+}
+
+/** Returns the function that finds the bucket of a time. */
+function intervalsOf(options: BucketOptions): (time: number) => Interval {
+  const { every, timeZone, everyMs, origin } = options;
+  if (every !== undefined) {
+    if (everyMs !== undefined || origin !== undefined) {
+      throw new TypeError('aggregate: every excludes everyMs and origin; pass one kind of bucket');
+    }
+    const calendar = new Calendar(every, timeZone ?? 'UTC');
+    return (time) => calendar.intervalOf(time);
+  }
+  if (timeZone !== undefined) {
+    throw new TypeError("aggregate: timeZone needs a calendar unit; pass every, such as 'day'");
+  }
+  const length = argument('aggregate: everyMs', everyMs as number, DURATION);
+  const zero = origin ?? 0;
+  return (time) => {
+    const start = zero + floorTo(time - zero, length);
+    return { start, end: start + length };
+  };
 }
 
 /** Both lists ascend by time. */

@@ -1,6 +1,6 @@
 import { MemoryStore } from '@ds/storage/memory';
 import fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { decodeChunk, encodeChunk, MAX_MAGNITUDE } from '../../src/series/chunk.ts';
 import { openSeriesIndex } from '../../src/series.ts';
 import { codeOf } from '../failure.ts';
@@ -41,7 +41,7 @@ it('late, repeated and deleted samples give the same results as a map', async ()
   const time = fc.integer({ min: -1_200, max: 1_200 });
   const burst = fc.tuple(
     time,
-    fc.integer({ min: 1, max: 400 }),
+    fc.oneof(fc.integer({ min: 1, max: 400 }), fc.integer({ min: 1, max: 3 })),
     fc.constantFrom(1, 3, -2),
     fc.option(fc.integer(), { freq: 4 }),
   );
@@ -122,4 +122,24 @@ it('invalid samples and oversized results get a typed error', async () => {
     'INDEX_QUERY_LIMIT',
   );
   expect(await codeOf(() => index.samples('a', { maxSamples: 2 }))).toBe('INDEX_QUERY_LIMIT');
+});
+
+it('an append writes little more than its sample, and full partitions end up compact', async () => {
+  const index = await open(300);
+  const write = vi.spyOn(index.store, 'write');
+  const samples = Array.from({ length: 700 }, (_, time) => ({ time, value: Math.sin(time) }));
+  for (const sample of samples) await index.add('s', [sample]);
+  let bytes = 0;
+  for (const operation of write.mock.calls.flatMap(([batch]) => [...batch])) {
+    if (operation.type === 'put') bytes += operation.key.length + operation.value.length;
+    if (operation.type === 'delete') bytes += operation.key.length;
+  }
+  expect(bytes / samples.length).toBeLessThan(120);
+  expect(index.samples('s')).toEqual(samples);
+  // The header, two chunks in each full partition, and the last one's chunk and tail.
+  expect([...index.store.range()].length).toBeLessThan(1 + 4 + 10);
+  await index.delete({ source: 's', time: 698 });
+  await index.put({ source: 's', time: 697 }, 5);
+  const values = index.samples('s', { from: 697 }).map(({ value }) => value);
+  expect(values).toEqual([5, Math.sin(699)]);
 });
