@@ -20,7 +20,8 @@ import { borrow, type CommitOptions, commitWrites, inTurn, STORE } from './commi
 import { decodeJson, encodeJson, Keys, SPACE } from './encoding.ts';
 import { IndexError, invalidValue } from './errors.ts';
 
-const FORMAT = 1;
+/** The newest format of any kind of index. */
+const NEWEST_FORMAT = 2;
 const ID = word(512);
 const TRANSACTION = object<Transaction>('a Transaction', 'get', 'put', 'delete', 'range');
 const PUT_FIELDS = { type: true, id: true, value: true } as const;
@@ -111,15 +112,29 @@ export abstract class StoredIndex<Value, Id, Entry> implements Index<Value, Id> 
   abstract apply(tx: Transaction, changes: readonly Prepared<Id, Entry>[]): void;
 
   /** Creates the index, or checks that the stored one has this kind and definition. */
-  async open(kind: string, definition: object): Promise<this> {
+  open(kind: string, definition: object): Promise<this> {
+    return this.openFormat(kind, 1, () => definition);
+  }
+
+  /**
+   * Like `open`, for a kind with several formats. A new index gets the `newest` one.
+   * @param define returns the definition in the format of the stored index
+   */
+  protected async openFormat(
+    kind: string,
+    newest: number,
+    define: (format: number) => object,
+  ): Promise<this> {
     const { store, name } = this;
     const key = this.keys.of(SPACE.header);
     await inTurn(store, async () => {
-      const wanted = { format: FORMAT, kind, definition };
-      const stored = store.get(key);
+      const bytes = store.get(key);
+      const stored = bytes && decodeJson<Header>(bytes);
+      const format = stored?.format === 1 ? 1 : newest;
+      const wanted = { format, kind, definition: define(format) };
       if (stored === undefined)
         await store.write([{ type: 'put', key, value: encodeJson(wanted) }]);
-      else checkHeader(name, decodeJson(stored), wanted);
+      else checkHeader(name, stored, wanted);
       this.#lifetime = lifetimeOf(this);
     });
     return this;
@@ -197,8 +212,9 @@ interface Header {
 }
 
 function checkHeader(name: string, stored: Header, wanted: Header): void {
-  if (stored.format !== FORMAT) {
-    const message = `index '${name}' has format ${show(stored.format)}, and this release reads ${FORMAT}; upgrade @ds/index`;
+  const newest = stored.kind === wanted.kind ? wanted.format : NEWEST_FORMAT;
+  if (stored.format !== 1 && stored.format !== newest) {
+    const message = `index '${name}' has format ${show(stored.format)}, and this release reads up to ${newest}; upgrade @ds/index`;
     throw new IndexError('INDEX_FORMAT', message);
   }
   const describe = (header: Header): string =>

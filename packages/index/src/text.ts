@@ -1,10 +1,13 @@
-export { tokenize } from './text/analyzer.ts';
+export type { TextMatch } from './text/highlight.ts';
+export type { FacetCount } from './text/keywords.ts';
 export type { SearchHit, SearchOptions, SearchResult, TextStatistics } from './text/ranking.ts';
 export { searchShards, type TextShard } from './text/search-shards.ts';
 export {
+  type HighlightingTextIndex,
   openTextIndex,
   type TextDocument,
   type TextIndex,
   type TextIndexOptions,
   type TextIndexStatus,
 } from './text/text-index.ts';
+export { tokenize } from './text/words.ts';

@@ -1,13 +1,19 @@
 /**
  * Indexes on an LSM tree against in-memory libraries and SQLite's FTS5: text on WordNet, places on
- * GeoNames cities, and a graph and Parquet on flights. `--oracles` compares results instead of speed.
+ * GeoNames cities, and a graph and Parquet on flights.
+ * Instead of speed, `--oracles` compares results, `--recall` counts the words found in ten languages,
+ * and `--tenants` the bytes that a filtered search reads.
  */
-import type { Bench, Row } from '../bench.ts';
+import type { Bench, Row, RunContext } from '../bench.ts';
 import { isMet } from '../comparison.ts';
 import { runProgram } from '../rounds.ts';
 import { ROWS } from './workload.ts';
 
 const lower = (unit: string) => ({ unit, better: 'lower' }) as const;
+const program =
+  (name: string) =>
+  async ({ folder }: RunContext): Promise<object> =>
+    JSON.parse(await runProgram([process.execPath, `${folder}/${name}.js`]));
 const TEN_TIMES = 'h. ten times the corpus';
 
 export const bench: Bench = {
@@ -18,7 +24,7 @@ export const bench: Bench = {
   measures: [
     { name: ROWS.indexing, ...lower('ms'), target: 'ratio >= 1', against: 'minisearch' },
     { name: ROWS.query, ...lower('µs'), target: 'ratio >= 1', against: 'minisearch' },
-    { name: ROWS.rareQuery, ...lower('µs') },
+    { name: ROWS.rareQuery, ...lower('µs'), target: 'ratio >= 1', against: 'minisearch' },
     { name: ROWS.reopen, ...lower('ms'), target: 'ours <= 50' },
     { name: ROWS.reopenCompacted, ...lower('ms'), target: 'ours <= 50' },
     { name: ROWS.nearest, ...lower('µs'), target: 'ratio >= 0.1' },
@@ -49,8 +55,5 @@ export const bench: Bench = {
       });
     },
   },
-  instead: {
-    oracles: async ({ folder }) =>
-      JSON.parse(await runProgram([process.execPath, `${folder}/oracles.js`])),
-  },
+  instead: { oracles: program('oracles'), recall: program('recall'), tenants: program('tenants') },
 };

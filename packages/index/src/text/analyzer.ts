@@ -1,117 +1,169 @@
 /**
- * Turns text into words, and words into the terms of the dictionary.
+ * Maps the words of a document to terms, and the phrases of a query to patterns over those terms.
  *
- * A word is a run of letters, digits and marks, as in SQLite's `unicode61` tokenizer. Scripts that
- * are written without spaces are then split by `Intl.Segmenter`. Other text skips the segmenter,
- * which is slower and whose results depend on the runtime's version of ICU.
+ * Invariant: a prefix, suffix or fuzzy query matches at least what the plain word matches.
+ * Invariant: one position stays empty between the items of an array, so no phrase spans two.
  */
-import { argument, show, text as string } from '@ds/internal';
-import { utf8 } from '../encoding.ts';
+import { show } from '@ds/internal';
+import { invalidQuery } from '../errors.ts';
+import { FORMAT_1_TOKENIZER } from './format-1.ts';
+import type { Phrase } from './query.ts';
+import { unitsOf, withoutProclitics } from './subwords.ts';
+import { BIGRAM, PART_END, reversedTerm, STEMMED, termOf } from './terms.ts';
+import {
+  asciiWords,
+  customTokenizer,
+  fold,
+  NOT_ASCII,
+  STANDARD,
+  type Tokenizer,
+  truncate,
+  type Word,
+} from './words.ts';
 
-/** Longer words are truncated, in documents and in queries alike. */
-const MAX_WORD_LENGTH = 128;
-/** The segmenter's cost is quadratic in the length of its input on some runtimes. */
-const SEGMENTER_WINDOW = 512;
+export interface AnalyzerOptions {
+  readonly tokenize?: ((text: string) => readonly string[]) | undefined;
+  readonly stem?: ((word: string) => string) | undefined;
+  readonly suffixes?: boolean | undefined;
+}
 
-const NOT_ASCII = /[^\0-\x7f]/;
-const ASCII_WORD = /[a-z0-9]+/g;
-const WORD = /[\p{L}\p{N}][\p{L}\p{N}\p{M}]*/gu;
-const ACCENTED = /([\p{sc=Latin}\p{sc=Greek}])\p{Mn}+/gu;
-/** Soft hyphens, joiners and variation selectors, which do not change a word. */
-const IGNORABLE = /\u00ad|\u200d|\u2060|\p{Variation_Selector}/gu;
-/** Symbols and fractions. Some decompose into letters or digits, which must not join a word. */
-const SYMBOL = /[\p{S}¼-¾⅐-⅟↉]/gu;
-/** Variants that Unicode does not decompose. It counts the apostrophe U+02BC as a letter. */
-const VARIANTS: Readonly<Record<string, string>> = {
-  ς: 'σ',
-  ß: 'ss',
-  ł: 'l',
-  ø: 'o',
-  đ: 'd',
-  ħ: 'h',
-  ŧ: 't',
-  ı: 'i',
-  '\u02bc': "'",
-};
-const VARIANT = new RegExp(`[${Object.keys(VARIANTS).join('')}]`, 'g');
-export const UNSPACED: RegExp =
-  /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmer}\p{sc=Myanmar}]/u;
+/** The occurrences in one field. Those of each term ascend by position. */
+export interface FieldTerms {
+  /** The number of words. */
+  readonly length: number;
+  readonly terms: readonly string[];
+  /** Absent if each term's position is its index. */
+  readonly positions?: readonly number[] | undefined;
+}
 
-/** Derived terms start with a control character, so they sort before all words. */
-const REVERSED = '\x01';
-const STEMMED = '\x02';
-/** The lower bound of the terms that are words. */
-export const FIRST_WORD = '\x03';
+export type Pattern =
+  | { readonly match: 'exact' | 'prefix'; readonly term: string }
+  | { readonly match: 'fuzzy'; readonly word: string; readonly maxEdits: number };
 
-let segmenter: Intl.Segmenter | undefined;
+/** For each of some consecutive positions, the patterns of which one must match there. */
+export type Sequence = readonly (readonly Pattern[])[];
 
-/** The words of `text` as an index sees them: in lower case, without Latin and Greek accents. */
-export function tokenize(text: string): string[] {
-  argument('tokenize: the text', text, string);
-  const words = NOT_ASCII.test(text)
-    ? (fold(text).match(WORD) ?? []).flatMap((run) => (UNSPACED.test(run) ? segment(run) : run))
-    : (text.toLowerCase().match(ASCII_WORD) ?? []);
-  for (let at = 0; at < words.length; at += 1) {
-    if (words[at]!.length > MAX_WORD_LENGTH) words[at] = truncate(words[at]!, MAX_WORD_LENGTH);
+export class Analyzer {
+  readonly tokenizer: Tokenizer;
+  readonly format: number;
+  /** Whether bigrams and words without proclitics are indexed. */
+  readonly hasSubwords: boolean;
+  readonly #options: AnalyzerOptions;
+
+  constructor(options: AnalyzerOptions, format: number) {
+    const { tokenize } = options;
+    const builtIn = format === 1 ? FORMAT_1_TOKENIZER : STANDARD;
+    this.tokenizer = tokenize ? customTokenizer(tokenize) : builtIn;
+    this.format = format;
+    this.hasSubwords = this.tokenizer === STANDARD;
+    this.#options = options;
   }
-  return words;
-}
 
-function fold(text: string): string {
-  const lower = text.replace(IGNORABLE, '').replace(SYMBOL, ' $& ').normalize('NFKD').toLowerCase();
-  const plain = lower.replace(ACCENTED, '$1').replace(VARIANT, (letter) => VARIANTS[letter]!);
-  // Compatibility decomposition splits the Thai and Lao vowel AM, which the segmenter needs whole.
-  return plain
-    .normalize('NFC')
-    .replaceAll('\u0e4d\u0e32', '\u0e33')
-    .replaceAll('\u0ecd\u0eb2', '\u0eb3');
-}
-
-function segment(run: string): string[] {
-  segmenter ??= new Intl.Segmenter('en', { granularity: 'word' });
-  const words: string[] = [];
-  for (let rest = run; rest !== ''; ) {
-    const window = truncate(rest, SEGMENTER_WINDOW);
-    const found = Array.from(segmenter.segment(window), ({ segment }) => segment);
-    // The window may have cut its last word, so the next window starts with that word.
-    const cut = window.length < rest.length && found.length > 1 ? found.pop()! : '';
-    words.push(...found);
-    rest = rest.slice(window.length - cut.length);
+  analyze(items: readonly string[]): FieldTerms {
+    const { tokenize, stem, suffixes } = this.#options;
+    if (items.length === 1 && !tokenize && !stem && !suffixes && !NOT_ASCII.test(items[0]!)) {
+      const terms = asciiWords(items[0]!);
+      return { length: terms.length, terms };
+    }
+    const terms: string[] = [];
+    const positions: number[] = [];
+    // Words and bigrams are numbered separately, and no phrase mixes them.
+    let [length, wordPosition, bigramPosition] = [0, 0, 0];
+    for (const item of items) {
+      const words = this.tokenizer.words(item);
+      for (const word of words) {
+        for (const term of this.termsOf(word)) {
+          terms.push(term);
+          positions.push(wordPosition);
+        }
+        wordPosition += 1;
+      }
+      for (const { text, next } of this.hasSubwords ? unitsOf(words) : []) {
+        terms.push(bigramTerm(text + next));
+        positions.push(bigramPosition++);
+      }
+      length += words.length;
+      wordPosition += 1;
+      bigramPosition += 1;
+    }
+    return { length, terms, positions };
   }
-  return words;
-}
 
-/** Never splits a surrogate pair. */
-function truncate(text: string, length: number): string {
-  const last = text.charCodeAt(length - 1);
-  return text.slice(0, last >= 0xd800 && last < 0xdc00 ? length - 1 : length);
-}
-
-/** A term is UTF-8 with one character per byte, so that strings sort as their keys do. */
-export function termOf(word: string): string {
-  return NOT_ASCII.test(word) ? String.fromCharCode(...utf8(word)) : word;
-}
-
-/** The terms of the words of `text`. */
-export function termsOf(text: string, words: readonly string[]): readonly string[] {
-  return NOT_ASCII.test(text) ? words.map(termOf) : words;
-}
-
-export function bytesOfTerm(term: string): Uint8Array {
-  const bytes = new Uint8Array(term.length);
-  for (let at = 0; at < term.length; at += 1) bytes[at] = term.charCodeAt(at);
-  return bytes;
-}
-
-/** A suffix of the word is a prefix of this term. */
-export function reversedTerm(word: string): string {
-  return REVERSED + [...termOf(word)].reverse().join('');
-}
-
-export function stemmedTerm(word: string, stem: (word: string) => string): string {
-  const stemmed = stem(word);
-  if (typeof stemmed !== 'string' || stemmed.includes('\0')) {
-    throw new TypeError(`stem must return a string without NUL, got ${show(stemmed)}`);
+  /** The terms under which one occurrence of a word is indexed. */
+  termsOf({ written, folded }: Word): string[] {
+    const { stem, suffixes } = this.#options;
+    const spellings = this.hasSubwords ? [folded, ...withoutProclitics(folded)] : [folded];
+    const terms = spellings.map(termOf);
+    if (suffixes) terms.push(reversedTerm(folded));
+    if (!stem) return terms;
+    for (const [prefix, word] of this.#stems([truncate(written), ...spellings])) {
+      // The term keeps the stemmer's input, so that opening can verify the stemmer.
+      terms.push(this.format === 1 ? prefix : prefix + termOf(word));
+    }
+    return terms;
   }
-  return STEMMED + termOf(truncate(stemmed, MAX_WORD_LENGTH));
+
+  /** The beginning that the terms of all words with the stem of `word` share. */
+  stemPrefix(word: string): string {
+    const stem = this.#options.stem!(word);
+    if (typeof stem !== 'string' || stem.includes('\0')) {
+      throw new TypeError(`stem must return a string without NUL, got ${show(stem)}`);
+    }
+    if (this.format === 1) return STEMMED + termOf(truncate(stem));
+    return STEMMED + termOf(fold(stem)) + PART_END;
+  }
+
+  /** The alternative ways in which a phrase can occur. */
+  sequencesOf(phrase: Phrase): Sequence[] {
+    const slots = phrase.words.map((word) => this.#exactPatterns(word));
+    if (phrase.match !== 'exact') {
+      const stems = this.#options.stem ? slots.at(-1)! : [];
+      slots[slots.length - 1] = [this.#inexactPattern(phrase), ...stems];
+    }
+    const sequences = slots.length > 1 ? [slots] : slots[0]!.map((pattern) => [[pattern]]);
+    const bigrams = this.hasSubwords ? bigramSequence(phrase) : [];
+    return bigrams.length > 0 ? [...sequences, bigrams] : sequences;
+  }
+
+  #exactPatterns({ written, folded }: Word): Pattern[] {
+    if (!this.#options.stem) return [{ match: 'exact', term: termOf(folded) }];
+    const match = this.format === 1 ? 'exact' : 'prefix';
+    return Array.from(this.#stems([truncate(written), folded]).keys(), (term) => ({ match, term }));
+  }
+
+  #inexactPattern({ words, match, maxEdits }: Phrase): Pattern {
+    const word = words.at(-1)!.folded;
+    if (match === 'fuzzy') return { match, word, maxEdits };
+    if (match === 'prefix') return { match, term: termOf(word) };
+    if (this.#options.suffixes) return { match: 'prefix', term: reversedTerm(word) };
+    throw invalidQuery(`the query *${word} needs an index that was created with suffixes: true`);
+  }
+
+  /**
+   * The distinct stem prefixes of some spellings, each with its first spelling. A word is stemmed
+   * as written and as folded, so that it also matches when one side omits its accents.
+   */
+  #stems(spellings: readonly string[]): Map<string, string> {
+    const stems = new Map<string, string>();
+    for (const [at, spelling] of spellings.entries()) {
+      if (spelling === spellings[at - 1]) continue;
+      const prefix = this.stemPrefix(spelling);
+      if (!stems.has(prefix)) stems.set(prefix, spelling);
+    }
+    return stems;
+  }
+}
+
+export function bigramTerm(text: string): string {
+  return BIGRAM + termOf(text);
+}
+
+function bigramSequence(phrase: Phrase): Sequence {
+  const units = unitsOf(phrase.words);
+  // In a document, any character may follow the last one. The bigram before it covers it.
+  if (units.at(-2)?.next) units.pop();
+  return units.map(({ text, next, isCharacter }, at) => {
+    const isOpen = at === units.length - 1 && (phrase.match === 'prefix' || (isCharacter && !next));
+    return [{ match: isOpen ? 'prefix' : 'exact', term: bigramTerm(text + next) }];
+  });
 }

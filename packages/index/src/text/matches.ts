@@ -6,7 +6,7 @@ export class Matches {
   documents: Float64Array;
   /** A weighted frequency, a place within the document, or a score, depending on the stage. */
   values: Float64Array;
-  /** The documents' lengths in words, until they are scored. */
+  /** The documents' lengths in words. */
   lengths: Float64Array;
 
   constructor(capacity = 8) {
@@ -50,9 +50,45 @@ export class Matches {
     return -1;
   }
 
+  /** The first row whose document is at least `document`, or `size`. Rows must ascend by it. */
+  firstFrom(document: number): number {
+    let low = 0;
+    for (let high = this.size; low < high; ) {
+      const middle = (low + high) >>> 1;
+      if (this.documents[middle]! < document) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  has(document: number): boolean {
+    const row = this.firstFrom(document);
+    return row < this.size && this.documents[row] === document;
+  }
+
+  /** Sorts by document and value, and drops repeated rows. */
+  distinct(): Matches {
+    const { size, documents, values, lengths } = this;
+    const compare = (a: number, b: number): number =>
+      documents[a]! - documents[b]! || values[a]! - values[b]!;
+    let sorted = 1;
+    while (sorted < size && compare(sorted - 1, sorted) < 0) sorted += 1;
+    if (sorted >= size) return this;
+    const rows = Array.from({ length: size }, (_, row) => row).sort(compare);
+    const result = new Matches(size);
+    for (const [at, row] of rows.entries()) {
+      if (at > 0 && compare(rows[at - 1]!, row) === 0) continue;
+      result.add(documents[row]!, values[row]!, lengths[row]!);
+    }
+    return result;
+  }
+
   /** Sorts by document, stably, and sums the values of each. */
   grouped(): Matches {
     const { size, documents } = this;
+    let sorted = 1;
+    while (sorted < size && documents[sorted - 1]! < documents[sorted]!) sorted += 1;
+    if (sorted >= size) return this;
     const rows = new Float64Array(size);
     let last = 0;
     for (let row = 0; row < size; row += 1) last = Math.max(last, documents[row]!);
@@ -81,10 +117,13 @@ function columns(capacity: number): [Float64Array, Float64Array, Float64Array] {
   ];
 }
 
-/** Combines two lists that ascend by document. The scores of a shared document add up. */
-export function combine(a: Matches, b: Matches, operator: 'and' | 'or' | 'not'): Matches {
+/**
+ * Combines two lists that ascend by document. The values of a shared document add up, except that
+ * 'max', a union like 'or', keeps the greater one.
+ */
+export function combine(a: Matches, b: Matches, operator: 'and' | 'or' | 'max' | 'not'): Matches {
   const keepsLeft = operator !== 'and';
-  const keepsRight = operator === 'or';
+  const keepsRight = operator === 'or' || operator === 'max';
   const keepsShared = operator !== 'not';
   const result = new Matches(
     keepsLeft ? a.size + (keepsRight ? b.size : 0) : Math.min(a.size, b.size),
@@ -95,14 +134,16 @@ export function combine(a: Matches, b: Matches, operator: 'and' | 'or' | 'not'):
     const left = a.documents[i]!;
     const right = b.documents[j]!;
     if (left === right) {
-      if (keepsShared) result.add(left, a.values[i]! + b.values[j]!, 0);
+      const value =
+        operator === 'max' ? Math.max(a.values[i]!, b.values[j]!) : a.values[i]! + b.values[j]!;
+      if (keepsShared) result.add(left, value, a.lengths[i]!);
     } else if (left < right) {
-      if (keepsLeft) result.add(left, a.values[i]!, 0);
-    } else if (keepsRight) result.add(right, b.values[j]!, 0);
+      if (keepsLeft) result.add(left, a.values[i]!, a.lengths[i]!);
+    } else if (keepsRight) result.add(right, b.values[j]!, b.lengths[j]!);
     if (left <= right) i += 1;
     if (right <= left) j += 1;
   }
-  for (; keepsLeft && i < a.size; i += 1) result.add(a.documents[i]!, a.values[i]!, 0);
-  for (; keepsRight && j < b.size; j += 1) result.add(b.documents[j]!, b.values[j]!, 0);
+  for (; keepsLeft && i < a.size; i += 1) result.add(a.documents[i]!, a.values[i]!, a.lengths[i]!);
+  for (; keepsRight && j < b.size; j += 1) result.add(b.documents[j]!, b.values[j]!, b.lengths[j]!);
   return result;
 }

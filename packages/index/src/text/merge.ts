@@ -10,7 +10,7 @@
  * Invariant: every live posting is either in the output and at most `done`, or in an input and
  * after `done`. Inputs cover ascending documents, so merging a term is concatenation.
  */
-import type { Transaction } from '@ds/storage';
+import { compareBytes, type Entry, type Transaction } from '@ds/storage';
 import type { Keys } from '../encoding.ts';
 import type { LiveDocuments } from './live-documents.ts';
 import type { Manifest, Segment } from './manifest.ts';
@@ -82,7 +82,14 @@ export class Merger {
   /** Returns the bytes read. */
   #step(output: Segment, budgetBytes: number): number {
     const merge = output.merge!;
-    const writer = new PageWriter(this.#tx, this.#keys, output.id);
+    // A write set inserts into a sorted array, so the step applies its changes last, in key order.
+    const finished: Uint8Array[] = [];
+    const pages: Entry[] = [];
+    const writer = new PageWriter(
+      { put: (key, value) => pages.push({ key, value }) },
+      this.#keys,
+      output.id,
+    );
     const cursors = merge.inputs
       .map((id) => new RunCursor(this.#tx, this.#keys, id, merge.done))
       .filter((cursor) => cursor.seek(NO_TERM));
@@ -99,10 +106,12 @@ export class Merger {
       else writer.copy(run);
       document = run.lastDocument;
       read += run.end - run.termAt;
-      if (run.end === run.page.length) this.#tx.delete(run.key!);
+      if (run.end === run.page.length) finished.push(run.key!);
       if (!run.next()) cursors.splice(cursors.indexOf(run), 1);
     }
     writer.flush();
+    for (const key of finished.sort(compareBytes)) this.#tx.delete(key);
+    for (const { key, value } of pages) this.#tx.put(key, value);
     output.bytes += writer.written;
     if (cursors.length === 0) output.merge = undefined;
     else merge.done = { term, document };

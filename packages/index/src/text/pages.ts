@@ -10,8 +10,12 @@ import { type Keys, RecordWriter } from '../encoding.ts';
 import { corrupt } from '../errors.ts';
 import { type Position, TEXT } from './manifest.ts';
 import type { PageDirectory } from './page-directory.ts';
+import { PARTITION } from './terms.ts';
 
 export const PAGE_BYTES = 4_000;
+/** A partition has little of each segment, so a full page would mostly hold other partitions. */
+const PARTITION_PAGE_BYTES = 256;
+const PARTITION_BYTE = PARTITION.charCodeAt(0);
 export const MAX_FIELDS = 16;
 const SEPARATOR = Uint8Array.of(0);
 const NO_BYTES = new Uint8Array();
@@ -61,7 +65,7 @@ export class PageWriter {
   /** After `beginPosting`, these take the document's length and fields, and its positions. */
   readonly postings: RecordWriter = new RecordWriter(2 * PAGE_BYTES);
   readonly positions: RecordWriter = new RecordWriter(2 * PAGE_BYTES);
-  readonly #tx: Transaction;
+  readonly #tx: Pick<Transaction, 'put'>;
   readonly #keys: Keys;
   readonly #segment: number;
   readonly #page = new RecordWriter(2 * PAGE_BYTES);
@@ -71,7 +75,7 @@ export class PageWriter {
   #last: Position = { term: this.#term, document: 0 };
   #document = 0;
 
-  constructor(tx: Transaction, keys: Keys, segment: number) {
+  constructor(tx: Pick<Transaction, 'put'>, keys: Keys, segment: number) {
     this.#tx = tx;
     this.#keys = keys;
     this.#segment = segment;
@@ -79,6 +83,9 @@ export class PageWriter {
 
   beginTerm(term: Uint8Array): void {
     this.#endRun();
+    if (this.#term[0] === PARTITION_BYTE || term[0] === PARTITION_BYTE) {
+      if (this.#page.length >= PARTITION_PAGE_BYTES) this.flush();
+    }
     this.#term = term;
   }
 
@@ -140,6 +147,36 @@ function pageKey(keys: Keys, segment: number, { term, document }: Position): Uin
   return keys.of(TEXT.page, segment, term, SEPARATOR, document);
 }
 
+/**
+ * The offset of the first run from `start` on whose term is at least `term`, if there is one. A
+ * lookup passes half of a page's runs, so this decodes only their terms and sizes.
+ */
+function skipRuns(page: Uint8Array, start: number, term: Uint8Array): number | undefined {
+  const end = page.length;
+  for (let at = start; at < end; ) {
+    const run = at;
+    const length = page[at++]!;
+    // The caller decodes the rare term whose length takes two bytes.
+    if (length >= 0x80) return run;
+    let shared = 0;
+    while (shared < length && shared < term.length && page[at + shared] === term[shared]) shared++;
+    if (shared === term.length || (shared < length && page[at + shared]! > term[shared]!))
+      return run;
+    at += length;
+    // The count, and the first and last document.
+    for (let left = 3; left > 0 && at < end; ) if (page[at++]! < 0x80) left -= 1;
+    let bytes = 0;
+    for (let left = 2, factor = 1; left > 0 && at < end; ) {
+      const byte = page[at++]!;
+      bytes += (byte & 0x7f) * factor;
+      factor = byte < 0x80 ? 1 : factor * 0x80;
+      if (byte < 0x80) left -= 1;
+    }
+    at += bytes;
+  }
+  return undefined;
+}
+
 /** Iterates over the runs of a segment. The public fields describe the current run. */
 export class RunCursor {
   page: Uint8Array = NO_BYTES;
@@ -162,6 +199,8 @@ export class RunCursor {
   /** Pages that were read ahead, last first. */
   #ahead: Entry[] = [];
   #readAhead = 1;
+  /** The offset of the current run. */
+  #start = 0;
 
   /** @param after hides the postings up to this one, which a merge has moved */
   constructor(
@@ -182,19 +221,23 @@ export class RunCursor {
     return this.page.subarray(this.termAt, this.termEnd);
   }
 
-  /** Moves forward to the first run whose term is at least `term`. Returns false at the end. */
-  seek(term: Uint8Array): boolean {
+  /** Moves forward to the first run that reaches this term and document. Returns false at the end. */
+  seek(term: Uint8Array, document = 0): boolean {
     const after = this.#after;
-    const isHidden = after !== undefined && compareBytes(term, after.term) <= 0;
+    const isHidden =
+      after !== undefined && (compareBytes(term, after.term) || document - after.document) <= 0;
     const target = isHidden
       ? { term: after.term, document: after.document + 1 }
-      : { term, document: 0 };
+      : { term, document };
     const gte = pageKey(this.#keys, this.#segment, target);
     if (this.key === undefined || compareBytes(this.key, gte) < 0) {
       const listed = this.#directory?.find(gte);
       this.#ahead = listed ? [listed] : [];
       this.#readAhead = 1;
       if (!this.#load({ gte })) return false;
+    }
+    if (this.compareTerm(target.term, 0, target.term.length) < 0) {
+      this.#parse(skipRuns(this.page, this.end, target.term) ?? this.#start);
     }
     for (;;) {
       const order = this.compareTerm(target.term, 0, target.term.length);
@@ -243,6 +286,7 @@ export class RunCursor {
   }
 
   #parse(start: number): void {
+    this.#start = start;
     const varints = this.#varints.reset(this.page, start, this.page.length);
     const termLength = varints.next();
     this.termAt = varints.at;

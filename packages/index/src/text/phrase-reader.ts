@@ -1,67 +1,54 @@
-/** Finds the live documents that contain a phrase, with its weighted frequency in each. */
-import type { Reader } from '@ds/storage';
-import type { Budget } from '../budget.ts';
-import type { Keys } from '../encoding.ts';
-import { invalidQuery } from '../errors.ts';
-import { bytesOfTerm, FIRST_WORD, reversedTerm, stemmedTerm, termOf } from './analyzer.ts';
-import { FuzzyWord } from './fuzzy.ts';
-import { LiveDocuments } from './live-documents.ts';
-import type { Manifest } from './manifest.ts';
-import { Matches } from './matches.ts';
-import type { PageDirectories } from './page-directory.ts';
-import { countIn, fieldIn, hasMoreIn, RunCursor, Varints } from './pages.ts';
-import type { Phrase } from './query.ts';
-
-export interface PhraseContext {
-  readonly store: Reader;
-  readonly keys: Keys;
-  readonly manifest: Manifest;
-  readonly directories: PageDirectories;
-  readonly stem: ((word: string) => string) | undefined;
-  readonly suffixes: boolean;
-  /** By field number. */
-  readonly weights: readonly number[];
-  readonly budget: Budget;
-}
-
-/** @param live undefined if the run has no deleted document */
-type Visit = (run: RunCursor, live: LiveDocuments | undefined, edits: number) => void;
+/** Finds the documents that contain a phrase, with its weighted frequency in each. */
+import type { Pattern, Sequence } from './analyzer.ts';
+import type { Dictionary, DocumentSet, Visit } from './dictionary.ts';
+import { combine, Matches } from './matches.ts';
+import { countIn, fieldIn, hasMoreIn, type RunCursor, Varints } from './pages.ts';
 
 /** A place is a field and a position in one number. No field has this many words. */
 const FIELD_PLACES = 2 ** 32;
-/** What finding a run and testing a fuzzy term cost, relative to decoding one posting. */
-const RUN_COST = 4;
-const FUZZY_COST = 50;
 
 export class PhraseReader {
-  readonly #context: PhraseContext;
-  readonly #live: LiveDocuments;
+  readonly #dictionary: Dictionary;
+  readonly #weights: readonly number[];
   readonly #postings = new Varints();
   readonly #positions = new Varints();
 
-  constructor(context: PhraseContext) {
-    this.#context = context;
-    this.#live = new LiveDocuments(context.store, context.keys);
+  /** @param weights by field number */
+  constructor(dictionary: Dictionary, weights: readonly number[]) {
+    this.#dictionary = dictionary;
+    this.#weights = weights;
   }
 
-  read(phrase: Phrase): Matches {
-    if (phrase.words.length > 1) return this.#readSequence(phrase);
+  /** The alternatives mostly find the same occurrences, so the highest frequency counts. */
+  read(alternatives: readonly Sequence[], field: number | undefined): Matches {
+    let result: Matches | undefined;
+    for (const sequence of alternatives) {
+      const matches =
+        sequence.length > 1
+          ? this.#readSequence(sequence, field)
+          : this.#readWord(sequence[0]![0]!, field);
+      result = result === undefined ? matches : combine(result, matches, 'max');
+    }
+    return result!;
+  }
+
+  #readWord(pattern: Pattern, field: number | undefined): Matches {
     const matches = new Matches();
-    this.#visitRuns(phrase, 0, (run, live, edits) =>
-      this.#readFrequencies(run, live, phrase.field, 1 / (1 + edits), matches),
+    this.#dictionary.visitPattern(pattern, (run, live, edits) =>
+      this.#readFrequencies(run, live, field, 1 / (1 + edits), matches),
     );
     // The runs of one term ascend by document, but those of several terms interleave.
-    return phrase.match === 'exact' ? matches : matches.grouped();
+    return matches.grouped();
   }
 
   #readFrequencies(
     run: RunCursor,
-    live: LiveDocuments | undefined,
+    live: DocumentSet | undefined,
     only: number | undefined,
     factor: number,
     into: Matches,
   ): void {
-    const { weights } = this.#context;
+    const weights = this.#weights;
     const postings = this.#postings.reset(run.page, run.postingsAt, run.positionsAt);
     into.reserve(run.count);
     let document = run.firstDocument;
@@ -84,14 +71,17 @@ export class PhraseReader {
   }
 
   /** Starts from the places of the first word, and keeps those that each later word continues. */
-  #readSequence(phrase: Phrase): Matches {
-    const starts = new Matches();
-    this.#visitPlaces(phrase, 0, (document, place, length) => starts.add(document, place, length));
-    const matched = new Uint8Array(starts.size);
+  #readSequence(sequence: Sequence, field: number | undefined): Matches {
+    const places = new Matches();
+    this.#visitPlaces(sequence[0]!, field, (document, place, length) =>
+      places.add(document, place, length),
+    );
+    const starts = places.distinct();
+    const matched = new Uint32Array(starts.size);
     let survivors = starts.size;
-    for (let offset = 1; offset < phrase.words.length && survivors > 0; offset += 1) {
+    for (let offset = 1; offset < sequence.length && survivors > 0; offset += 1) {
       survivors = 0;
-      this.#visitPlaces(phrase, offset, (document, place) => {
+      this.#visitPlaces(sequence[offset]!, field, (document, place) => {
         const row = starts.find(document, place - offset);
         if (row < 0 || matched[row] !== offset - 1) return;
         matched[row] = offset;
@@ -100,20 +90,20 @@ export class PhraseReader {
     }
     const matches = new Matches(survivors);
     for (let row = 0; row < starts.size; row += 1) {
-      if (matched[row] !== phrase.words.length - 1) continue;
-      const weight = this.#context.weights[Math.floor(starts.values[row]! / FIELD_PLACES)]!;
+      if (matched[row] !== sequence.length - 1) continue;
+      const weight = this.#weights[Math.floor(starts.values[row]! / FIELD_PLACES)]!;
       matches.accumulate(starts.documents[row]!, weight, starts.lengths[row]!);
     }
     return matches;
   }
 
   #visitPlaces(
-    phrase: Phrase,
-    offset: number,
+    patterns: readonly Pattern[],
+    field: number | undefined,
     visit: (document: number, place: number, length: number) => void,
   ): void {
-    this.#visitRuns(phrase, offset, (run, live) => {
-      this.#context.budget.spend(run.end - run.positionsAt);
+    const visitRun: Visit = (run, live) => {
+      this.#dictionary.budget.spend(run.end - run.positionsAt);
       const postings = this.#postings.reset(run.page, run.postingsAt, run.positionsAt);
       const positions = this.#positions.reset(run.page, run.positionsAt, run.end);
       let document = run.firstDocument;
@@ -123,7 +113,7 @@ export class PhraseReader {
         const isLive = live === undefined || live.has(document);
         for (let hasMore = true; hasMore; ) {
           const entry = postings.next();
-          const isWanted = isLive && (phrase.field ?? fieldIn(entry)) === fieldIn(entry);
+          const isWanted = isLive && (field ?? fieldIn(entry)) === fieldIn(entry);
           let place = fieldIn(entry) * FIELD_PLACES;
           for (let left = countIn(entry); left > 0; left -= 1) {
             place += positions.next();
@@ -132,44 +122,7 @@ export class PhraseReader {
           hasMore = hasMoreIn(entry);
         }
       }
-    });
-  }
-
-  /** Visits the runs of all terms that the word at `offset` stands for, segment by segment. */
-  #visitRuns(phrase: Phrase, offset: number, visit: Visit): void {
-    const { store, keys, manifest, directories, budget } = this.#context;
-    const word = phrase.words[offset]!;
-    const match = offset === phrase.words.length - 1 ? phrase.match : 'exact';
-    const term = bytesOfTerm(this.#firstTerm(word, match));
-    const fuzzy = match === 'fuzzy' ? new FuzzyWord(word, phrase.maxEdits) : undefined;
-    for (const { id, deleted, merge } of manifest.segments) {
-      const live = deleted > 0 || merge?.isPurging ? this.#live : undefined;
-      const inputs = merge?.inputs.map((input) => new RunCursor(store, keys, input, merge.done));
-      const own = new RunCursor(store, keys, id, undefined, directories.get(id));
-      for (const run of [own, ...(inputs ?? [])]) {
-        for (let hasRun = run.seek(term); hasRun; ) {
-          const verdict = fuzzy?.test(run.term) ?? 0;
-          if (fuzzy) budget.spend(FUZZY_COST);
-          if (typeof verdict !== 'number') {
-            hasRun = run.seek(verdict);
-            continue;
-          }
-          if (match === 'exact' && run.compareTerm(term, 0, term.length) !== 0) break;
-          if (!fuzzy && !run.startsWith(term)) break;
-          budget.spend(RUN_COST + run.count);
-          visit(run, live, verdict);
-          hasRun = run.next();
-        }
-      }
-    }
-  }
-
-  #firstTerm(word: string, match: Phrase['match']): string {
-    const { stem, suffixes } = this.#context;
-    if (match === 'fuzzy') return FIRST_WORD;
-    if (match === 'exact' && stem) return stemmedTerm(word, stem);
-    if (match !== 'suffix') return termOf(word);
-    if (suffixes) return reversedTerm(word);
-    throw invalidQuery(`the query *${word} needs an index that was created with suffixes: true`);
+    };
+    for (const pattern of patterns) this.#dictionary.visitPattern(pattern, visitRun);
   }
 }

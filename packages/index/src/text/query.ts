@@ -9,19 +9,17 @@
  * Text is split into words as documents are, so `O'Hare` is a phrase of two.
  */
 import { IndexError, invalidQuery } from '../errors.ts';
-import { tokenize, UNSPACED } from './analyzer.ts';
+import type { Tokenizer, Word } from './words.ts';
 
 const MAX_QUERY_LENGTH = 1_024;
 const MAX_WORDS = 64;
 const MAX_FUZZY_WORDS = 8;
 const MAX_DEPTH = 16;
-/** The longest unfinished word of a script without spaces, in characters. */
-const MAX_UNFINISHED_LENGTH = 12;
 
 /** Consecutive words, which BM25 scores as one term. `match` applies to the last word. */
 export interface Phrase {
   readonly type: 'phrase';
-  readonly words: readonly string[];
+  readonly words: readonly Word[];
   readonly match: 'exact' | 'prefix' | 'suffix' | 'fuzzy';
   readonly maxEdits: number;
   readonly field: number | undefined;
@@ -40,69 +38,23 @@ export interface Query {
 
 export type QuerySyntax = 'query' | 'all' | 'any' | 'typeahead';
 
-export function parseQuery(text: string, syntax: QuerySyntax, fields: readonly string[]): Query {
+export function parseQuery(
+  text: string,
+  syntax: QuerySyntax,
+  fields: readonly string[],
+  tokenizer: Tokenizer,
+): Query {
   if (text.length > MAX_QUERY_LENGTH) throw tooMany('characters', MAX_QUERY_LENGTH);
-  const query = syntax === 'query' ? new Parser(text, fields).parse() : parsePlain(text, syntax);
+  const query =
+    syntax === 'query'
+      ? new Parser(text, fields, tokenizer).parse()
+      : parsePlain(tokenizer.words(text), syntax);
   const { phrases } = query;
   if (phrases.flatMap(({ words }) => words).length > MAX_WORDS) throw tooMany('words', MAX_WORDS);
   if (phrases.filter(({ match }) => match === 'fuzzy').length > MAX_FUZZY_WORDS) {
     throw tooMany('fuzzy words', MAX_FUZZY_WORDS);
   }
-  const [root, all] = [query.root, [...phrases]];
-  if (root === undefined) return query;
-  const expanded =
-    syntax === 'typeahead' ? expandTypeahead(phrases, all) : expandPrefixes(root, all);
-  return { root: expanded, phrases: all };
-}
-
-/** Another segmentation of a prefix: its first `kept` words, and then `words`. */
-interface Ending {
-  readonly kept: number;
-  readonly words: readonly string[];
-}
-
-/**
- * The segmenter's dictionary lacks unfinished words, so it splits them, as in 澳|大利 for 澳大利亚, or
- * joins them to the word before. Without spaces, the last word may thus begin at any character.
- */
-function otherEndings(words: readonly string[]): Ending[] {
-  const endings: Ending[] = [];
-  // The Japanese long vowel mark belongs to no script.
-  const spaced = words.findLastIndex((word) => !UNSPACED.test(word) && word !== 'ー');
-  let last = '';
-  for (let kept = words.length - 1; kept > spaced; kept -= 1) {
-    for (const head = [...words[kept]!]; head.length > 0 && last.length < MAX_UNFINISHED_LENGTH; ) {
-      last = head.pop() + last;
-      if (last !== words.at(-1)) endings.push({ kept, words: [...tokenize(head.join('')), last] });
-    }
-  }
-  return endings;
-}
-
-/** Gives each prefix its alternatives, and appends them to `all`. */
-function expandPrefixes(node: QueryNode, all: Phrase[]): QueryNode {
-  const expand = (child: QueryNode): QueryNode => expandPrefixes(child, all);
-  if (node.type === 'any') return { type: 'any', of: node.of.map(expand) };
-  if (node.type === 'all')
-    return { type: 'all', of: node.of.map(expand), not: node.not.map(expand) };
-  if (node.match !== 'prefix') return node;
-  const alternatives = otherEndings(node.words).map(({ kept, words }) => ({
-    ...node,
-    words: [...node.words.slice(0, kept), ...words],
-  }));
-  all.push(...alternatives);
-  return { type: 'any', of: [node, ...alternatives] };
-}
-
-/** Likewise for a query in which each word is a phrase of its own. */
-function expandTypeahead(phrases: readonly Phrase[], all: Phrase[]): QueryNode {
-  const of: QueryNode[] = [{ type: 'all', of: phrases, not: [] }];
-  for (const { kept, words } of otherEndings(phrases.flatMap((phrase) => phrase.words))) {
-    const ending = { ...phrases.at(-1)!, words };
-    all.push(ending);
-    of.push({ type: 'all', of: [...phrases.slice(0, kept), ending], not: [] });
-  }
-  return { type: 'any', of };
+  return query;
 }
 
 function tooMany(what: string, limit: number): IndexError {
@@ -112,8 +64,8 @@ function tooMany(what: string, limit: number): IndexError {
   );
 }
 
-function parsePlain(text: string, syntax: QuerySyntax): Query {
-  const phrases = tokenize(text).map((word, at, words): Phrase => {
+function parsePlain(words: readonly Word[], syntax: QuerySyntax): Query {
+  const phrases = words.map((word, at): Phrase => {
     const match = syntax === 'typeahead' && at === words.length - 1 ? 'prefix' : 'exact';
     return { type: 'phrase', words: [word], match, maxEdits: 0, field: undefined };
   });
@@ -126,10 +78,12 @@ function parsePlain(text: string, syntax: QuerySyntax): Query {
 class Parser {
   readonly #text: string;
   readonly #fields: readonly string[];
+  readonly #tokenizer: Tokenizer;
   readonly #phrases: Phrase[] = [];
   #at = 0;
 
-  constructor(text: string, fields: readonly string[]) {
+  constructor(text: string, fields: readonly string[], tokenizer: Tokenizer) {
+    this.#tokenizer = tokenizer;
     this.#text = text;
     this.#fields = fields;
   }
@@ -180,7 +134,7 @@ class Parser {
     if (this.#take(/"/y)) {
       const [, quoted = '', star] = this.#take(/([^"]*)"(\*?)/y) ?? [];
       if (star === undefined) throw this.#error('an unclosed quote', 'close it', start);
-      return this.#phrase(tokenize(quoted), star ? 'prefix' : 'exact', field);
+      return this.#phrase(this.#tokenizer.words(quoted), star ? 'prefix' : 'exact', field);
     }
     const [word] = this.#take(/(?!(?:AND|OR|NOT)(?:[\s("]|$))[^\s()"]+/y) ?? [];
     if (word === undefined) throw this.#error('a missing word', 'add one, or quote the operator');
@@ -198,13 +152,13 @@ class Parser {
 
   #word(word: string, field: number | undefined, start: number): Phrase | undefined {
     const [, before, text = '', after] = /^(\*)?([^*~]*)(\*|~[12]?)?$/.exec(word) ?? [];
-    const words = tokenize(text);
+    const words = this.#tokenizer.words(text);
     if (word === text) return this.#phrase(words, 'exact', field);
     const isPrefix = !before && after === '*' && words.length > 0;
     if (isPrefix) return this.#phrase(words, 'prefix', field);
     if (words.length === 1 && !(before && after)) {
       if (before) return this.#phrase(words, 'suffix', field);
-      const byLength = [...words[0]!].length > 5 ? 2 : 1;
+      const byLength = [...words[0]!.folded].length > 5 ? 2 : 1;
       return this.#phrase(words, 'fuzzy', field, Number(after!.slice(1)) || byLength);
     }
     throw this.#error(
@@ -215,7 +169,7 @@ class Parser {
   }
 
   #phrase(
-    words: readonly string[],
+    words: readonly Word[],
     match: Phrase['match'],
     field: number | undefined,
     maxEdits = 0,

@@ -5,9 +5,21 @@
  * Scores depend only on the live documents, and ties are broken by id. A ranking is therefore the
  * same however the index was updated, merged or sharded.
  */
-import { arrayOf, type Fields, integer, number, oneOf, recordOf, validator } from '@ds/internal';
+import {
+  arrayOf,
+  type Fields,
+  integer,
+  isPlainObject,
+  number,
+  oneOf,
+  recordOf,
+  text,
+  validator,
+} from '@ds/internal';
 import { compareText } from '../encoding.ts';
+import type { Filter } from '../filter.ts';
 import { MinHeap } from '../min-heap.ts';
+import type { FacetCount } from './keywords.ts';
 import { combine, type Matches } from './matches.ts';
 import type { Phrase, QueryNode } from './query.ts';
 
@@ -44,6 +56,13 @@ export interface SearchOptions {
   readonly offset?: number | undefined;
   /** By field name. @default the weights of the index */
   readonly weights?: Readonly<Record<string, number>> | undefined;
+  /**
+   * Conditions on the index's `filters`, such as `{ tenant: 'acme', year: { gte: 2020 } }`. The
+   * search then behaves as if the index held only those documents, and a blank query matches all.
+   */
+  readonly where?: Filter | undefined;
+  /** The `filters` whose values to count among all matches. */
+  readonly facets?: readonly string[] | undefined;
   /** The most postings and positions that the query may read. @default 5,000,000 */
   readonly maxPostings?: number | undefined;
   /** Scores against a larger collection, of which this index is a shard. `searchShards` sets it. */
@@ -64,6 +83,8 @@ export interface SearchResult {
   readonly hits: SearchHit[];
   /** The number of matching documents. */
   readonly total: number;
+  /** For each of the requested `facets`: its values, most frequent first. */
+  readonly facets?: Record<string, FacetCount[]>;
 }
 
 const COUNTS = arrayOf(integer(0));
@@ -73,6 +94,11 @@ export const SEARCH_FIELDS: Fields<SearchOptions> = {
   limit: integer(0),
   offset: integer(0),
   weights: recordOf(number(0, 1e9)),
+  where: validator(
+    'an object or an array',
+    (value) => isPlainObject(value) || Array.isArray(value),
+  ),
+  facets: arrayOf(text),
   maxPostings: integer(1),
   statistics: validator('the result of statistics()', (value) => {
     const { documents, words, frequencies } = (value ?? {}) as TextStatistics;

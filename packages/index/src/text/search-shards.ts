@@ -4,6 +4,8 @@
  * second scores every shard against the sum.
  */
 import { argument, arrayOf, checkOptions, object, text } from '@ds/internal';
+import { invalidQuery } from '../errors.ts';
+import { sumFacets } from './keywords.ts';
 import {
   compareHits,
   DEFAULT_LIMIT,
@@ -52,5 +54,13 @@ export async function searchShards(
   const results = await Promise.all(shards.map(async (shard) => shard.search(query, each)));
   const hits = results.flatMap((result) => result.hits).sort(compareHits);
   const total = results.reduce((count, result) => count + result.total, 0);
-  return { hits: hits.slice(offset, offset + limit), total };
+  const page = { hits: hits.slice(offset, offset + limit), total };
+  if (rest.facets === undefined) return page;
+  const facets = rest.facets.map((name) => {
+    const counts = results.map((result) => result.facets?.[name]);
+    if (counts.includes(undefined))
+      throw invalidQuery(`a shard returned no facet '${name}'; pass the options on to its index`);
+    return [name, sumFacets(counts.flatMap((each) => each!))];
+  });
+  return { ...page, facets: Object.fromEntries(facets) };
 }

@@ -1,12 +1,13 @@
 /** Inverts the documents of one update in memory, and writes them as a segment. */
-import { bytesOfTerm } from './analyzer.ts';
+import type { FieldTerms } from './analyzer.ts';
 import { fieldEntry, type PageWriter } from './pages.ts';
+import { bytesOfTerm } from './terms.ts';
 
 export interface AnalyzedDocument {
   /** The number of words in all fields. */
   readonly length: number;
-  /** For each form (word, stem, reversed word) and field: the terms in order of position. */
-  readonly forms: readonly (readonly (readonly string[])[])[];
+  /** By field number. */
+  readonly fields: readonly FieldTerms[];
 }
 
 /** The occurrences of each term are a linked list in one array, which spares the garbage collector. */
@@ -44,24 +45,24 @@ export function writeSegment(
 
 /** Walks backwards and prepends, so that each list ascends by document, field and position. */
 function invert(documents: readonly AnalyzedDocument[]) {
-  const count = documents.reduce((sum, { length, forms }) => sum + length * forms.length, 0);
+  let count = 0;
+  for (const { fields } of documents) for (const { terms } of fields) count += terms.length;
   const list = new Int32Array(count * OCCURRENCE.size);
   const heads = new Map<string, { first: number }>();
   let at = 0;
   for (let ordinal = documents.length - 1; ordinal >= 0; ordinal -= 1) {
-    for (const fields of documents[ordinal]!.forms) {
-      for (let field = fields.length - 1; field >= 0; field -= 1) {
-        const terms = fields[field]!;
-        for (let position = terms.length - 1; position >= 0; position -= 1) {
-          let head = heads.get(terms[position]!);
-          if (head === undefined) heads.set(terms[position]!, (head = { first: END }));
-          list[at + OCCURRENCE.next] = head.first;
-          list[at + OCCURRENCE.ordinal] = ordinal;
-          list[at + OCCURRENCE.field] = field;
-          list[at + OCCURRENCE.position] = position;
-          head.first = at;
-          at += OCCURRENCE.size;
-        }
+    const { fields } = documents[ordinal]!;
+    for (let field = fields.length - 1; field >= 0; field -= 1) {
+      const { terms, positions } = fields[field]!;
+      for (let index = terms.length - 1; index >= 0; index -= 1) {
+        let head = heads.get(terms[index]!);
+        if (head === undefined) heads.set(terms[index]!, (head = { first: END }));
+        list[at + OCCURRENCE.next] = head.first;
+        list[at + OCCURRENCE.ordinal] = ordinal;
+        list[at + OCCURRENCE.field] = field;
+        list[at + OCCURRENCE.position] = positions === undefined ? index : positions[index]!;
+        head.first = at;
+        at += OCCURRENCE.size;
       }
     }
   }

@@ -7,6 +7,7 @@
  */
 import {
   argument,
+  arrayOf,
   checkOptions,
   flag,
   integer,
@@ -17,6 +18,7 @@ import {
   text as string,
   syncFunction,
   validator,
+  word,
 } from '@ds/internal';
 import type { Transaction } from '@ds/storage';
 import { Budget } from '../budget.ts';
@@ -34,14 +36,20 @@ import {
   type Prepared,
   StoredIndex,
 } from '../stored-index.ts';
-import { reversedTerm, stemmedTerm, termsOf, tokenize } from './analyzer.ts';
+import { Analyzer } from './analyzer.ts';
+import { checkStems, definitionOf } from './definition.ts';
+import { Dictionary } from './dictionary.ts';
+import { withOtherEndings } from './format-1.ts';
+import { highlight, type TextMatch } from './highlight.ts';
+import { Keywords } from './keywords.ts';
 import { LiveDocuments } from './live-documents.ts';
 import { encodeManifest, type Manifest, readManifest, TEXT } from './manifest.ts';
+import { Matches } from './matches.ts';
 import { Merger } from './merge.ts';
 import { directoriesOf, type PageDirectories } from './page-directory.ts';
 import { MAX_FIELDS, PageWriter } from './pages.ts';
 import { PhraseReader } from './phrase-reader.ts';
-import { parseQuery } from './query.ts';
+import { type Phrase, parseQuery, type Query, type QuerySyntax } from './query.ts';
 import {
   best,
   DEFAULT_LIMIT,
@@ -65,8 +73,28 @@ export interface TextIndexOptions extends IndexOptions {
    */
   readonly fields: Readonly<Record<string, number>>;
   /**
-   * Lets a word match all words with the same stem, as with the npm package `stemmer`. Doubles the
-   * postings.
+   * Up to 64 fields for `where` and `facets`. Their values are matched whole: strings, numbers,
+   * booleans, dates, or arrays of those.
+   */
+  readonly filters?: readonly string[] | undefined;
+  /**
+   * One of `filters`, such as a tenant. Postings are also stored by its value, so a search within
+   * one value reads little else. Makes the index up to five times as large.
+   */
+  readonly partitionBy?: string | undefined;
+  /**
+   * Replaces the splitting of documents and queries into words. The index still folds their case
+   * and accents.
+   */
+  readonly tokenize?: ((text: string) => readonly string[]) | undefined;
+  /**
+   * Your name for the behavior of `tokenize` and `stem`, which you change whenever that changes.
+   * Without it, opening compares the source of `tokenize` and stems every indexed word again.
+   */
+  readonly analyzerVersion?: string | undefined;
+  /**
+   * Lets a word match all words with the same stem, as with the npm package `stemmer`. It receives
+   * a word in lower case, with its accents. Doubles the postings.
    */
   readonly stem?: ((word: string) => string) | undefined;
   /**
@@ -91,6 +119,8 @@ export interface TextIndexStatus {
   readonly segments: number;
   /** The number of unfinished merges. */
   readonly merges: number;
+  /** The stored format. Format 1 finds fewer words in some scripts until the index is rebuilt. */
+  readonly format?: number;
 }
 
 /** An inverted index with BM25 ranking. It stores words and their positions, and returns ids. */
@@ -106,20 +136,44 @@ export interface TextIndex extends Index<TextDocument> {
   status(): TextIndexStatus;
 }
 
+/** The index that {@link openTextIndex} returns. */
+export interface HighlightingTextIndex extends TextIndex {
+  /**
+   * Finds the words and phrases of a query in a document, such as that of a hit. Excluded words are
+   * left out. The matches are ordered by field name, item and offset, and do not overlap.
+   * @throws {IndexError} `INDEX_INVALID_QUERY`, `INDEX_QUERY_LIMIT`, `INDEX_INVALID_VALUE` or `INDEX_TOO_LARGE`
+   */
+  highlight(
+    query: string,
+    document: TextDocument,
+    options?: Pick<SearchOptions, 'syntax'>,
+  ): TextMatch[];
+}
+
+const FORMAT = 2;
+const MAX_FILTERS = 64;
 /** An update merges this many bytes, plus a multiple of what it adds or makes obsolete. */
 const MERGE_BASE_BYTES = 16_000;
 const MERGE_FACTOR = 16;
 const BYTES_PER_WORD = 4;
-/** Their stems are stored, so that opening with a different stemmer is usually noticed. */
-const STEM_PROBES = 'running generously studies organization chevaux hausern canciones'.split(' ');
 
+const FIELD_NAME = /^[A-Za-z_]\w{0,63}$/;
 const WEIGHTS = recordOf(number(0, 1e9));
 const FIELDS = validator(
   `an object of 1 to ${MAX_FIELDS} field names (letters, digits and _) with weights from 0 to 1e9`,
   (value) => {
     const names = WEIGHTS.accepts(value) ? Object.keys(value as object) : [];
-    const areValid = names.every((name) => /^[A-Za-z_]\w{0,63}$/.test(name));
+    const areValid = names.every((name) => FIELD_NAME.test(name));
     return areValid && names.length > 0 && names.length <= MAX_FIELDS;
+  },
+);
+
+const FILTERS = validator(
+  `an array of at most ${MAX_FILTERS} field names (letters, digits and _)`,
+  (value) => {
+    const names = value as readonly string[];
+    if (!arrayOf(string).accepts(value)) return false;
+    return names.length <= MAX_FILTERS && names.every((name) => FIELD_NAME.test(name));
   },
 );
 
@@ -133,55 +187,94 @@ const FIELDS = validator(
  * text.search('green app*').hits; // [{ id: 'pie', score }]
  * ```
  */
-export async function openTextIndex(options: TextIndexOptions): Promise<TextIndex> {
+export async function openTextIndex(options: TextIndexOptions): Promise<HighlightingTextIndex> {
   const given = checkOptions('openTextIndex', options, {
     ...INDEX_FIELDS,
     fields: required(FIELDS),
+    filters: FILTERS,
+    partitionBy: string,
+    tokenize: syncFunction,
+    analyzerVersion: word(256),
     stem: syncFunction,
     suffixes: flag,
     maxDocumentLength: integer(1, 16_000_000),
   });
-  const { fields, stem, suffixes = false } = given;
-  const stems = stem ? STEM_PROBES.map((word) => stemmedTerm(word, stem).slice(1)).join(' ') : null;
-  const definition = { fields: Object.keys(fields).sort(), stems, suffixes };
-  return new InvertedIndex(given).open('text', definition);
+  const { filters = [], partitionBy } = given;
+  if (partitionBy !== undefined && !filters.includes(partitionBy)) {
+    throw new RangeError(
+      `openTextIndex: partitionBy must be one of filters, got ${show(partitionBy)}`,
+    );
+  }
+  return new InvertedIndex(given).openText();
 }
 
 class InvertedIndex
   extends StoredIndex<TextDocument, string, AnalyzedDocument>
-  implements TextIndex
+  implements HighlightingTextIndex
 {
   readonly #options: TextIndexOptions;
   readonly #fields: readonly string[];
-  /** Each maps a word to a further term that it is indexed under. */
-  readonly #derived: ((word: string) => string)[] = [];
+  readonly #keywords: Keywords;
+  /** Depends on the stored format, and so is set by `openText`. */
+  #analyzer!: Analyzer;
   #directories: PageDirectories = new Map();
 
   constructor(options: TextIndexOptions) {
     super(options);
-    const { fields, stem, suffixes } = options;
+    const { fields, filters = [], partitionBy } = options;
     this.#options = { ...options, fields: { ...fields } };
     this.#fields = Object.keys(fields).sort();
-    if (stem) this.#derived.push((word) => stemmedTerm(word, stem));
-    if (suffixes) this.#derived.push(reversedTerm);
+    this.#keywords = new Keywords([...new Set(filters)].sort(), partitionBy);
+  }
+
+  async openText(): Promise<this> {
+    const { stem, analyzerVersion } = this.#options;
+    await this.openFormat('text', FORMAT, (format) => {
+      this.#analyzer = new Analyzer(this.#options, format);
+      return definitionOf(this.#options, this.#analyzer);
+    });
+    if (stem && analyzerVersion === undefined) {
+      const { dictionary } = this.#snapshot(Number.POSITIVE_INFINITY);
+      checkStems(this.name, dictionary, this.#analyzer);
+    }
+    return this;
   }
 
   search(query: string, options?: SearchOptions): SearchResult {
     const given = checkOptions('search', options, SEARCH_FIELDS);
-    const { root, phrases, matches, own, budget } = this.#read(query, given);
-    const { limit = DEFAULT_LIMIT, offset = 0, statistics = own } = given;
+    const { root, phrases, matches, own, dictionary, selected } = this.#read(query, given);
+    const { limit = DEFAULT_LIMIT, offset = 0, statistics = own, facets } = given;
     if (statistics.frequencies.length !== phrases.length) {
       throw invalidQuery('the statistics belong to another query; pass the same query and syntax');
     }
-    if (root === undefined) return { hits: [], total: 0 };
-    for (const [ordinal, each] of matches.entries()) score(each, statistics, ordinal);
-    const result = evaluate(root, new Map(phrases.map((phrase, at) => [phrase, matches[at]!])));
+    const scored = new Map<Phrase, Matches>();
+    for (let ordinal = 0; ordinal < phrases.length; ordinal += 1) {
+      score(matches[ordinal]!, statistics, ordinal);
+      scored.set(phrases[ordinal]!, matches[ordinal]!);
+    }
+    const listed = query.trim() === '' ? selected : undefined;
+    const result = root === undefined ? (listed ?? new Matches()) : evaluate(root, scored);
     const ids = new IdTable(this.store, this.keys, TEXT.ids);
     const hits = best(result, offset + limit, (document) => {
-      budget.spend(1);
+      dictionary.budget.spend(1);
       return ids.get(document);
     });
-    return { hits: hits.slice(offset), total: result.size };
+    const page = { hits: hits.slice(offset), total: result.size };
+    if (facets === undefined) return page;
+    const among = dictionary.among(result);
+    const counts = facets.map((name) => [name, this.#keywords.count(among, name)]);
+    return { ...page, facets: Object.fromEntries(counts) };
+  }
+
+  highlight(
+    query: string,
+    document: TextDocument,
+    options?: Pick<SearchOptions, 'syntax'>,
+  ): TextMatch[] {
+    const { syntax } = checkOptions('highlight', options, { syntax: SEARCH_FIELDS.syntax });
+    const { root } = this.#parse(query, syntax);
+    const texts = this.#textsOf(checkRecord(document, 'the document'), 'the document');
+    return root === undefined ? [] : highlight(this.#analyzer, root, this.#fields, texts);
   }
 
   statistics(query: string, options?: SearchOptions): TextStatistics {
@@ -193,41 +286,51 @@ class InvertedIndex
     const { documents, words, segments } = readManifest(this.store, this.keys);
     const inputs = segments.flatMap(({ merge }) => merge?.inputs ?? []);
     const merges = segments.filter(({ merge }) => merge).length;
-    return { documents, words, segments: segments.length + inputs.length, merges };
+    const { format } = this.#analyzer;
+    return { documents, words, segments: segments.length + inputs.length, merges, format };
+  }
+
+  #parse(query: string, syntax: QuerySyntax = 'query'): Query {
+    argument('the query', query, string);
+    const parsed = parseQuery(query, syntax, this.#fields, this.#analyzer.tokenizer);
+    return this.#analyzer.format === 1 ? withOtherEndings(parsed, syntax) : parsed;
+  }
+
+  #snapshot(maxPostings: number): { manifest: Manifest; dictionary: Dictionary } {
+    const { store, keys } = this;
+    const manifest = readManifest(store, keys);
+    const budget = new Budget('maxPostings', maxPostings);
+    const directories = directoriesOf(store, keys, manifest, this.#directories);
+    this.#directories = directories;
+    return { manifest, dictionary: new Dictionary({ store, keys, manifest, directories, budget }) };
   }
 
   #read(query: string, options: SearchOptions) {
-    argument('the query', query, string);
     this.checkNotDropped();
-    const { store, keys } = this;
-    const { syntax = 'query', maxPostings = 5_000_000 } = options;
-    const { fields, stem, suffixes = false } = this.#options;
+    const { syntax, where, maxPostings = 5_000_000 } = options;
+    const { root, phrases } = this.#parse(query, syntax);
+    const weights = this.#weights(options);
+    const { manifest, dictionary: whole } = this.#snapshot(maxPostings);
+    const selection = where && this.#keywords.select(whole, where);
+    const dictionary = selection?.dictionary ?? whole;
+    const reader = new PhraseReader(dictionary, weights);
+    const matches = phrases.map((phrase) =>
+      reader.read(this.#analyzer.sequencesOf(phrase), phrase.field),
+    );
+    const { documents, words } = selection ?? manifest;
+    const own = { documents, words, frequencies: matches.map(({ size }) => size) };
+    return { root, phrases, matches, own, dictionary, selected: selection?.selected };
+  }
+
+  #weights(options: SearchOptions): number[] {
     const unknown = Object.keys(options.weights ?? {}).find((name) => !this.#fields.includes(name));
     if (unknown !== undefined) {
       throw invalidQuery(
         `weights has the unknown field ${show(unknown)}; use ${this.#fields.join(', ')}`,
       );
     }
-    const byName = { ...fields, ...options.weights };
-    const weights = this.#fields.map((name) => byName[name]!);
-    const { root, phrases } = parseQuery(query, syntax, this.#fields);
-    const manifest = readManifest(store, keys);
-    const budget = new Budget('maxPostings', maxPostings);
-    this.#directories = directoriesOf(store, keys, manifest, this.#directories);
-    const reader = new PhraseReader({
-      store,
-      keys,
-      manifest,
-      directories: this.#directories,
-      stem,
-      suffixes,
-      weights,
-      budget,
-    });
-    const matches = phrases.map((phrase) => reader.read(phrase));
-    const { documents, words } = manifest;
-    const own = { documents, words, frequencies: matches.map(({ size }) => size) };
-    return { root, phrases, matches, own, budget };
+    const byName = { ...this.#options.fields, ...options.weights };
+    return this.#fields.map((name) => byName[name]!);
   }
 
   protected prepareId(id: unknown): string {
@@ -235,31 +338,35 @@ class InvertedIndex
   }
 
   protected prepareValue(value: unknown, id: string): AnalyzedDocument {
-    const record = checkRecord(value, `document '${id}'`);
+    const what = `document '${id}'`;
+    const record = checkRecord(value, what);
+    const fields = this.#textsOf(record, what).map((items) => this.#analyzer.analyze(items));
+    const length = fields.reduce((sum, field) => sum + field.length, 0);
+    return { length, fields: this.#keywords.addTo(fields, record, what) };
+  }
+
+  /** By field number: the items of an array, or the one string. */
+  #textsOf(record: Readonly<Record<string, unknown>>, what: string): string[][] {
+    let characters = 0;
     const texts = this.#fields.map((name) => {
       const field = fieldOf(record, name) ?? '';
-      if (typeof field === 'string') return field;
-      if (Array.isArray(field) && field.every((each) => typeof each === 'string')) {
-        return field.join(' ');
+      // `filter` drops the holes of a sparse array.
+      const items = Array.isArray(field) ? field.filter(() => true) : [field];
+      for (const item of items) {
+        if (typeof item !== 'string') {
+          throw invalidValue(
+            `${name} of ${what} must be a string or an array of strings, got ${show(field)}`,
+          );
+        }
+        characters += item.length;
       }
-      throw invalidValue(
-        `${name} of document '${id}' must be a string or an array of strings, got ${show(field)}`,
-      );
+      characters += Math.max(0, items.length - 1);
+      return items as string[];
     });
     const { maxDocumentLength = 1_000_000 } = this.#options;
-    const characters = texts.reduce((sum, text) => sum + text.length, 0);
-    if (characters > maxDocumentLength) {
-      const message = `document '${id}' has ${characters} characters, and maxDocumentLength is ${maxDocumentLength}; split it or raise the option`;
-      throw new IndexError('INDEX_TOO_LARGE', message);
-    }
-    const words = texts.map((text) => tokenize(text));
-    return {
-      length: words.reduce((sum, field) => sum + field.length, 0),
-      forms: [
-        words.map((field, at) => termsOf(texts[at]!, field)),
-        ...this.#derived.map((form) => words.map((field) => field.map(form))),
-      ],
-    };
+    if (characters <= maxDocumentLength) return texts;
+    const message = `${what} has ${characters} characters, and maxDocumentLength is ${maxDocumentLength}; split it or raise the option`;
+    throw new IndexError('INDEX_TOO_LARGE', message);
   }
 
   apply(tx: Transaction, changes: readonly Prepared<string, AnalyzedDocument>[]): void {
@@ -296,7 +403,9 @@ class InvertedIndex
       added.push(document);
     }
     const addedBytes = this.#addSegment(tx, manifest, added, firstDocument);
-    const changedBytes = addedBytes + obsoleteWords * BYTES_PER_WORD * (1 + this.#derived.length);
+    const { stem, suffixes, partitionBy } = this.#options;
+    const termsPerWord = (1 + (stem ? 1 : 0) + (suffixes ? 1 : 0)) * (partitionBy ? 2 : 1);
+    const changedBytes = addedBytes + obsoleteWords * BYTES_PER_WORD * termsPerWord;
     new Merger(tx, keys, manifest, live).run(MERGE_BASE_BYTES + MERGE_FACTOR * changedBytes);
     live.save(tx);
     ids.save(tx);

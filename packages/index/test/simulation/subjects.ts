@@ -44,6 +44,31 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
       return { index, observe };
     },
   },
+  'filtered text': {
+    id,
+    value: (random) => ({
+      body: [words(random, 12), drawOne(random, ['東京タワー', '서울에서', 'الملفات', 'cœurs'])],
+      tenant: drawOne(random, NAMES),
+      sizes: [drawInteger(random, -2, 2), drawInteger(random, -2, 2)],
+    }),
+    async open(store) {
+      const index = await openTextIndex({
+        store,
+        name: 'filtered',
+        fields: { body: 1 },
+        filters: ['tenant', 'sizes'],
+        partitionBy: 'tenant',
+        stem: (word) => word.replace(/(s|le|fish)$/, ''),
+      });
+      const filters = [{ tenant: 'a' }, { tenant: { in: ['b', 'c'] } }, { sizes: { gt: 0 } }];
+      const queries = ['', 'cats OR 東京 OR 서울 OR ملفات OR coeur OR bea~ OR "ant dog"*'];
+      const observe = () =>
+        filters.flatMap((where) =>
+          queries.map((query) => index.search(query, { where, facets: ['sizes'], limit: 99 })),
+        );
+      return { index, observe };
+    },
+  },
   places: {
     id,
     value: (random) => ({

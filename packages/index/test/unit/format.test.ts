@@ -1,4 +1,4 @@
-/** The stored format: the golden of version 1, and decoders under damage. */
+/** The stored format: the goldens of each version, and decoders under damage. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { openJournal } from '@ds/journal';
 import { jsonKv, openKv } from '@ds/kv';
@@ -16,13 +16,18 @@ type Change = IndexChange<unknown, unknown>;
 /** By kind: the changes that were applied, and the resulting keys and values in base64. */
 type Golden = Record<string, { changes: Change[]; entries: [string, string][] }>;
 
-const FILE = new URL('../golden/index-v1.json', import.meta.url);
+/** By file: the kinds that it holds. */
+const FILES = {
+  'index-v1.json': ['text', 'places', 'series', 'graph', 'bitmap'],
+  'text-v2.json': ['filtered text'],
+};
 const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
 
 /** The text index has an unfinished merge, the places follow a `Kv`, and the graph a journal. */
-async function record(): Promise<Golden> {
+async function record(kinds: readonly string[]): Promise<Golden> {
   const golden: Golden = {};
-  for (const [kind, subject] of Object.entries(SUBJECTS)) {
+  for (const kind of kinds) {
+    const subject = SUBJECTS[kind]!;
     const random = seededRandom(3);
     const store = new MemoryStore();
     const { index: into } = await subject.open(store);
@@ -59,10 +64,14 @@ async function kvOf(changes: readonly Change[]) {
   return kv;
 }
 
-// A golden is written once, when its version is introduced.
-if (!existsSync(FILE) && process.env.DS_WRITE_GOLDEN)
-  writeFileSync(FILE, `${JSON.stringify(await record())}\n`);
-const GOLDEN: Golden = JSON.parse(readFileSync(FILE, 'utf8'));
+const GOLDEN: Golden = {};
+for (const [name, kinds] of Object.entries(FILES)) {
+  const file = new URL(`../golden/${name}`, import.meta.url);
+  // A golden is written once, when its version is introduced.
+  if (!existsSync(file) && process.env.DS_WRITE_GOLDEN)
+    writeFileSync(file, `${JSON.stringify(await record(kinds))}\n`);
+  Object.assign(GOLDEN, JSON.parse(readFileSync(file, 'utf8')));
+}
 
 async function restore(kind: string): Promise<MemoryStore> {
   const store = new MemoryStore();
@@ -76,7 +85,7 @@ async function restore(kind: string): Promise<MemoryStore> {
   return store;
 }
 
-it.each(Object.keys(SUBJECTS))('version 1 of %s opens whole, and takes updates', async (kind) => {
+it.each(Object.keys(SUBJECTS))('the golden of %s opens whole, and takes updates', async (kind) => {
   const subject = SUBJECTS[kind]!;
   const [stored, rebuilt] = [
     await subject.open(await restore(kind)),
@@ -103,7 +112,7 @@ it('version 1 of the checkpoints is understood', async () => {
 it('a later format is rejected', async () => {
   const store = await restore('text');
   await store.write([
-    { type: 'put', key: new Keys('text').of(SPACE.header), value: encodeJson({ format: 2 }) },
+    { type: 'put', key: new Keys('text').of(SPACE.header), value: encodeJson({ format: 3 }) },
   ]);
   expect(await codeOf(() => SUBJECTS.text!.open(store))).toBe('INDEX_FORMAT');
 });

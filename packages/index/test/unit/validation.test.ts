@@ -66,7 +66,16 @@ sweepValidation(
     openTextIndex: {
       ...call(
         () => [
-          { ...base(), fields: { a: 1 }, stem: String, suffixes: true, maxDocumentLength: 99 },
+          {
+            ...base(),
+            fields: { a: 1 },
+            stem: String,
+            suffixes: true,
+            maxDocumentLength: 99,
+            filters: ['b'],
+            tokenize: Array.of,
+            analyzerVersion: '1',
+          },
         ],
         '0.fields',
       ),
@@ -86,6 +95,7 @@ sweepValidation(
           '1.statistics',
         ),
         statistics: call(() => ['x']),
+        highlight: call(() => ['x', { a: 'x' }, { syntax: 'all' }], '1'),
       },
     },
     openPlaceIndex: {

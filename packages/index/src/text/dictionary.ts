@@ -1,0 +1,162 @@
+/**
+ * One query's view of the terms of all segments. A filter narrows the view in two ways: to the
+ * terms of some partitions, and to some documents, which skips the pages that hold none of them.
+ */
+import type { Reader } from '@ds/storage';
+import type { Budget } from '../budget.ts';
+import type { Keys } from '../encoding.ts';
+import type { Pattern } from './analyzer.ts';
+import { FuzzyWord } from './fuzzy.ts';
+import { LiveDocuments } from './live-documents.ts';
+import type { Manifest } from './manifest.ts';
+import type { Matches } from './matches.ts';
+import type { PageDirectories } from './page-directory.ts';
+import { RunCursor } from './pages.ts';
+import { bytesOfTerm, FIRST_WORD } from './terms.ts';
+
+interface Snapshot {
+  readonly store: Reader;
+  readonly keys: Keys;
+  readonly manifest: Manifest;
+  readonly directories: PageDirectories;
+  readonly budget: Budget;
+}
+
+export interface DocumentSet {
+  has(document: number): boolean;
+}
+
+/**
+ * @param visible undefined if all documents of the run are
+ * @param edits the term's distance from a fuzzy word, and otherwise 0
+ */
+export type Visit = (run: RunCursor, visible: DocumentSet | undefined, edits: number) => void;
+
+/** What finding a run and testing a fuzzy term cost, relative to decoding one posting. */
+const RUN_COST = 4;
+const FUZZY_COST = 50;
+/** The terms of all documents have no prefix. */
+const UNPARTITIONED = [''];
+
+export class Dictionary {
+  readonly budget: Budget;
+  readonly #snapshot: Snapshot;
+  readonly #live: LiveDocuments;
+  readonly #partitions: readonly string[];
+  readonly #among: Matches | undefined;
+
+  constructor(snapshot: Snapshot, partitions: readonly string[] = UNPARTITIONED, among?: Matches) {
+    this.budget = snapshot.budget;
+    this.#snapshot = snapshot;
+    this.#live = new LiveDocuments(snapshot.store, snapshot.keys);
+    this.#partitions = partitions;
+    this.#among = among;
+  }
+
+  /** @param partitions the prefixes of their terms */
+  within(partitions: readonly string[]): Dictionary {
+    return new Dictionary(this.#snapshot, partitions, this.#among);
+  }
+
+  /** @param documents live ones, in ascending order */
+  among(documents: Matches): Dictionary {
+    return new Dictionary(this.#snapshot, this.#partitions, documents);
+  }
+
+  visitPattern(pattern: Pattern, visit: Visit): void {
+    if (pattern.match === 'fuzzy') this.#visitFuzzy(pattern.word, pattern.maxEdits, visit);
+    else if (pattern.match === 'exact')
+      this.visitRange(pattern.term, justAfter(pattern.term), visit);
+    else this.visitRange(pattern.term, afterPrefix(pattern.term), visit);
+  }
+
+  /** Visits the runs of the terms from `gte` up to `lt`, segment by segment. */
+  visitRange(gte: string, lt: string, visit: Visit): void {
+    const among = this.#among;
+    if (among?.size === 0) return;
+    for (const partition of this.#partitions) {
+      const first = bytesOfTerm(partition + gte);
+      const end = bytesOfTerm(partition + lt);
+      this.#eachCursor((run, visible) => {
+        let hasRun = run.seek(first);
+        while (hasRun && run.compareTerm(end, 0, end.length) < 0) {
+          this.budget.spend(RUN_COST);
+          const wanted = among ? firstAmong(among, run.firstDocument) : run.firstDocument;
+          if (wanted > run.lastDocument) {
+            hasRun = skipTo(run, wanted);
+            continue;
+          }
+          this.budget.spend(run.count);
+          visit(run, visible, 0);
+          hasRun = run.next();
+        }
+      });
+    }
+  }
+
+  /** Visits each term from `gte` up to `lt` at least once, also those of deleted documents. */
+  visitTerms(gte: string, lt: string, visit: (term: Uint8Array) => void): void {
+    const end = bytesOfTerm(lt);
+    this.#eachCursor((run) => {
+      let hasRun = run.seek(bytesOfTerm(gte));
+      while (hasRun && run.compareTerm(end, 0, end.length) < 0) {
+        visit(run.term);
+        hasRun = skipTo(run, Number.POSITIVE_INFINITY);
+      }
+    });
+  }
+
+  #visitFuzzy(word: string, maxEdits: number, visit: Visit): void {
+    const fuzzy = new FuzzyWord(word, maxEdits);
+    for (const partition of this.#partitions) {
+      const prefix = bytesOfTerm(partition);
+      const first = bytesOfTerm(partition + FIRST_WORD);
+      this.#eachCursor((run, visible) => {
+        for (let hasRun = run.seek(first); hasRun && run.startsWith(prefix); ) {
+          const verdict = fuzzy.test(run.term.subarray(prefix.length));
+          this.budget.spend(FUZZY_COST);
+          if (typeof verdict !== 'number') {
+            hasRun = run.seek(Uint8Array.of(...prefix, ...verdict));
+            continue;
+          }
+          this.budget.spend(RUN_COST + run.count);
+          visit(run, visible, verdict);
+          hasRun = run.next();
+        }
+      });
+    }
+  }
+
+  /** The cursors come in the order in which they hold the postings of any one term. */
+  #eachCursor(use: (run: RunCursor, visible: DocumentSet | undefined) => void): void {
+    const { store, keys, manifest, directories } = this.#snapshot;
+    for (const { id, deleted, merge } of manifest.segments) {
+      const visible = this.#among ?? (deleted > 0 || merge?.isPurging ? this.#live : undefined);
+      use(new RunCursor(store, keys, id, undefined, directories.get(id)), visible);
+      if (merge === undefined) continue;
+      for (const input of merge.inputs) use(new RunCursor(store, keys, input, merge.done), visible);
+    }
+  }
+}
+
+/** The least term that is greater than `term`. */
+export function justAfter(term: string): string {
+  return `${term}\x01`;
+}
+
+/** A bound above all terms that start with `prefix`. No term has this byte twice in a row. */
+export function afterPrefix(prefix: string): string {
+  return `${prefix}\xff\xff`;
+}
+
+function firstAmong(among: Matches, document: number): number {
+  const row = among.firstFrom(document);
+  return row < among.size ? among.documents[row]! : Number.POSITIVE_INFINITY;
+}
+
+/** Moves past the current run, and past the later runs of its term that end before `document`. */
+function skipTo(run: RunCursor, document: number): boolean {
+  // Only a run that ends its page can continue.
+  if (run.end < run.page.length) return run.next();
+  return run.seek(run.term, Math.min(document, Number.MAX_SAFE_INTEGER));
+}
