@@ -33,7 +33,7 @@ export interface SortableIdsOptions {
   readonly random?: () => number;
 }
 
-const UUID = /^([0-9a-f]{8})-([0-9a-f]{4})-7([0-9a-f]{3})-([89ab][0-9a-f]{3})-[0-9a-f]{12}$/;
+const UUID = /^([0-9a-f]{8})-([0-9a-f]{4})-7([0-9a-f]{3})-([89ab][0-9a-f]{3})-[0-9a-f]{12}$/i;
 
 /**
  * Generates strictly increasing UUIDv7 ids from a hybrid logical clock. They are predictable, so do
@@ -91,7 +91,7 @@ export class SortableIds {
 
 /**
  * Extracts an id's timestamp. Pass it to a clock's `receive` or `update` to make later ids greater.
- * @throws {ClockError} `CLOCK_MALFORMED` unless `id` is a lowercase UUIDv7
+ * @throws {ClockError} `CLOCK_MALFORMED` unless `id` is a UUIDv7, in either letter case
  */
 export function timestampOfId(id: string): HybridTimestamp {
   assertArgument(typeof id === 'string', 'id must be a string');
@@ -99,7 +99,7 @@ export function timestampOfId(id: string): HybridTimestamp {
   if (parts === null) {
     throw new ClockError(
       'CLOCK_MALFORMED',
-      `${JSON.stringify(id.slice(0, 60))} is not a lowercase UUIDv7`,
+      `${JSON.stringify(id.slice(0, 60))} is not a UUIDv7`,
     );
   }
   const [, high = '', low = '', count = '', rest = ''] = parts;

@@ -122,6 +122,11 @@ describe('sortable ids', () => {
     expect(timestampOfId(last)).toEqual({ wallMs: 1_700_000_000_002, logical: 18_927 });
   });
 
+  it('are parsed in either letter case', () => {
+    for (const id of ['018BCFE5-6800-7ABC-B7FF-FFFFFFFFFFFF', '018bCFe5-6800-7aBc-b7ff-ffffffffFFFF'])
+      expect(timestampOfId(id)).toEqual({ wallMs: 1_700_000_000_000, logical: 0xabcd });
+  });
+
   it('cannot be parsed from other text', () => {
     for (const text of ['', '018bcfe5-6800-4abc-87ff-ffffffffffff', 'x'.repeat(36)])
       expect(() => timestampOfId(text)).toThrow(code('CLOCK_MALFORMED'));

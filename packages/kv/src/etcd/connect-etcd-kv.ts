@@ -92,8 +92,8 @@ const FIELDS = {
   user: name,
   password: name,
   clusterId: validator<string>(
-    'up to 16 lowercase hexadecimal digits',
-    (value) => typeof value === 'string' && /^[0-9a-f]{1,16}$/.test(value),
+    'up to 16 hexadecimal digits',
+    (value) => typeof value === 'string' && /^[0-9a-f]{1,16}$/i.test(value),
     'string',
   ),
   timeoutMs: number(1, 2 ** 31 - 1),

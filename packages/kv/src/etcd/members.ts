@@ -71,7 +71,7 @@ export class Members {
 
   constructor(options: MembersOptions) {
     this.#options = options;
-    this.clusterId = options.clusterId;
+    this.clusterId = options.clusterId?.toLowerCase();
     this.#attemptMs = options.timeoutMs / Math.min(options.gateways.length, 3);
   }
 
