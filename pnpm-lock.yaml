@@ -48,11 +48,14 @@ importers:
         specifier: 7.0.3
         version: 7.0.3
       fzstd:
-        specifier: '>=0.1.1 <0.2'
+        specifier: 0.1.1
         version: 0.1.1
       hyparquet:
         specifier: '>=1.35 <2'
         version: 1.35.0
+      hyparquet-compressors:
+        specifier: 1.1.2
+        version: 1.1.2
       hyparquet-writer:
         specifier: '>=0.17 <0.18'
         version: 0.17.0
@@ -1159,6 +1162,12 @@ importers:
       '@ds/storage':
         specifier: workspace:*
         version: link:../storage
+      fzstd:
+        specifier: 0.1.1
+        version: 0.1.1
+      hyparquet-compressors:
+        specifier: 1.1.2
+        version: 1.1.2
     devDependencies:
       '@ds/internal':
         specifier: workspace:*
@@ -1193,6 +1202,18 @@ importers:
       csv-parse:
         specifier: 7.0.3
         version: 7.0.3
+      fzstd:
+        specifier: 0.1.1
+        version: 0.1.1
+      hyparquet:
+        specifier: 1.35.0
+        version: 1.35.0
+      hyparquet-compressors:
+        specifier: 1.1.2
+        version: 1.1.2
+      hyparquet-writer:
+        specifier: 0.17.0
+        version: 0.17.0
       msgpackr:
         specifier: 2.1.3
         version: 2.1.3
@@ -1715,6 +1736,12 @@ importers:
       csv-parse:
         specifier: 7.0.3
         version: 7.0.3
+      fzstd:
+        specifier: 0.1.1
+        version: 0.1.1
+      hyparquet-compressors:
+        specifier: 1.1.2
+        version: 1.1.2
     devDependencies:
       '@ds/internal':
         specifier: workspace:*
@@ -1731,9 +1758,6 @@ importers:
       '@types/pg':
         specifier: 8.23.1
         version: 8.23.1
-      fzstd:
-        specifier: 0.1.1
-        version: 0.1.1
       hyparquet:
         specifier: 1.35.0
         version: 1.35.0
@@ -4136,6 +4160,9 @@ packages:
   humanize-ms@1.2.1:
     resolution: {integrity: sha512-Fl70vYtsAFb/C06PTS9dZBo7ihau+Tu/DNCk/OyHhea07S+aeMWpFFkUaXRa8fI+ScZbEI8dfSxwY7gxZ9SAVQ==}
 
+  hyparquet-compressors@1.1.2:
+    resolution: {integrity: sha512-0Hx6w0ZpVpNCefKy5xBYLTp6rKeZn/tsUzuliNzfKqSCdLcTQSfwATEoeedS703Y17k1qNS61HwRME5aOeNkPg==}
+
   hyparquet-writer@0.17.0:
     resolution: {integrity: sha512-GZ4QeopztjSli/Sz1dSOP/TrSKtwG2ydP2yuPMxeiZnho+PCXF7x+wx8OIVtpQn8rcv559IH1EJMHnTbv0sn+Q==}
 
@@ -4147,6 +4174,9 @@ packages:
 
   hyperid@4.0.0:
     resolution: {integrity: sha512-vjhh0CG44/iGjcNEjebL0BpRDR+C7d1KZ1Yqf92ralTOO5JjZiGHQT0bjDaKuNu1kk3jB+5jGFhNbxkT0wcQmA==}
+
+  hysnappy@1.1.1:
+    resolution: {integrity: sha512-/V9XcN2NtRyWjR4LYMfvnvasVVF8jbT/ej0eofBQjZel91E3D813FQ3mQC6gDSMMTCq/FJh28XHeyqr3I/oBRw==}
 
   iconv-lite@0.6.3:
     resolution: {integrity: sha512-4fCk79wshMdzMp2rH06qWrJE4iolqLhCUH+OiuIgU++RB0+94NlDL81atO7GX55uUKueo0txHNtvEyI6D7WdMw==}
@@ -8351,6 +8381,11 @@ snapshots:
       ms: 2.1.3
     optional: true
 
+  hyparquet-compressors@1.1.2:
+    dependencies:
+      fzstd: 0.1.1
+      hysnappy: 1.1.1
+
   hyparquet-writer@0.17.0:
     dependencies:
       hyparquet: 1.31.5
@@ -8362,6 +8397,8 @@ snapshots:
   hyperid@4.0.0:
     dependencies:
       buffer: 6.0.3
+
+  hysnappy@1.1.1: {}
 
   iconv-lite@0.6.3:
     dependencies:

@@ -6,7 +6,9 @@ export {
   type ParquetFile,
   type ScanOptions,
 } from './parquet/open-parquet.ts';
+export { PreciseDate } from './parquet/precise-date.ts';
 export type { ByteSource, FileLocation } from './parquet/sources.ts';
+export type { ReadAs } from './parquet/value-formats.ts';
 export {
   type ColumnType,
   encodeParquet,

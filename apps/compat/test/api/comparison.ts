@@ -45,6 +45,7 @@ const SEALED: ReadonlySet<string> = new Set([
   '@ds/streams Pipeline',
   '@ds/streams Stream',
   '@ds/streams Table',
+  '@ds/streams/batch Dataset',
 ]);
 
 /** Handles that may gain members. Every parameter must still accept their released shape. */

@@ -1,5 +1,5 @@
 /**
- * Scans a Parquet file with the optional peer `hyparquet`, one row group at a time. It reads only
+ * Scans a Parquet file one row group at a time. It reads only
  * the columns that are needed, and skips the row groups whose statistics exclude the filter.
  */
 import {
@@ -8,24 +8,17 @@ import {
   callable,
   checkOptions,
   integer,
+  oneOf,
   recordOf,
-  show,
   signal,
   text,
   validator,
 } from '@ds/internal';
-import type { AsyncBuffer, FileMetaData, RowGroup, SchemaElement } from 'hyparquet';
-import { IndexError, invalidQuery, loadPeer } from '../errors.ts';
-import {
-  checkColumn,
-  type Filter,
-  parseFilter,
-  predicateOf,
-  type Test,
-  typeOf,
-} from '../filter.ts';
-import { checkChunk, checksumsOf, type ReadStruct, rangeOf } from './column-chunks.ts';
-import { decimalDecoder, decimalsOf, withoutAnnotation } from './decimals.ts';
+import { type Column, ParquetReader } from '@ds/internal/parquet';
+import type { RowGroup } from 'hyparquet';
+import { IndexError } from '../errors.ts';
+import { checkColumn, type Filter, parseFilter, type Test } from '../filter.ts';
+import { translated } from './failures.ts';
 import {
   type ByteSource,
   type FileLocation,
@@ -33,20 +26,27 @@ import {
   openSource,
   SOURCE,
 } from './sources.ts';
-import { excludes, scalarTypeOf } from './statistics.ts';
+import { comparedFormatOf, excludes, storedPredicateOf, storedTest } from './stored-tests.ts';
+import { formatOf, type ReadAs } from './value-formats.ts';
 
-type Library = typeof import('hyparquet') & { readonly readStruct: ReadStruct };
+const MAX_ROW_GROUP_VALUES = 50_000_000;
 
 /** The options of {@link openParquet}. */
 export interface OpenParquetOptions {
   /**
-   * Decompressors by codec, such as `{ GZIP: (bytes) => gunzipSync(bytes) }`. Snappy is built in.
+   * Decompressors by codec, such as `{ GZIP: (bytes) => gunzipSync(bytes) }`. They replace the
+   * built-in ones: Snappy, Zstandard, gzip, Brotli and LZ4.
    */
   readonly compressors?:
     | Readonly<Record<string, (bytes: Uint8Array, length: number) => Uint8Array>>
     | undefined;
   /** The most rows times columns that a scan may decode from one row group. @default 50,000,000 */
   readonly maxRowGroupValues?: number | undefined;
+  /**
+   * Other representations by column, such as `{ price: 'string' }` for decimals with more digits
+   * than a number holds. Filters are not affected.
+   */
+  readonly readAs?: Readonly<Record<string, ReadAs>> | undefined;
 }
 
 /** The options of {@link ParquetFile.scan} and {@link ParquetFile.rows}. */
@@ -108,55 +108,16 @@ export async function openParquet(
   const given = checkOptions('openParquet', options, {
     compressors: recordOf(callable),
     maxRowGroupValues: integer(1),
+    readAs: recordOf(oneOf('string', 'number', 'bytes')),
   });
-  const library = await loadPeer('hyparquet', async () => ({
-    ...(await import('hyparquet')),
-    readStruct: (await import('hyparquet/src/thrift.js')).deserializeTCompactProtocol,
-  }));
+  const { compressors: decompressors, maxRowGroupValues: maxValues = MAX_ROW_GROUP_VALUES } = given;
   const opened = openSource(source);
   try {
-    const file = bufferOf(opened);
-    const metadata = await decoding(() => library.parquetMetadataAsync(file));
-    return await decoding(async () => new Scanner(library, opened, metadata, given));
+    const reader = await ParquetReader.open(opened, { decompressors, maxValues });
+    return new Scanner(reader, opened, maxValues, new Map(Object.entries(given.readAs ?? {})));
   } catch (error) {
     opened.close();
-    throw error;
-  }
-}
-
-/** Carries a failure of the source through the library, so that it is not reported as corruption. */
-class ReadFailure extends Error {}
-
-function bufferOf(source: OpenSource): AsyncBuffer {
-  const slice = async (start: number, end = source.size): Promise<ArrayBuffer> => {
-    if (!(start >= 0 && start <= end && end <= source.size)) {
-      throw new Error(`it refers to the bytes from ${start} to ${end}, and has ${source.size}`);
-    }
-    let bytes: Uint8Array;
-    try {
-      bytes = await source.read(start, end);
-    } catch (cause) {
-      throw new ReadFailure('read failed', { cause });
-    }
-    if (bytes?.length !== end - start) throw new Error(`a read at byte ${start} ended early`);
-    const isWholeBuffer = bytes.length === bytes.buffer.byteLength;
-    return (isWholeBuffer ? bytes : new Uint8Array(bytes)).buffer as ArrayBuffer;
-  };
-  return { byteLength: source.size, slice };
-}
-
-async function decoding<T>(decode: () => Promise<T>): Promise<T> {
-  try {
-    return await decode();
-  } catch (cause) {
-    if (cause instanceof ReadFailure) throw cause.cause;
-    const problem = (cause as Error).message;
-    const remedy = /compression codec/.test(problem)
-      ? 'pass its decompressor in the option compressors'
-      : 'it is damaged, truncated or not Parquet';
-    throw new IndexError('INDEX_INVALID_FILE', `cannot read the file: ${problem}; ${remedy}`, {
-      cause,
-    });
+    throw translated(error);
   }
 }
 
@@ -164,45 +125,28 @@ class Scanner implements ParquetFile {
   readonly columns: readonly string[];
   readonly rowCount: number;
   readonly rowGroupCount: number;
-  readonly #library: Library;
+  readonly #reader: ParquetReader;
   readonly #source: OpenSource;
-  readonly #metadata: FileMetaData;
-  readonly #options: OpenParquetOptions;
-  readonly #elements: ReadonlyMap<string, SchemaElement>;
-  readonly #decimalDecoders: ReadonlyMap<string, (value: unknown) => unknown>;
-  readonly #checksums: Readonly<Record<number, number>>;
+  readonly #maxValues: number;
+  readonly #readAs: ReadonlyMap<string, ReadAs>;
+  readonly #byName: ReadonlyMap<string, Column>;
   readonly #status = { rowGroupsRead: 0, rowGroupsSkipped: 0 };
 
   constructor(
-    library: Library,
+    reader: ParquetReader,
     source: OpenSource,
-    metadata: FileMetaData,
-    options: OpenParquetOptions,
+    maxValues: number,
+    readAs: ReadonlyMap<string, ReadAs>,
   ) {
-    this.#library = library;
+    this.#reader = reader;
     this.#source = source;
-    this.#options = options;
-    this.#checksums = checksumsOf(metadata);
-    const { children } = library.parquetSchema(metadata);
-    this.#elements = new Map(children.map(({ element }) => [element.name, element]));
-    const scaled = children.filter((column) => decimalsOf(column).length > 0);
-    this.#decimalDecoders = new Map(
-      scaled.map((each) => [each.element.name, decimalDecoder(each)]),
-    );
-    const decimals = new Set(scaled.flatMap(decimalsOf));
-    const schema = metadata.schema.map((each) =>
-      decimals.has(each) ? withoutAnnotation(each) : each,
-    );
-    this.#metadata = { ...metadata, schema };
-    this.columns = [...this.#elements.keys()];
-    this.rowGroupCount = metadata.row_groups.length;
-    this.rowCount = metadata.row_groups.reduce((sum, group) => sum + Number(group.num_rows), 0);
-    if (
-      this.rowCount !== Number(metadata.num_rows) ||
-      metadata.row_groups.some(({ num_rows }) => num_rows < 0)
-    ) {
-      throw new Error('its row counts disagree');
-    }
+    this.#maxValues = maxValues;
+    this.#readAs = readAs;
+    this.#byName = new Map(reader.columns.map((column) => [column.name, column]));
+    this.columns = [...this.#byName.keys()];
+    this.rowGroupCount = reader.rowGroups.length;
+    this.rowCount = reader.rowCount;
+    for (const name of readAs.keys()) checkColumn(name, this.columns);
   }
 
   scan(options?: ScanOptions): AsyncIterable<ColumnBatch> {
@@ -213,8 +157,9 @@ class Scanner implements ParquetFile {
     });
     const { columns = this.columns, where = {} } = given;
     for (const column of columns) checkColumn(column, this.columns);
-    const alternatives = parseFilter(where, this.columns);
-    for (const test of alternatives.flat()) this.#checkTypes(test);
+    const alternatives = parseFilter(where, this.columns).map((tests) =>
+      tests.map((test) => storedTest(test, this.#column(test.column))),
+    );
     return this.#batches([...columns], alternatives, given.signal);
   }
 
@@ -234,15 +179,11 @@ class Scanner implements ParquetFile {
     return this.close();
   }
 
-  #checkTypes(test: Test): void {
-    const type = scalarTypeOf(this.#elements.get(test.column)!);
-    for (const operand of test.operator === 'in' ? test.operands : [test.operand]) {
-      if (type !== undefined && (operand === null || typeOf(operand) === type)) continue;
-      const holds = type === undefined ? 'binary or nested values' : `values of type ${type}`;
-      throw invalidQuery(
-        `column ${test.column} has ${holds}, and cannot be compared with ${show(operand)}`,
-      );
-    }
+  #column(name: string): Column {
+    const column = this.#byName.get(name)!;
+    if (this.#reader.columns.find((each) => each.name === name) === column) return column;
+    const message = `several columns are named '${name}'; export the file with distinct names`;
+    throw new IndexError('INDEX_INVALID_FILE', message);
   }
 
   async *#batches(
@@ -250,113 +191,60 @@ class Scanner implements ParquetFile {
     alternatives: readonly Test[][],
     signal: AbortSignal | undefined,
   ): AsyncGenerator<ColumnBatch> {
-    let end = 0;
-    for (const group of this.#metadata.row_groups) {
+    for (const group of this.#reader.rowGroups) {
       signal?.throwIfAborted();
-      const start = end;
-      end += Number(group.num_rows);
       const possible = alternatives.filter(
-        (tests) => !tests.some((test) => excludes(group, this.#elements.get(test.column)!, test)),
+        (tests) => !tests.some((test) => excludes(group, this.#column(test.column), test)),
       );
-      if (possible.length === 0 || start === end) {
+      if (possible.length === 0 || Number(group.num_rows) === 0) {
         this.#status.rowGroupsSkipped += 1;
         continue;
       }
       this.#status.rowGroupsRead += 1;
-      const needed = [...new Set([...columns, ...possible.flat().map(({ column }) => column)])];
-      const data = await this.#read(group, start, needed);
-      const matching = possible.some((tests) => tests.length === 0)
-        ? undefined
-        : select(data, possible, end - start);
-      if (matching?.length === 0) continue;
-      const entries = columns.map((column) => {
-        const values = data.get(column)!;
-        return [column, matching?.map((row) => values[row]) ?? values] as const;
+      const batch = await this.#read(group, columns, possible).catch((error: unknown) => {
+        throw translated(error);
       });
-      yield { rows: matching?.length ?? end - start, columns: Object.fromEntries(entries) };
+      if (batch !== undefined) yield batch;
     }
   }
 
+  /** Decodes the columns of the filter first, and the others only if a row matches. */
   async #read(
     group: RowGroup,
-    rowStart: number,
-    columns: string[],
-  ): Promise<Map<string, ArrayLike<unknown>>> {
-    const { compressors = {}, maxRowGroupValues = 50_000_000 } = this.#options;
+    names: readonly string[],
+    alternatives: readonly Test[][],
+  ): Promise<ColumnBatch | undefined> {
     const count = Number(group.num_rows);
-    if (count * Math.max(columns.length, 1) > maxRowGroupValues) {
-      const message = `a row group has ${count} rows of ${columns.length} columns, and maxRowGroupValues is ${maxRowGroupValues}; scan fewer columns or raise the option`;
+    const matchesAll = alternatives.some((tests) => tests.length === 0);
+    const tested = new Set(matchesAll ? [] : alternatives.flat().map(({ column }) => column));
+    const needed = [...new Set([...names, ...tested])];
+    if (count * Math.max(needed.length, 1) > this.#maxValues) {
+      const message = `a row group has ${count} rows of ${needed.length} columns, and maxRowGroupValues is ${this.#maxValues}; scan fewer columns or raise the option`;
       throw new IndexError('INDEX_TOO_LARGE', message);
     }
-    if (columns.length === 0) return new Map();
-    const parts = new Map(columns.map((column) => [column, [] as ArrayLike<unknown>[]]));
-    return decoding(async () => {
-      await this.#library.parquetRead({
-        file: await this.#readChunks(group, columns, maxRowGroupValues),
-        metadata: this.#metadata,
-        columns,
-        rowStart,
-        rowEnd: rowStart + count,
-        compressors,
-        utf8: false,
-        onChunk: ({ columnName, columnData }) => void parts.get(columnName)?.push(columnData),
-      });
-      const joined = new Map(Array.from(parts, ([column, pages]) => [column, concatenate(pages)]));
-      for (const [column, values] of joined) {
-        const { length } = values;
-        if (length !== count) throw new Error(`column ${column} has ${length} of ${count} rows`);
-        const decode = this.#decimalDecoders.get(column);
-        if (decode) joined.set(column, Array.from(values, decode));
-      }
-      return joined;
-    });
-  }
-
-  /**
-   * Reads and checks the column chunks, and offers them as a file. Its `slice` never rejects,
-   * because the library would leave the rejection of a prefetch unhandled.
-   */
-  async #readChunks(
-    group: RowGroup,
-    columns: readonly string[],
-    maxValues: number,
-  ): Promise<AsyncBuffer> {
-    const file = bufferOf(this.#source);
-    const needed = group.columns.filter(({ meta_data }) =>
-      columns.includes(meta_data?.path_in_schema[0] ?? ''),
+    const fetches = needed.map(
+      async (name) => [name, await this.#reader.fetch(group, this.#column(name))] as const,
     );
-    const chunks = await Promise.all(
-      needed.map(async (chunk) => {
-        const [from, to] = rangeOf(chunk);
-        const bytes = new Uint8Array(await file.slice(from, to));
-        checkChunk(
-          bytes,
-          chunk,
-          { checksum: this.#checksums[from], maxValues },
-          this.#library.readStruct,
-        );
-        return { from, to, bytes };
-      }),
-    );
-    // The library asks for whole chunks, and may join nearby ones into one range.
-    const slice = (start: number, end = file.byteLength): ArrayBuffer => {
-      const parts = chunks.filter(({ from, to }) => from >= start && to <= end);
-      if (parts.length === 0 || end > file.byteLength)
-        throw new Error('a column has an invalid offset');
-      if (parts[0]!.bytes.length === end - start) return parts[0]!.bytes.buffer;
-      const joined = new Uint8Array(end - start);
-      for (const { from, bytes } of parts) joined.set(bytes, from - start);
-      return joined.buffer;
-    };
-    return { byteLength: file.byteLength, slice };
+    const stored = new Map(await Promise.all(fetches));
+    const compared = new Map<string, ArrayLike<unknown>>();
+    for (const name of tested) {
+      const column = this.#column(name);
+      const format = comparedFormatOf(column, this.#readAs.get(name));
+      compared.set(name, await stored.get(name)!.decode(format));
+    }
+    const matching = matchesAll ? undefined : select(compared, alternatives, count);
+    if (matching?.length === 0) return undefined;
+    const entries: [string, ArrayLike<unknown>][] = [];
+    for (const name of names) {
+      const column = this.#column(name);
+      const readAs = this.#readAs.get(name);
+      const format = formatOf(column, readAs);
+      const isDecoded = tested.has(name) && comparedFormatOf(column, readAs) === format;
+      const values = isDecoded ? compared.get(name)! : await stored.get(name)!.decode(format);
+      entries.push([name, matching?.map((row) => values[row]) ?? values]);
+    }
+    return { rows: matching?.length ?? count, columns: Object.fromEntries(entries) };
   }
-}
-
-function concatenate(pages: readonly ArrayLike<unknown>[]): ArrayLike<unknown> {
-  if (pages.length === 1) return pages[0]!;
-  return ([] as unknown[]).concat(
-    ...pages.map((page) => (Array.isArray(page) ? page : Array.from(page))),
-  );
 }
 
 /** The numbers of the rows that pass all tests of any alternative. */
@@ -366,7 +254,7 @@ function select(
   count: number,
 ): number[] {
   const bound = alternatives.map((tests) =>
-    tests.map((test) => ({ values: data.get(test.column)!, accepts: predicateOf(test) })),
+    tests.map((test) => ({ values: data.get(test.column)!, accepts: storedPredicateOf(test) })),
   );
   const rows: number[] = [];
   for (let row = 0; row < count; row += 1) {

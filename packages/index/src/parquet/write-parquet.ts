@@ -1,11 +1,7 @@
-/**
- * Writes Parquet with the optional peer `hyparquet-writer`: Snappy, dictionary and run-length
- * encoding, and statistics. Memory holds one row group.
- */
+/** Validates rows and writes them as Parquet. Memory holds one row group. */
 import {
   argument,
   checkOptions,
-  crc32,
   integer,
   isPlainObject,
   required,
@@ -13,15 +9,17 @@ import {
   signal,
   validator,
 } from '@ds/internal';
-import type { BasicType } from 'hyparquet-writer';
-import { IndexError, invalidValue, loadPeer } from '../errors.ts';
+import { ParquetEncoder } from '@ds/internal/parquet';
+import { IndexError, invalidValue } from '../errors.ts';
 import { checkRecord, fieldOf } from '../stored-index.ts';
-import { CHECKSUMS_KEY, CREATED_BY, rangeOf } from './column-chunks.ts';
+import { translated } from './failures.ts';
+import { nanosecondsOf } from './precise-date.ts';
 import { FILE_LOCATION, type FileLocation } from './sources.ts';
 
 /**
- * The type of a written column. A `'timestamp'` is a `Date` or milliseconds. Every column is
- * nullable.
+ * The type of a written column. Every column is nullable. A timestamp is a `Date`, a
+ * {@link PreciseDate} or milliseconds. `'timestamp'` keeps whole milliseconds, and
+ * `'timestamp-micros'` and `'timestamp-nanos'` keep finer units.
  */
 export type ColumnType =
   | 'string'
@@ -30,6 +28,8 @@ export type ColumnType =
   | 'double'
   | 'boolean'
   | 'timestamp'
+  | 'timestamp-micros'
+  | 'timestamp-nanos'
   | 'bytes';
 /** The rows to write, as objects. Memory holds one row group of them. */
 export type ParquetRows = Iterable<object> | AsyncIterable<object>;
@@ -49,7 +49,6 @@ export interface WriteParquetOptions {
 }
 
 interface Encoding {
-  readonly type: BasicType;
   readonly words: string;
   /** Returns undefined for an invalid value. */
   convert(value: unknown): unknown;
@@ -57,18 +56,15 @@ interface Encoding {
 
 const ENCODINGS: Readonly<Record<ColumnType, Encoding>> = {
   string: {
-    type: 'STRING',
     words: 'a well-formed string',
     convert: (value) => (typeof value === 'string' && value.isWellFormed() ? value : undefined),
   },
   int32: {
-    type: 'INT32',
     words: 'an integer of 32 bits',
     convert: (value) =>
       typeof value === 'number' && (value | 0) === value ? value | 0 : undefined,
   },
   int64: {
-    type: 'INT64',
     words: 'a safe integer or a bigint of 64 bits',
     convert: (value) => {
       if (Number.isSafeInteger(value)) return BigInt(value as number);
@@ -76,31 +72,36 @@ const ENCODINGS: Readonly<Record<ColumnType, Encoding>> = {
     },
   },
   double: {
-    type: 'DOUBLE',
     words: 'a number',
     convert: (value) => (typeof value === 'number' ? value : undefined),
   },
   boolean: {
-    type: 'BOOLEAN',
     words: 'true or false',
     convert: (value) => (typeof value === 'boolean' ? value : undefined),
   },
-  timestamp: {
-    type: 'TIMESTAMP',
-    words: 'a valid Date or integer milliseconds',
-    convert: (value) => {
-      const time = value instanceof Date ? value.getTime() : value;
-      return Number.isInteger(time) && Math.abs(time as number) <= 8.64e15
-        ? BigInt(time as number)
-        : undefined;
-    },
-  },
+  timestamp: timestamps(1_000_000n, ''),
+  'timestamp-micros': timestamps(1_000n, ''),
+  'timestamp-nanos': timestamps(1n, ', from the year 1678 to 2261'),
   bytes: {
-    type: 'BYTE_ARRAY',
     words: 'a Uint8Array',
     convert: (value) => (value instanceof Uint8Array ? new Uint8Array(value) : undefined),
   },
 };
+
+/** A finer time is stored as the unit that contains it. */
+function timestamps(unitNs: bigint, range: string): Encoding {
+  return {
+    words: `a valid Date or integer milliseconds${range}`,
+    convert: (value) => {
+      const ms = value instanceof Date ? value.getTime() : value;
+      if (!Number.isInteger(ms) || Math.abs(ms as number) > 8.64e15) return undefined;
+      if (unitNs === 1_000_000n) return BigInt(ms as number);
+      const ns = nanosecondsOf(value instanceof Date ? value : new Date(ms as number));
+      const ticks = ns / unitNs - (ns % unitNs < 0n ? 1n : 0n);
+      return BigInt.asIntN(64, ticks) === ticks ? ticks : undefined;
+    },
+  };
+}
 
 const ROWS = validator<ParquetRows>(
   'an iterable or an async iterable of objects',
@@ -125,7 +126,7 @@ export function encodeParquet(
     if (name === '' || !name.isWellFormed())
       throw invalidSchema(`the column name ${show(name)} is invalid`);
     if (typeof type === 'string' && Object.hasOwn(ENCODINGS, type))
-      return { name, ...ENCODINGS[type] };
+      return { name, type, ...ENCODINGS[type] };
     throw invalidSchema(
       `column ${name} has the type ${show(type)}; use ${Object.keys(ENCODINGS).join(', ')}`,
     );
@@ -140,31 +141,15 @@ function invalidSchema(message: string): IndexError {
 
 async function* encode(
   rows: ParquetRows,
-  columns: readonly (Encoding & { readonly name: string })[],
+  columns: readonly (Encoding & { readonly name: string; readonly type: ColumnType })[],
   { rowGroupRows = 100_000, signal }: WriteParquetOptions,
 ): AsyncGenerator<Uint8Array> {
-  const library = await loadPeer('hyparquet-writer', () => import('hyparquet-writer'));
-  const emptyGroup = () => columns.map(({ name, type }) => ({ name, type, data: [] as unknown[] }));
-  let columnData = emptyGroup();
-  const buffer = new library.ByteWriter();
-  const schema = library.schemaFromColumnData({ columnData });
-  const writer = new library.ParquetWriter({ writer: buffer, schema, createdBy: CREATED_BY });
-  const checksums: Record<number, number> = {};
-  const take = (): Uint8Array => {
-    const bytes = buffer.getBytes().slice();
-    buffer.index = 0;
-    return bytes;
-  };
-  const writeGroup = async (): Promise<Uint8Array> => {
-    const [groups, base] = [writer.row_groups.length, buffer.offset - buffer.index];
-    await writer.write({ columnData, rowGroupSize: rowGroupRows });
-    columnData = emptyGroup();
-    const bytes = take();
-    for (const [start, end] of writer.row_groups[groups]?.columns.map(rangeOf) ?? []) {
-      checksums[start] = crc32(bytes, start - base, end - base);
-    }
-    return bytes;
-  };
+  const start = await ParquetEncoder.load('@ds/index').catch((error: unknown) => {
+    throw translated(error);
+  });
+  const encoder = start(columns);
+  const values = columns.map((): unknown[] => []);
+  const writeGroup = (): Promise<Uint8Array> => encoder.rowGroup(values.map((it) => it.splice(0)));
   let count = 0;
   for await (const row of rows) {
     signal?.throwIfAborted();
@@ -174,14 +159,12 @@ async function* encode(
       const converted = value === null ? null : convert(value);
       if (converted === undefined)
         throw invalidValue(`${name} of row ${count} must be ${words}, got ${show(value)}`);
-      columnData[at]!.data.push(converted);
+      values[at]!.push(converted);
     }
     if (++count % rowGroupRows === 0) yield await writeGroup();
   }
   if (count % rowGroupRows > 0) yield await writeGroup();
-  writer.kvMetadata = [{ key: CHECKSUMS_KEY, value: JSON.stringify(checksums) }];
-  await writer.finish();
-  yield take();
+  yield await encoder.finish();
 }
 
 /**

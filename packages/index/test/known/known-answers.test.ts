@@ -1,7 +1,6 @@
 /** Known answers from public sources, under `DS_DATA`. Each folder there names its source. */
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { gunzipSync } from 'node:zlib';
 import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
 import { BitmapScope, encodeBitmap, loadRoaring } from '../../src/bitmap/bitmaps.ts';
@@ -14,7 +13,6 @@ import {
 } from '../../src/graph.ts';
 import { type Filter, openParquet } from '../../src/parquet.ts';
 import { geohash, geohashBox, geohashNeighbors } from '../../src/places.ts';
-import { codeOf } from '../failure.ts';
 
 const DATA =
   process.env.DS_DATA ?? fileURLToPath(new URL('../../../../../shared/data', import.meta.url));
@@ -77,12 +75,9 @@ describe.skipIf(isAbsent)('known answers', () => {
     });
   });
 
-  const compressors = { GZIP: (bytes: Uint8Array) => gunzipSync(bytes) };
-  async function rowsOf(name: string, where: Filter = {}, options: object = { compressors }) {
+  async function rowsOf(name: string, where: Filter = {}) {
     const rows: Record<string, unknown>[] = [];
-    for await (const batch of (await openParquet(read(`parquet/${name}.parquet`), options)).rows({
-      where,
-    }))
+    for await (const batch of (await openParquet(read(`parquet/${name}.parquet`))).rows({ where }))
       rows.push(...batch);
     return rows;
   }
@@ -106,9 +101,5 @@ describe.skipIf(isAbsent)('known answers', () => {
           expect(await rowsOf(name, { [column]: { gte: value, lte: value } })).toHaveLength(equal);
       }
     }
-  });
-
-  it('a missing decompressor is a typed error', async () => {
-    expect(await codeOf(() => rowsOf('rle_boolean_encoding', {}, {}))).toBe('INDEX_INVALID_FILE');
   });
 });

@@ -145,5 +145,5 @@ it('version 1 of the Parquet checksums is verified', async () => {
   const row = { s: 'golden', i: 1, l: 2n, d: 0.5, b: true, t: new Date(3), y: Uint8Array.of(4) };
   expect(await read(new Uint8Array(bytes))).toEqual([row]);
   bytes.write('w', bytes.indexOf('golden'));
-  await expect(read(bytes)).rejects.toThrow('column s has a wrong checksum');
+  await expect(read(bytes)).rejects.toThrow(/'s' is damaged .* fails its checksum/);
 });

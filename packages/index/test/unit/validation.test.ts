@@ -153,13 +153,17 @@ sweepValidation(
         where: call(() => [{}, { limit: 1, offset: 0 }]),
       },
     },
+    PreciseDate: call(() => [1n]),
     encodeParquet: call(writing, '0.0'),
     writeParquet: call(() => [location(), ...writing()], '1.0'),
     openParquet: {
       ...call(async () => {
         const target = location();
         await parquet.writeParquet(target, ...writing());
-        return [target, { compressors: { GZIP: () => {} }, maxRowGroupValues: 9 }];
+        return [
+          target,
+          { compressors: { GZIP: () => {} }, maxRowGroupValues: 9, readAs: { a: 'string' } },
+        ];
       }),
       methods: { scan: call(() => [{ columns: ['a'], where: { a: 1 } }]), rows: call(() => [{}]) },
     },

@@ -1,4 +1,5 @@
 /** Decodes a file as UTF-8 or UTF-16. Invalid bytes are rejected, not replaced. */
+import { containerOf } from '../signatures.ts';
 import { InputError } from './input-error.ts';
 
 type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be';
@@ -56,6 +57,12 @@ export class DecodedText implements AsyncIterable<string> {
 
   /** Without a byte order mark, UTF-16 is recognised by the zero byte of an ASCII character. */
   #detectEncoding(bytes: Buffer): Encoding {
+    const container = containerOf(bytes);
+    if (container !== undefined) {
+      throw new InputError(
+        `${this.#name} is ${container.words}, not text: decompress it, or export it as text`,
+      );
+    }
     const signature = bytes.toString('hex', 0, SIGNATURE_BYTES);
     if (/^(fffe0000|0000feff)/.test(signature)) {
       throw new InputError(`${this.#name} is UTF-32, which is not supported: save it as UTF-8`);

@@ -40,7 +40,10 @@ export interface RecordsOptions {
   readonly warn?: (message: string) => void;
   /** How the user spells these options, for the remedies in error messages. */
   readonly spelling?: Readonly<
-    Record<'key' | 'columns' | 'csv' | 'tsv', string> & { keepsHeaders?: string }
+    Record<'key' | 'columns' | 'csv' | 'tsv', string> & {
+      keepsHeaders?: string;
+      keepsBlanks?: string;
+    }
   >;
 }
 

@@ -171,6 +171,17 @@ async function* dataRowsOf(
   let leadingRows = dialect.leadingRows;
   let number = 0;
   let header: ParsedRow | undefined;
+  /** The first skipped row that has the width of a record. Padding at the end has no later data. */
+  let blankLine: number | undefined;
+  let hasWarnedOfBlanks = false;
+  function warnOfBlankRow(line: number): void {
+    const option = options.spelling?.keepsBlanks;
+    if (hasWarnedOfBlanks || option === undefined) return;
+    hasWarnedOfBlanks = true;
+    options.warn?.(
+      `line ${line}: skipped a blank row, and any later ones: pass ${option} if they are data`,
+    );
+  }
   function skipsAsHeader({ line, cells, raw }: ParsedRow): boolean {
     const { keepsHeaders, spelling, warn } = options;
     if (!header || keepsHeaders === 'all' || !isRepeatedHeader(cells, header.cells)) return false;
@@ -193,12 +204,14 @@ async function* dataRowsOf(
       if (leadingRows-- > 0 && !isKept) {
         const isTitle = !isBlank && !(line === 1 && SEP_LINE.test(cells.join(delimiter)));
         if (isTitle) options.warn?.(`line ${line}: skipped the title ${excerpt(cells.join(''))}`);
-      } else if (isBlank && !isKept) continue;
-      else if (names === undefined) {
+      } else if (isBlank && !isKept) {
+        if (cells.length === names?.length) blankLine ??= line;
+      } else if (names === undefined) {
         header = row;
         names = cells;
       } else if (!skipsAsHeader(row)) {
         number += 1;
+        if (blankLine !== undefined) warnOfBlankRow(blankLine);
         if (!dialect.hasQuoting && !options.isFormatExplicit) checkUnquoted(row, options);
         if (cells.length !== names.length) {
           const mayBeQuoted = !dialect.hasQuoting && cells.some((cell) => cell.startsWith('"'));

@@ -9,6 +9,7 @@ import {
   checkOptions,
   type Fields,
   flag,
+  integer,
   name as nameKind,
   oneOf,
   recordOf,
@@ -132,6 +133,9 @@ export type Lineage =
       readonly key: KeySelector;
       readonly descending: boolean;
     }
+  | { readonly kind: 'union'; readonly parents: readonly Lineage[] }
+  | { readonly kind: 'distinct'; readonly parent: Lineage; readonly key: KeySelector | undefined }
+  | { readonly kind: 'limit'; readonly parent: Lineage; readonly count: number }
   | JoinLineage;
 
 /**
@@ -159,7 +163,8 @@ export interface Dataset<Row = unknown> {
     reduce: (earlier: Widened<Value>, later: Widened<Value>) => Widened<Value>,
   ): Dataset<[K, Widened<Value>]>;
   /**
-   * A stable sort of all rows. Only `map`, `filter`, `flatMap` and broadcast joins keep its order.
+   * A stable sort of all rows. Only `map`, `filter`, `flatMap`, `limit`, `union` and broadcast joins
+   * keep its order.
    */
   sortBy(
     key: KeyOf<Row>,
@@ -176,6 +181,15 @@ export interface Dataset<Row = unknown> {
     right: Dataset<Right>,
     options: DatasetJoinOptions<Row, Right, Kind>,
   ): Dataset<JoinedRow<Row, Right, Kind>>;
+  /** These rows, and then those of `other`. Like SQL's `UNION ALL`, it keeps duplicates. */
+  union<Other = Row>(other: Dataset<Other>): Dataset<Row | Other>;
+  /**
+   * Keeps the first row of each key. Without a key, rows are compared as JSON data, regardless of
+   * the order of their fields. The result is in no particular order.
+   */
+  distinct(key?: KeyOf<Row>): Dataset<Row>;
+  /** Keeps the first `count` rows, in their order. A task stops reading once it has that many. */
+  limit(count: number): Dataset<Row>;
 }
 
 /** Undoes the literal types that make `[key, 1]` a tuple, so that a reducer may return any number. */
@@ -266,6 +280,16 @@ function derive(parent: Lineage): Dataset {
     },
     join: (right: Dataset, options: DatasetJoinOptions<unknown, unknown>) =>
       derive(joinOf(parent, right, options)),
+    union(other: Dataset) {
+      const { lineage } = argument('union: the argument', other, DATASET);
+      return derive({ kind: 'union', parents: [parent, lineage as Lineage] });
+    },
+    distinct(key?: KeySelector) {
+      if (key !== undefined) argument('distinct: the key', key, KEY);
+      return derive({ kind: 'distinct', parent, key });
+    },
+    limit: (count: number) =>
+      derive({ kind: 'limit', parent, count: argument('limit: the count', count, integer(0)) }),
   };
   return Object.freeze(methods) as Dataset;
 }

@@ -4,7 +4,7 @@
  * Invariant: keys that compare equal have the same hash and the same `sortableText`, on every
  * machine. Otherwise the rows of one key would reach different partitions.
  */
-import { show } from '@ds/internal';
+import { isPlainObject, show } from '@ds/internal';
 
 /** Types sort in this order: booleans, numbers, strings, arrays, `null`. */
 export type Key = boolean | number | string | readonly Key[] | null;
@@ -69,6 +69,14 @@ export function compareKeys(a: Key, b: Key): number {
     if (order !== 0) return order;
   }
   return a.length - b.length;
+}
+
+/** A key that is equal for equal JSON data, whatever the order of its fields. */
+export function contentKey(row: unknown): string {
+  return JSON.stringify(row, (_name, value: unknown) => {
+    if (!isPlainObject(value)) return value;
+    return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));
+  });
 }
 
 /** As in SQL, a key with a `null` in it matches no key in a join. */

@@ -110,7 +110,7 @@ export async function pipeStage(options: PipeOptions): Promise<void> {
     shuffle &&
     new ShuffleBuffer(shuffle, partitions, memoryBytes, (partition, pages) => {
       const printGroup = (key: Key, json: string): void =>
-        print(`${partition}\t${sortKey(shuffle, key, header.task, sequence++)}\t${json}\n`);
+        print(`${partition}\t${sortKey(shuffle, key, header, sequence++)}\t${json}\n`);
       for (const page of pages) {
         if (!Array.isArray(page)) printGroup(page.key, page.json);
         else for (const group of page) printGroup(group[0], JSON.stringify(group));
@@ -134,11 +134,16 @@ export async function pipeStage(options: PipeOptions): Promise<void> {
   await drain();
 }
 
-/** These texts sort by key, side, task and position. */
-function sortKey({ order, side }: Shuffle, key: Key, task: number, sequence: number): string {
+/** These texts sort by key, side, stage, task and position. */
+function sortKey(
+  { order, side }: Shuffle,
+  key: Key,
+  { stage, task }: Header,
+  sequence: number,
+): string {
   const prefix = order === 'none' ? '' : sortableText(key, order === 'descending');
   const hex = (number: number): string => number.toString(16).padStart(8, '0');
-  return `${prefix}${side}${hex(task)}${hex(sequence)}`;
+  return `${prefix}${side}${hex(stage)}${hex(task)}${hex(sequence)}`;
 }
 
 class LineReader {

@@ -5,6 +5,10 @@
  * A stage reads an input or a shuffle, applies steps to one row at a time, and writes a shuffle or
  * the result. It runs as one task per split of its input or partition of its shuffle.
  *
+ * A union needs no shuffle of its own: the following steps are added to the stages of each of its
+ * branches, and the next shuffle has them all as parents. Where one stage must see all rows, as for
+ * a limit or the result, they are gathered through a shuffle with a single key.
+ *
  * Invariants: a stage's parents precede it, and the last stage writes the result. Every process
  * derives the same stages from the same job, so a task names its stage by index.
  */
@@ -19,7 +23,7 @@ import {
   type Reducer,
   type RowFunction,
 } from './dataset.ts';
-import type { Key } from './keys.ts';
+import { contentKey, type Key } from './keys.ts';
 
 /** The right side of a join is read first. Other shuffles have only a left side. */
 export const RIGHT = 0;
@@ -30,10 +34,12 @@ export type Source =
   | { readonly kind: 'input'; readonly name: string; readonly options: InputOptions }
   | { readonly kind: 'reduce'; readonly reduce: Reducer }
   | { readonly kind: 'sort'; readonly order: Order }
+  | { readonly kind: 'gather' }
   | { readonly kind: 'sort-merge' | 'partitioned'; readonly type: JoinKind };
 
 export type Step =
   | { readonly kind: 'map' | 'filter' | 'flatMap'; readonly call: RowFunction }
+  | { readonly kind: 'limit'; readonly count: number }
   | {
       readonly kind: 'broadcast';
       readonly stage: number;
@@ -58,7 +64,7 @@ export interface Stage {
   /** For progress and errors, as in `flights > map`. */
   readonly name: string;
   readonly source: Source;
-  /** The stages whose shuffles the source reads: for a join, the right side and then the left. */
+  /** The stages whose shuffles the source reads: for a join, those of the right side first. */
   readonly parents: readonly number[];
   readonly steps: readonly Step[];
   /** Absent in the last stage. */
@@ -81,64 +87,122 @@ export function plansOf(exported: object, fileChecksum: number | null = null): P
   return new Map(jobs.map(([name, job]) => [name, { ...planOf(job), fileChecksum }]));
 }
 
+/**
+ * A function of the planner. The fingerprint has `description` instead of its source text, which
+ * differs between the builds of this package.
+ */
+function builtIn<Call extends object>(call: Call, ...description: unknown[]): Call {
+  return Object.assign(call, { toJSON: () => description });
+}
+
+const GATHERED: Shuffle = {
+  side: LEFT,
+  key: /* @__PURE__ */ builtIn(() => 0, 'zero'),
+  order: 'none',
+  isPartitioned: false,
+};
+
+/** Collects the stages whose shuffle is decided. The others are still open for more steps. */
+class Planner {
+  readonly stages: Stage[] = [];
+  readonly #opened = new Map<Lineage, readonly Stage[]>();
+
+  /** One stage for each branch of a union. A dataset that is used twice shares its shuffles. */
+  open(node: Lineage): readonly Stage[] {
+    if (!this.#opened.has(node)) this.#opened.set(node, openStages(node, this));
+    return this.#opened.get(node)!;
+  }
+
+  /** Returns the indexes of the stages, which ascend in the order of their rows. */
+  close(branches: readonly Stage[], shuffle: Shuffle): number[] {
+    return branches.map((branch) => this.stages.push({ ...branch, shuffle }) - 1);
+  }
+
+  /** A stage whose first task reads all rows of the branches, in order. */
+  gather(name: string, branches: readonly Stage[]): Stage {
+    return begin(name, { kind: 'gather' }, this.close(branches, GATHERED));
+  }
+
+  openOne(node: Lineage): Stage {
+    const branches = this.open(node);
+    return branches.length === 1 ? branches[0]! : this.gather('union', branches);
+  }
+}
+
 function planOf(job: Dataset): Omit<Plan, 'fileChecksum'> {
-  const stages: Stage[] = [];
-  const planned = new Map<Lineage, Stage>();
-  const close = (node: Lineage, shuffle: Shuffle): number =>
-    stages.push({ ...open(node), shuffle }) - 1;
-  // A dataset that is used twice shares the shuffles that lead to it.
-  const open = (node: Lineage): Stage => {
-    if (!planned.has(node)) planned.set(node, openStage(node, open, close));
-    return planned.get(node)!;
-  };
-  const last = open(job.lineage as Lineage);
-  stages.push(last);
+  const planner = new Planner();
+  const { stages } = planner;
+  stages.push(planner.openOne(job.lineage as Lineage));
   const text = JSON.stringify(stages, (_, value) =>
     typeof value === 'function' ? String(value).replace(/\s+/g, ' ') : value,
   );
   return { stages, fingerprint: crc32(new TextEncoder().encode(text)) };
 }
 
-function openStage(
-  node: Lineage,
-  open: (node: Lineage) => Stage,
-  close: (node: Lineage, shuffle: Shuffle) => number,
-): Stage {
-  const begin = (name: string, source: Source, ...parents: number[]): Stage => {
-    return { name, source, parents, steps: [] };
-  };
-  const extend = (stage: Stage, name: string, step: Step): Stage => {
+function begin(name: string, source: Source, parents: readonly number[]): Stage {
+  return { name, source, parents, steps: [] };
+}
+
+function extend(stages: readonly Stage[], name: string, step: Step): Stage[] {
+  return stages.map((stage) => {
     return { ...stage, name: `${stage.name} > ${name}`, steps: [...stage.steps, step] };
+  });
+}
+
+function openStages(node: Lineage, planner: Planner): readonly Stage[] {
+  const reduced = (pairs: readonly Stage[], reduce: Reducer): Stage[] => {
+    const shuffle = { side: LEFT, reduce, order: 'hashed', isPartitioned: true } as const;
+    return [begin(node.kind, { kind: 'reduce', reduce }, planner.close(pairs, shuffle))];
   };
   switch (node.kind) {
     case 'input':
-      return begin(node.name, node);
+      return [begin(node.name, node, [])];
     case 'map':
     case 'filter':
     case 'flatMap':
-      return extend(open(node.parent), node.kind, { kind: node.kind, call: node.call });
-    case 'reduceByKey': {
-      const { reduce } = node;
-      const shuffle = { side: LEFT, reduce, order: 'hashed', isPartitioned: true } as const;
-      return begin(node.kind, { kind: 'reduce', reduce }, close(node.parent, shuffle));
+      return extend(planner.open(node.parent), node.kind, { kind: node.kind, call: node.call });
+    case 'union':
+      return node.parents.flatMap((parent) => planner.open(parent));
+    case 'reduceByKey':
+      return reduced(planner.open(node.parent), node.reduce);
+    case 'distinct': {
+      const { key } = node;
+      const keyed = (row: unknown): unknown => [
+        key === undefined ? contentKey(row) : selectKey(key, row),
+        row,
+      ];
+      const toPair: Step = { kind: 'map', call: builtIn(keyed, 'keyed', key) };
+      const toRow: Step = { kind: 'map', call: builtIn((it) => (it as unknown[])[1], 'value') };
+      const keepFirst: Reducer = builtIn((earlier) => earlier, 'first');
+      const pairs = extend(planner.open(node.parent), node.kind, toPair);
+      return reduced(pairs, keepFirst).map((stage) => ({ ...stage, steps: [toRow] }));
+    }
+    case 'limit': {
+      // Each task contributes its first rows, and one task takes the first of those.
+      const step: Step = { kind: 'limit', count: node.count };
+      const limited = extend(planner.open(node.parent), node.kind, step);
+      return [{ ...planner.gather(node.kind, limited), steps: [step] }];
     }
     case 'sortBy': {
       const { key, descending } = node;
       const order = descending ? 'descending' : 'ascending';
-      const parent = close(node.parent, { side: LEFT, key, order, isPartitioned: false });
-      return begin(node.kind, { kind: 'sort', order }, parent);
+      const shuffle = { side: LEFT, key, order, isPartitioned: false } as const;
+      const parents = planner.close(planner.open(node.parent), shuffle);
+      return [begin(node.kind, { kind: 'sort', order }, parents)];
     }
     case 'join': {
       const { on, type, strategy } = node;
       const name = `${strategy} join`;
       const order = strategy === 'sort-merge' ? 'hashed' : 'none';
       const isPartitioned = strategy !== 'broadcast';
-      const right = close(node.right, { side: RIGHT, key: on[1], order, isPartitioned });
+      const rights = isPartitioned ? planner.open(node.right) : [planner.openOne(node.right)];
+      const right = planner.close(rights, { side: RIGHT, key: on[1], order, isPartitioned });
+      const lefts = planner.open(node.parent);
       if (strategy === 'broadcast') {
-        return extend(open(node.parent), name, { kind: strategy, stage: right, key: on[0], type });
+        return extend(lefts, name, { kind: strategy, stage: right[0]!, key: on[0], type });
       }
-      const left = close(node.parent, { side: LEFT, key: on[0], order, isPartitioned });
-      return begin(name, { kind: strategy, type }, right, left);
+      const left = planner.close(lefts, { side: LEFT, key: on[0], order, isPartitioned });
+      return [begin(name, { kind: strategy, type }, [...right, ...left])];
     }
   }
 }

@@ -31,12 +31,14 @@ interface Operator {
   readonly kind: Step['kind'];
   readonly call: RowFunction | undefined;
   readonly table: BroadcastTable | undefined;
+  /** The rows that a limit still lets through. */
+  remaining: number;
 }
 
 export interface StageData {
   /** The rows of the split, if the stage reads an input. */
   rows(): AsyncIterable<readonly unknown[]>;
-  /** The groups of the partition. They are sorted, unless the stage is a partitioned hash join. */
+  /** The groups of the partition. They are sorted, except for a hash join or a gather. */
   groups(): Pages;
   /** The right side of the stage's broadcast join with this index. */
   broadcast(index: number): Pages;
@@ -53,17 +55,21 @@ export async function runStage(
   const operators: Operator[] = [];
   let broadcasts = 0;
   for (const step of stage.steps) {
-    const isJoin = step.kind === 'broadcast';
-    const table = isJoin
-      ? await BroadcastTable.load(step, data.broadcast(broadcasts++), workspace.memoryBytes)
-      : undefined;
-    operators.push({ kind: step.kind, call: isJoin ? undefined : step.call, table });
+    const table =
+      step.kind === 'broadcast'
+        ? await BroadcastTable.load(step, data.broadcast(broadcasts++), workspace.memoryBytes)
+        : undefined;
+    const call = 'call' in step ? step.call : undefined;
+    operators.push({ kind: step.kind, call, table, remaining: 'count' in step ? step.count : 0 });
   }
   const out = new OperatorChain(stage, operators, sink, backpressure);
   const { source } = stage;
   if (source.kind === 'input') {
-    for await (const rows of data.rows()) await emitAll(rows, out);
-  } else if (source.kind === 'sort') {
+    for await (const rows of data.rows()) {
+      await emitAll(rows, out);
+      if (out.isLimitReached) break;
+    }
+  } else if (source.kind === 'sort' || source.kind === 'gather') {
     for await (const page of data.groups()) await emitAll(valuesOf(page), out);
   } else if (source.kind === 'reduce') await reduceGroups(stage, source.reduce, data.groups(), out);
   else {
@@ -75,6 +81,8 @@ export async function runStage(
 
 class OperatorChain implements Downstream {
   rowsWritten = 0;
+  /** No further row of the source can reach the sink. */
+  isLimitReached = false;
   readonly #stage: Stage;
   readonly #operators: readonly Operator[];
   readonly #sink: Sink;
@@ -93,6 +101,7 @@ class OperatorChain implements Downstream {
   }
 
   emit(row: unknown): void {
+    if (this.isLimitReached) return;
     try {
       this.#push(row, 0);
     } catch (cause) {
@@ -120,6 +129,10 @@ class OperatorChain implements Downstream {
         const isKept = call!(row);
         if (isKept instanceof Promise) throw returned(kind, 'true or false', isKept);
         if (!isKept) return;
+      } else if (kind === 'limit') {
+        const remaining = --this.#operators[at]!.remaining;
+        if (remaining <= 0) this.isLimitReached = true;
+        if (remaining < 0) return;
       } else {
         if (kind === 'flatMap') this.#pushEach(call!(row) as Iterable<unknown> | null, at + 1);
         else for (const match of table!.matchesOf(row)) this.#push([row, match], at + 1);

@@ -122,14 +122,15 @@ async function attempt(plan: Plan, task: Task, io: TaskIo): Promise<TaskOutput> 
       const warn = (text: string) => void (warnings.length < MAX_WARNINGS && warnings.push(text));
       let reported = 0;
       for await (const rows of readSplit(task.split, source.options, io.readObject, warn)) {
-        yield rows;
         rowsRead += rows.length;
+        yield rows;
         if (rowsRead - reported >= ROWS_PER_REPORT) await io.progress((reported = rowsRead));
       }
     },
     groups() {
       if (source.kind === 'sort') return mergeRange(workspace, task.runs, source.order, task);
-      if (source.kind === 'partitioned') return workspace.read(task.runs);
+      if (source.kind === 'partitioned' || source.kind === 'gather')
+        return workspace.read(task.runs);
       return workspace.merge(task.runs, 'hashed');
     },
     broadcast: (index) => workspace.read(task.broadcasts[index]!),

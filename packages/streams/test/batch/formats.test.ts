@@ -97,6 +97,13 @@ describe('files as people save them', () => {
     expect(await cells({ keepBlankRows: true, header: false }, '\nx\n\n')).toEqual(['', 'x', '']);
   });
 
+  it('a skipped blank row is reported, unless it only pads the end', async () => {
+    expect((await read('a.csv', 'city,price\n,\na,1\n,\nb,2\n', { columns })).warnings).toEqual([
+      expect.stringMatching(/line 2: skipped a blank row.*keepBlankRows/),
+    ]);
+    expect((await read('a.csv', 'city,price\n\na,1\n,\n', { columns })).warnings).toEqual([]);
+  });
+
   it('a time has its offset, or else is UTC', async () => {
     const text = 'at\n2024-01-31 18:00\n2024-01-31T19:00:00.000+01\n2024-01-31T12:30-0530\n';
     const { rows } = await read('a.csv', text, { columns: { at: 'timestamp' } });
@@ -269,7 +276,7 @@ describe('a Parquet column', () => {
     const columnData = [{ name: 'a', data }];
     return Buffer.from(parquetWriteBuffer({ columnData, schema, codec: 'UNCOMPRESSED' }));
   }
-  const valuesOf = async (file: Uint8Array, type?: 'string') =>
+  const valuesOf = async (file: Uint8Array, type?: 'string' | 'number') =>
     (await read('a.parquet', file, type && { columns: { a: type } })).rows.map(({ a }) => a);
 
   it.each([1, 50])('of 64-bit integers is exact or rejected, with %i copies of each', async (n) => {
@@ -280,6 +287,20 @@ describe('a Parquet column', () => {
     await expect(valuesOf(large)).rejects.toThrow(/9007199254740993, which a number cannot/);
   });
 
+  it('of fine timestamps or wide decimals is rounded only if declared as a number', async () => {
+    const logical_type = { type: 'TIMESTAMP', isAdjustedToUTC: true, unit: 'NANOS' } as const;
+    const times = (ns: bigint) => fileOf({ type: 'INT64', logical_type }, [ns]);
+    expect(await valuesOf(times(1_700_000_000_123_456_000n))).toEqual([1_700_000_000_123.456]);
+    const fine = times(1_700_000_000_123_000_001n);
+    await expect(valuesOf(fine)).rejects.toThrow(/'a' has 2023-11-14T22:13:20\.123000001Z, /);
+    expect(await valuesOf(fine, 'string')).toEqual(['2023-11-14T22:13:20.123000001Z']);
+    expect(await valuesOf(fine, 'number')).toEqual([1_700_000_000_123]);
+    const decimal = { type: 'INT64', converted_type: 'DECIMAL', precision: 18, scale: 18 } as const;
+    const wide = fileOf(decimal, [5n * 10n ** 17n + 1n]);
+    await expect(valuesOf(wide)).rejects.toThrow(/'a' has 0\.500000000000000001, /);
+    expect(await valuesOf(wide, 'number')).toEqual([0.5]);
+  });
+
   it('of JSON is never rounded', async () => {
     const written = fileOf({ type: 'BYTE_ARRAY', converted_type: 'JSON' }, [{ id: 2 ** 53 }]);
     const file = Buffer.from(written.toString('latin1').replaceAll('992}', '993}'), 'latin1');
@@ -287,12 +308,12 @@ describe('a Parquet column', () => {
     expect(await valuesOf(file, 'string')).toEqual(['{"id":9007199254740993}']);
   });
 
-  it('that is declared as a string has the text that CSV would have, or is rejected', async () => {
+  it('that is declared as a string has the text that CSV would have', async () => {
     const days = [new Date('2024-01-31'), null];
     const dates = fileOf({ type: 'INT32', converted_type: 'DATE' }, days);
     expect(await valuesOf(dates, 'string')).toEqual(['2024-01-31', null]);
     const times = fileOf({ type: 'INT64', converted_type: 'TIMESTAMP_MILLIS' }, days);
-    await expect(valuesOf(times, 'string')).rejects.toThrow(/declare it as 'timestamp'/);
+    expect(await valuesOf(times, 'string')).toEqual(['2024-01-31T00:00:00.000Z', null]);
     const codes = fileOf({ type: 'FIXED_LEN_BYTE_ARRAY', type_length: 3 }, [Buffer.from('OSL')]);
     expect(await valuesOf(codes, 'string')).toEqual(['OSL']);
   });
@@ -382,6 +403,27 @@ describe('output', () => {
     expect((await read('a.csv', file, { columns })).rows).toEqual([row, row]);
   });
 
+  it.each(['csv', 'tsv'])(
+    'no %s row of blank cells is lost, whatever its neighbours',
+    async (format) => {
+      const cell = fc.constantFrom('', ' ', '\u00a0', '\ufeff', '\t', '\n', 'x');
+      const table = fc.tuple(fc.integer({ min: 1, max: 3 }), fc.array(fc.tuple(cell, cell, cell)));
+      const property = fc.asyncProperty(table, async ([width, cells]) => {
+        const names = ['a', 'b', 'c'].slice(0, width);
+        const columns = Object.fromEntries(names.map((name) => [name, 'string' as const]));
+        const rows = cells.map((row) =>
+          Object.fromEntries(names.map((name, at) => [name, row[at]])),
+        );
+        const output = `out.${format}`;
+        const file = await write(rows, { output, outputColumns: columns }).catch((error: Error) => {
+          expect(error.message).toMatch(/^TSV cannot hold/);
+        });
+        if (file) expect((await read(output, file, { columns })).rows).toEqual(rows);
+      });
+      await fc.assert(property, { seed: 1, numRuns: 25 });
+    },
+  );
+
   it('pairs fill the declared columns', async () => {
     expect(`${await write([['a', 1]], { output: 'out.tsv', outputColumns: columns })}`).toBe(
       'city\tprice\na\t1\n',
@@ -426,7 +468,9 @@ describe.each([1, 2])('Parquet pages of version %i with checksums', (version) =>
       file[file.indexOf(text)]! ^= 1;
       await expect(read('a.parquet', file)).rejects.toMatchObject({
         code: 'STREAMS_INVALID_INPUT',
-        message: expect.stringMatching(/'(plain|nested)': the page at byte \d+ fails its checksum/),
+        message: expect.stringMatching(
+          /'(plain|nested)' is damaged \(the page at byte \d+ fails its checksum/,
+        ),
       });
       const { rows } = await read('a.parquet', file, { columns: { id: 'number' } });
       expect(rows).toEqual(ids.map((id) => ({ id })));

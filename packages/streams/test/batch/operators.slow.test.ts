@@ -51,6 +51,47 @@ describe('operators equal a plain computation, however they spill', () => {
     await fc.assert(property, { seed: 1, numRuns: 6 });
   });
 
+  it('union keeps the order of its sides, through every operator', async () => {
+    const both = input.union(dataset<Row>('right'));
+    const property = fc.asyncProperty(rows, rows, tuning, async (left, right, options) => {
+      const run = async (job: Dataset, more = {}) =>
+        (await collect(job, { in: left, right }, { ...options, ...more })).rows;
+      const all = [...left, ...right];
+      expect(await run(both.union(input))).toEqual([...all, ...left]);
+      const ids = both.map(({ id }) => [0, [id]]).reduceByKey((a, b) => [...a, ...b]);
+      expect(await run(ids.flatMap(([, each]) => each))).toEqual(all.map(({ id }) => id));
+      for (const strategy of ['sort-merge', 'partitioned', 'broadcast'] as const) {
+        const job = both.join(both, { on: 'key', type: 'left', strategy });
+        const joined = await run(job, strategy === 'broadcast' ? { memoryBytes: 1e6 } : {});
+        expect(sorted(joined)).toEqual(sorted(nestedLoopJoin(all, all, 'left')));
+      }
+    });
+    await fc.assert(property, { seed: 1, numRuns: 4 });
+  });
+
+  it('distinct keeps the first row of a key, and limit the first rows', async () => {
+    const property = fc.asyncProperty(rows, fc.nat(45), tuning, async (all, count, options) => {
+      const run = async (job: Dataset) => (await collect(job, { in: all }, options)).rows;
+      const firsts = all.filter(
+        ({ key }, at) => all.findIndex((row) => compareKeys(row.key, key) === 0) === at,
+      );
+      expect(sorted(await run(input.distinct('key')))).toEqual(sorted(firsts));
+      const reordered = input.map(({ key, id }) => ({ id, key }));
+      expect(sorted(await run(input.union(reordered).distinct()))).toEqual(sorted(all));
+      const twice = input.limit(count).flatMap((row) => [row, row]);
+      expect(await run(twice)).toEqual(all.slice(0, count).flatMap((row) => [row, row]));
+      const top = input.sortBy('id', { descending: true }).limit(count);
+      expect(await run(top)).toEqual(all.toReversed().slice(0, count));
+    });
+    await fc.assert(property, { seed: 1, numRuns: 6 });
+  });
+
+  it('limit stops reading a split that has given enough rows', async () => {
+    const result = await collect(dataset('in').limit(2), { in: range(100_000) }, {});
+    expect(result.rows).toEqual([0, 1]);
+    expect(result.rowsRead).toBeLessThan(20_000);
+  });
+
   it('reduceByKey folds in input order, and sortBy is stable', async () => {
     const lists = input.map(({ key, id }) => [key, [id]]).reduceByKey((a, b) => [...a, ...b]);
     const property = fc.asyncProperty(

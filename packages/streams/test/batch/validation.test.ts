@@ -39,6 +39,9 @@ sweepValidation(exported, {
       filter: { args: () => [same] },
       flatMap: { args: () => [same] },
       reduceByKey: { args: () => [same] },
+      union: { args: () => [Object.create(job)] },
+      distinct: { args: () => ['a'] },
+      limit: { args: () => [1] },
       sortBy: { args: () => ['a', { descending: true }] },
       join: {
         args: () => [Object.create(job), { on: ['a', same], type: 'left', strategy: 'broadcast' }],

@@ -87,7 +87,7 @@ export function converter(
     if (typeof value === 'object') return reject(value, NOT[type]);
     if (type === 'string') return String(value);
     if ((type === 'boolean') !== (typeof value === 'boolean')) return reject(value, NOT[type]);
-    return typeof value === 'bigint' ? exactNumber(name, value) : value;
+    return value;
   };
 }
 
@@ -100,12 +100,6 @@ const NOT: Readonly<Record<ColumnType, string>> = {
     'which is not an ISO 8601 time such as 2024-01-31 or 2024-01-31T18:00Z: read the column as ' +
     "'string', and parse it in map",
 };
-
-export function exactNumber(name: string, value: bigint): number {
-  const number = Number(value);
-  if (Number.isSafeInteger(number)) return number;
-  throw new InputError(`the column '${name}' has ${value}, ${TOO_LARGE}`);
-}
 
 /** A time without a zone is UTC, so that every worker reads it alike. */
 function parseTimestamp(text: string): number | undefined {

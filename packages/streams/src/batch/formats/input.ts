@@ -4,14 +4,15 @@
  * Invariant: every row is in exactly one split, and the splits in order are the input in order.
  * Parquet is split between row groups, and JSON lines at line feeds. A CSV file is one split,
  * because a line break may be inside a quoted field, which cannot be known without reading all
- * that precedes it. Many small files are combined, as by Hadoop's CombineFileInputFormat, because
- * every task costs a run in each partition and a share of each scheduling step.
+ * that precedes it. So is a compressed file. Many small files are combined, as by Hadoop's
+ * CombineFileInputFormat, because every task costs a run in each partition and a share of each
+ * scheduling step.
  */
 import { InputError } from '@ds/internal/records';
 import { StreamsError } from '../../errors.ts';
 import type { Format, InputOptions } from '../dataset.ts';
 import { type BatchObjects, type ObjectVersion, objectReader, type ReadObject } from './objects.ts';
-import { parquetRanges, readParquet } from './parquet.ts';
+import { parquetRanges, readParquet, translated } from './parquet.ts';
 import { isSplittable, readCsv, readJson, readJsonLines } from './text.ts';
 
 export interface SplitRange {
@@ -58,8 +59,12 @@ const TEXT_READERS = { csv: readCsv, tsv: readCsv, jsonl: readJsonLines, json: r
 /** A key, a prefix that ends in `/`, or a list of these. */
 export type InputKeys = string | readonly string[];
 
+/** The extensions of compressed files. The first bytes decide whether one can be read. */
+export const COMPRESSED: RegExp = /\.(gz|gzip|zst|zstd|bz2|xz|lz4|zip)$/i;
+
 export function formatOf(key: string): Format | undefined {
-  const extension = /\.(csv|tsv|jsonl|ndjson|json|parquet)$/i.exec(key)?.[1]?.toLowerCase();
+  const name = key.replace(COMPRESSED, '');
+  const extension = /\.(csv|tsv|jsonl|ndjson|json|parquet)$/i.exec(name)?.[1]?.toLowerCase();
   return extension === 'ndjson' ? 'jsonl' : (extension as Format | undefined);
 }
 
@@ -214,7 +219,8 @@ export async function* readSplit(
   }
 }
 
-function named(key: string, error: unknown): unknown {
+function named(key: string, cause: unknown): unknown {
+  const error = translated(cause);
   return error instanceof InputError ? invalidInput(key, error.message) : error;
 }
 

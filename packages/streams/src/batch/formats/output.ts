@@ -4,12 +4,14 @@
  * Invariant: a row is written completely or the output fails; no field is dropped or coerced.
  */
 import { isPlainObject, show } from '@ds/internal';
+import { ParquetEncoder, type WrittenType } from '@ds/internal/parquet';
 import { isMarkedAsData, isRepeatedHeader } from '@ds/internal/records';
 import { StreamsError } from '../../errors.ts';
 import type { ColumnType, ColumnTypes, Format } from '../dataset.ts';
+import { gzipped } from '../node/compression.ts';
 import { linesOf } from '../segments.ts';
-import { formatOf } from './input.ts';
-import { library } from './parquet.ts';
+import { COMPRESSED, formatOf } from './input.ts';
+import { translated } from './parquet.ts';
 
 export interface OutputOptions {
   /**
@@ -29,16 +31,31 @@ type Bytes = AsyncIterable<Uint8Array>;
 
 const ROW_GROUP_ROWS = 65_536;
 const ROW_GROUP_CHARACTERS = 8 * 1024 * 1024;
-const PARQUET_TYPES = {
-  string: 'STRING',
-  number: 'DOUBLE',
-  boolean: 'BOOLEAN',
-  timestamp: 'TIMESTAMP',
-  json: 'JSON',
-} as const;
+const PARQUET_TYPES: Readonly<Record<ColumnType | 'json', WrittenType>> = {
+  string: 'string',
+  number: 'double',
+  boolean: 'boolean',
+  timestamp: 'timestamp-micros',
+  json: 'json',
+};
 
 /** Checks the options before the job runs, and returns the encoder. */
 export async function outputEncoder(
+  output: string,
+  options: OutputOptions,
+): Promise<(lines: Bytes) => Bytes> {
+  const encode = await formatEncoder(output, options);
+  if (!COMPRESSED.test(output)) return encode;
+  const isText = (options.outputFormat ?? formatOf(output)) !== 'parquet';
+  if (isText && /\.gz(ip)?$/i.test(output)) return (lines) => gzipped(encode(lines));
+  // The caller has chosen the format regardless of the name.
+  if (options.outputFormat !== undefined) return encode;
+  throw new RangeError(
+    `only text output can be compressed, and only with gzip, got ${JSON.stringify(output)}: rename it`,
+  );
+}
+
+async function formatEncoder(
   output: string,
   { outputFormat, outputColumns }: OutputOptions,
 ): Promise<(lines: Bytes) => Bytes> {
@@ -58,8 +75,10 @@ export async function outputEncoder(
   if (format !== 'parquet') {
     return (lines) => encodeCsv(lines, new Table(outputColumns), format === 'tsv' ? '\t' : ',');
   }
-  const writer = await library('hyparquet-writer', import('hyparquet-writer'));
-  return (lines) => encodeParquet(lines, new Table(outputColumns), writer);
+  const start = await ParquetEncoder.load('@ds/streams').catch((error: unknown) => {
+    throw translated(error);
+  });
+  return (lines) => encodeParquet(lines, new Table(outputColumns), start);
 }
 
 function invalid(problem: string): StreamsError {
@@ -184,53 +203,47 @@ async function* encodeCsv(bytes: Bytes, table: Table, delimiter: string): Bytes 
 async function* encodeParquet(
   bytes: Bytes,
   table: Table,
-  { ByteWriter, ParquetWriter, schemaFromColumnData }: typeof import('hyparquet-writer'),
+  start: Awaited<ReturnType<typeof ParquetEncoder.load>>,
 ): Bytes {
-  const buffer = new ByteWriter();
-  let parquet: InstanceType<typeof ParquetWriter> | undefined;
+  let encoder: ParquetEncoder | undefined;
   let types: (ColumnType | 'json')[] = [];
   let rows: unknown[][] = [];
   let characters = 0;
-  const writeRowGroup = (): void => {
+  const started = (): ParquetEncoder => {
+    if (encoder !== undefined) return encoder;
     const { names } = table;
     if (names === undefined)
       throw invalid('an empty Parquet file needs a schema: pass outputColumns');
-    if (parquet === undefined) {
-      types = names.map((_, index) => table.declared[index] ?? typeOf(rows, index));
-      const columnData = names.map((name, at) => ({
-        name,
-        data: [],
-        type: PARQUET_TYPES[types[at]!],
-      }));
-      parquet = new ParquetWriter({ writer: buffer, schema: schemaFromColumnData({ columnData }) });
-    }
-    const columnData = types.map((type, index) => {
-      const data = rows.map(({ [index]: cell }) => {
-        if (type !== 'json') table.check(index, type, cell);
-        return type === 'timestamp' && cell !== null ? new Date(cell as number) : cell;
-      });
-      return { name: names[index]!, data };
-    });
-    if (rows.length > 0) void parquet.write({ columnData, rowGroupSize: rows.length });
-    [rows, characters] = [[], 0];
+    types = names.map((_, index) => table.declared[index] ?? typeOf(rows, index));
+    encoder = start(names.map((name, at) => ({ name, type: PARQUET_TYPES[types[at]!] })));
+    return encoder;
   };
-  const takeBytes = (): Uint8Array => {
-    const taken = buffer.getBytes().slice();
-    buffer.index = 0;
-    return taken;
+  const rowGroup = (): Promise<Uint8Array> => {
+    const parquet = started();
+    const values = types.map((type, index) =>
+      rows.map(({ [index]: cell }) => {
+        if (type !== 'json') table.check(index, type, cell);
+        return type === 'timestamp' && cell !== null ? microsecondsOf(cell as number) : cell;
+      }),
+    );
+    [rows, characters] = [[], 0];
+    return parquet.rowGroup(values);
   };
   for await (const lines of linesOf(bytes)) {
     for (const line of lines) {
       rows.push(table.cellsOf(line));
       characters += line.length;
     }
-    if (rows.length < ROW_GROUP_ROWS && characters < ROW_GROUP_CHARACTERS) continue;
-    writeRowGroup();
-    yield takeBytes();
+    if (rows.length >= ROW_GROUP_ROWS || characters >= ROW_GROUP_CHARACTERS) yield await rowGroup();
   }
-  writeRowGroup();
-  await parquet!.finish();
-  yield takeBytes();
+  if (rows.length > 0) yield await rowGroup();
+  yield await started().finish();
+}
+
+/** Multiplying the whole number by 1,000 would round it. */
+function microsecondsOf(ms: number): bigint {
+  const whole = Math.floor(ms);
+  return BigInt(whole) * 1_000n + BigInt(Math.round((ms - whole) * 1_000));
 }
 
 function typeOf(rows: readonly unknown[][], index: number): ColumnType | 'json' {

@@ -1,14 +1,17 @@
 /** Reads CSV, TSV, JSON lines and JSON arrays. An error names the line. */
 import { isPlainObject, parseExactJson, show } from '@ds/internal';
 import {
+  containerOf,
   DecodedText,
   InputError,
   isSameName,
   readRecords,
   readTable,
+  SIGNATURE_BYTES,
   type TableRow,
 } from '@ds/internal/records';
 import type { InputOptions } from '../dataset.ts';
+import { decompressed } from '../node/compression.ts';
 import { converter, emptyRow, indexOfColumn } from './columns.ts';
 import type { FileSplit } from './input.ts';
 import { type ObjectVersion, type ReadObject, streamObject } from './objects.ts';
@@ -19,6 +22,7 @@ const SPELLING = {
   key: 'the columns of dataset()',
   columns: 'header: false',
   keepsHeaders: 'keepRepeatedHeaders: true',
+  keepsBlanks: 'keepBlankRows: true',
   csv: "format: 'csv'",
   tsv: "format: 'tsv'",
 };
@@ -31,7 +35,7 @@ const MAY_BE_ROUNDED = /\d[\d.]{15}|\d[eE][+-]?\d{3}/;
 const ROWS_PER_BATCH = 1_000;
 
 function textOf(split: FileSplit, read: ReadObject): DecodedText {
-  return new DecodedText(streamObject(read, split), 'the file');
+  return new DecodedText(decompressed(streamObject(read, split)), 'the file');
 }
 
 function atLine(line: number, error: unknown): unknown {
@@ -161,10 +165,10 @@ export async function* readJson(
   finish();
 }
 
-/** In UTF-16, a byte with the value of a line feed may be part of another character. */
+/** In UTF-16 and in a compressed file, a byte with the value of a line feed may be no line feed. */
 export async function isSplittable(object: ObjectVersion, read: ReadObject): Promise<boolean> {
-  const head = await read(object, 0, Math.min(4, object.size));
-  return head.every((byte) => byte !== 0 && byte < 0xfe);
+  const head = await read(object, 0, Math.min(SIGNATURE_BYTES, object.size));
+  return containerOf(head) === undefined && head.every((byte) => byte !== 0 && byte < 0xfe);
 }
 
 export async function* readJsonLines(
@@ -189,9 +193,13 @@ export async function* readJsonLines(
     }
     return rows;
   };
+  const isWhole = split.start === 0 && split.end === split.size;
+  const texts = isWhole
+    ? textOf(split, read)
+    : new DecodedText(bytesOfLines(split, read), 'the file');
   let partial = '';
   try {
-    for await (const text of new DecodedText(bytesOfLines(split, read), 'the file')) {
+    for await (const text of texts) {
       // A final carriage return may be the first half of a line break.
       const feed = text.lastIndexOf('\n');
       const end = feed >= 0 ? feed : text.slice(0, -1).lastIndexOf('\r');

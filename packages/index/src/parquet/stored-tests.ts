@@ -1,0 +1,154 @@
+/**
+ * Translates the tests of a filter to a column's stored type, as DuckDB casts a literal, and decides
+ * from a row group's statistics that none of its rows can match.
+ *
+ * Decimals, dates and timestamps are compared as their stored integers, so no digit is lost. An
+ * operand between two such integers equals neither, and bounds the column like the lower one.
+ */
+import { show } from '@ds/internal';
+import type { Column, LeafType, ValueFormat } from '@ds/internal/parquet';
+import type { RowGroup } from 'hyparquet';
+import { invalidQuery } from '../errors.ts';
+import {
+  compareScalars,
+  predicateOf,
+  type Scalar,
+  type ScalarType,
+  type Test,
+  typeOf,
+} from '../filter.ts';
+import { nanosecondsOf } from './precise-date.ts';
+import { formatOf, type ReadAs, STORED } from './value-formats.ts';
+
+/** An operand in the stored type. If it is not exact, `value` is the next lower one. */
+interface Cast {
+  readonly value: Scalar;
+  readonly isExact: boolean;
+}
+
+const SCALAR_TYPES: Partial<Record<LeafType['kind'], ScalarType>> = {
+  boolean: 'boolean',
+  number: 'number',
+  float: 'number',
+  float16: 'number',
+  uint32: 'number',
+  integer: 'number',
+  uint64: 'number',
+  decimal: 'number',
+  text: 'string',
+  uuid: 'string',
+  date: 'timestamp',
+  timestamp: 'timestamp',
+  int96: 'timestamp',
+};
+const DAY_NS = 86_400_000_000_000n;
+const DECIMAL = /^([+-]?\d+)(?:\.(\d+))?(?:e([+-]?\d{1,3}))?$/i;
+/** Bounds the powers of ten that a damaged footer can cause. */
+const MAX_SCALE = 1_000;
+
+/** Decodes the values that the translated tests apply to. */
+export function comparedFormatOf(column: Column, readAs: ReadAs | undefined): ValueFormat {
+  const kind = column.type?.kind;
+  const scalarType = kind && SCALAR_TYPES[kind];
+  // The other columns are only tested for null.
+  if (scalarType === undefined) return formatOf(column, readAs);
+  return kind === 'decimal' || scalarType === 'timestamp' ? STORED : formatOf(column, undefined);
+}
+
+/** @throws {IndexError} `INDEX_INVALID_QUERY` if an operand has another type than the column */
+export function storedTest(test: Test, column: Column): Test {
+  const name = test.column;
+  if (test.operator === 'in') {
+    const casts = test.operands.map((operand) => cast(operand, column));
+    const operands = casts.filter(({ isExact }) => isExact).map(({ value }) => value);
+    return { column: name, operator: 'in', operands };
+  }
+  const { value, isExact } = cast(test.operand, column);
+  if (isExact) return { ...test, operand: value };
+  if (test.operator === 'ne') return { column: name, operator: 'ne', operand: null };
+  const isLowerBound = test.operator === 'gt' || test.operator === 'gte';
+  return { column: name, operator: isLowerBound ? 'gt' : 'lte', operand: value };
+}
+
+function cast(operand: Scalar, { name, type }: Column): Cast {
+  if (operand === null) return { value: null, isExact: true };
+  const scalarType = type && SCALAR_TYPES[type.kind];
+  const isDecimalText = type?.kind === 'decimal' && DECIMAL.test(String(operand));
+  if (type === undefined || (typeOf(operand) !== scalarType && !isDecimalText)) {
+    const holds = scalarType
+      ? `values of type ${scalarType}`
+      : 'binary, JSON, interval or nested values';
+    throw invalidQuery(`column ${name} has ${holds}, and cannot be compared with ${show(operand)}`);
+  }
+  switch (type.kind) {
+    case 'decimal':
+      if (!isDecimalText) return { value: operand, isExact: true };
+      return unscaled(String(operand), Math.min(type.scale, MAX_SCALE));
+    case 'date':
+      return quotient(nanosecondsOf(operand as Date), DAY_NS);
+    case 'timestamp':
+      return quotient(nanosecondsOf(operand as Date), 10n ** BigInt(9 - type.digits));
+    case 'int96':
+      return { value: nanosecondsOf(operand as Date), isExact: true };
+    case 'uuid':
+      return { value: (operand as string).toLowerCase(), isExact: true };
+    case 'float':
+    case 'float16': {
+      const rounded = Math.fround(Number(operand));
+      const isInRange = rounded !== 0 && Number.isFinite(rounded);
+      return { value: isInRange ? rounded : operand, isExact: true };
+    }
+    default:
+      return { value: operand, isExact: true };
+  }
+}
+
+/** A number stands for the decimal that it prints as, so 0.1 is one tenth. */
+function unscaled(text: string, scale: number): Cast {
+  const [, whole, fraction = '', exponent = '0'] = DECIMAL.exec(text)!;
+  const digits = BigInt(whole + fraction);
+  const shift = scale + Number(exponent) - fraction.length;
+  if (shift >= 0) return { value: digits * 10n ** BigInt(shift), isExact: true };
+  return quotient(digits, 10n ** BigInt(-shift));
+}
+
+function quotient(dividend: bigint, divisor: bigint): Cast {
+  const remainder = ((dividend % divisor) + divisor) % divisor;
+  return { value: (dividend - remainder) / divisor, isExact: remainder === 0n };
+}
+
+/** As in DuckDB, Spark and PostgreSQL, NaN is greater than every number. */
+export function storedPredicateOf(test: Test): (value: unknown) => boolean {
+  const accepts = predicateOf(test);
+  if (test.operator !== 'gt' && test.operator !== 'gte') return accepts;
+  return (value) => accepts(value) || Number.isNaN(value);
+}
+
+/**
+ * Invariant: in doubt, the group is read. A bound that is absent, NaN, cut inside a character or of
+ * another type than the column's values compares as NaN, which excludes nothing.
+ */
+export function excludes(group: RowGroup, column: Column, test: Test): boolean {
+  const statistics = column.type && group.columns[column.firstLeaf]?.meta_data?.statistics;
+  if (statistics === undefined) return false;
+  // The deprecated `min` and `max` have an undefined order for strings and unsigned numbers, and
+  // INT96 has no order at all. hyparquet scales the bounds of decimals in floating point.
+  const hasBounds = column.type?.kind !== 'decimal' && column.type?.kind !== 'int96';
+  const { min_value, max_value } = hasBounds ? (statistics as Record<string, unknown>) : {};
+  const isUsable = [min_value, max_value].every(
+    (bound) => !Number.isNaN(bound) && !(typeof bound === 'string' && bound.includes('\ufffd')),
+  );
+  const [min, max] = isUsable ? [min_value, max_value] : [];
+  const isAllNull = statistics.null_count === group.num_rows;
+  const isAbsent = (operand: Scalar): boolean =>
+    operand === null
+      ? statistics.null_count === 0n
+      : isAllNull || compareScalars(operand, min) < 0 || compareScalars(operand, max) > 0;
+  if (test.operator === 'in') return test.operands.every(isAbsent);
+  if (isAllNull) return true;
+  const { operator, operand } = test;
+  if (operator === 'gt') return compareScalars(max, operand) <= 0;
+  if (operator === 'gte') return compareScalars(max, operand) < 0;
+  if (operator === 'lt') return compareScalars(min, operand) >= 0;
+  return operator === 'lte' && compareScalars(min, operand) > 0;
+}

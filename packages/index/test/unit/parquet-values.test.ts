@@ -1,0 +1,129 @@
+import { gzipSync } from 'node:zlib';
+import { parquetWriteBuffer } from 'hyparquet-writer';
+import { expect, it } from 'vitest';
+import {
+  type Filter,
+  type OpenParquetOptions,
+  openParquet,
+  PreciseDate,
+} from '../../src/parquet.ts';
+
+type WriteOptions = Parameters<typeof parquetWriteBuffer>[0];
+type Element = NonNullable<WriteOptions['schema']>[number];
+
+/** A file whose one column `a` has the first element, with the others below it. */
+function fileOf(elements: Partial<Element>[], data: unknown[], more?: Partial<WriteOptions>) {
+  const schema = [
+    { name: 'root', num_children: 1 },
+    ...elements.map((each) => ({ name: 'a', repetition_type: 'OPTIONAL' as const, ...each })),
+  ];
+  return Buffer.from(parquetWriteBuffer({ columnData: [{ name: 'a', data }], schema, ...more }));
+}
+
+async function valuesOf(file: Uint8Array, where: Filter = {}, options?: OpenParquetOptions) {
+  const values: unknown[] = [];
+  for await (const rows of (await openParquet(file, options)).rows({ where })) {
+    values.push(...rows.map(({ a }) => a));
+  }
+  return values;
+}
+
+it('a FLOAT is compared with the nearest FLOAT, and NaN is above every number', async () => {
+  const file = fileOf([{ type: 'FLOAT' }], [4.5, 4.7, 4.9, Number.NaN]);
+  expect(await valuesOf(file, { a: 4.7 })).toEqual([Math.fround(4.7)]);
+  expect(await valuesOf(file, { a: { lt: 4.7 } })).toEqual([4.5]);
+  expect(await valuesOf(file, { a: { gt: 4.7 } })).toEqual([Math.fround(4.9), Number.NaN]);
+});
+
+it('a timestamp keeps its microseconds, in results and in filters', async () => {
+  const file = fileOf([{ type: 'INT64', converted_type: 'TIMESTAMP_MICROS' }], [-1n, 0n, 1n]);
+  expect(JSON.stringify(await valuesOf(file))).toBe(
+    '["1969-12-31T23:59:59.999999Z","1970-01-01T00:00:00.000Z","1970-01-01T00:00:00.000001Z"]',
+  );
+  expect(await valuesOf(file, { a: new Date(0) })).toStrictEqual([new Date(0)]);
+  expect(await valuesOf(file, { a: new PreciseDate(1n) })).toEqual([]);
+  const [later, ...others] = await valuesOf(file, { a: { gte: new PreciseDate(1n) } });
+  expect([(later as PreciseDate).epochNanoseconds, others]).toEqual([1_000n, []]);
+});
+
+it('a decimal that a number would round is refused by name, but can be filtered', async () => {
+  const type = { type: 'INT64', converted_type: 'DECIMAL', precision: 18, scale: 2 } as const;
+  const file = fileOf([type], [10n ** 17n + 1n, 10n ** 17n + 2n]);
+  await expect(valuesOf(file)).rejects.toMatchObject({
+    code: 'INDEX_INEXACT_VALUE',
+    message: expect.stringMatching(/'a' has 1000000000000000\.01, .*readAs/),
+  });
+  const where = { a: { gt: '1000000000000000.015' } };
+  expect(await valuesOf(file, where, { readAs: { a: 'string' } })).toEqual(['1000000000000000.02']);
+  expect(await valuesOf(file, {}, { readAs: { a: 'number' } })).toEqual([1e15, 1e15]);
+});
+
+it('the keys of a map stay distinct', async () => {
+  const mapOf = (key: Partial<Element>, keys: unknown[]) =>
+    fileOf(
+      [
+        { converted_type: 'MAP', num_children: 1 },
+        { name: 'key_value', repetition_type: 'REPEATED', num_children: 2 },
+        { name: 'key', repetition_type: 'REQUIRED', ...key },
+        { name: 'value', type: 'INT32' },
+      ],
+      [new Map(keys.map((each, at) => [each, at]))],
+    );
+  const times = mapOf({ type: 'INT64', converted_type: 'TIMESTAMP_MILLIS' }, [1n, 2n]);
+  expect(await valuesOf(times)).toEqual([
+    { '1970-01-01T00:00:00.001Z': 0, '1970-01-01T00:00:00.002Z': 1 },
+  ]);
+  const names = mapOf({ type: 'BYTE_ARRAY', converted_type: 'UTF8' }, ['__proto__']);
+  expect(JSON.stringify(await valuesOf(names))).toBe('[{"__proto__":0}]');
+});
+
+it('an interval has months, days and milliseconds', async () => {
+  const type = {
+    type: 'FIXED_LEN_BYTE_ARRAY',
+    type_length: 12,
+    converted_type: 'INTERVAL',
+  } as const;
+  const stored = Buffer.from('010000000200000000000080', 'hex');
+  expect(await valuesOf(fileOf([type], [stored], { statistics: false }))).toEqual([
+    { months: 1, days: 2, milliseconds: 2 ** 31 },
+  ]);
+});
+
+it('a UUID is found in either letter case', async () => {
+  const id = '018bcfe5-6800-7abc-87ff-ffffffffffff';
+  const type = { type: 'FIXED_LEN_BYTE_ARRAY', type_length: 16 } as const;
+  const file = fileOf([{ ...type, logical_type: { type: 'UUID' } }], [id]);
+  expect(await valuesOf(file, { a: id.toUpperCase() })).toEqual([id]);
+});
+
+it('a string that is not UTF-8 is refused by name, and can be read as bytes', async () => {
+  const type = { type: 'BYTE_ARRAY', converted_type: 'UTF8' } as const;
+  const file = fileOf([type], ['zzz'], { codec: 'UNCOMPRESSED' });
+  file[file.indexOf('zzz')] = 0xff;
+  await expect(valuesOf(file)).rejects.toThrow(/'a' holds bytes that are not UTF-8/);
+  expect(await valuesOf(file, {}, { readAs: { a: 'bytes' } })).toEqual([
+    Uint8Array.of(0xff, 0x7a, 0x7a),
+  ]);
+});
+
+const compressed = (codec: 'GZIP' | 'LZO') =>
+  fileOf([{ type: 'INT32' }], [7], { codec, compressors: { [codec]: gzipSync } });
+
+it('gzip needs no setup', async () => {
+  expect(await valuesOf(compressed('GZIP'))).toEqual([7]);
+});
+
+it.each<[RegExp, Uint8Array]>([
+  [/'a' has LZO compression/, compressed('LZO')],
+  [/is encrypted/, Buffer.from('PARE\0\0\0\0\0\0\0\0PARE')],
+  [/not Parquet: it is compressed with gzip/, gzipSync(compressed('GZIP'))],
+  [/not Parquet: it does not start with PAR1/, Buffer.from('a,b\n1,2\n')],
+  [/is empty/, new Uint8Array()],
+])('an intact file is not called damaged: %s', async (cause, file) => {
+  const error = (await valuesOf(file).catch((error: unknown) => error)) as Error;
+  expect(error).toMatchObject({
+    code: 'INDEX_INVALID_FILE',
+    message: expect.stringMatching(cause),
+  });
+  expect(error.message).not.toMatch(/damaged|truncated/);
+});

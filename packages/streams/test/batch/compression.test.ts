@@ -1,0 +1,62 @@
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { MemoryStore } from '@ds/storage/memory';
+import { expect, it } from 'vitest';
+import { collectDataset, dataset, runDataset } from '../../src/batch.ts';
+import { MemoryObjects } from './memory-objects.ts';
+
+const job = dataset('in', { columns: { n: 'number' } }).map(({ n }) => n);
+
+async function read(key: string, content: Uint8Array): Promise<unknown[]> {
+  const objects = new MemoryObjects({ [key]: content });
+  const options = { inputs: { in: key }, objects, splitBytes: 8, scratch: new MemoryStore() };
+  return (await collectDataset({ job, ...options })).rows;
+}
+
+/** A Zstandard frame of one raw block (RFC 8878, section 3.1.1). */
+function zstd(text: string): Buffer {
+  const header = Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0, 0, 0, 0, 0]);
+  header.writeUIntLE((text.length << 3) | 1, 6, 3);
+  return Buffer.concat([header, Buffer.from(text)]);
+}
+
+const CODECS = [
+  ['gz', (text: string): Buffer => gzipSync(text)],
+  ['zst', zstd],
+] as const;
+
+it.each(CODECS)('.%s files are read whole, also if concatenated', async (extension, compress) => {
+  const lines = Buffer.concat([compress('{"n":1}\n{"n"'), compress(':2}\n')]);
+  expect(await read(`a.jsonl.${extension}`, lines)).toEqual([1, 2]);
+  expect(await read('named-as-text.jsonl', lines)).toEqual([1, 2]);
+  expect(await read(`a.csv.${extension}`, compress('n\n1\n2\n'))).toEqual([1, 2]);
+  expect(await read(`a.json.${extension}`, compress('[{"n":1}]'))).toEqual([1]);
+});
+
+it.each(CODECS)('a truncated .%s file never passes as complete', async (extension, compress) => {
+  const file = compress('n\n1\n2\n3\n4\n');
+  for (let length = 4; length < file.length; length += 1) {
+    await expect(read(`a.csv.${extension}`, file.subarray(0, length))).rejects.toMatchObject({
+      code: 'STREAMS_INVALID_INPUT',
+      message: expect.stringContaining('compression is damaged or truncated'),
+    });
+  }
+});
+
+it.each([
+  ['a.csv.bz2', '425a6839314159265359', /compressed with bzip2/],
+  ['a.jsonl.xz', 'fd377a585a000004e6d6', /compressed with xz/],
+  ['a.csv', '504b0304140000000800', /ZIP archive/],
+  ['a.jsonl', '504152311500152415', /a Parquet file, not text/],
+])('%s is rejected as what it is', async (key, hex, cause) => {
+  await expect(read(key, Buffer.from(hex, 'hex'))).rejects.toThrow(cause);
+});
+
+it('an output is compressed if its name says so', async () => {
+  const objects = new MemoryObjects({ 'in.csv': 'n\n1\n' });
+  const options = { job, inputs: { in: 'in.csv' }, objects, scratch: new MemoryStore() };
+  await runDataset({ ...options, output: 'out.jsonl.gz' });
+  expect(`${gunzipSync(objects.bytes('out.jsonl.gz')!)}`).toBe('1\n');
+  await expect(runDataset({ ...options, output: 'out.jsonl.xz' })).rejects.toThrow(
+    /only with gzip/,
+  );
+});
