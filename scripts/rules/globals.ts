@@ -42,6 +42,8 @@ const ALLOWED = [
   /^packages\/internal\/src\/trace-scope\.ts$/,
   // Base64, which uses `Buffer` where the host has it, with the same results.
   /^packages\/internal\/src\/base64\.ts$/,
+  // A subclass of `Date`, which is always given its time.
+  /^packages\/internal\/src\/nanosecond-date\.ts$/,
   // The function of Node that keeps a pool of bytes from being transferred.
   /^packages\/internal\/src\/byte-pool\.ts$/,
   // The same for nested transactions, and the claimed stores that both module formats share.

@@ -25,6 +25,7 @@ export { CodedError } from './coded-error.ts';
 export { checkConditions } from './conditions.ts';
 export { crc32 } from './crc32.ts';
 export { DeadlineTimer } from './deadline-timer.ts';
+export { decimalText, floorOf, parseDecimal, signedBigEndian } from './decimal.ts';
 export { type DiagnosticsChannel, diagnosticsChannel } from './diagnostics.ts';
 export { eitherSignal } from './either-signal.ts';
 export { parseExactJson } from './exact-json.ts';
@@ -44,6 +45,7 @@ export {
 } from './json.ts';
 export { KeyedQueue } from './keyed-queue.ts';
 export { concat, prefixEnd, showKey, successor } from './keys.ts';
+export { fitsDate, NanosecondDate, nanosecondsOf } from './nanosecond-date.ts';
 export { offAbort, onAbort, orAborted } from './on-abort.ts';
 export {
   MAX_TRACE_CONTEXT_LENGTH,

@@ -5,7 +5,7 @@
  * Decimals, dates and timestamps are compared as their stored integers, so no digit is lost. An
  * operand between two such integers equals neither, and bounds the column like the lower one.
  */
-import { show } from '@ds/internal';
+import { floorOf, nanosecondsOf, parseDecimal, show } from '@ds/internal';
 import type { Column, LeafType, ValueFormat } from '@ds/internal/parquet';
 import type { RowGroup } from 'hyparquet';
 import { invalidQuery } from '../errors.ts';
@@ -17,7 +17,6 @@ import {
   type Test,
   typeOf,
 } from '../filter.ts';
-import { nanosecondsOf } from './precise-date.ts';
 import { formatOf, type ReadAs, STORED } from './value-formats.ts';
 
 /** An operand in the stored type. If it is not exact, `value` is the next lower one. */
@@ -42,7 +41,6 @@ const SCALAR_TYPES: Partial<Record<LeafType['kind'], ScalarType>> = {
   int96: 'timestamp',
 };
 const DAY_NS = 86_400_000_000_000n;
-const DECIMAL = /^([+-]?\d+)(?:\.(\d+))?(?:e([+-]?\d{1,3}))?$/i;
 /** Bounds the powers of ten that a damaged footer can cause. */
 const MAX_SCALE = 1_000;
 
@@ -73,21 +71,22 @@ export function storedTest(test: Test, column: Column): Test {
 function cast(operand: Scalar, { name, type }: Column): Cast {
   if (operand === null) return { value: null, isExact: true };
   const scalarType = type && SCALAR_TYPES[type.kind];
-  const isDecimalText = type?.kind === 'decimal' && DECIMAL.test(String(operand));
-  if (type === undefined || (typeOf(operand) !== scalarType && !isDecimalText)) {
+  if (type?.kind === 'decimal') {
+    // A number stands for the decimal that it prints as, so 0.1 is one tenth.
+    const unscaled = parseDecimal(String(operand), Math.min(Math.abs(type.scale), MAX_SCALE));
+    if (unscaled !== undefined) return unscaled;
+  }
+  if (type === undefined || typeOf(operand) !== scalarType) {
     const holds = scalarType
       ? `values of type ${scalarType}`
       : 'binary, JSON, interval or nested values';
     throw invalidQuery(`column ${name} has ${holds}, and cannot be compared with ${show(operand)}`);
   }
   switch (type.kind) {
-    case 'decimal':
-      if (!isDecimalText) return { value: operand, isExact: true };
-      return unscaled(String(operand), Math.min(type.scale, MAX_SCALE));
     case 'date':
-      return quotient(nanosecondsOf(operand as Date), DAY_NS);
+      return floorOf(nanosecondsOf(operand as Date), DAY_NS);
     case 'timestamp':
-      return quotient(nanosecondsOf(operand as Date), 10n ** BigInt(9 - type.digits));
+      return floorOf(nanosecondsOf(operand as Date), 10n ** BigInt(9 - type.digits));
     case 'int96':
       return { value: nanosecondsOf(operand as Date), isExact: true };
     case 'uuid':
@@ -101,20 +100,6 @@ function cast(operand: Scalar, { name, type }: Column): Cast {
     default:
       return { value: operand, isExact: true };
   }
-}
-
-/** A number stands for the decimal that it prints as, so 0.1 is one tenth. */
-function unscaled(text: string, scale: number): Cast {
-  const [, whole, fraction = '', exponent = '0'] = DECIMAL.exec(text)!;
-  const digits = BigInt(whole + fraction);
-  const shift = scale + Number(exponent) - fraction.length;
-  if (shift >= 0) return { value: digits * 10n ** BigInt(shift), isExact: true };
-  return quotient(digits, 10n ** BigInt(-shift));
-}
-
-function quotient(dividend: bigint, divisor: bigint): Cast {
-  const remainder = ((dividend % divisor) + divisor) % divisor;
-  return { value: (dividend - remainder) / divisor, isExact: remainder === 0n };
 }
 
 /** As in DuckDB, Spark and PostgreSQL, NaN is greater than every number. */

@@ -1,7 +1,7 @@
 /** How scans represent the values for which JavaScript has no type. docs/columns.md lists them. */
+import { decimalText } from '@ds/internal';
 import {
   type Column,
-  decimalText,
   EXACT_TEXT,
   exactDecimal,
   exactJson,

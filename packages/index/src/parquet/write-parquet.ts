@@ -2,8 +2,10 @@
 import {
   argument,
   checkOptions,
+  floorOf,
   integer,
   isPlainObject,
+  nanosecondsOf,
   required,
   show,
   signal,
@@ -13,7 +15,6 @@ import { ParquetEncoder } from '@ds/internal/parquet';
 import { IndexError, invalidValue } from '../errors.ts';
 import { checkRecord, fieldOf } from '../stored-index.ts';
 import { translated } from './failures.ts';
-import { nanosecondsOf } from './precise-date.ts';
 import { FILE_LOCATION, type FileLocation } from './sources.ts';
 
 /**
@@ -97,7 +98,7 @@ function timestamps(unitNs: bigint, range: string): Encoding {
       if (!Number.isInteger(ms) || Math.abs(ms as number) > 8.64e15) return undefined;
       if (unitNs === 1_000_000n) return BigInt(ms as number);
       const ns = nanosecondsOf(value instanceof Date ? value : new Date(ms as number));
-      const ticks = ns / unitNs - (ns % unitNs < 0n ? 1n : 0n);
+      const ticks = floorOf(ns, unitNs).value;
       return BigInt.asIntN(64, ticks) === ticks ? ticks : undefined;
     },
   };

@@ -9,12 +9,10 @@ export { ParquetError } from './errors.ts';
 export { type ByteSource, ParquetReader, type StoredColumn } from './reader.ts';
 export type { Column, LeafType } from './schema.ts';
 export {
-  decimalText,
   EXACT_TEXT,
   exactDecimal,
   exactJson,
   isoText,
-  jsonText,
   losslessDecimal,
   nearestDecimal,
   utf8Text,

@@ -4,6 +4,7 @@
  *
  * Invariant: a conversion is exact or throws, unless its name says "nearest".
  */
+import { decimalText, signedBigEndian } from '../decimal.ts';
 import { parseExactJson } from '../exact-json.ts';
 import { ParquetError } from './errors.ts';
 import type { LeafType, SecondDigits } from './schema.ts';
@@ -87,12 +88,8 @@ export function leafDecoder(type: LeafType, format: ValueFormat): Decode | undef
   }
 }
 
-/** Bytes are a signed big-endian integer. */
 function unscaledOf(stored: number | bigint | Uint8Array): bigint {
-  if (typeof stored !== 'object') return BigInt(stored);
-  let value = 0n;
-  for (const byte of stored) value = (value << 8n) | BigInt(byte);
-  return BigInt.asIntN(8 * stored.length, value);
+  return typeof stored === 'object' ? signedBigEndian(stored) : BigInt(stored);
 }
 
 /** Spark's default timestamp: a Julian day in the high 32 bits, and the nanoseconds in that day. */
@@ -142,12 +139,6 @@ export function exactJson(bytes: Uint8Array): unknown {
     const message = `has JSON that cannot be parsed exactly (${(cause as Error).message})`;
     throw new ParquetError('inexact', message, { cause });
   }
-}
-
-export function decimalText(unscaled: bigint, scale: number): string {
-  if (unscaled < 0n) return `-${decimalText(-unscaled, scale)}`;
-  const digits = String(unscaled).padStart(scale + 1, '0');
-  return scale === 0 ? digits : `${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
 }
 
 export function nearestDecimal(unscaled: bigint, scale: number): number {

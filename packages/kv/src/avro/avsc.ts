@@ -1,20 +1,23 @@
 /** The use of avsc: loading it, compiling schemas, and encoding. */
 import { Buffer } from 'node:buffer';
 import type * as Avsc from 'avsc';
-import { correctingHook } from './corrections.ts';
+import { correctingHook, type Representation, type Type } from './corrections.ts';
 import { AvroError, reasonOf } from './errors.ts';
 import { type AvroSchema, invalidSchema } from './schema.ts';
+import { rejectedPart } from './value-path.ts';
 
-export type Compile = (schema: AvroSchema) => Avsc.Type;
+export type Compile = (schema: AvroSchema, representation?: Representation) => Avsc.Type;
 
 /** Resolves with a function that compiles a schema, or throws `AVRO_INVALID_SCHEMA`. */
 export async function loadCompiler(): Promise<Compile> {
   const { default: avsc } = await import('avsc').catch((cause: unknown) => {
     throw new Error('openAvroCodec: the package avsc cannot be loaded; run npm i avsc', { cause });
   });
-  return (schema) => {
+  return (schema, representation = {}) => {
     try {
-      return avsc.Type.forSchema(schema as Avsc.Schema, { typeHook: correctingHook(avsc.Type) });
+      return avsc.Type.forSchema(schema as Avsc.Schema, {
+        typeHook: correctingHook(avsc.Type, representation),
+      });
     } catch (cause) {
       throw invalidSchema(reasonOf(cause), cause);
     }
@@ -28,7 +31,9 @@ export function encodeValue(type: Avsc.Type, header: Uint8Array, value: unknown)
   try {
     return encodeOrThrow(type, header, value);
   } catch (cause) {
-    const message = `the value does not match its schema: ${reasonOf(cause)}`;
+    const { path, value: part } = rejectedPart(type as unknown as Type, value);
+    const problem = part === undefined ? 'it is missing, and has no default' : reasonOf(cause);
+    const message = `the value does not match its schema${path && ` at ${path}`}: ${problem}`;
     throw new AvroError('AVRO_INVALID_VALUE', message, { cause });
   }
 }

@@ -12,6 +12,7 @@ import {
   arrayOf,
   checkOptions,
   type Fields,
+  flag,
   integer,
   oneOf,
   required,
@@ -48,6 +49,18 @@ export interface AvroCodecOptions extends SubjectOptions {
   readonly compatibility?: Compatibility | undefined;
   /** The maximum size of an encoded value, and number of its items and fields. @default 1048576 */
   readonly maxBytes?: number | undefined;
+  /**
+   * How a `long` is decoded. With `'auto'`, it is a number if that is a safe integer, and otherwise
+   * a bigint. With `'bigint'`, it is always one. `encode` accepts both.
+   * @default 'auto'
+   */
+  readonly longs?: 'auto' | 'bigint' | undefined;
+  /**
+   * Decodes dates and timestamps as a `Date`, and decimals and UUIDs as a string, instead of as their
+   * underlying types. `encode` accepts both.
+   * @default false
+   */
+  readonly logicalTypes?: boolean | undefined;
 }
 
 /** A `Codec` for `Kv` values. Its bytes also suit journal records and broker messages. */
@@ -95,6 +108,8 @@ const FIELDS: Fields<AvroCodecOptions> = {
   schema: required(anySchema),
   compatibility: oneOf(...COMPATIBILITIES),
   maxBytes: integer(HEADER_BYTES, 2 ** 30),
+  longs: oneOf('auto', 'bigint'),
+  logicalTypes: flag,
 };
 
 /**
@@ -115,7 +130,7 @@ export async function openAvroCodec<V = unknown>(options: AvroCodecOptions): Pro
   const schema = parseSchema(given.schema);
   const compile = await loadCompiler();
   // Compiled first, so that a schema that no codec can use is never registered.
-  const type = compile(schema.json);
+  const type = compile(schema.json, given);
   const subject = new Subject(given);
   const { versions, version } = await subject.register(schema, given.compatibility, given.signal);
   const { maxBytes = 2 ** 20 } = given;

@@ -64,6 +64,14 @@ export function incompatibilities(reader: Schema, writer: Schema): Incompatibili
   return resolution.faults;
 }
 
+/** Where two schemas give the same bytes another meaning, such as another unit or scale. */
+export function changesOfMeaning(reader: Schema, writer: Schema): Incompatibility[] {
+  const withoutPrecision = (logicalType: string): string => logicalType.replace(/\(\d+, /, '(');
+  const resolution = new Resolution(withoutPrecision);
+  resolution.check(reader, writer, '');
+  return resolution.faults;
+}
+
 export function describe(faults: readonly Incompatibility[]): string {
   const shown = faults.slice(0, 3).map(({ path, message }) => `${message} (at ${path})`);
   return shown.join('; ') + (faults.length > 3 ? `; and ${faults.length - 3} more` : '');
@@ -72,6 +80,11 @@ export function describe(faults: readonly Incompatibility[]): string {
 class Resolution {
   readonly faults: Incompatibility[] = [];
   readonly #visited = new Set<string>();
+  readonly #meaningOf: (logicalType: string) => string;
+
+  constructor(meaningOf = (logicalType: string): string => logicalType) {
+    this.#meaningOf = meaningOf;
+  }
 
   check(reader: Schema, writer: Schema, path: string): void {
     if (writer.kind === 'union') {
@@ -91,7 +104,7 @@ class Resolution {
 
   #checkContents(reader: Schema, writer: Schema, path: string): void {
     const [wanted, written] = [reader, writer].map((each) => (each as Annotated).logicalType);
-    if (wanted !== undefined && written !== undefined && wanted !== written) {
+    if (wanted && written && this.#meaningOf(wanted) !== this.#meaningOf(written)) {
       // The bytes would decode, but milliseconds would be taken for microseconds.
       this.#fail(`${path}/logicalType`, `${written} cannot be read as ${wanted}`);
     } else if ('items' in reader && 'items' in writer) {

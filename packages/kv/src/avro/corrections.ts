@@ -1,58 +1,144 @@
 /**
- * Replaces the methods of avsc's types that would silently store or return another value.
+ * Replaces the methods of avsc's types that would silently store or return another value, or that
+ * lack a part of Avro 1.12: 64-bit longs, logical types, and defaults of any branch of a union.
  *
  * Invariant: a value is either rejected or decodes as it was given, and every pair of schemas that
  * passes the compatibility check can be resolved.
  */
 import { Buffer } from 'node:buffer';
-import { show } from '@ds/internal';
+import { isPlainObject, show } from '@ds/internal';
 import type * as Avsc from 'avsc';
 import { unqualified } from './compatibility.ts';
-
-/** avsc's cursor. It moves on when the buffer is too short, and so measures the value. */
-interface Tap {
-  readonly buf: Uint8Array;
-  pos: number;
-}
+import { type LogicalType, logicalTypeOf } from './logical-types.ts';
+import { isLong, readLong, type Tap, writeLong } from './longs.ts';
 
 interface Resolver {
   _read(tap: Tap): unknown;
 }
 
-/** A type with its private members. */
-interface Type extends Resolver {
+/** `wrap` is 2 if the value is the JSON of a field's default. */
+type CopyOptions = { readonly wrap?: number } | undefined;
+
+/** A type with its private members. Each kind has only some of them. */
+export interface Type extends Resolver {
   readonly typeName: string;
   readonly branchName: string | undefined;
   readonly name: string | undefined;
   readonly aliases: readonly string[] | undefined;
   readonly types: readonly Type[];
   readonly symbols: readonly string[];
+  readonly fields: readonly { name: string; type: Type; defaultValue(): unknown }[];
+  readonly itemsType: Type;
+  readonly valuesType: Type;
+  readonly _branchConstructor: (new (value: unknown) => object) | null;
+  /** Added here. */
+  readonly logical?: LogicalType;
+  encode(value: unknown, buffer: Buffer): number;
   _check(value: unknown, flags: unknown, hook?: unknown): boolean;
+  _copy(value: unknown, options?: CopyOptions): unknown;
+  _getIndex(value: unknown): number | undefined;
   _write(tap: Tap, value: unknown): void;
   _update(resolver: Resolver, writer: Type, options: unknown): void;
+}
+
+/** How values are decoded. Every representation can be encoded. */
+export interface Representation {
+  readonly longs?: 'auto' | 'bigint' | undefined;
+  readonly logicalTypes?: boolean | undefined;
 }
 
 type TypeHook = NonNullable<Avsc.ForSchemaOptions['typeHook']>;
 
 /** A hook for the compilation of one schema. It corrects every type, and every reference to one. */
-export function correctingHook(types: typeof Avsc.Type): TypeHook {
-  const corrected = new Set<Avsc.Type>();
+export function correctingHook(types: typeof Avsc.Type, representation: Representation): TypeHook {
+  const corrected = new Map<Type, Type>();
   let isNested = false;
   return (schema, options) => {
     // `forSchema` begins by calling the hook with the same schema.
     isNested = !isNested;
     if (!isNested) return undefined;
-    const type = types.forSchema(schema, options);
-    if (corrected.has(type)) return type;
-    // Types are frozen, so the corrections go into an object that inherits from the type.
-    const methods = Object.getOwnPropertyDescriptors(correctionsOf(type as unknown as Type));
-    const result = Object.create(type, methods);
-    corrected.add(result);
-    return result;
+    let type = namingFields(schema, (it) => types.forSchema(it, options)) as unknown as Type;
+    if (representation.logicalTypes && hasAmbiguousText(type)) {
+      isNested = true;
+      const branches = [...type.types] as unknown as Avsc.Schema;
+      type = types.forSchema(branches, { ...options, wrapUnions: true }) as unknown as Type;
+    }
+    if (!corrected.has(type)) {
+      const underlying = extend(type, correctionsOf(type));
+      const result = extend(underlying, conversionsOf(underlying, schema, representation));
+      corrected.set(type, result).set(result, result);
+    }
+    return corrected.get(type) as unknown as Avsc.Type;
   };
 }
 
-function correctionsOf(type: Type): Partial<Type> {
+/** Types are frozen, so the methods go into an object that inherits from the type. */
+function extend(type: Type, methods: Partial<Type> | undefined): Type {
+  return methods ? Object.create(type, Object.getOwnPropertyDescriptors(methods)) : type;
+}
+
+/** avsc's errors do not say which field it was compiling. It reads each field's type once, in turn. */
+function namingFields(schema: Avsc.Schema, compile: (schema: Avsc.Schema) => Avsc.Type): Avsc.Type {
+  const { fields } = schema as { fields?: readonly { name: string; type: unknown }[] };
+  if (!Array.isArray(fields)) return compile(schema);
+  let current = '';
+  const watched = fields.map((field) => ({
+    ...field,
+    get type(): unknown {
+      current = field.name;
+      return field.type;
+    },
+  }));
+  try {
+    return compile({ ...(schema as object), fields: watched } as Avsc.Schema);
+  } catch (cause) {
+    const { message } = cause as Error;
+    const nested = message.startsWith(FIELD) ? `.${message.slice(FIELD.length)}` : `: ${message}`;
+    const text = nested.replace(/, union defaults must match the first branch.*/s, '');
+    throw new Error(FIELD + current + text, { cause });
+  }
+}
+
+const FIELD = 'the field ';
+
+/** Whether several branches of an unwrapped union would decode as strings. */
+function hasAmbiguousText({ typeName, types }: Type): boolean {
+  if (typeName !== 'union:unwrapped') return false;
+  const isText = (it: Type): boolean => it.logical?.isText ?? /^(string|enum)$/.test(it.typeName);
+  return types.filter(isText).length > 1;
+}
+
+/** Accepts the logical representation of a value, and returns the one that the codec was asked for. */
+function conversionsOf(
+  type: Type,
+  schema: unknown,
+  { longs, logicalTypes }: Representation,
+): Partial<Type> | undefined {
+  const logical = logicalTypeOf(schema);
+  const isBigint = longs === 'bigint' && type.typeName === 'long';
+  if (logical === undefined && !isBigint) return undefined;
+  const lower = (value: unknown): unknown =>
+    logical?.accepts(value) ? logical.toUnderlying(value) : value;
+  const raise = (value: unknown): unknown => {
+    if (logical && logicalTypes) return logical.fromUnderlying(value);
+    return isBigint ? BigInt(value as number | bigint) : value;
+  };
+  return {
+    ...(logical && { logical }),
+    _write: (tap, value) => type._write(tap, lower(value)),
+    _read: (tap) => raise(type._read(tap)),
+    // The JSON of a default has the underlying type.
+    _copy: (value, options) =>
+      raise(type._copy(options?.wrap === 2 ? value : lower(value), options)),
+    _update(resolver, writer, options) {
+      type._update(resolver, writer, options);
+      const read = resolver._read as Resolver['_read'] | undefined;
+      if (read) resolver._read = (tap) => raise(read.call(resolver, tap));
+    },
+  };
+}
+
+function correctionsOf(type: Type): Partial<Type> | undefined {
   const writeAsBuffer: Type['_write'] = (tap, value) =>
     type._write(tap, value instanceof Uint8Array ? asBuffer(value) : value);
   const writeIf =
@@ -65,10 +151,9 @@ function correctionsOf(type: Type): Partial<Type> {
   switch (type.typeName) {
     case 'long':
       return {
-        _read: readSafeLong,
+        _read: readLong,
         _write: writeLong,
-        _check: (value, flags, hook) =>
-          Number.isSafeInteger(value) || type._check(value, flags, hook),
+        _check: (value, flags, hook) => isLong(value) || type._check(value, flags, hook),
       };
     case 'string':
       return { _write: writeIf(isWellFormed, 'text without lone surrogates') };
@@ -77,7 +162,7 @@ function correctionsOf(type: Type): Partial<Type> {
       return {
         ...(type.typeName === 'float' && { _write: writeIf(fitsFloat, 'a number in its range') }),
         _update(resolver, writer, options) {
-          if (writer.typeName === 'long') resolver._read = readLong;
+          if (writer.typeName === 'long') resolver._read = (tap) => Number(readLong(tap));
           else type._update(resolver, writer, options);
         },
       };
@@ -96,14 +181,52 @@ function correctionsOf(type: Type): Partial<Type> {
       return { _write: writeIf(isPropertyBag, 'an object with properties') };
     case 'union:wrapped':
     case 'union:unwrapped':
-      return {
-        _write: writeAsBuffer,
-        _update: (resolver, writer, options) =>
-          type._update.call({ types: branchesFor(type, writer) }, resolver, writer, options),
-      };
+      return unionCorrectionsOf(type);
     default:
-      return {};
+      return undefined;
   }
+}
+
+function unionCorrectionsOf(type: Type): Partial<Type> {
+  const { types } = type;
+  /** The first branch that takes a value for which avsc has no branch, or the wrong one. */
+  const convertingIndex = (value: unknown): number | undefined => {
+    const long = typeof value === 'bigint' ? types.findIndex((it) => it.typeName === 'long') : -1;
+    const index = long >= 0 ? long : types.findIndex(({ logical }) => logical?.accepts(value));
+    return index < 0 ? undefined : index;
+  };
+  return {
+    _getIndex(value) {
+      if (value instanceof Date) return convertingIndex(value);
+      const known = type._getIndex(value instanceof Uint8Array ? asBuffer(value) : value);
+      return known ?? convertingIndex(value);
+    },
+    _copy(value, options) {
+      return options?.wrap === 2
+        ? defaultOf(type, value, options)
+        : type._copy.call(this, value, options);
+    },
+    _update: (resolver, writer, options) =>
+      type._update.call({ types: branchesFor(type, writer) }, resolver, writer, options),
+  };
+}
+
+/** Since Avro 1.12, a union's default belongs to the first branch that it matches. */
+function defaultOf(union: Type, json: unknown, options: CopyOptions): unknown {
+  const failures: unknown[] = [];
+  // avsc takes any value for a record whose fields all have defaults, so those come last.
+  const isLate = ({ typeName }: Type): number =>
+    Number(typeName === 'record' && !isPlainObject(json));
+  for (const branch of union.types.toSorted((a, b) => isLate(a) - isLate(b))) {
+    try {
+      const value = branch._copy(json, options);
+      const Branch = union.typeName === 'union:wrapped' ? branch._branchConstructor : null;
+      return Branch ? new Branch(value) : value;
+    } catch (error) {
+      failures.push(error);
+    }
+  }
+  throw new AggregateError(failures, 'it matches no branch of the union');
 }
 
 /** avsc would write a lone surrogate as invalid UTF-8. */
@@ -119,11 +242,11 @@ function fitsFloat(value: unknown): boolean {
 }
 
 function isMap(value: unknown): boolean {
-  return isPropertyBag(value) && Object.keys(value as object).every(isWellFormed);
+  return isPropertyBag(value) && Object.keys(value).every(isWellFormed);
 }
 
 /** avsc would write a `Map` as an empty map, and a string or a promise as a record of defaults. */
-function isPropertyBag(value: unknown): boolean {
+export function isPropertyBag(value: unknown): value is Readonly<Record<string, unknown>> {
   if (typeof value !== 'object' || value === null) return false;
   if (Symbol.iterator in value || value instanceof Promise) return false;
   return !(value instanceof Date);
@@ -142,42 +265,6 @@ function branchesFor({ types }: Type, writer: Type): Type[] {
     ({ name, aliases = [] }) =>
       name === undefined || [name, ...aliases].some((each) => unqualified(each) === written),
   );
-}
-
-/**
- * avsc computes the zig-zag form `2 * magnitude + sign` in floating point, which loses the sign of
- * a number below -2^52. Here the two stay apart.
- */
-function writeLong(tap: Tap, value: unknown): void {
-  if (typeof value !== 'number' || !Number.isSafeInteger(value)) {
-    throw new Error(`a long must be a safe integer, got ${show(value)}`);
-  }
-  const magnitude = value < 0 ? -value - 1 : value;
-  let rest = Math.floor(magnitude / 64);
-  let byte = 2 * (magnitude - 64 * rest) + (value < 0 ? 1 : 0);
-  while (rest > 0) {
-    tap.buf[tap.pos++] = byte | 0x80;
-    const higher = Math.floor(rest / 128);
-    byte = rest - 128 * higher;
-    rest = higher;
-  }
-  tap.buf[tap.pos++] = byte;
-}
-
-function readLong(tap: Tap): number {
-  const first = tap.buf[tap.pos++]!;
-  let magnitude = (first & 0x7f) >> 1;
-  for (let byte = first, scale = 64; byte >= 0x80; scale *= 128) {
-    byte = tap.buf[tap.pos++]!;
-    magnitude += (byte & 0x7f) * scale;
-  }
-  return first & 1 ? -magnitude - 1 : magnitude;
-}
-
-function readSafeLong(tap: Tap): number {
-  const value = readLong(tap);
-  if (Number.isSafeInteger(value)) return value;
-  throw new Error(`a long must be a safe integer, got about ${value}`);
 }
 
 export function asBuffer(bytes: Uint8Array): Buffer {

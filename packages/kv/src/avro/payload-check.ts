@@ -10,6 +10,7 @@ import type { Schema } from './schema.ts';
 
 /** Nested records, arrays and maps. Decoding recurses once for each. */
 const MAX_DEPTH = 500;
+const MAX_PATH_FIELDS = 32;
 const PROTO = '__proto__';
 
 export class PayloadCheck {
@@ -17,6 +18,8 @@ export class PayloadCheck {
   #at: number;
   /** Some values, such as `null`, take no bytes, so their number needs a limit of its own. */
   #valuesLeft: number;
+  /** The fields around the failure, from the innermost. */
+  #failedFields: string[] | undefined;
 
   constructor(bytes: Uint8Array, start: number, maxValues: number) {
     this.#bytes = bytes;
@@ -26,7 +29,13 @@ export class PayloadCheck {
 
   /** @throws {AvroError} `AVRO_MALFORMED`, `AVRO_TOO_LARGE` */
   run(schema: Schema): void {
-    this.#value(schema, 0);
+    try {
+      this.#value(schema, 0);
+    } catch (error) {
+      const path = this.#failedFields?.reverse().slice(0, MAX_PATH_FIELDS).join('.');
+      if (!(error instanceof AvroError) || path === undefined) throw error;
+      throw new AvroError(error.code, `${error.message} (in the field ${path})`);
+    }
     if (this.#at < this.#bytes.length) throw this.#malformed('bytes follow the value');
   }
 
@@ -35,7 +44,14 @@ export class PayloadCheck {
     if (--this.#valuesLeft < 0) throw tooLarge('has more items and fields than maxBytes');
     switch (schema.kind) {
       case 'record':
-        for (const { type } of schema.fields) this.#value(type, depth + 1);
+        for (const { name, type } of schema.fields) {
+          try {
+            this.#value(type, depth + 1);
+          } catch (error) {
+            (this.#failedFields ??= []).push(name);
+            throw error;
+          }
+        }
         break;
       case 'string':
       case 'bytes':

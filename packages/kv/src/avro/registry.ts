@@ -13,7 +13,12 @@ import { KvError } from '../errors.ts';
 import type { Entry, Kv } from '../kv.ts';
 import { scan } from '../scan.ts';
 import { anyKv } from '../validate.ts';
-import { type Compatibility, describe, incompatibilities } from './compatibility.ts';
+import {
+  type Compatibility,
+  changesOfMeaning,
+  describe,
+  incompatibilities,
+} from './compatibility.ts';
 import { AvroError, reasonOf } from './errors.ts';
 import { type AvroSchema, fingerprintOf, type ParsedSchema, parseSchema } from './schema.ts';
 
@@ -154,6 +159,14 @@ export class Subject {
         `registered: ${describe(faults)}. Add defaults or aliases, or use a new subject`;
       throw new AvroError('AVRO_INCOMPATIBLE', message, { incompatibilities: faults });
     }
+    // A fingerprint omits logical types, so no reader could tell the values of the two apart.
+    if (fingerprintOf(root) !== earlier.fingerprint) return;
+    const faults = changesOfMeaning(root, earlier.parsed.root);
+    if (faults.length === 0) return;
+    const message =
+      `the schema would misread the data of version ${earlier.version} of '${this.name}', so it ` +
+      `was not registered: ${describe(faults)}. Rename the field, or use a new subject`;
+    throw new AvroError('AVRO_INCOMPATIBLE', message, { incompatibilities: faults });
   }
 
   #keyOf(version: number): string {

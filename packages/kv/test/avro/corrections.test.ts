@@ -20,7 +20,7 @@ const record = (name: string, fields: object[], more = {}): object => ({
   ...more,
 });
 
-function zigZag(value: number): number[] {
+function zigZag(value: number | bigint): number[] {
   const bytes: number[] = [];
   let rest = (BigInt(value) << 1n) ^ (BigInt(value) >> 63n);
   for (; rest >= 128n; rest >>= 7n) bytes.push(Number(rest & 127n) | 128);
@@ -37,6 +37,62 @@ it('every safe integer keeps its sign and value as a long, also when promoted', 
     }
   }
   expect(() => codecs[0]!.encode(2 ** 53)).toThrow(/safe integer/);
+});
+
+it('a long keeps all 64 bits, also in a union and when promoted', async () => {
+  const [plain, optional, promoted] = await codecsOf('long', ['null', 'long'], ['null', 'double']);
+  for (const value of [2n ** 53n, -(2n ** 53n), 2n ** 63n - 1n, -(2n ** 63n), 3n ** 39n]) {
+    const bytes = plain!.encode(value);
+    expect([...bytes.subarray(10)]).toEqual(zigZag(value));
+    expect([plain!.decode(bytes), optional!.decode(bytes)]).toEqual([value, value]);
+    expect(optional!.decode(optional!.encode(value))).toBe(value);
+    expect(promoted!.decode(bytes)).toBe(Number(value));
+  }
+  expect(plain!.decode(plain!.encode(7n))).toBe(7);
+  expect(() => plain!.encode(2n ** 63n)).toThrow(/64 bits/);
+  const overlong = Uint8Array.from([
+    ...plain!.encode(0).subarray(0, 10),
+    ...Array(9).fill(0xff),
+    2,
+  ]);
+  expect(() => plain!.decode(overlong)).toThrow(/more than 64 bits/);
+});
+
+it.each<[unknown[], unknown, unknown]>([
+  [['string', 'null'], null, null],
+  [['null', 'string'], 'a', 'a'],
+  [['int', 'double', 'null'], 1.5, { double: 1.5 }],
+  [['int', 'double'], 1, { int: 1 }],
+  [[record('Empty', []), 'string'], 'a', 'a'],
+  [
+    ['null', { type: 'array', items: ['int', 'null'] }],
+    [null, 1],
+    [null, 1],
+  ],
+])('the default of %j belongs to the first branch that matches', async (type, given, value) => {
+  const [before, after] = await codecsOf(
+    record('R', []),
+    record('R', [{ name: 'a', type, default: given }]),
+  );
+  expect(after!.decode(after!.encode({}))).toEqual({ a: value });
+  expect(after!.decode(before!.encode({}))).toEqual({ a: value });
+});
+
+it('an error names the path of its field', async () => {
+  const address = record('Address', [
+    { name: 'zip', type: 'int', default: 0 },
+    { name: 'city', type: 'string' },
+  ]);
+  const homes = { type: 'array', items: ['null', { type: 'map', values: address }] };
+  const [codec] = await codecsOf(record('User', [{ name: 'homes', type: homes }]));
+  const encode = (home: object) => codec!.encode({ homes: [null, { main: home }] });
+  expect(() => encode({})).toThrow('at homes[1]["main"].city: it is missing');
+  expect(() => encode({ zip: 'x', city: '' })).toThrow('at homes[1]["main"].zip: invalid "int"');
+  expect(() => codec!.decode(encode({ city: 'Oslo' }).subarray(0, -3))).toThrow('homes.city');
+  const inner = record('Inner', [{ name: 'b', type: ['null', 'int'], default: 'x' }]);
+  await expect(codecsOf(record('R', [{ name: 'a', type: inner }]))).rejects.toThrow(
+    /the field a\.b: .*matches no branch of the union\)$/,
+  );
 });
 
 it('the default of a long is written exactly', async () => {

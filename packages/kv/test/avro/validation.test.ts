@@ -15,7 +15,15 @@ const options = async () => ({ ...(await subject()), schema: 'int' });
 
 sweepValidation(avro, {
   openAvroCodec: {
-    args: async () => [{ ...(await options()), compatibility: 'full', maxBytes: 100 }],
+    args: async () => [
+      {
+        ...(await options()),
+        compatibility: 'full',
+        maxBytes: 100,
+        longs: 'bigint',
+        logicalTypes: true,
+      },
+    ],
     close: (codec: avro.AvroCodec) => codec.close(),
   },
   avroKv: {

@@ -4,9 +4,9 @@
  * Invariant: a value is exact or rejected, except that a column declared as `'number'` has the
  * nearest one.
  */
+import { decimalText } from '@ds/internal';
 import {
   type Column,
-  decimalText,
   EXACT_TEXT,
   exactDecimal,
   exactJson,
