@@ -97,10 +97,7 @@ export function timestampOfId(id: string): HybridTimestamp {
   assertArgument(typeof id === 'string', 'id must be a string');
   const parts = UUID.exec(id);
   if (parts === null) {
-    throw new ClockError(
-      'CLOCK_MALFORMED',
-      `${JSON.stringify(id.slice(0, 60))} is not a UUIDv7`,
-    );
+    throw new ClockError('CLOCK_MALFORMED', `${JSON.stringify(id.slice(0, 60))} is not a UUIDv7`);
   }
   const [, high = '', low = '', count = '', rest = ''] = parts;
   const logical = Number.parseInt(count, 16) * 16 + ((Number.parseInt(rest, 16) >> 10) & 0xf);

@@ -123,7 +123,10 @@ describe('sortable ids', () => {
   });
 
   it('are parsed in either letter case', () => {
-    for (const id of ['018BCFE5-6800-7ABC-B7FF-FFFFFFFFFFFF', '018bCFe5-6800-7aBc-b7ff-ffffffffFFFF'])
+    for (const id of [
+      '018BCFE5-6800-7ABC-B7FF-FFFFFFFFFFFF',
+      '018bCFe5-6800-7aBc-b7ff-ffffffffFFFF',
+    ])
       expect(timestampOfId(id)).toEqual({ wallMs: 1_700_000_000_000, logical: 0xabcd });
   });
 
