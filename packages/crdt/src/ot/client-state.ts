@@ -14,6 +14,7 @@
  * System", 1995; D. Wang et al., "Google Wave Operational Transformation", 2010, for the single
  * pending operation.
  */
+import { deepCopy } from '@ds/internal';
 import { type Commit, diverged, type Position, positionAfter } from './history.ts';
 import { applied, type OtType } from './ot-type.ts';
 
@@ -40,7 +41,8 @@ export class ClientState<Value, Operation> {
   /** Applies a local edit. It never joins `pending`, which the server may have committed already. */
   edit(operation: Operation): void {
     const { type, buffer } = this;
-    const value = applied(type, this.value, operation);
+    // A type may put parts of the operation into the value, which the caller can reach.
+    const value = applied(type, this.value, deepCopy(operation));
     if (type.compose && buffer.length > 0) buffer[0] = type.compose(buffer[0]!, operation);
     else buffer.push(operation);
     this.value = value;

@@ -60,7 +60,7 @@ export interface OtDocumentOptions<Value = string, Operation = TextOperation> {
 
 /** A change to a document's `value`. */
 export interface OtChange<Operation = TextOperation> {
-  /** Transforms the previous `value` into the new one. */
+  /** Transforms the previous `value` into the new one. It is this listener's own copy. */
   readonly operation: Operation;
   /** Whether it came from this document's `submit`. */
   readonly isLocal: boolean;
@@ -145,6 +145,9 @@ export async function openOtDocument<Value = string, Operation = TextOperation>(
   }
 }
 
+/** Each listener decodes its own operation, so it cannot change what is sent or what others get. */
+type EncodedChange = [json: string, isLocal: boolean];
+
 class Client<Value, Operation> implements OtDocument<Value, Operation> {
   readonly #options: OtDocumentOptions<Value, Operation>;
   readonly #type: OtType<Value, Operation>;
@@ -153,9 +156,9 @@ class Client<Value, Operation> implements OtDocument<Value, Operation> {
   readonly #channel: SessionChannel;
   readonly #stopWatchingPeers: () => void;
   readonly #waiters: Waiters;
-  readonly #changeListeners = new Listeners<[OtChange<Operation>]>();
+  readonly #changeListeners = new Listeners<EncodedChange>();
   readonly #problemListeners = new Listeners<[CrdtError]>();
-  readonly #changes: [OtChange<Operation>][] = [];
+  readonly #changes: EncodedChange[] = [];
   /** Undefined until the snapshot arrives. */
   #state: ClientState<Value, Operation> | undefined;
   #server: string | undefined;
@@ -212,10 +215,9 @@ class Client<Value, Operation> implements OtDocument<Value, Operation> {
     const excess = this.#checkSize(json);
     if (excess) throw excess;
     // Apply what the other replicas will decode, which is also a copy that the caller cannot change.
-    const operation = JSON.parse(json) as Operation;
-    this.#state!.edit(operation);
+    this.#state!.edit(JSON.parse(json) as Operation);
     this.#sendNext();
-    this.#notify({ operation, isLocal: true });
+    this.#notify(() => json, true);
   }
 
   async flush(options?: { readonly signal?: AbortSignal | undefined }): Promise<void> {
@@ -229,9 +231,10 @@ class Client<Value, Operation> implements OtDocument<Value, Operation> {
 
   onChange(listener: (change: OtChange<Operation>) => void): () => void {
     argument('onChange: the listener', listener, callable);
-    return this.#changeListeners.add((change) =>
-      invokeSafely('@ds/crdt: onChange', listener, change),
-    );
+    return this.#changeListeners.add((json, isLocal) => {
+      const operation = JSON.parse(json) as Operation;
+      invokeSafely('@ds/crdt: onChange', listener, { operation, isLocal });
+    });
   }
 
   onProblem(listener: (problem: CrdtError) => void): () => void {
@@ -290,7 +293,7 @@ class Client<Value, Operation> implements OtDocument<Value, Operation> {
     const known = state.position.revision - after;
     for (const commit of known < 0 ? [] : commits.slice(known)) {
       const change = state.receive(commit);
-      if (change !== undefined) this.#notify({ operation: change.operation, isLocal: false });
+      if (change !== undefined) this.#notify(() => JSON.stringify(change.operation), false);
       // A listener may have closed the document.
       if (this.#closedBy) return;
     }
@@ -358,9 +361,9 @@ class Client<Value, Operation> implements OtDocument<Value, Operation> {
     return bytes > maxBytes ? tooLarge(bytes, maxBytes) : undefined;
   }
 
-  #notify(change: OtChange<Operation>): void {
+  #notify(encode: () => string, isLocal: boolean): void {
     if (this.#changeListeners.all.size === 0) return;
-    this.#changes.push([change]);
+    this.#changes.push([encode(), isLocal]);
     this.#changeListeners.emit(this.#changes);
   }
 

@@ -382,3 +382,18 @@ describe('a large message is repeated only after its transit time', () => {
     expect(counts).toEqual([1, 1, 1, 1, 2]);
   });
 });
+
+it('a listener that consumes an operation changes neither what is sent nor what others get', async () => {
+  const { open, clock } = setUp();
+  const [writer, reader] = [await open('writer'), await open('reader')];
+  const heard: unknown[] = [];
+  for (const document of [writer, reader]) {
+    document.onChange(({ operation }) => void (operation as unknown[]).splice(0));
+  }
+  writer.onChange(({ operation }) => heard.push(operation));
+  writer.submit(['hello']);
+  writer.submit([5, ' world']);
+  await clock.run(10);
+  expect([writer.value, reader.value]).toEqual(['hello world', 'hello world']);
+  expect(heard).toEqual([['hello'], [5, ' world']]);
+});
