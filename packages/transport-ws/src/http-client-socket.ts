@@ -18,7 +18,9 @@ import type { FrameSocket, SocketEvents } from './frame-socket.ts';
 import { CLOSE_TIMEOUT_MS, MAX_BODY_BYTES, RecordQueue, RecordReader } from './http-records.ts';
 
 const MAX_LINE_LENGTH = 2 * MAX_BODY_BYTES;
-const RATE_LIMIT_PAUSE_MS = 250;
+const PROXY_PAUSE_MS = 250;
+/** After 502 or 504 the node is probably gone, and a new connection should not wait for long. */
+const MAX_BAD_GATEWAYS = 2;
 const DATA_LINE = /^data: ?([A-Za-z\d+/]*={0,2})\r?$/;
 
 type Options = ResolvedBrowserOptions & { readonly url: string };
@@ -129,6 +131,7 @@ export class HttpClientSocket implements FrameSocket {
     action: string,
     sequence: number,
     content: Pick<HttpRequest, 'body' | 'onData'>,
+    badGateways = 0,
   ): Promise<void> {
     const { signal } = this.#leaving;
     const headers = { 'ds-request': `${action} ${sequence} ${this.#secret}`.trim() };
@@ -140,12 +143,13 @@ export class HttpClientSocket implements FrameSocket {
       if (sequence === 0 || signal.aborted) throw error;
       return send();
     });
-    // A proxy's rate limit is backpressure. If it lasts, the missing heartbeats end the connection.
-    if (status === 429 && sequence > 0) {
-      await new Promise<void>((resolve) =>
-        this.#options.clock.setTimer(RATE_LIMIT_PAUSE_MS, resolve),
-      );
-      return this.#request(action, sequence, content);
+    // A proxy's rate limit or load shedding is backpressure. If it lasts, the missing heartbeats end
+    // the connection.
+    const isBackpressure = status === 429 || status === 503;
+    const isBadGateway = (status === 502 || status === 504) && badGateways < MAX_BAD_GATEWAYS;
+    if ((isBackpressure || isBadGateway) && sequence > 0) {
+      await new Promise<void>((resolve) => this.#options.clock.setTimer(PROXY_PAUSE_MS, resolve));
+      return this.#request(action, sequence, content, badGateways + Number(isBadGateway));
     }
     if (status === 410) {
       throw new Error('the node does not know the connection; a load balancer must be sticky');

@@ -10,8 +10,10 @@ export interface HttpProxyOptions {
   readonly buffers?: boolean;
   /** Whether to drop the response to a request, given its `ds-request` header. */
   readonly losesResponse?: (command: string) => boolean;
-  /** Whether to answer a request with 429, given its `ds-request` header. */
+  /** Whether to answer a request with `limitStatus`, given its `ds-request` header. */
   readonly limits?: (command: string) => boolean;
+  /** @default 429 */
+  readonly limitStatus?: number;
 }
 
 export interface HttpProxy {
@@ -27,7 +29,7 @@ export async function openHttpProxy(port: number, options: HttpProxyOptions): Pr
   const server = createServer((request, response) => {
     const { method, url: path, headers } = request;
     if (options.limits?.(String(headers['ds-request']))) {
-      response.writeHead(429).end('slow down');
+      response.writeHead(options.limitStatus ?? 429).end('slow down');
       return;
     }
     const drop = (): void => void response.destroy();

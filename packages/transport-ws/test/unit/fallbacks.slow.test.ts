@@ -280,9 +280,12 @@ describe('an unauthenticated request', () => {
   });
 });
 
-it("a proxy's rate limit delays messages, and keeps the connection", async () => {
+it.each([429, 502, 503])("a proxy's %i only delays messages", async (limitStatus) => {
   const toLimit = new Set<string>();
-  const { listener, proxy } = await proxied({ limits: (text) => toLimit.delete(text.slice(0, 4)) });
+  const { listener, proxy } = await proxied({
+    limitStatus,
+    limits: (text) => toLimit.delete(text.slice(0, 4)),
+  });
   const echo = listener.channel('data', asIs);
   echo.onMessage((from, message) => echo.send(from, message));
   const { up, channel, events } = connect(proxy.url, { carriers: ['polling'] });
