@@ -1,0 +1,42 @@
+/** The figures that the demo prints and draws. */
+import type { Flow } from '@ds/gateway';
+import { expect, it } from 'vitest';
+import { Measurement, p99 } from '../../src/demo/measurement.ts';
+import { Rates } from '../../src/demo/rates.ts';
+
+const flow = (requests: number, caller = 'ada'): Flow => {
+  return { caller, route: '/prices', outcome: 'cached', requests };
+};
+
+it('a rate adds up all gateways, and counts a new flow from zero', () => {
+  const rates = new Rates();
+  expect(rates.next([flow(100), flow(200)], 0)).toEqual([]);
+  expect(rates.next([flow(110), flow(220), flow(5, 'ben')], 500)).toMatchObject([
+    { caller: 'ada', perSecond: 60 },
+    { caller: 'ben', perSecond: 10 },
+  ]);
+});
+
+it('a burst leaves the rate after one second', () => {
+  const rates = new Rates();
+  const counts = [0, 100, 100, 100, 100, 100];
+  const seen = counts.map((count, index) => rates.next([flow(count)], 250 * index)[0]?.perSecond);
+  expect(seen.slice(-2)).toEqual([100, 0]);
+});
+
+it("throughput is measured over each caller's own reports", () => {
+  const measurement = new Measurement();
+  measurement.add({ ada: { elapsedMs: 250, servedMs: [1, 2] } });
+  measurement.add({
+    ada: { elapsedMs: 250, servedMs: [3] },
+    ben: { elapsedMs: 100, servedMs: [9] },
+  });
+  expect(['ada', 'ben', 'cleo'].map((name) => measurement.servedPerSecond(name))).toEqual([
+    6, 10, 0,
+  ]);
+  expect([measurement.p99Ms(['ada']), measurement.p99Ms(['cleo'])]).toEqual([3, Infinity]);
+});
+
+it('the 99th percentile leaves out the slowest hundredth', () => {
+  expect(p99(Array.from({ length: 200 }, (_, index) => 200 - index))).toBe(198);
+});
