@@ -7,6 +7,10 @@ import type { ProxyRequest } from './exchange.ts';
 const FALLBACK_KEY = /[?&]ds_fallback=(\w{1,32})$/;
 
 /** The key that decides the request's backend, if it needs a particular one. */
-export function affinityKey({ method, path }: ProxyRequest): string | undefined {
+export function affinityKey(request: ProxyRequest): string | undefined {
+  return request.connection?.key ?? fallbackKey(request);
+}
+
+export function fallbackKey({ method, path }: ProxyRequest): string | undefined {
   return method === 'POST' ? FALLBACK_KEY.exec(path)?.[1] : undefined;
 }

@@ -15,8 +15,9 @@ export class BackendConnection extends Client {
   #socket: Socket | undefined;
   readonly #interim = new InterimResponses();
 
-  constructor(origin: URL, connect: buildConnector.connector) {
+  constructor(origin: URL, connect: buildConnector.connector, keepAliveMs?: number) {
     super(origin, {
+      ...(keepAliveMs && { keepAliveTimeout: keepAliveMs, keepAliveMaxTimeout: keepAliveMs }),
       // The timeouts of undici have a resolution of one second, and cannot exempt event streams.
       headersTimeout: 0,
       bodyTimeout: 0,

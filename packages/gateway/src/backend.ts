@@ -11,8 +11,17 @@ import { type Duplex, Readable } from 'node:stream';
 import { buildConnector, type Dispatcher, Pool } from 'undici';
 import { BackendConnection } from './backend-connection.ts';
 import { offCancel, onCancel } from './disconnect.ts';
-import { type ForwardOptions, NO_BODY, type ProxyRequest, type ProxyResponse } from './exchange.ts';
+import {
+  type CallerConnection,
+  type ForwardOptions,
+  isEventStream,
+  NO_BODY,
+  type ProxyRequest,
+  type ProxyResponse,
+} from './exchange.ts';
+import { withSplitLines } from './field-lines.ts';
 import { endToEnd } from './forwarding.ts';
+import { MASKED_CONTINUE } from './interim-responses.ts';
 import type { TlsMaterial } from './tls-files.ts';
 
 /** One process of a service. */
@@ -29,6 +38,11 @@ export interface Backend {
 
 /** Minimum time for which a body may stall. */
 const IDLE_MS = 30_000;
+/**
+ * For how long a caller may seem to read nothing. The kernel buffers megabytes and asks for more
+ * only when a third are gone, so a slow but steady reader shows progress only every few minutes.
+ */
+const STALLED_READER_MS = 1_800_000;
 const SHORT_BODY_BYTES = 65_536;
 const SHORT_BODY_WAIT_MS = 200;
 
@@ -41,12 +55,21 @@ export function wasNotSent(error: unknown): boolean {
 }
 
 export class BackendClient {
+  #keepAliveMs: number | undefined;
   readonly #pools = new Map<string, Pool>();
+  /** For each caller's private connection, a pool of one connection per address. */
+  readonly #privatePools = new Map<CallerConnection, Map<string, Pool>>();
   #connect: buildConnector.connector = buildConnector({});
 
   /** Sets the trusted CAs and the client certificate for new connections. */
   useTls(material: TlsMaterial): void {
     this.#connect = buildConnector({ ...material });
+  }
+
+  /** Sets how long idle connections are kept. A change replaces them, after their requests. */
+  useKeepAlive(keepAliveMs: number | undefined): void {
+    if (keepAliveMs !== this.#keepAliveMs) this.retain(new Set());
+    this.#keepAliveMs = keepAliveMs;
   }
 
   /**
@@ -60,9 +83,10 @@ export class BackendClient {
     timeoutMs: number,
   ): Promise<ProxyResponse> {
     return new Promise((resolve, reject) => {
-      const { method, path, body, upgrade = null } = request;
-      const headers = authorization ? { authorization, ...request.headers } : request.headers;
-      const handler = new ResponseHandler(options, timeoutMs, resolve, reject);
+      const { method, path, body, upgrade = null, connection } = request;
+      const given = withSplitLines(request.headers);
+      const headers = authorization ? { authorization, ...given } : given;
+      const handler = new ResponseHandler(request, options, timeoutMs, resolve, reject);
       const dispatched = {
         method,
         path,
@@ -73,7 +97,8 @@ export class BackendClient {
         body: Buffer.isBuffer(body) ? body : (handler.upload(body) as unknown as Readable),
         upgrade,
       };
-      this.#poolOf(address).dispatch(dispatched, handler);
+      const pools = connection ? this.#privatePoolsOf(connection) : this.#pools;
+      this.#poolOf(address, pools).dispatch(dispatched, handler);
     });
   }
 
@@ -87,20 +112,37 @@ export class BackendClient {
   }
 
   async close(): Promise<void> {
-    const pools = [...this.#pools.values()];
+    const pools = [this.#pools, ...this.#privatePools.values()].flatMap((it) => [...it.values()]);
+    this.#privatePools.clear();
     this.#pools.clear();
     await Promise.all(pools.map((pool) => pool.destroy()));
   }
 
-  #poolOf(address: string): Pool {
-    let pool = this.#pools.get(address);
+  #privatePoolsOf(connection: CallerConnection): Map<string, Pool> {
+    const known = this.#privatePools.get(connection);
+    if (known) return known;
+    const pools = new Map<string, Pool>();
+    this.#privatePools.set(connection, pools);
+    connection.onEnd(() => {
+      if (this.#privatePools.delete(connection))
+        for (const pool of pools.values()) void pool.close();
+    });
+    return pools;
+  }
+
+  #poolOf(address: string, pools: Map<string, Pool>): Pool {
+    let pool = pools.get(address);
     if (!pool) {
       const connect: buildConnector.connector = (target, done) => {
         // SNI must not be an IP address. Without it, the certificate must name the pool's address.
         this.#connect(isIP(target.servername ?? '') ? { ...target, servername: '' } : target, done);
       };
-      pool = new Pool(address, { factory: (origin) => new BackendConnection(origin, connect) });
-      this.#pools.set(address, pool);
+      pool = new Pool(address, {
+        // The steps of a handshake must share one connection.
+        connections: pools === this.#pools ? null : 1,
+        factory: (origin) => new BackendConnection(origin, connect, this.#keepAliveMs),
+      });
+      pools.set(address, pool);
     }
     return pool;
   }
@@ -112,6 +154,7 @@ function hostnameOf(url: string): string {
 
 /** Turns the callbacks of one request into a {@link ProxyResponse}. One timer runs at a time. */
 class ResponseHandler implements Dispatcher.DispatchHandler {
+  readonly #request: ProxyRequest;
   readonly #options: ForwardOptions;
   readonly #timeoutMs: number;
   readonly #resolve: (response: ProxyResponse) => void;
@@ -127,11 +170,13 @@ class ResponseHandler implements Dispatcher.DispatchHandler {
   #isDone = false;
 
   constructor(
+    request: ProxyRequest,
     options: ForwardOptions,
     timeoutMs: number,
     resolve: (response: ProxyResponse) => void,
     reject: (error: unknown) => void,
   ) {
+    this.#request = request;
     this.#options = options;
     this.#timeoutMs = timeoutMs;
     this.#resolve = resolve;
@@ -152,8 +197,12 @@ class ResponseHandler implements Dispatcher.DispatchHandler {
   }
 
   onRequestStart(controller: Dispatcher.DispatchController): void {
-    if (this.#isDone) controller.abort(new Error('the request ended before it had a connection'));
-    else this.#controller = controller;
+    if (this.#isDone) {
+      controller.abort(new Error('the request ended before it had a connection'));
+      return;
+    }
+    this.#controller = controller;
+    this.#request.onSent?.();
   }
 
   onRequestUpgrade(_: unknown, status: number, headers: IncomingHttpHeaders, socket: Duplex): void {
@@ -164,7 +213,11 @@ class ResponseHandler implements Dispatcher.DispatchHandler {
   }
 
   onResponseStart(_: unknown, status: number, headers: IncomingHttpHeaders): void {
-    if (status < 200) return;
+    if (status < 200) {
+      // The gateway has answered the caller's expectation itself.
+      if (status !== MASKED_CONTINUE) this.#request.observer?.interim(status, endToEnd(headers));
+      return;
+    }
     this.#status = status;
     this.#headers = endToEnd(headers);
     // These have no body, but undici fails them if they have a `Content-Length`.
@@ -176,7 +229,7 @@ class ResponseHandler implements Dispatcher.DispatchHandler {
     if (!this.#stream) this.#chunks.push(chunk);
     else {
       this.#timer?.refresh();
-      if (!this.#stream.push(chunk)) controller.pause();
+      if (!this.#stream.push(chunk)) this.#awaitReader(controller);
     }
   }
 
@@ -203,6 +256,17 @@ class ResponseHandler implements Dispatcher.DispatchHandler {
     if (this.#status === 0 && !this.#isDone) this.#setTimer(this.#timeOut, timeoutMs);
   }
 
+  /** Time spent waiting for the caller does not count against the backend. */
+  #awaitReader(controller: Dispatcher.DispatchController): void {
+    if (this.#isDone) return;
+    controller.pause();
+    this.#setTimer(this.#abandon, STALLED_READER_MS);
+  }
+
+  #awaitData(): void {
+    this.#setTimer(this.#timeOut, isEventStream(this.#headers) ? undefined : this.#idleMs);
+  }
+
   /** Runs after undici has parsed all bytes that arrived with the headers. */
   readonly #awaitBody = (): void => {
     if (this.#isDone) return;
@@ -218,7 +282,7 @@ class ResponseHandler implements Dispatcher.DispatchHandler {
       highWaterMark: 65_536,
       read: () => {
         if (this.#isDone) return;
-        this.#timer?.refresh();
+        if (this.#controller!.paused) this.#awaitData();
         this.#controller!.resume();
       },
       destroy: (error, done) => {
@@ -230,13 +294,14 @@ class ResponseHandler implements Dispatcher.DispatchHandler {
     stream.on('error', () => {});
     this.#stream = stream;
     for (const chunk of this.#chunks.splice(0)) stream.push(chunk);
-    const isEventStream = /^text\/event-stream\b/i.test(this.#headers['content-type'] ?? '');
-    this.#setTimer(this.#timeOut, isEventStream ? undefined : this.#idleMs);
+    this.#awaitData();
     this.#resolve({ status: this.#status, headers: this.#headers, body: stream });
   };
 
   readonly #timeOut = (): void =>
     this.#fail(new DOMException('the backend did not answer in time', 'TimeoutError'));
+
+  readonly #abandon = (): void => this.#fail(new Error('the caller has stopped reading'));
 
   readonly #cancel = (): void => this.#fail(new DOMException('cancelled', 'AbortError'));
 

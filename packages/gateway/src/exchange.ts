@@ -13,12 +13,33 @@ export interface ProxyRequest {
   readonly body: Buffer | Readable;
   /** Set for a WebSocket handshake. The body of its 101 response is the backend's socket. */
   readonly upgrade?: 'websocket' | undefined;
+  /** Set once the caller has authenticated its connection, and not each request. */
+  readonly connection?: CallerConnection | undefined;
+  readonly observer?: RequestObserver | undefined;
+  /** Called whenever the request is about to be written to a backend. */
+  readonly onSent?: (() => void) | undefined;
+}
+
+/** A caller's connection that needs backend connections of its own; see private-connections.ts. */
+export interface CallerConnection {
+  /** Unique among all connections. */
+  readonly key: string;
+  /** Calls `listener` when the caller's connection has closed, or another user takes it over. */
+  onEnd(listener: () => void): void;
+}
+
+/** Learns what happens to a request before its final response. */
+export interface RequestObserver {
+  /** The address of the backend that was asked last. */
+  backend: string | undefined;
+  /** Receives a 1xx response. */
+  interim(status: number, headers: IncomingHttpHeaders): void;
 }
 
 /** No stage may change a response, because a cache shares it between requests. */
 export interface ProxyResponse {
   readonly status: number;
-  /** End-to-end fields only. Repeated fields are joined, except `set-cookie`. */
+  /** End-to-end fields only. field-lines.ts explains how repeated ones are kept. */
   readonly headers: IncomingHttpHeaders;
   /** A stream must be read or discarded, or it holds its connection. */
   readonly body: Buffer | Readable;
@@ -42,6 +63,10 @@ export type Responder = (
 
 export function hasBody({ body }: ProxyRequest): boolean {
   return !Buffer.isBuffer(body) || body.length > 0;
+}
+
+export function isEventStream(headers: IncomingHttpHeaders): boolean {
+  return /^text\/event-stream\b/i.test(headers['content-type'] ?? '');
 }
 
 /** Releases a response that will not be read. */

@@ -1,19 +1,42 @@
 /** The headers that the gateway adds, changes or removes (RFC 9110, 7.6). */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { TLSSocket } from 'node:tls';
+import { joinLines, receivedLines, splitLines } from './field-lines.ts';
+import { hostOf, isHost } from './framing.ts';
 
 export const VIA_NAME = 'ds-gateway';
 
-const HOP_BY_HOP: ReadonlySet<string> = new Set([
-  ...['connection', 'expect', 'keep-alive', 'proxy-authenticate', 'proxy-authorization'],
-  ...['proxy-connection', 'te', 'trailer', 'transfer-encoding', 'upgrade'],
+export const HOP_BY_HOP: ReadonlySet<string> = new Set([
+  'connection',
+  'expect',
+  'http2-settings',
+  'keep-alive',
+  'proxy-authenticate',
+  'proxy-authorization',
+  'proxy-connection',
+  'te',
+  'trailer',
+  'transfer-encoding',
+  'upgrade',
 ]);
+
+/** Other ways to name the client's address, host or scheme, which only a trusted proxy may use. */
+export const TRUSTED_FORWARDING: readonly string[] = [
+  'forwarded',
+  'x-forwarded-port',
+  'x-forwarded-protocol',
+  'x-forwarded-scheme',
+  'x-forwarded-server',
+  'x-forwarded-ssl',
+  'x-real-ip',
+];
 
 /** Frameworks build URLs from these without naming them in `Vary`, and no cache key holds them. */
 export const UNKEYED_FORWARDING: readonly string[] = [
-  ...['forwarded', 'x-forwarded-port', 'x-forwarded-prefix', 'x-forwarded-protocol'],
-  ...['x-forwarded-scheme', 'x-forwarded-server', 'x-forwarded-ssl'],
-  ...['x-original-url', 'x-rewrite-url'],
+  ...TRUSTED_FORWARDING.filter((name) => name !== 'x-real-ip'),
+  'x-forwarded-prefix',
+  'x-original-url',
+  'x-rewrite-url',
 ];
 
 /**
@@ -25,7 +48,7 @@ export function droppedHeaders(...more: readonly string[]): ReadonlySet<string> 
   return new Set([...HOP_BY_HOP, ...replaced, 'x-peer-name', ...more]);
 }
 
-/** Copies headers without the hop-by-hop ones (7.6.1), and joins repeated fields (5.3). */
+/** Copies headers without the hop-by-hop ones (7.6.1) and the pseudo-headers of HTTP/2. */
 export function endToEnd(
   headers: IncomingHttpHeaders,
   dropped: ReadonlySet<string> = HOP_BY_HOP,
@@ -34,12 +57,12 @@ export function endToEnd(
   const named = connection === 'keep-alive' ? undefined : tokensOf(String(connection));
   const passed: IncomingHttpHeaders = {};
   for (const name in headers) {
-    if (dropped.has(name) || named?.includes(name)) continue;
+    if (dropped.has(name) || name[0] === ':' || named?.includes(name)) continue;
     // Some servers treat `X_Caller` as `X-Caller`.
     if (name.includes('_') && dropped.has(name.replaceAll('_', '-'))) continue;
     const value = headers[name]!;
     if (name === 'set-cookie') passed[name] = [value].flat();
-    else passed[name] = typeof value === 'string' ? trimEnd(value) : value.map(trimEnd).join(', ');
+    else passed[name] = typeof value === 'string' ? trimEnd(value) : joinLines(value.map(trimEnd));
   }
   return passed;
 }
@@ -63,26 +86,50 @@ export interface Attribution {
   readonly host: string | undefined;
 }
 
+/**
+ * The host that the client asked for: as the outermost trusted proxy reports it, or else from the
+ * target in absolute form (RFC 9112, 3.2.2), or else from `Host`.
+ */
+export function publicHost(
+  request: IncomingMessage,
+  hostOfTarget: string | undefined,
+  trustedProxies: number,
+): string | undefined {
+  const [reported] = trustedItems(request.headers['x-forwarded-host'], trustedProxies);
+  return reported && isHost(reported) ? reported : (hostOfTarget ?? hostOf(request));
+}
+
+/** The items of a list that trusted proxies have written. The client may have forged the rest. */
+function trustedItems(list: string | string[] | undefined, trustedProxies: number): string[] {
+  if (list === undefined || trustedProxies === 0) return [];
+  const items = String(list)
+    .split(',')
+    .map((item) => item.trim());
+  return items.filter((item) => item !== '').slice(-trustedProxies);
+}
+
 /** The headers for the backend. */
 export function requestHeaders(
   request: IncomingMessage,
   { id, callerName, host }: Attribution,
   dropped: ReadonlySet<string>,
+  trustedProxies: number,
 ): IncomingHttpHeaders {
   // The original headers are read below, because a client can strip fields through `Connection`.
   const given = request.headers;
   const socket = request.socket as TLSSocket;
-  const headers = endToEnd(given, dropped);
+  const headers = endToEnd(receivedLines(request), dropped);
   if (callerName !== undefined) headers['x-caller'] = callerName;
   if (socket.authorized) headers['x-peer-name'] = peerNameOf(socket);
   if (host !== undefined) headers['x-forwarded-host'] = host;
   const forwards = remainingForwards(request);
   if (forwards !== undefined) headers['max-forwards'] = String(forwards - 1);
   headers.via = append(given.via, `${request.httpVersion} ${VIA_NAME}`);
-  headers['x-forwarded-for'] = append(given['x-forwarded-for'], socket.remoteAddress ?? 'unknown');
-  // A TLS terminator in front of the gateway reports that the caller used HTTPS.
-  const claimed = given['x-forwarded-proto'];
-  const isHttps = socket.encrypted || (claimed !== undefined && /^https\b/i.test(String(claimed)));
+  const addresses = trustedItems(given['x-forwarded-for'], trustedProxies);
+  addresses.push(socket.remoteAddress ?? 'unknown');
+  headers['x-forwarded-for'] = addresses.join(', ');
+  const [scheme] = trustedItems(given['x-forwarded-proto'], trustedProxies);
+  const isHttps = scheme === undefined ? socket.encrypted : /^(https|wss)$/i.test(scheme);
   headers['x-forwarded-proto'] = isHttps ? 'https' : 'http';
   headers['x-request-id'] = id;
   return headers;
@@ -126,7 +173,7 @@ export function responseHeaders(
     const value = service[name];
     // Services often echo the id, and a cached response carries another request's.
     if (value === undefined || name === 'x-request-id' || name === 'content-length') continue;
-    headers.push(name, value);
+    headers.push(name, splitLines(value));
   }
   // Last, because after it Node re-encodes a `Content-Disposition` that is not ASCII.
   const length = service['content-length'];

@@ -6,6 +6,7 @@
  * for the backend, so the two cannot disagree about where it ends.
  */
 import type { IncomingMessage } from 'node:http';
+import { Http2ServerRequest } from 'node:http2';
 import { Readable } from 'node:stream';
 import { Problem } from './problem.ts';
 
@@ -14,8 +15,18 @@ export const BUFFERED_BYTES: number = 2 ** 20;
 
 const HOST = /^[\w.~%!$&'()*+;=:[\]-]*$/;
 
+/** Whether the text has only the characters of a host and a port. */
+export function isHost(text: string): boolean {
+  return HOST.test(text);
+}
+
+export function hostOf({ headers }: IncomingMessage): string | undefined {
+  return (headers[':authority'] as string | undefined) ?? headers.host;
+}
+
 /** @throws {Problem} 400 or 501 */
-export function checkFraming({ headers, rawHeaders, httpVersion }: IncomingMessage): void {
+export function checkFraming(request: IncomingMessage): void {
+  const { headers, rawHeaders, httpVersion } = request;
   const coding = headers['transfer-encoding'];
   if (coding !== undefined) {
     if (httpVersion !== '1.1') throw new Problem(400, 'Transfer-Encoding requires HTTP/1.1');
@@ -28,12 +39,14 @@ export function checkFraming({ headers, rawHeaders, httpVersion }: IncomingMessa
     const name = rawHeaders[index]!;
     if (name.length === 4 && name.toLowerCase() === 'host') hosts += 1;
   }
-  if (hosts > 1 || !HOST.test(headers.host ?? '')) {
+  if (hosts > 1 || !isHost(hostOf(request) ?? '')) {
     throw new Problem(400, 'the request must have one Host header with a host and a port');
   }
 }
 
-export function declaresBody({ headers }: IncomingMessage): boolean {
+export function declaresBody(request: IncomingMessage): boolean {
+  if (request instanceof Http2ServerRequest) return !request.stream.endAfterHeaders;
+  const { headers } = request;
   return headers['transfer-encoding'] !== undefined || (headers['content-length'] ?? '0') !== '0';
 }
 
@@ -84,9 +97,15 @@ async function* limited(
       yield part as Buffer;
     }
   } catch {
-    throw new Problem(400, 'the request body is incomplete');
+    throw incomplete();
   }
   if (bytes > maxBytes) throw tooLarge(maxBytes);
+  // Node ends the body of an HTTP/2 stream that was reset as if it were whole.
+  if (request instanceof Http2ServerRequest && request.aborted) throw incomplete();
+}
+
+function incomplete(): Problem {
+  return new Problem(400, 'the request body is incomplete');
 }
 
 function tooLarge(maxBytes: number): Problem {

@@ -6,9 +6,17 @@ import {
   type Server,
   ServerResponse,
 } from 'node:http';
-import { createServer as createTlsServer, Server as TlsServer } from 'node:https';
+import {
+  createServer as createTlsServer,
+  type ServerOptions,
+  Server as TlsServer,
+} from 'node:https';
 import type { Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
 import { declaresBody } from './framing.ts';
+import type { HostCertificates } from './host-certificates.ts';
+import { Http1Connections } from './http1-connections.ts';
+import { Http2Connections } from './http2-connections.ts';
 import { Listening } from './listening.ts';
 import type { ConnectionSettings } from './settings.ts';
 import type { TlsMaterial } from './tls-files.ts';
@@ -19,6 +27,7 @@ const TLS_HANDSHAKE_TIMEOUT_MS = 10_000;
 const REQUEST_TIMEOUT_MS = 300_000;
 /** Longer than the 60 s of common load balancers, so that they close an idle connection first. */
 const KEEP_ALIVE_MS = 75_000;
+const DRAIN_TIMEOUT_MS = 300_000;
 
 /**
  * Node hands every request with an `Upgrade` header to the `upgrade` listener, without its body.
@@ -44,10 +53,15 @@ export function isWebSocket(request: IncomingMessage): boolean {
 }
 
 export class HttpListener extends Listening {
+  /** The certificates of further hosts, for new connections. */
+  hostCertificates: HostCertificates | undefined;
   readonly #server: Server;
+  readonly #http1 = new Http1Connections();
+  readonly #http2: Http2Connections | undefined;
+  #drainTimeoutMs = DRAIN_TIMEOUT_MS;
 
   /** @param tls with `ca`, callers must present a certificate that it issued */
-  constructor(serve: RequestListener, tls: TlsMaterial | undefined) {
+  constructor(serve: RequestListener, tls: TlsMaterial | undefined, offersHttp2 = false) {
     const options = {
       IncomingMessage: CallerRequest,
       insecureHTTPParser: false,
@@ -57,14 +71,28 @@ export class HttpListener extends Listening {
       keepAlive: true,
       keepAliveInitialDelay: 60_000,
     };
-    const secure = { ...tls, requestCert: !!tls?.ca, handshakeTimeout: TLS_HANDSHAKE_TIMEOUT_MS };
+    const secure: ServerOptions = {
+      ...tls,
+      requestCert: !!tls?.ca,
+      handshakeTimeout: TLS_HANDSHAKE_TIMEOUT_MS,
+      ALPNProtocols: offersHttp2 ? ['h2', 'http/1.1'] : ['http/1.1'],
+      SNICallback: (name, done) => done(null, this.hostCertificates?.contextFor(name)),
+    };
     const server = tls ? createTlsServer({ ...options, ...secure }) : createServer(options);
     super(server);
     this.#server = server as Server;
     // Node would silently ignore further headers. Their total size is limited anyway.
     this.#server.maxHeadersCount = 0;
-    this.#server.on('request', serve).on('checkContinue', serve);
+    this.#http2 = tls && offersHttp2 ? new Http2Connections(serve) : undefined;
+    this.#dispatchConnections(tls ? 'secureConnection' : 'connection');
+    this.#finishResponses();
+    const onRequest: RequestListener = (request, response) => {
+      this.#http1.setResponse(request.socket, response);
+      serve(request, response);
+    };
+    this.#server.on('request', onRequest).on('checkContinue', onRequest);
     this.#server.on('upgrade', (request, socket, head) => {
+      this.#http1.setResponse(request.socket, undefined);
       const response = responseToUpgrade(request, socket as Socket, head);
       if (response) serve(request, response);
     });
@@ -80,12 +108,53 @@ export class HttpListener extends Listening {
     this.#server.headersTimeout = Math.min(headersTimeoutMs, requestTimeoutMs);
     this.#server.requestTimeout = requestTimeoutMs;
     this.#server.maxConnections = settings.maxConnections ?? MAX_CONNECTIONS;
+    this.#server.keepAliveTimeout = settings.keepAliveTimeoutMs ?? KEEP_ALIVE_MS;
+    this.#drainTimeoutMs = settings.drainTimeoutMs ?? DRAIN_TIMEOUT_MS;
+    if (this.#http2 === undefined) return;
+    this.#http2.requestTimeoutMs = requestTimeoutMs;
+    this.#http2.keepAliveTimeoutMs = this.#server.keepAliveTimeout;
+  }
+
+  /** After `graceMs`, only responses that have an end are waited for, up to `drainTimeoutMs`. */
+  override async close(graceMs: number): Promise<void> {
+    const graceTimer = setTimeout(() => {
+      this.#http1.closeUnlessAnswering();
+      this.#http2?.closeEndlessStreams();
+    }, graceMs);
+    await super.close(this.#drainTimeoutMs);
+    clearTimeout(graceTimer);
   }
 
   /** Sets the certificate for new connections. */
   readonly useTls = (tls: TlsMaterial): void => {
     (this.#server as TlsServer).setSecureContext(tls);
   };
+
+  /** Gives each connection to the protocol that it has chosen. */
+  #dispatchConnections(event: string): void {
+    const server = this.#server;
+    const [serveHttp1] = server.listeners(event) as [(socket: Socket) => void];
+    server.off(event, serveHttp1).on(event, (socket: TLSSocket) => {
+      if (socket.alpnProtocol === 'h2') this.#http2!.add(socket);
+      else {
+        this.#http1.add(socket);
+        serveHttp1.call(server, socket);
+      }
+    });
+  }
+
+  /** Changes the two cases in which Node closes a connection before its response has arrived. */
+  #finishResponses(): void {
+    const server = this.#server;
+    // A client that half-closes after its request still gets the response.
+    Object.assign(server, { httpAllowHalfOpen: true });
+    // For Node, a connection is idle once its response has ended, even if little of it was sent.
+    const closeIdle = server.closeIdleConnections.bind(server);
+    server.closeIdleConnections = () => {
+      this.#http2?.retire();
+      if (!this.#http1.isFlushing) closeIdle();
+    };
+  }
 }
 
 /** Lets a handshake pass through the pipeline. Any response but 101 closes the connection. */

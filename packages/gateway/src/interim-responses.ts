@@ -1,5 +1,5 @@
 /**
- * Changes each `100 Continue` before a final response to status 102.
+ * Changes each `100 Continue` before a final response to an unassigned status.
  *
  * A client must accept any number of interim responses (RFC 9110, 15.2), but undici fails the
  * request on 100. It skips the other 1xx statuses.
@@ -12,7 +12,10 @@
 const STATUS_END = 12;
 /** 101 is final: the bytes that follow belong to another protocol. */
 const INTERIM = /^HTTP\/1\.\d 1(?!01)\d\d$/;
-const [CR, LF, TWO] = [0x0d, 0x0a, 0x32];
+const [CR, LF, NINE] = [0x0d, 0x0a, 0x39];
+
+/** The status under which undici reports a `100 Continue`. */
+export const MASKED_CONTINUE = 109;
 
 export class InterimResponses {
   #state: 'status' | 'fields' | 'final' = 'final';
@@ -41,7 +44,7 @@ export class InterimResponses {
     if (this.#status.length < STATUS_END) return;
     this.#state = INTERIM.test(this.#status) ? 'fields' : 'final';
     this.#isLineEmpty = false;
-    if (this.#state === 'fields' && this.#status.endsWith('100')) chunk[at] = TWO;
+    if (this.#state === 'fields' && this.#status.endsWith('100')) chunk[at] = NINE;
   }
 
   #skipFields(byte: number): void {

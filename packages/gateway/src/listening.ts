@@ -2,7 +2,7 @@
 import type { AddressInfo, Server, Socket } from 'node:net';
 import { GatewayError } from './errors.ts';
 
-/** Time that connections in use get to finish during shutdown. */
+/** Time that tunnels, event streams and unfinished requests get during shutdown. */
 export const GRACE_MS = 10_000;
 
 /** A listening server, and its connections. */

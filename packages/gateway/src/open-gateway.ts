@@ -18,16 +18,19 @@ import {
   validator,
 } from '@ds/internal';
 import { openWebSocketTransport } from '@ds/transport-ws';
+import { AccessLog, type AccessRecord } from './access-log.ts';
 import { type CacheControls, openEdgeCache } from './cache/edge-cache.ts';
 import { CACHE_OPTIONS, type CacheOptions } from './cache/settings.ts';
 import type { Membership } from './discovery/sources.ts';
 import { Candidacy, type Election } from './election.ts';
+import { HostCertificates } from './host-certificates.ts';
 import { HttpListener } from './http-listener.ts';
 import { createInternalServer, type GatewayStatus } from './internal-server.ts';
 import { checkUnchanged, DELAY, problemReporter, Reloads } from './lifecycle.ts';
 import { Limits } from './limits.ts';
 import { GRACE_MS, Listening } from './listening.ts';
 import { Metrics } from './metrics.ts';
+import { closeAfter } from './response-writer.ts';
 import { ReverseProxy } from './reverse-proxy.ts';
 import { type Addresses, checkSettings, type Settings } from './settings.ts';
 import { SharedHealth } from './shared-health.ts';
@@ -59,6 +62,8 @@ export interface GatewayOptions {
   readonly cache?: CacheOptions | undefined;
   /** Receives what an operator should see, such as an invalid file. @default console.warn */
   readonly onProblem?: ((problem: string) => void) | undefined;
+  /** Receives a record of each request, for an access log of your own. */
+  readonly onAccess?: ((record: AccessRecord) => void) | undefined;
 }
 
 /** A running gateway. */
@@ -77,7 +82,7 @@ export interface Gateway extends CacheControls, AsyncDisposable {
   reload(settings: Settings): Promise<void>;
   /**
    * Graceful shutdown: fails `/ready`, releases the lock, keeps serving for `noticeMs` so that load
-   * balancers notice, gives connections in use 10 s to finish, and closes. Idempotent.
+   * balancers notice, lets responses finish for up to `drainTimeoutMs`, and closes. Idempotent.
    */
   drain(noticeMs: number): Promise<void>;
   /** The same as `drain(0)`. */
@@ -103,6 +108,7 @@ const FIELDS: Fields<GatewayOptions> = {
   lock: name,
   cache: object('an object'),
   onProblem: callable,
+  onAccess: callable,
 };
 
 /**
@@ -129,6 +135,7 @@ export async function openGateway(given: GatewayOptions): Promise<Gateway> {
   const { servicesFile, ca, gossip, election, lock = 'gateway' } = options;
   const onProblem = problemReporter(options.onProblem);
   const metrics = new Metrics();
+  const log = new AccessLog(onProblem, options.onAccess);
   const reloads = new Reloads();
   const tcp = new TcpListeners(metrics, onProblem);
   let current = first;
@@ -149,11 +156,15 @@ export async function openGateway(given: GatewayOptions): Promise<Gateway> {
     serveOther: (request, response) => cache.serveInternal(request, response),
   });
   const inner = new Listening(server);
-  const outer = new HttpListener((request, response) => {
-    // The caller's next connection reaches an active gateway.
-    if (!isActive()) response.shouldKeepAlive = false;
-    proxy.serve(request, response);
-  }, first.tls?.material);
+  const outer = new HttpListener(
+    (request, response) => {
+      // The caller's next connection reaches an active gateway.
+      if (!isActive()) closeAfter(response);
+      proxy.serve(request, response);
+    },
+    first.tls?.material,
+    here.tls?.http2 ?? true,
+  );
 
   const transport = await openWebSocketTransport({
     self,
@@ -174,7 +185,13 @@ export async function openGateway(given: GatewayOptions): Promise<Gateway> {
   const limits = new Limits(transport);
   const health = new SharedHealth(transport, (route, address) => proxy.suspect(route, address));
   const proxy: ReverseProxy = new ReverseProxy({
-    ...{ metrics, cache, servicesFile, ca, gossip, onProblem },
+    metrics,
+    log,
+    cache,
+    servicesFile,
+    ca,
+    gossip,
+    onProblem,
     isSidecar: false,
     onCircuitOpen: health.report,
     onBackends: () => tcp.updateBackends(proxy.discovery),
@@ -192,7 +209,11 @@ export async function openGateway(given: GatewayOptions): Promise<Gateway> {
         if (peer !== self) transport.setPeer(peer, `ws://${internal}/gateways`);
       }
       current.tls?.close();
+      current.hostCertificates.close();
       current = next;
+      next.hostCertificates.watch(onProblem);
+      outer.hostCertificates = next.hostCertificates;
+      log.isPrinting = settings.accessLog ?? false;
       next.tls?.watch(outer.useTls, onProblem);
       outer.configure(settings);
       tcp.commit(here.tcp ?? {}, settings);
@@ -205,6 +226,7 @@ export async function openGateway(given: GatewayOptions): Promise<Gateway> {
     await Promise.all([candidacy?.resign(), reloads.close(), sleep(noticeMs)]);
     await Promise.all([outer.close(GRACE_MS), tcp.close(GRACE_MS)]);
     current.tls?.close();
+    current.hostCertificates.close();
     await cache.close();
     await proxy.close();
     await limits.close();
@@ -249,6 +271,7 @@ export interface Prepared {
   readonly self: string;
   readonly here: Addresses;
   readonly tls: TlsFiles | undefined;
+  readonly hostCertificates: HostCertificates;
   readonly backendTls: TlsFiles;
 }
 
@@ -273,8 +296,10 @@ export function prepare(given: Settings, options: GatewayOptions): Prepared {
   if (options.servicesFile === undefined) checkServicesExist(settings, here);
   const paths = here.tls && { ...here.tls, caFile: here.tls.clientCaFile };
   const tls = paths && new TlsFiles(`gateway '${self}': tls`, paths);
+  const further = here.tls?.certificates?.map((files) => ({ ...files, caFile: paths!.caFile }));
+  const hostCertificates = new HostCertificates(`gateway '${self}': tls`, further ?? []);
   const backendTls = new TlsFiles('backendTls', settings.backendTls ?? {});
-  return { settings, self, here, tls, backendTls };
+  return { settings, self, here, tls, hostCertificates, backendTls };
 }
 
 function checkServicesExist({ routes, services = {} }: Settings, { tcp = {} }: Addresses): void {
@@ -300,6 +325,7 @@ function fixedSettings({ self, here, settings: { cache } }: Prepared): Record<st
     [`gateway '${self}': listen`]: here.listen,
     [`gateway '${self}': internal`]: here.internal,
     [`gateway '${self}': tls`]: here.tls && 'present',
+    [`gateway '${self}': tls: http2`]: here.tls && (here.tls.http2 ?? true),
     [`gateway '${self}': tls: clientCaFile`]: here.tls?.clientCaFile && 'present',
   };
 }

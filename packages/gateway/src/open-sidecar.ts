@@ -10,6 +10,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { argument, callable, checkOptions, type Fields, object, required } from '@ds/internal';
+import { AccessLog, type AccessRecord } from './access-log.ts';
 import type { Membership } from './discovery/sources.ts';
 import { HttpListener } from './http-listener.ts';
 import { createInternalServer, type GatewayStatus } from './internal-server.ts';
@@ -29,6 +30,8 @@ export interface SidecarOptions {
   readonly gossip?: Membership | undefined;
   /** Receives what an operator should see, such as a TLS failure. @default console.warn */
   readonly onProblem?: ((problem: string) => void) | undefined;
+  /** Receives a record of each request, for an access log of your own. */
+  readonly onAccess?: ((record: AccessRecord) => void) | undefined;
 }
 
 /** A running sidecar. */
@@ -48,7 +51,7 @@ export interface Sidecar extends AsyncDisposable {
    */
   reload(settings: SidecarSettings): Promise<void>;
   /**
-   * Fails `/ready`, keeps accepting inbound calls for `noticeMs`, and gives them 10 s to finish.
+   * Fails `/ready`, keeps accepting inbound calls for `noticeMs`, and lets them finish.
    * Outbound calls still work. Call it before stopping the program.
    */
   drainInbound(noticeMs: number): Promise<void>;
@@ -60,6 +63,7 @@ const FIELDS: Fields<SidecarOptions> = {
   settings: required(object('an object')),
   gossip: object<Membership>('a Gossip', 'members'),
   onProblem: callable,
+  onAccess: callable,
 };
 
 const ANY_PORT = '127.0.0.1:0';
@@ -84,7 +88,8 @@ export async function openSidecar(given: SidecarOptions): Promise<Sidecar> {
   const onProblem = problemReporter(options.onProblem);
   const metrics = new Metrics();
   const reloads = new Reloads();
-  const shared = { metrics, onProblem, isSidecar: true };
+  const log = new AccessLog(onProblem, options.onAccess);
+  const shared = { metrics, log, onProblem, isSidecar: true };
   const toServices = new ReverseProxy({ ...shared, gossip: options.gossip });
   const toApp = new ReverseProxy(shared);
   let current = first;
@@ -110,21 +115,26 @@ export async function openSidecar(given: SidecarOptions): Promise<Sidecar> {
 
   async function apply(next: Prepared): Promise<void> {
     const { settings } = next;
-    const { services = {}, dnsServers } = settings;
+    const { services = {}, dnsServers, backendKeepAliveMs } = settings;
+    const keepAlive = backendKeepAliveMs === undefined ? {} : { backendKeepAliveMs };
     checkUnchanged(fixedSettings(current.settings), fixedSettings(settings));
     const routes = Object.fromEntries(
       Object.keys(services).map((id) => [`/${id}`, { ...routeTo(id, settings), rewrite: '/' }]),
     );
-    await toServices.configure({ routes, services, ...(dnsServers && { dnsServers }) }, next.tls);
+    await toServices.configure(
+      { routes, services, ...keepAlive, ...(dnsServers && { dnsServers }) },
+      next.tls,
+    );
     if (settings.inbound) {
       const { app, healthCheck = '/ready' } = settings.inbound;
       // The calling side retries, and two layers of retries would multiply.
       const route = { ...routeTo(APP, settings), attempts: 1 };
       const own = { routes: { '/': route }, services: { [APP]: { backends: [app], healthCheck } } };
-      await toApp.configure(own, new TlsFiles('tls', {}));
+      await toApp.configure({ ...own, ...keepAlive }, new TlsFiles('tls', {}));
     }
     current.inboundTls?.close();
     current = next;
+    log.isPrinting = settings.accessLog ?? false;
     next.inboundTls?.watch(inboundListener.useTls, onProblem);
     inboundListener.configure(settings);
     outboundListener.configure(settings);
@@ -191,8 +201,8 @@ export function prepare(given: SidecarSettings): Prepared {
 /** The defaults are generous, because a program should work as it did without its sidecar. */
 function routeTo(service: string, settings: SidecarSettings): RouteSettings {
   const { maxConcurrent = 1_000, timeoutMs = 30_000, maxBodyBytes = 2 ** 30 } = settings;
-  const { attempts } = settings;
-  const route = { service, public: true, maxConcurrent, timeoutMs, maxBodyBytes };
+  const { attempts, retry = {}, breaker = {} } = settings;
+  const route = { service, public: true, maxConcurrent, timeoutMs, maxBodyBytes, retry, breaker };
   return attempts === undefined ? route : { ...route, attempts };
 }
 

@@ -5,7 +5,7 @@
  * ```
  * framing          400   framing.ts
  * authentication   401   by the X-Api-Key header, unless the route needs none
- * routing          404   by path prefix
+ * routing          404   by host and path prefix (route-table.ts)
  * rate limit       429   shared by all gateways (limits.ts)
  * body             413   framing.ts
  * cache            200   per route (cache/)
@@ -17,22 +17,28 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Readable } from 'node:stream';
 import type { AsyncLimiter, Priority } from '@ds/ratelimit';
 import { addressKey, clientAddress, type NodeMiddleware, rateLimit } from '@ds/ratelimit/http';
+import type { AccessLog } from './access-log.ts';
 import { CallerOptions } from './disconnect.ts';
 import { NO_BODY } from './exchange.ts';
 import {
   droppedHeaders,
+  publicHost,
   remainingForwards,
   requestHeaders,
+  TRUSTED_FORWARDING,
   UNKEYED_FORWARDING,
 } from './forwarding.ts';
 import { BUFFERED_BYTES, checkFraming, checkLength, declaresBody, receiveBody } from './framing.ts';
 import { isWebSocket } from './http-listener.ts';
 import { ANONYMOUS, type Metrics } from './metrics.ts';
+import { authenticatesConnection, privateConnectionOf } from './private-connections.ts';
 import { Problem } from './problem.ts';
+import { closeAfter, requireHttp1 } from './response-writer.ts';
 import type { Route } from './route.ts';
+import { type Match, RouteTable } from './route-table.ts';
 import type { Settings } from './settings.ts';
 import { isBelow, isPlain, lenientPath, normalizePath, parseTarget } from './target.ts';
-import { Visit } from './visit.ts';
+import { type Recorders, Visit } from './visit.ts';
 
 interface Caller {
   /** Undefined for requests without a key. */
@@ -49,33 +55,28 @@ export interface PipelineOptions {
   /** By plan. */
   readonly limiters: ReadonlyMap<string, AsyncLimiter>;
   readonly metrics: Metrics;
-  /** A sidecar guards no paths, and passes `X-Caller` and `X-Forwarded-Host` on. */
+  readonly log: AccessLog;
+  /** A sidecar guards no paths, and passes `X-Caller` and the `X-Forwarded-` headers on. */
   readonly isSidecar: boolean;
 }
 
 export class Pipeline {
-  /** Sorted by descending prefix length, for longest-prefix matching. */
-  readonly #routes: readonly Route[];
+  readonly #routes: RouteTable<Route>;
   /** Callers by key hash. Without any, `X-Api-Key` belongs to the services. */
   readonly #callers: ReadonlyMap<string, Caller> | undefined;
   /** Callers without a key, by plan. */
   readonly #anonymous: ReadonlyMap<string, Caller>;
-  /** For each route, the longer prefixes that need a key, as a lenient backend reads them. */
-  readonly #guarded: ReadonlyMap<Route, readonly string[]>;
+  /** For each route, the earlier prefixes that need a key, as a lenient backend reads them. */
+  readonly #guarded = new Map<Match<Route>, readonly string[]>();
   readonly #dropped: ReadonlySet<string>;
   readonly #droppedIfCached: ReadonlySet<string>;
-  readonly #metrics: Metrics;
+  readonly #recorders: Recorders;
+  readonly #trustedProxies: number;
   readonly #isSidecar: boolean;
 
-  constructor({ settings, routes, limiters, metrics, isSidecar }: PipelineOptions) {
+  constructor({ settings, routes, limiters, metrics, log, isSidecar }: PipelineOptions) {
     const { plans = {}, callers, trustedProxies = 0 } = settings;
-    this.#routes = routes.toSorted((a, b) => b.prefix.length - a.prefix.length);
-    this.#guarded = new Map(
-      this.#routes.map((route, index) => {
-        const keyed = this.#routes.slice(0, index).filter(needsKey);
-        return [route, keyed.map(({ prefix }) => lenientPath(prefix))];
-      }),
-    );
+    this.#routes = new RouteTable(routes);
     const key = (visit: Visit): string =>
       visit.callerName ?? `${ANONYMOUS} ${addressKey(clientAddress(visit, trustedProxies))}`;
     this.#anonymous = new Map(
@@ -92,14 +93,16 @@ export class Pipeline {
         }),
       );
     const credentials = callers ? ['x-caller', 'x-api-key'] : ['x-caller'];
-    this.#dropped = droppedHeaders(...(isSidecar ? [] : credentials));
+    const forged = trustedProxies === 0 ? TRUSTED_FORWARDING : [];
+    this.#dropped = isSidecar ? droppedHeaders() : droppedHeaders(...credentials, ...forged);
     this.#droppedIfCached = new Set([...this.#dropped, ...UNKEYED_FORWARDING]);
-    this.#metrics = metrics;
+    this.#recorders = { metrics, log, trustedProxies };
+    this.#trustedProxies = isSidecar ? Number.POSITIVE_INFINITY : trustedProxies;
     this.#isSidecar = isSidecar;
   }
 
   serve(request: IncomingMessage, response: ServerResponse): void {
-    const visit = new Visit(request, response, this.#metrics);
+    const visit = new Visit(request, response, this.#recorders);
     try {
       this.#admit(visit);
     } catch (error) {
@@ -113,18 +116,24 @@ export class Pipeline {
       checkFraming(request);
     } catch (error) {
       // Where the next request starts is in doubt.
-      visit.response.shouldKeepAlive = false;
+      closeAfter(visit.response);
       throw error;
+    }
+    if (request.url === '*' && request.method === 'OPTIONS') {
+      // It is about this server as a whole, and so belongs to no route (RFC 9110, 9.3.7).
+      visit.answer({ status: 200, headers: { 'content-length': '0' }, body: NO_BODY });
+      return;
     }
     const { pathname, search, host } = parseTarget(request.url!);
     const path = normalizePath(pathname);
-    const route = this.#routes.find(({ prefix }) => isBelow(path, prefix));
-    const caller = this.#authenticate(request, route, path);
-    if (!route) throw new Problem(404, `no route matches ${path}`);
+    visit.host = publicHost(request, host, this.#trustedProxies);
+    const match = this.#routes.find(visit.host, path);
+    const caller = this.#authenticate(request, match, path);
+    if (!match) throw new Problem(404, `no route matches ${path}`);
+    const { route } = match;
     visit.callerName = caller.name;
-    const forwardedHost = this.#isSidecar ? request.headers['x-forwarded-host'] : undefined;
-    visit.host = forwardedHost?.toString() ?? host ?? request.headers.host;
     visit.route = route.path;
+    visit.headerRules = route.settings.responseHeaders;
     visit.options = new CallerOptions(caller.priority, request.socket);
     const next = (error?: unknown): void => {
       if (error) visit.fail(error);
@@ -138,25 +147,34 @@ export class Pipeline {
     else next();
   }
 
-  #authenticate({ headers }: IncomingMessage, route: Route | undefined, path: string): Caller {
+  #authenticate(
+    { headers }: IncomingMessage,
+    match: Match<Route> | undefined,
+    path: string,
+  ): Caller {
     if (!this.#callers) {
-      if (!route) return UNLIMITED;
-      const caller = this.#admitAnonymous(route, path);
+      if (!match) return UNLIMITED;
+      const caller = this.#admitAnonymous(match, path);
       if (!caller) throw new Problem(400, 'the path must not contain an encoded dot segment');
       return caller;
     }
     const key = headers['x-api-key'];
     const caller = key
       ? this.#callers.get(hashOf(String(key)))
-      : route && this.#admitAnonymous(route, path);
+      : match && this.#admitAnonymous(match, path);
     if (!caller) throw new Problem(401, 'the header X-Api-Key is missing or has an unknown key');
     return caller;
   }
 
   /** A path needs a key if a lenient backend could read it as one outside the route. */
-  #admitAnonymous(route: Route, path: string): Caller | undefined {
+  #admitAnonymous(match: Match<Route>, path: string): Caller | undefined {
+    const { route, earlier } = match;
     if (needsKey(route)) return undefined;
-    const guarded = this.#guarded.get(route)!;
+    let guarded = this.#guarded.get(match);
+    if (guarded === undefined) {
+      guarded = earlier.filter(needsKey).map(({ prefix }) => lenientPath(prefix));
+      this.#guarded.set(match, guarded);
+    }
     if (!this.#isSidecar && isAmbiguous(path, guarded)) return undefined;
     const { anonymousPlan } = route.settings;
     return anonymousPlan === undefined ? UNLIMITED : this.#anonymous.get(anonymousPlan);
@@ -172,10 +190,23 @@ export class Pipeline {
         return;
       }
       const dropped = route.settings.cache ? this.#droppedIfCached : this.#dropped;
-      const headers = requestHeaders(request, visit, dropped);
+      const headers = requestHeaders(request, visit, dropped, this.#trustedProxies);
+      if (this.#isSidecar && 'encrypted' in request.socket) headers['x-forwarded-proto'] = 'https';
+      // The streams of HTTP/2 share a connection, so these schemes do not work over it.
+      if (authenticatesConnection(headers) && requireHttp1(visit.response)) return;
+      const connection = privateConnectionOf(request.socket, headers);
       const upgrade = isWebSocket(request) ? 'websocket' : undefined;
       const ask = upgrade ? route.forward : route.ask;
-      const answer = ask({ method, path, headers, body, upgrade }, visit.options!);
+      const forwarded = {
+        method,
+        path,
+        headers,
+        body,
+        upgrade,
+        connection,
+        observer: visit,
+      } as const;
+      const answer = ask(forwarded, visit.options!);
       if (answer instanceof Promise) answer.then(visit.answer, visit.fail);
       else visit.answer(answer);
     } catch (error) {
@@ -188,7 +219,7 @@ async function receive({ request, response }: Visit, route: Route): Promise<Buff
   const { maxBodyBytes = BUFFERED_BYTES } = route.settings;
   checkLength(request, maxBodyBytes);
   // Node has rejected every other expectation.
-  if (request.headers.expect && request.httpVersion === '1.1') response.writeContinue();
+  if (request.headers.expect && request.httpVersion !== '1.0') response.writeContinue();
   return receiveBody(request, maxBodyBytes);
 }
 

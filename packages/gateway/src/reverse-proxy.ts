@@ -3,6 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isDeepStrictEqual } from 'node:util';
 import type { AsyncLimiter } from '@ds/ratelimit';
 import type { CircuitState } from '@ds/resilience';
+import type { AccessLog } from './access-log.ts';
 import { BackendClient } from './backend.ts';
 import { Discovery } from './discovery/discovery.ts';
 import type { Membership } from './discovery/sources.ts';
@@ -14,6 +15,7 @@ import type { TlsFiles } from './tls-files.ts';
 
 export interface ReverseProxyOptions extends Omit<RouteContext, 'client'> {
   readonly metrics: Metrics;
+  readonly log: AccessLog;
   readonly isSidecar: boolean;
   readonly onProblem: (problem: string) => void;
   readonly servicesFile?: string | undefined;
@@ -64,12 +66,13 @@ export class ReverseProxy {
     backendTls: TlsFiles,
     commit: () => ReadonlyMap<string, AsyncLimiter> = () => new Map(),
   ): Promise<void> {
-    const { ca, metrics, isSidecar, onProblem } = this.#options;
+    const { ca, metrics, log, isSidecar, onProblem } = this.#options;
     this.#tls?.close();
     this.#tls = backendTls;
     backendTls.watch((tls) => this.#client.useTls({ ...(ca && { ca }), ...tls }), onProblem);
     return this.discovery.configure(settings, () => {
       const limiters = commit();
+      this.#client.useKeepAlive(settings.backendKeepAliveMs);
       const context = { ...this.#options, client: this.#client };
       const routes = Object.entries(settings.routes).map(([path, route]) => {
         const before = this.#routes.get(path);
@@ -77,7 +80,7 @@ export class ReverseProxy {
         return isUnchanged ? before : new Route(path, route, context);
       });
       this.#routes = new Map(routes.map((route) => [route.path, route]));
-      this.#pipeline = new Pipeline({ settings, routes, limiters, metrics, isSidecar });
+      this.#pipeline = new Pipeline({ settings, routes, limiters, metrics, log, isSidecar });
     });
   }
 

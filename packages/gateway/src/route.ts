@@ -12,7 +12,9 @@ import {
   type ProxyResponse,
   type Responder,
 } from './exchange.ts';
-import { ATTEMPTS, isRepeatable, isSafeAfter, isUnavailable, Service } from './service.ts';
+import { applyHeaderRules } from './header-rules.ts';
+import { parsePattern } from './route-table.ts';
+import { isRepeatable, isSafeAfter, isUnavailable, Service } from './service.ts';
 import { DEFAULT_TIMEOUT_MS, MAX_TIMER_MS, type RouteSettings } from './settings.ts';
 import { isBelow, normalizePath, prefixOf, replacePrefix, splitTarget } from './target.ts';
 
@@ -27,6 +29,7 @@ export interface RouteContext {
 export class Route {
   /** The pattern, as written in the settings. */
   readonly path: string;
+  readonly host: string;
   readonly prefix: string;
   readonly settings: RouteSettings;
   /** The service, and then the fallback if there is one. */
@@ -39,16 +42,26 @@ export class Route {
   #credit = 0;
 
   constructor(path: string, settings: RouteSettings, context: RouteContext) {
-    const { service, fallback, rewrite, attempts = ATTEMPTS } = settings;
+    const { service, fallback, rewrite, attempts, retry, breaker } = settings;
     const { maxConcurrent = 100 } = settings;
     const timeoutMs = Math.min(settings.timeoutMs ?? DEFAULT_TIMEOUT_MS, MAX_TIMER_MS);
     const { client, cache } = context;
     const onCircuitOpen = (address: string): void => context.onCircuitOpen?.(path, address);
     this.path = path;
-    this.prefix = prefixOf(path);
+    ({ host: this.host, prefix: this.prefix } = parsePattern(path));
     this.settings = settings;
     this.services = (fallback === undefined ? [service] : [service, fallback]).map(
-      (name) => new Service({ name, client, attempts, maxConcurrent, timeoutMs, onCircuitOpen }),
+      (name) =>
+        new Service({
+          name,
+          client,
+          attempts,
+          retry,
+          breaker,
+          maxConcurrent,
+          timeoutMs,
+          onCircuitOpen,
+        }),
     );
     this.#rewrite = rewrite === undefined ? undefined : prefixOf(rewrite);
     this.ask = cache?.wrap(path, settings, this.forward) ?? this.forward;
@@ -59,7 +72,7 @@ export class Route {
     request: ProxyRequest,
     options: ForwardOptions,
   ): Promise<ProxyResponse> => {
-    const forwarded = this.#withHost(this.#rewritten(request));
+    const forwarded = this.#withRules(this.#withHost(this.#rewritten(request)));
     const answer = await (this.services.length === 1
       ? this.services[0]!.ask(forwarded, options)
       : this.#split(forwarded, options));
@@ -98,6 +111,11 @@ export class Route {
     if (this.#credit < 0.5) return false;
     this.#credit -= 1;
     return true;
+  }
+
+  #withRules(request: ProxyRequest): ProxyRequest {
+    const rules = this.settings.requestHeaders;
+    return rules ? { ...request, headers: applyHeaderRules(rules, request.headers) } : request;
   }
 
   #withHost(request: ProxyRequest): ProxyRequest {

@@ -12,8 +12,8 @@
  * the last response is passed on, whatever its status. A retry avoids the backends that the request
  * has tried, or the balancer could make it the probe of a dead one and use up its attempts.
  *
- * A 500 makes the balancer avoid the backend. It does not count for the breaker, or one URL that
- * always fails would take the whole service down.
+ * A 500 makes the balancer avoid the backend, but does not count for the breaker. backend-circuit.ts
+ * keeps other failures of one URL from taking the whole service down.
  *
  * Requests with an affinity key bypass the breaker, like the bytes of an open WebSocket. Refusing
  * them would end every connection, and the reconnects would keep the circuit open. For the same
@@ -25,26 +25,24 @@ import { Cache } from '@ds/cache';
 import { sleep, systemClock } from '@ds/clock';
 import { LeastOutstanding, Rendezvous } from '@ds/hashring';
 import { ConcurrencyLimiter, RateLimitError } from '@ds/ratelimit';
-import {
-  Backoff,
-  Bulkhead,
-  CircuitBreaker,
-  type CircuitState,
-  ResilienceError,
-  RetryBudget,
-} from '@ds/resilience';
-import { affinityKey } from './affinity.ts';
+import { Backoff, Bulkhead, type CircuitState, ResilienceError, RetryBudget } from '@ds/resilience';
+import { affinityKey, fallbackKey } from './affinity.ts';
 import { type Backend, type BackendClient, wasNotSent } from './backend.ts';
+import { BackendCircuit, type Verdict } from './backend-circuit.ts';
 import { isCancelled } from './disconnect.ts';
 import { discard, type ForwardOptions, type ProxyRequest, type ProxyResponse } from './exchange.ts';
 import { Problem } from './problem.ts';
+import type { BreakerSettings, RetrySettings } from './settings.ts';
 
 export interface ServiceOptions {
   readonly name: string;
   readonly client: BackendClient;
   /** Timeout per attempt. */
   readonly timeoutMs: number;
-  readonly attempts: number;
+  /** Undefined for the default, under which a backend receives a request at most twice. */
+  readonly attempts: number | undefined;
+  readonly retry?: RetrySettings | undefined;
+  readonly breaker?: BreakerSettings | false | undefined;
   /** Maximum concurrent requests per backend. */
   readonly maxConcurrent: number;
   /** Called when this gateway's own requests have opened a closed circuit. */
@@ -54,20 +52,29 @@ export interface ServiceOptions {
 /** The state of one backend. */
 interface Member {
   backend: Backend;
-  readonly breaker: CircuitBreaker;
+  readonly circuit: BackendCircuit;
   readonly bulkhead: Bulkhead;
-  /** Whether the circuit's current outage has been announced, by this gateway or another. */
-  isAnnounced: boolean;
+}
+
+/** What has happened to one request so far. */
+interface History {
+  /** The backend of each attempt. */
+  readonly tried: string[];
+  /** The number of attempts that a backend has received. */
+  sent: number;
 }
 
 export const ATTEMPTS = 3;
+/** A failed automatic retry should not be retried (RFC 9110, 9.2.2). */
+const DEFAULT_SENDS = 2;
+const UNAVAILABLE: readonly number[] = [502, 503, 504];
 const MAX_PINNED_KEYS = 100_000;
 const IDEMPOTENT = new Set(['GET', 'HEAD', 'OPTIONS', 'TRACE', 'PUT', 'DELETE']);
 const NO_BACKEND = new Problem(503, 'the service has no process', 'broken');
 
 /** Whether this backend cannot serve now, although another one may. */
 export function isUnavailable({ status }: ProxyResponse): boolean {
-  return status === 502 || status === 503 || status === 504;
+  return UNAVAILABLE.includes(status);
 }
 
 /** Whether a request that a backend has received may be sent again. */
@@ -86,7 +93,7 @@ export class Service {
   readonly name: string;
   readonly #options: ServiceOptions;
   readonly #concurrency: ConcurrencyLimiter;
-  readonly #budget = new RetryBudget({ capacity: 100 });
+  readonly #budget: RetryBudget;
   #balancer: LeastOutstanding | undefined;
   /** Maps affinity keys to backends, alike on all gateways. Built on first use. */
   #owners: Rendezvous | undefined;
@@ -98,6 +105,7 @@ export class Service {
   constructor(options: ServiceOptions) {
     this.name = options.name;
     this.#options = options;
+    this.#budget = new RetryBudget({ capacity: 100, ratio: options.retry?.budget });
     // The limit scales with the number of backends, so a failure sheds low-priority requests first.
     const limit = (): number => options.maxConcurrent * Math.max(1, this.size);
     this.#concurrency = new ConcurrencyLimiter({ limit });
@@ -135,7 +143,8 @@ export class Service {
   ask(request: ProxyRequest, options: ForwardOptions): Promise<ProxyResponse> {
     // The wait for a slot is so short that a disconnect need not end it.
     const { priority } = options;
-    return this.#concurrency.run(() => this.#retry(request, options), { priority });
+    const answer = this.#concurrency.run(() => this.#retry(request, options), { priority });
+    return fallbackKey(request) === undefined ? answer : answer.catch(asBackpressure);
   }
 
   /**
@@ -144,68 +153,89 @@ export class Service {
    */
   suspect(address: string): void {
     const member = this.#members.get(address);
-    const closed = [...this.#members.values()].filter(({ breaker }) => breaker.state === 'closed');
+    const closed = [...this.#members.values()].filter(({ circuit }) => circuit.state === 'closed');
     if (!member || !closed.includes(member) || closed.length === 1) return;
-    member.isAnnounced = true;
-    member.breaker.open();
+    if (this.#options.breaker !== false) member.circuit.open();
   }
 
   /** The circuit state of each backend. */
   status(): Readonly<Record<string, CircuitState>> {
-    return Object.fromEntries([...this.#members].map(([id, { breaker }]) => [id, breaker.state]));
+    return Object.fromEntries([...this.#members].map(([id, { circuit }]) => [id, circuit.state]));
   }
 
   async #retry(request: ProxyRequest, options: ForwardOptions): Promise<ProxyResponse> {
     this.#budget.call();
     let backoff: Backoff | undefined;
-    const tried: string[] = [];
+    const history: History = { tried: [], sent: 0 };
     for (let attempt = 1; ; attempt += 1) {
       try {
-        const answer = await this.#askOne(request, options, tried);
-        if (!isUnavailable(answer) || !isRepeatable(request)) return answer;
-        // After `Retry-After`, retry only while there are other backends to ask.
-        if (answer.headers['retry-after'] !== undefined && attempt >= this.size) return answer;
-        if (!this.#takeRetry(attempt)) return answer;
+        const answer = await this.#askOne(request, options, history);
+        const wantsRetry = this.#isRetriedStatus(answer, attempt) && isRepeatable(request);
+        if (!wantsRetry || !this.#takeRetry(attempt, history)) return answer;
         discard(answer);
       } catch (error) {
-        const isFinal = isCancelled(options) || this.size === 0 || !isSafeAfter(error, request);
-        if (isFinal || !this.#takeRetry(attempt)) throw error;
+        const isFinal = isCancelled(options) || !this.#isRetriedError(error, request, attempt);
+        if (isFinal || !this.#takeRetry(attempt, history)) throw error;
       }
-      backoff ??= new Backoff({ initialMs: 10 });
+      backoff ??= new Backoff({ initialMs: this.#options.retry?.backoffMs ?? 10 });
       await sleep(systemClock, backoff.nextMs(), options.signal);
     }
   }
 
-  #takeRetry(attempt: number): boolean {
-    return attempt < this.#options.attempts && this.#budget.take();
+  #isRetriedStatus({ status, headers }: ProxyResponse, attempt: number): boolean {
+    if (!(this.#options.retry?.statuses ?? UNAVAILABLE).includes(status)) return false;
+    // After `Retry-After`, retry only while there are other backends to ask.
+    return headers['retry-after'] === undefined || attempt < this.size;
   }
 
-  /** Adds the backend that it chooses to `tried`. */
+  #isRetriedError(error: unknown, request: ProxyRequest, attempt: number): boolean {
+    if (this.size === 0 || !isSafeAfter(error, request)) return false;
+    if ((error as Error).name !== 'TimeoutError' || wasNotSent(error)) return true;
+    // The backend may still be working on the request, so by default it does not get it again.
+    const { retry, attempts } = this.#options;
+    return retry?.afterTimeout ?? (attempts !== undefined || attempt < this.size);
+  }
+
+  #takeRetry(attempt: number, { sent }: History): boolean {
+    const { attempts } = this.#options;
+    const isAllowed =
+      attempts === undefined ? attempt < ATTEMPTS && sent < DEFAULT_SENDS : attempt < attempts;
+    return isAllowed && this.#budget.take();
+  }
+
+  /** Adds the attempt to `history`. */
   async #askOne(
     request: ProxyRequest,
     options: ForwardOptions,
-    tried: string[],
+    history: History,
   ): Promise<ProxyResponse> {
-    const { client, timeoutMs, maxConcurrent } = this.#options;
+    const { client, timeoutMs, maxConcurrent, breaker } = this.#options;
     const key = affinityKey(request);
-    const { member, end } = this.#choose(key, tried);
-    const { backend, breaker, bulkhead } = member;
+    const { member, end } = this.#choose(key, history.tried);
+    const { backend, circuit, bulkhead } = member;
+    const hasBreaker = key === undefined && breaker !== false;
     // A request counts once against a backend, however often it is retried there.
-    const failure = tried.includes(backend.address) ? 'unknown' : 'failure';
-    tried.push(backend.address);
+    const isRepeated = history.tried.includes(backend.address);
+    history.tried.push(backend.address);
     let permit: number | undefined;
     let wasAsked = false;
+    const report = (verdict: Verdict): void => {
+      const counts = verdict === 'success' || !isRepeated;
+      if (hasBreaker) circuit.report(permit, request, counts ? verdict : 'unknown');
+    };
     const send = (): Promise<ProxyResponse> => {
       if (isCancelled(options)) throw options.signal.reason;
       wasAsked = true;
+      if (request.observer) request.observer.backend = backend.address;
       return client.ask(backend, request, options, timeoutMs);
     };
     try {
-      if (key === undefined) permit = breaker.admit();
+      if (hasBreaker) permit = circuit.admit(request);
       const mustQueue = bulkhead.status().running >= maxConcurrent;
       const wait = mustQueue ? { signal: AbortSignal.timeout(Math.ceil(timeoutMs)) } : undefined;
       const answer = await bulkhead.run(send, wait);
-      if (permit !== undefined) breaker.report(permit, isUnavailable(answer) ? failure : 'success');
+      history.sent += 1;
+      report(isUnavailable(answer) ? 'failure' : 'success');
       if (answer.status === 500 || isUnavailable(answer)) end({ failed: true });
       else if (Buffer.isBuffer(answer.body)) end();
       else answer.body.once('close', () => end());
@@ -213,8 +243,10 @@ export class Service {
     } catch (error) {
       // A `Problem` comes from the caller's upload.
       const isCallersFault = isCancelled(options) || error instanceof Problem;
-      const outcome = wasAsked && !isCallersFault ? failure : 'unknown';
-      if (permit !== undefined) breaker.report(permit, outcome);
+      const wasSent = wasAsked && !wasNotSent(error);
+      if (wasSent) history.sent += 1;
+      if (!wasAsked || isCallersFault) report('unknown');
+      else report(wasSent ? 'failure' : 'unreachable');
       if (key !== undefined && wasNotSent(error)) this.#pinned?.delete(key);
       end({ failed: !isCallersFault });
       throw error;
@@ -227,8 +259,17 @@ export class Service {
   ): { member: Member; end: ReturnType<LeastOutstanding['begin']>['end'] } {
     if (!this.#balancer) throw NO_BACKEND;
     if (key !== undefined) return { member: this.#ownerOf(key), end: () => {} };
-    const { node, end } = beginElsewhere(this.#balancer, tried);
+    const { node, end } = beginElsewhere(this.#balancer, this.#avoided(tried));
     return { member: this.#members.get(node)!, end };
+  }
+
+  /** The backends that were tried, and those with an open circuit unless no other is left. */
+  #avoided(tried: readonly string[]): readonly string[] {
+    let avoided = tried;
+    for (const [address, { circuit }] of this.#members) {
+      if (circuit.state === 'open' && !avoided.includes(address)) avoided = [...avoided, address];
+    }
+    return avoided.length < this.size ? avoided : tried;
   }
 
   #ownerOf(key: string): Member {
@@ -248,23 +289,20 @@ export class Service {
   }
 
   #protect(backend: Backend): Member {
-    const { maxConcurrent, onCircuitOpen } = this.#options;
-    const member: Member = {
+    const { maxConcurrent, breaker, onCircuitOpen } = this.#options;
+    return {
       backend,
       // Allow a queue, so that a backend can absorb the requests of one that failed.
       bulkhead: new Bulkhead({ maxConcurrent, maxQueue: maxConcurrent }),
-      isAnnounced: false,
-      breaker: new CircuitBreaker({
-        openMs: 1_000,
-        onChange: ({ state }) => {
-          // Failed trials are not announced, or one cut-off gateway would keep all circuits open.
-          if (state === 'open' && !member.isAnnounced) onCircuitOpen(backend.address);
-          member.isAnnounced = state === 'open';
-        },
-      }),
+      circuit: new BackendCircuit(breaker || {}, () => onCircuitOpen(backend.address)),
     };
-    return member;
   }
+}
+
+/** A fallback client of any release repeats a request after 429, and keeps its connection. */
+function asBackpressure(error: unknown): never {
+  if (!(error instanceof RateLimitError || error instanceof ResilienceError)) throw error;
+  throw new Problem(429, 'the service is overloaded; retry later', 'shed');
 }
 
 /** Begins a request on a backend outside `tried`, or on any if there is no other. */

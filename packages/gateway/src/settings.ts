@@ -2,10 +2,12 @@
 import { createHash } from 'node:crypto';
 import {
   argument,
+  arrayOf,
   checkOptions,
   type Fields,
   flag,
   integer,
+  isPlainObject,
   name,
   number,
   object,
@@ -27,10 +29,11 @@ import {
 } from './cache/settings.ts';
 import { checkServices, DNS_SERVERS, type ServiceSettings } from './discovery/sources.ts';
 import { GatewayError } from './errors.ts';
+import { checkHeaderRules, type HeaderRules } from './header-rules.ts';
 import { readJsonFile } from './json-file.ts';
-import { prefixOf } from './target.ts';
+import { parsePattern, splitPattern } from './route-table.ts';
 
-/** Limits on the connections of callers. */
+/** Limits on connections, and their log. */
 export interface ConnectionSettings {
   /** Time for a caller to send its request headers, after which it gets 408. @default 60_000 */
   readonly headersTimeoutMs?: number;
@@ -38,13 +41,28 @@ export interface ConnectionSettings {
   readonly requestTimeoutMs?: number;
   /** Maximum open connections per listener. Further ones are closed. @default 100_000 */
   readonly maxConnections?: number;
+  /** How long a caller's idle connection stays open. @default 75_000 */
+  readonly keepAliveTimeoutMs?: number;
+  /**
+   * How long an idle connection to a backend stays open, unless the backend announces less.
+   * @default 4_000, or what the backend announces
+   */
+  readonly backendKeepAliveMs?: number;
+  /**
+   * How long a shutdown waits for responses in progress. WebSockets, event streams and TCP
+   * connections get at most 10 s.
+   * @default 300_000
+   */
+  readonly drainTimeoutMs?: number;
+  /** Prints a line of JSON for each request to the standard output. @default false */
+  readonly accessLog?: boolean;
 }
 
 /** The settings of all gateways of a deployment. They are plain JSON. */
 export interface Settings extends ConnectionSettings, CacheSettings {
   /** The gateways by name. They share rate limits and backend health. */
   readonly gateways: Readonly<Record<string, Addresses>>;
-  /** Routes by path prefix. The longest match wins. */
+  /** Routes by path prefix, such as `/api`, `shop.example/api` or `*.example/`. */
   readonly routes: Readonly<Record<string, RouteSettings>>;
   /** Backends by service name. @default those of the services file */
   readonly services?: Readonly<Record<string, ServiceSettings>>;
@@ -52,7 +70,11 @@ export interface Settings extends ConnectionSettings, CacheSettings {
   readonly plans?: Readonly<Record<string, Plan>>;
   /** The holders of API keys, by name. Without this field, `X-Api-Key` is passed to services. */
   readonly callers?: Readonly<Record<string, Caller>>;
-  /** Proxies in front of the gateway that append to `X-Forwarded-For`. @default 0 */
+  /**
+   * The number of your own proxies in front of the gateway. Only their `X-Forwarded-For`,
+   * `X-Forwarded-Host` and `X-Forwarded-Proto` are believed.
+   * @default 0
+   */
   readonly trustedProxies?: number;
   /** Certificates for HTTPS backends. */
   readonly backendTls?: BackendTlsSettings;
@@ -83,6 +105,21 @@ export interface TlsSettings {
   readonly keyFile: string;
   /** Mutual TLS: callers must present a certificate of these CAs. @default none is asked for */
   readonly clientCaFile?: string;
+  /**
+   * Certificates of further hosts. A caller gets the first that is valid for the name it asks for
+   * (SNI), and otherwise `certFile`.
+   */
+  readonly certificates?: readonly CertificateFiles[];
+  /** Offers HTTP/2 to callers. @default true */
+  readonly http2?: boolean;
+}
+
+/** The PEM files of one certificate. */
+export interface CertificateFiles {
+  /** The certificate, followed by its intermediates. */
+  readonly certFile: string;
+  /** Its unencrypted private key. */
+  readonly keyFile: string;
 }
 
 /** PEM files for connections to backends. They are reloaded within a second of a change. */
@@ -119,15 +156,46 @@ export interface Caller {
 export interface ForwardingSettings {
   /** Maximum concurrent requests per backend and gateway. @default 100; 1_000 in a sidecar */
   readonly maxConcurrent?: number;
-  /** Timeout per attempt, until the response headers. @default 2_000; 30_000 in a sidecar */
+  /** Timeout per attempt, until the response headers. @default 30_000 */
   readonly timeoutMs?: number;
-  /** Maximum attempts of a request that is safe to repeat, from 1 to 10. @default 3 */
+  /**
+   * Maximum attempts of a request that is safe to repeat, from 1 to 10.
+   * @default 3, of which at most 2 reach a backend
+   */
   readonly attempts?: number;
+  /** Which failures are retried, and how often. */
+  readonly retry?: RetrySettings;
+  /** The circuit breaker of each backend, or `false` for none. */
+  readonly breaker?: BreakerSettings | false;
   /**
    * The largest request body. Beyond 1 MiB it is streamed, and not repeated once it has been sent.
    * @default 1 MiB; 1 GiB in a sidecar
    */
   readonly maxBodyBytes?: number;
+}
+
+/** When a request that is safe to repeat is retried. */
+export interface RetrySettings {
+  /** The statuses to retry, from 400 to 599. @default [502, 503, 504] */
+  readonly statuses?: readonly number[];
+  /** Whether to retry after `timeoutMs`. @default only on another backend, unless `attempts` is set */
+  readonly afterTimeout?: boolean;
+  /** The delay before the first retry. It grows exponentially, with jitter. @default 10 */
+  readonly backoffMs?: number;
+  /** Retries per request in the long run, from 0 to 1. @default 0.1 */
+  readonly budget?: number;
+}
+
+/** When a backend's circuit opens. */
+export interface BreakerSettings {
+  /** The fraction of requests that must have failed. @default 0.5 */
+  readonly failureRate?: number;
+  /** The number of requests that the window must hold. @default 10 */
+  readonly minimumCalls?: number;
+  /** The time over which requests are counted. @default 10_000 */
+  readonly windowMs?: number;
+  /** How long the circuit stays open before a trial request. @default 1_000 */
+  readonly openMs?: number;
 }
 
 /** What happens to the requests below a path prefix. */
@@ -158,9 +226,13 @@ export interface RouteSettings extends ForwardingSettings, RouteCacheSettings {
    * @default false
    */
   readonly preserveHost?: boolean;
+  /** Changes to the requests that backends receive. */
+  readonly requestHeaders?: HeaderRules;
+  /** Changes to the responses that callers receive. The cache sees the unchanged ones. */
+  readonly responseHeaders?: HeaderRules;
 }
 
-export const DEFAULT_TIMEOUT_MS = 2_000;
+export const DEFAULT_TIMEOUT_MS = 30_000;
 
 /** The hash of an empty key, which results from hashing an unset shell variable. */
 const OF_NO_KEY = createHash('sha256').digest('hex');
@@ -185,12 +257,30 @@ export const CONNECTION_FIELDS: Fields<ConnectionSettings> = {
   headersTimeoutMs: integer(1, MAX_TIMER_MS),
   requestTimeoutMs: integer(1, MAX_TIMER_MS),
   maxConnections: integer(1),
+  keepAliveTimeoutMs: integer(1, 2 ** 30),
+  backendKeepAliveMs: integer(1, MAX_TIMER_MS),
+  drainTimeoutMs: integer(0, MAX_TIMER_MS),
+  accessLog: flag,
 };
 export const FORWARDING_FIELDS: Fields<ForwardingSettings> = {
   maxConcurrent: integer(1),
   timeoutMs: positive,
   attempts: integer(1, 10),
+  retry: object('an object'),
+  breaker: validator('an object or false', (value) => value === false || isPlainObject(value)),
   maxBodyBytes: integer(0),
+};
+const RETRY: Fields<RetrySettings> = {
+  statuses: arrayOf(integer(400, 599)),
+  afterTimeout: flag,
+  backoffMs: integer(1, 10_000),
+  budget: number(0, 1),
+};
+const BREAKER: Fields<BreakerSettings> = {
+  failureRate: { ...number(Number.MIN_VALUE, 1), words: 'a fraction above 0 and up to 1' },
+  minimumCalls: integer(1),
+  windowMs: positive,
+  openMs: positive,
 };
 const SETTINGS: Fields<Settings> = {
   gateways: required(NAMED),
@@ -210,10 +300,12 @@ const GATEWAY: Fields<Addresses> = {
   tls: object('an object'),
   tcp: { ...NAMED, words: 'a service for each address, such as { "0.0.0.0:5432": "db" }' },
 };
+const CERTIFICATE: Fields<CertificateFiles> = { certFile: required(name), keyFile: required(name) };
 const TLS: Fields<TlsSettings> = {
-  certFile: required(name),
-  keyFile: required(name),
+  ...CERTIFICATE,
   clientCaFile: name,
+  certificates: arrayOf(object<CertificateFiles>('an object')),
+  http2: flag,
 };
 const BACKEND_TLS: Fields<BackendTlsSettings> = { caFile: name, certFile: name, keyFile: name };
 const PLAN: Fields<Plan> = {
@@ -232,6 +324,8 @@ const ROUTE: Fields<RouteSettings> = {
   anonymousPlan: name,
   rewrite: matching('a path that starts with /', /^\//),
   preserveHost: flag,
+  requestHeaders: object('an object'),
+  responseHeaders: object('an object'),
   fallback: name,
   share: { ...number(0, 1), words: 'a fraction from 0 to 1, such as 0.1 for 10%' },
   shareBy: matching('the name of a header', /^[\w-]+$/),
@@ -279,6 +373,12 @@ export function checkSettings(who: string, settings: Settings): void {
   }
 }
 
+/** Checks what {@link FORWARDING_FIELDS} cannot. */
+export function checkForwarding(who: string, { retry, breaker }: ForwardingSettings): void {
+  checkOptions(`${who}: retry`, retry, RETRY);
+  if (breaker) checkOptions(`${who}: breaker`, breaker, BREAKER);
+}
+
 function checkGateways({ gateways }: Settings): void {
   checkEach('gateway', gateways, GATEWAY);
   const entries = Object.entries(gateways);
@@ -290,6 +390,9 @@ function checkGateways({ gateways }: Settings): void {
       throw new TypeError(`${who}: internal must be an address that the other gateways can reach`);
     }
     if (tls) checkOptions(`${who}: tls`, tls, TLS);
+    for (const files of tls?.certificates ?? []) {
+      checkOptions(`${who}: tls: certificates`, files, CERTIFICATE);
+    }
     for (const [address, service] of Object.entries(tcp)) {
       argument(`${who}: tcp: an address`, address, ADDRESS);
       argument(`${who}: tcp '${address}': the service`, service, name);
@@ -334,7 +437,10 @@ function checkRoutes({ routes, callers, plans = {} }: Settings): void {
   for (const [path, route] of Object.entries(routes)) {
     const { anonymousPlan, rewrite, fallback, share, shareBy } = route;
     const who = `route '${path}'`;
-    checkPattern(who, path);
+    checkRoutePattern(who, path);
+    checkForwarding(who, route);
+    checkHeaderRules(`${who}: requestHeaders`, route.requestHeaders);
+    checkHeaderRules(`${who}: responseHeaders`, route.responseHeaders);
     if (rewrite !== undefined) checkPattern(`${who}: rewrite '${rewrite}'`, rewrite);
     if (anonymousPlan !== undefined && !Object.hasOwn(plans, anonymousPlan)) {
       throw new RangeError(`${who}: there is no plan '${anonymousPlan}'`);
@@ -351,10 +457,27 @@ function checkRoutes({ routes, callers, plans = {} }: Settings): void {
     if (shareBy !== undefined && share === undefined) {
       throw new TypeError(`${who}: shareBy needs a share`);
     }
-    const other = byPrefix.get(prefixOf(path));
+    const { host, prefix } = parsePattern(path);
+    const other = byPrefix.get(host + prefix);
     if (other) throw new RangeError(`${who} matches the same paths as '${other}'; remove one`);
-    byPrefix.set(prefixOf(path), path);
+    byPrefix.set(host + prefix, path);
   }
+}
+
+/** A single label is taken for a path that lacks its slash, as in `api/v1`. */
+const HOST_PATTERN = /^(localhost|(\*|[\w-]+)(\.[\w-]+)+|\[[\da-f:]+\])$/i;
+
+function checkRoutePattern(who: string, pattern: string): void {
+  const [host, path] = splitPattern(pattern);
+  if (HOST_PATTERN.test(pattern))
+    throw new RangeError(
+      `${who} must be written '${pattern}/' for a host, or '/${pattern}' for a path`,
+    );
+  if (/[.:]/.test(host) && !HOST_PATTERN.test(host)) {
+    const remedy = "write a name in ASCII without a scheme or port, such as 'shop.example/'";
+    throw new RangeError(`${who}: the host is invalid; ${remedy}`);
+  }
+  checkPattern(who, HOST_PATTERN.test(host) ? path : pattern);
 }
 
 /** Wildcards, parameters and regular expressions of other routers, which would match literally. */

@@ -11,6 +11,7 @@ import {
   ADDRESS,
   CONNECTION_FIELDS,
   type ConnectionSettings,
+  checkForwarding,
   FORWARDING_FIELDS,
   type ForwardingSettings,
   NAMED,
@@ -86,9 +87,11 @@ const TLS: Fields<MutualTlsSettings> = {
 
 /** @throws {TypeError | RangeError} naming the invalid field */
 export function checkSidecarSettings(who: string, settings: SidecarSettings): void {
-  const { services = {}, inbound, tls } = checkOptions(who, settings, SETTINGS);
+  const checked = checkOptions(who, settings, SETTINGS);
+  const { services = {}, inbound, tls } = checked;
   if (inbound) checkOptions('inbound', inbound, INBOUND);
   if (tls) checkOptions('tls', tls, TLS);
+  checkForwarding(who, checked);
   checkServices(services);
   for (const id of Object.keys(services)) {
     if (/^\w[\w.-]*$/.test(id)) continue;

@@ -7,8 +7,10 @@ import { MAX_CONNECTIONS } from './http-listener.ts';
 import { Listening } from './listening.ts';
 import { ANONYMOUS, type Metrics } from './metrics.ts';
 import { ATTEMPTS, beginElsewhere, rebalance } from './service.ts';
-import { type ConnectionSettings, DEFAULT_TIMEOUT_MS } from './settings.ts';
+import type { ConnectionSettings } from './settings.ts';
 import { tunnel } from './tunnel.ts';
+
+const CONNECT_TIMEOUT_MS = 2_000;
 
 export class TcpListener extends Listening {
   readonly #server: Server;
@@ -55,7 +57,7 @@ export class TcpListener extends Listening {
     while (tried.length < ATTEMPTS && this.#balancer) {
       const { node, end } = beginElsewhere(this.#balancer, tried);
       tried.push(node);
-      const socket = await dial(node, DEFAULT_TIMEOUT_MS);
+      const socket = await dial(node, CONNECT_TIMEOUT_MS);
       if (socket) return socket.once('close', () => end());
       end({ failed: true });
     }

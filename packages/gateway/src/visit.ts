@@ -1,13 +1,35 @@
 /** One request, from its arrival to the end of its response. */
 import { randomUUID } from 'node:crypto';
-import { type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
+import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import { type Duplex, finished, type Readable } from 'node:stream';
+import { clientAddress } from '@ds/ratelimit/http';
+import type { AccessLog } from './access-log.ts';
 import { type CallerOptions, isCancelled, offCancel, onCancel } from './disconnect.ts';
-import { discard, type ProxyResponse } from './exchange.ts';
+import {
+  discard,
+  isEventStream,
+  NO_BODY,
+  type ProxyResponse,
+  type RequestObserver,
+} from './exchange.ts';
 import { responseHeaders } from './forwarding.ts';
+import { applyHeaderRules, type HeaderRules } from './header-rules.ts';
+import { endlessResponses } from './http1-connections.ts';
 import { ANONYMOUS, type Metrics, type Outcome } from './metrics.ts';
-import { problemOf } from './problem.ts';
+import { Problem, problemOf } from './problem.ts';
+import { abortResponse, endResponse, writeHead, writeInterim } from './response-writer.ts';
 import { tunnel } from './tunnel.ts';
+
+/** Where a request is recorded when it has ended. */
+export interface Recorders {
+  readonly metrics: Metrics;
+  readonly log: AccessLog;
+  /** Decides which address is logged. */
+  readonly trustedProxies: number;
+}
+
+/** The status that nginx logs for a caller who left before the response. */
+const CLIENT_CLOSED = 499;
 
 /** The buffered responses of this turn of the event loop, whose headers are set. */
 const batch: { readonly response: ServerResponse; readonly body: Buffer }[] = [];
@@ -21,14 +43,14 @@ function endInBatch(response: ServerResponse, body: Buffer): void {
 }
 
 function flushBatch(): void {
-  for (const { response, body } of batch.splice(0)) response.end(body);
+  for (const { response, body } of batch.splice(0)) endResponse(response, body);
 }
 
 /**
  * It serves as both the request and the response in the rate-limiting middleware. Headers are
  * collected in a list, which Node writes faster than those of `setHeader`.
  */
-export class Visit {
+export class Visit implements RequestObserver {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   readonly id: string;
@@ -37,19 +59,28 @@ export class Visit {
   /** The pattern of the matched route. A request without one is not counted. */
   route: string | undefined;
   options: CallerOptions | undefined;
+  /** The route's changes to the response. */
+  headerRules: HeaderRules | undefined;
+  backend: string | undefined;
   /** The status of the middleware's refusal. */
   statusCode = 200;
   readonly #own: string[];
-  readonly #metrics: Metrics;
+  readonly #recorders: Recorders;
+  readonly #address: string;
+  #status = CLIENT_CLOSED;
+  #sentBytes = 0;
+  #error: unknown;
   readonly #beganAt = performance.now();
 
-  constructor(request: IncomingMessage, response: ServerResponse, metrics: Metrics) {
+  constructor(request: IncomingMessage, response: ServerResponse, recorders: Recorders) {
     const given = request.headers['x-request-id'];
     this.request = request;
     this.response = response;
     this.id = typeof given === 'string' && /^[\w-]{1,64}$/.test(given) ? given : randomUUID();
     this.#own = ['X-Request-Id', this.id];
-    this.#metrics = metrics;
+    this.#recorders = recorders;
+    // A closed socket has no address.
+    this.#address = recorders.log.isEnabled ? clientAddress(request, recorders.trustedProxies) : '';
   }
 
   get headers(): IncomingMessage['headers'] {
@@ -69,6 +100,10 @@ export class Visit {
     this.#send({ status: this.statusCode, headers: {}, body: Buffer.from(body) }, 'limited');
   }
 
+  interim(status: number, headers: IncomingHttpHeaders): void {
+    writeInterim(this.response, status, this.#withRules(headers));
+  }
+
   readonly answer = (answer: ProxyResponse): void => {
     const outcome = answer.isCached ? 'cached' : 'admitted';
     try {
@@ -81,6 +116,7 @@ export class Visit {
 
   readonly fail = (error: unknown): void => {
     const problem = problemOf(error);
+    this.#noteFailure(error, problem);
     // Once headers are sent, the only way to signal an error is to abort the connection.
     if (this.response.headersSent) this.#abort();
     else this.#send(problem.toResponse(), problem.outcome);
@@ -90,18 +126,38 @@ export class Visit {
 
   #send({ status, headers, body }: ProxyResponse, outcome: Outcome): void {
     const { response } = this;
-    response.writeHead(status, STATUS_CODES[status] ?? '', responseHeaders(this.#own, headers));
+    writeHead(response, status, responseHeaders(this.#own, this.#withRules(headers)));
+    if (!this.socket.destroyed) this.#status = status;
     if (Buffer.isBuffer(body)) {
+      const sent = this.request.method === 'HEAD' ? NO_BODY : body;
+      this.#sentBytes = sent.length;
       // A refusal cannot wait, because Node closes the socket if the request's body is malformed.
-      if (status >= 400) response.end(body);
-      else endInBatch(response, body);
+      if (status >= 400) endResponse(response, sent);
+      else endInBatch(response, sent);
       this.#count(outcome);
     } else if (status === 101) {
       response.flushHeaders();
       response.detachSocket(this.socket);
       tunnel(this.socket, body as Duplex);
       this.#count(outcome);
-    } else this.#stream(body, outcome);
+    } else {
+      if (isEventStream(headers)) endlessResponses.add(response);
+      this.#stream(body, outcome);
+    }
+  }
+
+  #withRules(headers: IncomingHttpHeaders): IncomingHttpHeaders {
+    return this.headerRules ? applyHeaderRules(this.headerRules, headers) : headers;
+  }
+
+  /** The caller learns only that the service failed, so the operator is told why. */
+  #noteFailure(error: unknown, { status }: Problem): void {
+    this.#error = error;
+    const isFromBackend = !(error instanceof Problem) && (status === 502 || status === 504);
+    if (!isFromBackend || this.route === undefined || this.socket.destroyed) return;
+    const result = this.response.headersSent ? 'broke off' : `got ${status}`;
+    const failure = `request ${this.id} to ${this.backend ?? 'the service'} ${result}`;
+    this.#recorders.log.reportFailure(this.route, `${failure}: ${describe(error)}`);
   }
 
   #stream(body: Readable, outcome: Outcome): void {
@@ -109,7 +165,7 @@ export class Visit {
     const cancel = (): void => void body.destroy();
     finished(body, (error) => {
       offCancel(options, cancel);
-      if (error && !isCancelled(options)) this.#abort();
+      if (error && !isCancelled(options)) this.fail(error);
       else this.#count(outcome);
     });
     if (isCancelled(options)) cancel();
@@ -117,17 +173,50 @@ export class Visit {
     // Node holds headers back until the first chunk, which a stream may send much later.
     if (body.readableLength === 0) this.response.flushHeaders();
     body.pipe(this.response);
+    if (!this.#recorders.log.isEnabled) return;
+    body.on('data', (chunk: Buffer) => {
+      this.#sentBytes += chunk.length;
+    });
   }
 
   #abort(): void {
-    this.response.destroy();
+    abortResponse(this.response);
     this.#count('broken');
   }
 
   #count(outcome: Outcome): void {
     this.options?.complete();
-    if (this.route === undefined) return;
+    const { metrics, log } = this.#recorders;
     const elapsedMs = performance.now() - this.#beganAt;
-    this.#metrics.count(this.callerName ?? ANONYMOUS, this.route, outcome, elapsedMs);
+    if (log.isEnabled) this.#log(outcome, elapsedMs);
+    if (this.route === undefined) return;
+    metrics.count(this.callerName ?? ANONYMOUS, this.route, outcome, elapsedMs);
   }
+
+  #log(outcome: Outcome, elapsedMs: number): void {
+    const { request } = this;
+    this.#recorders.log.write({
+      time: new Date().toISOString(),
+      id: this.id,
+      address: this.#address,
+      caller: this.callerName,
+      method: request.method!,
+      host: this.host,
+      target: request.url!,
+      protocol: `HTTP/${request.httpVersion}`,
+      status: this.#status,
+      bytes: this.#sentBytes,
+      durationMs: Math.round(elapsedMs * 1_000) / 1_000,
+      route: this.route,
+      backend: this.backend,
+      outcome,
+      error: this.#error === undefined ? undefined : describe(this.#error),
+    });
+  }
+}
+
+/** A refused connection to a name with several addresses has a code, but no message. */
+function describe(error: unknown): string {
+  const { message, code } = Object(error) as NodeJS.ErrnoException;
+  return message?.trim() || code || String(error);
 }

@@ -22,7 +22,7 @@ export interface BodySpace {
   /** The fill that is writing each key's large body. Others pass theirs through. */
   readonly writers: Map<string, Fill>;
   /** The memory that unfinished copies may still take. */
-  freeBufferBytes: number;
+  readonly buffers: { freeBytes: number };
 }
 
 export interface BodyCopyOptions {
@@ -109,16 +109,16 @@ export class BodyCopy {
     let bufferedBytes = 0;
     try {
       while (bufferedBytes <= space.maxSmallBytes) {
-        if (space.freeBufferBytes <= 0) return undefined;
+        if (space.buffers.freeBytes <= 0) return undefined;
         const chunk = await this.#next(false);
         if (chunk === undefined) return ownedCopy(start);
         start.push(chunk);
         bufferedBytes += chunk.length;
-        space.freeBufferBytes -= chunk.length;
+        space.buffers.freeBytes -= chunk.length;
       }
       return await this.#copyLarge(start);
     } finally {
-      space.freeBufferBytes += bufferedBytes;
+      space.buffers.freeBytes += bufferedBytes;
     }
   }
 

@@ -7,8 +7,8 @@ import { type ObjectStore, openDirectoryObjects } from '@ds/objects';
 import type { Transport } from '@ds/transport';
 import { GatewayError } from '../errors.ts';
 import type { Forward, Responder } from '../exchange.ts';
+import { parsePattern, RouteTable } from '../route-table.ts';
 import type { RouteSettings, Settings } from '../settings.ts';
-import { isBelow, prefixOf } from '../target.ts';
 import { serveAdmin } from './admin-api.ts';
 import { LargeBodies } from './large-bodies.ts';
 import {
@@ -17,12 +17,12 @@ import {
   type PreloadResult,
   PURGE_TIMEOUT_MS,
 } from './preloader.ts';
-import { type PurgeTarget, parsePurge, resourceOf } from './purge.ts';
+import { PublicPages } from './public-pages.ts';
+import { type PublicUrl, type PurgeTarget, parsePurge, resourceOf } from './purge.ts';
 import { PurgeLog } from './purge-log.ts';
 import { ResponseStore } from './response-store.ts';
 import { type CacheParts, RouteCache } from './route-cache.ts';
 import type { CacheOptions } from './settings.ts';
-import { TtlCache } from './ttl-cache.ts';
 
 export interface CacheContext {
   readonly self: string;
@@ -46,7 +46,7 @@ export interface PurgeResult {
   readonly pending: readonly string[];
 }
 
-/** What one gateway has stored for its routes with `cache`. */
+/** What one gateway has stored for its routes with `cache` or `cacheMs`. */
 export interface CacheStatus {
   /** The number of responses, counting each variant. */
   readonly responses: number;
@@ -113,7 +113,7 @@ export async function openEdgeCache(context: CacheContext): Promise<EdgeCache> {
   await large?.start();
   const store = new ResponseStore({ clock, maxMemoryBytes, maxObjectBytes });
   const gateways = (): string[] => Object.keys(settings().gateways);
-  const caches = new Map<string, RouteCache | TtlCache>();
+  const caches = new Map<string, RouteCache>();
   let isClosed = false;
 
   const log = new PurgeLog({
@@ -122,12 +122,7 @@ export async function openEdgeCache(context: CacheContext): Promise<EdgeCache> {
     gateways,
     random: Math.random,
     doubt: (untilMs) => store.doubt(untilMs),
-    apply(purge) {
-      store.purge(purge);
-      for (const [path, cache] of caches) {
-        if (cache instanceof TtlCache) cache.purge(purge, prefixOf(path));
-      }
-    },
+    apply: (purge) => store.purge(purge),
   });
   const parts: CacheParts = {
     store,
@@ -139,17 +134,19 @@ export async function openEdgeCache(context: CacheContext): Promise<EdgeCache> {
       maxLargeBytes: maxObjectBytes / 4,
       makeRoom: (missingBytes) => store.makeRoom(missingBytes),
       writers: new Map(),
-      freeBufferBytes: maxMemoryBytes,
+      buffers: { freeBytes: maxMemoryBytes },
     },
   };
 
-  function cacheOf(target: string): RouteCache | undefined {
-    const { path } = resourceOf('', target);
-    const [route] = Object.entries(settings().routes)
-      .filter(([pattern]) => isBelow(path, prefixOf(pattern)))
-      .sort(([a], [b]) => prefixOf(b).length - prefixOf(a).length);
-    const cache = route?.[1].cache && caches.get(route[0]);
-    return cache instanceof RouteCache ? cache : undefined;
+  // Without an object store, a page of a route with `cacheMs` may take half of the memory.
+  const maxPageBytes = large ? parts.space.maxSmallBytes : Math.floor(maxMemoryBytes / 2);
+  const pageParts = { ...parts, space: { ...parts.space, maxSmallBytes: maxPageBytes } };
+
+  function cacheOf({ host, target }: PublicUrl): RouteCache | undefined {
+    const { routes } = settings();
+    const patterns = Object.keys(routes).map((path) => ({ path, ...parsePattern(path) }));
+    const match = new RouteTable(patterns).find(host, resourceOf('', target).path);
+    return match && routes[match.route.path]!.cache && caches.get(match.route.path);
   }
 
   function whileOpen<Result>(who: string, act: () => Promise<Result>): Promise<Result> {
@@ -178,10 +175,10 @@ export async function openEdgeCache(context: CacheContext): Promise<EdgeCache> {
       for (const known of caches.keys()) {
         if (known === path || !Object.hasOwn(settings().routes, known)) caches.delete(known);
       }
-      if (route.cache === undefined && route.cacheMs === undefined) return forward;
-      const cache = route.cache
-        ? new RouteCache(parts, route.cache, forward)
-        : new TtlCache(route, forward);
+      if (route.cacheMs !== undefined)
+        return new PublicPages(pageParts, route.cacheMs, forward).ask;
+      if (route.cache === undefined) return forward;
+      const cache = new RouteCache(parts, route.cache, forward);
       caches.set(path, cache);
       return cache.ask;
     },

@@ -2,6 +2,11 @@
  * One request from the cache to the service: validates a stale response or fetches a new one, and
  * stores the result if the rules allow it (RFC 9111, sections 3 and 4.3).
  *
+ * 1. `#exchange` sends the request, with the stale response's validators if it has any.
+ * 2. A 304 response that confirms the stale one goes to `#refresh`, and any other to `#receive`.
+ * 3. `#headOf` asks the rules whether the result may be stored, and `#keepBody` copies its body.
+ * 4. `#finish` stores it, and `#end` releases the requests that waited.
+ *
  * Invariant: the fill is registered before the request is sent, and is ended on every path.
  */
 import type { IncomingHttpHeaders as Headers } from 'node:http';
@@ -17,18 +22,17 @@ import {
 } from '../exchange.ts';
 import { BodyCopy, type BodySpace, fits, ownedCopy } from './body-copy.ts';
 import type { Fill, FillOutcome } from './fill.ts';
+import { aliasedNames } from './identity.ts';
 import { release, retain, type StoredBody } from './large-bodies.ts';
 import { resourceOf } from './purge.ts';
 import type { ResponseStore } from './response-store.ts';
 import {
-  aliasedNames,
+  cappedFreshness,
   freshnessOf,
   initialAgeMs,
-  isPersonalUpdate,
-  PERSONAL_FIELDS,
-  variedNames,
+  type Requester,
+  type RoutePolicy,
 } from './rules.ts';
-import type { CachePolicy } from './settings.ts';
 import {
   hasCopy,
   notModified,
@@ -37,45 +41,33 @@ import {
   StoredResponse,
   selectorsOf,
   withCacheStatus,
+  withoutFields,
 } from './stored-response.ts';
+import {
+  CONDITIONS,
+  conditionalRequest,
+  confirms,
+  hasValidator,
+  sharedUpdate,
+  updated,
+} from './validation.ts';
 
 export interface OriginFetchOptions {
   readonly store: ResponseStore;
   readonly space: BodySpace;
   readonly clock: Clock;
-  readonly policy: CachePolicy;
+  readonly policy: RoutePolicy;
   readonly forward: Forward;
   readonly request: ProxyRequest;
   readonly key: string;
-  /** The names of the request's credential headers. */
-  readonly credentials: readonly string[];
+  readonly requester: Requester;
   /** The stored response that could not be used without validation. */
   readonly stale: StoredResponse | undefined;
   readonly isPreload: boolean;
 }
 
-const CONDITIONS = ['if-none-match', 'if-modified-since'];
-/** They describe the stored bytes, so a 304 response must not change them (3.2). */
-const OF_THE_BODY = [
-  'content-length',
-  'content-encoding',
-  'content-range',
-  'content-md5',
-  'content-digest',
-  'repr-digest',
-];
-/** They decide whether and how long a response is stored, and say nothing about a user. */
-const OF_FRESHNESS = ['age', 'cache-control', 'date', 'expires', 'vary'];
 /** The statuses for which `stale-if-error` applies (RFC 5861, section 4). */
 const ERRORS = new Set([500, 502, 503, 504]);
-
-export function withoutFields<Message extends { readonly headers: Headers }>(
-  message: Message,
-  names: readonly string[],
-): Message {
-  const fields = Object.entries(message.headers).filter(([name]) => !names.includes(name));
-  return { ...message, headers: Object.fromEntries(fields) };
-}
 
 export class OriginFetch {
   readonly fill: Fill;
@@ -129,26 +121,22 @@ export class OriginFetch {
   }
 
   async #exchange(isLeader: boolean): Promise<ProxyResponse> {
-    const { stale, request, store } = this.#options;
-    const { etag, 'last-modified': modified } = stale?.head.headers ?? {};
-    if (stale === undefined || (etag === undefined && modified === undefined)) {
-      // A 304 response to the caller's own condition would leave the cache empty.
-      return this.#receive(
-        await this.#send(isLeader ? withoutFields(request, CONDITIONS) : request),
-      );
-    }
-    const { headers } = withoutFields(request, CONDITIONS);
-    if (etag !== undefined) headers['if-none-match'] = etag;
-    if (modified !== undefined) headers['if-modified-since'] = modified;
-    const response = await this.#send({ ...request, headers });
+    const { stale, request } = this.#options;
+    if (stale !== undefined && hasValidator(stale.head.headers)) return this.#validate(stale);
+    // A 304 response to the leader's own condition would leave the cache empty for all who wait.
+    const sent = isLeader ? withoutFields(request, CONDITIONS) : request;
+    return this.#receive(await this.#send(sent));
+  }
+
+  async #validate(stale: StoredResponse): Promise<ProxyResponse> {
+    const { request, store } = this.#options;
+    const response = await this.#send(conditionalRequest(request, stale.head.headers));
     if (response.status !== 304) return this.#receive(response);
     discard(response);
-    const opaque = (tag: string | undefined): string | undefined => tag?.replace(/^W\//, '');
-    const confirmed = response.headers.etag ?? etag;
-    if (etag === undefined || opaque(confirmed) === opaque(etag)) {
+    if (confirms(response.headers, stale.head.headers)) {
       return this.#refresh(stale, response.headers);
     }
-    // The service has confirmed another version than the stored one (4.3.4).
+    // The service has confirmed another version than the stored one.
     store.remove(stale);
     return this.#receive(await this.#send(request));
   }
@@ -159,17 +147,12 @@ export class OriginFetch {
   }
 
   async #refresh(stale: StoredResponse, update: Headers): Promise<ProxyResponse> {
-    const { request, store, credentials } = this.#options;
-    const { status } = stale.head;
-    const headers = updated(stale.head.headers, update);
-    // One user's 304 response renews a public one, but must not add that user's fields to it.
-    const own = isPersonalUpdate(update, credentials) ? Object.keys(update) : [];
-    const hidden = own.filter((name) => ![...OF_FRESHNESS, ...PERSONAL_FIELDS].includes(name));
-    const shared = withoutFields({ headers: update }, hidden).headers;
+    const { request, store, requester } = this.#options;
+    const { status, headers: stored } = stale.head;
     // The rules apply again, because the 304 response may be private or set a cookie.
-    const head = this.#headOf(status, updated(stale.head.headers, shared));
+    const head = this.#headOf(status, updated(stored, sharedUpdate(update, requester)));
     const refreshed = this.#finish(head, stale.body);
-    const shown = withCacheStatus(headers, 'fwd=stale; fwd-status=304');
+    const shown = withCacheStatus(updated(stored, update), 'fwd=stale; fwd-status=304');
     try {
       return await respond({ status, headers: shown, body: stale.body }, request);
     } catch {
@@ -180,49 +163,58 @@ export class OriginFetch {
   }
 
   async #receive(response: ProxyResponse): Promise<ProxyResponse> {
-    const { request, stale, space, clock } = this.#options;
-    const { status, body } = response;
+    const { request, stale, clock } = this.#options;
+    const { status } = response;
     if (ERRORS.has(status) && this.#mayServeStale()) {
       discard(response);
       this.#end('failure');
       return respond(stale!.contentAt(clock.monotonic()), request);
     }
     const headers = withCacheStatus(response.headers, stale ? 'fwd=stale' : 'fwd=miss');
-    const head = this.#headOf(status, response.headers);
-    const length = response.headers['content-length'];
-    const declared = length === undefined || status === 204 ? undefined : Number(length);
-    const size = Buffer.isBuffer(body) ? body.length : declared;
-    let forCaller = body;
-    if (status === 206 || status === 304) {
-      this.#receivePart(response);
-    } else if (head === undefined && ERRORS.has(status)) {
-      this.#end('failure');
-    } else if (head === undefined || !fits(space, size ?? 0)) {
-      this.#finish(undefined, undefined);
-    } else if (Buffer.isBuffer(body) && body.length <= space.maxSmallBytes) {
-      this.#finish(head, ownedCopy([body]));
-    } else {
-      // The stale response stays until its successor is complete.
-      forCaller = new BodyCopy({
-        key: head.key,
-        source: streamOf(body),
-        size,
-        space,
-        fill: this.fill,
-        done: (whole) => this.#finish(head, whole),
-        broken: () => this.#breakOff(),
-        refetch: () => this.#refetch(response),
-      }).forCaller;
-    }
-    const answer = { status, headers, body: forCaller };
+    const answer = { status, headers, body: this.#keepBody(response) };
     if (hasCopy(request.headers, answer)) {
       discard(answer);
       return notModified(headers);
     }
-    if (size === undefined && forCaller !== body && this.#caller !== undefined) {
-      streamOf(forCaller).once('close', () => this.#abandon(response));
+    const isCopying = answer.body !== response.body;
+    if (isCopying && sizeOf(response) === undefined && this.#caller !== undefined) {
+      streamOf(answer.body).once('close', () => this.#abandon(response));
     }
     return answer;
+  }
+
+  /** Stores the response, starts to, or ends the fill without it. Returns the caller's body. */
+  #keepBody(response: ProxyResponse): Buffer | Readable {
+    const { space } = this.#options;
+    const { status, headers, body } = response;
+    const head = this.#headOf(status, headers);
+    if (status === 206 || status === 304) {
+      this.#receivePart(response);
+    } else if (head === undefined && ERRORS.has(status)) {
+      this.#end('failure');
+    } else if (head === undefined || !fits(space, sizeOf(response) ?? 0)) {
+      this.#finish(undefined, undefined);
+    } else if (Buffer.isBuffer(body) && body.length <= space.maxSmallBytes) {
+      this.#finish(head, ownedCopy([body]));
+    } else {
+      return this.#copyWhileStreaming(head, response);
+    }
+    return body;
+  }
+
+  /** The stale response stays until its successor is complete. */
+  #copyWhileStreaming(head: ResponseHead, response: ProxyResponse): Readable {
+    const copy = new BodyCopy({
+      key: head.key,
+      source: streamOf(response.body),
+      size: sizeOf(response),
+      space: this.#options.space,
+      fill: this.fill,
+      done: (whole) => this.#finish(head, whole),
+      broken: () => this.#breakOff(),
+      refetch: () => this.#refetch(response),
+    });
+    return copy.forCaller;
   }
 
   /** The URL is still cacheable, so those who waited get the stale response or share a new fill. */
@@ -262,22 +254,45 @@ export class OriginFetch {
 
   /** Returns undefined if the response must not be stored. */
   #headOf(status: number, given: Headers): ResponseHead | undefined {
-    const { request, key, credentials, policy, clock, isPreload } = this.#options;
+    const { key, requester, policy, clock, isPreload } = this.#options;
     const { resource, requestedAtMs } = this.fill;
     const [wallMs, nowMs] = [clock.now(), clock.monotonic()];
     const headers = { date: new Date(wallMs).toUTCString(), ...given };
-    const freshness = freshnessOf({ status, headers }, credentials, policy, wallMs);
+    // The operator who preloads a URL vouches that its headers name no user.
+    const vouched = isPreload ? { ...requester, isAnonymous: true } : requester;
+    let freshness = freshnessOf({ status, headers }, vouched, policy, wallMs);
     if (freshness === undefined || (isPreload && status >= 400)) return undefined;
+    const selectors = this.#selectorsOf(headers);
+    if (selectors === undefined) return undefined;
+    const ageMs = initialAgeMs(headers, nowMs - requestedAtMs, wallMs);
+    if (policy.cacheMs !== undefined) {
+      freshness = cappedFreshness(freshness, headers, ageMs, policy.cacheMs);
+    }
+    const createdAtMs = nowMs - ageMs;
+    const hasEveryTag = policy.cacheMs !== undefined;
+    return {
+      key,
+      resource,
+      status,
+      headers,
+      selectors,
+      freshness,
+      requestedAtMs,
+      createdAtMs,
+      hasEveryTag,
+    };
+  }
+
+  /** Returns undefined if the service may have selected the response by a field outside them. */
+  #selectorsOf(response: Headers): ResponseHead['selectors'] | undefined {
+    const { request, isPreload } = this.#options;
     // Every client accepts an unencoded body, and a preload cannot guess their headers.
-    const suitsAll = isPreload && headers['content-encoding'] === undefined;
-    const selectors = selectorsOf(request.headers, headers).filter(
+    const suitsAll = isPreload && response['content-encoding'] === undefined;
+    const selectors = selectorsOf(request.headers, response).filter(
       ([name]) => !(suitsAll && name === 'accept-encoding'),
     );
-    // The service may have selected the response by a field that the selectors do not hold.
     const aliased = aliasedNames(request.headers);
-    if (selectors.some(([name]) => aliased.includes(name))) return undefined;
-    const createdAtMs = nowMs - initialAgeMs(headers, nowMs - requestedAtMs, wallMs);
-    return { key, resource, status, headers, selectors, freshness, requestedAtMs, createdAtMs };
+    return selectors.some(([name]) => aliased.includes(name)) ? undefined : selectors;
   }
 
   /** Whether a request that waited could use this response without validating it. */
@@ -294,8 +309,8 @@ export class OriginFetch {
 
   /** One user's own response says nothing about the shared one. */
   #dropStale(): void {
-    const { stale, store, credentials } = this.#options;
-    if (stale !== undefined && credentials.length === 0) store.remove(stale);
+    const { stale, store, requester } = this.#options;
+    if (stale !== undefined && !requester.hasCredentials) store.remove(stale);
   }
 
   /** Replaces the stale response with this one, if it has a head and a body. */
@@ -317,17 +332,11 @@ export class OriginFetch {
   }
 }
 
-/** The fields of a stored response after a 304 response (3.2). */
-function updated(stored: Headers, update: Headers): Headers {
-  const headers = {
-    ...withoutFields({ headers: stored }, ['age', 'date']).headers,
-    ...withoutFields({ headers: update }, OF_THE_BODY).headers,
-  };
-  // The body still depends on what selected it, even if the code that adds to `Vary` did not run.
-  const known = variedNames(update);
-  const omitted = variedNames(stored).filter((name) => !known.includes(name));
-  if (update.vary === undefined || omitted.length === 0) return headers;
-  return { ...headers, vary: [...known, ...omitted].join(', ') };
+/** The length of the body, if it is known before its end. */
+function sizeOf({ status, headers, body }: ProxyResponse): number | undefined {
+  if (Buffer.isBuffer(body)) return body.length;
+  const length = headers['content-length'];
+  return length === undefined || status === 204 ? undefined : Number(length);
 }
 
 function streamOf(body: Buffer | Readable): Readable {

@@ -24,7 +24,7 @@ import type { Forward } from '../exchange.ts';
 import { type PublicUrl, parsePublicUrl, purgeOf, resourceOf } from './purge.ts';
 import type { PurgeLog } from './purge-log.ts';
 import type { RouteCache } from './route-cache.ts';
-import { freshnessOf } from './rules.ts';
+import { freshnessOf, NOBODY } from './rules.ts';
 
 /** Options of `preload` and `push`. */
 export interface PreloadOptions {
@@ -49,7 +49,7 @@ export interface PreloaderOptions {
   readonly clock: Clock;
   readonly gateways: () => readonly string[];
   readonly log: PurgeLog;
-  readonly cacheOf: (target: string) => RouteCache | undefined;
+  readonly cacheOf: (url: PublicUrl) => RouteCache | undefined;
 }
 
 type HeaderFields = Readonly<Record<string, string>>;
@@ -121,7 +121,7 @@ export class Preloader {
       ...checkHeaders(given),
       'content-length': String(body.length),
     };
-    if (!freshnessOf({ status: 200, headers }, [], {}, this.#options.clock.now())?.lifetimeMs) {
+    if (!freshnessOf({ status: 200, headers }, NOBODY, {}, this.#options.clock.now())?.lifetimeMs) {
       throw new RangeError(
         `push: the headers must allow a shared cache to reuse the body, got Cache-Control '${headers['cache-control']}'`,
       );
@@ -161,10 +161,10 @@ export class Preloader {
 
   #locate(who: string, given: string): { url: PublicUrl; cache: RouteCache } {
     const url = parsePublicUrl(`${who}: the URL`, given);
-    const cache = this.#options.cacheOf(url.target);
+    const cache = this.#options.cacheOf(url);
     if (cache !== undefined) return { url, cache };
     throw new RangeError(
-      `${who}: no route with a cache matches ${url.target}; add cache: {} to it`,
+      `${who}: no route with a cache matches ${url.host}${url.target}; add cache: {} to it`,
     );
   }
 

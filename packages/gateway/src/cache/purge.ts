@@ -1,5 +1,6 @@
 /** What a purge selects, in the one spelling that is compared with stored responses. */
 import { checkOptions, type Fields, name, word } from '@ds/internal';
+import { hostnameOf } from '../route-table.ts';
 import { normalizePath, splitTarget } from '../target.ts';
 
 /** The responses to purge. Exactly one field must be given. */
@@ -88,7 +89,7 @@ export function resourceOf(host: string, target: string): Resource {
   const [given, query] = splitTarget(target);
   const path = normalizePath(given);
   const url = query === '' ? path : path + new URL(`http://gateway/${query}`).search;
-  return { hostname: host.toLowerCase().replace(/\.?(:\d*)?$/, ''), path, url };
+  return { hostname: hostnameOf(host), path, url };
 }
 
 /** Whether a purge by URL, path or prefix selects the resource. */

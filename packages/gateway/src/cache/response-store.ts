@@ -12,7 +12,7 @@ import type { Clock } from '@ds/clock';
 import { Fill } from './fill.ts';
 import { release, retain } from './large-bodies.ts';
 import { type Purge, type Resource, resourceOf, selects } from './purge.ts';
-import type { StoredResponse } from './stored-response.ts';
+import { EVERY_TAG, type StoredResponse } from './stored-response.ts';
 
 /** Bounds the cost of a lookup if `Vary` names a header with many values. */
 const MAX_VARIANTS = 32;
@@ -132,10 +132,12 @@ export class ResponseStore {
   purge(purge: Purge): void {
     const { kind, value } = purge;
     if (kind === 'tag') {
-      for (const response of this.#byTag.get(value)) this.remove(response);
+      for (const tag of [value, EVERY_TAG]) {
+        for (const response of this.#byTag.get(tag)) this.remove(response);
+      }
       for (const fill of this.#fills) {
         if (fill.isPurged) continue;
-        if (fill.purgedTags.add(value).size > MAX_PURGED_TAGS) fill.purge();
+        if (fill.purgedTags.add(value).add(EVERY_TAG).size > MAX_PURGED_TAGS) fill.purge();
       }
       return;
     }

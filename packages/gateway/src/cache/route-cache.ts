@@ -20,12 +20,13 @@ import {
 import { Problem } from '../problem.ts';
 import type { BodySpace } from './body-copy.ts';
 import type { Fill, FillOutcome } from './fill.ts';
-import { OriginFetch, withoutFields } from './origin-fetch.ts';
+import { Identities } from './identity.ts';
+import { OriginFetch } from './origin-fetch.ts';
 import { type PublicUrl, type Purge, purgeOf, resourceOf } from './purge.ts';
 import type { ResponseStore } from './response-store.ts';
-import { aliasedNames, CREDENTIALS, type Demands, demandsOf } from './rules.ts';
-import type { CachePolicy } from './settings.ts';
-import { respond, type StoredResponse, selectorValue } from './stored-response.ts';
+import { type Demands, demandsOf, type Requester, type RoutePolicy } from './rules.ts';
+import { respond, type StoredResponse, selectorValue, withoutFields } from './stored-response.ts';
+import { UncacheableKeys } from './uncacheable-keys.ts';
 
 /** The parts that all routes of a gateway share. */
 export interface CacheParts {
@@ -43,30 +44,27 @@ const PER_REQUEST = ['range', 'if-range', 'if-none-match', 'if-modified-since', 
 /** One wait may only reveal `Vary`, and another may be ended by a purge. */
 const MAX_WAITS = 3;
 const MAX_WAIT_MS = 10_000;
-/** For how long requests for a URL with an uncacheable response do not wait for each other. */
-const UNCOLLAPSED_MS = 60_000;
-const MAX_UNCOLLAPSED = 2_000;
 
 let routeCount = 0;
 
 export class RouteCache {
   readonly #parts: CacheParts;
-  readonly #policy: CachePolicy;
+  readonly #policy: RoutePolicy;
   readonly #forward: Forward;
-  readonly #credentials: readonly string[];
+  readonly #identities: Identities;
   /** Part of every key, so that a route with new settings does not see the old one's responses. */
   readonly #id: number;
   /** The fills that requests may wait for, by group. */
   readonly #fills = new Map<string, Fill>();
-  /** Groups that are not collapsed, until a monotonic time. */
-  readonly #uncollapsed = new Map<string, number>();
+  /** The groups whose requests do not wait for each other. */
+  readonly #uncollapsed: UncacheableKeys;
 
-  constructor(parts: CacheParts, policy: CachePolicy, forward: Forward) {
+  constructor(parts: CacheParts, policy: RoutePolicy, forward: Forward) {
     this.#parts = parts;
     this.#policy = policy;
     this.#forward = forward;
-    const own = policy.credentialHeaders?.map((name) => name.toLowerCase()) ?? [];
-    this.#credentials = [...CREDENTIALS, ...own];
+    this.#identities = new Identities(policy);
+    this.#uncollapsed = new UncacheableKeys(parts.clock);
     routeCount += 1;
     this.#id = routeCount;
   }
@@ -79,10 +77,7 @@ export class RouteCache {
     const dropsCookie = this.#policy.ignoreCookies === true && headers.cookie !== undefined;
     const request = dropsCookie ? withoutFields(given, ['cookie']) : given;
     const demands = demandsOf(headers);
-    // These two conditions are for the service alone (4.3.2).
-    const isForService =
-      headers['if-match'] !== undefined || headers['if-unmodified-since'] !== undefined;
-    if (demands.noStore || isForService || hasBody(request)) return this.#forward(request, options);
+    if (demands.noStore || isForService(request)) return this.#forward(request, options);
     return this.#answer(request, options, demands, MAX_WAITS);
   };
 
@@ -113,8 +108,7 @@ export class RouteCache {
   #answer(request: ProxyRequest, options: ForwardOptions, demands: Demands, waits: number): Answer {
     const { store, clock } = this.#parts;
     const key = this.#keyOf(request);
-    const stored =
-      store.find(key, request.headers) ?? store.find(this.#keyForAnyHost(request), request.headers);
+    const stored = this.#find(key, request);
     const nowMs = clock.monotonic();
     const usability = stored?.usability(demands, nowMs) ?? 'unusable';
     if (usability !== 'unusable') {
@@ -132,7 +126,7 @@ export class RouteCache {
       waits > 0 &&
       demands.maxAgeMs > 0 &&
       request.headers.range === undefined &&
-      nowMs >= (this.#uncollapsed.get(group) ?? nowMs);
+      !this.#uncollapsed.has(group);
     const running = this.#fills.get(group);
     if (!isCollapsible || running === undefined || running.outcome !== undefined) {
       return this.#fetch(request, options, key, stored, group, isCollapsible);
@@ -144,6 +138,15 @@ export class RouteCache {
       }
       return this.#answer(request, options, demands, outcome === 'again' ? waits - 1 : 0);
     });
+  }
+
+  #find(key: string, request: ProxyRequest): StoredResponse | undefined {
+    const { store } = this.#parts;
+    const { headers } = request;
+    const stored = store.find(key, headers) ?? store.find(this.#keyForAnyHost(request), headers);
+    const isWithheld =
+      stored?.head.freshness.isForAnonymous && !this.#identities.isAnonymous(headers);
+    return isWithheld ? undefined : stored;
   }
 
   #serve(
@@ -186,7 +189,7 @@ export class RouteCache {
     void fetch.isStored.then(() => {
       if (this.#fills.get(group) === fill) this.#fills.delete(group);
       if (fill.outcome === 'again') this.#uncollapsed.delete(group);
-      if (fill.outcome === 'alone') this.#stopCollapsing(group);
+      if (fill.outcome === 'alone') this.#uncollapsed.add(group);
     });
     const response = await fetch.run(options, isLeader);
     if (fetch.isPartOfCacheable) this.#fillInBackground(request, key, undefined);
@@ -194,7 +197,7 @@ export class RouteCache {
   }
 
   #fillInBackground(trigger: ProxyRequest, key: string, stale: StoredResponse | undefined): void {
-    const request = { ...withoutFields(trigger, PER_REQUEST), method: 'GET' };
+    const request = { ...withoutFields(trigger, PER_REQUEST), method: 'GET', observer: undefined };
     const group = this.#groupOf(request, key);
     if (this.#fills.has(group)) return;
     // After a failure, the next request that has to wait for the service reports it.
@@ -208,9 +211,9 @@ export class RouteCache {
     forward: Forward,
     isPreload: boolean,
   ): OriginFetch {
-    const credentials = this.#credentialsOf(request);
+    const requester = this.#requesterOf(request);
     const policy = this.#policy;
-    const options = { request, key, stale, forward, credentials, policy, isPreload };
+    const options = { request, key, stale, forward, requester, policy, isPreload };
     return new OriginFetch({ ...this.#parts, ...options });
   }
 
@@ -233,22 +236,24 @@ export class RouteCache {
     });
   }
 
-  #stopCollapsing(group: string): void {
-    if (this.#uncollapsed.size >= MAX_UNCOLLAPSED) this.#uncollapsed.clear();
-    this.#uncollapsed.set(group, this.#parts.clock.monotonic() + UNCOLLAPSED_MS);
-  }
-
   /** Invalidates the path, with any query, and those that the response names (4.4). */
   async #write(request: ProxyRequest, options: ForwardOptions): Promise<ProxyResponse> {
-    const targets = [request.path];
+    const invalidate = (target: string): void =>
+      this.#parts.invalidate(purgeOf('path', resourceOf('', target)));
+    let wasSent = false;
+    const onSent = (): void => {
+      wasSent = true;
+    };
     try {
-      const response = await this.#forward(request, options);
-      if (response.status >= 400) targets.pop();
-      else targets.push(...sameHostLocations(request, response.headers));
+      const response = await this.#forward({ ...request, onSent }, options);
+      if (response.status < 400) {
+        [request.path, ...sameHostLocations(request, response.headers)].forEach(invalidate);
+      }
       return response;
-    } finally {
-      // A write without a response may have taken effect too.
-      for (const target of targets) this.#parts.invalidate(purgeOf('path', resourceOf('', target)));
+    } catch (error) {
+      // A write without a response may have taken effect, unless it never reached the service.
+      if (wasSent) invalidate(request.path);
+      throw error;
     }
   }
 
@@ -261,19 +266,31 @@ export class RouteCache {
     return `${this.#id}\n${path}`;
   }
 
-  #credentialsOf({ headers }: ProxyRequest): string[] {
-    const aliased = aliasedNames(headers);
-    return this.#credentials.filter(
-      (name) => headers[name] !== undefined || aliased.includes(name),
-    );
+  #requesterOf({ headers }: ProxyRequest): Requester {
+    return {
+      hasCredentials: this.#identities.hasCredentials(headers),
+      isAnonymous: this.#identities.isAnonymous(headers),
+    };
   }
 
   /** Requests of one group are likely to get the same response. */
   #groupOf(request: ProxyRequest, key: string): string {
     const selectors = this.#parts.store.newest(key)?.head.selectors ?? [];
     const values = selectors.map(([name]) => selectorValue(request.headers, name));
-    return [key, this.#credentialsOf(request).length > 0, ...values].join('\n');
+    const { hasCredentials, isAnonymous } = this.#requesterOf(request);
+    const getsDefault = isAnonymous && this.#policy.defaultTtlMs !== undefined;
+    return [key, hasCredentials, getsDefault, ...values].join('\n');
   }
+}
+
+/** Whether the response depends on something that neither the key nor `Vary` can express. */
+function isForService(request: ProxyRequest): boolean {
+  const { headers } = request;
+  // These two conditions are for the service alone (4.3.2).
+  const hasPrecondition =
+    headers['if-match'] !== undefined || headers['if-unmodified-since'] !== undefined;
+  const overridesMethod = headers['x-http-method-override'] !== undefined;
+  return hasPrecondition || overridesMethod || hasBody(request) || request.connection !== undefined;
 }
 
 function sameHostLocations({ path, headers }: ProxyRequest, response: Headers): string[] {

@@ -1,12 +1,32 @@
 /**
  * What a shared cache may store, and for how long (RFC 9111, sections 3 to 5; RFC 5861).
  *
- * Invariant: a response that may belong to one user is stored only if the service says that it does
- * not. This is stricter than the RFC, which ignores cookies and takes `must-revalidate` as consent.
+ * Isolation is stricter than in the RFC, which ignores cookies, guesses lifetimes, and takes
+ * `must-revalidate` as consent:
+ *
+ * 1. A response that is `private` is never stored.
+ * 2. One that sets a cookie, or answers a request with a known credential, is stored only if it
+ *    says `public` or a positive `s-maxage`.
+ * 3. One without `public` or a lifetime of its own is not stored, not even for validation: the
+ *    pages of two users may have the same `ETag` or `Last-Modified`.
+ * 4. The exception to 3 is a route's default lifetime, which holds among anonymous requests only.
  */
 import type { IncomingHttpHeaders as Headers } from 'node:http';
+import { isEventStream } from '../exchange.ts';
 import type { CachePolicy } from './settings.ts';
-import { isEventStream } from './ttl-rules.ts';
+
+export interface RoutePolicy extends CachePolicy {
+  /** Stores only the status 200, for at most this long after its arrival. */
+  readonly cacheMs?: number;
+}
+
+/** What a request reveals about its user; see identity.ts. */
+export interface Requester {
+  readonly hasCredentials: boolean;
+  readonly isAnonymous: boolean;
+}
+
+export const NOBODY: Requester = { hasCredentials: false, isAnonymous: true };
 
 export interface Freshness {
   /** The age up to which the response may be reused without validation. */
@@ -15,6 +35,8 @@ export interface Freshness {
   readonly staleIfErrorMs: number;
   /** Whether a request's `max-stale` may be honoured. */
   readonly allowsStale: boolean;
+  /** Whether the lifetime is only the route's default, so that rule 4 applies. */
+  readonly isForAnonymous: boolean;
 }
 
 /** A request's `Cache-Control`. */
@@ -34,19 +56,11 @@ const DIRECTIVE = /([^\s,;="]+)(?:\s*=\s*(?:"((?:[^"\\]|\\.)*)"|([^\s,;]*)))?/g;
 const HTTP_DATE = /^[a-z]{3,9},? .* \d\d:\d\d:\d\d (GMT|\d{4})$/i;
 const MAX_HEURISTIC_MS = 3_600_000;
 
-/** Cacheable without explicit freshness (RFC 9110, 15.1). */
+/** May get a route's default lifetime (RFC 9110, 15.1). */
 const HEURISTIC = new Set([200, 203, 204, 300, 301, 308, 404, 405, 410, 414, 501]);
 /** Incomplete, or a verdict on one request's credentials, conditions, rate or size. */
 const NEVER_STORED = new Set([206, 304, 401, 407, 412, 416, 428, 429, 431, 511]);
 
-/** The gateway sets `x-caller` for an API key, and `x-peer-name` for a client certificate. */
-export const CREDENTIALS: readonly string[] = [
-  'authorization',
-  'cookie',
-  'x-api-key',
-  'x-caller',
-  'x-peer-name',
-];
 /** Response fields that are meant for one recipient, even if the rest is public. */
 export const PERSONAL_FIELDS: readonly string[] = [
   'set-cookie',
@@ -82,26 +96,29 @@ export function demandsOf(request: Headers): Demands {
   };
 }
 
-/**
- * Returns undefined if the response must not be stored, or could never be reused.
- * @param credentials the names of the credential headers that the request had
- */
+/** Returns undefined if the response must not be stored, or could never be reused. */
 export function freshnessOf(
   { status, headers }: { readonly status: number; readonly headers: Headers },
-  credentials: readonly string[],
-  policy: CachePolicy,
+  requester: Requester,
+  policy: RoutePolicy,
   nowMs: number,
 ): Freshness | undefined {
   const control = parseDirectives(headers['cache-control'] ?? '');
-  if (!isStorable(status, headers, control) || isPersonal(headers, control, credentials)) {
+  if (!isStorable(status, headers, control) || isPersonal(headers, control, requester)) {
     return undefined;
   }
-  const dateMs = parseDate(headers.date) ?? nowMs;
-  const allowsHeuristic = HEURISTIC.has(status) || control.has('public');
-  const explicitMs = explicitLifetimeMs(headers, control, dateMs);
-  if (explicitMs === undefined && !allowsHeuristic) return undefined;
-
   const needsValidation = control.has('no-cache');
+  if (policy.cacheMs !== undefined && (status !== 200 || needsValidation)) return undefined;
+
+  const dateMs = parseDate(headers.date) ?? nowMs;
+  const explicitMs = explicitLifetimeMs(headers, control, dateMs);
+  const isForAnonymous = !declaresShareable(control, explicitMs);
+  if (isForAnonymous) {
+    const isSilent = explicitMs === undefined && !needsValidation;
+    const hasDefault = isSilent && HEURISTIC.has(status) && policy.defaultTtlMs !== undefined;
+    if (!hasDefault || !requester.isAnonymous) return undefined;
+  }
+
   const forbidsStale =
     needsValidation || control.has('must-revalidate') || control.has('proxy-revalidate');
   // `s-maxage` implies `proxy-revalidate`, but is commonly sent together with the directives of
@@ -113,12 +130,26 @@ export function freshnessOf(
     lifetimeMs: needsValidation ? 0 : (explicitMs ?? heuristicLifetimeMs(headers, policy, dateMs)),
     staleWhileRevalidateMs: staleMs('stale-while-revalidate', policy.staleWhileRevalidateMs),
     staleIfErrorMs: staleMs('stale-if-error', policy.staleIfErrorMs),
-    allowsStale,
+    allowsStale: allowsStale && explicitMs !== undefined,
+    isForAnonymous,
   };
   const reusableMs =
     freshness.lifetimeMs + freshness.staleWhileRevalidateMs + freshness.staleIfErrorMs;
   const hasValidator = headers.etag !== undefined || headers['last-modified'] !== undefined;
   return reusableMs > 0 || hasValidator ? freshness : undefined;
+}
+
+/** Applies `cacheMs`, which counts from the arrival of a response that was `ageMs` old by then. */
+export function cappedFreshness(
+  freshness: Freshness,
+  headers: Headers,
+  ageMs: number,
+  cacheMs: number,
+): Freshness {
+  const control = parseDirectives(headers['cache-control'] ?? '');
+  const hasOwn = explicitLifetimeMs(headers, control, 0) !== undefined;
+  const lifetimeMs = Math.min(hasOwn ? freshness.lifetimeMs : Infinity, ageMs + cacheMs);
+  return { ...freshness, lifetimeMs, staleWhileRevalidateMs: 0 };
 }
 
 /** The age of a response on arrival, `delayMs` after its request was sent (4.2.3). */
@@ -138,15 +169,12 @@ export function variedNames({ vary }: Headers): string[] {
   return names.includes('x-api-key') ? [...names, 'x-caller'] : names;
 }
 
-/** The fields that a request has under another spelling: some servers read `X_User` as `X-User`. */
-export function aliasedNames(request: Headers): string[] {
-  const aliases = Object.keys(request).filter((name) => name.includes('_'));
-  return aliases.map((name) => name.replaceAll('_', '-'));
-}
-
 /** Whether a 304 response may belong to one user, whatever the response that it confirms says. */
-export function isPersonalUpdate(update: Headers, credentials: readonly string[]): boolean {
-  return isPersonal(update, parseDirectives(update['cache-control'] ?? ''), credentials);
+export function isPersonalUpdate(update: Headers, requester: Requester): boolean {
+  const control = parseDirectives(update['cache-control'] ?? '');
+  if (isPersonal(update, control, requester)) return true;
+  const explicitMs = explicitLifetimeMs(update, control, parseDate(update.date) ?? 0);
+  return !requester.isAnonymous && !declaresShareable(control, explicitMs);
 }
 
 /** Milliseconds since the epoch, for the three formats of RFC 9110, 5.6.7. */
@@ -162,17 +190,21 @@ function isStorable(status: number, headers: Headers, control: Directives): bool
   return !variedNames(headers).includes('*') && !isEventStream(headers);
 }
 
-function isPersonal(
-  headers: Headers,
-  control: Directives,
-  credentials: readonly string[],
-): boolean {
+function isPersonal(headers: Headers, control: Directives, requester: Requester): boolean {
   // `private="field"` is treated like `private`, as 5.2.2.7 allows.
   if (control.has('private')) return true;
   // `s-maxage=0` is a common way to keep a response out of shared caches.
   if (control.has('public') || (durationMs(control, 's-maxage') ?? 0) > 0) return false;
   const setsCookie = headers['set-cookie'] !== undefined || headers['set-cookie2'] !== undefined;
-  return setsCookie || credentials.length > 0;
+  return setsCookie || requester.hasCredentials;
+}
+
+/** Whether the service itself allows a reuse. `max-age=0` and `no-cache` say the opposite. */
+function declaresShareable(control: Directives, explicitMs: number | undefined): boolean {
+  if (control.has('public')) return true;
+  if (explicitMs === undefined || control.has('no-cache')) return false;
+  const staleMs = ['stale-while-revalidate', 'stale-if-error'].map((it) => durationMs(control, it));
+  return explicitMs > 0 || staleMs.some((ms = 0) => ms > 0);
 }
 
 function explicitLifetimeMs(

@@ -21,8 +21,9 @@ export interface RouteCacheSettings {
    */
   readonly cache?: CachePolicy;
   /**
-   * Maximum TTL for responses to GET, except those marked `no-store`, `no-cache` or `private`. They
-   * must be the same for all callers, and at most 64 MiB.
+   * Caches public pages for at most this long. They are requested without the caller's headers, and
+   * served to all. A page that is `no-store`, `no-cache` or `private`, sets a cookie, or has another
+   * status than 200 is not cached, and is requested with them.
    * @default no caching
    */
   readonly cacheMs?: number;
@@ -31,8 +32,10 @@ export interface RouteCacheSettings {
 /** What a route's cache assumes where a response says nothing. */
 export interface CachePolicy {
   /**
-   * The lifetime of a response without `max-age`, `s-maxage` or `Expires`.
-   * @default a tenth of the time since `Last-Modified`, at most an hour; without that header, none
+   * The lifetime of a response without `max-age`, `s-maxage` or `Expires`. Unless the response says
+   * `public`, it is shared only among requests without a header that could identify a user.
+   * @default for a `public` response, a tenth of the time since `Last-Modified`, at most an hour;
+   *   otherwise none
    */
   readonly defaultTtlMs?: number;
   /** How long an expired response is served while it is revalidated. @default 0 */
@@ -45,13 +48,18 @@ export interface CachePolicy {
    * @default only `Authorization`, `Cookie`, API keys and client certificates
    */
   readonly credentialHeaders?: readonly string[];
+  /**
+   * Further request headers that identify nobody, so that `defaultTtlMs` applies despite them.
+   * @default only the standard headers of browsers, proxies and tracers
+   */
+  readonly anonymousHeaders?: readonly string[];
   /** Removes `Cookie` from GET and HEAD requests, so that they count as anonymous. @default false */
   readonly ignoreCookies?: boolean;
 }
 
 /** The cache's part of the top-level settings. */
 export interface CacheSettings {
-  /** The storage that all routes with `cache` share. */
+  /** The storage that all routes with `cache` or `cacheMs` share. */
   readonly cache?: CacheStorageSettings;
 }
 
@@ -94,6 +102,7 @@ const POLICY: Fields<CachePolicy> = {
   staleWhileRevalidateMs: integer(0),
   staleIfErrorMs: integer(0),
   credentialHeaders: arrayOf(name),
+  anonymousHeaders: arrayOf(name),
   ignoreCookies: flag,
 };
 

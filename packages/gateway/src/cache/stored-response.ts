@@ -1,11 +1,11 @@
 /** One stored response: when it may be reused, and how it answers a request (RFC 9111, 4). */
 import type { IncomingHttpHeaders as Headers } from 'node:http';
 import type { ProxyRequest, ProxyResponse } from '../exchange.ts';
+import { combined } from '../field-lines.ts';
 import { VIA_NAME } from '../forwarding.ts';
 import type { StoredBody } from './large-bodies.ts';
 import type { Resource } from './purge.ts';
 import { type Demands, type Freshness, PERSONAL_FIELDS, parseDate, variedNames } from './rules.ts';
-import { isNotModified } from './ttl-rules.ts';
 
 /** All that is known of a response before its body has arrived. Times are monotonic. */
 export interface ResponseHead {
@@ -20,6 +20,8 @@ export interface ResponseHead {
   readonly requestedAtMs: number;
   /** When its age was 0. */
   readonly createdAtMs: number;
+  /** Whether a purge of any tag selects it, as on a route with `cacheMs`. */
+  readonly hasEveryTag: boolean;
 }
 
 /** A response with its body still in the cache. */
@@ -29,6 +31,9 @@ export interface Content {
   readonly body: StoredBody;
   readonly isCached?: boolean;
 }
+
+/** Stands for all tags. No real tag contains a space. */
+export const EVERY_TAG = 'every tag';
 
 const EMPTY = Buffer.alloc(0);
 /** An estimate of the objects and index entries behind one response. */
@@ -53,8 +58,8 @@ export class StoredResponse {
     if (head.status !== 204) headers['content-length'] = String(body.length);
     this.head = { ...head, headers };
     this.body = body;
-    this.tags =
-      `${headers['cache-tag'] ?? ''},${headers['surrogate-key'] ?? ''}`.match(/[^\s,]+/g) ?? [];
+    const listed = `${headers['cache-tag'] ?? ''},${headers['surrogate-key'] ?? ''}`;
+    this.tags = head.hasEveryTag ? [EVERY_TAG] : (listed.match(/[^\s,]+/g) ?? []);
     const textBytes = 3 * head.key.length + 2 * String([fields, head.selectors]).length;
     const bodyBytes = Buffer.isBuffer(body) ? body.length : 0;
     this.memoryBytes = OVERHEAD_BYTES + textBytes + 200 * this.tags.length + bodyBytes;
@@ -107,9 +112,20 @@ export function selectorsOf(request: Headers, response: Headers): ResponseHead['
 /** Only fields with a known syntax are normalized. */
 export function selectorValue(request: Headers, name: string): string | undefined {
   if (!Object.hasOwn(request, name) || request[name] === undefined) return undefined;
-  const value = String(request[name]);
+  const value = combined(String(request[name]));
   const isTokenList = name === 'accept-encoding' || name === 'accept-language';
   return isTokenList ? value.toLowerCase().replace(/\s+/g, '') : value;
+}
+
+export function omitFields(headers: Headers, names: readonly string[]): Headers {
+  return Object.fromEntries(Object.entries(headers).filter(([name]) => !names.includes(name)));
+}
+
+export function withoutFields<Message extends { readonly headers: Headers }>(
+  message: Message,
+  names: readonly string[],
+): Message {
+  return { ...message, headers: omitFields(message.headers, names) };
 }
 
 /** Adds this cache's member to `Cache-Status` (RFC 9211). */
@@ -148,6 +164,21 @@ export function hasCopy(request: Headers, { status, headers }: Omit<Content, 'bo
   const isConditional =
     request['if-none-match'] !== undefined || request['if-modified-since'] !== undefined;
   return isConditional && status >= 200 && status < 300 && isNotModified(request, headers);
+}
+
+function isNotModified(request: Headers, response: Headers): boolean {
+  const tags = request['if-none-match'];
+  if (tags === undefined) {
+    const since = Date.parse(request['if-modified-since'] ?? '');
+    return Date.parse(response['last-modified'] ?? '') <= since;
+  }
+  const tag = response.etag && opaqueTag(response.etag);
+  return tags === '*' || (tags.match(/"[^"]*"/g) ?? []).some((each) => each === tag);
+}
+
+/** An entity tag for weak comparison (RFC 9110, 8.8.3.2). */
+export function opaqueTag(etag: string): string {
+  return etag.replace(/^W\//, '');
 }
 
 export function notModified(headers: Headers): ProxyResponse {

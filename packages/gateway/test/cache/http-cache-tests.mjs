@@ -11,7 +11,7 @@ import { createRequire } from 'node:module';
 import { openGateway } from '../../dist/index.js';
 
 const VERSION = '0.4.5';
-const MIN_REQUIRED = 135;
+const MIN_REQUIRED = 145;
 const CONCURRENT_TESTS = 50;
 const home = new URL(`../../../../.ds/http-cache-tests-${VERSION}/`, import.meta.url);
 

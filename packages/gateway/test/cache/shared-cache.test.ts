@@ -336,6 +336,47 @@ describe('privacy', () => {
     await fc.assert(property, { seed: 54, numRuns: 200 });
   });
 
+  it.each<IncomingHttpHeaders>([
+    { etag: '"same"' },
+    { 'last-modified': 'Wed, 01 Jan 2020 00:00:00 GMT' },
+    { etag: '"same"', 'cache-control': 'max-age=0' },
+    { etag: '"same"', 'cache-control': 'no-cache, max-age=60' },
+  ])('a response with %j has no lifetime, and is not stored', async (headers) => {
+    await reopen({ route: { cache: { staleIfErrorMs: 60_000, staleWhileRevalidateMs: 60_000 } } });
+    replyWith(headers);
+    await edge.get('/a', { 'x-auth-token': 'ada' });
+    expect(edge.cacheStatus().responses).toBe(0);
+  });
+
+  it('a default lifetime holds only among requests without unknown headers', async () => {
+    await reopen({ route: { cache: { defaultTtlMs: 60_000, anonymousHeaders: ['CF-Ray'] } } });
+    replyWith({});
+    const texts = [];
+    for (const name of ['x-auth-token', 'user-agent', 'cf-ray', 'x-auth-token']) {
+      texts.push(await edge.text('/a', { [name]: 'value' }));
+    }
+    expect(texts).toEqual(['1', '2', '2', '3']);
+  });
+
+  it('with cacheMs, a public page is shared and a personal one gets its cookie', async () => {
+    await reopen({ route: { cacheMs: 60_000 } });
+    edges.reply = ({ path, headers: { cookie } }) => {
+      if (path === '/news') return {};
+      return cookie ? { body: cookie } : { headers: { 'set-cookie': ['guest'] } };
+    };
+    for (const cookie of ['ada', 'ben']) {
+      expect(await edge.text('/news', { cookie })).toBe('1');
+      const { text, headers } = await edge.get('/account', { cookie });
+      expect([text, headers['set-cookie']]).toEqual([cookie, undefined]);
+    }
+    expect(edges.requests.map(({ headers }) => headers.cookie)).toEqual([
+      undefined,
+      undefined,
+      'ada',
+      'ben',
+    ]);
+  });
+
   it('a public response is shared without its cookie', async () => {
     replyWith({ 'cache-control': 'public, max-age=60', 'set-cookie': ['session=ada'] });
     const [ada, ben] = await Promise.all([

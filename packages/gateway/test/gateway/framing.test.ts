@@ -169,7 +169,7 @@ describe('a response', () => {
     const url = await scripted(`HTTP/1.1 103 Early Hints\r\n\r\n${OK}${fields}\r\nok`);
     const answer = await sendRaw(url, GET);
     expect(answer).toContain(fields);
-    expect(answer).toMatch(/^HTTP\/1.1 200 .*ok$/s);
+    expect(answer).toMatch(/^HTTP\/1.1 103 .*HTTP\/1.1 200 .*ok$/s);
   });
 
   it('may follow an unsolicited 100 Continue, on any use of a connection', async () => {
@@ -188,7 +188,11 @@ describe('a response', () => {
   it('may follow a 100 Continue that follows other interim responses', async () => {
     const [hints, proceed] = ['HTTP/1.1 103 Early Hints\r\nLink: </a>', 'HTTP/1.1 100 Continue'];
     const url = await scripted(`${[hints, proceed, proceed, OK].join('\r\n\r\n')}\r\nok`);
-    expect(await sendRaw(url, GET)).toMatch(/^HTTP\/1.1 200 .*ok$/s);
+    expect((await sendRaw(url, GET)).match(/HTTP\/1.1 \d+|ok$/g)).toEqual([
+      'HTTP/1.1 103',
+      'HTTP/1.1 200',
+      'ok',
+    ]);
   });
 
   it('that is ambiguously framed is a 502', async () => {

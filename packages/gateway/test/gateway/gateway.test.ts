@@ -92,7 +92,7 @@ describe('impersonation attempts', () => {
       response.end();
     });
     deployment.name(url);
-    await deployment.open({ routes: { '/a': {} } });
+    await deployment.open({ routes: { '/a': {} }, trustedProxies: 1 });
     const connection = 'x-forwarded-for, x-request-id, x-caller';
     const forged = { 'x-forwarded-for': '10.1.1.1', 'x-request-id': 'r-7', X_Caller: 'admin' };
     await send('/a', '', { headers: { connection, ...forged } });
@@ -142,6 +142,7 @@ describe('the response cache', () => {
   it('stores neither cookies nor the original request id', async () => {
     const { url } = await deployment.serve(({ headers }, response) => {
       response.setHeader('Set-Cookie', 'session=1').setHeader('X-Own', 'kept');
+      response.setHeader('Cache-Control', 'public');
       response.setHeader('X-Request-Id', headers['x-request-id']!).end();
     });
     deployment.name(url);
@@ -170,25 +171,19 @@ describe('the response cache', () => {
         deployment.ask('/a'),
       ]);
       const texts = await Promise.all(answers.map((answer) => answer.text()));
-      expect(texts.toSorted()).toEqual(['answer 1', 'answer 2', 'answer 3']);
+      expect(new Set(texts).size).toBe(3);
       for (const { headers } of answers) expect(headers.get('set-cookie')).toMatch(/^n=\d$/);
       await stop();
       expect((await deployment.ask('/a')).status).toBeGreaterThanOrEqual(502);
     },
   );
 
-  it('aborts a response that is too large to cache', async () => {
-    let isStopped = false;
-    const { url } = await deployment.serve(({ socket }, response) => {
-      socket.once('close', () => {
-        isStopped = true;
-      });
-      response.end(Buffer.alloc(2 ** 27));
-    });
+  it('passes on a response that is too large to cache', async () => {
+    const size = 2 ** 26 + 1;
+    const { url } = await deployment.serve((_, response) => response.end(Buffer.alloc(size)));
     deployment.name(url);
     await deployment.open({ routes: { '/a': { cacheMs: 60_000 } } });
-    expect((await deployment.ask('/a')).status).toBe(502);
-    await until(() => isStopped);
+    expect((await (await deployment.ask('/a')).arrayBuffer()).byteLength).toBe(size);
   });
 
   it('serves stale responses while the service fails', async () => {
@@ -240,7 +235,7 @@ describe('a service with several backends', () => {
     expect((await deployment.ask('/a', { method: 'POST', body: 'order' })).status).toBe(502);
     expect(asked).toEqual(['POST']);
     expect((await deployment.ask('/a')).status).toBe(502);
-    expect(asked).toEqual(['POST', 'GET', 'GET', 'GET']);
+    expect(asked).toEqual(['POST', 'GET', 'GET']);
   });
 
   it('follows changes to the services file, and ignores an invalid one', async () => {

@@ -144,8 +144,8 @@ describe('the cache', () => {
     [{}, { 'cache-control': 'no-cache' }],
   ])('does not reuse %j for %j', async (responseHeaders, requestHeaders) => {
     await open(counting(responseHeaders), CACHED);
-    await send('/a');
-    expect((await send('/a', requestHeaders)).body).toBe('2');
+    const { body } = await send('/a');
+    expect(Number((await send('/a', requestHeaders)).body)).toBeGreaterThan(Number(body));
   });
 });
 

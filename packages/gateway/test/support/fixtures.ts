@@ -1,7 +1,7 @@
 /** Servers, files and gateways that last for one test. */
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer, type RequestListener } from 'node:http';
+import { createServer, type RequestListener, request } from 'node:http';
 import { createServer as createTlsServer, get, type RequestOptions } from 'node:https';
 import { type AddressInfo, connect, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -96,4 +96,32 @@ export async function sendRaw(url: string, bytes: string): Promise<string> {
   socket.write(bytes, 'latin1');
   await new Promise((resolve) => socket.once('close', resolve));
   return received;
+}
+
+export interface Received {
+  readonly status: number;
+  /** `name: value`, with the name in lower case. */
+  readonly lines: readonly string[];
+  readonly body: string;
+  /** The status and `Link` of each 1xx response. */
+  readonly interim: readonly string[];
+}
+
+/** Unlike `fetch`, it sends any target and header, and keeps repeated lines apart. */
+export function send(url: string, options: RequestOptions = {}, body?: string): Promise<Received> {
+  const interim: string[] = [];
+  return new Promise((resolve, reject) => {
+    const asked = request(url, { agent: false, ...options }, (answer) => {
+      const head = { status: answer.statusCode!, lines: linesOf(answer.rawHeaders), interim };
+      text(answer).then((received) => resolve({ ...head, body: received }), reject);
+    });
+    asked.on('information', (it) => interim.push(`${it.statusCode} ${it.headers.link}`));
+    asked.on('error', reject).end(body);
+  });
+}
+
+export function linesOf(rawHeaders: readonly string[]): string[] {
+  return rawHeaders.flatMap((name, index) =>
+    index % 2 === 0 ? [`${name.toLowerCase()}: ${rawHeaders[index + 1]}`] : [],
+  );
 }

@@ -10,8 +10,8 @@ it.each([
   ['after other interim responses', `${HINTS}${CONTINUE}${CONTINUE}\r\n${CONTINUE}${HINTS}`, OK],
   ['of HTTP/1.0', 'HTTP/1.0 100\r\n\r\n', OK],
   ['before an upgrade', HINTS + CONTINUE, 'HTTP/1.1 101 Switching Protocols\r\n\r\n'],
-])('a 100 Continue %s becomes 102 at any chunk size, and no body changes', (_, interim, final) => {
-  const expected = interim.replace(/^(HTTP\/1\.\d) 100/gm, '$1 102') + final + CONTINUE;
+])('a 100 Continue %s becomes 109 at any chunk size, and no body changes', (_, interim, final) => {
+  const expected = interim.replace(/^(HTTP\/1\.\d) 100/gm, '$1 109') + final + CONTINUE;
   const responses = new InterimResponses();
   for (let size = 1; size <= expected.length; size += 1) {
     const bytes = Buffer.from(interim + final + CONTINUE);

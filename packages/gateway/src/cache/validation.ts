@@ -1,0 +1,59 @@
+/** Validates a stored response with the service, and applies the 304 response (RFC 9111, 4.3). */
+import type { IncomingHttpHeaders as Headers } from 'node:http';
+import type { ProxyRequest } from '../exchange.ts';
+import { isPersonalUpdate, PERSONAL_FIELDS, type Requester, variedNames } from './rules.ts';
+import { omitFields, opaqueTag, withoutFields } from './stored-response.ts';
+
+export const CONDITIONS: readonly string[] = ['if-none-match', 'if-modified-since'];
+
+/** They describe the stored bytes, so a 304 response must not change them (3.2). */
+const OF_THE_BODY = [
+  'content-length',
+  'content-encoding',
+  'content-range',
+  'content-md5',
+  'content-digest',
+  'repr-digest',
+];
+/** They decide whether and how long a response is stored, and say nothing about a user. */
+const OF_FRESHNESS = ['age', 'cache-control', 'date', 'expires', 'vary'];
+
+export function hasValidator(stored: Headers): boolean {
+  return stored.etag !== undefined || stored['last-modified'] !== undefined;
+}
+
+/** The request with the stored response's validators in place of the caller's (4.3.1). */
+export function conditionalRequest(request: ProxyRequest, stored: Headers): ProxyRequest {
+  const { etag, 'last-modified': modified } = stored;
+  const conditional = withoutFields(request, CONDITIONS);
+  if (etag !== undefined) conditional.headers['if-none-match'] = etag;
+  if (modified !== undefined) conditional.headers['if-modified-since'] = modified;
+  return conditional;
+}
+
+/** Whether a 304 response is about the stored version, and not another one (4.3.4). */
+export function confirms(update: Headers, stored: Headers): boolean {
+  if (stored.etag === undefined || update.etag === undefined) return true;
+  return opaqueTag(update.etag) === opaqueTag(stored.etag);
+}
+
+/** The fields of a stored response after a 304 response (3.2). */
+export function updated(stored: Headers, update: Headers): Headers {
+  const headers = { ...omitFields(stored, ['age', 'date']), ...omitFields(update, OF_THE_BODY) };
+  // The body still depends on what selected it, even if the code that adds to `Vary` did not run.
+  const known = variedNames(update);
+  const omitted = variedNames(stored).filter((name) => !known.includes(name));
+  if (update.vary === undefined || omitted.length === 0) return headers;
+  return { ...headers, vary: [...known, ...omitted].join(', ') };
+}
+
+/**
+ * The part of a 304 response that may be stored. One user's 304 response renews a public one, but
+ * must not add that user's fields to it. Its cookies stay, so that the rules for storing see them.
+ */
+export function sharedUpdate(update: Headers, requester: Requester): Headers {
+  if (!isPersonalUpdate(update, requester)) return update;
+  const isKept = (name: string): boolean =>
+    OF_FRESHNESS.includes(name) || PERSONAL_FIELDS.includes(name);
+  return Object.fromEntries(Object.entries(update).filter(([name]) => isKept(name)));
+}

@@ -1,0 +1,168 @@
+/**
+ * A differential test: ordinary requests go to an origin directly, through nginx and through the
+ * gateway. What the origin and the caller see must differ only as docs/http.md lists.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import type { RequestListener, RequestOptions } from 'node:http';
+import { userInfo } from 'node:os';
+import { dirname } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { freePorts } from '@ds/demo';
+import { expect, it, onTestFinished } from 'vitest';
+import { until } from '../support/deployment.ts';
+import { backend, files, linesOf, open, send, settingsFor } from '../support/fixtures.ts';
+
+const NGINX = '/usr/sbin/nginx';
+
+interface Exchange extends RequestOptions {
+  readonly body?: string;
+  readonly status?: number;
+  /** The origin's header lines. */
+  readonly reply?: readonly string[];
+  readonly replyBody?: string;
+}
+
+const EXCHANGES: Readonly<Record<string, Exchange>> = {
+  page: { headers: { accept: 'text/html', 'accept-encoding': 'gzip', 'user-agent': 'test' } },
+  'encoded target': { path: "/a%2Fb//c;d?e=%20&f='g'&f" },
+  HEAD: { method: 'HEAD', reply: ['content-length: 4'] },
+  form: { method: 'POST', headers: { 'content-type': 'text/plain' }, body: 'a=é', status: 201 },
+  'empty POST': { method: 'POST', body: '', status: 204 },
+  PUT: { method: 'PUT', body: 'x'.repeat(200_000) },
+  PATCH: { method: 'PATCH', headers: { 'if-match': '"v1"' }, body: '{}', status: 412 },
+  DELETE: { method: 'DELETE', status: 404 },
+  WebDAV: { method: 'PROPFIND', headers: { depth: '1' }, body: '<a/>', status: 207 },
+  preflight: {
+    method: 'OPTIONS',
+    headers: { origin: 'https://a.test' },
+    status: 204,
+    reply: ['access-control-allow-origin: *'],
+  },
+  cookies: {
+    headers: { cookie: 'a=1; b="2"' },
+    reply: ['set-cookie: a=2; Expires=Wed, 01 Jan 2120 00:00:00 GMT', 'set-cookie: b='],
+  },
+  challenges: {
+    headers: { authorization: 'Bearer old' },
+    status: 401,
+    reply: ['www-authenticate: Bearer realm="a"', 'www-authenticate: Basic realm="b"'],
+  },
+  'repeated lines': {
+    headers: { 'x-tag': ['a, b', 'c'] },
+    reply: ['link: <a>', 'link: <b>', 'vary: accept', 'vary: origin'],
+  },
+  'empty values': { headers: { 'x-empty': '' }, reply: ['x-empty: '] },
+  range: { headers: { range: 'bytes=0-3' }, status: 206, reply: ['content-range: bytes 0-3/10'] },
+  'not modified': { headers: { 'if-none-match': '"v1"' }, status: 304, reply: ['etag: "v1"'] },
+  redirect: { status: 302, reply: ['location: https://other.test/a?b#c'] },
+  'relative redirect': { status: 303, reply: ['location: ../a'] },
+  download: {
+    reply: ['content-disposition: attachment; filename="a b"'],
+    replyBody: 'x'.repeat(500_000),
+  },
+  error: { status: 500 },
+  maintenance: { status: 503, reply: ['retry-after: 120'] },
+  'chunked upload': { method: 'POST', headers: { 'transfer-encoding': 'chunked' }, body: 'abc' },
+  underscore: { headers: { x_tag: 'a' } },
+  server: { reply: ['server: shop'] },
+  'own address': { status: 302, reply: ['location: http://ORIGIN/a'] },
+};
+
+/** These concern one connection, or say which way the message took. */
+const OF_THE_HOP =
+  /^(connection|keep-alive|date|host|via|x-forwarded-\w+|x-request-id|cache-status):/;
+
+/** What each proxy removes (-) and adds (+), in the request (>) and in the response (<). */
+const REFRAMED = ['- > transfer-encoding: chunked', '+ > content-length: 3'];
+const OF_THE_GATEWAY = {
+  'chunked upload': REFRAMED,
+  'own address': ['- < location: http://ORIGIN/a', '+ < location: /a'],
+};
+const OF_THE_CACHE = { ...OF_THE_GATEWAY, 'not modified': ['- > if-none-match: "v1"'] };
+const OF_NGINX = {
+  'chunked upload': REFRAMED,
+  underscore: ['- > x_tag: a'],
+  server: ['- < server: shop'],
+  'own address': ['- < location: http://ORIGIN/a', '+ < location: http://PROXY/a'],
+};
+
+async function startNginx(origin: string): Promise<string> {
+  const [port] = await freePorts(1);
+  const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'];
+  const file = files()(
+    'nginx.conf',
+    `daemon off; master_process off; pid nginx.pid; ${userInfo().uid === 0 ? 'user root;' : ''}
+    events {}
+    http {
+      access_log off; server_tokens off;
+      ${temporary.map((kind) => `${kind}_temp_path ${kind};`).join(' ')}
+      server { listen 127.0.0.1:${port}; location / { proxy_pass ${origin}; proxy_http_version 1.1; } }
+    }`,
+  );
+  const nginx = spawn(NGINX, ['-p', dirname(file), '-c', file, '-e', 'stderr'], {
+    stdio: 'ignore',
+  });
+  const exited = once(nginx, 'exit');
+  onTestFinished(async () => {
+    nginx.kill();
+    await exited;
+  });
+  const url = `http://127.0.0.1:${port}`;
+  await until(async () => {
+    if (nginx.exitCode !== null) throw new Error(`nginx exited with ${nginx.exitCode}`);
+    return send(`${url}/ready`).then(
+      () => true,
+      () => false,
+    );
+  });
+  return url;
+}
+
+it.skipIf(!existsSync(NGINX) && !process.env.CI)(
+  'the gateway changes only what its manual lists',
+  async () => {
+    let current: Exchange = {};
+    let received: string[] = [];
+    const serve: RequestListener = async (request, response) => {
+      const { status = 200, reply = [], replyBody = 'page' } = current;
+      const lines = linesOf(request.rawHeaders).filter((line) => !OF_THE_HOP.test(line));
+      received = [`${request.method} ${request.url}`, ...lines, `body ${await text(request)}`];
+      const fields = reply.map((line) => line.replace('http://ORIGIN', origin).split(': '));
+      const hasBody = status !== 204 && status !== 304 && request.method !== 'HEAD';
+      if (hasBody) fields.push(['content-length', String(replyBody.length)]);
+      response.writeHead(status, fields.flat()).end(replyBody);
+    };
+    const origin = await backend(serve);
+
+    async function observe(url: string, exchange: Exchange): Promise<string[]> {
+      current = exchange;
+      const { status, lines, body } = await send(url, exchange, exchange.body);
+      const own = lines.filter((line) => !OF_THE_HOP.test(line) && line !== 'server: nginx');
+      const named = own.map((line) =>
+        line.replace(origin, 'http://ORIGIN').replace(url, 'http://PROXY'),
+      );
+      const response = [`status ${status}`, ...named, `body ${body}`];
+      return [...received.map((it) => `> ${it}`), ...response.map((it) => `< ${it}`)];
+    }
+
+    async function differencesOf(proxy: string): Promise<Record<string, string[]>> {
+      const differences: Record<string, string[]> = {};
+      for (const [name, exchange] of Object.entries(EXCHANGES)) {
+        const [direct, proxied] = [await observe(origin, exchange), await observe(proxy, exchange)];
+        const removed = direct.filter((it) => !proxied.includes(it)).map((it) => `- ${it}`);
+        const added = proxied.filter((it) => !direct.includes(it)).map((it) => `+ ${it}`);
+        if (removed.length + added.length > 0) differences[name] = [...removed, ...added];
+      }
+      return differences;
+    }
+
+    const plain = await open(settingsFor([origin]));
+    const caching = await open(settingsFor([origin], { cache: {} }));
+    expect(await differencesOf(plain.url)).toEqual(OF_THE_GATEWAY);
+    expect(await differencesOf(caching.url)).toEqual(OF_THE_CACHE);
+    expect(await differencesOf(await startNginx(origin))).toEqual(OF_NGINX);
+  },
+  120_000,
+);
