@@ -11,7 +11,7 @@ import { createRequire } from 'node:module';
 import { openGateway } from '../../dist/index.js';
 
 const VERSION = '0.4.5';
-const MIN_REQUIRED = 145;
+const MIN_REQUIRED = 147;
 const CONCURRENT_TESTS = 50;
 const home = new URL(`../../../../.ds/http-cache-tests-${VERSION}/`, import.meta.url);
 
@@ -38,6 +38,8 @@ const origin = createServer((request, response) => {
 await once(origin.listen(0, '127.0.0.1'), 'listening');
 
 const gateway = await openGateway({
+  // The suite breaks connections on purpose.
+  onProblem() {},
   settings: {
     gateways: { edge: { listen: '127.0.0.1:0' } },
     services: { origin: [`http://127.0.0.1:${origin.address().port}`] },
