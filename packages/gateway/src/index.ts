@@ -1,22 +1,22 @@
-export type { AccessRecord } from './access-log.ts';
+export { type Gateway, type GatewayOptions, openGateway } from './assembly/open-gateway.ts';
+export { openSidecar, type Sidecar, type SidecarOptions } from './assembly/open-sidecar.ts';
 export type { CacheControls, CacheStatus, PurgeOptions, PurgeResult } from './cache/edge-cache.ts';
 export type { PreloadOptions, PreloadResult } from './cache/preloader.ts';
 export type { PurgeTarget } from './cache/purge.ts';
+export { GatewayError, type GatewayErrorCode } from './errors.ts';
+export type { HeaderRules } from './http/header-rules.ts';
+export type { AccessRecord } from './monitoring/access-log.ts';
+export type { GatewayStatus } from './monitoring/internal-server.ts';
+export type { Flow, Outcome } from './monitoring/metrics.ts';
+export type { Election, HeldLock } from './peers/election.ts';
 export type {
   CacheOptions,
   CachePolicy,
   CacheSettings,
   CacheStorageSettings,
   RouteCacheSettings,
-} from './cache/settings.ts';
-export type { Membership, ServiceSettings, ServiceSource } from './discovery/sources.ts';
-export type { Election, HeldLock } from './election.ts';
-export { GatewayError, type GatewayErrorCode } from './errors.ts';
-export type { HeaderRules } from './header-rules.ts';
-export type { GatewayStatus } from './internal-server.ts';
-export type { Flow, Outcome } from './metrics.ts';
-export { type Gateway, type GatewayOptions, openGateway } from './open-gateway.ts';
-export { openSidecar, type Sidecar, type SidecarOptions } from './open-sidecar.ts';
+} from './settings/cache-settings.ts';
+export type { Membership, ServiceSettings, ServiceSource } from './settings/service-sources.ts';
 export {
   type Addresses,
   type BackendTlsSettings,
@@ -31,5 +31,9 @@ export {
   readSettings,
   type Settings,
   type TlsSettings,
-} from './settings.ts';
-export type { InboundSettings, MutualTlsSettings, SidecarSettings } from './sidecar-settings.ts';
+} from './settings/settings.ts';
+export type {
+  InboundSettings,
+  MutualTlsSettings,
+  SidecarSettings,
+} from './settings/sidecar-settings.ts';

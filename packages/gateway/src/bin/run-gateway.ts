@@ -1,7 +1,7 @@
 /** Runs a gateway until shutdown. */
 import { readFileSync } from 'node:fs';
-import { openGateway, prepare } from '../open-gateway.ts';
-import { readSettings } from '../settings.ts';
+import { openGateway, prepare } from '../assembly/open-gateway.ts';
+import { readSettings } from '../settings/settings.ts';
 import { type CommandLine, importOptions } from './command-line.ts';
 import { SettingsFile } from './follow-settings.ts';
 

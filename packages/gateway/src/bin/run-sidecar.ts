@@ -7,9 +7,9 @@
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
-import { openSidecar, prepare } from '../open-sidecar.ts';
-import { readChecked } from '../settings.ts';
-import { checkSidecarSettings } from '../sidecar-settings.ts';
+import { openSidecar, prepare } from '../assembly/open-sidecar.ts';
+import { readChecked } from '../settings/settings.ts';
+import { checkSidecarSettings } from '../settings/sidecar-settings.ts';
 import { type CommandLine, importOptions } from './command-line.ts';
 import { SettingsFile } from './follow-settings.ts';
 

@@ -4,8 +4,8 @@
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { Problem } from '../problem.ts';
-import { readBody } from '../read-body.ts';
+import { Problem } from '../http/problem.ts';
+import { readBody } from '../http/read-body.ts';
 import type { CacheControls } from './edge-cache.ts';
 
 const MAX_COMMAND_BYTES = 2 ** 16;

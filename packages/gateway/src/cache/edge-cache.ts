@@ -6,9 +6,10 @@ import { checkOptions, integer } from '@ds/internal';
 import { type ObjectStore, openDirectoryObjects } from '@ds/objects';
 import type { Transport } from '@ds/transport';
 import { GatewayError } from '../errors.ts';
-import type { Forward, Responder } from '../exchange.ts';
-import { parsePattern, RouteTable } from '../route-table.ts';
-import type { RouteSettings, Settings } from '../settings.ts';
+import type { Forward, Responder } from '../http/exchange.ts';
+import { parsePattern, RouteTable } from '../http/route-table.ts';
+import type { CacheOptions } from '../settings/cache-settings.ts';
+import type { RouteSettings, Settings } from '../settings/settings.ts';
 import { serveAdmin } from './admin-api.ts';
 import { LargeBodies } from './large-bodies.ts';
 import {
@@ -22,7 +23,6 @@ import { type PublicUrl, type PurgeTarget, parsePurge, resourceOf } from './purg
 import { PurgeLog } from './purge-log.ts';
 import { ResponseStore } from './response-store.ts';
 import { type CacheParts, RouteCache } from './route-cache.ts';
-import type { CacheOptions } from './settings.ts';
 
 export interface CacheContext {
   readonly self: string;

@@ -6,7 +6,7 @@
  * header outside a list of harmless ones keeps it private unless the service gives it a lifetime.
  */
 import type { IncomingHttpHeaders as Headers } from 'node:http';
-import type { CachePolicy } from './settings.ts';
+import type { CachePolicy } from '../settings/cache-settings.ts';
 
 /** The gateway sets `x-caller` for an API key, and `x-peer-name` for a client certificate. */
 const CREDENTIALS = ['authorization', 'cookie', 'x-api-key', 'x-caller', 'x-peer-name'];

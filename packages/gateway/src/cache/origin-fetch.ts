@@ -19,7 +19,7 @@ import {
   type ForwardOptions,
   type ProxyRequest,
   type ProxyResponse,
-} from '../exchange.ts';
+} from '../http/exchange.ts';
 import { BodyCopy, type BodySpace, fits, ownedCopy } from './body-copy.ts';
 import type { Fill, FillOutcome } from './fill.ts';
 import { aliasedNames } from './identity.ts';

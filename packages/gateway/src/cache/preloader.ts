@@ -20,7 +20,7 @@ import {
   validator,
 } from '@ds/internal';
 import { Requests, type Transport } from '@ds/transport';
-import type { Forward } from '../exchange.ts';
+import type { Forward } from '../http/exchange.ts';
 import { type PublicUrl, parsePublicUrl, purgeOf, resourceOf } from './purge.ts';
 import type { PurgeLog } from './purge-log.ts';
 import type { RouteCache } from './route-cache.ts';

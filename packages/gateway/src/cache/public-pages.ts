@@ -20,8 +20,8 @@ import {
   type ProxyRequest,
   type ProxyResponse,
   type Responder,
-} from '../exchange.ts';
-import { VIA_NAME } from '../forwarding.ts';
+} from '../http/exchange.ts';
+import { VIA_NAME } from '../http/forwarding.ts';
 import { Identities } from './identity.ts';
 import { type CacheParts, RouteCache } from './route-cache.ts';
 import { demandsOf, freshnessOf, NOBODY, type RoutePolicy, variedNames } from './rules.ts';

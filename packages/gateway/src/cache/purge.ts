@@ -1,7 +1,7 @@
 /** What a purge selects, in the one spelling that is compared with stored responses. */
 import { checkOptions, type Fields, name, word } from '@ds/internal';
-import { hostnameOf } from '../route-table.ts';
-import { normalizePath, splitTarget } from '../target.ts';
+import { hostnameOf } from '../http/route-table.ts';
+import { normalizePath, splitTarget } from '../http/target.ts';
 
 /** The responses to purge. Exactly one field must be given. */
 export interface PurgeTarget {

@@ -16,8 +16,8 @@ import {
   type ProxyRequest,
   type ProxyResponse,
   type Responder,
-} from '../exchange.ts';
-import { Problem } from '../problem.ts';
+} from '../http/exchange.ts';
+import { Problem } from '../http/problem.ts';
 import type { BodySpace } from './body-copy.ts';
 import type { Fill, FillOutcome } from './fill.ts';
 import { Identities } from './identity.ts';

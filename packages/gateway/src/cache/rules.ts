@@ -12,8 +12,8 @@
  * 4. The exception to 3 is a route's default lifetime, which holds among anonymous requests only.
  */
 import type { IncomingHttpHeaders as Headers } from 'node:http';
-import { isEventStream } from '../exchange.ts';
-import type { CachePolicy } from './settings.ts';
+import { isEventStream } from '../http/exchange.ts';
+import type { CachePolicy } from '../settings/cache-settings.ts';
 
 export interface RoutePolicy extends CachePolicy {
   /** Stores only the status 200, for at most this long after its arrival. */

@@ -1,8 +1,8 @@
 /** One stored response: when it may be reused, and how it answers a request (RFC 9111, 4). */
 import type { IncomingHttpHeaders as Headers } from 'node:http';
-import type { ProxyRequest, ProxyResponse } from '../exchange.ts';
-import { combined } from '../field-lines.ts';
-import { VIA_NAME } from '../forwarding.ts';
+import type { ProxyRequest, ProxyResponse } from '../http/exchange.ts';
+import { combined } from '../http/field-lines.ts';
+import { VIA_NAME } from '../http/forwarding.ts';
 import type { StoredBody } from './large-bodies.ts';
 import type { Resource } from './purge.ts';
 import { type Demands, type Freshness, PERSONAL_FIELDS, parseDate, variedNames } from './rules.ts';

@@ -7,10 +7,10 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { isPlainObject } from '@ds/internal';
-import type { Backend } from '../backend.ts';
-import { readJsonFile } from '../json-file.ts';
+import type { Backend } from '../backends/backend.ts';
+import { readJsonFile } from '../settings/json-file.ts';
+import { checkServices, type Services, sourceOf } from '../settings/service-sources.ts';
 import { POLL_INTERVAL_MS, ServiceWatch, type WatchContext } from './service-watch.ts';
-import { checkServices, type Services, sourceOf } from './sources.ts';
 
 export interface DiscoverySettings {
   readonly services?: Services | undefined;

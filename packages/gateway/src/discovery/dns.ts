@@ -1,8 +1,8 @@
 /** Finds backends through A and AAAA records, or SRV records (RFC 2782). */
 import { lookup, Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import type { Backend } from '../backend.ts';
-import { addressOf } from './sources.ts';
+import type { Backend } from '../backends/backend.ts';
+import { addressOf } from '../settings/service-sources.ts';
 
 /** A backend that is used only while all those with a lower `priority` fail their checks. */
 export interface Candidate extends Backend {

@@ -6,17 +6,17 @@
  * effect. Listing and checking run in separate loops, so a slow name server delays no check.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { Backend, BackendClient } from '../backend.ts';
-import { dial } from '../dial.ts';
-import { discard, NO_BODY } from '../exchange.ts';
-import { type Candidate, DnsClient } from './dns.ts';
+import type { Backend, BackendClient } from '../backends/backend.ts';
+import { dial } from '../backends/dial.ts';
+import { discard, NO_BODY } from '../http/exchange.ts';
 import {
   addressOf,
   BACKEND,
   listedBackend,
   type Membership,
   type ServiceSource,
-} from './sources.ts';
+} from '../settings/service-sources.ts';
+import { type Candidate, DnsClient } from './dns.ts';
 
 export const POLL_INTERVAL_MS = 500;
 const CHECK_TIMEOUT_MS = 1_000;

@@ -6,8 +6,11 @@ import type { ObjectStore } from '@ds/objects';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { type CacheControls, openEdgeCache } from '../../src/cache/edge-cache.ts';
 import { PURGE_TIMEOUT_MS } from '../../src/cache/preloader.ts';
-import type { CacheStorageSettings, RouteCacheSettings } from '../../src/cache/settings.ts';
-import type { ProxyRequest, ProxyResponse } from '../../src/exchange.ts';
+import type { ProxyRequest, ProxyResponse } from '../../src/http/exchange.ts';
+import type {
+  CacheStorageSettings,
+  RouteCacheSettings,
+} from '../../src/settings/cache-settings.ts';
 
 export interface Reply {
   readonly status?: number;

@@ -3,8 +3,8 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { PassThrough } from 'node:stream';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { checkCacheSettings } from '../../src/cache/settings.ts';
-import { discard } from '../../src/exchange.ts';
+import { discard } from '../../src/http/exchange.ts';
+import { checkCacheSettings } from '../../src/settings/cache-settings.ts';
 import { type Edge, Edges, MINUTE, read, until } from './edges.ts';
 
 let edges: Edges;

@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { BackendClient } from '../../src/backend.ts';
-import { NO_BODY } from '../../src/exchange.ts';
+import { BackendClient } from '../../src/backends/backend.ts';
+import { NO_BODY } from '../../src/http/exchange.ts';
 import type { AccessRecord } from '../../src/index.ts';
-import { GRACE_MS } from '../../src/listening.ts';
+import { GRACE_MS } from '../../src/listeners/listening.ts';
 import { until } from '../support/deployment.ts';
 import { backend, open, send, settingsFor } from '../support/fixtures.ts';
 

@@ -4,8 +4,8 @@ import { connect, createServer, type Socket } from 'node:net';
 import { Readable } from 'node:stream';
 import { freePorts } from '@ds/demo';
 import { expect, it, onTestFinished } from 'vitest';
-import { BackendClient } from '../../src/backend.ts';
-import { endToEnd } from '../../src/forwarding.ts';
+import { BackendClient } from '../../src/backends/backend.ts';
+import { endToEnd } from '../../src/http/forwarding.ts';
 import { CERTIFICATE, CERTIFICATE_KEY } from '../support/certificate.ts';
 import { backend, listen, open, read, sendRaw, settingsFor } from '../support/fixtures.ts';
 

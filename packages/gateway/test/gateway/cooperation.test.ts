@@ -6,7 +6,7 @@ import { MemoryNetwork } from '@ds/transport/memory';
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Election, Gateway, HeldLock } from '../../src/index.ts';
-import { decodeReport } from '../../src/shared-health.ts';
+import { decodeReport } from '../../src/peers/shared-health.ts';
 import { OTHER_CERTIFICATE, OTHER_KEY } from '../support/certificate.ts';
 import { until } from '../support/deployment.ts';
 import { backend, listen, open, read, settingsFor } from '../support/fixtures.ts';

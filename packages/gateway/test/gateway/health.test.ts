@@ -1,9 +1,9 @@
 /** What health checks tell operators, and what a draining sidecar tells health checks. */
 import { expect, it, onTestFinished, vi } from 'vitest';
-import type { BackendClient } from '../../src/backend.ts';
+import type { BackendClient } from '../../src/backends/backend.ts';
 import { POLL_INTERVAL_MS, ServiceWatch } from '../../src/discovery/service-watch.ts';
-import { HttpListener } from '../../src/http-listener.ts';
 import { openSidecar } from '../../src/index.ts';
+import { HttpListener } from '../../src/listeners/http-listener.ts';
 import { backend } from '../support/fixtures.ts';
 
 it('each change of health is reported once, with its cause', async () => {

@@ -4,7 +4,7 @@ import { type IncomingMessage, type RequestOptions, request } from 'node:http';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { RouteSettings } from '../../src/settings.ts';
+import type { RouteSettings } from '../../src/settings/settings.ts';
 import { CERTIFICATE, CERTIFICATE_KEY } from '../support/certificate.ts';
 import { Deployment, type Serve, until } from '../support/deployment.ts';
 import { steadyTime } from '../support/steady-time.ts';

@@ -2,9 +2,9 @@
 import type { ServerResponse } from 'node:http';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
-import { BackendClient } from '../../src/backend.ts';
+import { BackendClient } from '../../src/backends/backend.ts';
 import { openEdgeCache } from '../../src/cache/edge-cache.ts';
-import { Route } from '../../src/route.ts';
+import { Route } from '../../src/pipeline/route.ts';
 import { Deployment, until } from '../support/deployment.ts';
 import { steadyTime } from '../support/steady-time.ts';
 

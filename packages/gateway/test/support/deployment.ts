@@ -7,8 +7,8 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '@ds/demo';
-import { type Gateway, openGateway } from '../../src/open-gateway.ts';
-import type { Plan, RouteSettings, Settings } from '../../src/settings.ts';
+import { type Gateway, openGateway } from '../../src/assembly/open-gateway.ts';
+import type { Plan, RouteSettings, Settings } from '../../src/settings/settings.ts';
 
 export type Serve = (request: IncomingMessage, response: ServerResponse) => void;
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { InterimResponses } from '../../src/interim-responses.ts';
+import { InterimResponses } from '../../src/backends/interim-responses.ts';
 
 const CONTINUE = 'HTTP/1.1 100 Continue\r\n\r\n';
 const HINTS = 'HTTP/1.1 103 Early Hints\r\nLink: </HTTP/1.1 100>\r\n\r\n';

@@ -1,6 +1,6 @@
 import { Counter, Histogram, Registry } from 'prom-client';
 import { expect, it } from 'vitest';
-import { Metrics } from '../../src/metrics.ts';
+import { Metrics } from '../../src/monitoring/metrics.ts';
 
 it('reports the same samples as prom-client', async () => {
   const registers = [new Registry()];

@@ -1,9 +1,9 @@
 /** The choice of a backend for a retry, with a scripted client. */
 import { PassThrough } from 'node:stream';
 import { expect, it } from 'vitest';
-import type { Backend, BackendClient } from '../../src/backend.ts';
-import { NO_BODY } from '../../src/exchange.ts';
-import { Service } from '../../src/service.ts';
+import type { Backend, BackendClient } from '../../src/backends/backend.ts';
+import { Service } from '../../src/balancing/service.ts';
+import { NO_BODY } from '../../src/http/exchange.ts';
 
 /** Returns a function that sends a GET to a service with the backends `a` and `b`. */
 function serviceWith(attempts: number, isUp: (address: string) => boolean) {

@@ -6,7 +6,7 @@ import {
   DNS_SERVERS,
   HEALTH_CHECK,
   type ServiceSettings,
-} from './discovery/sources.ts';
+} from './service-sources.ts';
 import {
   ADDRESS,
   CONNECTION_FIELDS,

@@ -1,7 +1,7 @@
 /** What gateways and sidecars share: reporting problems, and ordering reloads and shutdown. */
 import { isDeepStrictEqual } from 'node:util';
 import { integer, invokeSafely, type Validator } from '@ds/internal';
-import { GatewayError } from './errors.ts';
+import { GatewayError } from '../errors.ts';
 
 /** A duration that a timer can hold. */
 export const DELAY: Validator<number> = integer(0, 2 ** 31 - 1);

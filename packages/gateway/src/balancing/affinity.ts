@@ -2,7 +2,7 @@
  * A connection of `@ds/transport-ws` over server-sent events or long polling is a series of POST
  * requests that must all reach one process. They carry the same random key in their query.
  */
-import type { ProxyRequest } from './exchange.ts';
+import type { ProxyRequest } from '../http/exchange.ts';
 
 const FALLBACK_KEY = /[?&]ds_fallback=(\w{1,32})$/;
 

@@ -1,6 +1,6 @@
 /** Opens and closes servers. */
 import type { AddressInfo, Server, Socket } from 'node:net';
-import { GatewayError } from './errors.ts';
+import { GatewayError } from '../errors.ts';
 
 /** Time that tunnels, event streams and unfinished requests get during shutdown. */
 export const GRACE_MS = 10_000;

@@ -13,13 +13,13 @@ import {
 } from 'node:https';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { declaresBody } from './framing.ts';
-import type { HostCertificates } from './host-certificates.ts';
+import { declaresBody } from '../http/framing.ts';
+import type { ConnectionSettings } from '../settings/settings.ts';
+import type { HostCertificates } from '../tls/host-certificates.ts';
+import type { TlsMaterial } from '../tls/tls-files.ts';
 import { Http1Connections } from './http1-connections.ts';
 import { Http2Connections } from './http2-connections.ts';
 import { Listening } from './listening.ts';
-import type { ConnectionSettings } from './settings.ts';
-import type { TlsMaterial } from './tls-files.ts';
 
 export const MAX_CONNECTIONS = 100_000;
 const HEADERS_TIMEOUT_MS = 60_000;

@@ -26,13 +26,18 @@ import { sleep, systemClock } from '@ds/clock';
 import { LeastOutstanding, Rendezvous } from '@ds/hashring';
 import { ConcurrencyLimiter, RateLimitError } from '@ds/ratelimit';
 import { Backoff, Bulkhead, type CircuitState, ResilienceError, RetryBudget } from '@ds/resilience';
+import { type Backend, type BackendClient, wasNotSent } from '../backends/backend.ts';
+import { isCancelled } from '../http/disconnect.ts';
+import {
+  discard,
+  type ForwardOptions,
+  type ProxyRequest,
+  type ProxyResponse,
+} from '../http/exchange.ts';
+import { Problem } from '../http/problem.ts';
+import type { BreakerSettings, RetrySettings } from '../settings/settings.ts';
 import { affinityKey, fallbackKey } from './affinity.ts';
-import { type Backend, type BackendClient, wasNotSent } from './backend.ts';
 import { BackendCircuit, type Verdict } from './backend-circuit.ts';
-import { isCancelled } from './disconnect.ts';
-import { discard, type ForwardOptions, type ProxyRequest, type ProxyResponse } from './exchange.ts';
-import { Problem } from './problem.ts';
-import type { BreakerSettings, RetrySettings } from './settings.ts';
 
 export interface ServiceOptions {
   readonly name: string;

@@ -11,7 +11,7 @@
 import { randomUUID } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
-import type { CallerConnection } from './exchange.ts';
+import type { CallerConnection } from '../http/exchange.ts';
 
 const CONNECTION_SCHEME = /^(ntlm|negotiate|kerberos)\b/im;
 

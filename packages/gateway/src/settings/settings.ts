@@ -20,18 +20,18 @@ import {
   word,
 } from '@ds/internal';
 import { type Period, type Priority, RateLimiter } from '@ds/ratelimit';
+import { GatewayError } from '../errors.ts';
+import { checkHeaderRules, type HeaderRules } from '../http/header-rules.ts';
+import { parsePattern, splitPattern } from '../http/route-table.ts';
 import {
   CACHE_FIELDS,
   type CacheSettings,
   checkCacheSettings,
   ROUTE_CACHE_FIELDS,
   type RouteCacheSettings,
-} from './cache/settings.ts';
-import { checkServices, DNS_SERVERS, type ServiceSettings } from './discovery/sources.ts';
-import { GatewayError } from './errors.ts';
-import { checkHeaderRules, type HeaderRules } from './header-rules.ts';
+} from './cache-settings.ts';
 import { readJsonFile } from './json-file.ts';
-import { parsePattern, splitPattern } from './route-table.ts';
+import { checkServices, DNS_SERVERS, type ServiceSettings } from './service-sources.ts';
 
 /** Limits on connections, and their log. */
 export interface ConnectionSettings {

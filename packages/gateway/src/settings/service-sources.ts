@@ -11,7 +11,7 @@ import {
   type Validator,
   validator,
 } from '@ds/internal';
-import type { Backend } from '../backend.ts';
+import type { Backend } from '../backends/backend.ts';
 
 /** A service's backends: a list of addresses such as `http://10.0.0.1:7001`, or a source of them. */
 export type ServiceSettings = readonly string[] | ServiceSource;

@@ -1,7 +1,7 @@
 /** The TCP listeners of a gateway, which a reload may add, redirect and remove. */
-import type { Discovery } from './discovery/discovery.ts';
-import type { Metrics } from './metrics.ts';
-import type { ConnectionSettings } from './settings.ts';
+import type { Discovery } from '../discovery/discovery.ts';
+import type { Metrics } from '../monitoring/metrics.ts';
+import type { ConnectionSettings } from '../settings/settings.ts';
 import { TcpListener } from './tcp-listener.ts';
 
 /** Services by listening address. */

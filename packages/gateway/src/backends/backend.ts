@@ -9,8 +9,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { isIP } from 'node:net';
 import { type Duplex, Readable } from 'node:stream';
 import { buildConnector, type Dispatcher, Pool } from 'undici';
-import { BackendConnection } from './backend-connection.ts';
-import { offCancel, onCancel } from './disconnect.ts';
+import { offCancel, onCancel } from '../http/disconnect.ts';
 import {
   type CallerConnection,
   type ForwardOptions,
@@ -18,11 +17,12 @@ import {
   NO_BODY,
   type ProxyRequest,
   type ProxyResponse,
-} from './exchange.ts';
-import { withSplitLines } from './field-lines.ts';
-import { endToEnd } from './forwarding.ts';
+} from '../http/exchange.ts';
+import { withSplitLines } from '../http/field-lines.ts';
+import { endToEnd } from '../http/forwarding.ts';
+import type { TlsMaterial } from '../tls/tls-files.ts';
+import { BackendConnection } from './backend-connection.ts';
 import { MASKED_CONTINUE } from './interim-responses.ts';
-import type { TlsMaterial } from './tls-files.ts';
 
 /** One process of a service. */
 export interface Backend {

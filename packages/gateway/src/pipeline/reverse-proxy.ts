@@ -3,15 +3,15 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isDeepStrictEqual } from 'node:util';
 import type { AsyncLimiter } from '@ds/ratelimit';
 import type { CircuitState } from '@ds/resilience';
-import type { AccessLog } from './access-log.ts';
-import { BackendClient } from './backend.ts';
-import { Discovery } from './discovery/discovery.ts';
-import type { Membership } from './discovery/sources.ts';
-import type { Metrics } from './metrics.ts';
+import { BackendClient } from '../backends/backend.ts';
+import { Discovery } from '../discovery/discovery.ts';
+import type { AccessLog } from '../monitoring/access-log.ts';
+import type { Metrics } from '../monitoring/metrics.ts';
+import type { Membership } from '../settings/service-sources.ts';
+import type { Settings } from '../settings/settings.ts';
+import type { TlsFiles } from '../tls/tls-files.ts';
 import { Pipeline } from './pipeline.ts';
 import { Route, type RouteContext } from './route.ts';
-import type { Settings } from './settings.ts';
-import type { TlsFiles } from './tls-files.ts';
 
 export interface ReverseProxyOptions extends Omit<RouteContext, 'client'> {
   readonly metrics: Metrics;

@@ -1,7 +1,7 @@
 /** Writes to a caller, where HTTP/1 and HTTP/2 differ. */
 import { type IncomingHttpHeaders, type ServerResponse, STATUS_CODES } from 'node:http';
 import { constants, Http2ServerResponse } from 'node:http2';
-import { splitLines, withSplitLines } from './field-lines.ts';
+import { splitLines, withSplitLines } from '../http/field-lines.ts';
 
 /** @param fields a flat list of names and values */
 export function writeHead(

@@ -7,7 +7,7 @@ import { HashRing } from '@ds/hashring';
 import type { AsyncLimiter, Decision } from '@ds/ratelimit';
 import { DistributedLimiter } from '@ds/ratelimit/distributed';
 import type { Transport } from '@ds/transport';
-import type { Plan, Settings } from './settings.ts';
+import type { Plan, Settings } from '../settings/settings.ts';
 
 /** Hands the calls that wait for a lease to its successor, so that a reload rejects none. */
 class PlanLimiter extends DistributedLimiter {

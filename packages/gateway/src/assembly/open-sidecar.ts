@@ -10,17 +10,17 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { argument, callable, checkOptions, type Fields, object, required } from '@ds/internal';
-import { AccessLog, type AccessRecord } from './access-log.ts';
-import type { Membership } from './discovery/sources.ts';
-import { HttpListener } from './http-listener.ts';
-import { createInternalServer, type GatewayStatus } from './internal-server.ts';
+import { HttpListener } from '../listeners/http-listener.ts';
+import { GRACE_MS, Listening } from '../listeners/listening.ts';
+import { AccessLog, type AccessRecord } from '../monitoring/access-log.ts';
+import { createInternalServer, type GatewayStatus } from '../monitoring/internal-server.ts';
+import { Metrics } from '../monitoring/metrics.ts';
+import { ReverseProxy } from '../pipeline/reverse-proxy.ts';
+import type { Membership } from '../settings/service-sources.ts';
+import type { RouteSettings } from '../settings/settings.ts';
+import { checkSidecarSettings, type SidecarSettings } from '../settings/sidecar-settings.ts';
+import { TlsFiles } from '../tls/tls-files.ts';
 import { checkUnchanged, DELAY, problemReporter, Reloads } from './lifecycle.ts';
-import { GRACE_MS, Listening } from './listening.ts';
-import { Metrics } from './metrics.ts';
-import { ReverseProxy } from './reverse-proxy.ts';
-import type { RouteSettings } from './settings.ts';
-import { checkSidecarSettings, type SidecarSettings } from './sidecar-settings.ts';
-import { TlsFiles } from './tls-files.ts';
 
 /** The options of {@link openSidecar}. */
 export interface SidecarOptions {

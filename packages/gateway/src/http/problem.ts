@@ -2,8 +2,8 @@
 import { STATUS_CODES } from 'node:http';
 import { RateLimitError } from '@ds/ratelimit';
 import { ResilienceError } from '@ds/resilience';
+import type { Outcome } from '../monitoring/metrics.ts';
 import type { ProxyResponse } from './exchange.ts';
-import type { Outcome } from './metrics.ts';
 
 export class Problem extends Error {
   override readonly name = 'Problem';

@@ -3,22 +3,27 @@ import { randomUUID } from 'node:crypto';
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import { type Duplex, finished, type Readable } from 'node:stream';
 import { clientAddress } from '@ds/ratelimit/http';
-import type { AccessLog } from './access-log.ts';
-import { type CallerOptions, isCancelled, offCancel, onCancel } from './disconnect.ts';
+import { type CallerOptions, isCancelled, offCancel, onCancel } from '../http/disconnect.ts';
 import {
   discard,
   isEventStream,
   NO_BODY,
   type ProxyResponse,
   type RequestObserver,
-} from './exchange.ts';
-import { responseHeaders } from './forwarding.ts';
-import { applyHeaderRules, type HeaderRules } from './header-rules.ts';
-import { endlessResponses } from './http1-connections.ts';
-import { ANONYMOUS, type Metrics, type Outcome } from './metrics.ts';
-import { Problem, problemOf } from './problem.ts';
-import { abortResponse, endResponse, writeHead, writeInterim } from './response-writer.ts';
-import { tunnel } from './tunnel.ts';
+} from '../http/exchange.ts';
+import { responseHeaders } from '../http/forwarding.ts';
+import { applyHeaderRules, type HeaderRules } from '../http/header-rules.ts';
+import { Problem, problemOf } from '../http/problem.ts';
+import { endlessResponses } from '../listeners/http1-connections.ts';
+import {
+  abortResponse,
+  endResponse,
+  writeHead,
+  writeInterim,
+} from '../listeners/response-writer.ts';
+import { tunnel } from '../listeners/tunnel.ts';
+import type { AccessLog } from '../monitoring/access-log.ts';
+import { ANONYMOUS, type Metrics, type Outcome } from '../monitoring/metrics.ts';
 
 /** Where a request is recorded when it has ended. */
 export interface Recorders {

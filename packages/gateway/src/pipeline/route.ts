@@ -1,22 +1,22 @@
 /** One route: its cache, the split between its service and its fallback, and its path rewrite. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { xxh32 } from '@ds/internal';
-import { affinityKey } from './affinity.ts';
-import type { BackendClient } from './backend.ts';
-import type { EdgeCache } from './cache/edge-cache.ts';
-import { isCancelled } from './disconnect.ts';
+import type { BackendClient } from '../backends/backend.ts';
+import { affinityKey } from '../balancing/affinity.ts';
+import { isRepeatable, isSafeAfter, isUnavailable, Service } from '../balancing/service.ts';
+import type { EdgeCache } from '../cache/edge-cache.ts';
+import { isCancelled } from '../http/disconnect.ts';
 import {
   discard,
   type ForwardOptions,
   type ProxyRequest,
   type ProxyResponse,
   type Responder,
-} from './exchange.ts';
-import { applyHeaderRules } from './header-rules.ts';
-import { parsePattern } from './route-table.ts';
-import { isRepeatable, isSafeAfter, isUnavailable, Service } from './service.ts';
-import { DEFAULT_TIMEOUT_MS, MAX_TIMER_MS, type RouteSettings } from './settings.ts';
-import { isBelow, normalizePath, prefixOf, replacePrefix, splitTarget } from './target.ts';
+} from '../http/exchange.ts';
+import { applyHeaderRules } from '../http/header-rules.ts';
+import { parsePattern } from '../http/route-table.ts';
+import { isBelow, normalizePath, prefixOf, replacePrefix, splitTarget } from '../http/target.ts';
+import { DEFAULT_TIMEOUT_MS, MAX_TIMER_MS, type RouteSettings } from '../settings/settings.ts';
 
 const LOCATIONS = ['location', 'content-location'] as const;
 

@@ -8,7 +8,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 import { isDeepStrictEqual } from 'node:util';
-import { GatewayError } from './errors.ts';
+import { GatewayError } from '../errors.ts';
 
 /** PEM texts. */
 export interface TlsMaterial {

@@ -1,14 +1,14 @@
 /** A layer 4 proxy: each connection goes to the backend with the fewest connections. */
 import { createServer, type Server, type Socket } from 'node:net';
 import type { LeastOutstanding } from '@ds/hashring';
-import type { Backend } from './backend.ts';
-import { dial } from './dial.ts';
-import { MAX_CONNECTIONS } from './http-listener.ts';
-import { Listening } from './listening.ts';
-import { ANONYMOUS, type Metrics } from './metrics.ts';
-import { ATTEMPTS, beginElsewhere, rebalance } from './service.ts';
-import type { ConnectionSettings } from './settings.ts';
-import { tunnel } from './tunnel.ts';
+import type { Backend } from '../backends/backend.ts';
+import { dial } from '../backends/dial.ts';
+import { ATTEMPTS, beginElsewhere, rebalance } from '../balancing/service.ts';
+import { MAX_CONNECTIONS } from '../listeners/http-listener.ts';
+import { Listening } from '../listeners/listening.ts';
+import { tunnel } from '../listeners/tunnel.ts';
+import { ANONYMOUS, type Metrics } from '../monitoring/metrics.ts';
+import type { ConnectionSettings } from '../settings/settings.ts';
 
 const CONNECT_TIMEOUT_MS = 2_000;
 

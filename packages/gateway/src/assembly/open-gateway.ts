@@ -18,24 +18,24 @@ import {
   validator,
 } from '@ds/internal';
 import { openWebSocketTransport } from '@ds/transport-ws';
-import { AccessLog, type AccessRecord } from './access-log.ts';
-import { type CacheControls, openEdgeCache } from './cache/edge-cache.ts';
-import { CACHE_OPTIONS, type CacheOptions } from './cache/settings.ts';
-import type { Membership } from './discovery/sources.ts';
-import { Candidacy, type Election } from './election.ts';
-import { HostCertificates } from './host-certificates.ts';
-import { HttpListener } from './http-listener.ts';
-import { createInternalServer, type GatewayStatus } from './internal-server.ts';
+import { type CacheControls, openEdgeCache } from '../cache/edge-cache.ts';
+import { HttpListener } from '../listeners/http-listener.ts';
+import { GRACE_MS, Listening } from '../listeners/listening.ts';
+import { closeAfter } from '../listeners/response-writer.ts';
+import { AccessLog, type AccessRecord } from '../monitoring/access-log.ts';
+import { createInternalServer, type GatewayStatus } from '../monitoring/internal-server.ts';
+import { Metrics } from '../monitoring/metrics.ts';
+import { Candidacy, type Election } from '../peers/election.ts';
+import { Limits } from '../peers/limits.ts';
+import { SharedHealth } from '../peers/shared-health.ts';
+import { ReverseProxy } from '../pipeline/reverse-proxy.ts';
+import { CACHE_OPTIONS, type CacheOptions } from '../settings/cache-settings.ts';
+import type { Membership } from '../settings/service-sources.ts';
+import { type Addresses, checkSettings, type Settings } from '../settings/settings.ts';
+import { TcpListeners } from '../tcp/tcp-listeners.ts';
+import { HostCertificates } from '../tls/host-certificates.ts';
+import { TlsFiles } from '../tls/tls-files.ts';
 import { checkUnchanged, DELAY, problemReporter, Reloads } from './lifecycle.ts';
-import { Limits } from './limits.ts';
-import { GRACE_MS, Listening } from './listening.ts';
-import { Metrics } from './metrics.ts';
-import { closeAfter } from './response-writer.ts';
-import { ReverseProxy } from './reverse-proxy.ts';
-import { type Addresses, checkSettings, type Settings } from './settings.ts';
-import { SharedHealth } from './shared-health.ts';
-import { TcpListeners } from './tcp-listeners.ts';
-import { TlsFiles } from './tls-files.ts';
 
 /** The options of {@link openGateway}. */
 export interface GatewayOptions {

@@ -17,9 +17,8 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Readable } from 'node:stream';
 import type { AsyncLimiter, Priority } from '@ds/ratelimit';
 import { addressKey, clientAddress, type NodeMiddleware, rateLimit } from '@ds/ratelimit/http';
-import type { AccessLog } from './access-log.ts';
-import { CallerOptions } from './disconnect.ts';
-import { NO_BODY } from './exchange.ts';
+import { CallerOptions } from '../http/disconnect.ts';
+import { NO_BODY } from '../http/exchange.ts';
 import {
   droppedHeaders,
   publicHost,
@@ -27,17 +26,24 @@ import {
   requestHeaders,
   TRUSTED_FORWARDING,
   UNKEYED_FORWARDING,
-} from './forwarding.ts';
-import { BUFFERED_BYTES, checkFraming, checkLength, declaresBody, receiveBody } from './framing.ts';
-import { isWebSocket } from './http-listener.ts';
-import { ANONYMOUS, type Metrics } from './metrics.ts';
+} from '../http/forwarding.ts';
+import {
+  BUFFERED_BYTES,
+  checkFraming,
+  checkLength,
+  declaresBody,
+  receiveBody,
+} from '../http/framing.ts';
+import { Problem } from '../http/problem.ts';
+import { type Match, RouteTable } from '../http/route-table.ts';
+import { isBelow, isPlain, lenientPath, normalizePath, parseTarget } from '../http/target.ts';
+import { isWebSocket } from '../listeners/http-listener.ts';
+import { closeAfter, requireHttp1 } from '../listeners/response-writer.ts';
+import type { AccessLog } from '../monitoring/access-log.ts';
+import { ANONYMOUS, type Metrics } from '../monitoring/metrics.ts';
+import type { Settings } from '../settings/settings.ts';
 import { authenticatesConnection, privateConnectionOf } from './private-connections.ts';
-import { Problem } from './problem.ts';
-import { closeAfter, requireHttp1 } from './response-writer.ts';
 import type { Route } from './route.ts';
-import { type Match, RouteTable } from './route-table.ts';
-import type { Settings } from './settings.ts';
-import { isBelow, isPlain, lenientPath, normalizePath, parseTarget } from './target.ts';
 import { type Recorders, Visit } from './visit.ts';
 
 interface Caller {

@@ -8,8 +8,8 @@
  */
 import { xxh32 } from '@ds/internal';
 import { CircuitBreaker, type CircuitState } from '@ds/resilience';
-import type { ProxyRequest } from './exchange.ts';
-import type { BreakerSettings } from './settings.ts';
+import type { ProxyRequest } from '../http/exchange.ts';
+import type { BreakerSettings } from '../settings/settings.ts';
 
 /** `unreachable` means that the request could not be sent, and `unknown` is no verdict. */
 export type Verdict = 'success' | 'failure' | 'unreachable' | 'unknown';
