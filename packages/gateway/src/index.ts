@@ -1,6 +1,6 @@
 export { type Gateway, type GatewayOptions, openGateway } from './assembly/open-gateway.ts';
 export { openSidecar, type Sidecar, type SidecarOptions } from './assembly/open-sidecar.ts';
-export type { CacheControls, CacheStatus, PurgeOptions, PurgeResult } from './cache/edge-cache.ts';
+export type { CacheControls, CacheStatus, PurgeOptions, PurgeResult } from './cache/controls.ts';
 export type { PreloadOptions, PreloadResult } from './cache/preloader.ts';
 export type { PurgeTarget } from './cache/purge.ts';
 export { GatewayError, type GatewayErrorCode } from './errors.ts';

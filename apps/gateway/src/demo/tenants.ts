@@ -34,5 +34,10 @@ export const ROUTES: Settings['routes'] = {
 
 /** The backend processes. */
 export const PROCESSES: readonly string[] = [
-  ...['prices-1', 'prices-2', 'search-1', 'search-2', 'orders-1', 'orders-2'],
+  'prices-1',
+  'prices-2',
+  'search-1',
+  'search-2',
+  'orders-1',
+  'orders-2',
 ];

@@ -18,7 +18,8 @@ import {
   validator,
 } from '@ds/internal';
 import { openWebSocketTransport } from '@ds/transport-ws';
-import { type CacheControls, openEdgeCache } from '../cache/edge-cache.ts';
+import type { CacheControls } from '../cache/controls.ts';
+import { openEdgeCache } from '../cache/edge-cache.ts';
 import { HttpListener } from '../listeners/http-listener.ts';
 import { GRACE_MS, Listening } from '../listeners/listening.ts';
 import { closeAfter } from '../listeners/response-writer.ts';

@@ -6,7 +6,7 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Problem } from '../http/problem.ts';
 import { readBody } from '../http/read-body.ts';
-import type { CacheControls } from './edge-cache.ts';
+import type { CacheControls } from './controls.ts';
 
 const MAX_COMMAND_BYTES = 2 ** 16;
 const MAX_PUSH_BYTES = 256 * 2 ** 20;

@@ -1,7 +1,7 @@
 /** Writes to a caller, where HTTP/1 and HTTP/2 differ. */
 import { type IncomingHttpHeaders, type ServerResponse, STATUS_CODES } from 'node:http';
 import { constants, Http2ServerResponse } from 'node:http2';
-import { splitLines, withSplitLines } from '../http/field-lines.ts';
+import { combined, splitLines } from '../http/field-lines.ts';
 
 /** @param fields a flat list of names and values */
 export function writeHead(
@@ -54,7 +54,9 @@ export function writeInterim(
   if (response.headersSent) return;
   if (response instanceof Http2ServerResponse) {
     const { stream } = response;
-    if (!stream.closed) stream.additionalHeaders({ ...withSplitLines(headers), ':status': status });
+    const fields = Object.entries(headers).map(([name, value]) => [name, combined(String(value))]);
+    if (!stream.closed)
+      stream.additionalHeaders({ ...Object.fromEntries(fields), ':status': status });
     return;
   }
   // A pipelined response has no socket before its turn.

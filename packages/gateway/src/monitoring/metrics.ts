@@ -55,7 +55,9 @@ export class Metrics {
     let outcomes = this.#byRoute.get(route);
     if (!outcomes) this.#byRoute.set(route, (outcomes = {}));
     const series = (outcomes[outcome] ??= {
-      ...{ route, outcome, seconds: 0 },
+      route,
+      outcome,
+      seconds: 0,
       byCaller: new Map(),
       buckets: new Float64Array(SECONDS.length + 1),
     });

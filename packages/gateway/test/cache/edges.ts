@@ -4,7 +4,8 @@ import type { Readable } from 'node:stream';
 import { type Clock, systemClock } from '@ds/clock';
 import type { ObjectStore } from '@ds/objects';
 import { MemoryNetwork } from '@ds/transport/memory';
-import { type CacheControls, openEdgeCache } from '../../src/cache/edge-cache.ts';
+import type { CacheControls } from '../../src/cache/controls.ts';
+import { openEdgeCache } from '../../src/cache/edge-cache.ts';
 import { PURGE_TIMEOUT_MS } from '../../src/cache/preloader.ts';
 import type { ProxyRequest, ProxyResponse } from '../../src/http/exchange.ts';
 import type {
