@@ -152,13 +152,14 @@ export class VersionSet {
   }
 
   /** Removes obsolete table files, yielding in between. */
-  async removeObsoleteTables(): Promise<void> {
+  async removeObsoleteTables(onSlice?: () => void): Promise<void> {
     const { fileSystem, directory, tables } = this.#options;
     for (let removed = 1; this.#obsolete.length > 0; removed += 1) {
       const table = this.#obsolete.pop()!;
       tables.close(table);
       fileSystem.remove(`${directory}/${tableName(table.facts.number)}`);
       if (removed % REMOVALS_PER_SLICE === 0) await fileSystem.syncDirectory(directory);
+      onSlice?.();
     }
   }
 

@@ -18,8 +18,6 @@ import type { CompactionStatus } from '../status.ts';
 import { WriteBudget } from './write-budget.ts';
 
 const MIN_BYTES_PER_SLICE = 64 * 1024;
-/** The share of the room that writes may plan to use. The rest is for the writes in flight. */
-const ROOM_SHARE = 0.75;
 
 /** `'raised'` throttles writes; `'high'` stalls them once the memtable is full. */
 export type PressureDegree = 'low' | 'raised' | 'high';
@@ -119,25 +117,28 @@ export class BackPressure {
 
   /** The bytes of writes that `merge` has paid for since it had read `before` entries. */
   #earnedBy(merge: CompactionStatus, before: number): number {
-    let entriesLeft = Math.max(1, merge.entries - before);
+    const { options, layers } = this.#context;
+    let entries = Math.max(before + 1, merge.entries);
     if (merge.level > 0) {
       // This merge frees no room in level 0. Others may follow, before the one that does.
-      const [zero, one] = this.#context.layers().version.levels;
-      for (const { facts } of [...zero!, ...one!]) entriesLeft += 2 * facts.entries;
+      const [zero, one] = layers().version.levels;
+      for (const { facts } of [...zero!, ...one!]) entries += 2 * facts.entries;
     }
-    return (ROOM_SHARE * this.#roomBytes() * (merge.entriesRead - before)) / entriesLeft;
+    // Half a memtable is kept back, so that writes still trickle once the rest is used.
+    const keptBytes = options.memtableBytes / 2;
+    const planned = (this.#roomBytes() - keptBytes) / (entries - before);
+    const trickle = keptBytes / 2 / entries;
+    return Math.max(planned, trickle) * (merge.entriesRead - before);
   }
 
-  /** The bytes that can be written before level 0 or the compaction debt stalls writes. */
+  /** The bytes that can be written before level 0 or the compaction debt reaches its limit. */
   #roomBytes(): number {
     const { options, layers } = this.#context;
     const { version, immutables, memtable } = layers();
     const tables = options.levelZeroStop - version.levels[0]!.length;
     const debtRoom = options.stopDebtBytes - debtBytes(version, options);
-    const flushable = Math.min(tables * options.memtableBytes, debtRoom);
-    // The stall begins when the active memtable is full too.
-    const memtables = (1 - immutables.length) * options.memtableBytes - memtable.bytes;
-    return Math.max(flushable + memtables, options.memtableBytes / 8);
+    const unflushed = immutables.length * options.memtableBytes + memtable.bytes;
+    return Math.min(tables * options.memtableBytes, debtRoom) - unflushed;
   }
 
   /** The severity of each backlog. */

@@ -229,7 +229,8 @@ export class Background {
     const { versions, reserve, onProgress } = this.#context;
     const exhaustion = this.#diskFullError;
     this.#diskFullError = undefined;
-    await versions.removeObsoleteTables();
+    // A large merge leaves many tables, and throttled writes must not wait for all their removals.
+    await versions.removeObsoleteTables(onProgress);
     await this.#abandoned.removeTables();
     if (exhaustion !== undefined && !(await this.#reclaim())) throw exhaustion;
     if (reserve.isShort) await reserve.take();
