@@ -1353,6 +1353,9 @@ importers:
       '@ds/sim':
         specifier: workspace:*
         version: link:../sim
+      playwright-core:
+        specifier: 1.65.1
+        version: 1.65.1
 
   packages/otel:
     dependencies:

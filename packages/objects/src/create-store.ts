@@ -217,8 +217,8 @@ export function createStore(backend: Backend, lifetime: Lifetime = new Lifetime(
       }
       const source = await store.get(from, { signal: given.signal });
       if (source === undefined) throw notFound(from);
-      const { body, size, contentType, metadata } = source;
-      return store.put(to, body, { ...given, size, contentType, metadata });
+      const { body, size, contentType, metadata, annotation } = source;
+      return store.put(to, body, { ...given, size, contentType, metadata, annotation });
     },
 
     async delete(key, options) {
@@ -261,7 +261,20 @@ function contentOf(
   const text = async (): Promise<string> =>
     new TextDecoder('utf-8', { ignoreBOM: true }).decode(await bytes());
   // A spread with further fields takes a slow path in V8, on every read.
-  const { key, size, version, modifiedMs, contentType, metadata } = info;
+  const { key, size, version, modifiedMs, contentType, metadata, annotation } = info;
   const { start, end } = range;
-  return { key, size, version, modifiedMs, contentType, metadata, start, end, body, bytes, text };
+  const content = {
+    key,
+    size,
+    version,
+    modifiedMs,
+    contentType,
+    metadata,
+    start,
+    end,
+    body,
+    bytes,
+    text,
+  };
+  return annotation === undefined ? content : Object.assign(content, { annotation });
 }

@@ -62,6 +62,8 @@ export interface ObjectInfo extends ObjectSummary {
   readonly contentType: string;
   /** The names and values given to `put`. */
   readonly metadata: Readonly<Record<string, string>>;
+  /** The annotation given to `put`, if the store keeps one. */
+  readonly annotation?: string | undefined;
 }
 
 /**
@@ -106,6 +108,12 @@ export interface PutOptions extends CallOptions {
    * @default {}
    */
   readonly metadata?: Readonly<Record<string, string>> | undefined;
+  /**
+   * Up to 4 KiB of printable ASCII that is stored with this version, such as a checksum. A function
+   * is called after the body has ended. `s3Handler` keeps its checksums and part sizes here. A store
+   * may ignore it, as `connectS3` does.
+   */
+  readonly annotation?: string | (() => string | undefined) | undefined;
   /** The expected size. A shorter or longer body is `OBJECTS_BAD_BODY`. */
   readonly size?: number | undefined;
   /** The expected MD5 digest, in hexadecimal. Another body is `OBJECTS_BAD_BODY`. */

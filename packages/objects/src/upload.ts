@@ -7,9 +7,10 @@
  * Cost: one buffer of the part size, whatever the size of the body.
  */
 import { createHash, type Hash } from 'node:crypto';
-import { orAborted, show } from '@ds/internal';
+import { argument, orAborted, show } from '@ds/internal';
 import { ObjectsError } from './errors.ts';
 import type { Body, PutOptions } from './object-store.ts';
+import { ANNOTATION } from './validate.ts';
 
 export interface Part {
   /** Valid until the next part is requested. Empty only if the whole body is. */
@@ -23,6 +24,8 @@ type Piece = IteratorResult<unknown>;
 export class Upload {
   /** The bytes read so far. */
   size = 0;
+  /** Set once the last part has been yielded. */
+  annotation: string | undefined;
   /** The error that the source threw, which reaches the caller unchanged. */
   sourceError: unknown;
   readonly #source: Iterator<unknown> | AsyncIterator<unknown>;
@@ -84,6 +87,7 @@ export class Upload {
     }
     this.#hasEnded = true;
     this.#verify();
+    this.#annotate();
     yield { bytes: buffer.subarray(0, filled), offset, isLast: true };
   }
 
@@ -112,6 +116,12 @@ export class Upload {
     const { size } = this.#expected;
     if (size !== undefined && this.size > size) throw badBody(`has more than ${size} bytes`);
     return bytes;
+  }
+
+  #annotate(): void {
+    const { annotation } = this.#expected;
+    const text = typeof annotation === 'function' ? annotation() : annotation;
+    if (text !== undefined) this.annotation = argument('put: the annotation', text, ANNOTATION);
   }
 
   #verify(): void {

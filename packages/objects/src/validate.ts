@@ -25,6 +25,8 @@ import type {
 export const MAX_PAGE_ENTRIES = 1000;
 const MAX_METADATA_BYTES = 2048;
 
+export const MAX_ANNOTATION_BYTES = 4096;
+
 const NAME = word(1024);
 
 /** URL parsers resolve `.` and `..`, which would address another key, or another bucket. */
@@ -72,6 +74,13 @@ export const METADATA: Validator<Readonly<Record<string, string>>> = validator(
   },
 );
 
+export const ANNOTATION: Validator<string> = validator(
+  `at most ${MAX_ANNOTATION_BYTES} printable ASCII characters`,
+  (value) =>
+    typeof value === 'string' && value.length <= MAX_ANNOTATION_BYTES && /^[ -~]*$/.test(value),
+  'string',
+);
+
 export const BODY: Validator<Body> = validator(
   'a string, bytes, or an iterable or stream of these',
   (value) =>
@@ -108,6 +117,10 @@ export const PUT: Fields<PutOptions> = {
   if: CONDITION,
   contentType: CONTENT_TYPE,
   metadata: METADATA,
+  annotation: validator(
+    `${ANNOTATION.words}, or a function that returns one`,
+    (value) => typeof value === 'function' || ANNOTATION.accepts(value),
+  ),
   size: integer(0),
   md5: validator(
     '32 lower-case hexadecimal digits',

@@ -7,7 +7,6 @@
  *
  * Memory: the first piece of each object that is read ahead.
  */
-import { show } from '@ds/internal';
 import type { ObjectContent, ObjectStore } from '@ds/objects';
 import type { HostedObjects } from '../stores/hosted-objects.ts';
 import type { Section } from './format.ts';
@@ -47,7 +46,7 @@ export async function* objectStoreSections(
 
   const warnings = lost
     .slice(0, MAX_NAMED_LOSSES)
-    .map((key) => `object ${show(key)} is missing, because it has no intact copy`);
+    .map((key) => `object ${JSON.stringify(key)} is missing, because it has no intact copy`);
   if (lost.length > MAX_NAMED_LOSSES) {
     warnings.push(`${lost.length - MAX_NAMED_LOSSES} more objects are missing for that reason`);
   }
@@ -114,8 +113,8 @@ async function* piecesOfKey(
 
 /** The last piece is yielded only after the body has ended without an error. */
 async function* piecesOf(content: ObjectContent): AsyncGenerator<ObjectPiece> {
-  const { key, size, version, contentType, metadata } = content;
-  const object = { key, size, version, contentType, metadata };
+  const { key, size, version, contentType, metadata, annotation } = content;
+  const object = { key, size, version, contentType, metadata, annotation };
   let offset = 0;
   let parts: Uint8Array[] = [];
   let length = 0;

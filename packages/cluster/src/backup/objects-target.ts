@@ -143,8 +143,8 @@ export class MemberObjectsTarget implements ObjectsTarget {
 }
 
 /** The version of a cluster's object is its MD5 digest, so the put verifies it end to end. */
-function optionsOf({ size, version, contentType, metadata }: ObjectPiece): PutOptions {
-  return { size, md5: version, contentType, metadata };
+function optionsOf({ size, version, contentType, metadata, annotation }: ObjectPiece): PutOptions {
+  return { size, md5: version, contentType, metadata, annotation };
 }
 
 /** A put whose body arrives piece by piece. It holds at most one that the store has not taken. */

@@ -1,5 +1,4 @@
 /** The part of a restore that concerns object stores. restore-stores.ts calls its steps in order. */
-import { show } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import type { ObjectPiece } from './object-pieces.ts';
 import type { ObjectStorePlan, ObjectsTarget } from './objects-target.ts';
@@ -69,7 +68,7 @@ export class ObjectsRestore {
     const { target, nameOf, retrying } = this.#parts;
     const [interrupted] = await retrying(() => target.write(nameOf(store), pieces));
     if (interrupted === undefined) return;
-    const message = `the put of ${show(interrupted)} into '${nameOf(store)}' was interrupted, as by a failover; repeat the restore, which skips the objects that it has written`;
+    const message = `the put of ${JSON.stringify(interrupted)} into '${nameOf(store)}' was interrupted, as by a failover; repeat the restore, which skips the objects that it has written`;
     throw new KvError('KV_UNAVAILABLE', message);
   }
 

@@ -12,7 +12,6 @@ import {
   checkOptions,
   integer,
   orAborted,
-  show,
   validator,
 } from '@ds/internal';
 import { type Kv, scan } from '@ds/kv';
@@ -332,7 +331,7 @@ function alertOf(name: string, report: RepairReport | undefined): string | undef
   if (report === undefined) return undefined;
   const { lost, underReplicated, unreachable } = report;
   if (lost.length > 0) {
-    return `object store '${name}' has no intact copy of ${lost.length} of its objects, such as ${show(lost[0])}; repair() lists them. Restore a member's disk, or put them again`;
+    return `object store '${name}' has no intact copy of ${lost.length} of its objects, such as ${JSON.stringify(lost[0])}; repair() lists them. Restore a member's disk, or put them again`;
   }
   if (underReplicated === 0 || unreachable.length === 0) return undefined;
   return `object store '${name}' lacks copies of chunks, because ${unreachable.join(', ')} cannot be reached; start or replace those members`;

@@ -48,7 +48,7 @@ async function open(
 
 async function fill(member: Cluster): Promise<void> {
   const files = await member.objects('files', { replicas: 2 });
-  await files.put('\ufeffempty', '');
+  await files.put('\ufeffempty', '', { annotation: 'a checksum' });
   await files.put('large', LARGE, { contentType: 'video/mp4', metadata: { owner: 'ada' } });
   await Promise.all(Array.from({ length: 20 }, (_, i) => files.put(`small/é${i}`, `text ${i}`)));
 }
@@ -58,8 +58,8 @@ async function contentsOf(member: Cluster, name = 'files'): Promise<unknown[]> {
   const store = await member.objects(name);
   const contents: unknown[] = [];
   for await (const { key } of listAll(store)) {
-    const { version, contentType, metadata, bytes } = (await store.get(key))!;
-    contents.push([key, version, contentType, metadata, (await bytes()).length]);
+    const { version, contentType, metadata, annotation, bytes } = (await store.get(key))!;
+    contents.push([key, version, contentType, metadata, annotation, (await bytes()).length]);
   }
   return contents;
 }

@@ -128,7 +128,8 @@ class DirectoryBackend implements Backend {
       for await (const { bytes, offset, isLast } of upload.parts(() => PIECE_BYTES)) {
         if (isLast) {
           const modifiedMs = Math.floor(this.#clock.now());
-          info = { key, size: upload.size, version: upload.md5, modifiedMs, contentType, metadata };
+          const { size, md5: version, annotation } = upload;
+          info = { key, size, version, modifiedMs, contentType, metadata, annotation };
         }
         writeBlocks(staged.file, offset, bytes, info && { ...info });
         if (!isLast) await this.#yielder.due(PIECE_WORK);

@@ -60,9 +60,18 @@ export class ReplicatedBackend implements Backend {
       await nameNode.discard(blob);
       throw error;
     }
-    const { size, md5: version } = upload;
+    const { size, md5: version, annotation } = upload;
     const modifiedMs = Math.floor(clock.now());
-    const manifest = { blob, chunkBytes, size, version, modifiedMs, contentType, metadata };
+    const manifest = {
+      blob,
+      chunkBytes,
+      size,
+      version,
+      modifiedMs,
+      contentType,
+      metadata,
+      annotation,
+    };
     await nameNode.publish(key, manifest, lastChunk, condition, signal);
     return version;
   }
@@ -156,6 +165,7 @@ export class ReplicatedBackend implements Backend {
 }
 
 function infoOf(key: string, manifest: Manifest): ObjectInfo {
-  const { contentType, metadata } = manifest;
-  return { ...summaryOf({ ...manifest, key }), contentType, metadata };
+  const { contentType, metadata, annotation } = manifest;
+  const info = { ...summaryOf({ ...manifest, key }), contentType, metadata };
+  return annotation === undefined ? info : { ...info, annotation };
 }

@@ -10,6 +10,7 @@ import {
   isText,
   listOf,
   matching,
+  optional,
   type Shape,
 } from './records.ts';
 
@@ -81,7 +82,7 @@ const REQUESTS: Readonly<Record<Request['type'], Shape>> = {
     forward: listOf(isText),
   },
   read: { name: isCopy, start: isCount, end: isCount },
-  verify: { name: isCopy, sync: (value) => value === undefined || isFlag(value) },
+  verify: { name: isCopy, sync: optional(isFlag) },
   status: {},
   inventory: { shard: matching(SHARD), after: isText },
   remove: { names: listOf((name) => isCopy(name) || matching(BLOB_ID)(name)) },

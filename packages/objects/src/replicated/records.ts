@@ -83,6 +83,10 @@ export function matching(pattern: RegExp): (value: unknown) => boolean {
   return (value) => typeof value === 'string' && pattern.test(value);
 }
 
+export function optional(accepts: (value: unknown) => boolean): (value: unknown) => boolean {
+  return (value) => value === undefined || accepts(value);
+}
+
 export function listOf(isItem: (value: unknown) => boolean): (value: unknown) => boolean {
   return (value) => Array.isArray(value) && value.every(isItem);
 }
@@ -104,6 +108,7 @@ export const MANIFEST: Shape = {
   modifiedMs: Number.isFinite,
   contentType: isText,
   metadata: METADATA.accepts,
+  annotation: optional(isText),
 };
 export const CHUNK: Shape = {
   key: isText,

@@ -52,11 +52,16 @@ export function metadataOf(headers: Iterable<readonly [string, unknown]>): Recor
     const value = String(given);
     if (name.startsWith(METADATA_HEADER)) entries.push([name.slice(METADATA_HEADER.length), value]);
     if (!STORED_HEADERS.includes(name)) continue;
-    // This encoding describes the upload, not the object.
-    const kept = value.replace(/^aws-chunked\s*,?|,\s*aws-chunked$/, '').trim();
+    const kept = name === 'content-encoding' ? withoutAwsChunked(value) : value.trim();
     if (kept !== '') entries.push([STORED_PREFIX + name, kept]);
   }
   return Object.fromEntries(entries);
+}
+
+/** This encoding describes the upload, not the object. */
+function withoutAwsChunked(encodings: string): string {
+  const kept = encodings.split(',').filter((each) => each.trim() !== 'aws-chunked');
+  return kept.join(',').trim();
 }
 
 export function etagOf(version: string): string {

@@ -1,5 +1,7 @@
 /** The AWS SDK, with its default checksums, against `s3Handler`. */
 import { createHash } from 'node:crypto';
+import { Agent } from 'node:http';
+import type { LookupFunction } from 'node:net';
 import { Readable } from 'node:stream';
 import * as sdk from '@aws-sdk/client-s3';
 import { getSignedUrl } from '@aws-sdk/s3-request-presigner';
@@ -84,6 +86,10 @@ it.each([undefined, 'CRC32C', 'CRC64NVME', 'SHA1', 'SHA256'] as const)(
       });
       expect(await digestAt(server.store, 'k')).toBe(md5(bytes));
       expect((await s3.headObject({ Bucket, Key: 'k' })).ContentEncoding).toBeUndefined();
+      // The SDK verifies the checksum while it reads.
+      const read = await s3.getObject({ Bucket, Key: 'k' });
+      expect(read[`Checksum${ChecksumAlgorithm ?? 'CRC32'}`]).toBeDefined();
+      expect(await read.Body!.transformToByteArray()).toHaveLength(bytes.length);
       await s3.deleteObject({ Bucket, Key: 'k' });
     }
   },
@@ -294,6 +300,98 @@ it('a completion verifies the size and the whole checksum that it states', async
   expect(await server.store.head('k')).toBeUndefined();
   await complete({ MpuObjectSize: 7, ChecksumCRC32: part.ChecksumCRC32 });
   expect(await textAt(server.store, 'k')).toBe('content');
+});
+
+it('virtual-hosted requests reach their bucket, or are refused with the remedy', async () => {
+  const lookup: LookupFunction = (_, { all }, done) =>
+    all ? done(null, [{ address: '127.0.0.1', family: 4 }]) : done(null, '127.0.0.1', 4);
+  const connect = ({ endpoint }: Served): void => {
+    s3.destroy();
+    s3 = new sdk.S3({
+      endpoint: endpoint.replace('127.0.0.1', 'localhost'),
+      credentials: { ...CREDENTIALS },
+      region: 'eu-west-1',
+      defaultsMode: 'standard',
+      maxAttempts: 1,
+      requestHandler: { httpAgent: new Agent({ lookup }) },
+    });
+  };
+  const at = { Bucket, Key: 'other/a b' };
+  connect(server);
+  await expect(s3.putObject({ ...at, Body: 'x' })).rejects.toThrow('forcePathStyle');
+  await expect(s3.listObjects({ Bucket })).rejects.toThrow('forcePathStyle');
+  await expect(s3.listObjectsV2({ Bucket: 'absent' })).rejects.toThrow('forcePathStyle');
+
+  await using named = await serveBucket({
+    buckets: { other: server.store },
+    domains: ['localhost'],
+  });
+  connect(named);
+  await s3.putObject({ ...at, Body: 'content' });
+  await s3.copyObject({ Bucket, Key: 'copy', CopySource: 'files/other/a%20b' });
+  const { Location } = await s3.completeMultipartUpload(await uploadOnePart());
+  expect(Location).toBe(`${named.endpoint.replace('127.0.0.1', 'files.localhost')}/k`);
+  expect((await s3.listObjectsV2({ Bucket })).KeyCount).toBe(3);
+  expect((await listed(server.store)).keys).toEqual([]);
+  expect(await outcome(s3.putObject({ ...at, Bucket: 'absent', Body: 'x' }))).toBe('NoSuchBucket');
+  const first = await s3.listBuckets({ MaxBuckets: 1 });
+  const rest = await s3.listBuckets({ ContinuationToken: first.ContinuationToken });
+  expect([first.Buckets, rest.Buckets]).toMatchObject([[{ Name: 'files' }], [{ Name: 'other' }]]);
+});
+
+it('a multipart object is read by part, and keeps its composite checksum', async () => {
+  const at = { Bucket, Key: 'k' };
+  const sha = (bytes: string | Buffer): Buffer => createHash('sha256').update(bytes).digest();
+  const bodies = ['first', 'second', ''];
+  const sha256 = { ChecksumAlgorithm: 'SHA256' } as const;
+  const { UploadId } = await s3.createMultipartUpload({ ...at, ...sha256 });
+  const Parts: sdk.CompletedPart[] = [];
+  for (const [index, Body] of bodies.entries()) {
+    // The second part arrives with another checksum.
+    const part = { ...at, UploadId, PartNumber: index + 1, Body, ...(index !== 1 && sha256) };
+    Parts.push({ PartNumber: index + 1, ETag: (await s3.uploadPart(part)).ETag });
+  }
+  const completion = { ...at, UploadId, MultipartUpload: { Parts } };
+  const wrong = { ...completion, ChecksumSHA256: `${sha('').toString('base64')}-3` };
+  expect(await outcome(s3.completeMultipartUpload(wrong))).toBe('BadDigest');
+  const ChecksumSHA256 = `${sha(Buffer.concat(bodies.map(sha))).toString('base64')}-3`;
+  const composite = { ChecksumSHA256, ChecksumType: 'COMPOSITE' };
+  expect(await s3.completeMultipartUpload(completion)).toMatchObject(composite);
+  expect(await s3.headObject({ ...at, ChecksumMode: 'ENABLED' })).toMatchObject(composite);
+
+  for (const [index, body] of bodies.entries()) {
+    const part = await s3.getObject({ ...at, PartNumber: index + 1 });
+    expect(part).toMatchObject({ PartsCount: 3, ChecksumSHA256: sha(body).toString('base64') });
+    expect(await part.Body!.transformToString()).toBe(body);
+  }
+  expect(await outcome(s3.getObject({ ...at, PartNumber: 4 }))).toBe('InvalidPart');
+  const page = { ...at, MaxParts: 1, PartNumberMarker: '1' };
+  expect(
+    await s3.getObjectAttributes({ ...page, ObjectAttributes: ['Checksum', 'ObjectParts'] }),
+  ).toMatchObject({
+    Checksum: composite,
+    ObjectParts: { TotalPartsCount: 3, IsTruncated: true, Parts: [{ PartNumber: 2, Size: 6 }] },
+  });
+
+  await s3.copyObject({ Bucket, Key: 'copy', CopySource: 'files/k' });
+  const copy = await s3.getObject({ Bucket, Key: 'copy', PartNumber: 1 });
+  expect(copy.ChecksumSHA256).toBe(sha('firstsecond').toString('base64'));
+  expect([copy.PartsCount, await copy.Body!.transformToString()]).toEqual([
+    undefined,
+    'firstsecond',
+  ]);
+});
+
+it('deletions take an ETag or a wildcard as their condition', async () => {
+  for (const key of ['a', 'b', 'c']) await server.store.put(key, 'x');
+  await s3.deleteObject({ Bucket, Key: 'a', IfMatch: '*' });
+  const Objects = [
+    { Key: 'b', ETag: md5('x') },
+    { Key: 'c', ETag: md5('y') },
+  ];
+  const { Errors } = await s3.deleteObjects({ Bucket, Delete: { Objects } });
+  expect(Errors).toMatchObject([{ Key: 'c', Code: 'PreconditionFailed' }]);
+  expect((await listed(server.store)).keys).toEqual(['c']);
 });
 
 it('other operations answer NotImplemented, and leave the object as it was', async () => {

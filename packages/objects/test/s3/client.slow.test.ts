@@ -93,6 +93,33 @@ it('a redirect is reported, not followed', async () => {
   await expect(connect()).rejects.toMatchObject({ code: 'OBJECTS_REJECTED' });
 });
 
+it('a redirect or a refused signature names the region of the bucket', async () => {
+  faults.push((_, response) =>
+    response.writeHead(301, { 'x-amz-bucket-region': 'eu-west-1' }).end(),
+  );
+  await expect(connect()).rejects.toThrow('the bucket is in region "eu-west-1"');
+  const refusal =
+    '<Error><Code>AuthorizationHeaderMalformed</Code><Region>sa-east-1</Region></Error>';
+  faults.push((_, response) => response.writeHead(400).end(refusal));
+  await expect(connect()).rejects.toThrow('the bucket is in region "sa-east-1"');
+});
+
+it('a success status without a result is retried, and then uncertain', async () => {
+  await using store = await connect({ partBytes: 5 * 2 ** 20 });
+  const pass: Fault = (_request, _response, serve) => serve();
+  const blank: Fault = (request, response) =>
+    void request.resume().on('end', () => response.end('<?xml version="1.0"?>\n   '));
+  faults.push(blank);
+  await store.put('k', 'content');
+  expect(await textAt(backing, 'k')).toBe('content');
+  faults.push(blank, blank);
+  expect(await outcome(store.put('k', 'other'))).toBe('OBJECTS_UNCERTAIN');
+  faults.push(pass, blank, blank);
+  expect(await outcome(store.copy('k', 'copy'))).toBe('OBJECTS_UNCERTAIN');
+  faults.push(pass, pass, pass, blank, blank);
+  expect(await outcome(store.put('k', new Uint8Array(5 * 2 ** 20 + 1)))).toBe('OBJECTS_UNCERTAIN');
+});
+
 it('a busy server is retried with fresh credentials, and then reported', async () => {
   const credentials = vi.fn(() => CREDENTIALS);
   await using store = await connect({ credentials });

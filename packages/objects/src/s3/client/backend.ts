@@ -65,11 +65,11 @@ export class S3Backend implements Backend {
     try {
       for await (const { bytes, offset, isLast } of upload.parts(nextPartBytes)) {
         if (offset === 0 && isLast) {
-          const request = { method: 'PUT', key, body: bytes, signal } as const;
+          const request = { method: 'PUT', key, body: bytes, etagIn: 'header', signal } as const;
           const { message } = await withinMetadataLimit(call, (fitted) =>
             this.#publish(request, headersOf(fitted), condition),
           );
-          return versionOf(required(message.headers.etag, 'ETag'));
+          return versionOf(message.headers.etag!);
         }
         uploadId ??= await withinMetadataLimit(call, (fitted) => this.#createUpload(key, fitted));
         await etags.at(-CONCURRENT_PARTS);
@@ -80,9 +80,10 @@ export class S3Backend implements Backend {
       }
       const Part = (await Promise.all(etags)).map((ETag, at) => ({ PartNumber: at + 1, ETag }));
       const body = Buffer.from(xmlRoot('CompleteMultipartUpload', { Part }));
-      const request = { method: 'POST', key, query: { uploadId }, body, signal } as const;
+      const query = { uploadId };
+      const request = { method: 'POST', key, query, body, etagIn: 'document', signal } as const;
       const { text } = await this.#publish(request, {}, condition);
-      return versionOf(required(textOf(text, 'ETag'), 'ETag'));
+      return versionOf(textOf(text, 'ETag')!);
     } catch (error) {
       await Promise.allSettled(etags);
       if (uploadId !== undefined) await this.#abortUpload(key, uploadId);
@@ -167,12 +168,9 @@ export class S3Backend implements Backend {
       'x-amz-copy-source-if-match': etagOf(source.version),
     };
     try {
-      const { text } = await this.#publish({ method: 'PUT', key: to, signal }, headers, undefined);
-      return {
-        key: to,
-        size: source.size,
-        version: versionOf(required(textOf(text, 'ETag'), 'ETag')),
-      };
+      const request = { method: 'PUT', key: to, etagIn: 'document', signal } as const;
+      const { text } = await this.#publish(request, headers, undefined);
+      return { key: to, size: source.size, version: versionOf(textOf(text, 'ETag')!) };
     } catch (error) {
       // The source has changed since it was measured.
       if (statusOf(error) === 412 || isAbsence(error)) return undefined;
@@ -207,8 +205,9 @@ export class S3Backend implements Backend {
     try {
       const info = infoOf(key, message.headers);
       const { start, end } = clamp(range, info.size);
-      const expected = end - start === info.size ? '' : `bytes ${start}-${end - 1}/${info.size}`;
-      if (expected && message.headers['content-range'] !== expected) {
+      const expected = `bytes ${start}-${end - 1}/${info.size}`;
+      const sent = info.size === 0 ? undefined : message.headers['content-range'];
+      if (sent === undefined ? end - start !== info.size : sent !== expected) {
         throw new ObjectsError('OBJECTS_FAILED', `the S3 server did not send ${expected}`);
       }
       return {
@@ -252,8 +251,8 @@ export class S3Backend implements Backend {
     signal: AbortSignal,
   ): Promise<string> {
     const query = { partNumber: String(partNumber), uploadId };
-    const { message } = await this.#client.send({ method: 'PUT', key, query, body, signal });
-    return required(message.headers.etag, 'ETag');
+    const request = { method: 'PUT', key, query, body, etagIn: 'header', signal } as const;
+    return (await this.#client.send(request)).message.headers.etag!;
   }
 
   /** Runs after an abort too. The put reports its own error, not this one. */

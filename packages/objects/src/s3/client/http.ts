@@ -40,6 +40,8 @@ export interface S3Request {
   readonly body?: Uint8Array;
   /** Whether it changes what readers see, so that a lost response leaves its outcome unknown. */
   readonly publishes?: boolean;
+  /** Where a successful response must have its ETag. Without it, the outcome is unknown. */
+  readonly etagIn?: 'header' | 'document';
   /** Leaves a successful response unread. */
   readonly streams?: boolean;
   readonly signal: AbortSignal;
@@ -54,7 +56,7 @@ export interface S3Response {
 export class Refusal extends ObjectsError {
   readonly status: number;
 
-  constructor(request: S3Request, status: number, text: string) {
+  constructor(request: S3Request, status: number, { message, text }: S3Response) {
     const remoteCode = textOf(text, 'Code');
     const isTransient =
       (status >= 500 && status !== 501) ||
@@ -62,11 +64,32 @@ export class Refusal extends ObjectsError {
       ['RequestTimeout', 'ConditionalRequestConflict'].includes(remoteCode ?? '');
     const detail = [status, remoteCode, textOf(text, 'Message')?.slice(0, 500)].filter(Boolean);
     const code = status === 507 ? 'OBJECTS_FULL' : isTransient ? 'OBJECTS_UNAVAILABLE' : undefined;
-    super(code ?? 'OBJECTS_REJECTED', `${describe(request)} failed: ${detail.join(' ')}`, {
-      remoteCode,
-    });
+    const cause = detail.join(' ') + regionAdvice(status, remoteCode, { message, text });
+    super(code ?? 'OBJECTS_REJECTED', `${describe(request)} failed: ${cause}`, { remoteCode });
     this.status = status;
   }
+}
+
+/** S3 answers a request for the wrong region with a redirect, or rejects its signature. */
+function regionAdvice(
+  status: number,
+  remoteCode: string | undefined,
+  { message, text }: S3Response,
+): string {
+  const isRedirect = status >= 300 && status < 400;
+  if (!isRedirect && remoteCode !== 'AuthorizationHeaderMalformed') return '';
+  const region = message.headers['x-amz-bucket-region'] ?? textOf(text, 'Region');
+  if (region) {
+    return `; the bucket is in region ${quoted(region)}, so set region and endpoint to that region's`;
+  }
+  if (!isRedirect) return '';
+  // A query may hold a signature.
+  const target = (textOf(text, 'Endpoint') ?? message.headers.location)?.split('?')[0];
+  return `; a redirect${target ? ` to ${quoted(target)}` : ''} is not followed, so correct the endpoint`;
+}
+
+function quoted(text: string | string[]): string {
+  return JSON.stringify(String(text).slice(0, 200));
 }
 
 /** The HTTP status of a refusal. */
@@ -202,10 +225,18 @@ export class BucketClient {
       pieces.push(piece);
     }
     const text = Buffer.concat(pieces).toString();
-    if (status >= 300) throw new Refusal(request, status, text);
+    if (status >= 300) throw new Refusal(request, status, { message, text });
     // A copy or a multipart completion sends its status before it has finished.
     if (/^(<\?xml[^>]*>)?\s*<Error[\s>]/.test(text.trimStart())) {
-      throw new Refusal(request, LATE_STATUSES[textOf(text, 'Code') ?? ''] ?? 400, text);
+      throw new Refusal(request, LATE_STATUSES[textOf(text, 'Code') ?? ''] ?? 400, {
+        message,
+        text,
+      });
+    }
+    // A proxy may end the response between the status and the result. This counts as a lost one.
+    const etag = request.etagIn === 'header' ? message.headers.etag : textOf(text, 'ETag');
+    if (request.etagIn !== undefined && !etag) {
+      throw new Error(`status ${status} has no ETag; check that the endpoint is an S3 server`);
     }
     return { message, text };
   }

@@ -1,14 +1,14 @@
-/** ListObjects in both versions, and DeleteObjects. */
+/** ListBuckets, ListObjects in both versions, and DeleteObjects. */
 import { integer } from '@ds/internal';
 import { problem } from '../../diagnostics.ts';
-import { listAll, positionOf } from '../../listing.ts';
-import type { ListOptions, ObjectPage } from '../../object-store.ts';
 import { KEY_PART, LIST, MAX_PAGE_ENTRIES } from '../../validate.ts';
 import { elementsOf, encodePath, etagOf, textOf, type XmlFields } from '../encoding.ts';
-import { checkKey, type Exchange, isoTime, UPLOADS_PREFIX } from './exchange.ts';
+import { checkKey, type Exchange, isoTime, type Reply, type Service } from './exchange.ts';
+import { deleteCondition } from './headers.ts';
 import { readDocument } from './payload.ts';
-import { decimal, valid } from './request.ts';
+import { decimal, type ParsedRequest, valid } from './request.ts';
 import { notImplemented, S3Error, toS3Error } from './s3-error.ts';
+import { lastOf, visiblePage } from './visible-page.ts';
 
 const CONCURRENT_DELETES = 16;
 
@@ -18,8 +18,27 @@ export function pageLimit({ query }: Exchange, name: string): number {
   return Math.min(asked, MAX_PAGE_ENTRIES);
 }
 
+export function listBuckets({ buckets }: Service, { query }: ParsedRequest, reply: Reply): void {
+  // A client would read this answer as an empty listing of its bucket.
+  const misplaced = ['list-type', 'delimiter', 'encoding-type', 'max-keys', 'marker', 'uploads'];
+  if (misplaced.some((name) => query.has(name))) {
+    const remedy = "set forcePathStyle on the client, or the server's domains";
+    throw new S3Error('InvalidRequest', `the listing names no known bucket; ${remedy}`);
+  }
+  const prefix = query.get('prefix');
+  const after = query.get('continuation-token') ?? '';
+  const limit = valid('max-buckets', decimal(query.get('max-buckets') ?? '10000'), integer(1));
+  const names = [...buckets.keys()].filter((name) => name.startsWith(prefix ?? '') && name > after);
+  const page = names.sort().slice(0, limit);
+  reply.document('ListAllMyBucketsResult', {
+    Buckets: { Bucket: page.map((Name) => ({ Name, CreationDate: isoTime(0) })) },
+    ContinuationToken: names.length > limit ? page.at(-1) : undefined,
+    Prefix: prefix,
+  });
+}
+
 export async function listObjects(exchange: Exchange): Promise<void> {
-  const { query, bucket, reply } = exchange;
+  const { store, query, bucket, reply, signal } = exchange;
   const isV2 = query.get('list-type') === '2';
   const text = (name: string): string => valid(name, query.get(name) ?? '', KEY_PART);
   const [prefix, delimiter] = [text('prefix'), text('delimiter')];
@@ -27,22 +46,19 @@ export async function listObjects(exchange: Exchange): Promise<void> {
   const token = (isV2 && query.get('continuation-token')) || undefined;
   if (token !== undefined) valid('continuation-token', token, LIST.cursor);
   const limit = pageLimit(exchange, 'max-keys');
-  const options = { prefix, delimiter, after, cursor: token, limit };
-  const { objects, prefixes, cursor } = await visiblePage(exchange, options);
+  const page = await visiblePage(store, { prefix, delimiter, after, cursor: token, limit, signal });
+  const { objects, prefixes, cursor } = page;
 
   const isEncoded = query.get('encoding-type') === 'url';
   const encode = isEncoded ? encodePath : String;
-  const last = [objects.at(-1)?.key ?? '', prefixes.at(-1) ?? ''].reduce((a, b) =>
-    positionOf(a) > positionOf(b) ? a : b,
-  );
   const paging: XmlFields = isV2
     ? {
         KeyCount: objects.length + prefixes.length,
         StartAfter: encode(after) || undefined,
-        ContinuationToken: token,
+        ContinuationToken: query.get('continuation-token'),
         NextContinuationToken: cursor,
       }
-    : { Marker: encode(after), NextMarker: cursor && encode(last) };
+    : { Marker: encode(after), NextMarker: cursor && encode(lastOf(page)) };
   reply.document('ListBucketResult', {
     Name: bucket,
     Prefix: encode(prefix),
@@ -62,28 +78,6 @@ export async function listObjects(exchange: Exchange): Promise<void> {
   });
 }
 
-/** A truncated page is never empty, because version 1 continues from its last key. */
-async function visiblePage({ store, signal }: Exchange, options: ListOptions): Promise<ObjectPage> {
-  if (options.limit === 0) return { objects: [], prefixes: [], cursor: undefined };
-  const isVisible = (name: string): boolean => !name.startsWith(UPLOADS_PREFIX);
-  const hasVisibleKey = async (prefix: string): Promise<boolean> => {
-    for await (const { key } of listAll(store, { prefix, signal })) if (isVisible(key)) return true;
-    return false;
-  };
-  for (let { cursor } = options; ; ) {
-    const page: ObjectPage = await store.list({ ...options, cursor, signal });
-    const objects = page.objects.filter(({ key }) => isVisible(key));
-    const prefixes = page.prefixes.filter(isVisible);
-    // A delimiter such as `.` rolls the hidden keys up into a shorter prefix.
-    const shared = prefixes.findIndex((each) => UPLOADS_PREFIX.startsWith(each));
-    if (shared >= 0 && !(await hasVisibleKey(prefixes[shared]!))) prefixes.splice(shared, 1);
-    cursor = page.cursor;
-    if (cursor === undefined || objects.length + prefixes.length > 0) {
-      return { objects, prefixes, cursor };
-    }
-  }
-}
-
 export async function deleteObjects(exchange: Exchange): Promise<void> {
   const { store, authenticated, reply, signal } = exchange;
   const xml = await readDocument(exchange, authenticated, 'Delete');
@@ -97,10 +91,12 @@ export async function deleteObjects(exchange: Exchange): Promise<void> {
     const Key = textOf(item, 'Key');
     try {
       const isPlain = (textOf(item, 'VersionId') ?? 'null') === 'null';
-      if (!isPlain || /<(ETag|Size|LastModifiedTime)>/.test(item)) {
-        throw notImplemented('versions or conditions in DeleteObjects');
+      if (!isPlain || /<(Size|LastModifiedTime)>/.test(item)) {
+        throw notImplemented('versions, or conditions other than an ETag, in DeleteObjects');
       }
-      await store.delete(checkKey(Key), { signal });
+      const key = checkKey(Key);
+      const condition = await deleteCondition(exchange, key, textOf(item, 'ETag'));
+      await store.delete(key, { ...condition, signal });
       deleted.push({ Key });
     } catch (error) {
       if (!(error instanceof S3Error)) problem.publish({ error });

@@ -9,6 +9,8 @@ export interface Checksum {
   digest(): Buffer;
 }
 
+export const CHECKSUM_PREFIX = 'x-amz-checksum-';
+
 const ALGORITHMS: Readonly<Record<string, () => Checksum>> = {
   crc32() {
     let crc = 0;
@@ -30,9 +32,23 @@ export function isChecksumHeader(name: string): boolean {
   return /^x-amz-checksum-(?!(algorithm|mode|type)$)/.test(name);
 }
 
+export function algorithmOf(header: string): string {
+  return header.slice(CHECKSUM_PREFIX.length);
+}
+
+export function isAlgorithm(name: unknown): boolean {
+  return typeof name === 'string' && Object.hasOwn(ALGORITHMS, name);
+}
+
+/** The algorithm that a request asks the server to use, if the server has it. */
+export function requestedAlgorithm(headers: ReadonlyMap<string, string>): string | undefined {
+  const name = headers.get(`${CHECKSUM_PREFIX}algorithm`)?.toLowerCase();
+  return isAlgorithm(name) ? name : undefined;
+}
+
 export function checksumFor(header: string): Checksum {
-  const name = header.slice('x-amz-checksum-'.length);
-  if (!isChecksumHeader(header) || !Object.hasOwn(ALGORITHMS, name)) throw notImplemented(header);
+  const name = algorithmOf(header);
+  if (!isChecksumHeader(header) || !isAlgorithm(name)) throw notImplemented(header);
   return ALGORITHMS[name]!();
 }
 

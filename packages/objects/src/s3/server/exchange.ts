@@ -4,6 +4,7 @@ import type { Clock, Timer } from '@ds/clock';
 import type { ObjectStore } from '../../object-store.ts';
 import { KEY } from '../../validate.ts';
 import { XML_DECLARATION, type XmlFields, xmlRoot } from '../encoding.ts';
+import type { Address } from './addressing.ts';
 import { type ParsedRequest, valid } from './request.ts';
 import { S3Error } from './s3-error.ts';
 import type { Authenticated } from './signature.ts';
@@ -14,6 +15,9 @@ const KEEP_ALIVE_MS = 5000;
 
 export interface Service {
   readonly buckets: ReadonlyMap<string, ObjectStore>;
+  /** In lower case. */
+  readonly domains: ReadonlySet<string>;
+  readonly corsOrigins: ReadonlySet<string>;
   readonly maxObjectBytes: number;
   readonly uploadRetentionMs: number;
   readonly clock: Clock;
@@ -22,7 +26,7 @@ export interface Service {
   readonly sweptAt: Map<ObjectStore, number>;
 }
 
-export interface Exchange extends ParsedRequest {
+export interface Exchange extends ParsedRequest, Address {
   readonly service: Service;
   readonly store: ObjectStore;
   readonly authenticated: Authenticated;

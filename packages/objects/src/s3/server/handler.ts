@@ -1,5 +1,5 @@
 /**
- * Serves object stores to S3 clients, with path-style addressing.
+ * Serves object stores to S3 clients.
  *
  * Invariants: no store is touched before the signature is verified. A route lists every parameter
  * that it understands, so an unknown subresource such as `PUT ?tagging` is `NotImplemented`, and is
@@ -9,6 +9,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type Clock, systemClock } from '@ds/clock';
 import {
   argument,
+  arrayOf,
   callable,
   checkOptions,
   flag,
@@ -23,8 +24,10 @@ import { problem } from '../../diagnostics.ts';
 import type { ObjectStore } from '../../object-store.ts';
 import { CLOCK, STORE } from '../../validate.ts';
 import { BUCKET } from '../encoding.ts';
-import { deleteObjects, listObjects } from './bucket-operations.ts';
-import { checkKey, type Exchange, isoTime, Reply, type Service, storeOf } from './exchange.ts';
+import { addressOf, DOMAIN } from './addressing.ts';
+import { deleteObjects, listBuckets, listObjects } from './bucket-operations.ts';
+import { applyCors, ORIGIN } from './cors.ts';
+import { checkKey, type Exchange, Reply, type Service, storeOf } from './exchange.ts';
 import { OVERRIDES, rejectUnsupportedHeaders } from './headers.ts';
 import {
   abortUpload,
@@ -34,7 +37,8 @@ import {
   listUploads,
   uploadPart,
 } from './multipart.ts';
-import { copyObject, deleteObject, getObject, getTags, putObject } from './object-operations.ts';
+import { copyObject, deleteObject, putObject } from './object-operations.ts';
+import { getAttributes, getObject, getTags } from './object-reads.ts';
 import { decimal, type ParsedRequest, parseRequest } from './request.ts';
 import { notImplemented, S3Error, toS3Error } from './s3-error.ts';
 import { Authenticator, type S3Account } from './signature.ts';
@@ -47,6 +51,18 @@ export interface S3HandlerOptions {
   readonly buckets: Readonly<Record<string, ObjectStore>>;
   /** Every account may use every bucket. There is no anonymous access. */
   readonly credentials: S3Account | readonly S3Account[];
+  /**
+   * The server's host names, such as `['s3.example.com']`. With them it serves virtual-hosted
+   * requests to `BUCKET.s3.example.com`, which the AWS SDKs send by default.
+   * @default only path-style requests are served
+   */
+  readonly domains?: readonly string[] | undefined;
+  /**
+   * The origins of the pages that may send signed requests, such as `['https://app.example.com']`,
+   * or `['*']` for any.
+   * @default []
+   */
+  readonly corsOrigins?: readonly string[] | undefined;
   /**
    * The largest object or part. A larger request is rejected before its body is read.
    * @default 64 GiB
@@ -79,7 +95,7 @@ const LISTING = ['prefix', 'delimiter', 'encoding-type'];
 const BUCKET_ROUTES: readonly Route[] = [
   { method: 'HEAD', run: ({ reply }) => reply.empty(200) },
   // Clients create their bucket before a first upload, and it already exists.
-  { method: 'PUT', run: ({ reply }) => reply.empty(200) },
+  { method: 'PUT', run: ({ reply, bucket }) => reply.empty(200, { location: `/${bucket}` }) },
   {
     method: 'GET',
     selector: 'location',
@@ -107,14 +123,15 @@ const BUCKET_ROUTES: readonly Route[] = [
 ];
 
 const OBJECT_ROUTES: readonly Route[] = [
-  { method: 'GET', parameters: OVERRIDES, run: getObject },
-  { method: 'HEAD', parameters: OVERRIDES, run: getObject },
+  { method: 'GET', parameters: [...OVERRIDES, 'partNumber'], run: getObject },
+  { method: 'HEAD', parameters: [...OVERRIDES, 'partNumber'], run: getObject },
   {
     method: 'PUT',
     run: (exchange) =>
       (exchange.headers.has('x-amz-copy-source') ? copyObject : putObject)(exchange),
   },
   { method: 'GET', selector: 'tagging', run: getTags },
+  { method: 'GET', selector: 'attributes', run: getAttributes },
   { method: 'DELETE', run: deleteObject },
   { method: 'POST', selector: 'uploads', run: createUpload },
   { method: 'PUT', selector: 'uploadId', parameters: ['partNumber'], run: uploadPart },
@@ -144,6 +161,8 @@ export function s3Handler(options: S3HandlerOptions): S3Handler {
   const {
     buckets,
     credentials,
+    domains = [],
+    corsOrigins = [],
     maxObjectBytes = 64 * 2 ** 30,
     uploadRetentionMs = 7 * 24 * 3_600_000,
     clock = systemClock,
@@ -156,6 +175,8 @@ export function s3Handler(options: S3HandlerOptions): S3Handler {
         (value) => typeof value === 'object' && [value].flat().length > 0,
       ),
     ),
+    domains: arrayOf(DOMAIN),
+    corsOrigins: arrayOf(ORIGIN),
     maxObjectBytes: integer(0),
     uploadRetentionMs: positive,
     clock: CLOCK,
@@ -166,6 +187,8 @@ export function s3Handler(options: S3HandlerOptions): S3Handler {
   const authenticator = new Authenticator([credentials].flat().map(checkAccount));
   const service: Service = {
     buckets: new Map(Object.entries(buckets)),
+    domains: new Set(domains.map((domain) => domain.toLowerCase())),
+    corsOrigins: new Set(corsOrigins),
     maxObjectBytes,
     uploadRetentionMs,
     clock,
@@ -205,18 +228,21 @@ async function serve(
   reply: Reply,
 ): Promise<void> {
   try {
+    if (applyCors(service.corsOrigins, message, reply)) return;
     const request = parseRequest(message);
-    const { method, path, bucket, key, query, headers } = request;
+    const { method, path, query, headers } = request;
     const authenticated = authenticator.authenticate(request, service.clock.now());
     if (authenticated.account.readOnly && method !== 'GET' && method !== 'HEAD') {
       throw new S3Error('AccessDenied', 'this access key is read-only');
     }
-    if (path === '/' && method === 'GET') return listBuckets(service, reply);
+    const { bucket, key } = addressOf(request, service.domains, service.buckets);
+    if (bucket === '' && path === '/' && method === 'GET')
+      return listBuckets(service, request, reply);
     if (method === 'PUT' && key === '' && !service.buckets.has(bucket)) {
       throw notImplemented('creating buckets');
     }
     const store = storeOf(service, bucket);
-    const route = routeOf(request);
+    const route = routeOf(request, key);
     rejectUnsupportedHeaders(request);
     if (key !== '') checkKey(key);
     const signal = disconnectOf(message);
@@ -257,7 +283,7 @@ function discardBody(message: IncomingMessage): void {
   drain();
 }
 
-function routeOf({ method, key, query }: ParsedRequest): Route {
+function routeOf({ method, query }: ParsedRequest, key: string): Route {
   // SDKs add `x-id`, which only names the operation.
   const given = [...query.keys()].filter((each) => !/^x-(id$|amz-)/i.test(each));
   const route = (key === '' ? BUCKET_ROUTES : OBJECT_ROUTES).find(
@@ -271,9 +297,4 @@ function routeOf({ method, key, query }: ParsedRequest): Route {
   throw notImplemented(
     `${method} of ${target}${given.length > 0 ? ` with ${given.join(', ')}` : ''}`,
   );
-}
-
-function listBuckets({ buckets }: Service, reply: Reply): void {
-  const Bucket = [...buckets.keys()].sort().map((Name) => ({ Name, CreationDate: isoTime(0) }));
-  reply.document('ListAllMyBucketsResult', { Buckets: { Bucket } });
 }

@@ -1,9 +1,10 @@
 /** Translates between HTTP headers and an object's attributes, conditions and ranges. */
 import type { OutgoingHttpHeaders } from 'node:http';
 import { type ByteRange, DEFAULT_CONTENT_TYPE } from '../../create-store.ts';
-import type { Condition, ObjectInfo } from '../../object-store.ts';
+import type { Condition, ObjectInfo, VersionCondition } from '../../object-store.ts';
 import { COMPLETION_TOKEN, CONTENT_TYPE, METADATA } from '../../validate.ts';
 import { etagOf, headerOf, metadataOf, STORED_HEADERS, versionOf } from '../encoding.ts';
+import type { Exchange } from './exchange.ts';
 import { type ParsedRequest, valid } from './request.ts';
 import { notImplemented, S3Error } from './s3-error.ts';
 
@@ -56,11 +57,32 @@ export function responseHeaders({ query }: ParsedRequest, info: ObjectInfo): Out
 
 export function writeCondition({ headers }: ParsedRequest): { if?: Condition } {
   const [match, noneMatch] = [headers.get('if-match'), headers.get('if-none-match')];
-  if (match === undefined && noneMatch === undefined) return {};
+  if (noneMatch === undefined) return match === undefined ? {} : { if: versionCondition(match) };
   if (match === undefined && noneMatch === '*') return { if: 'absent' };
-  const version = versionOf(match ?? '');
-  if (noneMatch === undefined && /^[!#-)+-~]{1,256}$/.test(version)) return { if: { version } };
-  throw notImplemented('conditions other than If-None-Match: * or If-Match with one ETag');
+  throw unsupportedCondition();
+}
+
+/** @param etag may be `*`, which the current version matches */
+export async function deleteCondition(
+  { store, signal }: Exchange,
+  key: string,
+  etag: string | undefined,
+): Promise<{ if?: VersionCondition }> {
+  if (etag === undefined) return {};
+  if (etag !== '*') return { if: versionCondition(etag) };
+  // Any version may go, so one that replaces this one meanwhile needs no condition either.
+  if (await store.head(key, { signal })) return {};
+  throw new S3Error('PreconditionFailed', 'the object does not exist');
+}
+
+function versionCondition(etag: string): VersionCondition {
+  const version = versionOf(etag);
+  if (/^[!#-)+-~]{1,256}$/.test(version)) return { version };
+  throw unsupportedCondition();
+}
+
+function unsupportedCondition(): S3Error {
+  return notImplemented('conditions other than If-None-Match: * or If-Match with one ETag');
 }
 
 /**

@@ -23,27 +23,28 @@ import { integer } from '@ds/internal';
 import { problem } from '../../diagnostics.ts';
 import { hasCode } from '../../errors.ts';
 import { listAll } from '../../listing.ts';
-import type { ObjectSummary } from '../../object-store.ts';
+import type { ObjectContent, ObjectSummary } from '../../object-store.ts';
 import { randomId } from '../../replicated/records.ts';
 import { COMPLETION_TOKEN } from '../../validate.ts';
-import { elementsOf, etagOf, textOf, versionOf, type XmlFields } from '../encoding.ts';
+import { elementsOf, encodePath, etagOf, textOf, versionOf, type XmlFields } from '../encoding.ts';
+import { Assembly, type ChecksumSettings } from './assembly.ts';
 import { pageLimit } from './bucket-operations.ts';
+import { CHECKSUM_PREFIX, requestedAlgorithm } from './checksums.ts';
 import { type Exchange, isoTime, UPLOADS_PREFIX } from './exchange.ts';
 import { type Attributes, attributesOf, parseRange, writeCondition } from './headers.ts';
+import { annotationOfBody, checksumFields, layoutOf, MAX_PARTS } from './layout.ts';
 import { openCopySource } from './object-operations.ts';
-import { assertSize, checksummed, checksumsOf, payloadOf, readDocument } from './payload.ts';
+import { assertSize, payloadOf, readDocument } from './payload.ts';
 import { decimal, valid } from './request.ts';
 import { S3Error } from './s3-error.ts';
 
-interface Description extends Attributes {
+interface Description extends Attributes, ChecksumSettings {
   readonly key: string;
-  readonly checksumType?: string | undefined;
 }
 
 const DESCRIPTIONS = `${UPLOADS_PREFIX}uploads/`;
 const PARTS = `${UPLOADS_PREFIX}parts/`;
 const RECEIPTS = `${UPLOADS_PREFIX}receipts/`;
-const MAX_PARTS = 10_000;
 const PART_DIGITS = 5;
 const SWEEP_INTERVAL_MS = 3_600_000;
 const RECEIPT_RETENTION_MS = 3_600_000;
@@ -53,10 +54,21 @@ const RECEIPTS_PER_SWEEP = 100;
 export async function createUpload(exchange: Exchange): Promise<void> {
   const { store, bucket, key, headers, service, reply, signal } = exchange;
   const checksumType = headers.get('x-amz-checksum-type');
-  const description: Description = { key, ...attributesOf(exchange), checksumType };
+  const checksumAlgorithm = requestedAlgorithm(headers);
+  const description: Description = {
+    key,
+    ...attributesOf(exchange),
+    checksumType,
+    checksumAlgorithm,
+  };
   await removeExpired(exchange);
   const id = randomId(service.random);
   await store.put(DESCRIPTIONS + id, JSON.stringify(description), { signal });
+  if (checksumAlgorithm !== undefined) {
+    const isFullObject = checksumType === 'FULL_OBJECT' || checksumAlgorithm === 'crc64nvme';
+    reply.response.setHeader(`${CHECKSUM_PREFIX}algorithm`, checksumAlgorithm.toUpperCase());
+    reply.response.setHeader(`${CHECKSUM_PREFIX}type`, isFullObject ? 'FULL_OBJECT' : 'COMPOSITE');
+  }
   reply.document('InitiateMultipartUploadResult', { Bucket: bucket, Key: key, UploadId: id });
 }
 
@@ -70,7 +82,8 @@ export async function uploadPart(exchange: Exchange): Promise<void> {
       authenticated,
       service.maxObjectBytes,
     );
-    const { version } = await store.put(key, body, { size, md5, signal });
+    const annotation = (): string | undefined => annotationOfBody(checksums);
+    const { version } = await store.put(key, body, { size, md5, annotation, signal });
     return reply.empty(200, { etag: etagOf(version), ...Object.fromEntries(checksums) });
   }
   const asked = headers.get('x-amz-copy-source-range');
@@ -98,15 +111,32 @@ export async function completeUpload(exchange: Exchange): Promise<void> {
       if (stored === undefined) throw error;
       return stored;
     }));
-  const ETag = etagOf(version);
-  reply.document('CompleteMultipartUploadResult', { Bucket: bucket, Key: key, ETag });
+  // Only the checksum is at stake, and the completion must not fail after it has succeeded.
+  const stored = await store.head(key, { signal }).catch((error: unknown) => {
+    problem.publish({ error });
+  });
+  reply.document('CompleteMultipartUploadResult', {
+    Location: locationOf(exchange),
+    Bucket: bucket,
+    Key: key,
+    ETag: etagOf(version),
+    ...(stored?.version === version && checksumFields(layoutOf(stored).checksum)),
+  });
+}
+
+/** The object's URL, as the client has addressed it. A proxy may have ended its TLS. */
+function locationOf({ message, path }: Exchange): string {
+  const { host, 'x-forwarded-proto': forwarded } = message.headers;
+  const isSecure = 'encrypted' in message.socket || forwarded === 'https';
+  return `${isSecure ? 'https' : 'http'}://${host}${encodePath(path)}`;
 }
 
 /** Stores the parts that `xml` lists as one object, and returns its version. */
 async function assemble(exchange: Exchange, xml: string, digest: string): Promise<string> {
   const { store, key, headers, service, reply, signal } = exchange;
   const condition = writeCondition(exchange);
-  const { id, contentType, metadata, checksumType } = await findUpload(exchange);
+  const upload = await findUpload(exchange);
+  const { id, contentType, metadata } = upload;
   const parts = chooseParts(xml, await partsOf(exchange, id));
   const size = parts.reduce((total, part) => total + part.size, 0);
   assertSize(size, service.maxObjectBytes);
@@ -115,25 +145,19 @@ async function assemble(exchange: Exchange, xml: string, digest: string): Promis
     throw new S3Error('InvalidRequest', `the parts have ${size} bytes, not x-amz-mp-object-size`);
   }
 
-  async function* concatenated(): AsyncGenerator<Uint8Array> {
-    for (const part of parts) {
-      const content = await store
-        .get(part.key, { if: { version: part.version }, signal })
-        .catch((error: unknown) => {
-          throw hasCode(error, 'OBJECTS_CONFLICT') ? invalidPart(numberOf(part)) : error;
-        });
-      yield* content!.body;
+  const open = async (part: ObjectSummary): Promise<ObjectContent> => {
+    try {
+      return (await store.get(part.key, { if: { version: part.version }, signal }))!;
+    } catch (error) {
+      throw hasCode(error, 'OBJECTS_CONFLICT') ? invalidPart(numberOf(part)) : error;
     }
-  }
-  // A composite checksum only combines those of the parts, which were verified on arrival.
-  // A client need only state the type when it creates the upload, and CRC-64 has no other.
-  const isWhole =
-    (headers.get('x-amz-checksum-type') ?? checksumType) === 'FULL_OBJECT' ||
-    headers.has('x-amz-checksum-crc64nvme');
-  const body = checksummed(concatenated(), isWhole ? checksumsOf(exchange) : new Map());
+  };
+  const assembly = new Assembly(exchange, upload, parts);
+  const body = assembly.body(open);
+  const annotation = (): string | undefined => assembly.annotation();
   const complete = async (): Promise<string> => {
     const marked = condition.if ? { ...metadata, [COMPLETION_TOKEN]: digest } : metadata;
-    const options = { ...condition, contentType, metadata: marked, size, signal };
+    const options = { ...condition, contentType, metadata: marked, annotation, size, signal };
     const { version } = await store.put(key, body, options).catch(async (error: unknown) => {
       if (!hasCode(error, 'OBJECTS_CONFLICT')) throw error;
       const current = await store.head(key, { signal });
@@ -159,13 +183,15 @@ export async function abortUpload(exchange: Exchange): Promise<void> {
 }
 
 export async function listParts(exchange: Exchange): Promise<void> {
-  const { bucket, key, query, reply } = exchange;
+  const { store, bucket, key, query, reply, signal } = exchange;
   const { id } = await findUpload(exchange);
   const limit = pageLimit(exchange, 'max-parts');
   const marker = decimal(query.get('part-number-marker') || '0');
   valid('part-number-marker', marker, integer(0));
-  const rest = (await partsOf(exchange, id)).filter((part) => numberOf(part) > marker);
-  const page = rest.slice(0, limit);
+  const after = partKey(id, Math.min(marker, MAX_PARTS));
+  const listing = { prefix: `${PARTS}${id}/`, after, limit: Math.max(1, limit), signal };
+  const { objects, cursor } = await store.list(listing);
+  const page = objects.slice(0, limit);
   reply.document('ListPartsResult', {
     Bucket: bucket,
     Key: key,
@@ -173,7 +199,7 @@ export async function listParts(exchange: Exchange): Promise<void> {
     PartNumberMarker: marker,
     NextPartNumberMarker: page.length > 0 ? numberOf(page.at(-1)!) : marker,
     MaxParts: limit,
-    IsTruncated: rest.length > limit,
+    IsTruncated: cursor !== undefined || objects.length > limit,
     Part: page.map((part) => ({
       PartNumber: numberOf(part),
       LastModified: isoTime(part.modifiedMs),

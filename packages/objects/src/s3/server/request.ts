@@ -10,10 +10,6 @@ export interface ParsedRequest {
   readonly method: string;
   /** Decoded, with its leading slash. */
   readonly path: string;
-  /** Empty for the service itself. */
-  readonly bucket: string;
-  /** Empty for the bucket itself. */
-  readonly key: string;
   readonly query: ReadonlyMap<string, string>;
   /** Includes the `x-amz-*` headers that a presigned URL has moved into its query. */
   readonly headers: ReadonlyMap<string, string>;
@@ -40,8 +36,7 @@ export function parseRequest(message: IncomingMessage): ParsedRequest {
     }
   }
   const path = decode(mark < 0 ? target : target.slice(0, mark), decodeURIComponent);
-  const { bucket, key } = splitPath(path);
-  return { message, method: message.method ?? '', path, bucket, key, query, headers };
+  return { message, method: message.method ?? '', path, query, headers };
 }
 
 /** Splits `/bucket/key`. */

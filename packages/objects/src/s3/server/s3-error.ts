@@ -64,3 +64,12 @@ export function toS3Error(error: unknown): S3Error {
 export function notImplemented(feature: string): S3Error {
   return new S3Error('NotImplemented', `this server does not support ${feature}`);
 }
+
+export function found<T>(object: T | undefined): T {
+  if (object === undefined) throw new S3Error('NoSuchKey', 'the object does not exist');
+  return object;
+}
+
+export function conditionFailed(): S3Error {
+  return new S3Error('PreconditionFailed', 'a condition of the request does not hold');
+}

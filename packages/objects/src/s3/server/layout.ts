@@ -1,0 +1,113 @@
+/**
+ * What S3 remembers of an upload: the object's checksum, and the sizes and checksums of its parts.
+ * It is the object's annotation (docs/format.md), so it is stored atomically with that version.
+ *
+ * An object without one, or with too many details to fit, has one part or no checksums. That is
+ * always consistent, because S3 returns either only if it has them.
+ */
+import type { ByteRange } from '../../create-store.ts';
+import { parseRecord } from '../../files/block-file.ts';
+import type { ObjectInfo } from '../../object-store.ts';
+import {
+  hasShape,
+  isCount,
+  listOf,
+  matching,
+  optional,
+  type Shape,
+} from '../../replicated/records.ts';
+import { MAX_ANNOTATION_BYTES } from '../../validate.ts';
+import type { XmlFields } from '../encoding.ts';
+import { algorithmOf, CHECKSUM_PREFIX, isAlgorithm } from './checksums.ts';
+
+export interface StoredChecksum {
+  /** In lower case, such as `crc32`. */
+  readonly algorithm: string;
+  /** In Base64. A composite checksum, that of the parts' checksums, ends with `-` and their count. */
+  readonly value: string;
+}
+
+export interface Layout {
+  readonly checksum?: StoredChecksum | undefined;
+  /** Of a multipart upload: runs of `[size, count]`, since most parts have the same size. */
+  readonly parts?: readonly (readonly [number, number])[] | undefined;
+  readonly partChecksums?: readonly string[] | undefined;
+}
+
+const FORMAT = 1;
+export const MAX_PARTS = 10_000;
+const isChecksum = matching(/^[A-Za-z0-9+/=]+(-\d+)?$/);
+const isRun = (run: unknown): boolean => listOf(isCount)(run) && (run as number[]).length === 2;
+const LAYOUT: Shape = {
+  s3: (format) => format === FORMAT,
+  checksum: optional((each) => hasShape(each, { algorithm: isAlgorithm, value: isChecksum })),
+  parts: optional(listOf(isRun)),
+  partChecksums: optional(listOf(isChecksum)),
+};
+
+/** Leaves out the least useful details until the rest fits. */
+export function annotationOf({ checksum, parts, partChecksums }: Layout): string | undefined {
+  if (checksum === undefined && parts === undefined) return undefined;
+  return [{ checksum, parts, partChecksums }, { checksum, parts }, { checksum }]
+    .map((layout) => JSON.stringify({ s3: FORMAT, ...layout }))
+    .find((text) => text.length <= MAX_ANNOTATION_BYTES);
+}
+
+/** The annotation for a single body with these verified headers. */
+export function annotationOfBody(checksums: ReadonlyMap<string, string>): string | undefined {
+  const [first] = checksums;
+  return first && annotationOf({ checksum: { algorithm: algorithmOf(first[0]), value: first[1] } });
+}
+
+/** Ignores an annotation that another program has written. */
+export function layoutOf({ annotation, size }: Pick<ObjectInfo, 'annotation' | 'size'>): Layout {
+  const layout = annotation === undefined ? undefined : parseRecord(Buffer.from(annotation));
+  if (!hasShape(layout, LAYOUT)) return {};
+  const { parts = [[size, 1]] } = layout as Layout;
+  const count = parts.reduce((sum, run) => sum + run[1], 0);
+  const bytes = parts.reduce((sum, run) => sum + run[0] * run[1], 0);
+  return count <= MAX_PARTS && bytes === size ? (layout as Layout) : {};
+}
+
+export function runsOf(sizes: readonly number[]): [number, number][] {
+  const runs: [number, number][] = [];
+  for (const size of sizes) {
+    const last = runs.at(-1);
+    if (last?.[0] === size) last[1] += 1;
+    else runs.push([size, 1]);
+  }
+  return runs;
+}
+
+/** The range of each part, or `undefined` if the object was not a multipart upload. */
+export function partRanges({ parts }: Layout): ByteRange[] | undefined {
+  let end = 0;
+  return parts?.flatMap(([size, count]) =>
+    Array.from({ length: count }, () => ({ start: end, end: (end += size) })),
+  );
+}
+
+export function checksumTypeOf({ value }: StoredChecksum): string {
+  return value.includes('-') ? 'COMPOSITE' : 'FULL_OBJECT';
+}
+
+/** The headers for the whole object, or for its part at `index`. */
+export function checksumHeaders(layout: Layout, index?: number): Record<string, string> {
+  const { checksum, partChecksums } = layout;
+  const value = index === undefined ? checksum?.value : partChecksums?.[index];
+  if (checksum === undefined || value === undefined) return {};
+  return {
+    [CHECKSUM_PREFIX + checksum.algorithm]: value,
+    [`${CHECKSUM_PREFIX}type`]: checksumTypeOf(checksum),
+  };
+}
+
+export function checksumElement(algorithm: string): string {
+  return `Checksum${algorithm.toUpperCase()}`;
+}
+
+export function checksumFields(checksum: StoredChecksum | undefined): XmlFields {
+  if (checksum === undefined) return {};
+  const ChecksumType = checksumTypeOf(checksum);
+  return { [checksumElement(checksum.algorithm)]: checksum.value, ChecksumType };
+}
