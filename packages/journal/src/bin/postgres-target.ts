@@ -16,6 +16,7 @@ import {
 } from '../postgres/client.ts';
 import { type Connection, connect, type Database } from '../postgres/connection.ts';
 import { History } from '../postgres/history.ts';
+import { Outbox } from '../postgres/outbox.ts';
 import { type PreparedRows, prepareRows } from '../postgres/prepared-rows.ts';
 import { inspectTables, openTables } from '../postgres/tables.ts';
 import { migratePostgresJournal, openPostgresJournal } from '../postgres.ts';
@@ -32,7 +33,7 @@ import type { StateOptions, Target } from './target.ts';
 const TIMEOUT_MS = 30_000;
 const MAX_BATCH_ROWS = 1_000;
 const MAX_BATCH_LENGTH = 2 ** 21;
-const OWN_TABLES = ['state', 'records', 'streams', 'categories', 'followers'];
+const OWN_TABLES = ['state', 'records', 'streams', 'categories', 'followers', 'ds_outbox'];
 /** The tables of `@ds/saga` and their columns. */
 const SAGA_TABLES: ReadonlyMap<string, readonly string[]> = new Map([
   ['runs', ['id', 'state', 'at_ms', 'owner']],
@@ -51,10 +52,12 @@ export function postgresTarget(
   let snapshot: Connection | undefined;
   return {
     async open(isSnapshot) {
-      if (!(await inspectTables(database, schema)).has_tables) {
+      const tables = await inspectTables(database, schema);
+      if (!tables.has_tables) {
         throw new Error(`there is no journal in schema ${name}; name its schema with --schema`);
       }
       if (isSnapshot) {
+        if (tables.may_use_outbox) await relayAll(database, schema);
         snapshot = await connect(database);
         await snapshot.watch(
           snapshot.client.query('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY'),
@@ -82,6 +85,16 @@ export function postgresTarget(
       await pool.end();
     },
   };
+}
+
+/** Moves the committed rows of the outbox to their streams, where an export finds them. */
+async function relayAll(database: Database, schema: string): Promise<void> {
+  const rows = await query<{ stream: string }>(
+    database,
+    `SELECT DISTINCT stream FROM ${schema}.ds_outbox`,
+  );
+  const outbox = new Outbox(database, schema, new History(() => {}), true);
+  await outbox.relayPending(rows.map(({ stream }) => stream));
 }
 
 /** A pool whose every query runs in the open transaction of `client`. */

@@ -265,9 +265,7 @@ export class Appender {
     const added = entry.ids?.get(id);
     if (added !== undefined || entry.list === undefined) return added;
     const value = this.#keys.get(idKey(entry.list.id, id));
-    if (value === undefined) return undefined;
-    const reader = new ByteReader(value, 'an id of the journal');
-    return { position: reader.varint(), version: reader.varint() };
+    return value && decodeLocation(value);
   }
 
   /** Returns the location of the write's last record, new or duplicate; else the stream's last. */
@@ -403,6 +401,11 @@ function encodeEnd({ position, recordedAt, removed, forgotten }: JournalEnd): Ui
   writer.varint(removed);
   writer.varint(forgotten);
   return writer.copy();
+}
+
+export function decodeLocation(value: Uint8Array): RecordLocation {
+  const reader = new ByteReader(value, 'an id of the journal');
+  return { position: reader.varint(), version: reader.varint() };
 }
 
 function encodeLocation({ position, version }: RecordLocation): Uint8Array {

@@ -26,10 +26,11 @@ import {
 } from '../validate.ts';
 import { AppendNotifier } from './append-notifier.ts';
 import type { Changed, JournalEnd } from './appender.ts';
+import { decodeLocation } from './appender.ts';
 import { encodeCheckpoint, readCheckpoint } from './checkpoints.ts';
 import { clearDeleted, expireTombstones, pendingDeletions } from './delete-stream.ts';
 import { GroupCommit } from './group-commit.ts';
-import { MAX_KEY_BYTES, nameKey, SPACE } from './keys.ts';
+import { idKey, MAX_KEY_BYTES, nameKey, SPACE } from './keys.ts';
 import { PageReader, type Source } from './page-reader.ts';
 import { prepare } from './prepared-write.ts';
 import { removeOldest } from './retention.ts';
@@ -180,6 +181,15 @@ export class EmbeddedJournal implements Journal {
     if (list === undefined) return 0;
     if (lastPosition(list) <= this.#writer.end.position) return list.length;
     return this.#writer.commit(({ appender }) => appender.versionOf(stream));
+  }
+
+  /** The version of the record with an id, or 0. `@ds/broker` finds this method by its name. */
+  async findVersion(stream: string, id: string): Promise<number> {
+    this.#checkOpen();
+    const list = readList(this.store, STREAM, stream);
+    const value = list && this.store.get(idKey(list.id, id));
+    const location = value && decodeLocation(value);
+    return location && location.position <= this.readableEnd().position ? location.version : 0;
   }
 
   async deleteStream(stream: string): Promise<void> {

@@ -82,14 +82,19 @@ export async function retain(
   const unlimited = Number.MAX_SAFE_INTEGER;
   const { maxRecords = unlimited, maxBytes = unlimited, fromVersion = 1 } = retention;
   const maxAgeMs = Math.min(retention.maxAgeMs ?? unlimited, unlimited);
+  // A limit by version alone concerns no later record, so the scan ends at the first that is kept.
+  const isByVersion = Math.min(maxRecords, maxBytes, maxAgeMs) === unlimited;
   const { stream, category } = await lockStream(client, name);
   await lockCheckpoints(client, schema);
+  const scanned = `AND version <= coalesce((SELECT min(version) FROM ${schema}.records
+    WHERE stream = ${stream} AND type <> '${DELETED}' AND version >= ${fromVersion}), ${unlimited})`;
   const { rows } = await client.query(
     `WITH old AS (SELECT max(version) AS version, max(position) AS position, count(*) AS count
      FROM (
        SELECT version, position, recorded_at,
          row_number() OVER w AS place, sum(size) OVER w AS total
        FROM ${schema}.records WHERE stream = ${stream} AND type <> '${DELETED}'
+         ${isByVersion ? scanned : ''}
        WINDOW w AS (ORDER BY version DESC)
      ) AS sized
      WHERE place > 1

@@ -12,6 +12,7 @@ import { canCommitStatement, transact } from './client.ts';
 import type { Database } from './connection.ts';
 import { appendDirect, findConflicts, planDirect } from './direct-append.ts';
 import type { History } from './history.ts';
+import type { Outbox } from './outbox.ts';
 import type { PreparedRows } from './prepared-rows.ts';
 
 interface Waiting {
@@ -30,13 +31,15 @@ export class GroupCommit {
   readonly #database: Database;
   readonly #schema: string;
   readonly #history: History;
+  readonly #outbox: Outbox;
   #waiting: Waiting[] = [];
   #running: Promise<void> | undefined;
   /** Maximum appends per transaction. Halved after a rejection. */
   #maxGroupSize = Number.POSITIVE_INFINITY;
   #groupsUntilDirect = 0;
 
-  constructor(database: Database, schema: string, history: History) {
+  constructor(database: Database, schema: string, history: History, outbox: Outbox) {
+    this.#outbox = outbox;
     this.#history = history;
     this.#database = database;
     this.#schema = schema;
@@ -99,6 +102,7 @@ export class GroupCommit {
   async #write(appends: readonly (readonly PreparedRows[])[]): Promise<Written['results']> {
     const history = this.#history;
     const database = this.#database;
+    await this.#outbox.relayPending(appends.flat().map(({ stream }) => stream));
     if (this.#groupsUntilDirect > 0) this.#groupsUntilDirect -= 1;
     else if (canCommitStatement(database) && history.verifiedRun && !history.lost) {
       const plan = planDirect(appends);

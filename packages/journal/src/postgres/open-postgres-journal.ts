@@ -38,7 +38,7 @@ import {
 import { type LockLimits, lockStream, type Unlock } from './advisory-lock.ts';
 import { appendAll, isUnconditional, readStreams, stageWrites, type Written } from './append.ts';
 import { AppendPlanner } from './append-planner.ts';
-import { appendInTransaction } from './caller-transaction.ts';
+import { appendWithoutOutbox, inCallerTransaction } from './caller-transaction.ts';
 import { moveCheckpoint } from './checkpoints.ts';
 import {
   CallerError,
@@ -54,6 +54,7 @@ import { deleteStream, retain } from './delete-and-retain.ts';
 import { GroupCommit } from './group-commit.ts';
 import { History } from './history.ts';
 import { Notifications } from './notifications.ts';
+import { fitsOutbox, Outbox } from './outbox.ts';
 import { type PoolSemaphore, semaphoreOf } from './pool-semaphore.ts';
 import { type PreparedRows, prepareRows } from './prepared-rows.ts';
 import { PageReader } from './reader.ts';
@@ -140,12 +141,17 @@ export async function openPostgresJournal<Client extends PostgresClient>(
   const { schema = 'journal', timeoutMs = DEFAULT_TIMEOUT_MS } = given;
   const database = { pool: given.pool as PostgresPool<Client>, timeoutMs };
   ignoreIdleErrors(database.pool);
-  await openTables(database, quoted(schema));
+  const tables = await openTables(database, quoted(schema));
   const { onHistoryLost = ({ message }) => console.warn(`@ds/journal: ${message}`) } = given;
   const history = new History((error) =>
     invokeSafely('@ds/journal: onHistoryLost', onHistoryLost, error),
   );
-  return new PostgresJournal<Client>(database, quoted(schema), history, given.clock ?? systemClock);
+  const outbox = new Outbox(database, quoted(schema), history, tables.may_use_outbox);
+  const { clock: timers = systemClock } = given;
+  return new PostgresJournal<Client>(
+    { database, schema: quoted(schema), history, clock: timers },
+    outbox,
+  );
 }
 
 class PostgresJournal<Client extends PostgresClient> implements Journal<Client> {
@@ -158,18 +164,20 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
   readonly #streams: StreamWatcher;
   readonly #semaphore: PoolSemaphore;
   readonly #history: History;
+  readonly #outbox: Outbox;
   readonly #source: SnapshotSource;
   readonly #readers = new Set<Pages>();
   /** In-flight transactions outside the group commit. */
   readonly #inFlight = new Set<Promise<unknown>>();
   #closed = false;
 
-  constructor(database: Database<Client>, schema: string, history: History, clock: Clock) {
+  constructor(source: SnapshotSource & { readonly database: Database<Client> }, outbox: Outbox) {
+    const { database, schema, history, clock } = source;
     const { pool } = database;
     this.#database = database;
     this.store = pool;
     this.#schema = schema;
-    this.#commits = new GroupCommit(database, schema, history);
+    this.#commits = new GroupCommit(database, schema, history, outbox);
     this.#semaphore = semaphoreOf(pool, clock);
     this.#notifications = new Notifications({
       database,
@@ -177,9 +185,10 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
       clock,
       semaphore: this.#semaphore,
     });
-    this.#streams = new StreamWatcher(database, schema, this.#notifications);
+    this.#streams = new StreamWatcher(database, schema, this.#notifications, outbox);
     this.#history = history;
-    this.#source = { database, schema, history, clock };
+    this.#outbox = outbox;
+    this.#source = source;
   }
 
   async append(writes: readonly StreamWrite[], options?: AppendOptions<Client>): Promise<Appended> {
@@ -194,11 +203,20 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
     return orAborted(appended, signal);
   }
 
-  /** Appends in the caller's open transaction. `@ds/broker` finds this method by its name. */
-  async appendIn(client: PostgresClient, writes: readonly StreamWrite[]): Promise<Appended> {
+  /**
+   * Appends if and when the caller's open transaction commits. `@ds/broker` finds this method by its
+   * name.
+   */
+  async appendIn(given: object, writes: readonly StreamWrite[]): Promise<void> {
     checkWrites(writes);
     this.#checkOpen();
-    return appendInTransaction(client, this.#schema, this.#history, writes.map(prepareRows));
+    const prepared = writes.map(prepareRows);
+    return inCallerTransaction(given, async (transaction) => {
+      this.#history.assertIntact();
+      if (writes.every(fitsOutbox) && (await this.#outbox.isAvailable())) {
+        for (const write of writes) await this.#outbox.insert(transaction, write);
+      } else await appendWithoutOutbox(transaction, this.#schema, this.#history, prepared);
+    });
   }
 
   /** Waits in line with other writers of a stream. `@ds/broker` finds this method by its name. */
@@ -210,7 +228,12 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
   read(options?: ReadOptions): AsyncIterable<readonly JournalRecord[]> {
     const checked = checkReadOptions(options);
     this.#checkOpen();
-    const source = { ...this.#source, notifications: this.#notifications, streams: this.#streams };
+    const source = {
+      ...this.#source,
+      notifications: this.#notifications,
+      streams: this.#streams,
+      outbox: this.#outbox,
+    };
     return {
       [Symbol.asyncIterator]: () => {
         const reading = new PageReader(source, checked);
@@ -229,7 +252,20 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
   async head(stream: string): Promise<number> {
     argument('head: the stream', stream, streamName);
     this.#checkOpen();
-    return this.#number(`SELECT version FROM ${this.#schema}.streams WHERE stream = $1`, stream);
+    const version = `SELECT version FROM ${this.#schema}.streams WHERE stream = $1`;
+    if (!this.#outbox.feeds(stream)) return this.#number(version, stream);
+    const pending = this.#outbox.hasRows('$1');
+    const head = await this.#number(`CASE WHEN ${pending} THEN -1 ELSE (${version}) END`, stream);
+    if (head >= 0) return head;
+    await this.#outbox.relay(stream);
+    return this.#number(version, stream);
+  }
+
+  /** The version of the record with an id, or 0. `@ds/broker` finds this method by its name. */
+  async findVersion(stream: string, id: string): Promise<number> {
+    this.#checkOpen();
+    const version = `SELECT version FROM ${this.#schema}.records WHERE stream = $1 AND id = $2`;
+    return this.#number(version, stream, id);
   }
 
   async deleteStream(stream: string): Promise<void> {
@@ -277,6 +313,7 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
       for (const reader of this.#readers) reader.end(closed());
     }
     await Promise.allSettled([...this.#inFlight, this.#commits.idle()]);
+    await this.#outbox.close();
     await this.#notifications.close();
   }
 
@@ -308,6 +345,7 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
       return written;
     };
     return this.#track(async () => {
+      await this.#outbox.relayPending(writes.map(({ stream }) => stream));
       const written = await this.#transact(attempt);
       const appended = written.results[0] as Appended;
       // The duplicates may stem from a commit that no standby has confirmed. A later one covers them.
@@ -318,11 +356,11 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
   }
 
   /** Returns the result of a subquery, or 0 if it has no row. */
-  async #number(subquery: string, name: string): Promise<number> {
+  async #number(subquery: string, ...values: string[]): Promise<number> {
     const { rows } = await readSnapshot<{ number: string | null }>(this.#source, {
       text: (found) =>
         `SELECT (${subquery}) AS number, ${found} AS found FROM ${this.#schema}.state s`,
-      values: [name],
+      values,
     });
     return Number(rows[0]!.number ?? 0);
   }

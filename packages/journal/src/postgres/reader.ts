@@ -12,6 +12,7 @@ import type { Page } from '../pages.ts';
 import { query } from './client.ts';
 import { isInGap, type Observed } from './history.ts';
 import type { Notifications } from './notifications.ts';
+import type { Outbox } from './outbox.ts';
 import { readSnapshot, type SnapshotSource } from './snapshot.ts';
 import type { StreamWatcher } from './stream-watcher.ts';
 
@@ -22,7 +23,7 @@ const MAX_PAGE_BYTES = 2 ** 20;
 type Numbers<Name extends string> = { readonly [Key in Name]: string | null };
 
 type Row = Numbers<'end' | 'gone' | 'forgotten' | 'first' | 'length' | 'last' | 'removed'> &
-  Numbers<'position' | 'version' | 'recorded_at'> & {
+  Numbers<'position' | 'version' | 'recorded_at' | 'pending'> & {
     readonly stream: string;
     readonly type: string;
     readonly data: string | null;
@@ -35,6 +36,7 @@ type Row = Numbers<'end' | 'gone' | 'forgotten' | 'first' | 'length' | 'last' | 
 export interface Source extends SnapshotSource {
   readonly notifications: Notifications;
   readonly streams: StreamWatcher;
+  readonly outbox: Outbox;
 }
 
 export class PageReader {
@@ -82,14 +84,16 @@ export class PageReader {
     return undefined;
   }
 
-  async #page(signal: AbortSignal): Promise<Page> {
-    const { schema } = this.#source;
+  async #page(signal: AbortSignal, hasRelayed = false): Promise<Page> {
+    const { schema, outbox } = this.#source;
     const { stream, category, reverse, sinceMs } = this.#options;
     const number = this.#number;
     if (sinceMs !== undefined) this.#after ??= await this.#beginAt(sinceMs);
     const order = `ORDER BY ${number} ${reverse ? 'DESC' : 'ASC'}`;
+    const mustRelay = !hasRelayed && this.#until === undefined && outbox.feeds(stream);
     const { rows, found } = await readSnapshot<Row>(this.#source, {
       text: (observed) => `SELECT s.position AS end,
+         ${mustRelay ? `${outbox.hasRows('$1')}::int AS pending,` : ''}
          CASE WHEN $2::text IS NULL THEN s.removed ELSE c.removed END AS gone,
          CASE WHEN $2::text IS NULL THEN s.forgotten ELSE c.forgotten END AS forgotten,
          t.first::text, t.version AS length, t.position AS last, t.removed,
@@ -116,6 +120,10 @@ export class PageReader {
       signal,
     });
     const end = rows[0]!;
+    if (Number(end.pending) === 1) {
+      await outbox.relay(stream!);
+      return this.#page(signal, true);
+    }
     if (stream === undefined) this.#checkCursor(found);
     this.#hasStarted = true;
     if (!this.#options.follow) this.#until ??= Number(end.end);

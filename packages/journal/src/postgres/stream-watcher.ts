@@ -6,6 +6,7 @@ import { runPolling } from '@ds/internal';
 import { query } from './client.ts';
 import type { Database } from './connection.ts';
 import { bucketOf, type Notifications } from './notifications.ts';
+import type { Outbox } from './outbox.ts';
 
 /** A stream as its reader last saw it. */
 export interface SeenStream {
@@ -24,13 +25,15 @@ export class StreamWatcher {
   readonly #database: Database;
   readonly #schema: string;
   readonly #notifications: Notifications;
+  readonly #outbox: Outbox;
   readonly #waiting = new Set<Waiter>();
   /** The notification count up to which every waiter has been checked. */
   #checked = 0;
   /** Ends the wait for the next notification. Undefined while the loop is not running. */
   #interrupt: AbortController | undefined;
 
-  constructor(database: Database, schema: string, notifications: Notifications) {
+  constructor(database: Database, schema: string, notifications: Notifications, outbox: Outbox) {
+    this.#outbox = outbox;
     this.#database = database;
     this.#schema = schema;
     this.#notifications = notifications;
@@ -85,6 +88,7 @@ export class StreamWatcher {
     // A single reader learns as much from its own query.
     if (waiters.length <= 1) return waiters;
     const column = (name: keyof SeenStream): unknown[] => waiters.map((waiter) => waiter[name]);
+    const isFed = waiters.some(({ stream }) => this.#outbox.feeds(stream));
     try {
       const rows = await query<{ readonly place: string }>(
         this.#database,
@@ -92,7 +96,8 @@ export class StreamWatcher {
          FROM unnest($1::text[], $2::bigint[], $3::bigint[])
            WITH ORDINALITY AS seen (stream, first, version, place)
          LEFT JOIN ${this.#schema}.streams t ON t.stream = seen.stream
-         WHERE t.first IS DISTINCT FROM seen.first OR coalesce(t.version, 0) <> seen.version`,
+         WHERE t.first IS DISTINCT FROM seen.first OR coalesce(t.version, 0) <> seen.version
+           ${isFed ? `OR ${this.#outbox.hasRows('seen.stream')}` : ''}`,
         [column('stream'), column('first'), column('version')],
       );
       return rows.map(({ place }) => waiters[Number(place) - 1]!);

@@ -10,6 +10,8 @@
  * - `categories`: each category's watermarks for retention and tombstone expiry. Those of the
  *   entire journal are in `state`.
  * - `followers`: consumer checkpoints.
+ * - `ds_outbox`: records from callers' transactions; see outbox.ts. It is optional in format 3. The
+ *   prefix avoids an application's own `outbox` in an existing schema.
  */
 import {
   IS_STANDBY,
@@ -29,13 +31,16 @@ import type { Database } from './connection.ts';
 const FORMAT = 3;
 
 /** What the catalog says about a schema. Reading it takes no lock on the tables. */
-interface Found {
+export interface Found {
   readonly has_schema: boolean;
   readonly has_tables: boolean;
   /** Logical replication needs a key on `state`, which older releases did not create. */
   readonly has_key: boolean;
   readonly has_epoch: boolean;
+  readonly has_outbox: boolean;
   readonly may_alter: boolean;
+  readonly may_use_outbox: boolean;
+  readonly may_create: boolean;
 }
 
 /** Returns text, because the application may have replaced the type parsers of `pg`. */
@@ -45,12 +50,18 @@ const INSPECT = `
     'has_tables', c.oid IS NOT NULL,
     'has_key', EXISTS (SELECT 1 FROM pg_index WHERE indrelid = c.oid AND indisprimary),
     'has_epoch', EXISTS (SELECT 1 FROM pg_attribute WHERE attrelid = c.oid AND attname = 'epoch'),
+    'has_outbox', o.oid IS NOT NULL,
+    'may_use_outbox', o.oid IS NOT NULL AND (
+      SELECT bool_and(has_table_privilege(o.oid, privilege))
+      FROM unnest('{SELECT,INSERT,UPDATE,DELETE}'::text[]) AS privilege),
+    'may_create', n.oid IS NOT NULL AND has_schema_privilege(n.oid, 'CREATE'),
     'may_alter', c.oid IS NOT NULL AND pg_has_role(c.relowner, 'USAGE')
       AND current_setting('transaction_read_only') = 'off'
   )::text AS found
   FROM (SELECT 1) AS one
   LEFT JOIN pg_namespace n ON n.nspname = $1
-  LEFT JOIN pg_class c ON c.relnamespace = n.oid AND c.relname = 'state'`;
+  LEFT JOIN pg_class c ON c.relnamespace = n.oid AND c.relname = 'state'
+  LEFT JOIN pg_class o ON o.relnamespace = n.oid AND o.relname = 'ds_outbox'`;
 
 export async function inspectTables(database: Database, schema: string): Promise<Found> {
   return parseFound(await query(database, INSPECT, [unquoted(schema)]));
@@ -60,17 +71,20 @@ function parseFound(rows: readonly object[]): Found {
   return JSON.parse((rows[0] as { found: string }).found) as Found;
 }
 
-/** Runs no DDL and takes no lock if the tables are current. */
-export async function openTables(database: Database, schema: string): Promise<void> {
+/** Runs no DDL and takes no lock if the tables are current. Returns their state afterwards. */
+export async function openTables(database: Database, schema: string): Promise<Found> {
   await checkFunctions(database);
   const found = await inspectTables(database, schema);
-  if (!found.has_tables) return migrateTables(database, schema);
-  checkFormat(schema, await query(database, `SELECT format FROM ${schema}.state`));
-  if ((found.has_key && found.has_epoch) || !found.may_alter) return;
-  // The journal works without the key and the epoch, so a busy table is left to the next start.
-  await migrateTables(database, schema, 100).catch((error: Error) => {
-    if (sqlstateOf(error.cause) !== SQLSTATE.lockNotAvailable) throw error;
-  });
+  if (found.has_tables) {
+    checkFormat(schema, await query(database, `SELECT format FROM ${schema}.state`));
+    const isCurrent = found.has_key && found.has_epoch && (found.has_outbox || !found.may_create);
+    if (isCurrent || !found.may_alter) return found;
+    // The journal works without these additions, so a busy table is left to the next start.
+    await migrateTables(database, schema, 100).catch((error: Error) => {
+      if (sqlstateOf(error.cause) !== SQLSTATE.lockNotAvailable) throw error;
+    });
+  } else await migrateTables(database, schema);
+  return inspectTables(database, schema);
 }
 
 /**
@@ -95,6 +109,8 @@ export async function migrateTables(
     if (!found.has_tables) await client.query(statements(schema));
     checkFormat(schema, (await client.query(`SELECT format FROM ${schema}.state`)).rows);
     if (!found.has_key) await client.query(`ALTER TABLE ${schema}.state ADD PRIMARY KEY (format)`);
+    if (!found.has_outbox && (found.may_create || !found.has_schema))
+      await createOutbox(client, schema);
     if (found.has_epoch) return;
     // The lineage consists of numbers. A parameter would escape the server's idle timeout.
     const lineage = JSON.stringify(await readLineage(client, `${schema}.state`));
@@ -106,6 +122,23 @@ export async function migrateTables(
     const message = `this role may not create or upgrade the journal's tables in schema ${name}; run \`ds-journal migrate URL --schema ${name}\` (for sagas, \`ds-saga migrate\`) as a role that may`;
     throw new JournalError('JOURNAL_FAILED', message, { cause: error.cause });
   });
+}
+
+/** Whoever may use `records` gets the same privileges on the outbox, so an upgrade needs no GRANT. */
+async function createOutbox(client: PostgresClient, schema: string): Promise<void> {
+  await client.query(`CREATE TABLE ${schema}.ds_outbox (
+    stream text COLLATE "C",
+    id bigint GENERATED ALWAYS AS IDENTITY,
+    records text NOT NULL,
+    PRIMARY KEY (stream, id)
+  )`);
+  const { rows } = await client.query(
+    `SELECT format('GRANT %s ON ${schema}.ds_outbox TO %s', privilege_type,
+       CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END) AS statement
+     FROM pg_class, aclexplode(coalesce(relacl, acldefault('r', relowner)))
+     WHERE oid = '${schema}.records'::regclass`,
+  );
+  await client.query((rows as { statement: string }[]).map((row) => row.statement).join(';'));
 }
 
 /** Fails now, with the reason, on a server that withholds a function which every call needs. */
