@@ -41,6 +41,7 @@ export type {
   Run,
   SagaName,
   Sagas,
+  SignalWithStartOptions,
   WaitOptions,
 } from './driver/sagas.ts';
 export type { NextTime } from './driver/schedule.ts';

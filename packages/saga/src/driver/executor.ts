@@ -187,7 +187,7 @@ export class SagaExecutor<Tx> {
   async begin(
     definition: Definition,
     id: string,
-    started: SagaEvent,
+    events: readonly SagaEvent[],
     trace?: TraceContext,
   ): Promise<boolean> {
     await this.#retention.removalOf(id);
@@ -198,7 +198,7 @@ export class SagaExecutor<Tx> {
         await this.#submitTo(run, (core) => {
           isNew = !core.hasStarted;
           if (isNew) core.trace = trace;
-          return isNew ? [started] : [];
+          return isNew ? events : [];
         });
         return isNew;
       } catch (error) {

@@ -53,6 +53,18 @@ export interface SagaName {
   readonly version?: number | undefined;
 }
 
+/** The options of {@link Sagas.signalWithStart}. */
+export interface SignalWithStartOptions<Input = unknown> {
+  /** The saga's input, if this call starts it. */
+  readonly input?: Input | undefined;
+  /** The name of the signal. */
+  readonly name: string;
+  /** The signal's payload. */
+  readonly payload?: unknown;
+}
+
+type Signalling = Omit<SignalWithStartOptions, 'input'>;
+
 /** The options of {@link Sagas.result}. */
 export interface WaitOptions {
   /** Aborts the wait. The saga continues. */
@@ -107,6 +119,13 @@ const scheduleName: Validator<string> = validator(
 );
 
 const NAME: Fields<SagaName> = { name: { ...stepName, needed: true }, version: integer(1) };
+/** `recordable` validates these. */
+const data: Validator<never> = validator('JSON data', () => true);
+const SIGNAL_WITH_START: Fields<SignalWithStartOptions> = {
+  input: data,
+  name: { ...text, needed: true },
+  payload: data,
+};
 const WAIT: Fields<WaitOptions> = { signal: signalKind };
 const LIST: Fields<ListOptions> = {
   state: { ...oneOf('ready', 'asleep', 'waiting', 'parked', 'ended'), needed: true },
@@ -183,10 +202,62 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
    * @throws {SagaError} `SAGA_UNKNOWN_DEFINITION` if no worker has ever registered it
    */
   async startByName(saga: string | SagaName, id: string, input?: unknown): Promise<Run<unknown>> {
+    return await this.#startNamed('startByName', saga, id, input);
+  }
+
+  /**
+   * Delivers a signal like `signal`, and first starts the saga if the id is unused. Start and signal
+   * are one commit, so concurrent callers create one saga, which gets all their signals. An existing
+   * saga keeps its own input.
+   * @param saga a definition, or a name as for `startByName`
+   * @throws {SagaError} `SAGA_ID_TAKEN` if the id is in use by a different saga, and
+   *   `SAGA_NOT_POSSIBLE` as for `signal`
+   *
+   * @example
+   * ```ts
+   * await sagas.signalWithStart(cart, 'cart-ada', { input: 'ada', name: 'item', payload: 'book' });
+   * ```
+   */
+  async signalWithStart<Input = unknown, Results = unknown>(
+    saga: (Definition & Typed<Input, Results>) | string | SagaName,
+    id: string,
+    options: SignalWithStartOptions<NoInfer<Input>>,
+  ): Promise<Run<Results>> {
+    const who = 'signalWithStart';
+    const { input, name, payload } = checkOptions(
+      who,
+      options as SignalWithStartOptions,
+      SIGNAL_WITH_START,
+    );
+    const signalling = { name, payload: recordable(`${who}: the payload`, payload) };
+    if (!sagaKind.accepts(saga)) return await this.#startNamed(who, saga, id, input, signalling);
+    argument(`${who}: the id`, id, idKind);
+    const copy = recordable(`${who}: the input`, input) ?? null;
+    this.#checkOpen();
+    const { name: sagaName, version } = saga as Definition;
+    const definition = this.#definitions.get(sagaName, version, id);
+    return await this.#start(definition, id, copy, undefined, undefined, signalling);
+  }
+
+  #signalExisting(id: string, { name }: Definition, signalling: Signalling): Promise<void> {
+    return this.#submit('signalWithStart', id, (core) => {
+      if (core.definition.name === name) return signalEvent(core, signalling);
+      const message = `the id '${id}' is in use by saga '${core.definition.name}'; choose another id`;
+      throw new SagaError('SAGA_ID_TAKEN', message, { id });
+    });
+  }
+
+  async #startNamed(
+    who: string,
+    saga: string | SagaName,
+    id: string,
+    input: unknown,
+    signalling?: Signalling,
+  ): Promise<Run<never>> {
     const named = typeof saga === 'string' ? { name: saga } : saga;
-    const { name, version } = checkOptions('startByName', named, NAME);
-    argument('startByName: the id', id, idKind);
-    const copy = recordable('startByName: the input', input) ?? null;
+    const { name, version } = checkOptions(who, named, NAME);
+    argument(`${who}: the id`, id, idKind);
+    const copy = recordable(`${who}: the input`, input) ?? null;
     this.#checkOpen();
     const { histories } = this.#executor;
     const versions = version === undefined ? await histories.versions(name) : [version];
@@ -194,7 +265,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     const definition = await histories.definition(name, live ?? versions[0] ?? 1, id);
     const owner = definition.isOutline ? await this.#executor.ownerFor(definition, id) : undefined;
     this.#checkOpen();
-    return this.#start(definition, id, copy, undefined, owner);
+    return this.#start(definition, id, copy, undefined, owner, signalling);
   }
 
   async #start(
@@ -203,17 +274,24 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     copy: unknown,
     causes: readonly TraceContext[] | undefined,
     by = this.#executor.name,
+    signalling?: Signalling,
   ): Promise<Run<never>> {
     const { name, version } = definition;
     const atMs = Math.floor(this.#executor.clock.now());
     const started: SagaEvent = { type: 'started', saga: name, version, input: copy, atMs, by };
+    const events: SagaEvent[] = [started];
+    if (signalling) {
+      const blank = this.#executor.histories.blank(definition, id);
+      events.push(signalEvent(blank, signalling));
+    }
     const operation = startChannel.hasSubscribers
       ? startOperation(startChannel, { saga: name, sagaId: id }, causes)
       : undefined;
     try {
       // Not in the operation's scope, because the append is shared with other sagas.
-      const isNew = await this.#executor.begin(definition, id, started, operation?.context);
-      if (!isNew) await this.#checkSame(id, definition, copy);
+      const isNew = await this.#executor.begin(definition, id, events, operation?.context);
+      if (!isNew && signalling) await this.#signalExisting(id, definition, signalling);
+      else if (!isNew) await this.#checkSame(id, definition, copy);
       operation?.end({ isNew });
     } catch (error) {
       operation?.fail(error);
@@ -298,12 +376,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   async signal(id: string, name: string, payload?: unknown): Promise<void> {
     argument('signal: the name', name, text);
     const given = recordable('signal: the payload', payload);
-    await this.#submit('signal', id, (core) => {
-      const [step, node] = signalNamed(name, core);
-      checkInTime(step, core);
-      if (core.definition.isOutline) return { type: 'signal-sent', name: step, payload: given };
-      return { type: 'signalled', name: step, payload: checkedPayload(node, given) };
-    });
+    await this.#submit('signal', id, (core) => signalEvent(core, { name, payload: given }));
   }
 
   /**
@@ -455,6 +528,13 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     if (this.#closing === undefined) return;
     throw new SagaError('SAGA_CLOSED', 'the sagas are closed; reopen them with openSagas');
   }
+}
+
+function signalEvent(core: RunCore, { name, payload }: Signalling): SagaEvent {
+  const [step, node] = signalNamed(name, core);
+  checkInTime(step, core);
+  if (core.definition.isOutline) return { type: 'signal-sent', name: step, payload };
+  return { type: 'signalled', name: step, payload: checkedPayload(node, payload) };
 }
 
 function checkParked(who: string, core: RunCore): void {

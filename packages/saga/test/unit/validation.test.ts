@@ -86,6 +86,7 @@ sweepValidation(
         startByName: { args: () => [{ name: 'a', version: 1 }, 'a2', 5] },
         schedule: { args: () => [definition, 'report', () => null, 5], anyKey: ['0', '3'] },
         signal: { args: () => ['a1', 'go', 5] },
+        signalWithStart: { args: () => [definition, 'a3', { name: 'go' }], anyKey: ['0'] },
         cancel: { args: () => ['a1', 'for a reason'] },
         describe: { args: () => ['a1'] },
         show: { args: () => ['a1'] },
