@@ -10,6 +10,7 @@ export {
 export { BrokerError, type BrokerErrorCode, type BrokerErrorOptions } from './errors.ts';
 export type { PartitionHandler } from './group/member.ts';
 export * from './queue/index.ts';
+export { NonRetryableError } from './queue/non-retryable-error.ts';
 export type { ConsumeOptions, Consumer, MessageHandler } from './topic/consumer.ts';
 export type { ConsumeContext } from './topic/effects.ts';
 export type { StartPosition } from './topic/log.ts';

@@ -28,8 +28,13 @@ interface OwnPool extends PostgresPool {
 const passedOn = validator<never>('any value', () => true);
 const FIELDS: Fields<PostgresBrokerOptions> = {
   connectionString: name,
-  ...{ pool: passedOn, schema: passedOn, store: passedOn, onHistoryLost: passedOn },
-  ...{ timeoutMs: passedOn, clock: passedOn, random: passedOn },
+  pool: passedOn,
+  schema: passedOn,
+  store: passedOn,
+  onHistoryLost: passedOn,
+  timeoutMs: passedOn,
+  clock: passedOn,
+  random: passedOn,
 };
 
 /**

@@ -2,6 +2,7 @@
 import { checkOptions, type Fields, oneOf, required, text } from '@ds/internal';
 import type { Broker } from '../broker.ts';
 import type { JobInfo, JobStatus, Queue } from '../queue/api.ts';
+import { retryAll, searchJobs } from './search.ts';
 
 interface Call {
   readonly call:
@@ -10,6 +11,7 @@ interface Call {
     | 'pause'
     | 'resume'
     | 'retry'
+    | 'retryAll'
     | 'discard'
     | 'cancel'
     | 'promote';
@@ -17,15 +19,29 @@ interface Call {
   readonly id?: string | undefined;
   readonly state?: string | undefined;
   readonly after?: string | undefined;
+  readonly search?: string | undefined;
 }
 
 const CALL: Fields<Call> = {
   call: required(
-    oneOf('overview', 'jobs', 'pause', 'resume', 'retry', 'discard', 'cancel', 'promote'),
+    oneOf(
+      'overview',
+      'jobs',
+      'pause',
+      'resume',
+      'retry',
+      'retryAll',
+      'discard',
+      'cancel',
+      'promote',
+    ),
   ),
-  ...{ queue: text, id: text, state: text, after: text },
+  queue: text,
+  id: text,
+  state: text,
+  after: text,
+  search: text,
 };
-const PAGE_JOBS = 50;
 const MAX_SHOWN_LENGTH = 2_000;
 
 export function messageOf(error: unknown): string {
@@ -47,19 +63,17 @@ export class DashboardCalls {
       id = '',
       state,
       after,
+      search = '',
     } = checkOptions('the call', body as Call, CALL);
     if (call === 'overview') return this.#overview();
     if (!(await this.#broker.queues()).includes(name))
       throw new RangeError(`there is no queue '${name}'`);
     const queue = await this.#open(name);
     if (call === 'jobs') {
-      const { jobs, next } = await queue.list({
-        state: state as JobStatus,
-        after,
-        limit: PAGE_JOBS,
-      });
+      const { jobs, next } = await searchJobs(queue, state as JobStatus, search, after);
       return { jobs: jobs.map(shown), next };
     }
+    if (call === 'retryAll') return { retried: await retryAll(queue, search) };
     if (call === 'pause' || call === 'resume') await queue[call]();
     else if (!(await queue[call](id)))
       throw new RangeError(`cannot ${call} job '${id}': its state has changed`);

@@ -18,6 +18,8 @@ button { background: none; cursor: pointer; margin-left: 4px }
 button.count { border: 0; margin: 0 0 0 -10px; color: var(--accent) }
 button[aria-pressed=true] { background: var(--accent); color: #fff }
 .bad, button.bad:not([aria-pressed=true]) { color: var(--bad) }
+#search { display: flex; flex-wrap: wrap; gap: 6px; margin: 8px 0 } #search input { flex: 0 1 320px; min-width: 0 }
+summary { cursor: pointer; color: var(--muted); font-size: 12px } details code { white-space: pre-wrap; max-height: 14em }
 #problem { position: sticky; top: 0; background: Canvas }`;
 
 const SCRIPT = `
@@ -32,6 +34,7 @@ let selection;
 let turn = 0;
 let drawn = '';
 let refusal = '';
+const openStacks = new Set();
 
 function el(tag, properties, ...children) {
   const element = Object.assign(document.createElement(tag), properties);
@@ -59,6 +62,39 @@ async function call(body) {
   throw new Error(response.status === 401 && token === '' ? 'Enter the token.' : answer.error);
 }
 
+function retryAllButton() {
+  const { queue, search } = selection;
+  const onclick = async () => {
+    if (!confirm('Retry all ' + (search ? 'matching ' : '') + 'dead letters of ' + queue + '?')) return;
+    refusal = await call({ call: 'retryAll', queue, search }).then(() => '', (error) => error.message);
+    await refresh();
+  };
+  return el('button', { type: 'button', onclick }, search ? 'Retry all matching' : 'Retry all');
+}
+
+// One element for all redraws, so that they keep what is being typed.
+const searchBox = el('input', { type: 'search', placeholder: 'Id, key, data or error', ariaLabel: 'Search jobs' });
+
+function searchForm(hasJobs) {
+  const { queue, state } = selection;
+  const onsubmit = (event) => {
+    event.preventDefault();
+    select({ queue, state, search: searchBox.value.trim() });
+  };
+  return el('form', { id: 'search', onsubmit }, searchBox, el('button', {}, 'Search'),
+    state === 'dead' && hasJobs ? retryAllButton() : undefined);
+}
+
+function stackOf({ id, stack }) {
+  const ontoggle = ({ target }) => openStacks[target.open ? 'add' : 'delete'](id);
+  return stack && el('details', { open: openStacks.has(id), ontoggle }, el('summary', {}, 'Stack'), code(stack));
+}
+
+function timesOf({ addedAtMs, startedAtMs, finishedAtMs }) {
+  return Object.entries({ added: addedAtMs, started: startedAtMs, finished: finishedAtMs })
+    .map(([name, ms]) => ms === undefined ? undefined : code(name + ' ' + time(ms), 'muted'));
+}
+
 function action(name, target) {
   const onclick = async () => {
     const isFinal = name === 'cancel' || name === 'discard';
@@ -71,6 +107,7 @@ function action(name, target) {
 
 function select(next) {
   selection = next;
+  searchBox.value = next.search ?? '';
   refusal = '';
   return refresh();
 }
@@ -88,22 +125,27 @@ function queueRow({ name: queue, counts, isPaused, error }) {
 }
 
 function jobsSection({ jobs, next }) {
-  const { queue, state, after } = selection;
+  const { queue, state, after, search } = selection;
   const rows = jobs.map((job) => [
     [code(job.id), code(job.key && 'key ' + job.key, 'muted')],
     code(job.data),
     number(job.attempts),
+    timesOf(job),
     [
-      code(job.error, 'bad'), code(job.progress), code(job.result),
+      job.state === state ? undefined : job.state,
+      code(job.lastError, 'bad'), stackOf(job), code(job.progress), code(job.result),
       job.dueAtMs && 'due ' + time(job.dueAtMs), job.isCancelled ? 'cancelling' : undefined,
     ],
-    job.isCancelled ? '' : ACTIONS[state].map((name) => action(name, { queue, id: job.id })),
+    job.isCancelled ? '' : ACTIONS[job.state].map((name) => action(name, { queue, id: job.id })),
   ]);
-  const page = (label, to) => el('button', { onclick: () => select({ queue, state, after: to }) }, label);
+  const page = (label, to) => el('button', { onclick: () => select({ queue, state, search, after: to }) }, label);
   const pages = el('p', {}, after && page('First page'), next && page('Next page', next));
-  const empty = state === 'completed' ? 'None. Workers keep them if retentionMs is set.' : 'None.';
+  const empty = search ? (next ? 'No match so far. The next page searches on.' : 'No match.')
+    : state === 'completed' ? 'None. Workers keep them if retentionMs is set.' : 'None.';
   const title = (state === 'dead' ? 'Dead letters' : 'Jobs (' + state + ')') + ' of ' + queue;
-  return section('jobs', title, ['Id', 'Data', 'Attempts', 'Status', ''], rows, empty, pages);
+  const element = section('jobs', title, ['Id', 'Data', 'Attempts', 'Times', 'Status', ''], rows, empty, pages);
+  element.firstChild.after(searchForm(jobs.length > 0));
+  return element;
 }
 
 function draw({ queues, groups, streamJobs }, jobs) {
@@ -112,6 +154,7 @@ function draw({ queues, groups, streamJobs }, jobs) {
     each.cron ? each.cron + ' (' + each.timeZone + ')' : 'every ' + number(each.everyMs) + ' ms',
     time(each.nextAtMs),
   ]));
+  const isTyping = document.activeElement === searchBox;
   byId('main').replaceChildren(
     section('queues', 'Queues', ['Queue', 'Waiting', 'Delayed', 'Leased', 'Dead', 'Completed', ''],
       queues.map(queueRow), 'No queues.'),
@@ -124,6 +167,7 @@ function draw({ queues, groups, streamJobs }, jobs) {
       streamJobs.map((job) => [job.name, ...[job.lag, job.dropped, job.deadLetters].map(number)]),
       'No stream jobs.'),
   );
+  if (isTyping) searchBox.focus({ preventScroll: true });
 }
 
 async function refresh() {

@@ -20,7 +20,7 @@ export interface QueueOptions {
   /**
    * How long a completed job and its result are kept. The result is the handler's return value, as
    * JSON of at most 32 KiB; any other value goes to `onError`, and the job completes without a
-   * result. Workers remove completed jobs up to one `leaseMs` after their retention ends.
+   * result. Retained jobs take space in the journal, but no memory or start-up time.
    * @default 0
    */
   readonly retentionMs?: number | undefined;
@@ -120,8 +120,9 @@ export interface JobOptions {
 /** The options of {@link Queue.addMany}. */
 export interface TransactionOptions {
   /**
-   * A `pg` client with an open transaction in the journal's database. The jobs exist if and when it
-   * commits. Other appends wait from the call until then, so make it the last statement.
+   * An open transaction in the journal's database: a `pg` client, or a transaction of Drizzle,
+   * Kysely, Knex or Prisma. The jobs exist if and when it commits. The call is one insert, which
+   * blocks nobody and works at every isolation level.
    */
   readonly transaction?: object | undefined;
 }
@@ -139,7 +140,7 @@ export interface ScheduleOptions<Data = unknown> extends Omit<JobOptions, 'delay
   readonly data: Data;
   /**
    * Five fields as in `'30 2 * * MON-FRI'`, six with leading seconds, or a nickname such as
-   * `'@daily'`, as parsed by the `croner` package.
+   * `'@daily'`, as parsed by the `croner` package. A step may have a start, as in `'5/15 * * * *'`.
    */
   readonly cron?: string | undefined;
   /** The IANA time zone of `cron`, such as `'Europe/Berlin'`. @default 'UTC' */
@@ -204,6 +205,16 @@ export interface JobInfo<Data = unknown> {
   readonly result: unknown;
   /** For a dead letter: the message of the last failure. */
   readonly error: string | undefined;
+  /** Like `error`, but also for a job that waits for another attempt. */
+  readonly lastError?: string | undefined;
+  /** The stack of `lastError`, cut at 1,500 characters. */
+  readonly stack?: string | undefined;
+  /** When the job was added, in ms since the Unix epoch. Release 0.4.0 stored no times. */
+  readonly addedAtMs?: number | undefined;
+  /** When its last attempt was delivered. */
+  readonly startedAtMs?: number | undefined;
+  /** When it completed or became a dead letter. */
+  readonly finishedAtMs?: number | undefined;
 }
 
 /** The options of {@link Queue.list}. */
@@ -404,7 +415,8 @@ export interface Queue<Data = unknown> extends AsyncDisposable {
   writes(jobs: readonly (NewJob<Data> | JobMessage<Data>)[]): StreamWrite[];
   /**
    * Starts a worker that leases jobs and calls `handler` for each. Returning acknowledges the job.
-   * Throwing retries it after the backoff, or dead-letters it on its last attempt.
+   * Throwing retries it after the backoff, or dead-letters it on its last attempt or for a
+   * {@link NonRetryableError}.
    *
    * @example
    * ```ts
@@ -426,7 +438,8 @@ export interface Queue<Data = unknown> extends AsyncDisposable {
   /**
    * Removes an unfinished job, and aborts its handler's signal. Resolves to false if there is none.
    * A running handler's signal aborts with `BROKER_CANCELLED` within about a second. The job keeps
-   * its lease and key until the handler returns, and then neither completes nor is retried.
+   * its lease and key until the handler returns, and then neither completes nor is retried. The
+   * lease is renewed as usual, up to `maxLeaseMs`.
    */
   cancel(id: string): Promise<boolean>;
   /** Ends a job's delay or backoff. Resolves to false if it has none. */

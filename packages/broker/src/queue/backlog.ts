@@ -56,7 +56,7 @@ interface KeyGroup {
 const MAX_SKEW_MS = 60_000;
 const RECORD_OVERHEAD = 200;
 const CHANGE_SIZE = 40;
-const MIN_COMPACTION_SIZE = 2 ** 20;
+const MIN_COMPACTION_SIZE = 2 ** 16;
 /** How many entries a scan of all jobs loads between two flushes. */
 const SCAN_JOBS = 64;
 
@@ -85,6 +85,8 @@ export class Backlog {
   readonly delayed: SpillSet;
   readonly scheduled: SpillSet;
   readonly completed: SpillSet;
+  /** Those of the completed jobs that only wait for room in an append to move to the archive. */
+  readonly unarchived: SpillSet;
   /** Ranked by monotonic expiry time. */
   readonly leased: SpillSet;
   readonly dead: SpillSet;
@@ -121,6 +123,7 @@ export class Backlog {
     this.suspects = new SpillSet(area, 's');
     this.scheduled = new SpillSet(area, 'p');
     this.completed = new SpillSet(area, 'f');
+    this.unarchived = new SpillSet(area, 'a');
   }
 
   /** Returns a job that is known to be live. */
@@ -302,6 +305,7 @@ export class Backlog {
     if (job.schedule) {
       this.#enter(entry, 'scheduled', dueAt ?? 0);
     } else if (state.keepUntil !== undefined) {
+      if (job.addedAt !== undefined) this.unarchived.add(0, sequence);
       this.#enter(entry, 'completed', state.keepUntil);
     } else if (state.error !== undefined) {
       this.deadIds.delete(job.id);
@@ -329,5 +333,6 @@ export class Backlog {
   #unplace({ place, rank, sequence, job }: Entry): void {
     this[place].delete(rank, sequence);
     if (place === 'dead') this.deadIds.delete(job.id);
+    if (place === 'completed' && job.addedAt !== undefined) this.unarchived.delete(0, sequence);
   }
 }

@@ -100,6 +100,8 @@ export class Committer {
     const now = log.now();
     const decision = new Decision(log.backlog, policy, now);
     const hasWorkers = pool.workers.size > 0;
+    // Before the lease updates, whose callers must learn of a cancellation.
+    pool.signalCancellations(log.backlog);
     const turn = pool.settle(decision, now);
     // A lease must not expire while its timely outcome waits for the next append.
     const hasSettledAll = decision.hasRoom;
@@ -110,10 +112,11 @@ export class Committer {
     if (mayGrant) contention.observe(log, turn.slots.length, pool.handlerMs, lock.isAvailable);
     const slots = mayGrant && !contention.isOnStandby ? turn.slots.length : 0;
     const grants = decision.grant(slots, !turn.runsSuspect);
+    if (hasWorkers) decision.archive();
     decision.compact();
     const records = decision.records();
     try {
-      await log.commit(records, () => {
+      await log.commit(records, decision.archived, () => {
         // Before the handlers start, which may block the event loop.
         if (mayGrant) lock.release();
         pool.committed(turn, grants, now);

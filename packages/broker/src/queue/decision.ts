@@ -17,6 +17,7 @@ import {
   type StoredJob,
   type Submission,
   sizeOf,
+  startedAtOf,
   stateSizeOf,
 } from './records.ts';
 
@@ -40,7 +41,14 @@ export type Outcome =
   | { readonly type: 'release' | 'extend' | 'timeout' }
   | { readonly type: 'complete'; readonly result?: string }
   | { readonly type: 'progress'; readonly progress: string }
-  | { readonly type: 'fail'; readonly error: string };
+  | ({ readonly type: 'fail' } & Failure);
+
+interface Failure {
+  readonly error: string;
+  readonly stack?: string | undefined;
+  /** Forgoes the remaining attempts. */
+  readonly isFinal?: boolean;
+}
 
 export interface Grant {
   readonly sequence: number;
@@ -56,20 +64,39 @@ export const BATCH_JOBS = 512;
 
 /**
  * A cluster's journal takes 1,000,000 bytes per append, and a remote one 1 MiB. Outcomes, one batch
- * of jobs, expiries and leases stay below this limit together; compaction gets the remainder.
+ * of jobs, expiries and leases stay below this limit together; archiving and compaction get
+ * the remainder.
  */
 const MAX_APPEND_BYTES = 950_000;
 const MAX_OUTCOME_BYTES = 150_000;
+const ARCHIVE_RECORD_BYTES = 200;
 
 const NEW: JobState = { attempts: 0 };
 
-/** An upper bound of the stored bytes of a state. An escaped character takes up to 6. */
-const maxStateBytes = (state: JobState): number => 160 + 6 * stateSizeOf(state);
+/**
+ * Release 0.4.0 looks for completed jobs in the log only. This many of the jobs that it has added
+ * stay there, so that its producers can await their results during an upgrade.
+ */
+const MAX_COMPLETED_IN_LOG = 1_000;
+
+const encoder = /* @__PURE__ */ new TextEncoder();
+
+/**
+ * An upper bound of the stored bytes of a state. An escaped character takes up to 6. A stack is
+ * measured, since that bound would leave room for few failures in an append.
+ */
+function maxStateBytes(state: JobState): number {
+  const { stack = '' } = state;
+  const stackBytes = stack === '' ? 0 : encoder.encode(JSON.stringify(stack)).length;
+  return 200 + 6 * (stateSizeOf(state) - stack.length) + stackBytes;
+}
 
 export class Decision {
   readonly counters: Counters;
   /** The jobs that this decision turns into dead letters. */
   readonly buried: Grant[] = [];
+  /** The completed jobs that this decision moves from the log to the archive. */
+  readonly archived: StoredJob[] = [];
   /** The size of the jobs added here. */
   addedSize = 0;
   readonly #backlog: Backlog;
@@ -100,7 +127,8 @@ export class Decision {
 
   /**
    * Returns false unless `token` is the job's current lease, and then changes nothing. Also returns
-   * false for a cancelled job, which is removed by the outcome that ends its lease.
+   * false for a cancelled job, which is removed by the outcome that ends its lease; until then its
+   * lease can be extended.
    */
   settle(sequence: number, token: number, outcome: Outcome): boolean {
     const entry = this.#backlog.jobs.get(sequence);
@@ -108,16 +136,16 @@ export class Decision {
     if (!entry || state?.lease?.token !== token) return false;
     const { job } = entry;
     const { attempts, crashes, isSuspect } = state;
-    if (state.isCancelled) {
-      if (outcome.type !== 'extend' && outcome.type !== 'progress') this.#remove.add(sequence);
+    if (state.isCancelled && outcome.type !== 'extend') {
+      if (outcome.type !== 'progress') this.#remove.add(sequence);
       return false;
     }
     if (outcome.type === 'complete') {
-      this.#complete(sequence, attempts, outcome.result);
+      this.#complete(sequence, state, outcome.result);
     } else if (outcome.type === 'fail') {
       const delayMs = this.#policy.backoffMs(attempts, job.backoff);
       const dueAt = delayMs > 0 ? this.#now.wallMs + delayMs : undefined;
-      this.#fail(entry, outcome.error, { attempts, crashes, dueAt });
+      this.#fail(entry, outcome, { attempts, crashes, dueAt });
     } else if (outcome.type === 'timeout') {
       this.#fail(entry, expiryOf(state), { attempts, crashes });
     } else if (outcome.type === 'release') {
@@ -126,7 +154,7 @@ export class Decision {
       this.#set(sequence, { ...state, progress: outcome.progress });
     } else {
       const lease = { token, at: this.#now.wallMs, ms: this.#policy.leaseMs };
-      this.#set(sequence, { ...state, lease });
+      this.#set(sequence, { ...state, lease, startedAt: startedAtOf(state) });
     }
     return true;
   }
@@ -257,6 +285,37 @@ export class Decision {
     return grants;
   }
 
+  /** Moves completed jobs to the archive, as far as they fit. The others wait for a later append. */
+  archive(): void {
+    const { unarchived, completed } = this.#backlog;
+    const candidates = unarchived.first(BATCH_JOBS).map(({ sequence }) => sequence);
+    for (const [sequence, { keepUntil }] of this.#update) {
+      const isDue =
+        keepUntil !== undefined && this.#backlog.entry(sequence).job.addedAt !== undefined;
+      if (isDue) candidates.push(sequence);
+    }
+    const excess = completed.size - unarchived.size - MAX_COMPLETED_IN_LOG;
+    if (excess > 0) {
+      candidates.push(
+        ...completed.first(Math.min(excess, BATCH_JOBS)).map((each) => each.sequence),
+      );
+    }
+    for (const sequence of candidates) {
+      const entry = this.#backlog.entry(sequence);
+      const state = this.#stateOf(entry);
+      if (!state) continue;
+      const { trace: _, ...job } = entry.job;
+      const bytes = ARCHIVE_RECORD_BYTES + maxBytesOf(job) + maxStateBytes(state);
+      if (this.#bytes + bytes > MAX_APPEND_BYTES) break;
+      this.#bytes += bytes;
+      this.#update.delete(sequence);
+      this.#remove.add(sequence);
+      this.archived.push({ sequence, job, state });
+      const { from = sequence, count = 0 } = this.counters.archive ?? {};
+      this.counters.archive = { from: Math.min(from, sequence), count: count + 1 };
+    }
+  }
+
   /** Copies old jobs to the end of the log, so that the history behind them can be trimmed. */
   compact(): void {
     const backlog = this.#backlog;
@@ -292,10 +351,26 @@ export class Decision {
     const format = this.#format;
     const puts = chunk(this.#put, ({ job, state }) => sizeOf(job) + stateSizeOf(state));
     // Removals and updates come first, since they free deduplication ids that new jobs may take.
-    const first = { format, counters, remove: [...this.#remove], update: [...this.#update] };
-    return puts.map((put, i) =>
-      i === 0 ? { ...first, put } : { format, counters, remove: [], update: [], put },
-    );
+    const first = { remove: [...this.#remove], update: [...this.#update] };
+    const later = { remove: [], update: [] };
+    const replayFrom = this.#replayFrom();
+    return puts.map((put, i) => ({
+      format,
+      counters,
+      ...(i === 0 ? first : later),
+      put,
+      replayFrom,
+    }));
+  }
+
+  /** The first record that holds the latest copy of a job after this decision. */
+  #replayFrom(): number {
+    const { copies, version } = this.#backlog;
+    const copied = new Set(this.#put.map(({ sequence }) => sequence));
+    const oldest = copies
+      .first(this.#remove.size + copied.size - this.#added + 1)
+      .find(({ sequence }) => !this.#remove.has(sequence) && !copied.has(sequence));
+    return oldest?.rank ?? version + 1;
   }
 
   /** The state in which this decision leaves a job; undefined if it removes the job. */
@@ -338,12 +413,21 @@ export class Decision {
     return { sequence, job, attempt, token, isSuspect };
   }
 
-  #complete(sequence: number, attempts: number, result: string | undefined): void {
+  #complete(sequence: number, state: JobState, result: string | undefined): void {
     const { retentionMs } = this.#policy;
     this.counters.completed += 1;
-    if (retentionMs === 0) this.#remove.add(sequence);
-    else
-      this.#setInFormat2(sequence, { attempts, keepUntil: this.#now.wallMs + retentionMs, result });
+    if (retentionMs === 0) {
+      this.#remove.add(sequence);
+      return;
+    }
+    const finishedAt = this.#now.wallMs;
+    this.#setInFormat2(sequence, {
+      attempts: state.attempts,
+      startedAt: startedAtOf(state),
+      finishedAt,
+      keepUntil: finishedAt + retentionMs,
+      result,
+    });
   }
 
   /**
@@ -367,18 +451,22 @@ export class Decision {
   }
 
   /** Gives the job the state `retry`, or makes it a dead letter after its last attempt. */
-  #fail({ sequence, job, state }: Entry, error: string, retry: JobState): void {
+  #fail({ sequence, job, state }: Entry, failure: Failure, retry: JobState): void {
     const { attempts, lease } = state;
-    if (attempts < (job.maxAttempts ?? this.#policy.maxAttempts)) {
-      this.#set(sequence, retry);
+    const { error, stack, isFinal } = failure;
+    const startedAt = startedAtOf(state);
+    if (!isFinal && attempts < (job.maxAttempts ?? this.#policy.maxAttempts)) {
+      this.#set(sequence, { ...retry, startedAt, lastError: error, stack });
     } else {
-      this.#set(sequence, { attempts, error });
+      this.#set(sequence, { attempts, startedAt, finishedAt: this.#now.wallMs, error, stack });
       this.buried.push({ sequence, job, attempt: attempts, token: lease?.token ?? 0 });
     }
   }
 }
 
-const expiryOf = ({ lease }: JobState): string => `the lease of ${lease?.ms} ms expired`;
+const expiryOf = ({ lease }: JobState): Failure => ({
+  error: `the lease of ${lease?.ms} ms expired`,
+});
 
 /** The `dueAt` that keeps a released job from waiting for its initial delay again. */
 const undelayed = ({ dueAt }: Submission): number | undefined =>

@@ -1,5 +1,5 @@
 /**
- * Deletes a queue with a log record that voids everything before it, and trims both streams to it.
+ * Deletes a queue with a log record that voids everything before it, and trims its streams to it.
  *
  * The streams themselves stay, so versions, sequence numbers and fencing tokens never recur, and a
  * process that has not seen the deletion conflicts like any stale one. No replay is needed, so a
@@ -17,6 +17,7 @@ export async function deleteQueue(log: QueueLog): Promise<void> {
   for (let conflicts = 0; conflicts < MAX_CONFLICTS; conflicts += 1) {
     // Also ends the inbox with a record without jobs, since retention keeps the last one.
     const yielded = await log.requestTurn();
+    const ended = (await log.head(log.archive)) > 0 ? await log.endArchive() : undefined;
     const version = await log.head(log.stream);
     const last = await log.record({ stream: log.stream, reverse: true });
     const { sequence = 0, token = 0, admitted = 0 } = last ? readChanges(last).counters : {};
@@ -45,6 +46,7 @@ export async function deleteQueue(log: QueueLog): Promise<void> {
     }
     await log.retain(log.stream, version + 1);
     await log.retain(log.inbox, yielded);
+    if (ended !== undefined) await log.retain(log.archive, ended);
     return;
   }
   const message = `other processes won ${MAX_CONFLICTS} appends to '${log.stream}'; pause the queue and delete it again`;

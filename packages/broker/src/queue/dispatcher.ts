@@ -11,6 +11,7 @@ import { backoffMs, DeadlineTimer, runUntraced } from '@ds/internal';
 import { BrokerError } from '../errors.ts';
 import { codeOf } from '../session.ts';
 import { Admission } from './admission.ts';
+import { Archive } from './archive.ts';
 import { type Call, Calls, type Operation } from './calls.ts';
 import { CommitLock } from './commit-lock.ts';
 import { Committer } from './committer.ts';
@@ -35,11 +36,21 @@ const GATHER_TICKS = 8;
 /** After this many conflicts at one version, the record that caused them may be missing. */
 const CONFLICTS_BEFORE_CHECK = 5;
 
+/** The attempts to commit one batch, with the counters from before the first. */
+interface Round {
+  readonly startMs: number;
+  readonly replayed: number;
+  readonly commits: number;
+  /** The number of rebuilds at the time of the batch's first append. */
+  rebuilds?: number;
+}
+
 export class Dispatcher implements WorkerHost {
   readonly name: string;
   readonly clock: Clock;
   readonly policy: Policy;
   readonly log: QueueLog;
+  readonly archive: Archive;
   readonly pool: WorkerPool;
   readonly scheduler: Scheduler;
   readonly totals: WorkerPool['totals'];
@@ -54,6 +65,7 @@ export class Dispatcher implements WorkerHost {
   readonly #slice: TimeSlice;
   readonly #closing = new AbortController();
   #loop: Promise<void> | undefined;
+  #archiveTrim: Promise<void> | undefined;
   #isAwake = false;
   /** Whether the streams may have records that the follower has not reported. */
   #isStale = true;
@@ -74,6 +86,7 @@ export class Dispatcher implements WorkerHost {
     this.clock = clock;
     this.policy = policy;
     this.log = log;
+    this.archive = new Archive(log);
     this.pool = pool;
     this.scheduler = scheduler;
     this.totals = pool.totals;
@@ -144,6 +157,7 @@ export class Dispatcher implements WorkerHost {
     this.wake();
     await this.#loop;
     await this.#committer.trimming;
+    await this.#archiveTrim;
     await this.log.close();
   }
 
@@ -234,48 +248,77 @@ export class Dispatcher implements WorkerHost {
 
   /** Attempts until one commits. Without calls, it leaves a retry that must wait to the timer. */
   async #commit(batch: Call[]): Promise<void> {
-    const { log } = this;
-    const [contention, lock] = [this.#contention, this.#lock];
-    const startMs = this.clock.monotonic();
-    const [replayed, commits] = [log.replayed, this.#committer.commits];
-    const sent: { rebuilds?: number } = {};
+    const round: Round = {
+      startMs: this.clock.monotonic(),
+      replayed: this.log.replayed,
+      commits: this.#committer.commits,
+    };
     if (batch.length === 0 && !this.#shouldLock(batch) && this.#defer()) return;
     for (;;) {
-      if (this.#shouldLock(batch)) {
-        this.#unfollow();
-        await lock.acquire(contention.latencyMs);
-      }
-      const wasLocked = lock.isHeld;
-      try {
-        await this.#attempt(batch, sent);
-        break;
-      } catch (error) {
-        if (codeOf(error) !== 'JOURNAL_CONFLICT') throw error;
-      } finally {
-        lock.release();
-      }
-      this.totals.conflicts += 1;
-      this.#isStale = true;
-      this.pool.updates.releaseProgress();
-      await this.#checkProgress(startMs);
-      lock.contended();
-      if (this.#shouldLock(batch)) {
-        // A conflict under the lock comes from a process that believes itself alone.
-        if (wasLocked && log.isMonopolized) await log.requestTurn();
-        continue;
-      }
-      const next = contention.conflicted(log.isMonopolized);
-      if (next === 'request') await log.requestTurn();
-      if (next !== 'wait') continue;
-      if (batch.length === 0 && this.#defer()) return;
-      // A backoff that only grew would starve the process that has already waited longest.
-      const urgentAtMs = startMs + this.policy.timeoutMs / 2;
-      const retryMs = contention.retryMs(Math.min(this.pool.updates.deadlineMs, urgentAtMs));
-      if (retryMs > 0) await this.#pause(retryMs);
+      const wasLocked = this.#shouldLock(batch) && (await this.#waitInLine());
+      if (await this.#tryCommit(batch, round)) return this.#endRound(round);
+      await this.#recordConflict(round);
+      const next = await this.#prepareRetry(batch, round, wasLocked);
+      if (next === 'deferred') return;
     }
-    const [hasRead, hasCommitted] = [log.replayed > replayed, this.#committer.commits > commits];
-    contention.served(hasRead, hasCommitted);
-    if (hasCommitted) lock.committed(hasRead);
+  }
+
+  /** Returns whether the commit lock was granted. */
+  async #waitInLine(): Promise<boolean> {
+    this.#unfollow();
+    await this.#lock.acquire(this.#contention.latencyMs);
+    return this.#lock.isHeld;
+  }
+
+  /** Returns false after a conflict. */
+  async #tryCommit(batch: Call[], round: Round): Promise<boolean> {
+    try {
+      await this.#attempt(batch, round);
+      return true;
+    } catch (error) {
+      if (codeOf(error) === 'JOURNAL_CONFLICT') return false;
+      throw error;
+    } finally {
+      this.#lock.release();
+    }
+  }
+
+  async #recordConflict({ startMs }: Round): Promise<void> {
+    this.totals.conflicts += 1;
+    this.#isStale = true;
+    this.pool.updates.releaseProgress();
+    await this.#checkProgress(startMs);
+    this.#lock.contended();
+  }
+
+  /** Asks for a turn or backs off, unless the lock will order the next attempt. */
+  async #prepareRetry(
+    batch: readonly Call[],
+    { startMs }: Round,
+    wasLocked: boolean,
+  ): Promise<'retry' | 'deferred'> {
+    const { log } = this;
+    if (this.#shouldLock(batch)) {
+      // A conflict under the lock comes from a process that believes itself alone.
+      if (wasLocked && log.isMonopolized) await log.requestTurn();
+      return 'retry';
+    }
+    const next = this.#contention.conflicted(log.isMonopolized);
+    if (next === 'request') await log.requestTurn();
+    if (next !== 'wait') return 'retry';
+    if (batch.length === 0 && this.#defer()) return 'deferred';
+    // A backoff that only grew would starve the process that has already waited longest.
+    const urgentAtMs = startMs + this.policy.timeoutMs / 2;
+    const retryMs = this.#contention.retryMs(Math.min(this.pool.updates.deadlineMs, urgentAtMs));
+    if (retryMs > 0) await this.#pause(retryMs);
+    return 'retry';
+  }
+
+  #endRound({ replayed, commits }: Round): void {
+    const hasRead = this.log.replayed > replayed;
+    const hasCommitted = this.#committer.commits > commits;
+    this.#contention.served(hasRead, hasCommitted);
+    if (hasCommitted) this.#lock.committed(hasRead);
     if (this.pool.isWorking) this.#sleepUntilDue();
   }
 
@@ -287,8 +330,7 @@ export class Dispatcher implements WorkerHost {
     return mayLease && this.log.backlog.ready.size > 0 && !this.policy.rateLimit;
   }
 
-  /** @param sent holds the number of rebuilds at the time of the batch's first append */
-  async #attempt(batch: Call[], sent: { rebuilds?: number }): Promise<void> {
+  async #attempt(batch: Call[], round: Round): Promise<void> {
     const { log } = this;
     const follower = this.#follower;
     const needsSync =
@@ -306,7 +348,7 @@ export class Dispatcher implements WorkerHost {
       await this.#admission.catchUp();
       this.#contention.measuredRead(this.clock.monotonic() - startMs);
     }
-    if ((sent.rebuilds ?? log.rebuilds) !== log.rebuilds) {
+    if ((round.rebuilds ?? log.rebuilds) !== log.rebuilds) {
       // A journal client may have resent a committed append whose records were then trimmed.
       throw this.#timeout('its log was trimmed during an append, which may have taken effect');
     }
@@ -321,7 +363,7 @@ export class Dispatcher implements WorkerHost {
         this.#contention.measured(this.clock.monotonic() - startMs);
       }
     }
-    if (batch.length > 0) sent.rebuilds = log.rebuilds;
+    if (batch.length > 0) round.rebuilds = log.rebuilds;
     await this.#committer.serve(batch);
   }
 
@@ -367,6 +409,7 @@ export class Dispatcher implements WorkerHost {
       // Completed jobs are removed in batches.
       (completed.first(1)[0]?.rank ?? never) - now.wallMs + leaseMs,
       this.scheduler.dueInMs(now),
+      this.#trimArchive(),
     );
     // Waking at least once per lease period bounds the effect of a step of the wall clock.
     if (dueInMs < never) this.#timer.set(now.monotonicMs + Math.min(Math.ceil(dueInMs), leaseMs));
@@ -377,6 +420,21 @@ export class Dispatcher implements WorkerHost {
     const pollMs = this.#contention.pollMs(this.pool.hasFreeSlots);
     if (pollMs === undefined) this.#follower.start();
     else this.#pollAt(now.monotonicMs + pollMs);
+  }
+
+  /** Starts a trim in the background if one is due. Returns the time until the next. */
+  #trimArchive(): number {
+    const { leaseMs } = this.policy;
+    if (this.#archiveTrim) return leaseMs;
+    const dueInMs = this.archive.dueInMs(leaseMs);
+    if (dueInMs > 0) return dueInMs;
+    this.#archiveTrim = this.archive
+      .trim(this.#closing.signal)
+      .catch(this.pool.report)
+      .finally(() => {
+        this.#archiveTrim = undefined;
+      });
+    return leaseMs;
   }
 
   #react(): void {

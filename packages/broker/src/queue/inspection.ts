@@ -1,7 +1,8 @@
 /** Describes the backlog to callers. */
 import type { JobInfo, JobPage, JobStatus, QueueCounts, ScheduleInfo } from './api.ts';
-import type { Backlog, Entry, Place } from './backlog.ts';
-import { dueAtOf, type StoredJob, sizeOf, stateSizeOf } from './records.ts';
+import type { Archive } from './archive.ts';
+import type { Backlog, Place } from './backlog.ts';
+import { dueAtOf, type StoredJob, sizeOf, startedAtOf, stateSizeOf } from './records.ts';
 
 /** The places of the jobs in each state, in the order of a listing. */
 export const PLACES: Readonly<Record<JobStatus, readonly Place[]>> = {
@@ -14,6 +15,9 @@ export const PLACES: Readonly<Record<JobStatus, readonly Place[]>> = {
 
 /** A page ends early at this size, so that large jobs cannot exhaust the heap. */
 const MAX_PAGE_SIZE = 4 * 2 ** 20;
+
+/** In a listing of completed jobs, the archive follows the one place in the log. */
+const ARCHIVE = 1;
 
 /** The index of a place in `PLACES`, and the rank and sequence number of the last job listed. */
 export type Cursor = readonly [place: number, rank: number, sequence: number];
@@ -38,7 +42,7 @@ export function countsOf(backlog: Backlog): QueueCounts {
 const parsed = (json: string | undefined): unknown =>
   json === undefined ? json : JSON.parse(json);
 
-export function describeJob<Data>({ job, state, place }: Entry): JobInfo<Data> {
+export function describeJob<Data>({ job, state }: StoredJob, place: Place): JobInfo<Data> {
   const isWaiting = PLACES.waiting.includes(place);
   return {
     id: job.id,
@@ -53,6 +57,11 @@ export function describeJob<Data>({ job, state, place }: Entry): JobInfo<Data> {
     progress: parsed(state.progress),
     result: parsed(state.result),
     error: state.error,
+    lastError: state.error ?? state.lastError,
+    stack: state.stack,
+    addedAtMs: job.addedAt,
+    startedAtMs: startedAtOf(state),
+    finishedAtMs: state.finishedAt,
   };
 }
 
@@ -73,10 +82,32 @@ export function listJobs<Data>(
     for (const { rank, sequence } of items) {
       if (jobs.length === limit || size >= MAX_PAGE_SIZE) return { jobs, next: last };
       const entry = backlog.entry(sequence);
-      jobs.push(describeJob(entry));
+      jobs.push(describeJob(entry, place));
       size += sizeOf(entry.job) + stateSizeOf(entry.state);
       last = `${at}:${rank}:${sequence}`;
     }
+  }
+  return { jobs, next: undefined };
+}
+
+/** Fills a page of completed jobs, which has listed all those in the log, from the archive. */
+export async function listArchived<Data>(
+  archive: Archive,
+  { jobs }: JobPage<Data>,
+  limit: number,
+  cursor: Cursor | undefined,
+): Promise<JobPage<Data>> {
+  let version = cursor?.[0] === ARCHIVE ? cursor[2] : 0;
+  let size = 0;
+  // A job may have moved since the log was read.
+  const listed = new Set(jobs.map(({ id }) => id));
+  for await (const [at, stored] of archive.list(version || undefined, limit + 1 - jobs.length)) {
+    if (listed.has(stored.job.id)) continue;
+    if (jobs.length === limit || size >= MAX_PAGE_SIZE)
+      return { jobs, next: `${ARCHIVE}:0:${version}` };
+    jobs.push(describeJob(stored, 'completed'));
+    size += sizeOf(stored.job) + stateSizeOf(stored.state);
+    version = at;
   }
   return { jobs, next: undefined };
 }

@@ -1,6 +1,13 @@
 /** The journal streams of one queue, and the backlog that mirrors them. */
 import type { Clock } from '@ds/clock';
-import type { Appended, Journal, JournalRecord, NewRecord, ReadOptions } from '@ds/journal';
+import type {
+  Appended,
+  Journal,
+  JournalRecord,
+  NewRecord,
+  ReadOptions,
+  StreamWrite,
+} from '@ds/journal';
 import type { KeyValueStore } from '@ds/storage';
 import { BrokerError } from '../errors.ts';
 import { codeOf } from '../session.ts';
@@ -8,12 +15,14 @@ import { withoutContexts } from '../stored-contexts.ts';
 import { Backlog, type Instant } from './backlog.ts';
 import type { LockStream } from './commit-lock.ts';
 import {
+  archiveStream,
   type Changes,
   chunk,
   formatOf,
   inboxStream,
   logStream,
   readChanges,
+  type StoredJob,
   type Submission,
   sizeOf,
 } from './records.ts';
@@ -23,6 +32,7 @@ export interface QueuePorts {
   /** `with` is never used, so any transaction type fits. */
   readonly journal: Pick<Journal<never>, 'append' | 'read' | 'head' | 'retain'> & {
     readonly lockStream?: LockStream;
+    findVersion?(stream: string, id: string): Promise<number>;
   };
   readonly store: KeyValueStore;
   /** The heap cache in front of `store`. */
@@ -46,6 +56,7 @@ export function missingRecord(stream: string, after: number, cause?: unknown): B
 export class QueueLog {
   readonly stream: string;
   readonly inbox: string;
+  readonly archive: string;
   backlog: Backlog;
   /** How often the backlog has been discarded. */
   rebuilds = 0;
@@ -67,11 +78,14 @@ export class QueueLog {
   /** Appends with an unknown outcome. They compete for one version, so the next record decides. */
   #uncertain: { readonly id: string; readonly onCommit: () => void }[] = [];
   #uncertainVersion = 0;
+  /** Known after a commit of this process. It lets PostgreSQL append in a single statement. */
+  #archiveVersion: number | undefined;
   readonly #trimmed = new Map<string, number>();
 
   constructor(name: string, ports: QueuePorts, timeoutMs: number) {
     this.stream = logStream(name);
     this.inbox = inboxStream(name);
+    this.archive = archiveStream(name);
     this.#ports = ports;
     this.#timeoutMs = timeoutMs;
     this.#area = new SpillArea(ports.store, name, ports.cacheBytes);
@@ -114,10 +128,11 @@ export class QueueLog {
   /** Applies the records that other processes have appended. */
   async catchUp(): Promise<void> {
     let failedAt: number | undefined;
-    for (;;) {
+    for (let maySkip = true; ; maySkip = false) {
       if (!this.#isValid) await this.#discardBacklog();
       try {
-        for await (const page of this.read(this.stream, this.backlog.version || undefined)) {
+        const after = this.backlog.version || (maySkip ? await this.#skipHistory() : undefined);
+        for await (const page of this.read(this.stream, after)) {
           for (const record of page) await this.#replay(record);
         }
         this.backlog.isReplaying = false;
@@ -133,6 +148,16 @@ export class QueueLog {
     }
   }
 
+  /** Returns the version after which a new replay starts, or undefined to read the whole log. */
+  async #skipHistory(): Promise<number | undefined> {
+    const last = await this.record({ stream: this.stream, reverse: true });
+    const replayFrom = last && readChanges(last).replayFrom;
+    if (!last || replayFrom === undefined) return undefined;
+    if (replayFrom < last.version) return replayFrom - 1;
+    await this.#replay(last);
+    return last.version;
+  }
+
   /** The oldest retained version of the log; 0 if even that cannot be read. */
   async #firstVersion(): Promise<number> {
     try {
@@ -145,14 +170,21 @@ export class QueueLog {
 
   /**
    * Appends the changes unless the log has grown since the backlog was updated.
+   * @param archived the jobs that the same append adds to the archive
    * @param onCommit called once the append is known to be committed, possibly by a later `catchUp`
    */
-  async commit(changes: readonly Changes[], onCommit: () => void): Promise<void> {
+  async commit(
+    changes: readonly Changes[],
+    archived: readonly StoredJob[],
+    onCommit: () => void,
+  ): Promise<void> {
     const id = this.newId();
     const { version } = this.backlog;
     const records = changes.map((data, i) => ({ type: 'changes', id: `${id}.${i}`, data }));
     try {
-      if (records.length > 0) await this.append(this.stream, records, version);
+      const write = { stream: this.stream, records, expectedVersion: version };
+      if (archived.length > 0) await this.#appendArchiving(write, archived);
+      else if (records.length > 0) await this.#appendAll([write]);
     } catch (error) {
       if (codeOf(error) !== 'JOURNAL_CONFLICT') {
         this.#uncertain = [{ id: `${id}.0`, onCommit }, ...this.#uncertain].slice(0, MAX_UNCERTAIN);
@@ -164,28 +196,71 @@ export class QueueLog {
     for (const [i, data] of changes.entries()) await this.#apply(version + i + 1, data);
   }
 
-  async append(
+  async #appendArchiving(write: StreamWrite, jobs: readonly StoredJob[]): Promise<void> {
+    const records = jobs.map((each) => ({
+      type: 'job',
+      id: each.job.id,
+      data: { format: 1, ...each },
+    }));
+    const archiving = { stream: this.archive, records, expectedVersion: this.#archiveVersion };
+    this.#archiveVersion = undefined;
+    const { versions, added } = await this.#appendAll([write, archiving]);
+    // For duplicates, the journal returns their version instead of the stream's.
+    if (added === write.records.length + records.length) this.#archiveVersion = versions[1];
+  }
+
+  /** Appends a record without a job to the archive, since retention keeps the last one. */
+  async endArchive(): Promise<number> {
+    this.#archiveVersion = undefined;
+    const { versions } = await this.append(this.archive, [{ type: 'end', id: this.newId() }]);
+    return versions[0]!;
+  }
+
+  /** The version of the record with an id, or 0. */
+  async findVersion(stream: string, id: string): Promise<number> {
+    const { journal } = this.#ports;
+    const find = 'findVersion' in journal ? journal.findVersion : undefined;
+    if (find) return this.#bounded(find.call(journal, stream, id));
+    // By rule 5 of the journal, a duplicate skips the version check and returns its own version.
+    // Any other id fails that check, so nothing is written.
+    try {
+      const { versions } = await this.append(
+        stream,
+        [{ type: 'end', id }],
+        Number.MAX_SAFE_INTEGER,
+      );
+      return versions[0]!;
+    } catch (error) {
+      if (codeOf(error) === 'JOURNAL_CONFLICT') return 0;
+      throw error;
+    }
+  }
+
+  append(
     stream: string,
     records: readonly NewRecord[],
     expectedVersion?: number,
   ): Promise<Appended> {
-    const writes = [{ stream, records, expectedVersion }];
+    return this.#appendAll([{ stream, records, expectedVersion }]);
+  }
+
+  async #appendAll(writes: readonly StreamWrite[]): Promise<Appended> {
     try {
       return await this.#bounded(this.#ports.journal.append(writes));
     } catch (cause) {
-      const [smaller] = withoutContexts(writes, cause) ?? [];
-      if (smaller) return this.append(stream, smaller.records, expectedVersion);
+      const smaller = withoutContexts(writes, cause);
+      if (smaller) return this.#appendAll(smaller);
       // The arguments are valid, so this is one of the journal's size limits.
       if (!(cause instanceof RangeError)) throw cause;
-      const message = `the journal rejected an append to '${stream}' (${cause.message}); add fewer jobs per call, and let the journal accept appends of 1 MB`;
+      const message = `the journal rejected an append to '${writes[0]?.stream}' (${cause.message}); add fewer jobs per call, and let the journal accept appends of 1 MB`;
       throw new BrokerError('BROKER_TOO_LARGE', message, { cause });
     }
   }
 
-  /** Reads consecutive records, with a timeout for each page. */
+  /** Reads consecutive records. */
   async *read(stream: string, after: number | undefined): AsyncIterable<readonly JournalRecord[]> {
     let last = after;
-    for await (const page of this.#pages({ stream, after })) {
+    for await (const page of this.pages({ stream, after })) {
       for (const { version } of page) {
         if (last !== undefined && version !== last + 1) throw missingRecord(stream, last);
         last = version;
@@ -196,7 +271,7 @@ export class QueueLog {
 
   /** Returns the first record that a read yields. */
   async record(options: ReadOptions): Promise<JournalRecord | undefined> {
-    for await (const [record] of this.#pages({ ...options, limit: 1 })) return record;
+    for await (const [record] of this.pages({ ...options, limit: 1 })) return record;
     return undefined;
   }
 
@@ -204,7 +279,8 @@ export class QueueLog {
     return this.#bounded(this.#ports.journal.head(stream));
   }
 
-  async *#pages(options: ReadOptions): AsyncIterable<readonly JournalRecord[]> {
+  /** Reads with a timeout for each page. */
+  async *pages(options: ReadOptions): AsyncIterable<readonly JournalRecord[]> {
     const pages = this.#ports.journal.read(options)[Symbol.asyncIterator]();
     let after = options.after ?? 0;
     try {
@@ -277,6 +353,7 @@ export class QueueLog {
 
   async #replay(record: JournalRecord): Promise<void> {
     const changes = readChanges(record);
+    this.#archiveVersion = undefined;
     if (this.backlog.isPreviewing) await this.endPreview();
     if (changes.isDeletion && this.backlog.version > 0) await this.#discardBacklog();
     if (!this.backlog.isReplaying) {

@@ -7,7 +7,6 @@ import {
   integer,
   isPlainObject,
   number,
-  object,
   oneOf,
   required,
   signal,
@@ -67,7 +66,13 @@ const TEMPLATE = {
 };
 export const JOB: Fields<JobOptions> = { delayMs: number(0, MAX_DURATION_MS), ...TEMPLATE };
 export const TRANSACTION: Fields<TransactionOptions> = {
-  transaction: object<{ query(): void }>('a pg client in a transaction', 'query'),
+  transaction: validator(
+    'a pg client in a transaction, or a transaction of Drizzle, Kysely, Knex or Prisma',
+    (value) =>
+      ['query', 'executeQuery', 'raw', '$queryRawUnsafe'].some(
+        (member) => (value as Record<string, unknown> | null)?.[member] !== undefined,
+      ),
+  ),
 };
 export const ADD: Fields<AddOptions> = { ...JOB, ...TRANSACTION };
 export const SCHEDULE: Fields<ScheduleOptions> = {
@@ -120,8 +125,18 @@ export function queueSettings(options: QueueOptions | undefined): QueueSettings 
   const { jitter = 'full' } = backoff;
   const rate = given.rateLimit && checkOptions('queue: rateLimit', given.rateLimit, RATE_LIMIT);
   return {
-    ...{ leaseMs, maxLeaseMs, timeoutMs, cacheBytes, whenRemoved, retentionMs },
-    ...{ maxAttempts, singleAttemptBatch, initialMs, maxMs, factor, jitter },
+    leaseMs,
+    maxLeaseMs,
+    timeoutMs,
+    cacheBytes,
+    whenRemoved,
+    retentionMs,
+    maxAttempts,
+    singleAttemptBatch,
+    initialMs,
+    maxMs,
+    factor,
+    jitter,
     'rateLimit.max': rate?.max,
     'rateLimit.perMs': rate?.perMs,
   };

@@ -45,7 +45,14 @@ import type { Entry } from './backlog.ts';
 import type { Operation } from './calls.ts';
 import type { Decision } from './decision.ts';
 import { Dispatcher } from './dispatcher.ts';
-import { countsOf, describeJob, describeSchedule, listJobs, parseCursor } from './inspection.ts';
+import {
+  countsOf,
+  describeJob,
+  describeSchedule,
+  listArchived,
+  listJobs,
+  parseCursor,
+} from './inspection.ts';
 import type { QueuePorts } from './log.ts';
 import {
   ADD,
@@ -152,13 +159,20 @@ class WorkQueue<Data> implements Queue<Data> {
 
   async get(id: string): Promise<JobInfo<Data> | undefined> {
     argument('get: the id', id, identifier);
-    return this.#withJob(id, (_, entry) => describeJob<Data>(entry), true);
+    const live = await this.#withJob(id, (_, entry) => describeJob<Data>(entry, entry.place), true);
+    const { archive } = this.#dispatcher;
+    if (live || !archive.isUsed) return live;
+    const archived = await archive.find(id);
+    return archived && describeJob<Data>(archived, 'completed');
   }
 
   async list(options: JobListOptions): Promise<JobPage<Data>> {
     const { state, limit = 100, after } = checkOptions('list', options, LIST);
     const cursor = after === undefined ? undefined : parseCursor(after);
-    return this.#read((_, backlog) => listJobs<Data>(backlog, state, limit, cursor));
+    const page = await this.#read((_, backlog) => listJobs<Data>(backlog, state, limit, cursor));
+    const { archive } = this.#dispatcher;
+    const continues = state === 'completed' && page.next === undefined && archive.isUsed;
+    return continues ? listArchived(archive, page, limit, cursor) : page;
   }
 
   async waitFor(id: string, options?: JobWaitOptions): Promise<JobInfo<Data> | undefined> {
@@ -206,7 +220,7 @@ class WorkQueue<Data> implements Queue<Data> {
     const { data, cron, timeZone, everyMs, whenMissed, ...rest } = given;
     const { clock, scheduler } = this.#dispatcher;
     const schedule = recurrenceOf(name, { cron, timeZone, everyMs, whenMissed }, clock.now());
-    const template = { ...this.#submission('schedule', data, rest), schedule };
+    const template = { ...this.#submission('schedule', data, rest), addedAt: undefined, schedule };
     const stored = await this.#synced(
       (decision, _, now) => setSchedule(decision, template, scheduler.timeAt(now)),
       { size: sizeOf(template), needsTime: true },
@@ -386,9 +400,10 @@ class WorkQueue<Data> implements Queue<Data> {
   /** @param options validated, except for the fields of `backoff` */
   #submission(who: string, data: unknown, { delayMs, ...rest }: JobOptions): Submission {
     const json = storedJson(`${who}: the data`, data, MAX_JOB_BYTES);
-    const job = { id: this.#dispatcher.log.newId(), json, ...rest };
+    const addedAt = this.#dispatcher.clock.now();
+    const job = { id: this.#dispatcher.log.newId(), json, addedAt, ...rest };
     if (job.backoff) job.backoff = { ...checkOptions(`${who}: backoff`, job.backoff, BACKOFF) };
-    return delayMs ? { ...job, dueAt: this.#dispatcher.clock.now() + delayMs } : job;
+    return delayMs ? { ...job, dueAt: addedAt + delayMs } : job;
   }
 
   #checkOpen(): void {

@@ -19,12 +19,15 @@ export const MAX_JOB_BYTES: number = 256 * 1024;
 
 export const logStream = (name: string): string => `ds-queue/${name}`;
 export const inboxStream = (name: string): string => `ds-inbox/${name}`;
+export const archiveStream = (name: string): string => `ds-completed/${name}`;
 
 /** A job as its producer submits it. */
 export interface Submission {
   readonly id: string;
   /** The data as JSON text, so that each delivery gets its own copy. */
   readonly json: string;
+  /** Wall-clock time of the call. Absent in jobs of release 0.4.0 and earlier, and in templates. */
+  readonly addedAt?: number | undefined;
   readonly priority?: number | undefined;
   /** Wall-clock time before which the job is not delivered. */
   readonly dueAt?: number | undefined;
@@ -62,6 +65,13 @@ export interface JobState {
   readonly lease?: Lease | undefined;
   /** Present only in a dead letter. */
   readonly error?: string | undefined;
+  /** The message of the last failure of a job that waits for another attempt. */
+  readonly lastError?: string | undefined;
+  /** Of `error` or `lastError`. */
+  readonly stack?: string | undefined;
+  /** Wall-clock times of the last delivery, and of the end of a finished job. */
+  readonly startedAt?: number | undefined;
+  readonly finishedAt?: number | undefined;
   /** How many leases ended without a report from their holder, which may have crashed. */
   readonly crashes?: number | undefined;
   /** The job may be what crashes its workers, so it runs beside no other such job. */
@@ -86,6 +96,11 @@ export function dueAtOf(job: Submission, state: JobState): number | undefined {
   return state.dueAt ?? (state.attempts === 0 ? job.dueAt : undefined);
 }
 
+/** The wall-clock time of the last delivery. A lease has it until its first extension. */
+export function startedAtOf({ startedAt, lease }: JobState): number | undefined {
+  return startedAt ?? lease?.at;
+}
+
 /** `count` leases, the last with `token`, were granted by the wall-clock time `at`. */
 export type LeaseBucket = readonly [token: number, count: number, at: number];
 
@@ -106,6 +121,8 @@ export interface Counters {
   /** Stored jobs and schedules after the append. A replay that finds fewer has missed records. */
   live: number;
   isPaused?: true | undefined;
+  /** The lowest sequence number and the total of the jobs archived since the queue was deleted. */
+  archive?: { readonly from: number; readonly count: number } | undefined;
   /** The recent leases of workers with a rate limit, oldest first. */
   recent?: readonly LeaseBucket[] | undefined;
 }
@@ -117,6 +134,8 @@ export interface Changes {
   readonly remove: readonly number[];
   readonly update: readonly (readonly [sequence: number, state: JobState])[];
   readonly put: readonly StoredJob[];
+  /** A replay may start at this version: no live job has its latest copy in an earlier record. */
+  readonly replayFrom?: number | undefined;
   /** The queue was deleted: nothing before this record counts. */
   readonly isDeletion?: true | undefined;
 }
@@ -136,8 +155,9 @@ export function sizeOf(job: Submission): number {
 }
 
 /** The size of the texts in a state, in the same unit. */
-export function stateSizeOf({ error = '', progress = '', result = '' }: JobState): number {
-  return error.length + progress.length + result.length;
+export function stateSizeOf(state: JobState): number {
+  const { error = '', lastError = '', stack = '', progress = '', result = '' } = state;
+  return error.length + lastError.length + stack.length + progress.length + result.length;
 }
 
 export function formatOf({ maxAttempts, backoff, schedule }: Submission): Format {
@@ -188,6 +208,19 @@ export function readChanges(record: JournalRecord): Changes {
   if (![data.counters?.sequence, data.counters?.live].every(Number.isSafeInteger)) {
     throw corrupt(record);
   }
+  return data;
+}
+
+/** Returns undefined for the record that ends an archive without jobs. */
+export function readArchived(record: JournalRecord): StoredJob | undefined {
+  const data = record.data as (StoredJob & { readonly format: number }) | null;
+  if (record.type === 'end') return undefined;
+  const isValid =
+    record.type === 'job' &&
+    isKnown(data?.format) &&
+    typeof data?.job?.json === 'string' &&
+    typeof data.state?.keepUntil === 'number';
+  if (!isValid) throw corrupt(record);
   return data;
 }
 

@@ -31,7 +31,12 @@ export function occurrences(
     return (afterMs) => originMs + (Math.floor((afterMs - originMs) / everyMs) + 1) * everyMs;
   }
   // By default, a list such as '30 2,14 * * *' would skip or repeat a run when clocks change.
-  const parsed = new Cron(cron, { timezone: timeZone, fixedTimeRule: 'no-wildcard' });
+  // `sloppyRanges` accepts a start without an end, as in '0/15'.
+  const parsed = new Cron(cron, {
+    timezone: timeZone,
+    fixedTimeRule: 'no-wildcard',
+    sloppyRanges: true,
+  });
   return (afterMs) => {
     const atMs = parsed.nextRun(new Date(afterMs))?.getTime();
     if (atMs === undefined || atMs > afterMs) return atMs;
@@ -116,7 +121,8 @@ export class Scheduler {
         while (dueAt !== undefined && dueAt <= nowMs && fits(template)) {
           const scheduledAt = dueAt;
           dueAt = next(scheduledAt);
-          decision.add({ ...template, id: `${template.id}@${scheduledAt}`, scheduledAt });
+          const id = `${template.id}@${scheduledAt}`;
+          decision.add({ ...template, id, scheduledAt, addedAt: now.wallMs });
           decision.advance(sequence, dueAt);
           firings += 1;
         }

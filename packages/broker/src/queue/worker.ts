@@ -1,22 +1,15 @@
 /** Runs handlers under their leases, and collects the outcomes for the next append. */
 import type { Clock } from '@ds/clock';
-import {
-  DeadlineTimer,
-  invokeSafely,
-  isPlainObject,
-  type RunningOperation,
-  show,
-  startOperation,
-} from '@ds/internal';
+import { DeadlineTimer, invokeSafely, type RunningOperation, startOperation } from '@ds/internal';
 import { type JobEvent, jobEvents, type ProcessFacts, processed } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
 import { causesOf } from '../stored-contexts.ts';
 import type { Job, RunningJobContext, RunningJobHandler, WorkOptions } from './api.ts';
 import type { Grant, Outcome, Policy } from './decision.ts';
+import { failureOf } from './failure.ts';
 import { storedJson } from './payload.ts';
 import { MAX_PROGRESS_BYTES, MAX_RESULT_BYTES } from './records.ts';
 
-const MAX_ERROR_LENGTH = 500;
 /** A lease timer that fires later than this shows that some handler has blocked the thread. */
 const MAX_TIMER_LAG_MS = 100;
 const COMPLETE: Outcome = { type: 'complete' };
@@ -65,25 +58,6 @@ export function leaseExpired({ job, token }: Grant): BrokerError {
 export function announce(event: JobEvent, queue: string, { job, token, attempt }: Grant): void {
   const channel = jobEvents[event];
   if (channel.hasSubscribers) channel.publish({ queue, id: job.id, token, attempt });
-}
-
-function messageOf(error: unknown): string {
-  if (typeof error === 'string') return error;
-  const { message, code, name } = (error ?? {}) as Record<string, unknown>;
-  // A refused connection, for example, is an AggregateError with a code and an empty message.
-  const texts = error instanceof Error ? [message, code, name] : [message];
-  for (const text of texts) if (typeof text === 'string' && text !== '') return text;
-  return isPlainObject(error) ? JSON.stringify(error) : show(error);
-}
-
-function describe(error: unknown): string {
-  try {
-    // Copied, because a slice keeps the whole message in memory and may split a surrogate pair.
-    const bytes = new TextEncoder().encode(messageOf(error).slice(0, MAX_ERROR_LENGTH));
-    return new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes);
-  } catch {
-    return 'the handler threw a value that cannot be printed';
-  }
 }
 
 class Context implements RunningJobContext {
@@ -189,6 +163,8 @@ export class Worker {
       throw run.cancelReason ?? leaseExpired(run.grant);
     }
     run.deadlineMs = fromMs + policy.leaseMs;
+    // A cancelled handler learns of it here too, and has a whole lease in which to stop.
+    if (run.cancelReason !== undefined) throw run.cancelReason;
   }
 
   async progress(run: Run, value: unknown): Promise<void> {
@@ -210,7 +186,7 @@ export class Worker {
   async #renew(run: Run): Promise<void> {
     const { clock, policy } = this.#host;
     run.renewAtMs = Number.POSITIVE_INFINITY;
-    if (run.outcome || run.cancelReason !== undefined) return;
+    if (run.outcome) return;
     let fromMs: number | undefined;
     try {
       fromMs = await this.#host.update(run, { type: 'extend' });
@@ -258,16 +234,6 @@ export class Worker {
     this.#host.wake();
   }
 
-  /** The handler has done its work, so a result that cannot be stored does not fail the job. */
-  #withResult(value: unknown, jobId: string): Outcome {
-    try {
-      return { type: 'complete', result: storedJson('the result', value, MAX_RESULT_BYTES) };
-    } catch (error) {
-      this.report(error, jobId);
-      return COMPLETE;
-    }
-  }
-
   /** Not async: a synchronous handler must finish before the next one can block the thread. */
   #handleObserved(run: Run, job: Job, context: RunningJobContext): unknown {
     const { id, key, attempt } = job;
@@ -280,51 +246,77 @@ export class Worker {
 
   async #execute(run: Run): Promise<void> {
     await undefined;
-    const { clock, name, totals, policy } = this.#host;
-    const { job, attempt, token } = run.grant;
     if (run.abortReason !== undefined) return;
-    const startMs = clock.monotonic();
+    const startMs = this.#host.clock.monotonic();
     if (this.isClosing || run.cancelReason !== undefined || startMs >= run.deadlineMs) {
       // For example, an earlier handler of the batch blocked the thread. This job is not at fault.
-      run.outcome = RELEASE;
-      this.#host.wake();
+      this.#submit(run, RELEASE);
       return;
     }
-    run.isStarted = true;
-    let outcome = COMPLETE;
+    let outcome: Outcome;
     try {
-      const delivery = {
-        id: job.id,
-        data: JSON.parse(job.json),
-        key: job.key,
-        attempt,
-        token,
-        scheduledAtMs: job.scheduledAt,
-      };
-      const handler = this.#handler;
-      const context = new Context(run);
-      const result = processed.hasSubscribers
-        ? this.#handleObserved(run, delivery, context)
-        : handler(delivery, context);
-      const value = result === undefined ? undefined : await result;
-      if (value !== undefined && policy.retentionMs > 0) outcome = this.#withResult(value, job.id);
+      const result = this.#callHandler(run);
+      // A synchronous handler must be timed before the next one can block the thread.
+      outcome = this.#completion(run, result === undefined ? undefined : await result);
     } catch (error) {
-      run.operation?.fail(error);
-      outcome = { type: 'fail', error: describe(error) };
-      if ((run.abortReason ?? run.cancelReason) === undefined) this.report(error, job.id);
+      outcome = this.#failure(run, error);
     }
+    this.#conclude(run, outcome, startMs);
+  }
+
+  #callHandler(run: Run): unknown {
+    run.isStarted = true;
+    const { job, attempt, token } = run.grant;
+    const delivery: Job = {
+      id: job.id,
+      data: JSON.parse(job.json),
+      key: job.key,
+      attempt,
+      token,
+      scheduledAtMs: job.scheduledAt,
+    };
+    const handler = this.#handler;
+    const context = new Context(run);
+    if (processed.hasSubscribers) return this.#handleObserved(run, delivery, context);
+    return handler(delivery, context);
+  }
+
+  /** The handler has done its work, so a result that cannot be stored does not fail the job. */
+  #completion(run: Run, value: unknown): Outcome {
+    if (value === undefined || this.#host.policy.retentionMs === 0) return COMPLETE;
+    try {
+      return { type: 'complete', result: storedJson('the result', value, MAX_RESULT_BYTES) };
+    } catch (error) {
+      this.report(error, run.grant.job.id);
+      return COMPLETE;
+    }
+  }
+
+  #failure(run: Run, error: unknown): Outcome {
+    run.operation?.fail(error);
+    if ((run.abortReason ?? run.cancelReason) === undefined) this.report(error, run.grant.job.id);
+    return failureOf(error);
+  }
+
+  /** Submits the outcome of a handler that has ended, unless its lease ended first. */
+  #conclude(run: Run, outcome: Outcome, startMs: number): void {
+    const { clock, name, totals } = this.#host;
     const endMs = clock.monotonic();
     this.handlerMs = (3 * (this.handlerMs ?? endMs - startMs) + endMs - startMs) / 4;
     // A handler that blocked the thread finishes before the timer can fire.
     if (run.abortReason === undefined && endMs >= run.deadlineMs) this.#abandon(run);
     run.operation?.end();
     if (run.abortReason === undefined) {
-      run.outcome = outcome;
-      this.#host.wake();
+      this.#submit(run, outcome);
     } else if (outcome.type === 'complete') {
       totals.rejected += 1;
       announce('rejected', name, run.grant);
     }
+  }
+
+  #submit(run: Run, outcome: Outcome): void {
+    run.outcome = outcome;
+    this.#host.wake();
   }
 }
 

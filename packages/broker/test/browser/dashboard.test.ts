@@ -92,6 +92,28 @@ it("it creates no queue, rejects invalid calls, and leaves a queue's options to 
   expect((await broker.queue('mail', { leaseMs: 5 })).closed).toBe(false);
 });
 
+it('it retries all dead letters that match a search, across pages', async () => {
+  const { post, other } = await serve();
+  const queue = await other.queue('mail', { maxAttempts: 1, singleAttemptBatch: 100 });
+  const ids = await queue.addMany(
+    Array.from({ length: 150 }, (_, n) => ({ data: n % 2 ? 'odd' : 'even' })),
+  );
+  const worker = queue.work(() => Promise.reject('failed'), {
+    concurrency: 100,
+    onError: () => {},
+  });
+  await vi.waitFor(async () => expect(await queue.counts()).toMatchObject({ dead: 150 }), PATIENT);
+  await worker.close();
+  for (const [search, dead] of [
+    ['ODD', 75],
+    [ids[0], 74],
+    [undefined, 0],
+  ] as const) {
+    expect(await post({}, { call: 'retryAll', queue: 'mail', search })).toBe(200);
+    expect(await queue.counts()).toMatchObject({ dead, waiting: 150 - dead });
+  }
+});
+
 it.skipIf(hasNoBrowser)(
   'the page shows jobs and lag as text, and retries and cancels',
   async () => {
@@ -118,18 +140,25 @@ it.skipIf(hasNoBrowser)(
     await page.getByLabel('Token').fill(token);
     await page.getByRole('button', { name: 'Sign in' }).click();
     await page.getByTitle('Show dead jobs').click();
-    await page.getByRole('button', { name: 'Retry' }).waitFor();
+    await page.getByText('Stack', { exact: true }).click();
     if (process.env.DS_SCREENSHOT) await page.screenshot({ path: process.env.DS_SCREENSHOT });
-    expect((await cells('jobs')).slice(1, 4)).toEqual([
+    expect((await cells('jobs')).slice(1, 5)).toEqual([
       JSON.stringify({ subject: MARKUP }),
       '1',
-      MARKUP,
+      expect.stringMatching(/^added .*started .*finished /s),
+      expect.stringContaining(`Error: ${MARKUP}`),
     ]);
     expect(await cells('groups')).toEqual(['clicks', MARKUP, '1', '3']);
     expect(await cells('streams')).toEqual([MARKUP, '3', '0', '0']);
     expect([await page.locator('img').count(), await page.title()]).toEqual([0, 'Broker']);
 
-    await page.getByRole('button', { name: 'Retry' }).click();
+    await page.getByLabel('Search jobs').fill('no such text');
+    await page.getByLabel('Search jobs').press('Enter');
+    await page.getByText('No match.').waitFor();
+    await page.getByLabel('Search jobs').fill('ONERROR');
+    await page.getByLabel('Search jobs').press('Enter');
+    await page.getByRole('button', { name: 'Retry all matching' }).click();
+    await page.getByText('No match.').waitFor();
     await page.getByTitle('Show waiting jobs').filter({ hasText: '1' }).click();
     await page.getByRole('button', { name: 'Cancel' }).click();
     // A redraw between the press and the release of a button would swallow the click.

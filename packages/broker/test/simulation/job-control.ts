@@ -7,7 +7,14 @@ import { sleep } from '@ds/clock';
 import { drawOne } from '@ds/sim';
 import type { Job, JobInfo, Queue, QueueOptions, RunningJobContext } from '../../src/index.ts';
 import type { Changes } from '../../src/queue/records.ts';
-import { type Coverage, LEASE_MS, type Process, Stage, type Tamper } from './stage.ts';
+import {
+  type Coverage,
+  handlerError,
+  LEASE_MS,
+  type Process,
+  Stage,
+  type Tamper,
+} from './stage.ts';
 
 /** A `long` job needs its lease renewed, and an `endless` one returns only when it is aborted. */
 const KINDS = ['plain', 'plain', 'long', 'endless', 'poison', 'crasher'] as const;
@@ -86,7 +93,7 @@ export async function simulateJobControl(seed: number, tamper?: Tamper): Promise
       const { kind } = job.data;
       void context.progress(job.token);
       await sleep(clock, kind === 'long' ? 1.5 * LEASE_MS : random() * 150);
-      if (kind === 'poison') throw new Error('failed');
+      if (kind === 'poison') throw handlerError();
       if (kind === 'crasher') await stage.crash(process);
       if (kind === 'endless') {
         await sleep(clock, MAX_LEASE_MS + 1, signal);

@@ -2,7 +2,14 @@
 import { sleep } from '@ds/clock';
 import { drawOne } from '@ds/sim';
 import type { Job, JobContext, Queue, QueueCounts, QueueWorker } from '../../src/index.ts';
-import { type Coverage, LEASE_MS, type Process, Stage, type Tamper } from './stage.ts';
+import {
+  type Coverage,
+  handlerError,
+  LEASE_MS,
+  type Process,
+  Stage,
+  type Tamper,
+} from './stage.ts';
 
 /** A `poison` job always throws. A `slow` job always returns after its lease has expired. */
 const KINDS = ['plain', 'plain', 'plain', 'plain', 'flaky', 'extends', 'poison', 'slow'] as const;
@@ -90,7 +97,7 @@ export async function simulateQueue(seed: number, tamper?: Tamper): Promise<Cove
     begin(run);
     try {
       await sleep(clock, kind === 'slow' ? LEASE_MS * (1.01 + random()) : random() * 150);
-      if (kind === 'poison' || (kind === 'flaky' && random() < 0.5)) throw new Error('failed');
+      if (kind === 'poison' || (kind === 'flaky' && random() < 0.5)) throw handlerError();
       if (kind === 'extends') {
         await sleep(clock, LEASE_MS / 3);
         await context.extend();

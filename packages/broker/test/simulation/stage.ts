@@ -167,3 +167,8 @@ function unlessInjected(error: unknown): undefined {
   if (code === 'JOURNAL_FAILED' || code === 'BROKER_TIMEOUT') return undefined;
   throw error;
 }
+
+/** The queue stores the stack. A real one has file paths, which would make a run depend on the machine. */
+export function handlerError(): Error {
+  return Object.assign(new Error('failed'), { stack: 'Error: failed\n    at handler' });
+}

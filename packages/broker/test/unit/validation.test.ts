@@ -10,6 +10,7 @@ let topics = 0;
 
 sweepValidation(exported, {
   BrokerError: 'only the package constructs it',
+  NonRetryableError: { args: () => ['no address'] },
   openBroker: {
     args: async () => [{ journal: await journal(), store: new MemoryStore(), timeoutMs: 20_000 }],
     close,

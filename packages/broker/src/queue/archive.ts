@@ -1,0 +1,120 @@
+/**
+ * The retained completed jobs of a queue: a stream with one record per job, under the job's id.
+ *
+ * They are kept out of the log, so that no replay reads them. The append that removes a job from
+ * the log also adds it here, so a reader that looks in the log first and here second misses none.
+ *
+ * A record counts until its `keepUntil`, and only if `counters.archive` covers its sequence number.
+ * Deleting the queue resets the counters, which voids all records atomically.
+ */
+import { word } from '@ds/internal';
+import type { JournalRecord } from '@ds/journal';
+import { codeOf } from '../session.ts';
+import type { QueueLog } from './log.ts';
+import { readArchived, type StoredJob } from './records.ts';
+
+const NEVER = Number.POSITIVE_INFINITY;
+const recordId = /* @__PURE__ */ word(128);
+
+/** A job, and the version of its record. */
+export type Archived = readonly [version: number, job: StoredJob];
+
+export class Archive {
+  readonly #log: QueueLog;
+  /** What the last trim saw: the total of archived jobs, and the earliest end of a retention. */
+  #trimmed = { count: 0, keepUntil: NEVER, atMs: Number.NEGATIVE_INFINITY };
+
+  constructor(log: QueueLog) {
+    this.#log = log;
+  }
+
+  /** Whether the queue had archived a job when the backlog was last updated. */
+  get isUsed(): boolean {
+    return this.#log.backlog.counters.archive !== undefined;
+  }
+
+  /** Costs two indexed reads, however many jobs are retained. */
+  async find(id: string): Promise<StoredJob | undefined> {
+    const log = this.#log;
+    if (!recordId.accepts(id)) return undefined;
+    const version = await log.findVersion(log.archive, id);
+    if (version === 0) return undefined;
+    try {
+      const record = await log.record({ stream: log.archive, after: version - 1 });
+      return record && this.#retained(record);
+    } catch (error) {
+      if (codeOf(error) === 'JOURNAL_REMOVED') return undefined;
+      throw error;
+    }
+  }
+
+  /** Yields the jobs after a version, oldest first. Reads `pageSize` records at a time. */
+  async *list(after: number | undefined, pageSize: number): AsyncIterable<Archived> {
+    for await (const record of this.#records(after, pageSize)) {
+      const job = this.#retained(record);
+      if (job) yield [record.version, job];
+    }
+  }
+
+  /** The time until `trim` has work. Trims are at least `intervalMs` apart, to remove in batches. */
+  dueInMs(intervalMs: number): number {
+    const { wallMs, monotonicMs } = this.#log.now();
+    const { count, keepUntil, atMs } = this.#trimmed;
+    const hasGrown = (this.#log.backlog.counters.archive?.count ?? count) !== count;
+    const dueInMs = keepUntil === NEVER && hasGrown ? 0 : keepUntil - wallMs;
+    return Math.max(dueInMs, atMs + intervalMs - monotonicMs);
+  }
+
+  /** Removes the records before the first job whose retention has not ended. */
+  async trim(signal: AbortSignal): Promise<void> {
+    const log = this.#log;
+    const { wallMs, monotonicMs: atMs } = log.now();
+    const count = log.backlog.counters.archive?.count ?? 0;
+    // Stands if the trim fails, so that it is repeated after the interval.
+    this.#trimmed = { count, keepUntil: wallMs, atMs };
+    let expired: JournalRecord | undefined;
+    for await (const record of this.#records(undefined, 2)) {
+      const keepUntil = readArchived(record)?.state.keepUntil ?? 0;
+      if (keepUntil > wallMs || signal.aborted) {
+        if (expired) await log.retain(log.archive, record.version);
+        this.#trimmed = { count, keepUntil, atMs };
+        return;
+      }
+      expired = record;
+    }
+    if (expired?.type === 'job') {
+      await log.endArchive();
+      await log.retain(log.archive, expired.version + 1);
+    } else if (expired) await log.retain(log.archive, expired.version);
+    this.#trimmed = { count, keepUntil: NEVER, atMs };
+  }
+
+  #retained(record: JournalRecord): StoredJob | undefined {
+    const job = readArchived(record);
+    const { archive } = this.#log.backlog.counters;
+    if (!job || !archive || job.sequence < archive.from) return undefined;
+    return job.state.keepUntil! > this.#log.now().wallMs ? job : undefined;
+  }
+
+  /** Reads `limit` records, and then twice as many each time. Skips what a trim has removed. */
+  async *#records(after: number | undefined, limit: number): AsyncIterable<JournalRecord> {
+    const log = this.#log;
+    let isRestarted = false;
+    for (let [last, size] = [after, limit]; ; size *= 2) {
+      let count = 0;
+      try {
+        const options = { stream: log.archive, after: isRestarted ? undefined : last, limit: size };
+        for await (const page of log.pages(options)) {
+          isRestarted = false;
+          count += page.length;
+          last = page.at(-1)?.version;
+          yield* page;
+        }
+        if (count < size) return;
+      } catch (error) {
+        if (codeOf(error) !== 'JOURNAL_REMOVED' || isRestarted) throw error;
+        isRestarted = true;
+      }
+    }
+  }
+}

@@ -1,0 +1,187 @@
+/** Jobs that are added in the application's own transactions. */
+import { drizzle } from 'drizzle-orm/node-postgres';
+import knex from 'knex';
+import { Kysely, PostgresDialect } from 'kysely';
+import pg from 'pg';
+import { beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+// @boundaries-ignore the journal's tests own the private server
+import { describeWithPostgres, startPostgres } from '../../../journal/test/postgres/server.ts';
+import type { Queue } from '../../src/index.ts';
+import { openPostgresBroker } from '../../src/postgres.ts';
+
+const PATIENT = { timeout: 60_000 };
+
+/** Commits if `use` resolves, and rolls back if it rejects. */
+type Transact = (use: (transaction: object) => Promise<unknown>) => Promise<unknown>;
+
+async function waiting(queue: Queue): Promise<unknown[]> {
+  return (await queue.list({ state: 'waiting', limit: 10_000 })).jobs.map(({ data }) => data);
+}
+
+describeWithPostgres("a job in the caller's transaction", () => {
+  let pool: pg.Pool;
+  let connection: { host: string; user: string; database: string };
+  beforeAll(async () => {
+    const server = await startPostgres();
+    connection = { host: server.folder, user: 'postgres', database: 'postgres' };
+    pool = new pg.Pool({ ...connection, max: 20 });
+    return async () => {
+      await pool.end();
+      // The pool's sockets may still be closing when the server stops.
+      pool.on('error', () => {});
+      await server.stop();
+    };
+  });
+
+  async function open(name: string, options: { schema?: string; pool?: pg.Pool } = {}) {
+    const broker = await openPostgresBroker({ pool, ...options });
+    onTestFinished(() => broker.close());
+    return { broker, queue: await broker.queue(name) };
+  }
+
+  async function begin(level = 'READ COMMITTED', user = 'postgres'): Promise<pg.Client> {
+    const client = new pg.Client({ ...connection, user });
+    await client.connect();
+    onTestFinished(() => client.end());
+    await client.query(`BEGIN ISOLATION LEVEL ${level}`);
+    return client;
+  }
+
+  it.each(['READ COMMITTED', 'REPEATABLE READ', 'SERIALIZABLE'])(
+    'blocks nobody and changes no setting under %s',
+    async (level) => {
+      const { queue } = await open(level);
+      const [first, second] = [await begin(level), await begin(level)];
+      const settings = async () => (await first.query('SHOW ALL')).rows;
+      const before = await settings();
+      await second.query('SELECT 1');
+      await queue.add('outside 1');
+      await queue.add('first', { transaction: first });
+      await queue.add('second', { transaction: second });
+      await queue.add('outside 2', { deduplicationId: 'x' });
+      expect(await settings()).toEqual(before);
+      await second.query('COMMIT');
+      expect(await waiting(queue)).toEqual(['outside 1', 'outside 2', 'second']);
+      await first.query('COMMIT');
+      expect(await waiting(queue)).toEqual(['outside 1', 'outside 2', 'second', 'first']);
+    },
+  );
+
+  it('precedes every job that is added after its commit', async () => {
+    const { broker, queue } = await open('ordered');
+    const transaction = await begin();
+    const laterAdds = [
+      () => queue.add('blind', { key: 'k' }),
+      () => broker.journal.append(queue.writes([{ data: 'with' }]), { with: () => {} }),
+      () => queue.add('decided', { deduplicationId: 'd' }),
+    ];
+    for (const [data, add] of laterAdds.entries()) {
+      await queue.add(data, { key: 'k', transaction });
+      await transaction.query('COMMIT; BEGIN');
+      await add();
+    }
+    const inbox = [];
+    for await (const page of broker.journal.read({ stream: 'ds-inbox/ordered' })) {
+      inbox.push(...page.map(({ data }) => (data as { jobs: { json: string }[] }).jobs[0]?.json));
+    }
+    expect(inbox).toEqual(['0', '"blind"', '1', '"with"', '2']);
+  });
+
+  it('reaches an idle worker although its producer is gone', async () => {
+    const producer = await open('orphan');
+    const { queue } = await open('orphan');
+    const seen: unknown[] = [];
+    queue.work(({ data }) => seen.push(data));
+    await queue.counts();
+    const transaction = await begin();
+    await producer.queue.add('a\u0000\ud800', { transaction });
+    await producer.broker.close();
+    await transaction.query('COMMIT');
+    await vi.waitFor(() => expect(seen).toEqual(['a\u0000\ud800']), PATIENT);
+  });
+
+  it('is relayed once and in order by competing readers, past the size of a batch', async () => {
+    const producer = await open('many');
+    const readers = await Promise.all([1, 2, 3].map(() => open('many')));
+    const transaction = await begin();
+    const all = Array.from({ length: 1_100 }, (_, data) => data);
+    await Promise.all(all.map((data) => producer.queue.add(data, { transaction })));
+    await transaction.query('COMMIT');
+    for (const seen of await Promise.all(readers.map(({ queue }) => waiting(queue)))) {
+      expect(seen).toEqual(all);
+    }
+  });
+
+  it('survives a relay that fails after it has taken the row', async () => {
+    const { queue } = await open('q', { schema: 'failing' });
+    await pool.query('ALTER TABLE failing.records ADD CONSTRAINT never CHECK (false) NOT VALID');
+    const transaction = await begin();
+    await queue.add('kept', { transaction });
+    await transaction.query('COMMIT');
+    await expect(queue.counts()).rejects.toMatchObject({ code: 'JOURNAL_REFUSED' });
+    await pool.query('ALTER TABLE failing.records DROP CONSTRAINT never');
+    await vi.waitFor(async () => expect(await waiting(queue)).toEqual(['kept']), PATIENT);
+  });
+
+  it('works before a migration, and needs no new grant after it', async () => {
+    await (await open('q', { schema: 'granted' })).broker.close();
+    await pool.query(`DROP TABLE granted.ds_outbox; CREATE ROLE app LOGIN;
+      GRANT USAGE ON SCHEMA granted TO app;
+      GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA granted TO app`);
+    const restricted = new pg.Pool({ ...connection, user: 'app' });
+    onTestFinished(() => restricted.end());
+    const transaction = await begin('READ COMMITTED', 'app');
+    const before = await open('q', { schema: 'granted', pool: restricted });
+    await before.queue.add('locking', { transaction });
+    await transaction.query('COMMIT; BEGIN');
+    await open('q', { schema: 'granted' });
+    const { queue } = await open('q', { schema: 'granted', pool: restricted });
+    await queue.add('inserted', { transaction });
+    await queue.add('not blocked');
+    await transaction.query('COMMIT');
+    expect(await waiting(queue)).toEqual(['locking', 'not blocked', 'inserted']);
+  });
+
+  const libraries: Record<string, () => [outside: object, transact: Transact]> = {
+    Drizzle() {
+      const db = drizzle(pool);
+      return [db, (use) => db.transaction(use, { isolationLevel: 'serializable' })];
+    },
+    Kysely() {
+      const db = new Kysely({ dialect: new PostgresDialect({ pool }) });
+      return [db, (use) => db.transaction().execute(use)];
+    },
+    Knex() {
+      const db = knex({ client: 'pg', connection });
+      onTestFinished(() => db.destroy());
+      return [db, (use) => db.transaction(use)];
+    },
+    // Prisma generates its client, so this has only the members of one that are used.
+    'a client shaped like Prisma'() {
+      const transact: Transact = async (use) => {
+        const client = await begin();
+        const $queryRawUnsafe = async (text: string, ...values: unknown[]) =>
+          (await client.query(text, values)).rows;
+        await use({ $queryRawUnsafe });
+        await client.query('COMMIT');
+      };
+      return [{ $queryRawUnsafe() {}, $connect() {} }, transact];
+    },
+  };
+
+  it.each(Object.keys(libraries))('commits and rolls back with %s', async (name) => {
+    const { queue } = await open(name);
+    const [outside, transact] = libraries[name]!();
+    await expect(queue.add(0, { transaction: outside })).rejects.toThrow(/no open transaction/);
+    const undone = transact(async (transaction) => {
+      await queue.add('undone', { transaction });
+      throw new Error('roll back');
+    });
+    await expect(undone).rejects.toThrow('roll back');
+    await transact(async (transaction) => {
+      await queue.addMany([{ data: "what? $1 '" }, { data: 2 }], { transaction });
+      expect(await waiting(queue)).toEqual([]);
+    });
+    expect(await waiting(queue)).toEqual(["what? $1 '", 2]);
+  });
+});
