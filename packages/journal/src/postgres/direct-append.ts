@@ -57,6 +57,8 @@ export async function appendDirect(
   const planned = (name: 'position' | 'stream' | 'version' | 'category'): unknown[] =>
     rows.map((row) => row[name] ?? null);
   const column = (name: keyof PreparedRow): unknown[] => rows.map(({ row }) => row[name] ?? null);
+  // An array parameter would have every quote escaped and unescaped. JSON text has no line break.
+  const jsonLines = rows.map(({ row }) => row.data ?? '').join('\n');
   // Scalar subqueries use the indexes even if the tables have no statistics yet.
   const [ended] = await commitStatement<Readonly<Record<'base' | 'recorded_at', string>>>(
     database,
@@ -78,7 +80,8 @@ export async function appendDirect(
          (position, stream, version, category, type, data, bytes, metadata, id, recorded_at)
        SELECT base + place, stream, version, category, type, data, bytes, metadata, id, recorded_at
        FROM ended, unnest($1::bigint[], $2::text[], $3::bigint[], $4::text[],
-         $5::text[], $6::json[], $7::bytea[], $8::json[], $9::text[])
+         $5::text[], string_to_array($6, chr(10), '')::json[],
+         $7::bytea[], $8::json[], $9::text[])
          AS n (place, stream, version, category, type, data, bytes, metadata, id)
      ), grown AS (
        INSERT INTO ${schema}.streams (stream, first, version, position)
@@ -91,7 +94,7 @@ export async function appendDirect(
      SELECT base, recorded_at, pg_notify('${unquoted(schema)}', $16), ${SETTINGS} FROM ended`,
     [
       ...[planned('position'), planned('stream'), planned('version'), planned('category')],
-      ...[column('type'), column('data'), column('bytes'), column('metadata'), column('id')],
+      ...[column('type'), jsonLines, column('bytes'), column('metadata'), column('id')],
       ...[names, state('first'), state('version'), state('position'), [...expected.values()]],
       ...[rows.length, payloadFor(names), history.verifiedRun, history.seen.position],
     ],

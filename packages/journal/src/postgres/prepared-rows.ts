@@ -56,7 +56,9 @@ const UNQUERYABLE = /\\(?:\\|u0000|ud[89a-f][0-9a-f]{2})/g;
 function queryable(row: PreparedRow): PreparedRow {
   if (row.data === undefined) return row;
   const [data, metadata] = [row.data, row.metadata].map((text) =>
-    text?.replace(UNQUERYABLE, (found) => (found === '\\\\' ? found : '\\ufffd')),
+    text?.includes('\\u')
+      ? text.replace(UNQUERYABLE, (found) => (found === '\\\\' ? found : '\\ufffd'))
+      : text,
   );
   if (data === row.data && metadata === row.metadata) return row;
   const bytes = Buffer.from(JSON.stringify([row.data, row.metadata]));
