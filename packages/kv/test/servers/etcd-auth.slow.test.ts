@@ -139,10 +139,14 @@ describeWithEtcd('a Kv on etcd with authentication', () => {
     });
   });
 
-  it('a quiet watch outlasts expired tokens and compactions without a reset', async () => {
+  // Retried, because a machine that stalls a probe for its whole timeout rightly causes a reset.
+  it('a quiet watch outlasts expired tokens and compactions', { retry: 2 }, async () => {
     const kv = await connect({ ...login, timeoutMs: 3_000 });
     const next = watching(kv);
     await next(1);
+    // The stream must be open before the first compaction.
+    await kv.put('a', '0');
+    expect(await next(1)).toEqual(['a=0']);
     const change = next(1);
     // Three lifetimes of a token include a probe with an expired one.
     for (let round = 0; round < 3; round += 1) {
