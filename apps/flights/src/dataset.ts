@@ -1,7 +1,9 @@
 /** The input: flights and airports from vega-datasets or from a JSON file, and the known answers. */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DemoError } from '@ds/demo';
+import { decodeTextFile, explainSyntaxError } from '@ds/internal';
 
 export const MINUTE_MS = 60_000;
 export const DAY_MINUTES = 1_440;
@@ -96,9 +98,16 @@ const FLIGHT = {
 const AIRPORT = { code: CODE, city: NAME, state: NAME, latitude: NUMBER, longitude: NUMBER };
 
 function readJson(file: string): Record<string, unknown> | null {
+  let text = '';
   try {
-    return JSON.parse(readFileSync(file, 'utf8'));
+    text = decodeTextFile(readFileSync(file));
+    return JSON.parse(text);
   } catch (cause) {
+    if (cause instanceof SyntaxError) {
+      throw new DemoError(`Cannot read '${file}': it ${explainSyntaxError(text, cause)}`, {
+        cause,
+      });
+    }
     throw new DemoError(`Cannot read '${file}': ${(cause as Error).message}`, { cause });
   }
 }
@@ -122,7 +131,8 @@ export function readDataset(file: string): Dataset {
   const rows = rowsOf<Omit<Flight, 'row'>>('flights', FLIGHT);
   const flights = inLandingOrder(
     rows.map(({ minute, delay, distance, origin, destination }, row) => {
-      return { row, minute, delay, distance, origin, destination };
+      const [from, to] = [origin.toUpperCase(), destination.toUpperCase()];
+      return { row, minute, delay, distance, origin: from, destination: to };
     }),
   );
   let latest = 0;
@@ -134,7 +144,10 @@ export function readDataset(file: string): Dataset {
         `${MAX_OUT_OF_ORDER_MINUTES}: reduce its delay, or remove it.`,
     );
   }
-  return { flights, airports: rowsOf<Omit<Airport, 'name'>>('airports', AIRPORT), borders: [] };
+  const airports = rowsOf<Omit<Airport, 'name'>>('airports', AIRPORT).map((airport) => {
+    return { ...airport, code: airport.code.toUpperCase() };
+  });
+  return { flights, airports, borders: [] };
 }
 
 /** Relative to the repository's root, where `npm run demo` starts the program. */

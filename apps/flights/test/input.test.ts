@@ -31,3 +31,12 @@ it('orders flights by landing time, up to 28 hours out of order', (context) => {
   const dataset = readDataset(inputFile(context, { flights, airports: [airport] }));
   expect(dataset.flights.map(({ row }) => row)).toEqual([1, 2, 0]);
 });
+
+it('reads airport codes in either letter case', (context) => {
+  const input = {
+    flights: [{ ...flight, origin: 'ord' }],
+    airports: [{ ...airport, code: 'Ord' }],
+  };
+  const { flights, airports } = readDataset(inputFile(context, input));
+  expect([flights[0]!.origin, airports[0]!.code]).toEqual(['ORD', 'ORD']);
+});

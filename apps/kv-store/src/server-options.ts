@@ -1,7 +1,9 @@
 /** Parses and validates the server's flags and config file. Flags take precedence. */
+
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import { decodeTextFile, explainSyntaxError } from '@ds/internal';
 import { ClientTokens } from '@ds/transport-ws';
 import type { CertificateFiles } from './certificate.ts';
 import { UsageError } from './errors.ts';
@@ -235,17 +237,17 @@ function readConfig(path: string): Readonly<Record<string, unknown>> {
 }
 
 function parseJson(path: string): unknown {
+  const text = readText(path, decodeTextFile);
   try {
-    return JSON.parse(readText(path));
+    return JSON.parse(text);
   } catch (error) {
-    if (error instanceof UsageError) throw error;
-    throw new UsageError(`${path} is not JSON: ${(error as Error).message}`);
+    throw new UsageError(`${path} ${explainSyntaxError(text, error as Error)}`);
   }
 }
 
-function readText(path: string): string {
+function readText(path: string, decode: (bytes: Buffer) => string = String): string {
   try {
-    return readFileSync(path, 'utf8');
+    return decode(readFileSync(path));
   } catch (error) {
     throw new UsageError(`${path} cannot be read: ${(error as Error).message}`);
   }
@@ -314,7 +316,7 @@ function oneOf<Name extends string>(what: string, names: readonly Name[], value:
 
 function readTokens(file: string): ServerOptions['tokens'] {
   try {
-    return { file, known: new ClientTokens(parseTokenFile(readText(file))) };
+    return { file, known: new ClientTokens(parseTokenFile(readText(file, decodeTextFile))) };
   } catch (error) {
     if (error instanceof RangeError) throw new UsageError(`${file}: ${error.message}`);
     throw error;

@@ -2,8 +2,10 @@
  * Starts a node on the real operating system. The directory lock, sockets and files are acquired in
  * order and released in reverse, also if a later step fails.
  */
+
 import { readFileSync } from 'node:fs';
 import { systemClock } from '@ds/clock';
+import { decodeTextFile } from '@ds/internal';
 import type { Lock } from '@ds/storage';
 import { nodeFileSystem } from '@ds/storage/node';
 import { initialMembersOf } from './bootstrap.ts';
@@ -173,7 +175,7 @@ export function watchTokens(
   const { file, known } = tokens;
   return watchFiles([file], () => {
     try {
-      known.replace(parseTokenFile(readFileSync(file, 'utf8')));
+      known.replace(parseTokenFile(decodeTextFile(readFileSync(file))));
       log.say('tokens', `${file} was replaced: tokens that it no longer lists are revoked`);
     } catch (error) {
       log.say(

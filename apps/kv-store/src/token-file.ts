@@ -9,7 +9,7 @@ const MAX_CLIENTS = 1_000;
  */
 export function parseTokenFile(text: string): Map<string, string> {
   const secrets = new Map<string, string>();
-  for (const [index, line] of text.split('\n').entries()) {
+  for (const [index, line] of text.split(/\r\n?|\n/).entries()) {
     if (/^\s*(#|$)/.test(line)) continue;
     const [, name, secret] = /^\s*([^\s/]{1,100})\s+(\S+)\s*$/.exec(line) ?? [];
     const where = `line ${index + 1}`;

@@ -43,6 +43,7 @@ export {
   jsonText,
   lenientJsonText,
 } from './json.ts';
+export { explainSyntaxError, syntaxProblem } from './json-syntax.ts';
 export { KeyedQueue } from './keyed-queue.ts';
 export { concat, prefixEnd, showKey, successor } from './keys.ts';
 export { fitsDate, NanosecondDate, nanosecondsOf } from './nanosecond-date.ts';
@@ -64,6 +65,8 @@ export { RepeatedKeys } from './repeated-keys.ts';
 export { type Coverage, type RuleTest, registerRules, unsupported } from './rule-tests.ts';
 export { invokeSafely } from './safe-callback.ts';
 export { Semaphore } from './semaphore.ts';
+export { containerOf } from './signatures.ts';
+export { decodeTextFile } from './text-file.ts';
 export {
   captureTraceScope,
   isTracing,

@@ -45,3 +45,8 @@ it('a client can have many watches without a listener leak warning', async () =>
   process.off('warning', note);
   expect(warnings).toEqual([]);
 });
+
+it('a token file may have any line ends', () => {
+  const text = '# clients\rweb a-secret-of-20-bytes\r\nops a-secret-of-20-bytez\r';
+  expect([...parseTokenFile(text).keys()]).toEqual(['web', 'ops']);
+});

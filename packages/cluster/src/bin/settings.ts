@@ -1,11 +1,10 @@
 /** A member's settings, from a JSON file and from the environment, which takes precedence. */
 import { dirname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { isPlainObject } from '@ds/internal';
+import { explainSyntaxError, isPlainObject } from '@ds/internal';
 import { isAdminToken } from '../admin/handler.ts';
 import { listenAt, type OpenClusterOptions } from '../open-cluster.ts';
 import { invalid } from './failure.ts';
-import { explainSyntaxError } from './json-syntax.ts';
 import { readText, secretsOf } from './session.ts';
 
 export interface Address {

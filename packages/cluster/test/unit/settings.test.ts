@@ -78,7 +78,7 @@ describe('the settings of a member', () => {
     ['{ "key": "hidden\n}', 'line 1, column 10: the string has no closing quote'],
     ['{ "key": "hidden"\n  "a": b }', "line 2, column 3: expected ',' or '}'"],
     ['{ "directory": "C:\\hidden" }', 'line 1, column 20: a backslash must be doubled'],
-    ['{ "key": "hidden", "a":', 'line 1, column 24: the file ends too early'],
+    ['{ "key": "hidden", "a":', 'line 1, column 24: it ends too early'],
     ['[]', 'must hold a JSON object'],
   ])('%j are rejected without showing a secret', async (given, message) => {
     const loading = loadSettings(file('bad.json', given), {});

@@ -4,6 +4,7 @@
  * This file only finds the boundaries of records and fields; `JSON.parse` validates them.
  * Invariant: numbers keep their source text, because a double would round a 19-digit id.
  */
+import { syntaxProblem } from '../json-syntax.ts';
 import { InputError } from './input-error.ts';
 import type { DataRecord, Field } from './records.ts';
 
@@ -84,7 +85,7 @@ class ObjectSplitter {
     try {
       JSON.parse(this.#source);
     } catch (error) {
-      throw this.#error(`is not JSON: ${(error as Error).message}`);
+      throw this.#error(`is not JSON: ${syntaxProblem(this.#source, error as Error)}`);
     }
     const json = compact(this.#source);
     return { line: this.#startLine, fields: fieldsOf(json), json };

@@ -36,7 +36,7 @@ export interface RecordsOptions {
   readonly keepsBlanks?: boolean;
   /** Which rows that equal the header are data: all, or those with one more quoted cell. */
   readonly keepsHeaders?: 'all' | 'marked';
-  /** Receives a message for each non-empty line that is skipped. */
+  /** Receives a message for each non-empty line that is skipped, or may not be data. */
   readonly warn?: (message: string) => void;
   /** How the user spells these options, for the remedies in error messages. */
   readonly spelling?: Readonly<

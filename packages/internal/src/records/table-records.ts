@@ -19,6 +19,8 @@ import type { DataRecord, RecordsOptions, SourceText } from './records.ts';
 /** Bounds the memory that an unclosed quote takes. */
 const MAX_RECORD_BYTES = 4 * 1024 * 1024;
 const MAX_HEAD_CHARACTERS = 64 * 1024;
+/** Only worth a warning, because it may also be the name of a company. */
+const TOTAL = /^\s*((grand |sub-?)?totals?|sum):?\s*$/i;
 const LINE_BREAKS = /\r\n|\n|\r/g;
 
 interface Row {
@@ -221,6 +223,11 @@ async function* dataRowsOf(
           throw new InputError(
             `line ${line}: record ${number} has ${cells.length} fields, but there are ` +
               `${names.length} columns: ${remedy}`,
+          );
+        }
+        if (TOTAL.test(cells[0]!)) {
+          options.warn?.(
+            `line ${line} looks like a total, but is read as data: leave it out if it is one`,
           );
         }
         yield { line, cells, names, delimiter };

@@ -8,6 +8,7 @@ import {
   parseExactJson,
   RepeatedKeys,
   required,
+  syntaxProblem,
   toBase64,
   validator,
 } from '@ds/internal';
@@ -185,7 +186,7 @@ function parseJson(text: string): unknown {
     return parseExactJson(text);
   } catch (cause) {
     if (!(cause instanceof SyntaxError)) throw cause;
-    const message = `invalid JSON (${(cause as Error).message}); put one complete record on each line`;
+    const message = `invalid JSON (${syntaxProblem(text, cause)}); put one complete record on each line`;
     throw new SyntaxError(message, { cause });
   }
 }

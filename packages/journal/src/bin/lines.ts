@@ -1,7 +1,9 @@
 /** Reads and writes text lines without losing or garbling any. */
+
 import { isUtf8 } from 'node:buffer';
 import { fstatSync, fsyncSync, writeFileSync } from 'node:fs';
 import { getHeapStatistics } from 'node:v8';
+import { containerOf } from '@ds/internal';
 
 export interface Line {
   readonly number: number;
@@ -59,6 +61,8 @@ async function* asUtf8(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   let decoder: InstanceType<typeof TextDecoder> | null | undefined;
   for await (const chunk of input) {
     if (decoder === undefined) {
+      const container = containerOf(chunk);
+      if (container) throw new Error(`the input is ${container.words}, not text; unpack it first`);
       const encoding = { 255: 'utf-16le', 254: 'utf-16be' }[chunk[0]!];
       decoder = encoding === undefined ? null : new TextDecoder(encoding, { fatal: true });
     }

@@ -2,7 +2,14 @@
  * Parses Avro schemas, and computes their Parsing Canonical Form and CRC-64-AVRO fingerprint.
  * Source: Apache Avro specification, "Schema Declaration" and "Schema Fingerprints".
  */
-import { argument, isPlainObject, show, type Validator, validator } from '@ds/internal';
+import {
+  argument,
+  explainSyntaxError,
+  isPlainObject,
+  show,
+  type Validator,
+  validator,
+} from '@ds/internal';
 import { AvroError, reasonOf } from './errors.ts';
 
 /** A schema as JSON data, as JSON text, or as the name of a primitive type. */
@@ -115,17 +122,22 @@ function canonicalText(root: Schema): string {
 
 /** Copies and parses a schema. @throws {AvroError} `AVRO_INVALID_SCHEMA` */
 export function parseSchema(given: AvroSchema): ParsedSchema {
+  // `trim` also removes the byte order mark of a file.
+  const isText = typeof given === 'string' && !/^[\w.]+$/.test(given);
   let json: AvroSchema;
+  let text = '';
   try {
-    // `trim` also removes the byte order mark of a file.
-    const isText = typeof given === 'string' && /^["[{]/.test(given.trim());
-    const text = isText ? given.trim() : JSON.stringify(given);
+    text = isText ? given.trim() : JSON.stringify(given);
     if (text.length > MAX_SCHEMA_LENGTH) {
       throw new Error(`it has ${text.length} characters, and the limit is ${MAX_SCHEMA_LENGTH}`);
     }
     json = JSON.parse(text);
   } catch (cause) {
-    throw invalidSchema(reasonOf(cause), cause);
+    const isSyntax = cause instanceof SyntaxError;
+    throw invalidSchema(
+      isSyntax ? `it ${explainSyntaxError(text, cause)}` : reasonOf(cause),
+      cause,
+    );
   }
   return { json, root: new Parser().parse(json, '', 0) };
 }

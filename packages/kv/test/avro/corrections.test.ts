@@ -161,3 +161,7 @@ it('a renamed record is read in every union that contains it', async () => {
     refunded: { Credit: { id: 2 } },
   });
 });
+
+it('a schema that is not JSON gets its line and its mistake', async () => {
+  await expect(codecsOf('// users\n"int"')).rejects.toThrow(/line 1, .*no comments/);
+});

@@ -1,5 +1,5 @@
 /** Reads CSV, TSV, JSON lines and JSON arrays. An error names the line. */
-import { isPlainObject, parseExactJson, show } from '@ds/internal';
+import { isPlainObject, parseExactJson, show, syntaxProblem } from '@ds/internal';
 import {
   containerOf,
   DecodedText,
@@ -26,8 +26,6 @@ const SPELLING = {
   csv: "format: 'csv'",
   tsv: "format: 'tsv'",
 };
-/** Only worth a warning, because it may also be the name of a company. */
-const TOTAL = /^\s*((grand |sub-?)?totals?|sum):?\s*$/i;
 const LINE_FEED = 10;
 const MAX_LINE_LENGTH = 16 * 1024 * 1024;
 /** Only a number of 16 digits or with a long exponent can be changed by parsing it. */
@@ -78,11 +76,6 @@ export async function* readCsv(
     const rows: unknown[] = [];
     for (const each of chunk) {
       fields ??= fieldsOf(each);
-      if (TOTAL.test(each.cells[0]!)) {
-        warn(
-          `line ${each.line} looks like a total, but is read as data: filter it out if it is one`,
-        );
-      }
       const row = { ...template };
       try {
         for (const { name, index, convert } of fields) row[name] = convert(each.cells[index]);
@@ -120,7 +113,7 @@ function jsonParser(options: InputOptions, warn: Warn) {
       const { message } = error as Error;
       if (error instanceof RangeError) throw new InputError(message);
       throw new InputError(
-        `this is not one JSON value (${message}): correct it, or pass format: 'json' for an ` +
+        `this is not one JSON value (${syntaxProblem(text, error as Error)}): correct it, or pass format: 'json' for an ` +
           'array or for objects that span lines',
       );
     }

@@ -11,22 +11,37 @@ interface Fault {
 /** A string, a number, a literal, or any other character that is not JSON's whitespace. */
 const TOKEN = /"(?:[^"\\\r\n]|\\.)*"|-?\d[\d.eE+-]*|\b(?:true|false|null)\b|[^\t\n\r ]/gu;
 const VALID_TOKEN = /^(?:".|-?\d|true|false|null|[{}[\]:,])/su;
+const UNKNOWN = 'check its brackets, commas and colons';
 
 /** Completes a sentence that begins with the file's name. */
 export function explainSyntaxError(text: string, error: Error): string {
   if (text.trim() === '') return 'is empty; it must hold a JSON object';
-  const [ours, parsers] = [firstBadToken(text), parserFault(text, error)];
-  const fault = ours && ours.index <= (parsers?.index ?? text.length) ? ours : parsers;
-  if (fault === undefined) return 'is not valid JSON; check its brackets, commas and colons';
+  const fault = faultOf(text, error);
+  if (fault === undefined) return `is not valid JSON; ${UNKNOWN}`;
   const lines = text.slice(0, fault.index).split(/\r\n?|\n/);
   const where = `line ${lines.length}, column ${lines.at(-1)!.length + 1}`;
   return `is not valid JSON at ${where}: ${fault.problem}`;
 }
 
+/** The cause alone, for a record whose line the caller knows. */
+export function syntaxProblem(text: string, error: Error): string {
+  return faultOf(text, error)?.problem ?? UNKNOWN;
+}
+
+function faultOf(text: string, error: Error): Fault | undefined {
+  const [ours, parsers] = [firstBadToken(text), parserFault(text, error)];
+  return ours && ours.index <= (parsers?.index ?? text.length) ? ours : parsers;
+}
+
 function firstBadToken(text: string): Fault | undefined {
   let previous = { token: '', index: 0 };
   for (const { 0: token, index } of text.matchAll(TOKEN)) {
-    if (!VALID_TOKEN.test(token)) return { index, problem: problemWith(token) };
+    if (!VALID_TOKEN.test(token)) {
+      // Python writes these unless it is told not to.
+      const isNotFinite = /^(NaN|-?Infinity)\b/.test(text.slice(index, index + 10));
+      const problem = isNotFinite ? 'JSON has no NaN or Infinity; write null' : problemWith(token);
+      return { index, problem };
+    }
     if (previous.token === ',' && (token === '}' || token === ']')) {
       return { index: previous.index, problem: 'JSON allows no trailing comma; remove it' };
     }
@@ -53,7 +68,7 @@ function parserFault(text: string, { message }: Error): Fault | undefined {
   const [, cause, position] = /^([^"]+?)(?: in JSON)? at position (\d+)/.exec(message) ?? [];
   const index = message.startsWith('Unexpected end') ? text.length : Number(position);
   if (index >= text.length) {
-    return { index: text.trimEnd().length, problem: 'the file ends too early; complete it' };
+    return { index: text.trimEnd().length, problem: 'it ends too early; complete it' };
   }
   if (cause === undefined) return undefined;
   if (cause.includes('escape')) return { index, problem: 'a backslash must be doubled' };
