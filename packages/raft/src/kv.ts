@@ -1,6 +1,8 @@
 /** The `Kv` port of `@ds/kv` over a coordination machine, for one group or many. */
 export {
   createRaftGroups,
+  type MachineGroup,
+  type MachineGroupOptions,
   type RaftGroup,
   type RaftGroupOptions,
   type RaftGroups,

@@ -18,6 +18,7 @@ import {
   validator,
 } from '@ds/internal';
 import type { Kv } from '@ds/kv';
+import type { KeyValueStore } from '@ds/storage';
 import type { NodeId, Transport } from '@ds/transport';
 import { openCoordinationMachine } from '../coordination/state-machine.ts';
 import { RaftError } from '../errors.ts';
@@ -25,6 +26,7 @@ import { createRaftKv } from '../kv/raft-kv.ts';
 import { MAX_SEGMENT_BYTES, MIN_SEGMENT_BYTES } from '../log/open-log.ts';
 import type { RaftNode, RaftStatus } from '../node/node.ts';
 import { openReplica, type ReplicaOptions, type StoreLocation } from '../server/replica.ts';
+import type { StateMachine } from '../state-machine/state-machine.ts';
 import { clock as clockKind, fileSystem, nodeId, transport } from '../validators.ts';
 import { SharedLogUsers } from './shared-log-users.ts';
 import { sharedTicks, sharedTimeouts } from './shared-ticks.ts';
@@ -73,6 +75,22 @@ export interface RaftGroup extends AsyncDisposable {
   close(): Promise<void>;
 }
 
+/** Options of {@link RaftGroups.openMachine}. */
+export interface MachineGroupOptions<Machine extends StateMachine> extends RaftGroupOptions {
+  /** Opens the group's state machine in the group's store. */
+  readonly openMachine: (store: KeyValueStore) => Promise<Machine>;
+}
+
+/** This node's member of a group that runs the caller's state machine. */
+export interface MachineGroup<Machine extends StateMachine> extends AsyncDisposable {
+  /** The Raft member, for proposals, reads and membership changes. */
+  readonly node: RaftNode;
+  /** The result of `openMachine`. */
+  readonly machine: Machine;
+  /** Closes the node and its store. The data stays on disk. Idempotent. */
+  close(): Promise<void>;
+}
+
 /** This node's members of many Raft groups. */
 export interface RaftGroups extends AsyncDisposable {
   /**
@@ -81,6 +99,11 @@ export interface RaftGroups extends AsyncDisposable {
    * @throws {RangeError} if the group is already open
    */
   open(group: string, options: RaftGroupOptions): Promise<RaftGroup>;
+  /** Like `open`, for a group that runs another state machine than that of a `Kv`. */
+  openMachine<Machine extends StateMachine>(
+    group: string,
+    options: MachineGroupOptions<Machine>,
+  ): Promise<MachineGroup<Machine>>;
   /** The status of each open group, by name. */
   status(): Record<string, RaftStatus>;
   /** Closes every group. Idempotent. */
@@ -102,6 +125,12 @@ const FIELDS: Fields<RaftGroupsOptions> = {
   random: callable,
 };
 const GROUP_FIELDS: Fields<RaftGroupOptions> = { members: required(arrayOf(nodeId)) };
+const MACHINE_FIELDS: Fields<MachineGroupOptions<StateMachine>> = {
+  ...GROUP_FIELDS,
+  openMachine: required(callable),
+};
+/** As in `openCluster`: a steady stream reaches the followers outside the fastest quorum in batches. */
+const DEFERRED_APPEND_INTERVAL_MS = 20;
 /** Lower case only, because some file systems would give `a` and `A` the same directory. */
 const GROUP_NAME = validator<string>(
   "1 to 48 lower-case letters, digits, '-' or '_'",
@@ -138,55 +167,86 @@ export function createRaftGroups(options: RaftGroupsOptions): RaftGroups {
   const { directory, clusterId } = options;
   const sharedLog = new SharedLogUsers({ fileSystem, directory, clusterId, self, segmentBytes });
   /** Includes the groups that are opening or closing. */
-  const groups = new Map<string, Promise<RaftGroup>>();
+  const groups = new Map<string, Promise<{ close(): Promise<void> }>>();
   const nodes = new Map<string, RaftNode>();
   let closing: Promise<void> | undefined;
 
-  async function openGroup(group: string, members: readonly NodeId[]): Promise<RaftGroup> {
-    const transport = transportOf(group);
+  async function openMachineGroup<Machine extends StateMachine>(
+    group: string,
+    { members, openMachine }: MachineGroupOptions<Machine>,
+    transport: Transport,
+  ): Promise<MachineGroup<Machine>> {
+    const initialMembers = [...members];
     const { log, release } = await sharedLog.acquire();
     const { node, machine, store } = await openReplica({
-      ...{ self, segmentBytes, random },
+      self,
+      segmentBytes,
+      random,
       fileSystem: log.fileSystemOf(group),
       openStore: (location) => openStore({ ...location, fileSystem }),
       clusterId: `${clusterId}/${group}`,
       directory: `${directory}/${group}`,
-      openMachine: (store) => openCoordinationMachine({ store }),
+      openMachine,
       raft: {
-        ...{ members, transport, electionTimeoutMs, clock: ticks },
+        members: initialMembers,
+        transport,
+        electionTimeoutMs,
+        clock: ticks,
         // Due between two ticks, so sent on the next. A whole interval would just miss it.
         heartbeatIntervalMs: heartbeatIntervalMs / 2,
         idleHeartbeatIntervalMs: electionTimeoutMs * 0.4,
         followerApplyIntervalMs: heartbeatIntervalMs / 2,
+        deferredAppendIntervalMs: DEFERRED_APPEND_INTERVAL_MS,
         onProblem: (problem) => onProblem(problem, group),
       },
     }).catch(async (error: unknown) => {
       await release();
       throw error;
     });
-    const closeReplica = (): Promise<void> =>
-      node
-        .close()
-        .finally(() => store.close())
-        .finally(release);
-    let kv: Kv;
-    try {
-      kv = createRaftKv({ node, machine, transport, timeoutMs, clock: timeouts, random });
-    } catch (error) {
-      await closeReplica();
-      throw error;
-    }
     let closed: Promise<void> | undefined;
     const close = (): Promise<void> =>
-      (closed ??= kv
+      (closed ??= node
         .close()
-        .finally(closeReplica)
+        .finally(() => store.close())
+        .finally(release)
         .finally(() => {
           groups.delete(group);
           nodes.delete(group);
         }));
     nodes.set(group, node);
+    return { node, machine, close, [Symbol.asyncDispose]: close };
+  }
+
+  async function openKvGroup(group: string, members: readonly NodeId[]): Promise<RaftGroup> {
+    const transport = transportOf(group);
+    const openMachine = (store: KeyValueStore) => openCoordinationMachine({ store });
+    const opened = await openMachineGroup(group, { members, openMachine }, transport);
+    const { node, machine } = opened;
+    let kv: Kv;
+    try {
+      kv = createRaftKv({ node, machine, transport, timeoutMs, clock: timeouts, random });
+    } catch (error) {
+      await opened.close();
+      throw error;
+    }
+    const close = (): Promise<void> => kv.close().finally(opened.close);
     return { kv, node, close, [Symbol.asyncDispose]: close };
+  }
+
+  async function register<Group extends { close(): Promise<void> }>(
+    group: string,
+    open: () => Promise<Group>,
+  ): Promise<Group> {
+    if (closing) throw new RaftError('RAFT_CLOSED', 'the groups are closed');
+    if (groups.has(group)) throw new RangeError(`open: group '${group}' is already open`);
+    const opening = open();
+    groups.set(group, opening);
+    try {
+      return await opening;
+    } catch (error) {
+      groups.delete(group);
+      throw error;
+    }
   }
 
   async function closeAll(): Promise<void> {
@@ -203,16 +263,12 @@ export function createRaftGroups(options: RaftGroupsOptions): RaftGroups {
     async open(group, groupOptions) {
       argument('open: the group', group, GROUP_NAME);
       const { members } = checkOptions('open', groupOptions, GROUP_FIELDS);
-      if (closing) throw new RaftError('RAFT_CLOSED', 'the groups are closed');
-      if (groups.has(group)) throw new RangeError(`open: group '${group}' is already open`);
-      const opening = openGroup(group, [...members]);
-      groups.set(group, opening);
-      try {
-        return await opening;
-      } catch (error) {
-        groups.delete(group);
-        throw error;
-      }
+      return register(group, () => openKvGroup(group, members));
+    },
+    async openMachine(group, groupOptions) {
+      argument('openMachine: the group', group, GROUP_NAME);
+      checkOptions<MachineGroupOptions<StateMachine>>('openMachine', groupOptions, MACHINE_FIELDS);
+      return register(group, () => openMachineGroup(group, groupOptions, transportOf(group)));
     },
     status: () => Object.fromEntries([...nodes].map(([group, node]) => [group, node.status()])),
     close,

@@ -69,6 +69,8 @@ export interface KvStateMachineOptions {
     command: Uint8Array,
     entry: CommittedEntry,
   ) => Uint8Array;
+  /** Whether a command only frees space, and so is admitted on a full disk. @default none is */
+  readonly isDeletion?: (command: Uint8Array) => boolean;
   /**
    * Beyond this many sessions, the least recently used one expires. Must be equal on all members.
    * @default 10000
@@ -150,6 +152,7 @@ export async function openKvStateMachine(options: KvStateMachineOptions): Promis
 const FIELDS: Fields<KvStateMachineOptions> = {
   store: required(storeKind),
   apply: required(callable),
+  isDeletion: callable,
   maxSessions: integer(1),
   maxAnswerBytes: integer(1),
   maxKeyBytes: integer(1),
@@ -168,6 +171,7 @@ export class KeyValueMachine implements KvStateMachine {
   protected readonly table: SessionTable;
   readonly #store: KeyValueStore;
   readonly #apply: KvStateMachineOptions['apply'];
+  readonly #isDeletion: KvStateMachineOptions['isDeletion'];
   readonly #limits: RecordLimits;
   readonly #space: DiskSpace;
   #reservedPutBytes = 0;
@@ -190,6 +194,7 @@ export class KeyValueMachine implements KvStateMachine {
       onChange: () => (this.#reservedPutBytes = 0),
     });
     this.#apply = apply;
+    this.#isDeletion = options.isDeletion;
     this.table = new SessionTable({ maxSessions, maxAnswerBytes });
   }
 
@@ -214,9 +219,8 @@ export class KeyValueMachine implements KvStateMachine {
     void this.#space.probe();
   }
 
-  /** The commands of a user's `apply` are opaque. */
-  isDeletion(_command: Uint8Array): boolean {
-    return false;
+  isDeletion(command: Uint8Array): boolean {
+    return this.#isDeletion?.(command) === true;
   }
 
   onApplied(listener: () => void): Unsubscribe {
