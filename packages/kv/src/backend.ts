@@ -75,6 +75,8 @@ export type CheckedWrite =
       readonly type: 'put';
       /** The value to store. */
       readonly value: Uint8Array;
+      /** The key's time to live. Only for a backend with `acceptsTtl`. */
+      readonly ttlMs?: number | undefined;
     })
   | (CheckedKey & { readonly type: 'delete' })
   | (CheckedKey & {
@@ -101,6 +103,8 @@ export interface KvBackend {
   readonly namespace?: string | undefined;
   /** The levels, features and limits that `createKv` enforces. */
   readonly guarantees: Guarantees;
+  /** Whether puts may have the option `ttlMs`, as in the stores of `@ds/cluster`. @default false */
+  readonly acceptsTtl?: boolean | undefined;
   /** Reads one entry, or resolves with undefined for an absent key. */
   get(key: Uint8Array, call: ReadCall): Promise<Entry | undefined>;
   /** Reads one page in byte order. */

@@ -34,6 +34,7 @@ import {
   checkPrefix,
   checkWrite,
   readCall,
+  TTL_PUT_OPTIONS,
   unsupported,
   WRITE_OPTIONS,
   writeCall,
@@ -58,6 +59,7 @@ export function createKv(backend: KvBackend): Kv {
     throw new TypeError('createKv: a backend that declares watch must implement watch()');
   }
   const isPerKey = guarantees.atomic === 'key';
+  const putOptions = backend.acceptsTtl ? TTL_PUT_OPTIONS : WRITE_OPTIONS;
   const defaultRead = Object.freeze(readCall(guarantees, NO_OPTIONS));
   const defaultWrite = Object.freeze(writeCall(guarantees, NO_OPTIONS, BATCH_OPTIONS));
   const watches = new Set<AbortController>();
@@ -100,8 +102,8 @@ export function createKv(backend: KvBackend): Kv {
 
   function writeOne(type: 'put' | 'delete', key: unknown, value: unknown, options: WriteOptions) {
     try {
-      const call =
-        options === NO_OPTIONS ? defaultWrite : writeCall(guarantees, options, WRITE_OPTIONS);
+      const names = type === 'put' ? putOptions : WRITE_OPTIONS;
+      const call = options === NO_OPTIONS ? defaultWrite : writeCall(guarantees, options, names);
       return write(type, [checkWrite(guarantees, type, key, value, options)], call);
     } catch (error) {
       return Promise.reject(error);
@@ -186,7 +188,7 @@ export function createKv(backend: KvBackend): Kv {
     async batch(writes, options = NO_OPTIONS) {
       return write(
         'batch',
-        checkBatch(guarantees, writes),
+        checkBatch(guarantees, writes, backend.acceptsTtl),
         writeCall(guarantees, options, BATCH_OPTIONS),
       );
     },

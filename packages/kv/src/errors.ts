@@ -7,6 +7,7 @@ export type KvErrorCode =
   | 'KV_UNSUPPORTED'
   | 'KV_CONFLICT'
   | 'KV_FENCED'
+  | 'KV_DUPLICATE'
   | 'KV_UNCERTAIN'
   | 'KV_UNAVAILABLE'
   | 'KV_TOO_LARGE'

@@ -230,6 +230,8 @@ export interface Entry<V = Uint8Array, K = Uint8Array> {
   readonly version: Version;
   /** All concurrent values, `value` included. Present only if there are several. */
   readonly siblings?: readonly V[];
+  /** When the key expires, in ms since the Unix epoch. Present only for a key with a TTL. */
+  readonly expiresAtMs?: number;
 }
 
 /** The result of {@link Kv.range}. */

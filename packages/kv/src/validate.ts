@@ -50,6 +50,7 @@ const CALL: Names = { bookmark: true, fence: true, signal: true };
 export const READ_OPTIONS: Names = { ...CALL, consistency: true };
 export const BATCH_OPTIONS: Names = { ...CALL, ack: true, useReserve: true };
 export const WRITE_OPTIONS: Names = { ...BATCH_OPTIONS, if: true, replaces: true };
+export const TTL_PUT_OPTIONS: Names = { ...WRITE_OPTIONS, ttlMs: true };
 export const BOUNDS: Names = {
   gt: true,
   gte: true,
@@ -66,6 +67,8 @@ const WRITE_FIELDS: Readonly<Record<Write['type'], Names>> = {
   delete: { type: true, key: true, if: true, replaces: true },
   check: { type: true, key: true, if: true },
 };
+
+const TTL_WRITE_FIELDS = { ...WRITE_FIELDS, put: { ...WRITE_FIELDS.put, ttlMs: true } } as const;
 
 const MAX_VERSION_LENGTH = 16_384;
 const NO_FENCE: readonly Fence[] = Object.freeze([]);
@@ -88,6 +91,8 @@ export const anyKv: Validator<Kv> = validator('a Kv', (value) => {
   return typeof kv?.get === 'function' && Array.isArray(kv.guarantees?.reads);
 });
 const writeType = oneOf('put', 'delete', 'check');
+/** At most a hundred years. */
+const timeToLive = integer(1, 100 * 366 * 86_400_000);
 const pageLimit = integer(1, MAX_PAGE_ENTRIES);
 
 /** Returns a frozen copy. */
@@ -244,7 +249,7 @@ export function checkWrite(
   type: Write['type'],
   key: unknown,
   value: unknown,
-  { if: condition, replaces }: WriteOptions,
+  { if: condition, replaces, ttlMs }: WriteOptions & { readonly ttlMs?: unknown },
 ): CheckedWrite {
   const write = {
     type,
@@ -257,10 +262,15 @@ export function checkWrite(
     throw unsupported(`replaces under conflicts '${offer.conflicts}'`, 'use if: { version }');
   }
   checkSize(offer, sizeOf(write));
-  return write;
+  if (ttlMs === undefined || write.type !== 'put') return write;
+  return { ...write, ttlMs: argument('ttlMs', ttlMs, timeToLive) };
 }
 
-export function checkBatch(offer: Guarantees, writes: readonly Write[]): CheckedWrite[] {
+export function checkBatch(
+  offer: Guarantees,
+  writes: readonly Write[],
+  acceptsTtl = false,
+): CheckedWrite[] {
   if (!Array.isArray(writes)) throw new TypeError(`a batch must be an array, got ${show(writes)}`);
   if (writes.length === 0) throw new RangeError('a batch must contain at least one write');
   if (writes.length > offer.maxBatchWrites) {
@@ -271,7 +281,7 @@ export function checkBatch(offer: Guarantees, writes: readonly Write[]): Checked
   let bytes = 0;
   for (const given of writes) {
     const type = argument('the type of a write', given?.type, writeType);
-    checkFields('a write', given, WRITE_FIELDS[type]);
+    checkFields('a write', given, (acceptsTtl ? TTL_WRITE_FIELDS : WRITE_FIELDS)[type]);
     const write = checkWrite(offer, type, given.key, given.value, given);
     bytes += sizeOf(write);
     checkSize(offer, bytes);

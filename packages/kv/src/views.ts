@@ -72,9 +72,10 @@ export function codecKv<V>(kv: Kv, codec: Codec<V>): Kv<V, string> {
 function view<V>(who: string, kv: Kv, { encode, decode }: Codec<V>): Kv<V, string> {
   argument(`${who}: the store`, kv, anyKv);
 
-  function decodeEntry({ key, value, version, siblings }: Entry): Entry<V, string> {
+  function decodeEntry({ key, value, version, siblings, expiresAtMs }: Entry): Entry<V, string> {
     try {
       const entry = { key: utf8.decode(key), value: decode(value), version };
+      if (expiresAtMs !== undefined) return { ...entry, expiresAtMs };
       return siblings ? { ...entry, siblings: siblings.map(decode) } : entry;
     } catch (cause) {
       throw undecodable(key, version, cause);

@@ -6,23 +6,37 @@ import type { Isolation } from './transactions.ts';
 /** A result that is a native promise only if the call has to wait. */
 export type Maybe<T> = T | Promise<T>;
 
-/** A value, or `undefined` for an absent or deleted key. Never modified once created. */
+/**
+ * A value, or `undefined` for an absent or deleted key. Never modified once created.
+ *
+ * @private
+ */
 export type Value = Uint8Array | undefined;
 
+/** @private */
 export type Row = readonly [key: Key, value: Uint8Array];
 
 export type Change = readonly [key: Key, value: Value];
 
-/** A validated range: `span` is not empty, and `limit` is at least 1, possibly `Infinity`. */
+/**
+ * A validated range: `span` is not empty, and `limit` is at least 1, possibly `Infinity`.
+ *
+ * @private
+ */
 export interface Scan {
   readonly span: Span;
   readonly limit: number;
   readonly reverse: boolean;
 }
 
+/** @private */
 export type IndexRow = readonly [key: Key, value: Uint8Array, indexKey: readonly unknown[]];
 
-/** A query of an index. The store validates `bounds`. */
+/**
+ * A query of an index. The store validates `bounds`.
+ *
+ * @private
+ */
 export interface IndexRequest extends Pick<Scan, 'limit' | 'reverse'> {
   readonly index: string;
   readonly bounds: object;
@@ -32,6 +46,8 @@ export interface IndexRequest extends Pick<Scan, 'limit' | 'reverse'> {
  * One execution of a transaction's function. It buffers its writes, and its reads see them.
  * Arguments are validated copies. Any error aborts the attempt; after `TXN_CONFLICT` and
  * `TXN_DEADLOCK` the function runs again.
+ *
+ * @private
  */
 export interface Attempt {
   /** How long the transaction has waited, in all its attempts, in a queue that was advancing. */
@@ -42,6 +58,8 @@ export interface Attempt {
   range(scan: Scan): Maybe<Row[]>;
   query?(request: IndexRequest): Promise<IndexRow[]>;
   write(key: Key, value: Value): Maybe<void>;
+  /** A put whose key expires. Only for a backend with `concurrentCalls`. */
+  writeExpiring?(key: Key, value: Uint8Array, ttlMs: number): void;
   /** Called when the function has returned and no call is pending. Releases all resources. */
   commit(): Maybe<void>;
   /**
@@ -59,6 +77,7 @@ export interface Attempt {
   end?(reason?: unknown): void;
 }
 
+/** @private */
 export interface AttemptContext {
   readonly isolation: Isolation;
   /** 1 for the first attempt. */
@@ -71,6 +90,7 @@ export interface AttemptContext {
   readonly previous: Attempt | undefined;
 }
 
+/** @private */
 export interface Backend {
   readonly maxKeyBytes: number;
   readonly maxValueBytes: number;

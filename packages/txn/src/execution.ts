@@ -4,6 +4,7 @@
  * Invariants: calls reach the attempt in call order; the first failure aborts the attempt; no call
  * is accepted after the function has ended; no returned promise causes an unhandled rejection.
  */
+import { argument, integer } from '@ds/internal';
 import type { Attempt, IndexRequest, Maybe, Scan, Value } from './attempt.ts';
 import type { Codec } from './codec.ts';
 import { TxnError } from './errors.ts';
@@ -25,10 +26,17 @@ export interface Environment {
   expire(): void;
 }
 
+interface ExpiringValue {
+  readonly value: unknown;
+  readonly ttlMs: unknown;
+}
+
 /** A call of `tx`, after validation. */
 type Operation<A, B> = (execution: Execution, first: A, second: B) => Maybe<unknown>;
 
 export const RESOLVED: Promise<void> = /* @__PURE__ */ Promise.resolve();
+/** At most a hundred years. */
+const TTL = /* @__PURE__ */ integer(1, 100 * 366 * 86_400_000);
 const ignore = (): void => {};
 /** A loop of calls that never wait starves the timers, so calls check the deadline too. */
 const CALLS_PER_CLOCK_READ = 256;
@@ -93,6 +101,17 @@ export class Execution {
     const value = isPut ? this.codec.encode(key, givenValue) : undefined;
     this.#count(key.length + (value?.length ?? 0));
     return this.#submit(write, key, value);
+  }
+
+  writeExpiring(givenKey: unknown, { value: givenValue, ttlMs }: ExpiringValue): void {
+    const key = this.codec.key(givenKey);
+    const value = this.codec.encode(key, givenValue);
+    this.#count(key.length + value.length);
+    if (this.attempt.writeExpiring === undefined) {
+      const message = "this store has no TTLs; remove ttlMs, or use a cluster's 'raft' store";
+      throw new TxnError('TXN_UNSUPPORTED', message);
+    }
+    this.attempt.writeExpiring(key, value, argument('put: ttlMs', ttlMs, TTL));
   }
 
   /** Throws unless the function may still use `tx`. */
@@ -175,7 +194,7 @@ function write({ attempt }: Execution, key: Key, value: Value): Maybe<void> {
   return attempt.write(key, value);
 }
 
-type Method = 'get' | 'range' | 'query' | 'put' | 'delete';
+type Method = 'get' | 'range' | 'query' | 'put' | 'put-expiring' | 'delete';
 
 function call(execution: Execution, method: Method, first: unknown, second?: unknown): unknown {
   try {
@@ -183,6 +202,7 @@ function call(execution: Execution, method: Method, first: unknown, second?: unk
     if (method === 'get') return execution.get(first);
     if (method === 'range') return execution.range(first as RangeOptions | undefined);
     if (method === 'query') return execution.query(first, second as IndexQuery | undefined);
+    if (method === 'put-expiring') return execution.writeExpiring(first, second as ExpiringValue);
     return execution.write(first, second, method === 'put');
   } catch (error) {
     throw execution.refuse(error);
@@ -214,7 +234,9 @@ export class AsyncTx implements DistributedTransaction<Encoding> {
     return this.#call('query', index, query);
   }
 
-  put(key: unknown, value: unknown): Promise<void> {
+  put(key: unknown, value: unknown, options?: { readonly ttlMs?: unknown }): Promise<void> {
+    const ttlMs = options?.ttlMs;
+    if (ttlMs !== undefined) return this.#call('put-expiring', key, { value, ttlMs });
     return this.#call('put', key, value);
   }
 

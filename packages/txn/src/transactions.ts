@@ -109,6 +109,15 @@ export interface IndexEntry<E extends Encoding = 'bytes'> extends Entry<E> {
 
 /** One attempt of a transaction across shards. */
 export interface DistributedTransaction<E extends Encoding = 'bytes'> extends Transaction<E> {
+  /** Buffers a write until the commit. Only the Raft stores of `@ds/cluster` accept `ttlMs`. */
+  put(
+    key: string | Uint8Array,
+    value: ValueOf<E>,
+    options?: {
+      /** The key is deleted this long after the commit. */
+      readonly ttlMs?: number | undefined;
+    },
+  ): Promise<void>;
   /**
    * Queries a local index of the `Kv`. Like a range, it sees the attempt's own writes, and is
    * protected against phantoms. It has no limit by default, and reads every shard.

@@ -36,19 +36,32 @@ const MAX_BIGINT_BYTES = 255;
 const encoder = /* @__PURE__ */ new TextEncoder();
 const decoder = /* @__PURE__ */ new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
 
-/** @throws {TypeError | RangeError} for a part that has no place in the order, such as NaN */
+/**
+ * Encodes a whole key.
+ *
+ * @throws {TypeError | RangeError} for a part that has no place in the order, such as NaN
+ * @private
+ */
 export function encodeIndexKey(key: IndexKey): Uint8Array {
   const out = writeParts(key);
   out.byte(END);
   return out.take();
 }
 
-/** The bytes that begin the encoding of `key`, and of each key with these leading parts. */
+/**
+ * The bytes that begin the encoding of `key`, and of each key with these leading parts.
+ *
+ * @private
+ */
 export function encodeLeadingParts(key: IndexKey): Uint8Array {
   return writeParts(key).take();
 }
 
-/** Decodes the key at offset `start`, and returns the bytes after it as `rest`. */
+/**
+ * Decodes the key at offset `start`, and returns the bytes after it as `rest`.
+ *
+ * @private
+ */
 export function decodeIndexKey(
   bytes: Uint8Array,
   start = 0,

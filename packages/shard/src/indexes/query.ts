@@ -79,6 +79,11 @@ const LAST = /* @__PURE__ */ Uint8Array.of(0xff);
 /** The encoder validates index keys. */
 const anyKey = /* @__PURE__ */ validator('an index key', () => true);
 
+/**
+ * Validates a query of `index`.
+ *
+ * @private
+ */
 export function planQuery(index: string, given: IndexQuery | undefined): Interval {
   const query = checkOptions<IndexQuery>('query', given, {
     eq: anyKey,
@@ -115,7 +120,11 @@ export function planQuery(index: string, given: IndexQuery | undefined): Interva
   return { gte: lower.sort(compare).at(-1)!, lt: upper.sort(compare)[0]!, limit, reverse };
 }
 
-/** The cursor that continues after `position`, as base64url. */
+/**
+ * The cursor that continues after `position`, as base64url.
+ *
+ * @private
+ */
 export function encodeCursor(index: string, reverse: boolean, position: Uint8Array): string {
   return toBase64Url(concat(cursorHeader(index, reverse), position));
 }
