@@ -7,6 +7,7 @@ import { type CaughtBug, hunt, type SoakOptions } from '@ds/sim';
 import type { FenceOptions, LockHandle, WaitOptions, WriteOptions } from '../src/index.ts';
 import { ClusterMember, type MemberParts } from '../src/member.ts';
 import { BACKUP_PLANTS } from './backup/plants.ts';
+import { RAFT_STORE_PLANTS } from './raft-store/plants.ts';
 import { runJournal } from './simulation/journal-scenario.ts';
 import { runRecovery, type Tell } from './simulation/recovery-scenario.ts';
 import { runRing } from './simulation/ring-scenario.ts';
@@ -135,6 +136,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   'a down member leaves the ring without a new epoch': plant(runRing, ChangesItsRingWithoutAnEpoch),
   'recovery reports no loss although the survivor was behind': plant(runRecovery, reportsNoLoss),
   ...BACKUP_PLANTS,
+  ...RAFT_STORE_PLANTS,
   'a plain write replaces the intent of a transaction': plant(runStoresWith, neverMarksShards),
   'a move settles before its data is copied': plant(runStoresWith, settlesBeforeCopying),
 };

@@ -20,8 +20,9 @@ import type { Cluster, WaitOptions } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
 import type { StoreHost } from '../stores/host.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
+import { infoOf } from '../stores/records.ts';
 import { surveyOf } from '../stores/status.ts';
-import type { StoreInfo } from '../stores/store.ts';
+import type { ShardInfo, StoreInfo } from '../stores/store.ts';
 import { within } from '../stores/waiting.ts';
 import { closable } from '../watcher.ts';
 import { objectStoreSections } from './backup-objects.ts';
@@ -114,6 +115,7 @@ async function* sectionsOf(
     type: 'manifest',
     cluster: clusterName,
     createdAtMs: clock.now(),
+    mayExpire: hasRaftStores(host),
     objectStores: hasObjects ? objectStores.length : undefined,
   };
   if (wanted === undefined) {
@@ -145,7 +147,12 @@ async function* staleSectionsOf(
   const unknown = wanted?.find((store) => !all.includes(store));
   if (unknown !== undefined) throw notFound(unknown, all);
 
-  yield { type: 'manifest', cluster: clusterName, createdAtMs: clock.now() };
+  yield {
+    type: 'manifest',
+    cluster: clusterName,
+    createdAtMs: clock.now(),
+    mayExpire: hasRaftStores(host),
+  };
   if (wanted === undefined) {
     for await (const bytes of streamState(machine, clock, signal)) {
       yield { type: 'cluster-state', bytes };
@@ -186,7 +193,25 @@ async function* contentsOf(
   const router =
     store.shards.length > 1 && !cut ? await routerOf(host, store.name, signal) : undefined;
   const { readers, parts } = host;
-  const view = new StoreView(store, { readers, clock: parts.clock, router, cut, signal });
+  const hosted = host.hosted(store.id);
+  const raft = hosted?.raft?.store;
+  const shardInfo = (shard: number): ShardInfo => {
+    const info = hosted && infoOf(hosted.record).shards[shard];
+    if (info) return info;
+    throw new KvError(
+      'KV_UNAVAILABLE',
+      `store '${store.name}' is being altered; repeat the backup`,
+    );
+  };
+  const view = new StoreView(store, {
+    readers,
+    clock: parts.clock,
+    router,
+    raft,
+    shardInfo,
+    cut,
+    signal,
+  });
   for await (const records of view.pages()) {
     total.records += records.length;
     for (const record of records) total.bytes += bytesOfRecord(record);
@@ -213,6 +238,10 @@ async function routerOf(
     const message = `shard 0 of store '${store}' did not open within ${OPEN_MS} ms; bring it back, or back up the other stores by name`;
     throw new KvError('KV_UNAVAILABLE', message, { cause });
   }
+}
+
+function hasRaftStores({ catalog }: StoreHost): true | undefined {
+  return [...catalog.stores.values()].some(({ config }) => config) || undefined;
 }
 
 function notFound(store: string, all: readonly string[]): ClusterError {

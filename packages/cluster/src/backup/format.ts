@@ -60,6 +60,8 @@ export type Section =
       readonly type: 'manifest';
       /** How many object stores follow. Absent if the writer did not look for any. */
       readonly objectStores?: number | undefined;
+      /** Whether records may have expiry times. It only selects the version. */
+      readonly mayExpire?: true | undefined;
     } & Manifest)
   | { readonly type: 'cluster-state'; readonly bytes: Uint8Array }
   | ({ readonly type: 'store' } & StoreHeader)
@@ -105,7 +107,7 @@ const SUCCESSORS: Readonly<Record<Section['type'] | 'start', readonly FrameType[
 
 const MAGIC = 'DSSTORES';
 const CLUSTER_BACKUP_MAGIC = 'DSCLUSBK';
-/** Version 2 adds object stores. A backup without any has version 1, which 0.4.0 can restore. */
+/** Version 2 adds object stores and expiry times. A backup without them has version 1, as in 0.4.0. */
 const VERSION = 2;
 const FRAME_HEADER_BYTES = 13;
 const MAX_FRAME_BYTES = 2 ** 26;
@@ -123,7 +125,7 @@ export async function* writeSections(
   for await (const section of sections) {
     // Only now, so that a backup that cannot start yields no bytes.
     if (section.type === 'manifest') {
-      const version = section.objectStores ? VERSION : 1;
+      const version = section.objectStores || section.mayExpire ? VERSION : 1;
       yield hashed(Uint8Array.of(...encoder.encode(MAGIC), 0, 0, 0, version));
     }
     yield hashed(frameOf(section.type, payloadOf(section)));
@@ -140,7 +142,7 @@ function payloadOf(section: Section): Uint8Array {
   if (section.type === 'page') return encodeRecords(section.records);
   if (section.type === 'object-page') return encodePieces(section.pieces);
   if (section.type === 'cluster-state') return section.bytes;
-  return encoder.encode(JSON.stringify({ ...section, type: undefined }));
+  return encoder.encode(JSON.stringify({ ...section, type: undefined, mayExpire: undefined }));
 }
 
 function frameOf(type: FrameType, payload: Uint8Array): Uint8Array {

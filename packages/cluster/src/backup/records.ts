@@ -7,16 +7,23 @@ import { compareBytes } from '@ds/storage';
 export interface StoreRecord {
   readonly key: Uint8Array;
   readonly values: readonly Uint8Array[];
+  /** In ms since the Unix epoch. */
+  readonly expiresAtMs?: number | undefined;
 }
 
-export function recordOfEntry({ key, value, siblings }: Entry): StoreRecord {
+/** In place of the number of values, which version 1 requires to be positive. */
+const EXPIRES = 0;
+
+export function recordOfEntry({ key, value, siblings, expiresAtMs }: Entry): StoreRecord {
+  if (expiresAtMs !== undefined) return { key, values: [value], expiresAtMs };
   if (siblings === undefined) return { key, values: [value] };
   const at = siblings.findIndex((sibling) => compareBytes(sibling, value) === 0);
   return { key, values: [value, ...siblings.filter((_, index) => index !== at)] };
 }
 
 /** Versions belong to one store, so a record has none. */
-export function entryOfRecord({ key, values }: StoreRecord): Entry {
+export function entryOfRecord({ key, values, expiresAtMs }: StoreRecord): Entry {
+  if (expiresAtMs !== undefined) return { key, value: values[0]!, version: '', expiresAtMs };
   return { key, value: values[0]!, version: '', ...(values.length > 1 && { siblings: values }) };
 }
 
@@ -30,8 +37,12 @@ export function encodeRecords(records: readonly StoreRecord[]): Uint8Array {
     writer.integer(bytes.length);
     writer.bytes(bytes);
   };
-  for (const { key, values } of records) {
+  for (const { key, values, expiresAtMs } of records) {
     field(key);
+    if (expiresAtMs !== undefined) {
+      writer.integer(EXPIRES);
+      writer.integer(expiresAtMs);
+    }
     writer.integer(values.length);
     for (const value of values) field(value);
   }
@@ -50,9 +61,12 @@ export function decodeRecords(bytes: Uint8Array): StoreRecord[] {
   while (reader.remaining > 0) {
     const key = field();
     const values: Uint8Array[] = [];
-    for (let left = reader.integer(); left > 0; left -= 1) values.push(field());
+    const first = reader.integer();
+    const expiresAtMs = first === EXPIRES ? reader.integer() : undefined;
+    const count = first === EXPIRES ? reader.integer() : first;
+    for (let left = count; left > 0; left -= 1) values.push(field());
     if (key.length === 0 || values.length === 0) throw new RangeError('a record is empty');
-    records.push({ key, values });
+    records.push(expiresAtMs === undefined ? { key, values } : { key, values, expiresAtMs });
   }
   return records;
 }

@@ -27,6 +27,7 @@ import {
 import { isReservedKey } from '@ds/kv/intents';
 import type { Cluster, WaitOptions } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
+import { isRaft } from '../stores/definition.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
 import type { StoreDefinition, StoreInfo } from '../stores/store.ts';
 import { MEMBER } from './backup-stores.ts';
@@ -255,6 +256,9 @@ export class Restore {
       if (reservesKeys && isReservedKey(key)) {
         const problem = 'it has a key that transactions reserve';
         throw rejected(plan, problem, 'restore it into a topology without transactions');
+      }
+      if (record.expiresAtMs !== undefined && !isRaft(plan.definition)) {
+        throw rejected(plan, 'it has keys with a TTL', "restore it into a 'raft' store");
       }
       plan.maxKeyBytes = Math.max(plan.maxKeyBytes, key.length);
       for (const value of values) {

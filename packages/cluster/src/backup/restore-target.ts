@@ -11,7 +11,7 @@ import { ClusterError } from '../errors.ts';
 import { checkRequest } from '../stores/definition.ts';
 import { AUTHORITIES, storeHostOf } from '../stores/lazy-stores.ts';
 import type { Store, StoreDefinition, StoreInfo } from '../stores/store.ts';
-import { bytesOfRecord, type StoreRecord } from './records.ts';
+import { bytesOfRecord, entryOfRecord, type StoreRecord } from './records.ts';
 
 export interface StorePlan {
   readonly name: string;
@@ -103,6 +103,14 @@ export class MemberRestoreTarget implements RestoreTarget {
 
   async write(name: string, records: readonly StoreRecord[]): Promise<void> {
     await using store = await this.#cluster.store(name, undefined, this.#wait);
+    const host = await storeHostOf(this.#cluster);
+    const raft = host.hosted(host.catalog.stores.get(name)?.id ?? '')?.raft?.store;
+    if (raft) {
+      await settleAll(
+        records.map((record) => raft.calls.restore(entryOfRecord(record), this.#wait.signal)),
+      );
+      return;
+    }
     if (store.guarantees.atomic === 'store') {
       await settleAll(batchesOf(store, records).map((batch) => store.batch(batch, this.#wait)));
       return;

@@ -9,8 +9,8 @@ import { type Entry, KvError } from '@ds/kv';
 import { isReservedKey } from '@ds/kv/intents';
 import type { Cut } from '@ds/shard';
 import type { StoreHost } from '../stores/host.ts';
+import { userKeyOf } from '../stores/layered/router.ts';
 import type { StoreRecord } from '../stores/records.ts';
-import { userKeyOf } from '../stores/router.ts';
 import type { StoreStatus } from '../stores/store.ts';
 import type { ReplicaReader } from './replica-readers.ts';
 

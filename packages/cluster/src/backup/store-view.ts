@@ -13,6 +13,10 @@ import { type Clock, deadline, sleep } from '@ds/clock';
 import { type Entry, KvError, type Page } from '@ds/kv';
 import { decodeStored, isReservedKey, recordKey } from '@ds/kv/intents';
 import type { Cut, ShardedKv } from '@ds/shard';
+import { takeCut } from '../raft-store/coordinator/cut.ts';
+import { dataKey } from '../raft-store/format/keys.ts';
+import { shardOf } from '../raft-store/format/placement.ts';
+import type { RaftStore } from '../raft-store/raft-store.ts';
 import type { ShardInfo, StoreDefinition, StoreInfo } from '../stores/store.ts';
 import { recordOfEntry, type StoreRecord } from './records.ts';
 import type { ReaderTarget, ReplicaReader, ReplicaReaders } from './replica-readers.ts';
@@ -22,6 +26,10 @@ export interface ViewParts {
   readonly clock: Clock;
   /** Undefined for a store with one shard. */
   readonly router: ShardedKv | undefined;
+  /** The latest placement, which an alteration may have extended. */
+  readonly shardInfo: (shard: number) => ShardInfo;
+  /** Defined for a Raft store, which takes its own cut. */
+  readonly raft?: RaftStore | undefined;
   /** Replaces the consistent cut. */
   readonly cut?: (() => Promise<Cut>) | undefined;
   readonly signal: AbortSignal;
@@ -64,14 +72,25 @@ export class StoreView {
   }
 
   async #takeCut(): Promise<Cut> {
-    const { router, signal } = this.#parts;
+    const { router, raft, signal } = this.#parts;
     const { shards, definition } = this.#store;
     const open = (shard: ShardInfo, until: AbortSignal): Promise<ReplicaReader> => {
       if (definition.topology === 'leaderless') return this.#afterRepair(shard);
       if (definition.topology === 'multi-leader') return this.#afterAllLeaders(shard);
       return this.#snapshot(shard, until);
     };
-    if (router === undefined) return cutOfOne(await open(shards[0]!, signal));
+    if (raft) {
+      const snapshotOf = (shard: number) => open(this.#parts.shardInfo(shard), signal);
+      const { snapshots, layout, pausedMs } = await takeCut(
+        raft.router,
+        raft.committer,
+        snapshotOf,
+        signal,
+      );
+      return cutOf(snapshots, (key) => shardOf(layout, dataKey(key)), pausedMs);
+    }
+    // One replica group needs no pause.
+    if (router === undefined) return cutOf([await open(shards[0]!, signal)], () => 0, 0);
     const snapshotOf = (id: string, until: AbortSignal) => open(shards[Number(id)]!, until);
     return router.cut({ snapshotOf, signal });
   }
@@ -153,7 +172,7 @@ export class StoreView {
   async #committed(cut: Cut, entries: readonly Entry[]): Promise<StoreRecord[]> {
     const outcomes = new Map<string, boolean>();
     const records: StoreRecord[] = [];
-    for (const { key, value: raw } of entries) {
+    for (const { key, value: raw, expiresAtMs } of entries) {
       if (isReservedKey(key)) continue;
       const stored = decodeStored(key, raw);
       let value = stored.type === 'value' ? stored.value : undefined;
@@ -163,7 +182,7 @@ export class StoreView {
         outcomes.set(stored.id, isCommitted);
         value = isCommitted ? stored.after : stored.before;
       }
-      if (value !== undefined) records.push({ key, values: [value] });
+      if (value !== undefined) records.push({ key, values: [value], expiresAtMs });
     }
     return records;
   }
@@ -196,20 +215,31 @@ function holdersOf({ members, leaving }: ShardInfo): string[] {
   return [...new Set([...members, ...leaving])];
 }
 
-/** One replica group needs no pause. */
-function cutOfOne(reader: ReplicaReader): Cut {
+function cutOf(
+  readers: readonly ReplicaReader[],
+  shardOf: (key: Uint8Array) => number,
+  frozenMs: number,
+): Cut {
+  const close = async (): Promise<void> => {
+    await Promise.all(readers.map((reader) => reader.close()));
+  };
   return {
-    frozenMs: 0,
-    get: async (key) => (await reader.range({ gte: key, lte: key })).entries[0],
+    frozenMs,
+    async get(input) {
+      const key = typeof input === 'string' ? new TextEncoder().encode(input) : input;
+      return (await readers[shardOf(key)]!.range({ gte: key, lte: key })).entries[0];
+    },
     async *pages() {
-      for (let gt: Uint8Array | undefined, more = true; more; ) {
-        const page: Page = await reader.range({ gt });
-        gt = page.entries.at(-1)?.key;
-        more = page.more;
-        yield page.entries;
+      for (const reader of readers) {
+        for (let gt: Uint8Array | undefined, more = true; more; ) {
+          const page: Page = await reader.range({ gt });
+          gt = page.entries.at(-1)?.key;
+          more = page.more;
+          yield page.entries;
+        }
       }
     },
-    close: () => reader.close(),
-    [Symbol.asyncDispose]: () => reader.close(),
+    close,
+    [Symbol.asyncDispose]: close,
   };
 }

@@ -17,10 +17,13 @@ import {
 } from '@ds/internal';
 import type { WaitOptions } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
+import { checkChanges } from './alter/alteration.ts';
+import { alter, cancelAlteration } from './alter/calls.ts';
 import { isIntact, quorumOf } from './availability.ts';
 import { hasLeader, STORE_NAME } from './definition.ts';
 import type { StoreHost } from './host.ts';
-import { userWriteOf } from './ordered-store.ts';
+import { userWriteOf } from './layered/ordered-store.ts';
+import { isOrdered, userKeyOf } from './layered/router.ts';
 import { eligibleFor, type Layout, neverShrinks, nextPlacement } from './placement.ts';
 import {
   type HostRecord,
@@ -36,14 +39,15 @@ import {
   serversOf,
   withLeader,
 } from './records.ts';
-import { isOrdered, userKeyOf } from './router.ts';
 import { statusOf } from './status.ts';
 import type {
+  AlterOptions,
   MoveOptions,
   PromoteStoreOptions,
   RepairStoreOptions,
   ReplicaStatus,
   ShardOptions,
+  StoreChanges,
   StoreInfo,
   StoreLostWrite,
   Stores,
@@ -54,6 +58,7 @@ import { messageOf, pause, until } from './waiting.ts';
 
 const WAIT: Fields<WaitOptions> = { signal: signalKind };
 const MOVE: Fields<MoveOptions> = { ...WAIT, onProgress: callable };
+const ALTER: Fields<AlterOptions> = { ...WAIT, onProgress: callable };
 const SHARD: Fields<ShardOptions> = { ...WAIT, shard: integer(0) };
 const PROMOTE: Fields<PromoteStoreOptions> = { ...SHARD, force: flag };
 const REPAIR: Fields<RepairStoreOptions> = { ...WAIT, acceptDataLoss: flag };
@@ -82,6 +87,19 @@ export class Administration implements Stores {
 
   localStatus(): readonly ReplicaStatus[] {
     return this.#host.localStatus();
+  }
+
+  async alter(name: string, given: StoreChanges, options?: AlterOptions): Promise<void> {
+    argument('alter: the store', name, STORE_NAME);
+    const changes = checkChanges(given);
+    const { onProgress, ...wait } = checkOptions('alter', options, ALTER);
+    await alter(this.#host, name, changes, onProgress, await this.#begin(wait));
+  }
+
+  async cancelAlteration(name: string, options?: WaitOptions): Promise<void> {
+    argument('cancelAlteration: the store', name, STORE_NAME);
+    const signal = await this.#begin(checkOptions('cancelAlteration', options, WAIT));
+    await cancelAlteration(this.#host, name, signal);
   }
 
   async drop(name: string, options?: WaitOptions): Promise<void> {
@@ -254,7 +272,8 @@ export class Administration implements Stores {
         await calls.operate('repair', [member, id, index], signal);
       }
     }
-    await (await orAborted(hosted.open(), signal)).ordered?.recover(signal);
+    if (hosted.raft) await hosted.raft.store.clientView.recover(signal);
+    else await (await orAborted(hosted.openLayered(), signal)).ordered?.recover(signal);
   }
 
   async rebuild(name: string, member: string, options?: ShardOptions): Promise<void> {
@@ -525,5 +544,5 @@ function hasSuccessor(
 ): boolean {
   const isFree = (other: string): boolean =>
     !shard.members.includes(other) && layout.isAlive(other);
-  return !shard.members.includes(member) || eligibleFor(store.definition, layout).some(isFree);
+  return !shard.members.includes(member) || eligibleFor(store, layout).some(isFree);
 }

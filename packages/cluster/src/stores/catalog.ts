@@ -18,6 +18,7 @@ import {
   checkStoreRecord,
   FORMAT,
   type HostRecord,
+  RAFT_STORE_FORMAT,
   type ShardRecord,
   type StoreRecord,
 } from './records.ts';
@@ -110,15 +111,16 @@ export class Catalog {
     );
   }
 
-  /** Changes nothing if the store was dropped. */
+  /** Changes nothing if the store was dropped, or the shard removed. */
   updateShard(
-    { name, id }: StoreRecord,
+    { name, id, shards }: StoreRecord,
     index: number,
     edit: (shard: ShardRecord) => ShardRecord,
     signal: AbortSignal,
   ): Promise<void> {
     const editStore = (store: StoreRecord | undefined): StoreRecord | undefined => {
-      if (store?.id !== id) return store;
+      if (store?.id !== id || index >= store.shards.length) return store;
+      if (store.shards[index]!.createdEpoch !== shards[index]?.createdEpoch) return store;
       const shard = edit(store.shards[index]!);
       if (shard === store.shards[index]) return store;
       return { ...store, shards: store.shards.with(index, shard) };
@@ -236,13 +238,18 @@ export class Catalog {
 
   #encode(record: object): string {
     const { group } = this.#parts.node.status().configuration;
-    return JSON.stringify({ format: FORMAT, group, record });
+    return JSON.stringify({
+      format: 'config' in record ? RAFT_STORE_FORMAT : FORMAT,
+      group,
+      record,
+    });
   }
 
   /** Undefined for a record of the cluster from which this one was restored. */
   #decode(text: string, knownGroup?: number): unknown {
     const { format, group, record } = JSON.parse(text);
-    if (format !== FORMAT) throw new RangeError(`it has format ${format}; upgrade this member`);
+    if (format !== FORMAT && format !== RAFT_STORE_FORMAT)
+      throw new RangeError(`it has format ${format}; upgrade this member`);
     return this.#isCurrent(group, knownGroup) ? record : undefined;
   }
 

@@ -1,14 +1,22 @@
 /**
  * How a client learns the records of stores from a member. Messages are JSON text.
  *
- *     ['open', name, definition or null]   ->  { record } or { error: [code, message] }
- *     ['follow', [id, ...]]                ->  { records: [...], dropped: [id, ...], up: [member, ...] }
+ *     ['open', name, definition or null, format]  ->  { record } or { error: [code, message] }
+ *     ['follow', [id, ...], null, format]         ->  { records, dropped: [id, ...], up: [member, ...] }
+ *
+ * `format` is the latest that the client can use. A client of 0.4.0 sends none.
  */
 import { arrayOf, text } from '@ds/internal';
 import { ClusterError, type ClusterErrorCode } from '../errors.ts';
 import { checkRequest } from './definition.ts';
 import type { StoreHost } from './host.ts';
-import { checkStoreRecord, type StoreRecord } from './records.ts';
+import {
+  checkStoreRecord,
+  FORMAT,
+  newShard,
+  RAFT_STORE_FORMAT,
+  type StoreRecord,
+} from './records.ts';
 
 /** The other failures concern one member, so the client asks the next. */
 const FINAL: readonly string[] = ['CLUSTER_STORE_NOT_FOUND', 'CLUSTER_STORE_CONFLICT'];
@@ -18,11 +26,16 @@ export async function answerClient(
   request: string,
   signal: AbortSignal,
 ): Promise<string> {
-  const [kind, subject, definition] = JSON.parse(request) as unknown[];
+  const [kind, subject, definition, declared] = JSON.parse(request) as unknown[];
+  const format = typeof declared === 'number' ? declared : FORMAT;
+  const forClient = (record: StoreRecord): StoreRecord =>
+    record.config && format < RAFT_STORE_FORMAT
+      ? asOneShard(record, host.layout().members)
+      : record;
   if (kind === 'follow' && arrayOf(text).accepts(subject)) {
     await host.started(signal);
     const ids = subject as string[];
-    const records = ids.flatMap((id) => host.hosted(id)?.record ?? []);
+    const records = ids.flatMap((id) => host.hosted(id)?.record ?? []).map(forClient);
     const dropped = ids.filter((id) => host.catalog.dropped.has(id));
     const { members, isAlive } = host.layout();
     return JSON.stringify({ records, dropped, up: members.filter(isAlive) });
@@ -30,13 +43,30 @@ export async function answerClient(
   if (kind !== 'open') throw new TypeError('malformed request about a store');
   try {
     const given = checkRequest(subject, definition ?? undefined, {});
-    const { record } = await host.ready(given.name, given.definition, signal);
-    return JSON.stringify({ record });
+    const { record } = await host.ready(given.name, given.definition, signal, format);
+    return JSON.stringify({ record: forClient(record) });
   } catch (error) {
     if (error instanceof RangeError) return JSON.stringify({ error: [error.name, error.message] });
     if (!(error instanceof ClusterError && FINAL.includes(error.code))) throw error;
     return JSON.stringify({ error: [error.code, error.message] });
   }
+}
+
+/** A Raft store for a client of 0.4.0, which every member serves (raft-store/legacy/client-view.ts). */
+function asOneShard(
+  { name, id, definition, isReady, guarantees }: StoreRecord,
+  members: readonly string[],
+): StoreRecord {
+  const { topology, replicas, engine } = definition;
+  const shards = [newShard(members)];
+  return {
+    name,
+    id,
+    definition: { topology, replicas, shards: 1, engine },
+    isReady,
+    shards,
+    guarantees: guarantees!,
+  };
 }
 
 /** Throws the member's final error. */

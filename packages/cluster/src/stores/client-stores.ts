@@ -1,17 +1,19 @@
 /**
- * The stores of a client. It runs the router and the transactions itself, and sends each call to a
+ * The stores of a client. It routes and coordinates transactions itself, and sends each call to a
  * replica of the key's shard. It asks a member for the placements once a second.
  */
 import type { Timer } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
 import { auxiliary, Requests, type Transport, TransportError } from '@ds/transport';
 import type { Encoding } from '@ds/txn';
+import { RaftStore } from '../raft-store/raft-store.ts';
+import { openHandle } from './access.ts';
 import { decodeFollowed, decodeOpened } from './client-protocol.ts';
 import type { StoreRequest } from './definition.ts';
+import { SharedStore } from './layered/open-store.ts';
+import type { Ports } from './layered/router.ts';
 import { CLIENT_CHANNEL, decodeText } from './lazy-stores.ts';
-import { SharedStore } from './open-store.ts';
-import type { StoreRecord } from './records.ts';
-import type { Ports } from './router.ts';
+import { RAFT_STORE_FORMAT, type StoreRecord, serversOf } from './records.ts';
 import { connectShard, type RemoteShard } from './shard-route.ts';
 import type { Store } from './store.ts';
 import { messageOf, pause } from './waiting.ts';
@@ -29,6 +31,8 @@ interface Connected {
   record: StoreRecord;
   readonly shards: RemoteShard[];
   readonly shared: SharedStore;
+  /** Defined for a Raft store, which connects `shards` only for watches. */
+  raft?: RaftStore;
 }
 
 const FOLLOW_MS = 1_000;
@@ -46,6 +50,7 @@ export class ClientStores {
   /** Counts the failed requests, each of which moves on to the next member. */
   #failures = 0;
   #timer: Timer | undefined;
+  #isFollowing = false;
 
   constructor(parts: ClientStoresParts) {
     const { transport, clock, random } = parts;
@@ -60,10 +65,12 @@ export class ClientStores {
     const signal = eitherSignal(caller, this.#closing.signal);
     const record = await this.#open(request, signal);
     signal.throwIfAborted();
-    const { shared, shards } = this.#stores.get(record.id) ?? this.#connect(record);
-    const kvs = shards.map(({ kv }) => kv);
-    const opened = await orAborted(shared.open(record, kvs, this.#parts), signal);
-    return opened.handle(request.encoding);
+    const store = this.#stores.get(record.id) ?? this.#connect(record);
+    this.#adopt(store, record);
+    const kvs = store.shards.map(({ kv }) => kv);
+    const access =
+      store.raft ?? (await orAborted(store.shared.open(record, kvs, this.#parts), signal));
+    return openHandle(access, () => store.record, request.encoding);
   }
 
   async close(): Promise<void> {
@@ -88,7 +95,9 @@ export class ClientStores {
     try {
       for (; ; await pause(clock, signal, RETRY_MS)) {
         try {
-          return decodeOpened(await this.#ask(['open', name, definition ?? null], signal));
+          return decodeOpened(
+            await this.#ask(['open', name, definition ?? null, RAFT_STORE_FORMAT], signal),
+          );
         } catch (error) {
           signal.throwIfAborted();
           if (!(error instanceof TransportError)) throw error;
@@ -113,41 +122,91 @@ export class ClientStores {
   }
 
   #connect(record: StoreRecord): Connected {
-    const { transport, clock, random } = this.#parts;
     const store: Connected = { record, shards: [], shared: new SharedStore() };
-    for (const shard of record.shards.keys()) {
-      store.shards.push(
-        connectShard({ transport, clock, random, shard, record: () => store.record }),
-      );
-    }
+    if (record.config) store.raft = this.#openRaftStore(store);
+    else for (const shard of record.shards.keys()) this.#shardOf(store, shard);
     this.#stores.set(record.id, store);
-    this.#timer ??= clock.setTimer(FOLLOW_MS, () => void this.#follow());
+    if (!this.#isFollowing) this.#followIn(FOLLOW_MS);
     return store;
+  }
+
+  #openRaftStore(store: Connected): RaftStore {
+    const { transport, clock, random } = this.#parts;
+    const { name, id, config, guarantees } = store.record;
+    return new RaftStore({
+      name,
+      storeId: id,
+      config: config!,
+      guarantees,
+      transport,
+      clock,
+      random,
+      directory: {
+        servers: (shard) => {
+          const placed = store.record.shards[shard];
+          return placed ? serversOf(placed) : [];
+        },
+        local: () => undefined,
+        refresh: () => void this.#follow(),
+      },
+      shardKv: (shard) =>
+        shard < store.record.shards.length ? this.#shardOf(store, shard).kv : undefined,
+    });
+  }
+
+  #shardOf(store: Connected, shard: number): RemoteShard {
+    const { transport, clock, random } = this.#parts;
+    store.shards[shard] ??= connectShard({
+      transport,
+      clock,
+      random,
+      shard,
+      record: () => store.record,
+    });
+    return store.shards[shard];
+  }
+
+  /** A member that is cut off may know less than this client. */
+  #adopt(store: Connected, record: StoreRecord): void {
+    const known = store.record;
+    const isCurrent =
+      (record.config?.epoch ?? 0) >= (known.config?.epoch ?? 0) &&
+      known.shards.every(({ epoch }, i) => (record.shards[i]?.epoch ?? epoch) >= epoch);
+    if (isCurrent) store.record = record;
+    if (record.config) store.raft?.router.adopt(record.config);
+  }
+
+  #followIn(delayMs: number): void {
+    this.#timer ??= this.#parts.clock.setTimer(delayMs, () => void this.#follow());
   }
 
   async #disconnect(id: string, why: string): Promise<void> {
     const store = this.#stores.get(id);
     this.#stores.delete(id);
+    await store?.raft?.close(why);
     await store?.shared.close(why);
     await Promise.all(store?.shards.map(({ kv }) => kv.close()) ?? []);
   }
 
   async #follow(): Promise<void> {
     const { signal } = this.#closing;
+    if (this.#isFollowing || signal.aborted) return;
+    this.#isFollowing = true;
+    this.#timer?.cancel();
+    this.#timer = undefined;
     let delayMs = FOLLOW_MS;
     try {
-      const response = await this.#ask(['follow', [...this.#stores.keys()]], signal);
+      const response = await this.#ask(
+        ['follow', [...this.#stores.keys()], null, RAFT_STORE_FORMAT],
+        signal,
+      );
       const { records, dropped, up } = decodeFollowed(response);
       const connected = new Set(this.#parts.transport.peers());
       const isUp = (member: string): boolean => up.includes(member) && connected.has(member);
       for (const record of records) {
         const store = this.#stores.get(record.id);
-        // A member that is cut off may know less than this client.
-        const isCurrent = store?.record.shards.every(
-          ({ epoch }, i) => record.shards[i]!.epoch >= epoch,
-        );
-        if (store && isCurrent) store.record = record;
-        for (const shard of store?.shards ?? []) shard.refresh(isUp);
+        if (store) this.#adopt(store, record);
+        store?.shards.forEach((shard) => void shard.refresh(isUp));
       }
       for (const id of dropped) {
         await this.#disconnect(id, `store '${this.#stores.get(id)?.record.name}' was dropped`);
@@ -158,7 +217,7 @@ export class ClientStores {
       else if (!signal.aborted)
         this.#parts.onProblem(`stores were not refreshed: ${messageOf(error)}`);
     }
-    if (!signal.aborted)
-      this.#timer = this.#parts.clock.setTimer(delayMs, () => void this.#follow());
+    this.#isFollowing = false;
+    if (!signal.aborted) this.#followIn(delayMs);
   }
 }

@@ -4,7 +4,9 @@ import {
   arrayOf,
   checkOptions,
   type Fields,
+  flag,
   integer,
+  isPlainObject,
   oneOf,
   required,
   signal,
@@ -15,13 +17,22 @@ import {
 import { compareBytes } from '@ds/storage';
 import type { Encoding } from '@ds/txn';
 import { ClusterError } from '../errors.ts';
-import type { OpenStoreOptions, StoreDefinition } from './store.ts';
+import type { OpenStoreOptions, StoreDefinition, StoreIndex } from './store.ts';
 
 /** A definition with its defaults. Options that its topology lacks are absent. */
 export interface Definition extends StoreDefinition {
   readonly replicas: number | 'all';
   readonly shards: number;
   readonly engine: 'lsm' | 'btree';
+  readonly indexes?: Readonly<Record<string, IndexSpec>>;
+  readonly changes?: { readonly retentionMs: number };
+}
+
+export interface IndexSpec extends StoreIndex {
+  readonly fields: readonly string[];
+  readonly unique: boolean;
+  readonly scope: 'local' | 'global';
+  readonly prefix: string;
 }
 
 /** The validated arguments of `store`. */
@@ -32,6 +43,9 @@ export interface StoreRequest extends OpenStoreOptions<Encoding> {
 
 const MAX_SHARDS = 64;
 const MAX_REPLICAS = 15;
+const MAX_INDEXES = 16;
+const MAX_INDEX_FIELDS = 8;
+const DAY_MS = 86_400_000;
 
 /** It is part of a directory name. */
 export const STORE_NAME: Validator<string> = validator(
@@ -64,6 +78,38 @@ const FIELDS: Fields<StoreDefinition> = {
       value === 'siblings' ||
       value === 'last-wins' ||
       (word(64).accepts(Object(value).merge) && Object.keys(value as object).length === 1),
+  ),
+  indexes: validator('an object of indexes by name', isPlainObject),
+  changes: validator(
+    'true, false or { retentionMs }, with at least 1000',
+    (value) =>
+      typeof value === 'boolean' ||
+      (integer(1_000).accepts(Object(value).retentionMs) &&
+        Object.keys(value as object).length === 1),
+  ),
+};
+
+const isPath = (value: unknown): boolean =>
+  word(128).accepts(value) && (value as string).split('.').every((name) => name !== '');
+
+const INDEX_FIELDS: Fields<StoreIndex> = {
+  fields: required(
+    validator<StoreIndex['fields']>(
+      `a field path such as 'address.city', or an array of 1 to ${MAX_INDEX_FIELDS}`,
+      (value) =>
+        isPath(value) ||
+        (Array.isArray(value) &&
+          value.length > 0 &&
+          value.length <= MAX_INDEX_FIELDS &&
+          value.every(isPath)),
+    ),
+  ),
+  unique: flag,
+  scope: oneOf('local', 'global'),
+  prefix: validator(
+    'a string of at most 256 bytes',
+    (value) => value === '' || word(256).accepts(value),
+    'string',
   ),
 };
 
@@ -108,6 +154,14 @@ export function checkDefinition(plain: unknown): Definition {
     const ascends = starts.every((key, i) => i === 0 || compareBytes(starts[i - 1]!, key) < 0);
     demand(ascends, 'splitAt must ascend, with each key in another partition');
   }
+  const indexes = Object.entries(given.indexes ?? {}).sort(([a], [b]) => (a < b ? -1 : 1));
+  const changes = given.changes === true ? { retentionMs: DAY_MS } : given.changes;
+  demand(
+    indexes.length === 0 || isRaft(given),
+    "indexes are for the topologies 'raft' and 'single'",
+  );
+  demand(!changes || isRaft(given), "changes is for the topologies 'raft' and 'single'");
+  demand(indexes.length <= MAX_INDEXES, `a store has at most ${MAX_INDEXES} indexes`);
   const policy = typeof conflicts === 'object' ? { merge: conflicts.merge } : conflicts;
   return {
     ...{ topology, replicas, shards, engine },
@@ -115,20 +169,49 @@ export function checkDefinition(plain: unknown): Definition {
     ...(partitionDelimiter !== undefined && { partitionDelimiter }),
     ...(topology === 'single-leader' && { mode: mode ?? 'semi-synchronous' }),
     ...(hasConflicts && { conflicts: policy ?? 'siblings' }),
+    ...(indexes.length > 0 && { indexes: Object.fromEntries(indexes.map(checkIndex)) }),
+    ...(changes && { changes: { retentionMs: changes.retentionMs } }),
   };
 }
 
-/** @throws {ClusterError} `CLUSTER_STORE_CONFLICT`, naming each difference */
-export function checkSameDefinition(name: string, stored: Definition, given: Definition): void {
-  const fields = Object.keys({ ...stored, ...given }) as (keyof Definition)[];
+function checkIndex([name, plain]: [string, StoreIndex]): [string, IndexSpec] {
+  argument('store: the name of an index', name, STORE_NAME);
+  const given = checkOptions(`store: index '${name}'`, plain ?? null, INDEX_FIELDS);
+  const { unique = false, scope = unique ? 'global' : 'local', prefix = '' } = given;
+  if (unique && scope === 'local') {
+    throw new RangeError(`store: index '${name}' is unique, and so must be global; omit its scope`);
+  }
+  return [name, { fields: [given.fields].flat(), unique, scope, prefix }];
+}
+
+/** Whether each shard is a Raft group. */
+export function isRaft({ topology }: StoreDefinition): boolean {
+  return topology === 'raft' || topology === 'single';
+}
+
+/**
+ * A program keeps working after an alteration: each field may also have a value that it has had.
+ * @param stored the current definition, and then the others
+ * @throws {ClusterError} `CLUSTER_STORE_CONFLICT`, naming each difference
+ */
+export function checkSameDefinition(
+  name: string,
+  stored: readonly Definition[],
+  given: Definition,
+): void {
+  const fields = Object.keys({ ...stored[0], ...given }) as (keyof Definition)[];
   const differences = fields.flatMap((field) => {
-    const [is, wanted] = [stored[field], given[field]].map((value) => JSON.stringify(value));
-    return is === wanted ? [] : [`${field} is ${is ?? 'not set'}, not ${wanted ?? 'unset'}`];
+    const wanted = JSON.stringify(given[field]);
+    const known = stored.map((definition) => JSON.stringify(definition[field]));
+    return known.includes(wanted)
+      ? []
+      : [`${field} is ${known[0] ?? 'not set'}, not ${wanted ?? 'unset'}`];
   });
   if (differences.length === 0) return;
   const message =
     `store '${name}' exists with another definition: ${differences.join('; ')}. Omit the ` +
-    'definition to open it, or restore a backup of it into a new store to change it';
+    'definition to open it. To change it, use stores.alter() or `ds-cluster stores alter`, or ' +
+    'restore a backup of it into a new store';
   throw new ClusterError('CLUSTER_STORE_CONFLICT', message);
 }
 

@@ -15,10 +15,18 @@ import type { KeyValueStore } from '@ds/storage';
 import type { Encoding } from '@ds/txn';
 import { ReplicaReaders } from '../backup/replica-readers.ts';
 import { ClusterError } from '../errors.ts';
+import { initialConfig } from '../raft-store/alter/configuration.ts';
+import { openHandle } from './access.ts';
 import { Administration } from './administration.ts';
 import { Catalog } from './catalog.ts';
 import { answerClient } from './client-protocol.ts';
-import { checkSameDefinition, type Definition, mergeOf, type StoreRequest } from './definition.ts';
+import {
+  checkSameDefinition,
+  type Definition,
+  isRaft,
+  mergeOf,
+  type StoreRequest,
+} from './definition.ts';
 import { CAN_LEAD, Heartbeats, KNOWS_LEADER, OBJECT_STORES_SHIFT } from './heartbeats.ts';
 import { HostedObjects } from './hosted-objects.ts';
 import { HostedStore } from './hosted-store.ts';
@@ -26,8 +34,15 @@ import type { HostParts } from './lazy-stores.ts';
 import { MemberCalls } from './member-calls.ts';
 import { MoveProgress } from './move-progress.ts';
 import { type Layout, placeStore } from './placement.ts';
-import { Planner, randomId } from './planner.ts';
-import type { HostRecord } from './records.ts';
+import { Planner } from './planner.ts';
+import {
+  canHostRaftStores,
+  definitionsOf,
+  type HostRecord,
+  isOfRemovedShard,
+  RAFT_STORE_FORMAT,
+  randomId,
+} from './records.ts';
 import type { Replica } from './replica.ts';
 import { sweep } from './replica-directories.ts';
 import type { ReplicaStatus, Store } from './store.ts';
@@ -93,14 +108,18 @@ export class StoreHost {
   async store(request: StoreRequest, signal: AbortSignal): Promise<Store<Encoding>> {
     const hosted = await this.ready(request.name, request.definition, signal);
     const opened = await orAborted(hosted.open(), signal);
-    return opened.handle(request.encoding);
+    return openHandle(opened, () => hosted.record, request.encoding);
   }
 
-  /** Creates the store if there is a definition, and waits until it accepts calls. */
+  /**
+   * Creates the store if there is a definition, and waits until it accepts calls.
+   * @param format the latest that the caller can use itself
+   */
   async ready(
     name: string,
     definition: Definition | undefined,
     caller: AbortSignal,
+    format: number = RAFT_STORE_FORMAT,
   ): Promise<HostedStore> {
     const { catalog, parts } = this;
     const { clock } = parts;
@@ -118,7 +137,13 @@ export class StoreHost {
       for (; ; await pause(clock, signal)) {
         this.#checkAccepted();
         const record = catalog.stores.get(name);
-        if (record && definition) checkSameDefinition(name, record.definition, definition);
+        if (record && definition) {
+          // An old client cannot name indexes or a feed.
+          const { indexes, changes } = record.definition;
+          const named =
+            format < RAFT_STORE_FORMAT ? { ...definition, indexes, changes } : definition;
+          checkSameDefinition(name, definitionsOf(record), named as Definition);
+        }
         const hosted = record && this.#stores.get(record.id);
         if (record?.isReady && hosted?.replicas.every((each) => each?.hasStarted ?? true)) {
           return hosted;
@@ -127,7 +152,7 @@ export class StoreHost {
           const cause = this.planner.obstacles.get(record.id) ?? 'see stores.status()';
           obstacle = `its replicas have not all started (${cause})`;
         } else if (!isCurrent) isCurrent = await trySync();
-        else if (definition) obstacle = await this.#create(name, definition, signal);
+        else if (definition) obstacle = await this.#create(name, definition, format, signal);
         else throw catalog.notFound(name);
       }
     } finally {
@@ -168,10 +193,10 @@ export class StoreHost {
     return this.#stores.get(id)?.replicas[shard]?.replica;
   }
 
-  /** Undefined for a store with one shard. */
+  /** Undefined for a store with one shard, and for a Raft store, which routes by itself. */
   async router(store: string, signal: AbortSignal): Promise<ShardedKv | undefined> {
     const hosted = await this.ready(store, undefined, signal);
-    return (await orAborted(hosted.open(), signal)).router;
+    return hosted.raft ? undefined : (await orAborted(hosted.openLayered(), signal)).router;
   }
 
   localStatus(): ReplicaStatus[] {
@@ -317,6 +342,7 @@ export class StoreHost {
         ...(zone && { zone }),
         merges: [...merges.keys()].sort(),
         state,
+        format: RAFT_STORE_FORMAT,
       };
       return JSON.stringify(record) === JSON.stringify(known) ? known : record;
     };
@@ -341,7 +367,11 @@ export class StoreHost {
     this.#isSweepDue = false;
     const isInUse = (directory: string): boolean =>
       [...this.#stores.values(), ...this.#stopping.keys()].some((each) => each.isUsing(directory));
-    this.sweeping = sweep(this.parts, this.catalog.dropped, isInUse)
+    const isRemoved = (id: string, shard: number, since: number): boolean =>
+      [...this.catalog.stores.values()].some(
+        (store) => store.id === id && isOfRemovedShard(store, shard, since),
+      );
+    this.sweeping = sweep(this.parts, this.catalog.dropped, isInUse, isRemoved)
       .then(
         (kept) => {
           this.setAside = kept;
@@ -354,7 +384,12 @@ export class StoreHost {
   }
 
   /** Returns what the creation waits for. */
-  async #create(name: string, definition: Definition, signal: AbortSignal): Promise<string> {
+  async #create(
+    name: string,
+    definition: Definition,
+    format: number,
+    signal: AbortSignal,
+  ): Promise<string> {
     await this.awaitHosts(signal);
     const layout = this.layout();
     const merge = mergeOf(definition);
@@ -364,15 +399,35 @@ export class StoreHost {
         `store: no member has the merge function '${merge}'; pass it in the merges of openCluster`,
       );
     }
+    // The cluster's version: the new format is used once every member has reported that it has it.
+    const old = hosts.filter(
+      (host) => !canHostRaftStores(host) && layout.members.includes(host.name),
+    );
+    const isRaftStore = isRaft(definition) && format >= RAFT_STORE_FORMAT && old.length === 0;
+    if (!isRaftStore && (definition.indexes || definition.changes)) {
+      const names = old.map((host) => host.name).join(', ');
+      throw new RangeError(
+        `store: indexes and changes need release 0.5.0 on every member; upgrade ${names}`,
+      );
+    }
+    const kind = isRaftStore ? { config: initialConfig(definition) } : {};
     // A bootstrap needs all its members, and one that is full or shutting down would hold it up.
     const isAble = (member: string): boolean => this.heartbeats.has(member, CAN_LEAD);
     const shards =
-      placeStore(definition, { ...layout, isAlive: isAble }) ?? placeStore(definition, layout);
+      placeStore(definition, { ...layout, isAlive: isAble }, kind) ??
+      placeStore(definition, layout, kind);
     if (shards === undefined) {
       const needs = merge === undefined ? '' : `, and have the merge function '${merge}'`;
       return `too few of ${layout.members.join(', ')} can host it. A member must be up, run release 0.4.0 or later, not be draining${needs}`;
     }
-    const fresh = { name, id: randomId(this.parts.random), definition, isReady: false, shards };
+    const fresh = {
+      name,
+      id: randomId(this.parts.random),
+      definition,
+      isReady: false,
+      shards,
+      ...kind,
+    };
     await this.catalog.updateStore(name, (existing) => existing ?? fresh, signal);
     return 'its replicas have not started';
   }

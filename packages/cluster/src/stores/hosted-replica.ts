@@ -179,7 +179,7 @@ export class HostedReplica {
 
   async #open(signal: AbortSignal): Promise<void> {
     const { parts, catalog } = this.#hosting;
-    if (!this.#store.isReady) {
+    if (!this.#store.isReady || this.#shard.isNew) {
       // A restored disk, or a log that is being replayed, shows a store in use as new.
       await catalog.sync(signal);
       signal.throwIfAborted();

@@ -3,12 +3,16 @@
  *
  * Other members are served only from a local replica, so a call is forwarded at most once. Clients
  * are served for every shard, so one with an outdated placement is slower but never wrong.
+ *
+ * A Raft store uses those routes only for watches. Its calls go through raft-store/.
  */
 import { createKv, type Guarantees, type Kv, KvError, type KvServer, serveKv } from '@ds/kv';
+import { HostedRaftStore } from '../raft-store/hosted-raft-store.ts';
+import type { StoreAccess } from './access.ts';
 import { type Duplex, duplex } from './channels.ts';
 import { HostedReplica, type Hosting } from './hosted-replica.ts';
-import { type OpenStore, SharedStore } from './open-store.ts';
-import { placementOf, type StoreRecord } from './records.ts';
+import { type OpenStore, SharedStore } from './layered/open-store.ts';
+import { placementOf, type StoreRecord, serversOf } from './records.ts';
 import { channelOf, connectShard, delegate, type RemoteShard, routeShard } from './shard-route.ts';
 import { messageOf } from './waiting.ts';
 
@@ -18,6 +22,8 @@ export class HostedStore {
   readonly replicas: (HostedReplica | undefined)[] = [];
   /** By shard. Empty until the record has guarantees. */
   readonly routes: Kv[] = [];
+  /** Defined for a Raft store. */
+  readonly raft: HostedRaftStore | undefined;
   readonly #hosting: Hosting;
   readonly #onReplicaClosed: () => void;
   readonly #shared = new SharedStore();
@@ -31,11 +37,15 @@ export class HostedStore {
     this.record = record;
     this.#hosting = hosting;
     this.#onReplicaClosed = onReplicaClosed;
+    this.raft = record.config && this.#hostRaftStore();
   }
 
   tick(record: StoreRecord): void {
     this.record = record;
     const { self } = this.#hosting.parts.node;
+    for (let index = record.shards.length; index < this.replicas.length; index += 1) {
+      this.#closeReplica(index);
+    }
     for (const [index, shard] of record.shards.entries()) {
       const since = placementOf(shard, self)?.since;
       if (this.replicas[index]?.since !== since) this.#closeReplica(index);
@@ -43,7 +53,10 @@ export class HostedStore {
       this.replicas[index] ??= new HostedReplica(this.#hosting, record, index, since);
       this.replicas[index].tick(record);
     }
+    if (record.config) this.raft?.store.router.adopt(record.config);
+    this.raft?.tick();
     if (record.guarantees === undefined) return;
+    if (this.routes.length === 0) this.#serveOldClients();
     while (this.routes.length < record.shards.length) this.#connect(this.routes.length);
     // These calls were not served locally.
     const isUp = (member: string) => member !== self && this.#hosting.heartbeats.isAlive(member);
@@ -51,7 +64,11 @@ export class HostedStore {
   }
 
   /** The store must be ready. */
-  open(): Promise<OpenStore> {
+  async open(): Promise<StoreAccess> {
+    return this.raft?.store ?? this.openLayered();
+  }
+
+  openLayered(): Promise<OpenStore> {
     return this.#shared.open(this.record, this.routes, this.#hosting.parts);
   }
 
@@ -64,15 +81,18 @@ export class HostedStore {
   /** Sends the calls of other processes to other members from now on. */
   stopServing(): void {
     this.#isStopping = true;
+    if (this.raft) this.raft.isStopping = true;
   }
 
   /** Whether a call of another process is in progress. A watch always has one. */
   get isBusy(): boolean {
-    return this.#servers.some((server) => server.status().calls > server.status().watches);
+    const isBusy = (server: KvServer): boolean => server.status().calls > server.status().watches;
+    return this.raft?.isBusy || this.#servers.some(isBusy);
   }
 
   async close(why: string): Promise<void> {
     this.stopServing();
+    await this.raft?.close(why);
     await this.#shared.close(why);
     for (const server of this.#servers) server.close();
     for (const { remote, channels } of this.#connections) {
@@ -100,9 +120,59 @@ export class HostedStore {
     this.#closing.set(index, { directory, closed });
   }
 
+  #hostRaftStore(): HostedRaftStore {
+    const { transport, clientTransport, clock, random, onProblem } = this.#hosting.parts;
+    const { name, id, config, guarantees } = this.record;
+    const { isAlive } = this.#hosting.heartbeats;
+    return new HostedRaftStore({
+      name,
+      storeId: id,
+      config: config!,
+      guarantees,
+      transport,
+      clientTransport,
+      clock,
+      random,
+      onProblem,
+      directory: {
+        servers: (shard) => {
+          const placed = this.record.shards[shard];
+          const all = placed ? serversOf(placed) : [];
+          return all.sort((a, b) => Number(isAlive(b)) - Number(isAlive(a)));
+        },
+        local: (shard) => {
+          const hosted = this.replicas[shard];
+          return hosted?.serving() && hosted.replica!.server;
+        },
+        // The member follows the catalog anyway.
+        refresh: () => {},
+      },
+      shardKv: (shard) => this.routes[shard],
+      servers: () => this.replicas.flatMap((hosted) => hosted?.replica?.server ?? []),
+      absenceOf: (shard) => this.#absenceOf(shard),
+    });
+  }
+
+  #serveOldClients(): void {
+    const { clientTransport: transport, clock, random } = this.#hosting.parts;
+    if (this.raft === undefined || transport === undefined) return;
+    const { kv } = this.raft.store.clientView;
+    const refusal = unavailable(kv.guarantees, () => `'${transport.self}' is stopping`);
+    const served = delegate(kv.guarantees, () => (this.#isStopping ? refusal : kv));
+    const name = channelOf({ id: this.record.id }, 0);
+    this.#servers.push(serveKv(served, { transport, name, clock, random }));
+  }
+
+  #absenceOf(shard: number): string {
+    const failure = this.replicas[shard]?.failure;
+    const cause = failure ? `: ${messageOf(failure)}` : '';
+    const { self } = this.#hosting.parts.node;
+    return `'${self}' is not serving shard ${shard} of '${this.record.name}'${cause}`;
+  }
+
   #connect(shard: number): void {
     const { transport, clientTransport, clock, random } = this.#hosting.parts;
-    const name = channelOf(this.record.id, shard);
+    const name = channelOf(this.record, shard);
     const channels = duplex(transport);
     const record = (): StoreRecord => this.record;
     const remote = connectShard({ transport: channels.client, clock, random, record, shard });
@@ -111,11 +181,7 @@ export class HostedStore {
     const route = routeShard(local, remote.kv, clock, this.#shared.closed);
     this.routes.push(route);
     const { guarantees } = route;
-    const refusal = unavailable(guarantees, () => {
-      const failure = this.replicas[shard]?.failure;
-      const cause = failure ? `: ${messageOf(failure)}` : '';
-      return `'${transport.self}' is not serving shard ${shard} of '${this.record.name}'${cause}`;
-    });
+    const refusal = unavailable(guarantees, () => this.#absenceOf(shard));
     const serve = (over: typeof transport, target: () => Kv | undefined): void => {
       const kv = delegate(guarantees, () => (!this.#isStopping && target()) || refusal);
       this.#servers.push(serveKv(kv, { transport: over, name, clock, random }));

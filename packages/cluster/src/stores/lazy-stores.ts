@@ -87,6 +87,8 @@ export class LazyStores {
     list: async (...args) => (await this.#administration()).list(...args),
     status: async (...args) => (await this.#administration()).status(...args),
     localStatus: () => this.host?.localStatus() ?? [],
+    alter: async (...args) => (await this.#administration()).alter(...args),
+    cancelAlteration: async (...args) => (await this.#administration()).cancelAlteration(...args),
     drop: async (...args) => (await this.#administration()).drop(...args),
     drain: async (...args) => (await this.#administration()).drain(...args),
     undrain: async (...args) => (await this.#administration()).undrain(...args),

@@ -3,7 +3,7 @@
  *
  * In order of priority, a step
  * 1. replaces members that were removed or are draining, and new ones that failed during their copy;
- * 2. adds replicas up to the definition's number;
+ * 2. adds or removes replicas, to reach the definition's number;
  * 3. moves a replica to spread a shard over more zones, or to even out the load;
  * 4. changes a preferred leader, to even out the leaders.
  *
@@ -15,6 +15,7 @@
  */
 import { type Definition, hasLeader, mergeOf } from './definition.ts';
 import {
+  canHostRaftStores,
   type HostRecord,
   isMoving,
   leaversOf,
@@ -37,14 +38,20 @@ export interface Layout {
   isLost(member: string): boolean;
 }
 
+type Placeable = Pick<StoreRecord, 'definition' | 'config'>;
+
 /** Copies compete with calls for the disks and the network. */
 const MAX_MOVES = 4;
 
 /** The members that may receive replicas of a store, whether or not they are up. */
-export function eligibleFor(definition: Definition, { members, hosts }: Layout): string[] {
+export function eligibleFor(
+  { definition, config }: Placeable,
+  { members, hosts }: Layout,
+): string[] {
   const merge = mergeOf(definition);
   return members.filter((member) => {
     const host = hosts.get(member);
+    if (config && !canHostRaftStores(host)) return false;
     return host?.state === 'active' && (merge === undefined || host.merges.includes(merge));
   });
 }
@@ -59,16 +66,20 @@ export function wantedReplicas({ replicas }: Definition, members: number): numbe
 }
 
 /** The shards of a new store, or undefined while less than a majority of their replicas could start. */
-export function placeStore(definition: Definition, layout: Layout): ShardRecord[] | undefined {
+export function placeStore(
+  definition: Definition,
+  layout: Layout,
+  { config, shards = [] }: Partial<StoreRecord> = {},
+): ShardRecord[] | undefined {
   const staying = layout.members.filter(
     (member) => (layout.hosts.get(member)?.state ?? 'active') === 'active',
   );
   const wanted = wantedReplicas(definition, staying.length);
-  const candidates = eligibleFor(definition, layout).filter(layout.isAlive);
+  const candidates = eligibleFor({ definition, config }, layout).filter(layout.isAlive);
   // A store on all members needs no more of them to start than one with three replicas.
   const copies = definition.replicas === 'all' ? Math.min(wanted, 3) : wanted;
   if (candidates.length * 2 <= copies) return undefined;
-  const load = new Load(layout, []);
+  const load = new Load(layout, shards);
   return Array.from({ length: definition.shards }, () => {
     const members: string[] = [];
     // Members that are down complete a leaderless shard, and copy the data when they start.
@@ -96,7 +107,8 @@ export function nextPlacement(store: StoreRecord, layout: Layout): StoreRecord {
     isMoving(shard) && shard.settled.filter(layout.isAlive).length * 2 > shard.settled.length;
   let moves = [...layout.stores.values()].flatMap(({ shards }) => shards).filter(isActive).length;
   const shards = store.shards.map((before) => {
-    const step = new Step(definition, before, layout, load);
+    if (before.isNew) return before;
+    const step = new Step(store, before, layout, load);
     const after = step.next(moves < MAX_MOVES);
     if (isActive(after) && !isActive(before)) moves += 1;
     load.count(before, definition, -1, true);
@@ -114,12 +126,12 @@ class Step {
   /** A member that still has a former replica must retire that first. */
   readonly #candidates: readonly string[];
 
-  constructor(definition: Definition, shard: ShardRecord, layout: Layout, load: Load) {
-    this.#definition = definition;
+  constructor(store: Placeable, shard: ShardRecord, layout: Layout, load: Load) {
+    this.#definition = store.definition;
     this.#shard = shard;
     this.#layout = layout;
     this.#load = load;
-    this.#candidates = eligibleFor(definition, layout).filter(
+    this.#candidates = eligibleFor(store, layout).filter(
       (member) => layout.isAlive(member) && placementOf(shard, member) === undefined,
     );
   }
@@ -131,7 +143,7 @@ class Step {
     const removed = leaversOf(shard).filter((member) => !layout.members.includes(member));
     if (removed.length > 0) return removed.reduce(retired, shard);
     if (!mayMove) return shard;
-    const required = this.#propose(this.#grown(this.#replaced()));
+    const required = this.#propose(this.#shrunk(this.#grown(this.#replaced())));
     if (required) return required;
     if (leaversOf(shard).some(layout.isAlive) || !shard.members.every(layout.isAlive)) return shard;
     return this.#propose(this.#rebalanced()) ?? this.#withBalancedLeader();
@@ -178,6 +190,23 @@ class Step {
       members.push(next);
     }
     return members;
+  }
+
+  /** Step 2, after an alteration. One replica goes at a time: one that is down, or else the costliest. */
+  #shrunk(members: readonly string[]): readonly string[] {
+    const { replicas } = this.#definition;
+    if (replicas === 'all' || members.length <= replicas || neverShrinks(this.#definition))
+      return members;
+    const costOf = (member: string): number[] => [
+      Number(!this.#layout.isAlive(member)),
+      Number(member !== members[0]),
+      ...this.#load.cost(
+        member,
+        members.filter((other) => other !== member),
+      ),
+    ];
+    const leaver = members.reduce((a, b) => (compareCosts(costOf(b), costOf(a)) >= 0 ? b : a));
+    return members.filter((member) => member !== leaver);
   }
 
   /** Step 3. Followers are tried first, because moving a leader interrupts calls. */

@@ -1,22 +1,21 @@
 /**
  * Writes the decisions of placement.ts to the control plane, and completes the creation of stores:
  * 1. Wait until every shard has bootstrapped, and record its guarantees.
- * 2. Create the shard map, and mark the store as ready.
+ * 2. Configure the shards, or create their map, and mark the store as ready.
  *
  * The first member that is up and in contact with the control plane plans. Each change is a
  * compare-and-set, so it is harmless if two members do for a while.
  */
+
+import { ShardWork } from '../raft-store/alter/shard-work.ts';
+import { AlterationRunner } from './alter/runner.ts';
 import { KNOWS_LEADER } from './heartbeats.ts';
 import type { StoreHost } from './host.ts';
-import { gateOf } from './open-store.ts';
+import { gateOf } from './layered/open-store.ts';
+import { createRouter } from './layered/router.ts';
 import { nextPlacement, placeStore } from './placement.ts';
-import type { StoreRecord } from './records.ts';
-import { createRouter } from './router.ts';
+import { randomId, type StoreRecord, withoutShardsFrom } from './records.ts';
 import { messageOf } from './waiting.ts';
-
-export function randomId(random: () => number): string {
-  return Math.floor(random() * 2 ** 46).toString(36);
-}
 
 export class Planner {
   /** By store id: why its creation has not finished. */
@@ -25,17 +24,22 @@ export class Planner {
   /** By name. Each task is retried on a later tick until the records no longer call for it. */
   readonly #tasks = new Map<string, Promise<void>>();
   readonly #cleared = new Set<string>();
+  readonly #alterations: AlterationRunner;
 
   constructor(host: StoreHost) {
     this.#host = host;
+    this.#alterations = new AlterationRunner(host);
   }
 
   tick(): void {
     const { catalog, heartbeats, parts, closed } = this.#host;
     const layout = this.#host.layout();
     const planner = layout.members.find((member) => heartbeats.has(member, KNOWS_LEADER));
-    if (planner !== parts.node.self || !catalog.isConfirmed) return;
+    const isPlanner = planner === parts.node.self && catalog.isConfirmed;
+    this.#alterations.tick(isPlanner);
+    if (!isPlanner) return;
     for (const store of catalog.stores.values()) {
+      if (this.#isShrinkDue(store)) this.#start('shrink', () => this.#shrink(store));
       if (!store.isReady) this.#start(store.id, () => this.#create(store));
       // One store at a time, because each plan counts the replicas of all.
       else if (nextPlacement(store, layout) !== store) this.#start('move', () => this.#move(store));
@@ -64,6 +68,16 @@ export class Planner {
     this.#tasks.set(name, running);
   }
 
+  #isShrinkDue({ shrinksAtMs = Number.POSITIVE_INFINITY, alteration }: StoreRecord): boolean {
+    return alteration === undefined && shrinksAtMs <= this.#host.parts.clock.now();
+  }
+
+  async #shrink({ name }: StoreRecord): Promise<void> {
+    const edit = (store: StoreRecord | undefined): StoreRecord | undefined =>
+      store && this.#isShrinkDue(store) ? withoutShardsFrom(store, store.definition.shards) : store;
+    await this.#host.catalog.updateStore(name, edit, this.#host.closed);
+  }
+
   async #move({ name }: StoreRecord): Promise<void> {
     const host = this.#host;
     const edit = (store: StoreRecord | undefined) => store && nextPlacement(store, host.layout());
@@ -73,7 +87,7 @@ export class Planner {
   async #create(store: StoreRecord): Promise<void> {
     const host = this.#host;
     const { catalog, calls, parts, closed } = host;
-    const { name, id, definition } = store;
+    const { name, id, definition, config } = store;
     const update = (change: Partial<StoreRecord>): Promise<void> => {
       const edit = (latest: StoreRecord | undefined): StoreRecord | undefined =>
         latest?.id === id && !latest.isReady ? { ...latest, ...change } : latest;
@@ -86,7 +100,11 @@ export class Planner {
         return asked.map((member) => calls.probe(member, id, i, closed));
       });
       const guarantees = (await Promise.all(probes))[0]!;
-      if (definition.shards === 1) return await update({ guarantees, isReady: true });
+      if (config) {
+        const work = new ShardWork(host.hosted(id)!.raft!.store, closed);
+        await Promise.all(store.shards.map((_, shard) => work.configure(shard, config)));
+      }
+      if (config || definition.shards === 1) return await update({ guarantees, isReady: true });
       if (store.guarantees === undefined) await update({ guarantees });
       const hosted = host.hosted(id);
       if (hosted === undefined) return;
@@ -100,10 +118,17 @@ export class Planner {
         layout.isLost(member) || !layout.members.includes(member);
       const hasGone = (shards: StoreRecord['shards']): boolean =>
         shards.some(({ members }) => members.some(isGone));
-      const shards = hasGone(store.shards) ? placeStore(definition, layout) : undefined;
+      const shards = hasGone(store.shards) ? placeStore(definition, layout, { config }) : undefined;
       if (shards === undefined || hasGone(shards)) throw error;
       // A bootstrap needs all its members. No call has been accepted, so the store starts over.
-      const fresh = { name, definition, shards, id: randomId(parts.random), isReady: false };
+      const fresh = {
+        name,
+        definition,
+        shards,
+        id: randomId(parts.random),
+        isReady: false,
+        ...(config && { config }),
+      };
       const replace = (latest: StoreRecord | undefined): StoreRecord | undefined =>
         latest?.id === id && !latest.isReady ? fresh : latest;
       await catalog.updateStore(name, replace, closed);

@@ -11,9 +11,14 @@
  */
 import { arrayOf, integer, name as nameKind, oneOf, text } from '@ds/internal';
 import type { Guarantees } from '@ds/kv';
+import { type Config, checkConfig } from '../raft-store/format/config.ts';
+import { type Alteration, type AlterationResult, alterationInfoOf } from './alter/alteration.ts';
 import { checkDefinition, type Definition, STORE_NAME } from './definition.ts';
 import type { StoreInfo } from './store.ts';
 
+/** The format of a Raft store's record. A member of 0.4.0 ignores it, and says so. */
+export const RAFT_STORE_FORMAT = 2;
+/** The format of all other records. */
 export const FORMAT = 1;
 
 /** `since` is the epoch that placed the replica. It names its directory, which is never reused. */
@@ -32,6 +37,10 @@ export interface ShardRecord {
   readonly replicas: readonly Placed[];
   /** Whether an operator chose the preferred leader. */
   readonly isPinned?: boolean;
+  /** For a shard that an alteration has added: its first epoch. */
+  readonly createdEpoch?: number;
+  /** While it is set, the empty replicas of such a shard may bootstrap. */
+  readonly isNew?: boolean;
 }
 
 export interface StoreRecord {
@@ -47,6 +56,18 @@ export interface StoreRecord {
   readonly routerId?: string;
   /** A shard map that never changes, as keys and values in base64. Other maps are in shard 0. */
   readonly fixedMap?: readonly (readonly [key: string, value: string])[];
+  /** Marks a Raft store (see raft-store/). Once the store is ready, every shard has it or a later one. */
+  readonly config?: Config | undefined;
+  /** The configuration that an alteration is giving to the shards. */
+  readonly pending?: Config | undefined;
+  readonly alteration?: Alteration | undefined;
+  readonly altered?: AlterationResult | undefined;
+  /** The first definition, and the latest of those that alterations have replaced. */
+  readonly formerDefinitions?: readonly Definition[] | undefined;
+  /** When the shards that an alteration has emptied are removed. */
+  readonly shrinksAtMs?: number | undefined;
+  /** The highest epoch of any removed shard. */
+  readonly removedEpoch?: number | undefined;
 }
 
 export interface HostRecord {
@@ -55,6 +76,8 @@ export interface HostRecord {
   readonly merges: readonly string[];
   /** A `'leaving'` member gives up its replicas even if no other member can take them. */
   readonly state: 'active' | 'draining' | 'leaving';
+  /** The latest format of stores that it can host. Absent before 0.5.0. */
+  readonly format?: number;
 }
 
 const NAMES = arrayOf(nameKind);
@@ -70,13 +93,56 @@ export function checkStoreRecord(plain: unknown): StoreRecord {
     isStoreId(id) &&
     typeof isReady === 'boolean' &&
     Array.isArray(shards) &&
-    shards.length === definition.shards &&
+    (record.config ? shards.length >= definition.shards : shards.length === definition.shards) &&
     shards.every(isShardRecord) &&
     (guarantees === undefined ? !isReady : NAMES.accepts(guarantees?.reads)) &&
     text.accepts(routerId) &&
     arrayOf(arrayOf(text)).accepts(fixedMap);
   if (!isValid) throw new TypeError('malformed store record');
+  for (const config of [record.config, record.pending])
+    if (config !== undefined) checkConfig(config);
   return { ...record, definition };
+}
+
+export function randomId(random: () => number): string {
+  return Math.floor(random() * 2 ** 46).toString(36);
+}
+
+export function canHostRaftStores(host: HostRecord | undefined): boolean {
+  return (host?.format ?? FORMAT) >= RAFT_STORE_FORMAT;
+}
+
+/** Every definition that a program may still name. */
+export function definitionsOf({
+  definition,
+  alteration,
+  formerDefinitions = [],
+}: StoreRecord): Definition[] {
+  return [
+    definition,
+    ...(alteration ? [alteration.former, alteration.target] : []),
+    ...formerDefinitions,
+  ];
+}
+
+/** Removes shards that own no key. */
+export function withoutShardsFrom(store: StoreRecord, count: number): StoreRecord {
+  if (store.shards.length <= count) return store;
+  const epochs = store.shards.slice(count).map(({ epoch }) => epoch);
+  const removedEpoch = Math.max(store.removedEpoch ?? 0, ...epochs);
+  return { ...store, shards: store.shards.slice(0, count), removedEpoch, shrinksAtMs: undefined };
+}
+
+/** Whether the replica that was placed in epoch `since` is of a shard that has been removed. */
+export function isOfRemovedShard(
+  { shards, removedEpoch = 0 }: StoreRecord,
+  shard: number,
+  since: number,
+): boolean {
+  return (
+    since <= removedEpoch &&
+    since < (shard < shards.length ? (shards[shard]!.createdEpoch ?? 0) : Infinity)
+  );
 }
 
 export function isStoreId(id: unknown): boolean {
@@ -153,7 +219,14 @@ export function serversOf({ members, settled }: ShardRecord): string[] {
   return [...new Set([...staying, ...settled, ...members])];
 }
 
-export function infoOf({ name, id, definition, isReady, shards }: StoreRecord): StoreInfo {
+export function infoOf({
+  name,
+  id,
+  definition,
+  isReady,
+  shards,
+  alteration,
+}: StoreRecord): StoreInfo {
   const state = shards.some(isMoving) ? 'moving' : 'ready';
   return {
     ...{ name, id, definition: checkDefinition(definition), state: isReady ? state : 'creating' },
@@ -163,6 +236,7 @@ export function infoOf({ name, id, definition, isReady, shards }: StoreRecord): 
       joining: each.members.filter((member) => !each.settled.includes(member)),
       leaving: leaversOf(each),
     })),
+    ...(alteration && { alteration: alterationInfoOf(alteration) }),
   };
 }
 

@@ -1,8 +1,9 @@
 /**
  * The directories of a member's replicas: `<store>.<id>/<since>/<shard>`.
  *
- * Invariant: data is deleted only if its store was dropped, or if its replica has written the flag
- * `retired` after handing everything over. Any other unused directory is set aside for an operator.
+ * Invariant: data is deleted only if its store was dropped, its shard was emptied and removed, or its
+ * replica has written the flag `retired` after handing everything over. Any other unused directory
+ * is set aside for an operator.
  */
 import { listIfPresent } from './catalog-file.ts';
 import type { HostParts } from './lazy-stores.ts';
@@ -30,12 +31,14 @@ export async function sweep(
   parts: HostParts,
   dropped: ReadonlySet<string>,
   isInUse: (directory: string) => boolean,
+  isRemoved: (id: string, shard: number, since: number) => boolean,
 ): Promise<string[]> {
   const children = (directory: string): string[] =>
     listIfPresent(parts.fileSystem, directory).map((name) => `${directory}/${name}`);
   const setAside: string[] = [];
   for (const store of children(parts.directory)) {
-    const isDropped = dropped.has(store.slice(store.lastIndexOf('.') + 1));
+    const id = store.slice(store.lastIndexOf('.') + 1);
+    const isDropped = dropped.has(id);
     const replicas = children(store).flatMap(children).filter(isReplica);
     if (isDropped && !replicas.some(isInUse)) {
       await remove(parts, store);
@@ -43,7 +46,8 @@ export async function sweep(
     }
     for (const replica of replicas) {
       if (isDropped || isInUse(replica) || !hasFiles(parts, replica)) continue;
-      if (!hasFlag(parts, replica, 'retired')) {
+      const [since, shard] = replica.split('/').slice(-2).map(Number) as [number, number];
+      if (!hasFlag(parts, replica, 'retired') && !isRemoved(id, shard, since)) {
         setAside.push(replica);
         continue;
       }

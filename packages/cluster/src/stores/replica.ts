@@ -4,6 +4,7 @@ import type { RaftGroups } from '@ds/raft/kv';
 import type { Conflicts } from '@ds/replication';
 import type { KeyValueStore } from '@ds/storage';
 import type { Transport } from '@ds/transport';
+import type { ShardServer } from '../raft-store/replica/server.ts';
 import type { HostParts } from './lazy-stores.ts';
 import type { ShardRecord, StoreRecord } from './records.ts';
 
@@ -61,6 +62,8 @@ export interface LostChange {
 export interface Replica {
   /** The topology's own handle. */
   readonly kv: Kv;
+  /** Of a Raft store, whose `kv` only reads. */
+  readonly server?: ShardServer | undefined;
   state(): ReplicaState;
   /** Whether a write would now be sent to every other replica. Creation waits for it. @default true */
   isReplicating?(): boolean;

@@ -19,8 +19,12 @@ export interface RemoteShardOptions {
   readonly shard: number;
 }
 
-export function channelOf(id: string, shard: number): string {
-  return `${id}.${shard}`;
+/** A Raft store uses these only for watches. Its `<id>.0` is for the clients of 0.4.0. */
+export function channelOf(
+  { id, config }: Pick<StoreRecord, 'id' | 'config'>,
+  shard: number,
+): string {
+  return config ? `${id}.w${shard}` : `${id}.${shard}`;
 }
 
 export interface RemoteShard {
@@ -32,18 +36,19 @@ export interface RemoteShard {
 /** Calls go to the preferred leader or the head or, if all replicas are equal, to a random one. */
 export function connectShard(options: RemoteShardOptions): RemoteShard {
   const { transport, clock, random, record, shard } = options;
-  const { id, guarantees } = record();
+  const { guarantees } = record();
   const offset = guarantees!.conflicts === 'none' ? 0 : random();
   let current: readonly string[] = [];
   const refresh = (isUp: (member: string) => boolean): void => {
-    const placed = record().shards[shard]!;
+    const placed = record().shards[shard];
+    if (placed === undefined) return;
     const all = serversOf(placed);
     const first = Math.floor(offset * Math.min(placed.members.length, placed.settled.length));
     const ordered = [...all.slice(first), ...all.slice(0, first)];
     current = [...ordered.filter(isUp), ...ordered.filter((member) => !isUp(member))];
   };
   refresh(() => true);
-  const name = channelOf(id, shard);
+  const name = channelOf(record(), shard);
   const servers = (): readonly string[] => current;
   const kv = createRemoteKv({ transport, clock, random, name, servers, guarantees: guarantees! });
   return { kv, refresh };

@@ -1,5 +1,16 @@
 /** The public interfaces of a cluster's stores. */
-import type { Kv, KvProblem } from '@ds/kv';
+import type {
+  BatchOptions,
+  Entry,
+  Input,
+  Kv,
+  KvProblem,
+  Version,
+  Write,
+  WriteOptions,
+  Written,
+} from '@ds/kv';
+import type { IndexPart, IndexQuery } from '@ds/shard';
 import type { DistributedTransaction, Encoding, KeyOf, RunOptions, ValueOf } from '@ds/txn';
 import type { WaitOptions } from '../cluster.ts';
 
@@ -12,7 +23,24 @@ export type StoreTopology =
   | 'multi-leader'
   | 'leaderless';
 
-/** Plain data, fixed when the store is created. It names no member. */
+/** A secondary [index](../../docs/indexes.md) over the fields of JSON values. */
+export interface StoreIndex {
+  /** Dotted paths, such as `'address.city'`. A record is indexed if it has the first. */
+  readonly fields: string | readonly string[];
+  /** Rejects a write that would give two records one index key. @default false */
+  readonly unique?: boolean | undefined;
+  /**
+   * A `'local'` index is stored beside its records, and a query asks every shard. A `'global'` one is
+   * sharded by its first field: a query for that asks one shard, and a write may involve two.
+   *
+   * @default 'global' if it is unique, and otherwise 'local'
+   */
+  readonly scope?: 'local' | 'global' | undefined;
+  /** Only the records whose keys start with this are indexed. @default '' */
+  readonly prefix?: string | undefined;
+}
+
+/** Plain data, which names no member. {@link Stores.alter} changes it while the store serves. */
 export interface StoreDefinition {
   /** How each shard is [replicated](../../docs/stores.md#topologies). */
   readonly topology: StoreTopology;
@@ -37,8 +65,8 @@ export interface StoreDefinition {
    */
   readonly splitAt?: readonly string[] | undefined;
   /**
-   * One ASCII character. Keys that are equal up to its first occurrence share a shard, and so can
-   * share a batch. @default each key is placed on its own
+   * One ASCII character. Keys that are equal up to its first occurrence share a shard, so that
+   * their batches, transactions and ranges stay within one. @default each key is placed on its own
    */
   readonly partitionDelimiter?: string | undefined;
   /** The storage engine of each replica. @default 'lsm' */
@@ -54,7 +82,79 @@ export interface StoreDefinition {
    * @default 'siblings'
    */
   readonly conflicts?: 'siblings' | 'last-wins' | { readonly merge: string } | undefined;
+  /** For `'raft'` and `'single'`: up to 16 secondary indexes, by name. */
+  readonly indexes?: Readonly<Record<string, StoreIndex>> | undefined;
+  /**
+   * For `'raft'` and `'single'`: keeps every change for {@link Store.changes}. `true` keeps a day.
+   *
+   * @default false
+   */
+  readonly changes?:
+    | boolean
+    | {
+        /** How long a change is kept, and so how far a consumer may fall behind. */
+        readonly retentionMs: number;
+      }
+    | undefined;
 }
+
+/** What {@link Stores.alter} changes. A field that is absent stays as it is. */
+export interface StoreChanges extends Pick<StoreDefinition, 'shards' | 'replicas' | 'changes'> {
+  /** New split keys, or `null` to hash the keys. */
+  readonly splitAt?: readonly string[] | null | undefined;
+  /** Adds or replaces indexes by name. `null` drops one. */
+  readonly indexes?: Readonly<Record<string, StoreIndex | null>> | undefined;
+}
+
+/** The expiry of a written key. */
+export interface TtlOptions {
+  /**
+   * For `'raft'` and `'single'`: deletes the key this long after the write, by the leader's clock.
+   * A later put replaces or removes the TTL.
+   */
+  readonly ttlMs?: number | undefined;
+}
+
+/** Options of {@link Store.increment}. */
+export interface IncrementOptions extends WaitOptions {
+  /** The TTL of a counter that this call creates. An existing counter keeps its own. */
+  readonly ttlMs?: number | undefined;
+}
+
+/** The result of {@link Store.query}. */
+export interface QueryPage<V, K> {
+  /** The matching records, by index key and then by their own key. */
+  readonly entries: (Entry<V, K> & {
+    /** The values of the index's fields under which the record matched. */
+    readonly indexKey: IndexPart[];
+  })[];
+  /** Pass it as `cursor` for the next page. Absent on the last. */
+  readonly cursor?: string;
+}
+
+/** Options of {@link Store.changes}. */
+export interface ChangesOptions extends WaitOptions {
+  /** Resumes after the change that had this `position`. */
+  readonly after?: string | undefined;
+  /** Without `after`: `'start'` first yields a put for each current entry. @default 'start' */
+  readonly from?: 'start' | 'now' | undefined;
+  /** Only the keys that start with this. @default '' */
+  readonly prefix?: Input | undefined;
+}
+
+/** An event of {@link Store.changes}. `'current'` ends the listing of a feed that began without a position. */
+export type StoreChange<V, K> = {
+  /** Store it with the effects of this change, and pass it as `after` to resume. */
+  readonly position: string;
+} & (
+  | ({ readonly type: 'put' } & Entry<V, K>)
+  | {
+      readonly type: 'delete';
+      /** The key that was deleted, or has expired. */
+      readonly key: K;
+    }
+  | { readonly type: 'current' }
+);
 
 /** Must be synchronous, associative, commutative and idempotent, and the same on every member. */
 export type MergeFunction = (a: Uint8Array, b: Uint8Array) => Uint8Array;
@@ -75,6 +175,45 @@ export interface Store<E extends Encoding = 'bytes'> extends Kv<ValueOf<E>, KeyO
   readonly name: string;
   /** The stored definition, with its defaults filled in. */
   readonly definition: StoreDefinition;
+  /** Stores a value, and resolves with its new version. */
+  put(
+    key: Input,
+    value: Written<ValueOf<E>>,
+    options?: WriteOptions & TtlOptions,
+  ): Promise<Version>;
+  /** Applies writes atomically. In a `'raft'` store they may span shards. */
+  batch(
+    writes: readonly (Write<Written<ValueOf<E>>> & TtlOptions)[],
+    options?: BatchOptions,
+  ): Promise<Version>;
+  /**
+   * Adds `amount` to the integer under `key`, which counts as 0 if it is absent, and resolves with
+   * the sum. The value is stored in decimal, so a `'json'` handle reads it as a number.
+   *
+   * @param amount a safe integer; 1 by default
+   * @throws {KvError} `KV_INVALID_VALUE` unless the value and the sum are safe integers
+   */
+  increment(key: Input, amount?: number, options?: IncrementOptions): Promise<number>;
+  /**
+   * Reads one page of an index. It has every write that was acknowledged before the call.
+   *
+   * @example
+   * ```ts
+   * const { entries } = await shop.query('byUser', { prefix: ['ada'], reverse: true, limit: 20 });
+   * ```
+   */
+  query(
+    index: string,
+    query?: IndexQuery,
+    options?: WaitOptions,
+  ): Promise<QueryPage<ValueOf<E>, KeyOf<E>>>;
+  /**
+   * Follows the [change feed](../../docs/changes.md): every committed change, in order per key, also
+   * across failovers and alterations. It ends when the handle closes.
+   *
+   * @throws {ClusterError} `CLUSTER_POSITION_EXPIRED` if the store no longer has the next change
+   */
+  changes(options?: ChangesOptions): AsyncIterable<StoreChange<ValueOf<E>, KeyOf<E>>>;
   /**
    * Runs `body` as one strictly serializable transaction across all shards. After a conflict it
    * runs again, so it must have no effects outside `tx`.
@@ -120,6 +259,28 @@ export interface ShardInfo {
   readonly leaving: readonly string[];
 }
 
+/** The progress of {@link Stores.alter}. */
+export interface AlterationInfo {
+  /** The definition that the store will have. */
+  readonly target: StoreDefinition;
+  /** They follow in this order, as far as they are needed. */
+  readonly phase: 'starting' | 'replicating' | 'indexing' | 'copying' | 'cleaning';
+  /** The keys that this phase has visited so far. */
+  readonly keys: number;
+  /** Why its last step failed. It is tried again until it succeeds, or is cancelled. */
+  readonly waitingFor: string | undefined;
+  /** Whether it is past the point until which it can be cancelled. */
+  readonly isCommitted: boolean;
+  /** Whether it is being undone. */
+  readonly isCancelled: boolean;
+}
+
+/** Options of {@link Stores.alter}. */
+export interface AlterOptions extends WaitOptions {
+  /** Called about once a second. */
+  readonly onProgress?: ((progress: AlterationInfo) => void) | undefined;
+}
+
 /** One store of {@link Stores.list}. */
 export interface StoreInfo {
   /** The name under which the store was created. */
@@ -130,8 +291,10 @@ export interface StoreInfo {
   readonly definition: StoreDefinition;
   /** `'moving'` while replicas change members. The store serves meanwhile. */
   readonly state: 'creating' | 'ready' | 'moving';
-  /** The placement of each shard. */
+  /** The placement of each shard, with those that an alteration is filling or has emptied. */
   readonly shards: readonly ShardInfo[];
+  /** Present while the store is being altered. */
+  readonly alteration?: AlterationInfo;
 }
 
 /** One store, with the state of its replicas. */
@@ -222,6 +385,23 @@ export interface Stores {
   status(options?: WaitOptions): Promise<StoresStatus>;
   /** This member's replicas. Answers from local state. */
   localStatus(): readonly ReplicaStatus[];
+  /**
+   * [Changes](../../docs/altering.md) a store's shards, replicas, indexes or change feed while it
+   * serves, and resolves when that is complete. It continues after an abort or a crash; repeat the
+   * call to wait for it again.
+   *
+   * @throws {ClusterError} `CLUSTER_UNSAFE_CHANGE`: the store is unchanged
+   * @example
+   * ```ts
+   * await cluster.stores.alter('shop', { shards: 8, indexes: { email: { fields: 'email', unique: true } } });
+   * ```
+   */
+  alter(store: string, changes: StoreChanges, options?: AlterOptions): Promise<void>;
+  /**
+   * Undoes the alteration that is in progress, if any.
+   * @throws {ClusterError} `CLUSTER_UNSAFE_CHANGE` once it is past its commit point
+   */
+  cancelAlteration(store: string, options?: WaitOptions): Promise<void>;
   /** Deletes a store and, on each member as soon as it is reachable, its data. */
   drop(store: string, options?: WaitOptions): Promise<void>;
   /**

@@ -6,12 +6,12 @@ import { SimulatedCluster } from './simulated-cluster.ts';
 
 const PUTS = 640;
 
-it.each(['raft', 'multi-leader', 'leaderless'] as const)(
+it.each(['single-leader', 'multi-leader', 'leaderless'] as const)(
   'concurrent puts of one key of a %s store share their reads, and all succeed',
   async (topology) => {
     await using cluster = new SimulatedCluster();
     const store = await cluster.run((await cluster.member('a')).store('s', { topology }));
-    if (topology === 'raft') await cluster.run(store.transaction((tx) => tx.get('k')));
+    if (topology === 'single-leader') await cluster.run(store.transaction((tx) => tx.get('k')));
     await cluster.world.runFor(3_000);
     const remote = await cluster.run((await cluster.connect('x')).store('s'));
     let reads = 0;
@@ -32,7 +32,7 @@ it.each(['raft', 'multi-leader', 'leaderless'] as const)(
     const three = bookmarks.map((bookmark, i) => store.put('j', `${i}`, { bookmark }));
     const version = (await cluster.run(Promise.all(three)))[1]!;
     expect(String(bookmarks[1])).toBe(String(bookmarks[2]));
-    if (topology === 'raft') {
+    if (topology === 'single-leader') {
       const swap = cluster.run(remote.put('j', '3', { if: { version } }));
       await expect(swap).rejects.toMatchObject({ code: 'KV_CONFLICT' });
       const fenced = cluster.run(remote.get('j', { fence: [{ key: 'j', version }] }));

@@ -1,7 +1,7 @@
 /** Mutants of the hosting of stores, which `runStores` must detect. */
 import { Catalog } from '../../src/stores/catalog.ts';
+import { TransactionGate } from '../../src/stores/layered/transaction-gate.ts';
 import { type StoreRecord, settled } from '../../src/stores/records.ts';
-import { TransactionGate } from '../../src/stores/transaction-gate.ts';
 import { runStores, type StoresRun } from './scenario.ts';
 
 /** Replaces a method, and returns the function that restores it. */

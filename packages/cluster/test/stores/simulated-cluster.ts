@@ -57,10 +57,22 @@ export class SimulatedCluster {
     id: string,
     servers: readonly string[] = this.#given.members ?? MEMBERS,
   ): Promise<ClusterClient> {
+    this.#addClient(id, servers);
+    return this.member(id);
+  }
+
+  /** Like `connect`, for code that runs while another call advances the time. */
+  async startClient(id: string, elapse: (ms: number) => Promise<void>): Promise<ClusterClient> {
+    this.#addClient(id, this.#given.members ?? MEMBERS);
+    const node = this.world.node<ClusterClient>(id);
+    while (node.state !== 'running') await elapse(1);
+    return node.handle;
+  }
+
+  #addClient(id: string, servers: readonly string[]): void {
     this.world.addNode(id, (environment) =>
       connectSimulated(environment, undefined, { servers, storesModule: clientModule }),
     );
-    return this.member(id);
   }
 
   async until(holds: () => boolean): Promise<void> {

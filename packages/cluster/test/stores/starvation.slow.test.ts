@@ -9,7 +9,7 @@ it.each([1, 2])(
     const stores = [];
     for (const id of 'abc') {
       const member = await cluster.member(id);
-      stores.push(await cluster.run(member.store('s', { topology: 'raft', shards })));
+      stores.push(await cluster.run(member.store('s', { topology: 'single-leader', shards })));
     }
     const client = await cluster.run((await cluster.connect('x')).store('s'));
     await cluster.run(client.transaction((tx) => tx.get('k')));

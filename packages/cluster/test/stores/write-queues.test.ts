@@ -2,7 +2,7 @@ import { type BatchOptions, Bookmark, createKv, type Guarantees, KvError } from 
 import { raftKvGuarantees } from '@ds/raft/kv';
 import { describe, expect, it } from 'vitest';
 import { KeyQueue } from '../../src/stores/key-queue.ts';
-import { PutBatcher } from '../../src/stores/put-batcher.ts';
+import { PutBatcher } from '../../src/stores/layered/put-batcher.ts';
 import { PutCoalescer } from '../../src/stores/put-coalescer.ts';
 
 /** A store that only writes, and records the keys of each batch. */

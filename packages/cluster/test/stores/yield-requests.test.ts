@@ -1,7 +1,7 @@
 import { ManualClock } from '@ds/clock/memory';
 import { type Entry, type Kv, KvError } from '@ds/kv';
 import { expect, it, vi } from 'vitest';
-import { YieldRequests } from '../../src/stores/yield-requests.ts';
+import { YieldRequests } from '../../src/stores/layered/yield-requests.ts';
 
 const [HOT, OTHER] = [Uint8Array.of(1), Uint8Array.of(2)];
 const STEP_MS = 25;

@@ -6,8 +6,11 @@
  */
 import type { KvProblem } from '@ds/kv';
 import type { MemberChange } from '@ds/raft';
-import { createRaftGroups, type RaftGroups } from '@ds/raft/kv';
+import { createRaftGroups, type RaftGroup, type RaftGroups, raftKvGuarantees } from '@ds/raft/kv';
 import { forceNewReplica } from '@ds/raft/server';
+import { openLocalKv } from '../../raft-store/replica/local-kv.ts';
+import { ShardMachine } from '../../raft-store/replica/machine.ts';
+import { ShardServer } from '../../raft-store/replica/server.ts';
 import { withPrefix } from '../channels.ts';
 import { hasSameMembers, isMoving, placementOf, proposed, type ShardRecord } from '../records.ts';
 import { PreferredLeader, type Replica, type ReplicaContext } from '../replica.ts';
@@ -54,12 +57,36 @@ export function withoutMember(shard: ShardRecord, member: string): ShardRecord {
   return isUnchanged ? shard : proposed(shard, others);
 }
 
+/** A store of 0.4.0 keeps its coordination machine. */
+async function openGroup(
+  context: ReplicaContext,
+  groups: RaftGroups,
+): Promise<Pick<RaftGroup, 'kv' | 'node' | 'close'> & Pick<Replica, 'server'>> {
+  const { index, parts } = context;
+  const { isReady, config } = context.store();
+  // Bootstrap is not recovery: once the shard exists, an empty replica waits to be added.
+  const members = isReady && !context.shard().isNew ? [] : context.shard().members;
+  if (config === undefined) return groups.open(String(index), { members });
+  const group = await groups.openMachine(String(index), {
+    members,
+    openMachine: (store) => ShardMachine.open(store, index),
+  });
+  const { node, machine } = group;
+  const messageBytes = Math.min(Math.floor(parts.transport.maxMessageBytes), 2 ** 20);
+  const server = new ShardServer({
+    node,
+    machine,
+    clock: parts.clock,
+    maxBytes: messageBytes - 320,
+  });
+  const kv = openLocalKv(server, raftKvGuarantees(messageBytes));
+  return { kv, node, server, close: () => kv.close().finally(group.close) };
+}
+
 export async function openRaftReplica(context: ReplicaContext): Promise<Replica> {
   const { self, index, parts, parent } = context;
   const groups = groupsOf(context);
-  // Bootstrap is not recovery: once the store exists, an empty replica waits to be added.
-  const members = context.store().isReady ? [] : context.shard().members;
-  const group = await groups.open(String(index), { members }).catch(async (error) => {
+  const group = await openGroup(context, groups).catch(async (error) => {
     await release(context, groups);
     throw error;
   });
@@ -89,12 +116,14 @@ export async function openRaftReplica(context: ReplicaContext): Promise<Replica>
 
   return {
     kv,
+    server: group.server,
     state() {
       const { role, leader, state, configuration, problems = [] } = node.status();
       const isVoter = [...configuration.voters, ...configuration.outgoing].includes(self);
       // Its reads would wait for entries that it cannot store, so calls go to the other replicas.
       const isStalled = leader !== undefined && leader !== self && isFull(problems);
-      const isEmpty = configuration.voters.length === 0 && context.store().isReady;
+      const isEmpty =
+        configuration.voters.length === 0 && context.store().isReady && !context.shard().isNew;
       const lacksData = isEmpty && context.shard().settled.includes(self) && !isStale();
       const empty = {
         kind: 'stale-data',
@@ -162,7 +191,15 @@ export async function openRaftReplica(context: ReplicaContext): Promise<Replica>
       const alone = (shard: ShardRecord): ShardRecord => {
         const epoch = shard.epoch + 1;
         const replicas = [placementOf(shard, self)!];
-        return { epoch, members: [self], settledEpoch: epoch, settled: [self], replicas };
+        return {
+          ...shard,
+          epoch,
+          members: [self],
+          settledEpoch: epoch,
+          settled: [self],
+          replicas,
+          isPinned: false,
+        };
       };
       // Proves that the control plane answers, before anything changes.
       await context.updateShard((unchanged) => unchanged, signal);

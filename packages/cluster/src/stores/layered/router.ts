@@ -10,8 +10,8 @@ import { fromBase64, toBase64 } from '@ds/internal';
 import { type Guarantees, type Kv, openKv, scan } from '@ds/kv';
 import { openSharded, type ShardedKv } from '@ds/shard';
 import { MemoryStore } from '@ds/storage/memory';
-import { partitionKeyOf } from './definition.ts';
-import type { StoreRecord } from './records.ts';
+import { partitionKeyOf } from '../definition.ts';
+import type { StoreRecord } from '../records.ts';
 
 export interface Ports {
   readonly clock: Clock;
@@ -67,8 +67,11 @@ export async function openRouter(
 }
 
 /** The user's key of a key in a shard, or undefined for one of the router's own. */
-export function userKeyOf({ definition }: StoreRecord, stored: Uint8Array): Uint8Array | undefined {
-  if (definition.shards === 1) return stored;
+export function userKeyOf(
+  { definition, config }: StoreRecord,
+  stored: Uint8Array,
+): Uint8Array | undefined {
+  if (config || definition.shards === 1) return stored;
   if (stored[0] === 0) return stored[1] === 0xff ? stored.subarray(2) : undefined;
   return definition.splitAt ? stored : stored.subarray(2);
 }

@@ -1,15 +1,18 @@
-/** One process's access to a store: the router and transactions that all its handles share. */
-import { argument, callable, checkOptions, orAborted, signal as signalKind } from '@ds/internal';
-import { createKv, jsonKv, type Kv, KvError, textKv } from '@ds/kv';
+/**
+ * One process's access to a layered store, in which a router and transactions stand on each shard's
+ * `Kv`. That is every topology but Raft, and a Raft store of 0.4.0.
+ */
+import { orAborted } from '@ds/internal';
+import { createKv, type Kv, KvError, textKv, update } from '@ds/kv';
 import type { ShardedKv } from '@ds/shard';
 import { type DistributedTransactions, type Encoding, TxnError } from '@ds/txn';
-import { checkDefinition } from './definition.ts';
+import type { StoreAccess } from '../access.ts';
+import { isRaft } from '../definition.ts';
+import type { StoreRecord } from '../records.ts';
+import { isTransient, pause } from '../waiting.ts';
 import { OrderedStore } from './ordered-store.ts';
-import type { StoreRecord } from './records.ts';
 import { isOrdered, openRouter, type Ports } from './router.ts';
-import type { Store } from './store.ts';
 import { TransactionGate } from './transaction-gate.ts';
-import { isTransient, pause } from './waiting.ts';
 
 const RETRY_MS = 100;
 
@@ -38,51 +41,63 @@ export async function openStore(
     }
   }
   const kv = router ?? shards[0]!;
-  return new OpenStore(record, kv, router, gate && new OrderedStore(kv, gate, ports), closed);
+  return new OpenStore(
+    record,
+    kv,
+    router,
+    gate && new OrderedStore(kv, gate, ports),
+    ports,
+    closed,
+  );
 }
 
-export class OpenStore {
+export class OpenStore implements StoreAccess {
   readonly router: ShardedKv | undefined;
   readonly ordered: OrderedStore | undefined;
   readonly #record: StoreRecord;
   readonly #kv: Kv;
-  /** Aborts, with the cause, when the store is dropped or the cluster is closed. */
-  readonly #closed: AbortSignal;
+  readonly #ports: Ports;
+  readonly closed: AbortSignal;
+  #counters: Kv<string, string> | undefined;
 
   constructor(
     record: StoreRecord,
     kv: Kv,
     router: ShardedKv | undefined,
     ordered: OrderedStore | undefined,
+    ports: Ports,
     closed: AbortSignal,
   ) {
     this.router = router;
     this.ordered = ordered;
     this.#record = record;
     this.#kv = kv;
-    this.#closed = closed;
+    this.#ports = ports;
+    this.closed = closed;
   }
 
-  handle(encoding: Encoding = 'bytes'): Store<Encoding> {
+  openKv(onClose: () => void): Kv {
     let isClosed = false;
-    const closed = this.#closed;
+    const { closed } = this;
     const refusal = (): unknown =>
       closed.aborted ? closed.reason : new KvError('KV_CLOSED', 'this handle is closed');
     const kv = this.#kv;
     const { ordered } = this;
     const reader = ordered ?? kv;
     const { guarantees } = kv;
-    const bytes: Kv = {
+    return {
       ...createKv({
         namespace: this.#record.name,
         guarantees: {
           ...guarantees,
           ...(guarantees.conflicts === 'siblings' && { putReplaces: true }),
         },
+        acceptsTtl: true,
         get: (key, call) => reader.get(key, call),
         range: (page, call) => reader.range(page, call),
-        write(writes, call) {
+        write: (writes, call) => {
           if (closed.aborted) return Promise.reject(closed.reason);
+          if (writes.some((write) => 'ttlMs' in write)) return Promise.reject(this.#lacks('TTLs'));
           if (ordered) return ordered.write(writes, call);
           return kv.batch(writes, call);
         },
@@ -90,6 +105,7 @@ export class OpenStore {
         health: async (signal) => (await kv.health?.({ signal })) ?? {},
         async close() {
           isClosed = true;
+          onClose();
         },
       }),
       // A local read takes microseconds, so only its replica validates it.
@@ -98,27 +114,37 @@ export class OpenStore {
       range: (bounds, options) =>
         isClosed || closed.aborted ? Promise.reject(refusal()) : reader.range(bounds, options),
     };
-    const transactions = (signal: unknown): Promise<DistributedTransactions<Encoding>> => {
-      if (isClosed || closed.aborted) {
-        throw new TxnError('TXN_CLOSED', 'the store is closed', { cause: refusal() });
-      }
-      if (signal !== undefined) argument('the signal', signal, signalKind);
-      return orAborted(this.#transactions(encoding), signal as AbortSignal | undefined);
+  }
+
+  async resolveTransaction(
+    id: string,
+    signal: AbortSignal | undefined,
+  ): Promise<'committed' | 'aborted'> {
+    return (await orAborted(this.transactions('bytes'), signal)).resolve(id, { signal });
+  }
+
+  /** By compare-and-set, where a Raft store has a command. */
+  increment: StoreAccess['increment'] = async (key, amount, { ttlMs, signal }) => {
+    if (ttlMs !== undefined) throw this.#lacks('TTLs');
+    if (this.ordered === undefined) throw this.#lacks('counters');
+    const add = (text = '0'): string => {
+      const sum = /^-?\d{1,16}$/.test(text) ? Number(text) + amount : Number.NaN;
+      if (Number.isSafeInteger(sum) && Number.isSafeInteger(Number(text))) return String(sum);
+      const message =
+        'a counter must hold a safe integer, before and after an increment; overwrite or delete it';
+      throw new KvError('KV_INVALID_VALUE', message, { key });
     };
-    const view = { bytes: (plain: Kv) => plain, text: textKv, json: jsonKv }[encoding](bytes);
-    return {
-      ...(view as Kv<never, never>),
-      name: this.#record.name,
-      definition: checkDefinition(this.#record.definition),
-      async transaction(body, options) {
-        argument('transaction: the body', body, callable);
-        return (await transactions(options?.signal)).run(body, options);
-      },
-      async resolveTransaction(id, options) {
-        const { signal } = checkOptions('resolveTransaction', options, { signal: signalKind });
-        return (await transactions(signal)).resolve(id, { signal });
-      },
-    };
+    const { clock, random } = this.#ports;
+    this.#counters ??= textKv(this.openKv(() => {}));
+    return Number(await update(this.#counters, key, add, { signal, clock, random }));
+  };
+
+  query(): never {
+    throw this.#lacks('indexes');
+  }
+
+  changes(): never {
+    throw this.#lacks('change feed');
   }
 
   async close(): Promise<void> {
@@ -126,7 +152,14 @@ export class OpenStore {
     await this.router?.close();
   }
 
-  async #transactions(encoding: Encoding): Promise<DistributedTransactions<Encoding>> {
+  #lacks(feature: string): KvError {
+    const { name, definition } = this.#record;
+    const cause = isRaft(definition) ? 'has the format of 0.4.0' : `is ${definition.topology}`;
+    const message = `store '${name}' ${cause}, which has no ${feature}; restore a backup of it into a new 'raft' store`;
+    return new KvError('KV_UNSUPPORTED', message);
+  }
+
+  async transactions(encoding: Encoding): Promise<DistributedTransactions<Encoding>> {
     if (this.ordered) return this.ordered.transactions(encoding);
     const { name, definition } = this.#record;
     const kind = `${definition.mode ?? ''} ${definition.topology}`.trim();

@@ -1,0 +1,76 @@
+/** Translates a store's definition into the configuration of its shards. Pure. */
+import type { Definition, IndexSpec } from '../../stores/definition.ts';
+import { utf8 } from '../format/codec.ts';
+import type { Config, IndexConfig, Layout } from '../format/config.ts';
+import { dataKey } from '../format/keys.ts';
+import { partitionEnd } from '../format/placement.ts';
+
+export function initialConfig(definition: Definition): Config {
+  const empty: Config = {
+    epoch: 0,
+    layout: layoutOf(definition, 1, []),
+    isMoving: false,
+    minVersion: 0,
+    indexes: [],
+    lastIndexId: 0,
+    indexEpoch: 1,
+  };
+  return { ...asDefined(withNewIndexes(empty, definition), definition), epoch: 1 };
+}
+
+/** A split key stands for its whole partition. */
+export function layoutOf(
+  definition: Definition,
+  epoch: number,
+  logOffsets: readonly number[],
+): Layout {
+  const { shards, partitionDelimiter } = definition;
+  const splitAt = definition.splitAt?.map((text) => {
+    const key = dataKey(utf8(text));
+    return key.slice(0, partitionEnd(definition, key));
+  });
+  return { epoch, shards, splitAt, partitionDelimiter, logOffsets };
+}
+
+export function movesKeys({ layout }: Config, definition: Definition): boolean {
+  const { shards, splitAt } = layoutOf(definition, 0, []);
+  return shards !== layout.shards || JSON.stringify(splitAt) !== JSON.stringify(layout.splitAt);
+}
+
+/** Adds the indexes of `definition` that `config` lacks, to be maintained but not yet queried. */
+export function withNewIndexes(config: Config, definition: Definition): Config {
+  const indexes = [...config.indexes];
+  let { lastIndexId } = config;
+  for (const [name, spec] of Object.entries(definition.indexes ?? {})) {
+    if (indexes.some((index) => isDefinedAs(index, name, spec))) continue;
+    lastIndexId += 1;
+    indexes.push({ id: lastIndexId, name, ...spec, isReady: false });
+  }
+  return withIndexes({ ...config, lastIndexId }, indexes);
+}
+
+/** The successor of `config` with exactly the indexes and the feed of `definition`. */
+export function asDefined(config: Config, definition: Definition): Config {
+  const specs = Object.entries(definition.indexes ?? {});
+  const indexes = config.indexes
+    .filter((index) => specs.some(([name, spec]) => isDefinedAs(index, name, spec)))
+    .map((index) => ({ ...index, isReady: true }));
+  const feed = definition.changes && {
+    epoch: config.feed?.epoch ?? config.epoch + 1,
+    retentionMs: definition.changes.retentionMs,
+  };
+  return withIndexes({ ...config, feed }, indexes);
+}
+
+function withIndexes(config: Config, indexes: readonly IndexConfig[]): Config {
+  const globalIds = (some: readonly IndexConfig[]): string =>
+    some.flatMap(({ id, scope }) => (scope === 'global' ? id : [])).join();
+  const isSame = globalIds(indexes) === globalIds(config.indexes);
+  return { ...config, indexes, indexEpoch: config.indexEpoch + (isSame ? 0 : 1) };
+}
+
+function isDefinedAs(index: IndexConfig, name: string, spec: IndexSpec): boolean {
+  const fieldsOf = ({ fields, prefix, unique, scope }: IndexSpec): string =>
+    JSON.stringify([fields, prefix, unique, scope]);
+  return index.name === name && fieldsOf(index) === fieldsOf(spec);
+}

@@ -1,0 +1,190 @@
+/**
+ * Carries out the alteration of a Raft store while it serves. It runs on the planner, and keeps all
+ * its progress in the store's record, so any member resumes it after a crash.
+ *
+ * 1. Start the new shards, which own nothing yet.
+ * 2. Configure every shard to maintain the new indexes and, for a move, to log its changes.
+ * 3. Backfill the new indexes. A duplicate or an unindexable value cancels the alteration.
+ * 4. Copy the keys that move, and replay the logged changes until little is left.
+ * 5. Commit, by one write of the record. Until then a cancel leads straight to step 8.
+ * 6. Cut over: every shard stops serving the keys that move, and the rest of the logs is replayed.
+ * 7. Open: the shards serve their new keys. Only the moving keys have waited, for about three commits.
+ * 8. Clean up: delete the keys that a shard does not own, and the entries of dropped indexes.
+ *
+ * A configuration is written to the record before any shard gets it, so an epoch has one content.
+ * A driver begins with a new epoch, which fences the imports and sweeps of the one before it.
+ *
+ * Invariant: no key is served by two shards. Step 7 starts only after every shard has done step 6.
+ */
+import type { Alteration, AlterationPhase } from '../../stores/alter/alteration.ts';
+import type { StoreRecord } from '../../stores/records.ts';
+import type { Config, Layout } from '../format/config.ts';
+import type { RaftStore } from '../raft-store.ts';
+import { asDefined, layoutOf, movesKeys, withNewIndexes } from './configuration.ts';
+import { type Checkpoint, ShardWork } from './shard-work.ts';
+
+/** The store's record, which only the current driver can change. */
+export interface AlteredRecord {
+  readonly current: StoreRecord & { readonly alteration: Alteration };
+  /** `edit` must be idempotent. Rejects if another driver has taken over, or after a cancel. */
+  update(edit: (record: StoreRecord, alteration: Alteration) => StoreRecord): Promise<void>;
+  /** Saves progress at most once a second, unless the phase has changed. */
+  report(phase: AlterationPhase, keys?: number, resume?: Alteration['resume']): Promise<void>;
+}
+
+/** Below this many changes in a round, the cutover is short. */
+const CAUGHT_UP_CHANGES = 500;
+/** If writes outrun the replay, the cutover holds them back. */
+const MAX_REPLAY_ROUNDS = 8;
+
+export class Driver {
+  readonly #store: RaftStore;
+  readonly #record: AlteredRecord;
+  readonly #work: ShardWork;
+
+  constructor(store: RaftStore, record: AlteredRecord, signal: AbortSignal) {
+    this.#store = store;
+    this.#record = record;
+    this.#work = new ShardWork(store, signal);
+  }
+
+  /** Steps 2 to 5. The record has all shards of the target. */
+  async prepare(): Promise<void> {
+    const { target } = this.#alteration;
+    const isMoving = movesKeys(this.#config, target);
+    await this.#install({ ...withNewIndexes(this.#config, target), isMoving });
+    await this.#backfill();
+    const config = this.#config;
+    let committed = asDefined(config, target);
+    if (isMoving) {
+      const layout = await this.#copy();
+      committed = { ...committed, layout, previous: config.layout };
+    }
+    const pending = { ...committed, epoch: config.epoch + 1 };
+    await this.#record.update((record, alteration) => ({
+      ...record,
+      definition: target,
+      pending,
+      alteration: { ...alteration, isCommitted: true, resume: undefined },
+    }));
+  }
+
+  /** Steps 6 to 8, after the commit or a cancel. */
+  async finish(): Promise<void> {
+    await this.#install(asDefined(this.#config, this.#record.current.definition));
+    if (this.#config.previous) await this.#cutOver();
+    const config = this.#config;
+    const done: Checkpoint = (keys) => this.#record.report('cleaning', keys);
+    for (const shard of this.#record.current.shards.keys()) {
+      if (config.isMoving) await this.#work.purge(shard, config, done);
+      await this.#work.dropEntries(shard, config, done);
+    }
+    if (config.isMoving) await this.#install({ ...config, isMoving: false });
+  }
+
+  get #alteration(): Alteration {
+    return this.#record.current.alteration;
+  }
+
+  /** The latest configuration, which some shards may lack. */
+  get #config(): Config {
+    const { pending, config } = this.#record.current;
+    return pending ?? config!;
+  }
+
+  async #install(next: Config): Promise<void> {
+    const config = { ...next, epoch: this.#config.epoch + 1 };
+    await this.#record.update((record) => ({ ...record, pending: config }));
+    const shards = [...this.#record.current.shards.keys()];
+    await Promise.all(shards.map((shard) => this.#work.configure(shard, config)));
+    this.#store.router.adopt(config);
+    await this.#record.update((record) => ({ ...record, config, pending: undefined }));
+  }
+
+  async #backfill(): Promise<void> {
+    const config = this.#config;
+    for (const index of config.indexes.filter(({ isReady }) => !isReady)) {
+      const shards = index.scope === 'local' ? config.layout.shards : 1;
+      for (let shard = 0; shard < shards; shard += 1) {
+        await this.#resumable('indexing', [0, index.id, shard], (from, done) =>
+          index.scope === 'local'
+            ? this.#work.backfillLocal(shard, config, index, from, done)
+            : this.#work.backfillGlobal(index, from, done),
+        );
+      }
+    }
+  }
+
+  /** Returns the new layout. */
+  async #copy(): Promise<Layout> {
+    const config = this.#config;
+    const { target } = this.#alteration;
+    if (this.#alteration.offsets === undefined) {
+      const described = await this.#describe(Math.max(config.layout.shards, target.shards));
+      await this.#saveOffsets(described.map(({ logEnd }) => logEnd));
+    }
+    // A shard that owns nothing logs nothing, so its offset is still that of the start.
+    const layout = layoutOf(target, config.layout.epoch + 1, this.#alteration.offsets!);
+    for (let source = 0; source < config.layout.shards; source += 1) {
+      await this.#resumable('copying', [1, source], (from, done) =>
+        this.#work.copy(source, config, layout, from, done),
+      );
+    }
+    for (let round = 0; round < MAX_REPLAY_ROUNDS; round += 1) {
+      const before = this.#alteration.offsets!;
+      const offsets = await this.#replay(config.layout, layout);
+      const replayed = offsets.reduce((sum, offset, shard) => sum + offset - before[shard]!, 0);
+      await this.#saveOffsets(offsets);
+      if (replayed < CAUGHT_UP_CHANGES) break;
+    }
+    return layout;
+  }
+
+  async #cutOver(): Promise<void> {
+    const config = this.#config;
+    await this.drainLogs(config.previous!, config.layout);
+    const described = await this.#describe(config.previous!.shards);
+    const minVersion = Math.max(...described.map(({ sequence }) => sequence));
+    await this.#install({ ...config, previous: undefined, minVersion });
+  }
+
+  async drainLogs(sources: Layout, target: Layout): Promise<void> {
+    await this.#replay(sources, target);
+  }
+
+  #replay(sources: Layout, target: Layout): Promise<number[]> {
+    return Promise.all(
+      this.#alteration.offsets!.map((offset, shard) =>
+        shard < sources.shards ? this.#work.replay(shard, this.#config, target, offset) : offset,
+      ),
+    );
+  }
+
+  #saveOffsets(offsets: readonly number[]): Promise<void> {
+    return this.#record.update((record, alteration) => ({
+      ...record,
+      alteration: { ...alteration, offsets },
+    }));
+  }
+
+  #describe(shards: number) {
+    return Promise.all(
+      Array.from({ length: shards }, (_, shard) => this.#store.router.describe(shard)),
+    );
+  }
+
+  /** Passes are numbered in the order in which they run. One before the saved pass is complete. */
+  async #resumable(
+    phase: AlterationPhase,
+    pass: readonly number[],
+    run: (from: string, done: Checkpoint) => Promise<void>,
+  ): Promise<void> {
+    const { resume } = this.#alteration;
+    const differences = pass.map((number, position) => number - (resume?.pass[position] ?? -1));
+    const order = differences.find((difference) => difference !== 0) ?? 0;
+    if (order < 0) return;
+    await run(order === 0 ? resume!.key : '', (keys, key) =>
+      this.#record.report(phase, keys, { pass, key }),
+    );
+  }
+}

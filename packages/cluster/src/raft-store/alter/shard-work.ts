@@ -1,0 +1,268 @@
+/**
+ * The bulk work of an alteration: filling an index, and moving keys between shards. Every step is
+ * small and idempotent, and is followed by a rest as long as it took, so the store keeps serving.
+ */
+import { sleep } from '@ds/clock';
+import { KvError } from '@ds/kv';
+import { fetchChanges } from '../coordinator/change-feed.ts';
+import { ClaimHolder } from '../coordinator/claim-holder.ts';
+import type { Call } from '../coordinator/router.ts';
+import type { Config, IndexConfig, Layout } from '../format/config.ts';
+import { entriesOf, entryPrefix, recordPrefix } from '../format/index-entries.ts';
+import { encodeItem, type StoredItem } from '../format/items.ts';
+import { after, type Key, restOf, SPACE, type Span, spanOf } from '../format/keys.ts';
+import type { Operation, Outcome, Sweep } from '../format/operations.ts';
+import { shardOf, shardSpansOf } from '../format/placement.ts';
+import type { RaftStore } from '../raft-store.ts';
+
+/** Reports a finished step: its number of keys, and where a new driver would resume. */
+export type Checkpoint = (keys: number, next: Key) => Promise<void>;
+
+const COPY_ROWS = 1_000;
+const BACKFILL_ROWS = 400;
+const BACKFILL_BYTES = 2 ** 20;
+const MAX_REST_MS = 250;
+const CONTENDED_MS = 250;
+/** The spaces whose keys are placed, and so move. A shard derives the others from those. */
+const MOVED: readonly Span[] = [spanOf(SPACE.data), spanOf(SPACE.globalIndex)];
+
+export class ShardWork {
+  readonly #store: RaftStore;
+  readonly #signal: AbortSignal;
+
+  constructor(store: RaftStore, signal: AbortSignal) {
+    this.#store = store;
+    this.#signal = signal;
+  }
+
+  async configure(shard: number, config: Config): Promise<void> {
+    const { clock } = this.#store.router;
+    const { deadlineMs } = this.#call();
+    while ((await this.#submit(shard, { type: 'configure', config })).status === 'contended') {
+      if (clock.monotonic() >= deadlineMs) {
+        throw new KvError(
+          'KV_UNAVAILABLE',
+          `a transaction on shard ${shard} is waiting for another shard`,
+        );
+      }
+      await sleep(clock, CONTENDED_MS, this.#signal);
+    }
+  }
+
+  /** The shard derives the entries itself. */
+  backfillLocal(
+    shard: number,
+    config: Config,
+    index: IndexConfig,
+    from: Key,
+    done: Checkpoint,
+  ): Promise<void> {
+    const step = { task: 'backfill', argument: index.id, epoch: config.epoch } as const;
+    return this.#sweep(shard, step, restOf(spanOf(recordPrefix(index)), from), done);
+  }
+
+  /** A step is a transaction, which writes the entries if their records are unchanged. */
+  async backfillGlobal(index: IndexConfig, from: Key, done: Checkpoint): Promise<void> {
+    const { router, reader, committer } = this.#store;
+    const claims = new ClaimHolder(router);
+    let span = restOf(spanOf(recordPrefix(index)), from);
+    try {
+      for (let isLast = false; !isLast; ) {
+        const startMs = router.clock.monotonic();
+        const spans = (layout: Layout) => shardSpansOf(layout, span);
+        const scan = { spans, limit: BACKFILL_ROWS, reverse: false, maxBytes: BACKFILL_BYTES };
+        const { rows, mayContinue } = await reader.scan(scan, 'linearizable', this.#call());
+        const indexed = rows.filter(
+          ({ key, item }) => entriesOf([index], key, item.value).length > 0,
+        );
+        const plan = {
+          checks: indexed.map(({ key, item }) => ({
+            key,
+            type: 'version' as const,
+            version: item.version,
+          })),
+          writes: [],
+          backfill: {
+            index,
+            records: indexed.map(({ key, item }) => ({ key, value: item.value })),
+          },
+        };
+        if (
+          indexed.length > 0 &&
+          !(await committer.commit(plan, this.#call(), { claims })).isCommitted
+        ) {
+          const parts = committer.partsOf(plan);
+          if (!claims.covers(parts)) await claims.acquire(plan, parts, this.#call());
+          continue;
+        }
+        claims.release();
+        isLast = !mayContinue;
+        if (rows.length > 0) span = restOf(span, after(rows.at(-1)!.key));
+        await done(rows.length, span.lower);
+        await this.#rest(startMs);
+      }
+    } finally {
+      claims.release();
+    }
+  }
+
+  /** Copies the keys that `source` loses under `target`. Their changes meanwhile are in its log. */
+  async copy(
+    source: number,
+    config: Config,
+    target: Layout,
+    from: Key,
+    done: Checkpoint,
+  ): Promise<void> {
+    const { router, items } = this.#store;
+    for (const space of MOVED) {
+      let unread: Span | undefined = restOf(space, from);
+      while (unread !== undefined && unread.lower < unread.upper) {
+        const startMs = router.clock.monotonic();
+        const request = {
+          ...unread,
+          layoutEpoch: config.layout.epoch,
+          limit: COPY_ROWS,
+          reverse: false,
+        };
+        const result = await items.page(source, request, 'linearizable', this.#call());
+        if (result === undefined) throw deposed(source);
+        const rows = result.page.rows.map(({ key, item }) => ({ key, stored: encodeItem(item) }));
+        await this.#import(source, config, target, rows);
+        unread = result.unread;
+        await done(rows.length, unread?.lower ?? space.upper);
+        await this.#rest(startMs);
+      }
+    }
+  }
+
+  /** Applies the changes that `source` has logged so far to their new shards. Returns the next offset. */
+  async replay(source: number, config: Config, target: Layout, from: number): Promise<number> {
+    let offset = from;
+    for (let end: number | undefined; end === undefined || offset < end; ) {
+      this.#signal.throwIfAborted();
+      const { logStart, logEnd, changes } = await fetchChanges(
+        this.#store.router,
+        source,
+        offset,
+        0,
+      );
+      // A forced promotion has lost acknowledged writes. After the commit point, the copies stay.
+      if (offset > logEnd && config.previous) break;
+      if (offset < logStart || offset > logEnd) {
+        throw new KvError(
+          'KV_CORRUPT',
+          `shard ${source} has lost changes, as after a forced promotion`,
+        );
+      }
+      end ??= logEnd;
+      await this.#import(
+        source,
+        config,
+        target,
+        changes.filter(({ key }) => key !== SPACE.config),
+      );
+      offset += changes.length;
+    }
+    return offset;
+  }
+
+  /** Deletes the keys that the shard does not own. */
+  async purge(shard: number, { epoch }: Config, done: Checkpoint): Promise<void> {
+    for (const span of MOVED)
+      await this.#sweep(shard, { task: 'purge', argument: 0, epoch }, span, done);
+  }
+
+  /** Deletes all entries but those of the configured indexes. */
+  async dropEntries(shard: number, { epoch, indexes }: Config, done: Checkpoint): Promise<void> {
+    for (const space of [spanOf(SPACE.globalIndex), spanOf(SPACE.localIndex)]) {
+      const kept = indexes
+        .map((index) => spanOf(entryPrefix(index)))
+        .filter(({ lower }) => lower[0] === space.lower);
+      const starts = [space.lower, ...kept.map(({ upper }) => upper)];
+      for (const [position, lower] of starts.entries()) {
+        const gap = { lower, upper: kept[position]?.lower ?? space.upper };
+        await this.#sweep(shard, { task: 'drop-entries', argument: 0, epoch }, gap, done);
+      }
+    }
+  }
+
+  async #sweep(
+    shard: number,
+    step: Pick<Sweep, 'task' | 'argument' | 'epoch'>,
+    span: Span,
+    done: Checkpoint,
+  ): Promise<void> {
+    const { router, committer } = this.#store;
+    for (let { lower } = span; lower < span.upper; ) {
+      const startMs = router.clock.monotonic();
+      const { status, number, text } = await this.#submit(shard, {
+        type: 'sweep',
+        ...step,
+        lower,
+        upper: span.upper,
+      });
+      if (status === 'invalid') throw new KvError('KV_INVALID_VALUE', text);
+      if (status === 'unsettled') {
+        await committer.settleKey(text, this.#call());
+        continue;
+      }
+      lower = text === '' ? span.upper : text;
+      await done(number, lower);
+      await this.#rest(startMs);
+    }
+  }
+
+  /** The imports for one shard are sent in order, and only the last change of each key. */
+  async #import(
+    source: number,
+    { epoch }: Config,
+    target: Layout,
+    items: readonly StoredItem[],
+  ): Promise<void> {
+    const maxBytes = Math.min(2 ** 18, this.#store.router.network.maxBytes / 2);
+    const byShard = new Map<number, Map<Key, StoredItem>>();
+    for (const item of items) {
+      const shard = shardOf(target, item.key);
+      if (shard !== source)
+        byShard.set(shard, (byShard.get(shard) ?? new Map()).set(item.key, item));
+    }
+    const send = async ([shard, moved]: [number, Map<Key, StoredItem>]): Promise<void> => {
+      let batch: StoredItem[] = [];
+      let bytes = 0;
+      for (const item of moved.values()) {
+        const size = item.key.length + item.stored.length + 8;
+        if (batch.length > 0 && bytes + size > maxBytes) {
+          await this.#submit(shard, { type: 'import', epoch, items: batch });
+          [batch, bytes] = [[], 0];
+        }
+        batch.push(item);
+        bytes += size;
+      }
+      await this.#submit(shard, { type: 'import', epoch, items: batch });
+    };
+    await Promise.all([...byShard].map(send));
+  }
+
+  async #submit(shard: number, operation: Operation): Promise<Outcome> {
+    const { deadlineMs, signal } = this.#call();
+    const result = await this.#store.router
+      .route(shard)
+      .batcher.submit(operation, deadlineMs, signal);
+    if (result.status === 'stale') throw deposed(shard);
+    return result;
+  }
+
+  #rest(startMs: number): Promise<void> {
+    const { clock } = this.#store.router;
+    return sleep(clock, Math.min(MAX_REST_MS, clock.monotonic() - startMs), this.#signal);
+  }
+
+  #call(): Call {
+    return this.#store.router.begin(this.#signal);
+  }
+}
+
+function deposed(shard: number): KvError {
+  return new KvError('KV_UNAVAILABLE', `another member has reconfigured shard ${shard}`);
+}

@@ -1,0 +1,312 @@
+/**
+ * Sends one process's operations for a shard in batches, each of which becomes one log entry.
+ *
+ * As in Nagle's algorithm, a batch leaves immediately if none is in flight, and otherwise when one
+ * returns or it is full. So a lone caller waits for nobody, and many callers share the cost of an entry.
+ *
+ * A batch has a sequence number in a Raft client session. If its outcome is unknown, it is repeated
+ * unchanged until a leader answers, and the session applies it once. If it certainly had no effect,
+ * its operations return to the queue, where they can still be withdrawn.
+ */
+import type { Timer } from '@ds/clock';
+import { offAbort, onAbort } from '@ds/internal';
+import { Decoder, encode, NOTHING, textOf } from '../format/codec.ts';
+import { type Progress, type Reply, readProgress } from '../format/messages.ts';
+import {
+  addsData,
+  bytesOfOperation,
+  type Operation,
+  type Outcome,
+  outcome,
+  readOutcome,
+  writeOperation,
+} from '../format/operations.ts';
+import { type LinkParts, type ShardLink, ShardRemoved, TIMEOUT_MS } from './shard-link.ts';
+
+interface Pending {
+  readonly operation: Operation;
+  readonly bytes: number;
+  readonly deadlineMs: number;
+  readonly signal: AbortSignal | undefined;
+  readonly resolve: (result: Outcome) => void;
+  readonly reject: (error: unknown) => void;
+  abort: (() => void) | undefined;
+  state: 'queued' | 'sent' | 'settled';
+}
+
+interface Session {
+  readonly id: number;
+  lastSequence: number;
+  /** In ascending order. */
+  readonly inFlight: Set<number>;
+}
+
+const FULL_OPERATIONS = 128;
+const FULL_BYTES = 2 ** 16;
+const MAX_BATCHES_IN_FLIGHT = 16;
+/** A backlog beyond this would only time out in the leader's log. */
+const MAX_BYTES_IN_FLIGHT = 2 ** 22;
+/** How long an operation that nobody awaits may wait for a batch to join. */
+const DEFERRED_MS = 500;
+const DONE = Promise.resolve();
+
+export class Batcher {
+  /** What the shard had applied after the latest batch. */
+  progress: Progress = { epoch: 0, position: 0 };
+  readonly #parts: LinkParts;
+  readonly #link: ShardLink;
+  readonly #maxBatchBytes: number;
+  #queue: Pending[] = [];
+  #queuedBytes = 0;
+  #deferred: Pending[] = [];
+  #deferredTimer: Timer | undefined;
+  #session: Session | undefined;
+  #batchesInFlight = 0;
+  #bytesInFlight = 0;
+  #isFlushDue = false;
+  /** While it registers a session, or backs off after a refusal. */
+  #isPaused = false;
+  #refusals = 0;
+
+  constructor(parts: LinkParts, link: ShardLink) {
+    this.#parts = parts;
+    this.#link = link;
+    this.#maxBatchBytes = Math.min(FULL_BYTES, parts.network.maxBytes - 1_024);
+  }
+
+  /** @throws {KvError} `KV_UNCERTAIN`; after any other error, the operation had no effect */
+  submit(operation: Operation, deadlineMs: number, signal?: AbortSignal): Promise<Outcome> {
+    return new Promise((resolve, reject) => {
+      this.#parts.closed.throwIfAborted();
+      signal?.throwIfAborted();
+      const pending = pendingOf(operation, deadlineMs, signal, resolve, reject);
+      if (signal) onAbort(signal, (pending.abort = () => this.#withdraw(pending, signal.reason)));
+      this.#queue.push(pending);
+      this.#queuedBytes += pending.bytes;
+      this.#schedule();
+    });
+  }
+
+  /** For a cleanup that the shard's janitor makes up for if it is lost. */
+  defer(operation: Operation): void {
+    const { clock, closed } = this.#parts;
+    if (closed.aborted) return;
+    const ignore = (): void => {};
+    this.#deferred.push(
+      pendingOf(operation, clock.monotonic() + TIMEOUT_MS, undefined, ignore, ignore),
+    );
+    this.#deferredTimer ??= clock.setTimer(DEFERRED_MS, () => {
+      this.#deferredTimer = undefined;
+      this.sendDeferred();
+    });
+  }
+
+  sendDeferred(): void {
+    if (this.#deferred.length === 0) return;
+    this.#enqueueDeferred();
+    this.#schedule();
+  }
+
+  get isIdle(): boolean {
+    return this.#queue.length + this.#batchesInFlight === 0;
+  }
+
+  /** Call it after `closed` has aborted. */
+  close(): void {
+    this.#deferredTimer?.cancel();
+    this.#rejectQueued(() => true, this.#parts.closed.reason);
+  }
+
+  #withdraw(pending: Pending, reason: unknown): void {
+    const cause = reason instanceof Error ? reason.message : String(reason);
+    fail(pending, pending.state === 'sent' ? this.#link.uncertain(cause) : reason);
+  }
+
+  #schedule(): void {
+    if (this.#isFlushDue) return;
+    this.#isFlushDue = true;
+    void DONE.then(this.#flush);
+  }
+
+  readonly #flush = (): void => {
+    this.#isFlushDue = false;
+    while (this.#queue.length > 0 && this.#maySend()) {
+      if (this.#session === undefined) void this.#register();
+      else this.#sendBatch(this.#session);
+    }
+  };
+
+  #maySend(): boolean {
+    if (this.#isPaused || this.#parts.closed.aborted) return false;
+    if (this.#batchesInFlight === 0) return true;
+    const isFull =
+      this.#queue.length >= FULL_OPERATIONS || this.#queuedBytes >= this.#maxBatchBytes;
+    const hasRoom =
+      this.#batchesInFlight < MAX_BATCHES_IN_FLIGHT && this.#bytesInFlight < MAX_BYTES_IN_FLIGHT;
+    return isFull && hasRoom;
+  }
+
+  async #register(): Promise<void> {
+    this.#isPaused = true;
+    const reply = await this.#link.attempt('session', NOTHING);
+    this.#isPaused = false;
+    if (reply.status !== 'ok') return this.#backOff(reply);
+    this.#session = { id: new Decoder(reply.body).integer(), lastSequence: 0, inFlight: new Set() };
+    this.#schedule();
+  }
+
+  #enqueueDeferred(): void {
+    for (const pending of this.#deferred) {
+      this.#queue.push(pending);
+      this.#queuedBytes += pending.bytes;
+    }
+    this.#deferred = [];
+  }
+
+  #sendBatch(session: Session): void {
+    if (this.#deferred.length > 0) this.#enqueueDeferred();
+    const batch: Pending[] = [];
+    let bytes = 0;
+    let taken = 0;
+    for (const pending of this.#queue) {
+      if (batch.length > 0 && bytes + pending.bytes > this.#maxBatchBytes) break;
+      taken += 1;
+      this.#queuedBytes -= pending.bytes;
+      if (pending.state === 'settled') continue;
+      pending.state = 'sent';
+      batch.push(pending);
+      bytes += pending.bytes;
+    }
+    this.#queue = taken === this.#queue.length ? [] : this.#queue.slice(taken);
+    if (batch.length > 0) void this.#deliver(session, batch, bytes);
+  }
+
+  async #deliver(session: Session, batch: readonly Pending[], bytes: number): Promise<void> {
+    const { clock } = this.#parts;
+    const sequence = ++session.lastSequence;
+    session.inFlight.add(sequence);
+    const body = encode((out) => {
+      out.integer(session.id);
+      out.integer(sequence);
+      out.integer(session.inFlight.values().next().value! - 1);
+      out.byte(Number(batch.some(({ operation }) => operation.type === 'configure')));
+      out.integer(batch.length);
+      for (const { operation } of batch) writeOperation(out, operation);
+    }, undefined);
+    this.#batchesInFlight += 1;
+    this.#bytesInFlight += bytes;
+    let reply = await this.#link.attempt('apply', body);
+    const isInDoubt = reply.status === 'uncertain';
+    try {
+      for (let round = 1; isInDoubt && isWorthRepeating(reply); round += 1) {
+        if (batch.every((each) => each.state === 'settled' || each.deadlineMs <= clock.monotonic()))
+          break;
+        await this.#link.pause(round);
+        reply = await this.#link.attempt('apply', body);
+      }
+      if (reply.status === 'ok') this.#resolve(batch, reply);
+    } catch (error) {
+      for (const pending of batch) this.#withdraw(pending, error);
+    }
+    this.#batchesInFlight -= 1;
+    this.#bytesInFlight -= bytes;
+    session.inFlight.delete(sequence);
+    if (reply.status === 'session-expired' && this.#session === session) this.#session = undefined;
+    if (reply.status === 'ok') this.#schedule();
+    else if (!isInDoubt) await this.#refused(batch, reply);
+    else {
+      for (const pending of batch) fail(pending, this.#link.uncertain(textOf(reply.body)));
+      await this.#backOff(reply);
+    }
+  }
+
+  #resolve(batch: readonly Pending[], { body }: Reply): void {
+    const input = new Decoder(body);
+    const progress = readProgress(input);
+    if (progress.position > this.progress.position || progress.epoch > this.progress.epoch) {
+      this.progress = progress;
+    }
+    if (input.integer() !== batch.length) throw new RangeError('the reply lacks outcomes');
+    this.#refusals = 0;
+    for (const pending of batch) succeed(pending, readOutcome(input));
+  }
+
+  /** The batch had no effect. On a full disk, its deletes can still succeed by themselves. */
+  #refused(batch: readonly Pending[], reply: Reply): Promise<void> {
+    const again: Pending[] = [];
+    for (const pending of batch) {
+      const isFinal =
+        reply.status === 'rejected' ||
+        (reply.status === 'disk-full' && addsData(pending.operation));
+      if (isFinal) fail(pending, this.#link.errorOf(reply));
+      if (pending.state === 'settled') continue;
+      pending.state = 'queued';
+      this.#queuedBytes += pending.bytes;
+      again.push(pending);
+    }
+    this.#queue = [...again, ...this.#queue];
+    return this.#backOff(reply);
+  }
+
+  async #backOff(reply: Reply): Promise<void> {
+    const nowMs = this.#parts.clock.monotonic();
+    this.#rejectQueued(({ deadlineMs }) => deadlineMs <= nowMs, this.#link.errorOf(reply));
+    if (this.#isPaused) return;
+    this.#isPaused = true;
+    try {
+      await this.#link.pause(this.#refusals++);
+      this.#parts.closed.throwIfAborted();
+    } catch (error) {
+      if (error instanceof ShardRemoved)
+        for (const each of this.#queue) succeed(each, outcome('stale'));
+      this.#rejectQueued(() => true, error);
+    }
+    this.#isPaused = false;
+    this.#schedule();
+  }
+
+  #rejectQueued(isDue: (pending: Pending) => boolean, error: unknown): void {
+    for (const pending of this.#queue) if (isDue(pending)) fail(pending, error);
+    this.#queue = this.#queue.filter(({ state }) => state !== 'settled');
+    this.#queuedBytes = this.#queue.reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+}
+
+function pendingOf(
+  operation: Operation,
+  deadlineMs: number,
+  signal: AbortSignal | undefined,
+  resolve: Pending['resolve'],
+  reject: Pending['reject'],
+): Pending {
+  const bytes = bytesOfOperation(operation);
+  return {
+    operation,
+    bytes,
+    deadlineMs,
+    signal,
+    resolve,
+    reject,
+    abort: undefined,
+    state: 'queued',
+  };
+}
+
+function isWorthRepeating({ status }: Reply): boolean {
+  return status === 'uncertain' || status === 'redirect';
+}
+
+function succeed(pending: Pending, result: Outcome): void {
+  if (settle(pending)) pending.resolve(result);
+}
+
+function fail(pending: Pending, error: unknown): void {
+  if (settle(pending)) pending.reject(error);
+}
+
+function settle(pending: Pending): boolean {
+  if (pending.state === 'settled') return false;
+  pending.state = 'settled';
+  if (pending.abort) offAbort(pending.signal, pending.abort);
+  return true;
+}

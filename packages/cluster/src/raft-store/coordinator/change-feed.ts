@@ -1,0 +1,248 @@
+/**
+ * The change feed: every committed change of a store, in the order of each key, from a position
+ * that the consumer keeps. A position is the epoch of a layout, and an offset in the change log of
+ * each of its shards.
+ *
+ * At a cutover every shard logs the new layout. The feed reads no shard beyond that record until it
+ * has reached it on all, so a key's changes on its former shard precede those on its new one. The
+ * copies of a move are not logged.
+ *
+ * A feed without a position first takes the ends of the logs, and then lists the store. So a change
+ * during the listing may be seen twice, but is never missed.
+ */
+import { byteString, eitherSignal, fromBase64, orAborted, toBase64Url } from '@ds/internal';
+import { KvError, MAX_PAGE_BYTES } from '@ds/kv';
+import { ClusterError } from '../../errors.ts';
+import { decode, encode, textOf } from '../format/codec.ts';
+import { checkLayout, type Layout } from '../format/config.ts';
+import { decodeItem, type Item, type LoggedChange } from '../format/items.ts';
+import {
+  after,
+  bytesOf,
+  contains,
+  type Key,
+  restOf,
+  SPACE,
+  type Span,
+  spanOf,
+  userKeyOf,
+} from '../format/keys.ts';
+import { type ChangePage, readChangePage } from '../format/messages.ts';
+import { shardSpansOf } from '../format/placement.ts';
+import { type CommittedReader, isReserved } from './committed-reader.ts';
+import { mergeStreams } from './merge-streams.ts';
+import { entryOf } from './plain-calls.ts';
+import type { Router } from './router.ts';
+import { ShardRemoved } from './shard-link.ts';
+
+export interface FeedRequest {
+  readonly after: string | undefined;
+  readonly startsNow: boolean;
+  readonly prefix: Uint8Array;
+  readonly signal: AbortSignal;
+}
+
+export type FeedEvent = { readonly position: string } & (
+  | ({ readonly type: 'put' } & ReturnType<typeof entryOf>)
+  | { readonly type: 'delete'; readonly key: Uint8Array }
+  | { readonly type: 'current' }
+);
+
+interface Position {
+  readonly feedEpoch: number;
+  layoutEpoch: number;
+  offsets: number[];
+  /** The next key to list; undefined once the listing is complete. */
+  listFrom: Key | undefined;
+}
+
+const POSITION_VERSION = 1;
+const POLL_MS = 1_000;
+const LISTING_ROWS = 1_000;
+
+export async function fetchChanges(
+  router: Router,
+  shard: number,
+  offset: number,
+  waitMs: number,
+): Promise<ChangePage> {
+  const body = encode((out) => {
+    out.integer(offset);
+    out.integer(waitMs);
+    out.integer(router.network.maxBytes);
+  }, undefined);
+  const { link } = router.route(shard);
+  return decode(readChangePage, await link.request('changes', body, router.begin().deadlineMs));
+}
+
+export class ChangeFeed {
+  readonly #router: Router;
+  readonly #reader: CommittedReader;
+  readonly #request: FeedRequest;
+  readonly #span: Span;
+  readonly #signal: AbortSignal;
+  #position!: Position;
+
+  constructor(router: Router, reader: CommittedReader, request: FeedRequest) {
+    this.#router = router;
+    this.#reader = reader;
+    this.#request = request;
+    this.#span = spanOf(SPACE.data + byteString(request.prefix));
+    this.#signal = eitherSignal(request.signal, router.closed);
+  }
+
+  async *events(): AsyncGenerator<FeedEvent> {
+    const { after: text, startsNow } = this.#request;
+    this.#position = text === undefined ? await this.#ends(startsNow) : this.#parse(text);
+    const isListing = this.#position.listFrom !== undefined;
+    if (isListing) yield* this.#listing();
+    if (isListing || text === undefined) yield { type: 'current', position: this.#text() };
+    for (;;) {
+      const layout = yield* this.#untilCutover();
+      const { offsets } = this.#position;
+      this.#position.layoutEpoch = layout.epoch;
+      this.#position.offsets = Array.from(
+        { length: layout.shards },
+        (_, shard) => offsets[shard] ?? layout.logOffsets[shard] ?? 0,
+      );
+    }
+  }
+
+  /** The ends of the logs, at a moment when all shards have one layout. */
+  async #ends(startsNow: boolean): Promise<Position> {
+    const router = this.#router;
+    for (let round = 0; ; round += 1) {
+      await orAborted(router.describe(0), this.#signal);
+      const { layout, feed } = router.config;
+      if (feed === undefined) throw this.#isOff();
+      const shards = Array.from({ length: layout.shards }, (_, shard) => router.describe(shard));
+      const described = await orAborted(Promise.all(shards), this.#signal);
+      const agree = described.every(
+        ({ config }) => config?.layout.epoch === layout.epoch && config.feed?.epoch === feed.epoch,
+      );
+      const offsets = described.map(({ logEnd }) => logEnd);
+      const listFrom = startsNow ? undefined : this.#span.lower;
+      if (agree) return { feedEpoch: feed.epoch, layoutEpoch: layout.epoch, offsets, listFrom };
+      await router.backOff(round, { signal: this.#signal });
+    }
+  }
+
+  async *#listing(): AsyncGenerator<FeedEvent> {
+    const position = this.#position;
+    while (position.listFrom !== undefined) {
+      const span = restOf(this.#span, position.listFrom);
+      const spans = (layout: Layout) => shardSpansOf(layout, span);
+      const scan = { spans, limit: LISTING_ROWS, reverse: false, maxBytes: MAX_PAGE_BYTES };
+      const { rows, mayContinue } = await this.#patiently(() =>
+        this.#reader.scan(scan, 'linearizable', this.#router.begin(this.#signal)),
+      );
+      for (const { key, item } of rows) {
+        position.listFrom = after(key);
+        yield this.#eventOf(key, item);
+      }
+      if (!mayContinue) position.listFrom = undefined;
+    }
+  }
+
+  /** Yields the changes of one layout, and returns the next. */
+  async *#untilCutover(): AsyncGenerator<FeedEvent, Layout> {
+    const { offsets } = this.#position;
+    const streams = offsets.map((_, shard) => (stop: AbortSignal) => this.#log(shard, stop));
+    let left = offsets.length;
+    for await (const { shard, changes } of mergeStreams(streams, this.#signal)) {
+      for (const { key, stored } of changes) {
+        const layout = this.#nextLayoutIn({ key, stored });
+        // The offset stays at the record, so a feed that resumes finds it again.
+        if (layout && --left === 0) return layout;
+        if (layout) break;
+        offsets[shard]! += 1;
+        if (!contains(this.#span, key) || isReserved(key)) continue;
+        const item = stored.length === 0 ? undefined : decodeItem(stored);
+        if (!item?.isLegacyIntent) yield this.#eventOf(key, item);
+      }
+    }
+    throw this.#signal.reason;
+  }
+
+  async *#log(shard: number, stop: AbortSignal) {
+    let offset = this.#position.offsets[shard]!;
+    for (;;) {
+      const fetch = () => orAborted(fetchChanges(this.#router, shard, offset, POLL_MS), stop);
+      const { logStart, logEnd, feedEpoch, changes } = await this.#patiently(fetch);
+      if (feedEpoch === 0) throw this.#isOff();
+      const isKept = feedEpoch === this.#position.feedEpoch && offset >= logStart;
+      if (!isKept || offset > logEnd) throw this.#expired();
+      const endsLayout = changes.some((change) => this.#nextLayoutIn(change));
+      offset += changes.length;
+      if (changes.length > 0) yield { shard, changes };
+      if (endsLayout) await orAborted(new Promise(() => {}), stop);
+    }
+  }
+
+  /** A feed outlasts the outages of its shards. */
+  async #patiently<T>(request: () => Promise<T>): Promise<T> {
+    for (let round = 0; ; round += 1) {
+      try {
+        return await request();
+      } catch (error) {
+        if (error instanceof ShardRemoved) throw this.#expired();
+        if (!(error instanceof KvError) || error.code !== 'KV_UNAVAILABLE') throw error;
+        await this.#router.backOff(round, { signal: this.#signal });
+      }
+    }
+  }
+
+  #nextLayoutIn({ key, stored }: Omit<LoggedChange, 'timeMs'>): Layout | undefined {
+    if (key !== SPACE.config) return undefined;
+    const layout = checkLayout(JSON.parse(textOf(stored)));
+    return layout.epoch > this.#position.layoutEpoch ? layout : undefined;
+  }
+
+  #eventOf(key: Key, item: Item | undefined): FeedEvent {
+    const position = this.#text();
+    if (item === undefined) return { type: 'delete', key: userKeyOf(key), position };
+    return { type: 'put', ...entryOf(userKeyOf(key), item), position };
+  }
+
+  #text(): string {
+    const { feedEpoch, layoutEpoch, offsets, listFrom } = this.#position;
+    const listed = listFrom === undefined ? '' : toBase64Url(bytesOf(listFrom));
+    const fields = [POSITION_VERSION, this.#router.storeId, feedEpoch, layoutEpoch];
+    return [...fields, offsets.join('-'), listed].join('.');
+  }
+
+  #parse(text: string): Position {
+    const match =
+      /^1\.([0-9a-z]+)\.(\d{1,15})\.(\d{1,15})\.((?:\d{1,15}-){0,63}\d{1,15})\.([\w-]*)$/.exec(
+        text,
+      );
+    if (!match) {
+      throw new RangeError(
+        'changes: after must be the position of a change, as the feed yields it',
+      );
+    }
+    const [, storeId, feedEpoch, layoutEpoch, offsets, listed] = match;
+    if (storeId !== this.#router.storeId) {
+      throw this.#expired('is of another store, or of one that was dropped or restored');
+    }
+    return {
+      feedEpoch: Number(feedEpoch),
+      layoutEpoch: Number(layoutEpoch),
+      offsets: offsets!.split('-').map(Number),
+      listFrom: listed === '' ? undefined : byteString(fromBase64(listed!)),
+    };
+  }
+
+  #isOff(): KvError {
+    const remedy = 'set `changes: true` in its definition, or with stores.alter()';
+    return new KvError(
+      'KV_UNSUPPORTED',
+      `store '${this.#router.name}' keeps no changes; ${remedy}`,
+    );
+  }
+
+  #expired(why = 'is older than the changes that it keeps'): ClusterError {
+    const message = `the position in the feed of store '${this.#router.name}' ${why}; discard your copy, and follow it without a position`;
+    return new ClusterError('CLUSTER_POSITION_EXPIRED', message);
+  }
+}

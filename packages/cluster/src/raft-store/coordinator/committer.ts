@@ -1,0 +1,201 @@
+/**
+ * Commits a plan. Every write of a store comes through here: a put, a batch, a transaction.
+ *
+ * It repeats a refused try after removing the obstacle, so its caller sees only the failures of its
+ * own checks:
+ *
+ *     contended       wait in the shards' queues
+ *     stale           fetch the configuration
+ *     unsettled       delete the expired key, or resolve the intent of an old client
+ *     needs-entries   add the entries of global indexes
+ */
+import { byteString } from '@ds/internal';
+import { KvError } from '@ds/kv';
+import { compareBytes } from '@ds/storage';
+import type { Config } from '../format/config.ts';
+import { UnindexableError } from '../format/index-entries.ts';
+import { type Item, isOverdue } from '../format/items.ts';
+import { type Key, SPACE } from '../format/keys.ts';
+import { BYPASS_CLAIMS, type Check, NO_CLAIM } from '../format/operations.ts';
+import { ClaimHolder } from './claim-holder.ts';
+import {
+  type Addition,
+  duplicate,
+  type Extended,
+  withEntries,
+  writesIndexedValue,
+} from './global-entries.ts';
+import type { Found, ItemReader } from './item-reader.ts';
+import { type Decision, ParallelCommit } from './parallel-commit.ts';
+import { commitOf, deletion, type Plan, type PlannedPart, partsOf } from './plan.ts';
+import type { Call, Router } from './router.ts';
+
+export interface CommitResult {
+  readonly isCommitted: boolean;
+  /** Of the writes or, after a conflict, of the key whose check failed; 0 if that is absent. */
+  readonly version: number;
+  /** The counter after an increment. */
+  readonly text: string;
+  /** The check that failed. Undefined if a range has changed, or the shard did not say. */
+  readonly check?: Check | undefined;
+}
+
+/** What a transaction keeps between its attempts. */
+export interface Contender {
+  readonly claims: ClaimHolder;
+  /** The values that it has read, which need no second read for their index entries. */
+  readonly known?: (key: Key) => Found | undefined;
+}
+
+const UNKNOWN_CONFLICT: CommitResult = { isCommitted: false, version: 0, text: '' };
+
+export class Committer {
+  readonly protocol: ParallelCommit;
+  readonly #router: Router;
+  readonly #items: ItemReader;
+  readonly #resolveLegacyIntent: (key: Key, call: Call) => Promise<void>;
+
+  constructor(
+    router: Router,
+    items: ItemReader,
+    resolveLegacyIntent: (key: Key, call: Call) => Promise<void>,
+  ) {
+    this.protocol = new ParallelCommit(router);
+    this.#router = router;
+    this.#items = items;
+    this.#resolveLegacyIntent = resolveLegacyIntent;
+  }
+
+  partsOf(plan: Plan, config: Config = this.#router.config): PlannedPart[] {
+    return partsOf(plan, config, this.#router.network.maxBytes - 2_048);
+  }
+
+  /**
+   * @param contender given by a transaction, which releases its claims itself
+   * @throws {KvError} `KV_UNCERTAIN`; after any other error, nothing was written
+   */
+  async commit(plan: Plan, call: Call, contender?: Contender): Promise<CommitResult> {
+    const router = this.#router;
+    let claims = contender?.claims;
+    let needsEntries = plan.backfill !== undefined;
+    try {
+      for (let round = 0; ; round += 1) {
+        const { config } = router;
+        if (plan.spans?.length && plan.layoutEpoch !== config.layout.epoch) return UNKNOWN_CONFLICT;
+        needsEntries ||= writesIndexedValue(config, plan.writes);
+        const extended = needsEntries
+          ? await this.#extend(plan, config, call, contender)
+          : undefined;
+        const full = extended?.plan ?? plan;
+        const parts = this.partsOf(full, config);
+        const claim = plan.bypassesClaims ? BYPASS_CLAIMS : (claims?.id ?? NO_CLAIM);
+        let decision: Decision;
+        if (parts.length === 1 && !plan.isRecorded) {
+          const part = parts[0]!;
+          const { batcher } = router.route(part.shard);
+          const commit = commitOf(full, part, claim);
+          decision = { outcome: await batcher.submit(commit, call.deadlineMs, call.signal), part };
+        } else decision = await this.protocol.run(full, parts, claim, call);
+
+        const { status, number: version, position, text } = decision.outcome;
+        if (status === 'ok') {
+          if (call.bookmark) this.#advanceBookmark(call, parts);
+          return { isCommitted: true, version, text };
+        }
+        const check = status === 'conflict' ? decision.part.checks[position] : undefined;
+        const addition = check && extended?.uniqueChecks.get(check);
+        const isOwnConflict = check !== undefined && extended?.ownChecks.has(check) === true;
+        if (status === 'invalid') throw new KvError('KV_INVALID_VALUE', text);
+        if (addition) await this.#rejectDuplicate(check, addition, call);
+        else if (status === 'conflict' && !isOwnConflict) {
+          return { isCommitted: false, version, text, check };
+        } else if (status === 'stale')
+          await router.reroute(decision.part.shard, config, round, call);
+        else if (status === 'unsettled') await this.settleKey(text, call);
+        else if (status === 'needs-entries') {
+          needsEntries = true;
+          await router.describe(decision.part.shard, false);
+        } else if (plan.bypassesClaims || status === 'aborted') await router.backOff(round, call);
+        else {
+          claims ??= new ClaimHolder(router);
+          const isHeld = claims.covers(parts);
+          // A claim does not keep out an expiry, an old client, or a change of the configuration.
+          if (isHeld && round > 1) await router.backOff(round, call);
+          const hasChanged = (!isHeld || round > 1) && (await claims.acquire(full, parts, call));
+          if (hasChanged && contender && !extended) return UNKNOWN_CONFLICT;
+        }
+        router.checkTime(call, 'other transactions held its keys');
+      }
+    } catch (error) {
+      if (!(error instanceof UnindexableError)) throw error;
+      throw new KvError('KV_INVALID_VALUE', error.message, { cause: error });
+    } finally {
+      if (contender === undefined) claims?.release();
+    }
+  }
+
+  /**
+   * Removes an intent of 0.4.0, or deletes a key whose TTL has passed. Resolves with false if the
+   * item stays, because it has not expired by the leader's clock.
+   */
+  async settle(key: Key, item: Item, call: Call): Promise<boolean> {
+    if (item.isLegacyIntent) {
+      await this.#resolveLegacyIntent(key, call);
+      return true;
+    }
+    const plan: Plan = {
+      checks: [{ key, type: 'overdue', version: item.version }],
+      writes: [deletion(key)],
+      bypassesClaims: true,
+    };
+    try {
+      const { isCommitted, version } = await this.commit(plan, { ...call, bookmark: undefined });
+      return isCommitted || version !== item.version;
+    } catch (cause) {
+      // The caller's own call has had no effect.
+      if (!(cause instanceof KvError) || cause.code !== 'KV_UNCERTAIN') throw cause;
+      call.signal?.throwIfAborted();
+      throw new KvError('KV_UNAVAILABLE', `an expired key was not deleted: ${cause.message}`, {
+        cause,
+      });
+    }
+  }
+
+  async settleKey(key: Key, call: Call): Promise<void> {
+    const { item } = await this.#items.get(key, 'leader', { ...call, bookmark: undefined });
+    if (item && (item.isLegacyIntent || item.expiresAtMs !== 0)) await this.settle(key, item, call);
+  }
+
+  #extend(
+    plan: Plan,
+    config: Config,
+    call: Call,
+    contender: Contender | undefined,
+  ): Promise<Extended> {
+    const reading = { ...call, bookmark: undefined };
+    // A check of the overdue version stands for the read, which must then not be an older one.
+    const level = plan.checks[0]?.type === 'overdue' ? 'linearizable' : 'leader';
+    return withEntries(
+      plan,
+      config,
+      async (key) => contender?.known?.(key) ?? this.#items.get(key, level, reading),
+    );
+  }
+
+  /** Returns if the entry is free by now, or its holder had expired. */
+  async #rejectDuplicate(check: Check, addition: Addition, given: Call): Promise<void> {
+    const call = { ...given, bookmark: undefined };
+    const { item: entry } = await this.#items.get(check.key, 'linearizable', call);
+    if (entry === undefined || compareBytes(entry.value, check.holder!) === 0) return;
+    const holder = SPACE.data + byteString(entry.value);
+    const { item, nowMs } = await this.#items.get(holder, 'linearizable', call);
+    if (item && isOverdue(item, nowMs) && (await this.settle(holder, item, call))) return;
+    throw duplicate(addition, entry.value.slice());
+  }
+
+  #advanceBookmark({ bookmark }: Call, parts: readonly PlannedPart[]): void {
+    const router = this.#router;
+    for (const { shard } of parts)
+      router.advance(bookmark!, shard, router.route(shard).batcher.progress);
+  }
+}

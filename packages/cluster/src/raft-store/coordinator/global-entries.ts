@@ -1,0 +1,115 @@
+/**
+ * Extends a plan by the entries of global indexes, so that they change in the same transaction as
+ * their records. That needs the records' former values, whose versions become further checks.
+ *
+ * An entry of a unique index is written only if it is absent, or belongs to a record that gives it
+ * up in the same transaction. Otherwise its check fails, and the write is a duplicate.
+ */
+import { showKey } from '@ds/internal';
+import { KvError } from '@ds/kv';
+import { decodeIndexKey } from '@ds/shard/index-keys';
+import type { Config, IndexConfig } from '../format/config.ts';
+import {
+  entriesOf,
+  INDEX_PREFIX_BYTES,
+  type IndexEntry,
+  isCovered,
+  missingFrom,
+  storedEntriesOf,
+} from '../format/index-entries.ts';
+import { bytesOf, type Key, userKeyOf } from '../format/keys.ts';
+import type { Check, Mutation } from '../format/operations.ts';
+import type { Found } from './item-reader.ts';
+import { type Plan, put } from './plan.ts';
+
+export interface Extended {
+  readonly plan: Plan;
+  /** The checks of former values. If one fails, the plan is extended again. */
+  readonly ownChecks: ReadonlySet<Check>;
+  /** The checks of unique entries, with the record that wants each. */
+  readonly uniqueChecks: ReadonlyMap<Check, Addition>;
+}
+
+export interface Addition {
+  readonly entry: IndexEntry;
+  readonly record: Key;
+}
+
+export function globalIndexesOf({ indexes }: Config): readonly IndexConfig[] {
+  return indexes.length === 0 ? indexes : indexes.filter(({ scope }) => scope === 'global');
+}
+
+/**
+ * Whether a write is likely to change an entry. The shard tells when another does.
+ * @throws {UnindexableError}
+ */
+export function writesIndexedValue(config: Config, writes: readonly Mutation[]): boolean {
+  const indexes = globalIndexesOf(config);
+  if (indexes.length === 0) return false;
+  return writes.some(({ type, key, value }) =>
+    type === 'put' ? entriesOf(indexes, key, value).length > 0 : isCovered(indexes, key),
+  );
+}
+
+/** @throws {UnindexableError} */
+export async function withEntries(
+  plan: Plan,
+  config: Config,
+  read: (key: Key) => Promise<Found>,
+): Promise<Extended> {
+  const indexes = globalIndexesOf(config);
+  const covered = plan.writes.filter(({ key }) => isCovered(indexes, key));
+  const formers = await Promise.all(covered.map(({ key }) => read(key)));
+  const ownChecks = new Set<Check>();
+  const additions: Addition[] = [];
+  /** By entry: the record that gives it up. */
+  const removals = new Map<Key, Key>();
+  for (const [position, { type, key, value }] of covered.entries()) {
+    const { item } = formers[position]!;
+    // An overdue record is still checked by its version, and so can be deleted with its entries.
+    if (!plan.checks.some((check) => check.type === 'overdue' && check.key === key)) {
+      ownChecks.add({ key, type: item ? 'version' : 'absent', version: item?.version ?? 0 });
+    }
+    const before = storedEntriesOf(indexes, key, item?.isLegacyIntent ? undefined : item?.value);
+    const after = entriesOf(indexes, key, type === 'put' ? value : undefined);
+    for (const entry of missingFrom(after, before)) removals.set(entry.key, key);
+    for (const entry of missingFrom(before, after)) additions.push({ entry, record: key });
+  }
+  for (const { key, value } of plan.backfill?.records ?? []) {
+    for (const entry of entriesOf([plan.backfill!.index], key, value)) {
+      additions.push({ entry, record: key });
+    }
+  }
+
+  const writes = [...plan.writes];
+  const uniqueChecks = new Map<Check, Addition>();
+  const added = new Map<Key, Key>();
+  for (const addition of additions) {
+    const { entry, record } = addition;
+    const rival = added.get(entry.key);
+    if (rival !== undefined) throw duplicate(addition, userKeyOf(rival));
+    added.set(entry.key, record);
+    writes.push(put(entry.key, userKeyOf(record)));
+    if (!entry.isUnique) continue;
+    const holder = userKeyOf(removals.get(entry.key) ?? record);
+    uniqueChecks.set({ key: entry.key, type: 'holder', version: 0, holder }, addition);
+  }
+  for (const [key, record] of removals) {
+    if (!added.has(key)) writes.push({ ...put(key, userKeyOf(record)), type: 'unlink' });
+  }
+  const checks = [...plan.checks, ...ownChecks, ...uniqueChecks.keys()];
+  return {
+    plan: { ...plan, checks, writes, indexEpoch: config.indexEpoch },
+    ownChecks,
+    uniqueChecks,
+  };
+}
+
+/** Its `key` is that of the record that has the index key already. */
+export function duplicate({ entry, record }: Addition, holder: Uint8Array): KvError {
+  const { parts } = decodeIndexKey(bytesOf(entry.key, INDEX_PREFIX_BYTES));
+  const indexKey = JSON.stringify(parts.length === 1 ? parts[0] : parts);
+  const problem = `${showKey(userKeyOf(record))} and ${showKey(holder)} both have ${indexKey}`;
+  const message = `${problem} in the unique index '${entry.index.name}'; change one of them`;
+  return new KvError('KV_DUPLICATE', message, { key: holder });
+}

@@ -1,0 +1,129 @@
+/** Carries requests to the replicas of one store: by a function call if one is local, else in frames. */
+import type { Clock } from '@ds/clock';
+import { CallChannel, type CallChannelOptions, type CallFailure } from '@ds/internal/calls';
+import type { Transport } from '@ds/transport';
+import { utf8 } from '../format/codec.ts';
+import {
+  PROTOCOL_VERSION,
+  type Reply,
+  type RequestKind,
+  WIRE_FORMAT,
+  type WireCall,
+  type WireResult,
+} from '../format/messages.ts';
+
+export interface LocalReplica {
+  readonly leader: string | undefined;
+  handle(kind: RequestKind, body: Uint8Array, isFromMember: boolean): Promise<Reply>;
+}
+
+/** What a process knows about the replicas of a store. */
+export interface Directory {
+  /** The members with a replica of `shard`, best first. Empty for an unknown shard. */
+  servers(shard: number): readonly string[];
+  /** This process's replica, if it is serving. */
+  local(shard: number): LocalReplica | undefined;
+  /** Asks for the latest placement, without waiting for it. */
+  refresh(): void;
+}
+
+export interface Endpoint {
+  readonly transport: Transport;
+  readonly clock: Clock;
+  readonly random: () => number;
+  readonly storeId: string;
+}
+
+export type Serve = (call: WireCall) => Promise<Reply>;
+
+/** Longer than a replica waits for a quorum. */
+const ATTEMPT_MS = 4_500;
+const MAX_PENDING = 16_384;
+
+export function openChannel(
+  { transport, clock, random, storeId }: Endpoint,
+  serve: Serve | undefined,
+): CallChannel<WireCall, WireResult> {
+  const server: CallChannelOptions<WireCall, WireResult>['server'] = serve && {
+    serve: (_from, call) =>
+      serve(call).then(({ status, leader, body }) => [call[0], status, leader, body]),
+    substitute: ([id], error) => [id, 'uncertain', null, utf8(`${error ?? 'the caller is slow'}`)],
+  };
+  return new CallChannel({
+    ...WIRE_FORMAT,
+    transport,
+    clock,
+    random,
+    name: `${storeId}/shards`,
+    identity: { protocol: PROTOCOL_VERSION, cluster: storeId },
+    client: { maxPending: MAX_PENDING, tickMs: 100, errorOf: (failure) => failure },
+    ...(server && { server }),
+  });
+}
+
+export class Network {
+  readonly self: string;
+  readonly directory: Directory;
+  /** The largest request or reply. */
+  readonly maxBytes: number;
+  readonly #clock: Clock;
+  readonly #channel: CallChannel<WireCall, WireResult>;
+  readonly #connected: Set<string>;
+  readonly #unsubscribe: () => void;
+  readonly #isMember: boolean;
+  #lastId = 0;
+
+  /** @param serve given on a member, which answers the other members on the same channel */
+  constructor(endpoint: Endpoint, directory: Directory, serve?: Serve) {
+    const { transport, clock } = endpoint;
+    this.self = transport.self;
+    this.directory = directory;
+    this.#clock = clock;
+    this.#isMember = serve !== undefined;
+    this.#channel = openChannel(endpoint, serve);
+    this.maxBytes = Math.min(this.#channel.room, 2 ** 20) - 256;
+    this.#connected = new Set(transport.peers());
+    this.#unsubscribe = transport.onPeer(({ kind, peer }) => {
+      if (kind === 'up') this.#connected.add(peer);
+      else this.#connected.delete(peer);
+    });
+  }
+
+  /** One attempt, which never rejects. A client reaches an unconnected member through another. */
+  async send(
+    member: string,
+    shard: number,
+    kind: RequestKind,
+    body: Uint8Array,
+    isRelayed: boolean,
+  ): Promise<Reply> {
+    const relay = this.#isMember || this.#connected.has(member) ? undefined : this.#anyMember();
+    const call: WireCall = [
+      ++this.#lastId,
+      shard,
+      kind,
+      isRelayed || relay ? 'relay' : 'direct',
+      body,
+    ];
+    try {
+      const deadline = this.#clock.monotonic() + ATTEMPT_MS;
+      const result = await this.#channel.call(relay ?? member, call, deadline);
+      return { status: result[1], leader: result[2], body: result[3] };
+    } catch (error) {
+      const { code, message, wasSent } = error as CallFailure;
+      const isFinal = code === 'TRANSPORT_MESSAGE_TOO_LARGE';
+      const status = isFinal ? 'rejected' : wasSent ? 'uncertain' : 'redirect';
+      return { status, leader: null, body: utf8(message) };
+    }
+  }
+
+  close(): void {
+    this.#unsubscribe();
+    this.#channel.close();
+  }
+
+  #anyMember(): string | undefined {
+    const members = [...this.#connected];
+    return members[this.#lastId % members.length];
+  }
+}

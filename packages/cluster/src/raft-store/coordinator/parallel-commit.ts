@@ -1,0 +1,172 @@
+/**
+ * The coordinator's side of replica/commit-protocol.ts: one try at committing the parts of a plan,
+ * and the recovery of a transaction whose coordinator has gone.
+ *
+ * Invariant: a part is aborted only if another is certain never to be prepared, and committed only
+ * if all have been. So the coordinator and any number of recoveries come to the same decision.
+ */
+import { KvError } from '@ds/kv';
+import type { Outcome } from '../format/operations.ts';
+import { commitOf, type Plan, type PlannedPart } from './plan.ts';
+import type { Call, Router } from './router.ts';
+
+export interface TransactionName {
+  readonly id: string;
+  readonly participants: readonly number[];
+}
+
+export interface Decision {
+  readonly outcome: Outcome;
+  /** The part that has refused, if any has. */
+  readonly part: PlannedPart;
+}
+
+export class UncertainCommit extends KvError {
+  readonly transaction: TransactionName;
+
+  constructor(cause: KvError, transaction: TransactionName) {
+    super('KV_UNCERTAIN', cause.message, { cause });
+    this.transaction = transaction;
+  }
+}
+
+/** The refusal that tells the caller most comes first. */
+const PRECEDENCE: readonly Outcome['status'][] = [
+  'invalid',
+  'conflict',
+  'stale',
+  'needs-entries',
+  'unsettled',
+  'contended',
+  'aborted',
+];
+
+export class ParallelCommit {
+  readonly #router: Router;
+
+  constructor(router: Router) {
+    this.#router = router;
+  }
+
+  /** Resolves with `'ok'` once the transaction is committed. Its parts are resolved afterwards. */
+  async run(
+    plan: Plan,
+    parts: readonly PlannedPart[],
+    claim: number,
+    call: Call,
+  ): Promise<Decision> {
+    const router = this.#router;
+    const id = router.newTransactionId();
+    const participants = parts.map(({ shard }) => shard);
+    const name = { id, participants };
+    const votes = await Promise.allSettled(
+      parts.map((planned, part) => {
+        const commit = commitOf(plan, planned, claim, { id, part, participants });
+        return router.route(planned.shard).batcher.submit(commit, call.deadlineMs, call.signal);
+      }),
+    );
+    let version = 0;
+    let refusal: Decision | undefined;
+    const errors: unknown[] = [];
+    for (const [position, vote] of votes.entries()) {
+      if (vote.status === 'rejected') errors.push(vote.reason);
+      else if (isYes(vote.value)) version = Math.max(version, vote.value.number);
+      else if (!refusal || rankOf(vote.value) < rankOf(refusal.outcome)) {
+        refusal = { outcome: vote.value, part: parts[position]! };
+      }
+    }
+    const failure = errors.findIndex((error) => !isUncertain(error));
+    if (refusal || failure >= 0) {
+      const mayBePrepared = (part: number): boolean => {
+        const vote = votes[part]!;
+        return vote.status === 'rejected' ? isUncertain(vote.reason) : isYes(vote.value);
+      };
+      this.cleanUp(name, [...parts.keys()].filter(mayBePrepared), 0);
+      if (refusal) return refusal;
+      throw errors[failure];
+    }
+    if (errors.length > 0) {
+      // If this fails too, the janitors of the shards recover it.
+      if (parts.length > 1) void Promise.allSettled([this.recover(name, router.begin())]);
+      throw new UncertainCommit(errors[0] as KvError, name);
+    }
+    const first = (votes[0] as PromiseFulfilledResult<Outcome>).value;
+    if (parts.length > 1) this.cleanUp(name, [...parts.keys()], version);
+    else router.route(participants[0]!).batcher.defer({ type: 'forget', id, part: 0 });
+    return { outcome: { ...first, status: 'ok', number: version }, part: parts[0]! };
+  }
+
+  /**
+   * Decides a transaction for good, and resolves its parts. An abort needs one shard that knows of
+   * it, and a commit all. Resolves with the version, or with 0 after an abort.
+   */
+  async recover({ id, participants }: TransactionName, call: Call): Promise<number> {
+    const submit = (part: number, version?: number): Promise<Outcome> => {
+      const { batcher } = this.#router.route(participants[part]!);
+      const operation =
+        version === undefined
+          ? ({ type: 'inquire', id, part } as const)
+          : ({ type: 'resolve', id, part, version } as const);
+      return batcher.submit(operation, call.deadlineMs, call.signal);
+    };
+    const inquiries = participants.map((_, part) => submit(part));
+    const version = await this.decide(inquiries);
+    const resolving = Promise.allSettled(participants.map((_, part) => submit(part, version)));
+    // A shard that has missed an abort learns it from its janitor.
+    for (const result of version === 0 ? [] : await resolving) {
+      if (result.status === 'rejected') throw result.reason;
+    }
+    return version;
+  }
+
+  /** A part that is resolved knows the decision. Otherwise it takes the answers of all. */
+  decide(inquiries: readonly Promise<Outcome>[]): Promise<number> {
+    return new Promise((resolve, reject) => {
+      for (const inquiry of inquiries) {
+        const settle = ({ status, number }: Outcome): void => {
+          if (status === 'ok' || status === 'aborted') resolve(number);
+        };
+        void Promise.allSettled([inquiry.then(settle)]);
+      }
+      void Promise.allSettled(inquiries).then((answers) => {
+        let version = 0;
+        for (const answer of answers) {
+          if (answer.status === 'rejected') return reject(answer.reason);
+          if (answer.value.status === 'stale') return reject(shardRemoved());
+          version = Math.max(version, answer.value.number);
+        }
+        resolve(version);
+      });
+    });
+  }
+
+  /** The outcomes may go only when no part is prepared any more, because a recovery needs them. */
+  cleanUp({ id, participants }: TransactionName, parts: readonly number[], version: number): void {
+    const router = this.#router;
+    const { deadlineMs } = router.begin();
+    const batcherOf = (part: number) => router.route(participants[part]!).batcher;
+    const resolving = parts.map((part) =>
+      batcherOf(part).submit({ type: 'resolve', id, part, version }, deadlineMs),
+    );
+    void Promise.allSettled(resolving).then((results) => {
+      if (results.some(({ status }) => status === 'rejected')) return;
+      for (const part of parts) batcherOf(part).defer({ type: 'forget', id, part });
+    });
+  }
+}
+
+function isYes({ status }: Outcome): boolean {
+  return status === 'prepared' || status === 'ok';
+}
+
+function rankOf({ status }: Outcome): number {
+  return PRECEDENCE.indexOf(status);
+}
+
+function isUncertain(error: unknown): boolean {
+  return error instanceof KvError && error.code === 'KV_UNCERTAIN';
+}
+
+function shardRemoved(): KvError {
+  return new KvError('KV_UNCERTAIN', 'a shard of the transaction was removed with its outcomes');
+}

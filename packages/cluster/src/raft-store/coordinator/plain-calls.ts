@@ -1,0 +1,205 @@
+/** The `Kv` calls of a store. `createKv` has validated their arguments, and nothing does so again. */
+import { byteString, showKey } from '@ds/internal';
+import {
+  type CheckedWrite,
+  type Condition,
+  type Entry,
+  type Fence,
+  KvError,
+  MAX_PAGE_BYTES,
+  type Page,
+  type PageRequest,
+  type ReadCall,
+  type Version,
+  type WriteCall,
+} from '@ds/kv';
+import { utf8 } from '../format/codec.ts';
+import type { Item } from '../format/items.ts';
+import { dataKey, type Key, SPACE, type Span, spanOf, userKeyOf } from '../format/keys.ts';
+import type { Level } from '../format/messages.ts';
+import type { Check, Mutation } from '../format/operations.ts';
+import { shardSpansOf } from '../format/placement.ts';
+import { type CommittedReader, isReserved } from './committed-reader.ts';
+import type { CommitResult, Committer } from './committer.ts';
+import { deletion, put } from './plan.ts';
+import type { Call, Router } from './router.ts';
+
+/** How a caller's writes become mutations, and how it sees items. */
+export interface Dialect {
+  readonly isLegacy: boolean;
+  mutationOf(write: CheckedWrite, key: Key): Mutation;
+  viewOf?(key: Key, item: Item): Uint8Array;
+}
+
+export const CURRENT: Dialect = {
+  isLegacy: false,
+  mutationOf(write, key) {
+    checkUnreserved(key);
+    return write.type === 'put' ? put(key, write.value, write.ttlMs) : deletion(key);
+  },
+};
+
+const DATA_END = spanOf(SPACE.data).upper;
+const VERSION = /^[1-9]\d{0,14}$/;
+const NO_CHECKS: readonly Check[] = [];
+
+export class PlainCalls {
+  readonly #router: Router;
+  readonly #reader: CommittedReader;
+  readonly #committer: Committer;
+  readonly #dialect: Dialect;
+
+  constructor(router: Router, reader: CommittedReader, committer: Committer, dialect: Dialect) {
+    this.#router = router;
+    this.#reader = reader;
+    this.#committer = committer;
+    this.#dialect = dialect;
+  }
+
+  async get(key: Uint8Array, options: ReadCall): Promise<Entry | undefined> {
+    const call = this.#router.begin(options.signal, options.bookmark);
+    const stored = dataKey(key);
+    const { item } = await this.#reader.get(stored, levelOf(options), call);
+    if (options.fence.length > 0) await this.#checkFence(options.fence, call);
+    return item && entryOf(key, this.#view(stored, item));
+  }
+
+  async range(page: PageRequest, options: ReadCall): Promise<Page> {
+    const { limit, reverse } = page;
+    const call = this.#router.begin(options.signal, options.bookmark);
+    const span = spanOfPage(page);
+    const { rows, mayContinue } = await this.#reader.scan(
+      {
+        spans: (layout) => shardSpansOf(layout, span),
+        limit: limit + 1,
+        reverse,
+        maxBytes: MAX_PAGE_BYTES,
+      },
+      levelOf(options),
+      call,
+    );
+    if (options.fence.length > 0) await this.#checkFence(options.fence, call);
+    const entries = rows
+      .slice(0, limit)
+      .map(({ key, item }) => entryOf(userKeyOf(key), this.#view(key, item)));
+    return { entries, more: rows.length > limit || mayContinue };
+  }
+
+  async write(given: readonly CheckedWrite[], options: WriteCall): Promise<Version> {
+    const { fence, signal, bookmark, useReserve } = options;
+    const { isLegacy } = this.#dialect;
+    const writes: Mutation[] = [];
+    /** With the position of its write, or -1 for a fence. */
+    let conditions: Map<Check, number> | undefined;
+    for (const { key, version } of fence) {
+      conditions ??= new Map();
+      conditions.set(checkOf(dataKey(key), { version }), -1);
+    }
+    for (let position = 0; position < given.length; position += 1) {
+      const write = given[position]!;
+      const key = dataKey(write.key);
+      if (write.type !== 'check') writes.push(this.#dialect.mutationOf(write, key));
+      if (write.if === undefined) continue;
+      conditions ??= new Map();
+      conditions.set(checkOf(key, write.if), position);
+    }
+    const call = this.#router.begin(signal, bookmark);
+    // A bookmark of another store must be rejected before the write.
+    if (bookmark) this.#router.seenOf(bookmark, 0);
+    const checks = conditions ? [...conditions.keys()] : NO_CHECKS;
+    const plan = { checks, writes, useReserve, isLegacy, bypassesClaims: isLegacy };
+    const result = await this.#committer.commit(plan, call);
+    if (result.isCommitted) return String(result.version);
+    // Across shards, a failed condition may have hidden a failed fence.
+    const position = conditions!.get(result.check!)!;
+    if (position >= 0 && fence.length > 0) await this.#checkFence(fence, call);
+    throw refusalOf(result, position);
+  }
+
+  async increment(
+    userKey: Uint8Array,
+    amount: number,
+    ttlMs: number | undefined,
+    signal: AbortSignal | undefined,
+  ): Promise<number> {
+    const key = dataKey(userKey);
+    checkUnreserved(key);
+    const write: Mutation = { ...put(key, utf8(String(amount)), ttlMs), type: 'increment' };
+    const plan = { checks: NO_CHECKS, writes: [write] };
+    return Number((await this.#committer.commit(plan, this.#router.begin(signal))).text);
+  }
+
+  /** For a restore, whose expiry times are absolute. */
+  async restore(
+    { key, value, expiresAtMs = 0 }: Entry,
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
+    const writes = [{ ...put(dataKey(key), value), expiresAtMs }];
+    await this.#committer.commit({ checks: NO_CHECKS, writes }, this.#router.begin(signal));
+  }
+
+  #view(key: Key, item: Item): Item {
+    const { viewOf } = this.#dialect;
+    return viewOf ? { ...item, value: viewOf(key, item) } : item;
+  }
+
+  /**
+   * The caller knew the versions before the call, and a version never recurs. So a fence that holds
+   * after a linearizable read has held during it.
+   */
+  async #checkFence(fence: readonly Fence[], call: Call): Promise<void> {
+    const found = await Promise.all(
+      fence.map(({ key }) => this.#reader.get(dataKey(key), 'linearizable', call)),
+    );
+    for (const [position, { key, version }] of fence.entries()) {
+      const current = found[position]!.item?.version ?? 0;
+      if (current === 0 || String(current) !== version) throw fenced(key, current);
+    }
+  }
+}
+
+export function entryOf(key: Uint8Array, { value, version, expiresAtMs }: Item): Entry {
+  const entry = { key, value: new Uint8Array(value), version: String(version) };
+  return expiresAtMs === 0 ? entry : { ...entry, expiresAtMs };
+}
+
+export function spanOfPage({ gte, lt }: PageRequest): Span {
+  return { lower: dataKey(gte), upper: lt ? SPACE.data + byteString(lt) : DATA_END };
+}
+
+export function checkUnreserved(key: Key): void {
+  if (!isReserved(key)) return;
+  const shown = showKey(userKeyOf(key));
+  throw new RangeError(`the key ${shown} is reserved for transactions; choose another`);
+}
+
+function levelOf({ consistency, fence }: ReadCall): Level {
+  return fence.length > 0 || consistency === 'quorum' ? 'linearizable' : consistency;
+}
+
+function checkOf(key: Key, condition: Condition): Check {
+  if (typeof condition === 'string') return { key, type: condition, version: 0 };
+  // No key ever has version 0.
+  const version = VERSION.test(condition.version) ? Number(condition.version) : 0;
+  return { key, type: 'version', version };
+}
+
+function refusalOf({ check, version }: CommitResult, index: number): KvError {
+  const key = userKeyOf(check!.key);
+  if (index < 0) return fenced(key, version);
+  const message = `condition failed: ${stateOf(key, version)}; read the key again and retry`;
+  return new KvError('KV_CONFLICT', message, { key, version: versionOf(version), index });
+}
+
+function fenced(key: Uint8Array, version: number): KvError {
+  const message = `fence failed: ${stateOf(key, version)}; the call had no effect`;
+  return new KvError('KV_FENCED', message, { key, version: versionOf(version) });
+}
+
+function versionOf(version: number): Version | undefined {
+  return version === 0 ? undefined : String(version);
+}
+
+function stateOf(key: Uint8Array, version: number): string {
+  return `key ${showKey(key)} ${version === 0 ? 'is absent' : `has version ${version}`}`;
+}

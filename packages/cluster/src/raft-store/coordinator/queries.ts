@@ -1,0 +1,128 @@
+/** Queries of an index: a scan of its entries, and a read of the record of each. */
+import { byteString } from '@ds/internal';
+import { type Entry, KvError, MAX_PAGE_BYTES } from '@ds/kv';
+import type { IndexPart, IndexQuery } from '@ds/shard';
+import { decodeIndexKey, encodeCursor, encodeLeadingParts, planQuery } from '@ds/shard/index-keys';
+import type { Config, IndexConfig, Layout } from '../format/config.ts';
+import { entryPrefix, INDEX_PREFIX_BYTES, storedEntriesOf } from '../format/index-entries.ts';
+import { after, bytesOf, type Key, SPACE, type Span, userKeyOf } from '../format/keys.ts';
+import { type ShardSpan, shardOfFirstPart, shardSpansOf } from '../format/placement.ts';
+import type { CommittedReader } from './committed-reader.ts';
+import type { ItemReader, Row } from './item-reader.ts';
+import { entryOf } from './plain-calls.ts';
+import type { Call, Router } from './router.ts';
+
+export interface Query extends Span {
+  readonly index: IndexConfig;
+  readonly limit: number;
+  readonly reverse: boolean;
+  /** The shards to ask. It throws if the index has been dropped. */
+  spans(layout: Layout): readonly ShardSpan[];
+}
+
+export interface QueryPage {
+  readonly entries: (Entry & { readonly indexKey: IndexPart[] })[];
+  readonly cursor?: string;
+}
+
+/** The records that are read concurrently, so that large ones end a page early. */
+const RECORDS_PER_STEP = 256;
+
+export class Queries {
+  readonly #router: Router;
+  readonly #items: ItemReader;
+  readonly #reader: CommittedReader;
+
+  constructor(router: Router, items: ItemReader, reader: CommittedReader) {
+    this.#router = router;
+    this.#items = items;
+    this.#reader = reader;
+  }
+
+  /** Validates `given` before it waits for anything. */
+  async plan(name: string, given: IndexQuery | undefined): Promise<Query> {
+    const router = this.#router;
+    const { gte, lt, limit, reverse } = planQuery(name, given);
+    const firstPart = firstPartOf(given);
+    if (readyIndex(router.config, name) === undefined) await router.describe(0);
+    const index = readyIndex(router.config, name);
+    if (index === undefined) throw this.#noIndex(name);
+    const prefix = entryPrefix(index);
+    // No entry is longer, so the further bytes of a bound cannot matter.
+    const [lower, upper] = [gte, lt].map(
+      (bound) => prefix + byteString(bound.subarray(0, 1_590)),
+    ) as [Key, Key];
+    const spans = (layout: Layout): readonly ShardSpan[] => {
+      if (readyIndex(router.config, name)?.id !== index.id) throw this.#noIndex(name);
+      if (lower >= upper) return [];
+      if (index.scope === 'local' || !firstPart) return shardSpansOf(layout, { lower, upper });
+      return [{ shard: shardOfFirstPart(layout, firstPart), lower, upper }];
+    };
+    return { index, lower, upper, limit, reverse, spans };
+  }
+
+  /** Each record is read after its entry, and is left out if it no longer has that entry. */
+  async page(name: string, given: IndexQuery | undefined, call: Call): Promise<QueryPage> {
+    const { index, limit, reverse, spans } = await this.plan(name, given);
+    const entries: QueryPage['entries'] = [];
+    let bytes = 0;
+    let last: Key | undefined;
+    const rest = (layout: Layout): ShardSpan[] =>
+      spans(layout).map((span) => {
+        if (last === undefined) return span;
+        return reverse ? { ...span, upper: last } : { ...span, lower: after(last) };
+      });
+    for (;;) {
+      const wanted = Math.min(limit - entries.length, RECORDS_PER_STEP);
+      const scan = { spans: rest, limit: wanted + 1, reverse };
+      const { rows } = await this.#items.scan(scan, 'linearizable', call);
+      const step = rows.slice(0, wanted);
+      const records = await Promise.all(
+        step.map((row) => this.#reader.get(recordOf(row), 'linearizable', call)),
+      );
+      for (const [position, row] of step.entries()) {
+        const record = recordOf(row);
+        const { item } = records[position]!;
+        last = row.key;
+        if (!storedEntriesOf([index], record, item?.value).some(({ key }) => key === row.key))
+          continue;
+        entries.push({ ...entryOf(userKeyOf(record), item!), indexKey: indexKeyOf(row.key) });
+        bytes += item!.value.length;
+      }
+      if (rows.length <= wanted) return { entries };
+      if (entries.length === limit || bytes >= MAX_PAGE_BYTES) {
+        return { entries, cursor: encodeCursor(name, reverse, bytesOf(last!, INDEX_PREFIX_BYTES)) };
+      }
+    }
+  }
+
+  #noIndex(name: string): KvError {
+    const { name: store, config } = this.#router;
+    const isBuilding = config.indexes.some((index) => index.name === name);
+    const names = config.indexes.map((index) => index.name).join(', ') || 'none';
+    const message = isBuilding
+      ? `index '${name}' of store '${store}' is still being built; see stores.list()`
+      : `store '${store}' has no index '${name}' (it has ${names}); add it with stores.alter()`;
+    return new KvError(isBuilding ? 'KV_UNAVAILABLE' : 'KV_UNSUPPORTED', message);
+  }
+}
+
+export function recordOf({ item }: Row): Key {
+  return SPACE.data + byteString(item.value);
+}
+
+export function indexKeyOf(entry: Key): IndexPart[] {
+  return decodeIndexKey(bytesOf(entry, INDEX_PREFIX_BYTES)).parts;
+}
+
+function readyIndex({ indexes }: Config, name: string): IndexConfig | undefined {
+  return indexes.find((index) => index.name === name && index.isReady);
+}
+
+/** The encoded first part of every matching index key, if the query fixes it. */
+function firstPartOf({ eq, prefix }: IndexQuery = {}): Uint8Array | undefined {
+  const isPartial = typeof prefix === 'string' || prefix instanceof Uint8Array;
+  const whole = eq !== undefined ? eq : isPartial ? undefined : prefix;
+  const first: IndexPart | undefined = Array.isArray(whole) ? whole[0] : whole;
+  return first === undefined ? undefined : encodeLeadingParts(first);
+}

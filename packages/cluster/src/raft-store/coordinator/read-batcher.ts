@@ -1,0 +1,124 @@
+/** Sends the reads that one process makes of a shard in one turn as one request. */
+import { Decoder, encode, NOTHING } from '../format/codec.ts';
+import type { Key } from '../format/keys.ts';
+import {
+  type Finding,
+  type Level,
+  type Progress,
+  readFinding,
+  readProgress,
+  type ScanRequest,
+  writeReadRequest,
+} from '../format/messages.ts';
+import { type LinkParts, type ShardLink, ShardRemoved, TIMEOUT_MS } from './shard-link.ts';
+
+type Target = Key | ScanRequest;
+
+interface Pending {
+  readonly target: Target;
+  readonly resolve: (finding: Finding) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** One locked key delays the others of its request by at most this long. */
+const SHARED_WAIT_MS = 25;
+const SOLE_WAIT_MS = 1_000;
+/** Within the smallest message of a transport. */
+const MAX_REQUEST_BYTES = 12_000;
+const UNSEEN: Progress = { epoch: 0, position: 0 };
+const STALE: Finding = {
+  type: 'stale',
+  stored: NOTHING,
+  rows: [],
+  last: '',
+  sequence: 0,
+  nowMs: 0,
+};
+const DONE = Promise.resolve();
+
+export class ReadBatcher {
+  readonly #parts: LinkParts;
+  readonly #link: ShardLink;
+  readonly #gathered = new Map<Level, Pending[]>();
+
+  constructor(parts: LinkParts, link: ShardLink) {
+    this.#parts = parts;
+    this.#link = link;
+  }
+
+  read(target: Target, level: Level): Promise<Finding> {
+    return new Promise((resolve, reject) => {
+      if (this.#gathered.size === 0) void DONE.then(this.#flush);
+      const gathered = this.#gathered.get(level);
+      if (gathered) gathered.push({ target, resolve, reject });
+      else this.#gathered.set(level, [{ target, resolve, reject }]);
+    });
+  }
+
+  /** For a read with a bookmark, or of a locked key. */
+  async readAlone(
+    target: Target,
+    level: Level,
+    seen: Progress = UNSEEN,
+  ): Promise<{ finding: Finding; progress: Progress }> {
+    const { findings, progress } = await this.#request([target], level, seen);
+    return { finding: findings[0]!, progress };
+  }
+
+  readonly #flush = (): void => {
+    for (const [level, gathered] of this.#gathered) {
+      let start = 0;
+      let bytes = 0;
+      for (const [position, { target }] of gathered.entries()) {
+        bytes += 24 + (typeof target === 'string' ? target : target.lower + target.upper).length;
+        if (bytes < MAX_REQUEST_BYTES) continue;
+        void this.#send(gathered.slice(start, position + 1), level);
+        start = position + 1;
+        bytes = 0;
+      }
+      if (start < gathered.length) void this.#send(gathered.slice(start), level);
+    }
+    this.#gathered.clear();
+  };
+
+  /** A reply has the leading findings that fit, so the rest is asked for again. */
+  async #send(batch: Pending[], level: Level): Promise<void> {
+    let left = batch;
+    try {
+      while (left.length > 0) {
+        const targets = left.map(({ target }) => target);
+        const { findings } = await this.#request(targets, level, UNSEEN);
+        for (let at = 0; at < findings.length; at += 1) left[at]!.resolve(findings[at]!);
+        left = left.slice(findings.length);
+      }
+    } catch (error) {
+      for (const { reject } of left) reject(error);
+    }
+  }
+
+  async #request(targets: readonly Target[], level: Level, seen: Progress) {
+    const { network, clock } = this.#parts;
+    const waitMs = targets.length === 1 ? SOLE_WAIT_MS : SHARED_WAIT_MS;
+    const body = encode(writeReadRequest, {
+      level,
+      seen,
+      waitMs,
+      maxBytes: network.maxBytes,
+      targets,
+    });
+    try {
+      const deadlineMs = clock.monotonic() + TIMEOUT_MS;
+      const input = new Decoder(
+        await this.#link.request('read', body, deadlineMs, level !== 'leader'),
+      );
+      const progress = readProgress(input);
+      const nowMs = input.integer();
+      const findings = [readFinding(input, nowMs)];
+      while (input.remaining > 0) findings.push(readFinding(input, nowMs));
+      return { findings, progress };
+    } catch (error) {
+      if (!(error instanceof ShardRemoved)) throw error;
+      return { findings: targets.map(() => STALE), progress: UNSEEN };
+    }
+  }
+}

@@ -1,0 +1,121 @@
+/** Finds the replica that can answer for one shard, and repeats requests that are safe to repeat. */
+import { type Clock, sleep } from '@ds/clock';
+import { backoffMs, jitterMs } from '@ds/internal';
+import { KvError } from '@ds/kv';
+import { textOf, utf8 } from '../format/codec.ts';
+import type { Reply, RequestKind } from '../format/messages.ts';
+import type { Network } from './network.ts';
+
+export interface LinkParts {
+  readonly name: string;
+  readonly network: Network;
+  readonly clock: Clock;
+  readonly random: () => number;
+  /** Aborts with the error of every later call. */
+  readonly closed: AbortSignal;
+  /** Whether an alteration has emptied and removed the shard. */
+  isRemoved(shard: number): boolean;
+}
+
+/** The request had no effect, and must be routed again. */
+export class ShardRemoved extends KvError {}
+
+/** How long a call waits for its shard, through failovers. */
+export const TIMEOUT_MS = 15_000;
+const MAX_BACKOFF_MS = 200;
+
+export class ShardLink {
+  readonly shard: number;
+  readonly #parts: LinkParts;
+  /** The member that gets the next request, unless the local replica knows the leader. */
+  #target: string | undefined;
+
+  constructor(parts: LinkParts, shard: number) {
+    this.shard = shard;
+    this.#parts = parts;
+  }
+
+  /**
+   * Sends one request to the presumed leader. Never rejects.
+   * @param mayStayLocal whether a local follower can answer too
+   * @param isRelayed whether it is a client's request
+   */
+  async attempt(
+    kind: RequestKind,
+    body: Uint8Array,
+    mayStayLocal = false,
+    isRelayed = false,
+  ): Promise<Reply> {
+    const { network } = this.#parts;
+    const local = network.directory.local(this.shard);
+    if (local && (mayStayLocal || local.leader === network.self))
+      return local.handle(kind, body, !isRelayed);
+    const member = local?.leader ?? (this.#target ??= this.#serverAfter(undefined));
+    if (member === undefined) {
+      network.directory.refresh();
+      return { status: 'redirect', leader: null, body: utf8('no other replica is known') };
+    }
+    const reply = await network.send(member, this.shard, kind, body, isRelayed);
+    const hint = reply.leader === network.self ? null : reply.leader;
+    const hasFailed = reply.status === 'redirect' || reply.status === 'uncertain';
+    if (!hasFailed) this.#target = hint ?? member;
+    else if (hint !== null && hint !== member) this.#target = hint;
+    else if (this.#target === member) this.#target = this.#serverAfter(member);
+    return reply;
+  }
+
+  /** For requests that change nothing in the log. */
+  async request(
+    kind: RequestKind,
+    body: Uint8Array,
+    deadlineMs: number,
+    mayStayLocal = false,
+  ): Promise<Uint8Array> {
+    for (let round = 0; ; round += 1) {
+      this.#parts.closed.throwIfAborted();
+      // After a failure of the local replica, every other attempt goes to another one.
+      const reply = await this.attempt(kind, body, mayStayLocal && round % 2 === 0);
+      if (reply.status === 'ok') return reply.body;
+      const isFinal = reply.status === 'rejected' || reply.status === 'invalid-bookmark';
+      if (isFinal || this.#parts.clock.monotonic() >= deadlineMs) throw this.errorOf(reply);
+      await this.pause(round);
+    }
+  }
+
+  /** The first redirect is followed immediately. */
+  async pause(round: number): Promise<void> {
+    const { clock, random, closed } = this.#parts;
+    if (this.#parts.isRemoved(this.shard))
+      throw new ShardRemoved('KV_UNAVAILABLE', `${this.#what} was removed`);
+    if (round > 0)
+      await sleep(clock, jitterMs(backoffMs(round, 5, MAX_BACKOFF_MS), random), closed);
+  }
+
+  /** The error of a request that had no effect. */
+  errorOf({ status, body, leader }: Reply): KvError {
+    const cause = textOf(body);
+    if (status === 'invalid-bookmark') return new KvError('KV_INVALID_BOOKMARK', cause);
+    if (status === 'rejected') {
+      return new KvError('KV_REJECTED', `${this.#what} rejected the call: ${cause}`);
+    }
+    const remedy =
+      status === 'disk-full' ? 'delete keys or free disk space' : 'see stores.status()';
+    const message = `${this.#what} is unavailable: ${cause}. The call had no effect; ${remedy}`;
+    return new KvError('KV_UNAVAILABLE', message, { leaderHint: leader ?? undefined });
+  }
+
+  uncertain(cause: string): KvError {
+    const message = `the write to ${this.#what} may have been applied: ${cause}; read before retrying`;
+    return new KvError('KV_UNCERTAIN', message);
+  }
+
+  get #what(): string {
+    return `shard ${this.shard} of store '${this.#parts.name}'`;
+  }
+
+  #serverAfter(member: string | undefined): string | undefined {
+    const { directory, self } = this.#parts.network;
+    const servers = directory.servers(this.shard).filter((server) => server !== self);
+    return servers[(servers.indexOf(member ?? '') + 1) % servers.length];
+  }
+}

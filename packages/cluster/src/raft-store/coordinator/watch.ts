@@ -1,0 +1,50 @@
+/**
+ * Merges the watches of all shards into one. If any shard lists again, as after a failover or a
+ * change of the layout, all do, behind a single `reset`.
+ */
+import { eitherSignal } from '@ds/internal';
+import type { Change, Kv } from '@ds/kv';
+import { mergeStreams } from './merge-streams.ts';
+import type { Router } from './router.ts';
+
+export async function* watchShards(
+  router: Router,
+  shardKv: (shard: number) => Kv | undefined,
+  prefix: Uint8Array,
+  outer: AbortSignal,
+): AsyncGenerator<Change> {
+  const signal = eitherSignal(outer, router.closed);
+  let hasYielded = false;
+  for (let round = 0; !signal.aborted; round += 1) {
+    if (round > 0) await router.backOff(round, { signal });
+    const { epoch, shards } = router.config.layout;
+    const kvs = Array.from({ length: shards }, (_, shard) => shardKv(shard));
+    if (kvs.includes(undefined)) {
+      router.network.directory.refresh();
+      continue;
+    }
+    let needsReset = hasYielded;
+    let listing = shards;
+    const streams = kvs.map((kv) => (stop: AbortSignal) => kv!.watch(prefix, { signal: stop }));
+    try {
+      for await (const change of mergeStreams(streams, signal)) {
+        if (change.type === 'reset') break;
+        if (change.type === 'current') {
+          if (--listing > 0) continue;
+          // A cutover before the shards had subscribed has reset none of them.
+          await router.describe(0);
+          if (router.config.layout.epoch !== epoch) break;
+          round = 0;
+        }
+        if (needsReset) yield { type: 'reset' };
+        needsReset = false;
+        hasYielded = true;
+        yield change;
+      }
+    } catch (error) {
+      if (router.closed.aborted) return;
+      const isTransient = (error as { code?: unknown }).code === 'KV_UNAVAILABLE' && hasYielded;
+      if (!isTransient && router.config.layout.epoch === epoch) throw error;
+    }
+  }
+}

@@ -1,0 +1,113 @@
+/**
+ * The configuration that every shard of a store holds in its own log: which keys it owns, and which
+ * indexes it maintains. A coordinator routes by a copy, and a shard rejects what an outdated copy
+ * sent to it, so the control plane is on the path of no call.
+ */
+import {
+  among,
+  checked,
+  flag,
+  list,
+  natural,
+  positive,
+  record,
+  type Shape,
+  text,
+  within,
+} from '@ds/internal/calls';
+
+export const MAX_SHARDS = 64;
+
+/** Assigns each key to a shard; see placement.ts. */
+export interface Layout {
+  /** Rises with every change of the assignment. */
+  readonly epoch: number;
+  readonly shards: number;
+  /** The first data key of each shard after shard 0. Absent if keys are hashed. */
+  readonly splitAt?: readonly string[] | undefined;
+  readonly partitionDelimiter?: string | undefined;
+  /** By shard: an offset of its change log at or before the start of this layout. */
+  readonly logOffsets: readonly number[];
+}
+
+export interface IndexConfig {
+  /** Part of the keys of its entries. Never reused. */
+  readonly id: number;
+  readonly name: string;
+  readonly fields: readonly string[];
+  readonly prefix: string;
+  readonly unique: boolean;
+  readonly scope: 'local' | 'global';
+  /** Writes maintain an index from the start, but queries need it to be ready. */
+  readonly isReady: boolean;
+}
+
+export interface Config {
+  /** Rises with every change. It also fences the imports of a move. */
+  readonly epoch: number;
+  readonly layout: Layout;
+  /** During a cutover, the previous layout. A shard then serves only what it owns in both. */
+  readonly previous?: Layout | undefined;
+  /** Whether shards may hold keys that they do not own, and keep all their changes for a move. */
+  readonly isMoving: boolean;
+  /** New versions are above this, so that a moved key never gets a version again. */
+  readonly minVersion: number;
+  readonly indexes: readonly IndexConfig[];
+  /** The highest id that an index has had. */
+  readonly lastIndexId: number;
+  /** Rises when a global index is added or dropped, because coordinators write their entries. */
+  readonly indexEpoch: number;
+  /** The change feed. `epoch` is that of the configuration that turned it on. */
+  readonly feed?: { readonly epoch: number; readonly retentionMs: number } | undefined;
+}
+
+const absentOr =
+  (shape: Shape): Shape =>
+  (value) =>
+    value === undefined || shape(value);
+
+const hasLayoutFields = record({
+  epoch: positive,
+  shards: within(1, MAX_SHARDS),
+  splitAt: absentOr(list(text)),
+  partitionDelimiter: absentOr(text),
+  logOffsets: list(natural),
+});
+
+const isLayout: Shape = (value) => {
+  if (!hasLayoutFields(value)) return false;
+  const { shards, splitAt } = value as Layout;
+  return splitAt === undefined || splitAt.length === shards - 1;
+};
+
+const isIndex = record({
+  id: within(1, 0xffff),
+  name: text,
+  fields: list(text),
+  prefix: text,
+  unique: flag,
+  scope: among('local', 'global'),
+  isReady: flag,
+});
+
+const isConfig = record({
+  epoch: positive,
+  layout: isLayout,
+  previous: absentOr(isLayout),
+  isMoving: flag,
+  minVersion: natural,
+  indexes: list(isIndex),
+  lastIndexId: natural,
+  indexEpoch: positive,
+  feed: absentOr(record({ epoch: positive, retentionMs: positive })),
+});
+
+/** @throws {TypeError} unless `plain` is a configuration */
+export function checkConfig(plain: unknown): Config {
+  return checked('configuration of a store', plain, isConfig);
+}
+
+/** @throws {TypeError} unless `plain` is a layout */
+export function checkLayout(plain: unknown): Layout {
+  return checked('layout of a store', plain, isLayout);
+}

@@ -1,0 +1,146 @@
+/**
+ * Derives the index entries of a record from the field paths of the definition. Replicas and
+ * coordinators both run this, so it must be deterministic.
+ *
+ * The key of an entry is its space, the index id, the encoded index key and the record's key. A
+ * unique index leaves the record's key out, so that two records with one index key collide in one
+ * entry. Every entry has the record's key as its value.
+ */
+import { byteString, showKey } from '@ds/internal';
+import type { IndexPart } from '@ds/shard';
+import { encodeIndexKey } from '@ds/shard/index-keys';
+import { textOf, utf8 } from './codec.ts';
+import type { IndexConfig } from './config.ts';
+import { type Key, MAX_INDEX_KEY_BYTES, numberText, SPACE, userKeyOf } from './keys.ts';
+
+export const INDEX_PREFIX_BYTES = 3;
+const MAX_ENTRIES_PER_INDEX = 1_000;
+
+export interface IndexEntry {
+  readonly key: Key;
+  readonly index: IndexConfig;
+  /** As in SQL, an index key with a null part is never a duplicate. */
+  readonly isUnique: boolean;
+}
+
+/** A value that an index cannot hold. */
+export class UnindexableError extends RangeError {}
+
+const NO_ENTRIES: readonly IndexEntry[] = [];
+const recordPrefixes = new WeakMap<IndexConfig, Key>();
+
+export function entryPrefix({ id, scope }: Pick<IndexConfig, 'id' | 'scope'>): Key {
+  return (scope === 'local' ? SPACE.localIndex : SPACE.globalIndex) + numberText(id, 2);
+}
+
+/** The start of the data keys that `index` covers. */
+export function recordPrefix(index: IndexConfig): Key {
+  let prefix = recordPrefixes.get(index);
+  if (prefix === undefined) {
+    prefix = SPACE.data + byteString(utf8(index.prefix));
+    recordPrefixes.set(index, prefix);
+  }
+  return prefix;
+}
+
+export function isCovered(indexes: readonly IndexConfig[], key: Key): boolean {
+  return indexes.some((index) => key.startsWith(recordPrefix(index)));
+}
+
+/**
+ * The entries of a value that is being written.
+ * @throws {UnindexableError}
+ */
+export function entriesOf(
+  indexes: readonly IndexConfig[],
+  key: Key,
+  value: Uint8Array | undefined,
+): readonly IndexEntry[] {
+  if (value === undefined || !isCovered(indexes, key)) return NO_ENTRIES;
+  const document = parseDocument(value);
+  return indexes.flatMap((index) => entriesIn(index, key, document));
+}
+
+/** The entries of a stored value. One that predates an index may be unindexable, and has none. */
+export function storedEntriesOf(
+  indexes: readonly IndexConfig[],
+  key: Key,
+  value: Uint8Array | undefined,
+): readonly IndexEntry[] {
+  if (value === undefined || !isCovered(indexes, key)) return NO_ENTRIES;
+  const document = parseDocument(value);
+  return indexes.flatMap((index) => {
+    try {
+      return entriesIn(index, key, document);
+    } catch (error) {
+      if (error instanceof UnindexableError) return [];
+      throw error;
+    }
+  });
+}
+
+/** The entries of `some` that `others` lacks. */
+export function missingFrom(
+  others: readonly IndexEntry[],
+  some: readonly IndexEntry[],
+): readonly IndexEntry[] {
+  if (others.length === 0) return some;
+  const known = new Set(others.map(({ key }) => key));
+  return some.filter(({ key }) => !known.has(key));
+}
+
+/** Undefined unless the value is a JSON object or array. Other values have no fields. */
+function parseDocument(value: Uint8Array): unknown {
+  const text = textOf(value);
+  if (!/^\s*[[{]/.test(text)) return undefined;
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
+  }
+}
+
+/** A record is indexed if its first field is set. An array gives one entry per element. */
+function entriesIn(index: IndexConfig, key: Key, document: unknown): IndexEntry[] {
+  if (!key.startsWith(recordPrefix(index))) return [];
+  const reject = (problem: string): never => {
+    const subject = `index '${index.name}' cannot hold ${showKey(userKeyOf(key))}`;
+    throw new UnindexableError(`${subject}, because ${problem}; shorten the indexed fields`);
+  };
+  let indexKeys: IndexPart[][] = [[]];
+  for (const [position, path] of index.fields.entries()) {
+    const parts = partsAt(document, path);
+    if (parts.length === 0 && position > 0) parts.push(null);
+    if (indexKeys.length * parts.length > MAX_ENTRIES_PER_INDEX) {
+      reject(`its arrays give more than ${MAX_ENTRIES_PER_INDEX} entries`);
+    }
+    indexKeys = indexKeys.flatMap((leading) => parts.map((part) => [...leading, part]));
+  }
+  return indexKeys.map((parts) => {
+    const encoded = encodeIndexKey(parts);
+    if (encoded.length > MAX_INDEX_KEY_BYTES) {
+      reject(`its index key has ${encoded.length} bytes, over the limit of ${MAX_INDEX_KEY_BYTES}`);
+    }
+    const isUnique = index.unique && !parts.includes(null);
+    const suffix = isUnique ? '' : key.slice(1);
+    return { key: entryPrefix(index) + byteString(encoded) + suffix, index, isUnique };
+  });
+}
+
+/** The distinct strings, numbers and booleans at a dotted path. */
+function partsAt(document: unknown, path: string): IndexPart[] {
+  let values: unknown[] = [document];
+  for (const name of path.split('.')) {
+    values = values.flatMap((value) => {
+      const hasField = typeof value === 'object' && value !== null && Object.hasOwn(value, name);
+      return hasField ? (value as Record<string, unknown>)[name] : [];
+    });
+  }
+  const parts = new Set<IndexPart>();
+  for (const value of values) {
+    if (typeof value === 'string') parts.add(value.toWellFormed());
+    else if (typeof value === 'number' || typeof value === 'boolean') parts.add(value);
+  }
+  return [...parts];
+}

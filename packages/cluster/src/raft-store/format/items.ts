@@ -1,0 +1,75 @@
+/** The stored form of a value or index entry, and of a record in the change log. */
+import { ByteReader, pooledBytes, varintBytes, writeVarint } from '@ds/internal';
+import { type Decoder, type Encoder, NOTHING } from './codec.ts';
+import type { Key } from './keys.ts';
+
+export interface Item {
+  /** The shard's sequence number at the commit that wrote it. */
+  readonly version: number;
+  /** 0 if it never expires. */
+  readonly expiresAtMs: number;
+  /** Whether `value` is an intent that a client of 0.4.0 wrote (see legacy/client-view.ts). */
+  readonly isLegacyIntent: boolean;
+  /** For an index entry, the key of its record. */
+  readonly value: Uint8Array;
+}
+
+export function encodeItem({ version, expiresAtMs, isLegacyIntent, value }: Item): Uint8Array {
+  const attributes = expiresAtMs * 2 + Number(isLegacyIntent);
+  const start = varintBytes(version) + varintBytes(attributes);
+  const bytes = pooledBytes(start + value.length);
+  writeVarint(bytes, writeVarint(bytes, 0, version), attributes);
+  bytes.set(value, start);
+  return bytes;
+}
+
+/** The value is a view of `bytes`. */
+export function decodeItem(bytes: Uint8Array): Item {
+  const input = new ByteReader(bytes);
+  const version = input.integer();
+  const attributes = input.integer();
+  return {
+    version,
+    expiresAtMs: Math.floor(attributes / 2),
+    isLegacyIntent: attributes % 2 === 1,
+    value: input.bytes(input.remaining),
+  };
+}
+
+export function isOverdue({ expiresAtMs }: Item, nowMs: number): boolean {
+  return expiresAtMs !== 0 && expiresAtMs <= nowMs;
+}
+
+/** A key with its encoded item, which is empty for an absent key. */
+export interface StoredItem {
+  readonly key: Key;
+  readonly stored: Uint8Array;
+}
+
+export function writeStored(out: Encoder, { key, stored }: StoredItem): void {
+  out.key(key);
+  out.field(stored);
+}
+
+export function readStored(input: Decoder): StoredItem {
+  return { key: input.key(), stored: input.field() };
+}
+
+/** A change of a key or, under the key of the configuration, the JSON text of a new layout. */
+export interface LoggedChange extends StoredItem {
+  /** By the clock of the leader that proposed it. */
+  readonly timeMs: number;
+}
+
+export function writeChange(out: Encoder, change: LoggedChange): void {
+  out.integer(change.timeMs);
+  writeStored(out, change);
+}
+
+export function readChange(input: Decoder): LoggedChange {
+  return { timeMs: input.integer(), key: input.key(), stored: input.field() };
+}
+
+export function storedOf(item: Item | undefined): Uint8Array {
+  return item === undefined ? NOTHING : encodeItem(item);
+}

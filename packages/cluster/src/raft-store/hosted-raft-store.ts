@@ -1,0 +1,86 @@
+/**
+ * A Raft store on one member: its coordinator, and the servers through which other members and
+ * clients reach the local replicas.
+ */
+import type { Clock } from '@ds/clock';
+import type { CallChannel } from '@ds/internal/calls';
+import type { Transport } from '@ds/transport';
+import { isTransient, messageOf } from '../stores/waiting.ts';
+import { openChannel } from './coordinator/network.ts';
+import { utf8 } from './format/codec.ts';
+import type { Reply, WireCall, WireResult } from './format/messages.ts';
+import { RaftStore, type RaftStoreParts } from './raft-store.ts';
+import { Janitor } from './replica/janitor.ts';
+import type { ShardServer } from './replica/server.ts';
+
+export interface HostedRaftStoreParts extends Omit<RaftStoreParts, 'serve'> {
+  readonly clock: Clock;
+  readonly clientTransport: Transport | undefined;
+  /** The servers of all open local replicas. */
+  servers(): readonly ShardServer[];
+  /** Why the member has no serving replica of `shard`. */
+  absenceOf(shard: number): string;
+  onProblem(problem: string): void;
+}
+
+export class HostedRaftStore {
+  readonly store: RaftStore;
+  /** While set, the requests of other processes are sent to other members. */
+  isStopping = false;
+  readonly #parts: HostedRaftStoreParts;
+  readonly #clients: CallChannel<WireCall, WireResult> | undefined;
+  readonly #janitors = new WeakMap<ShardServer, Janitor>();
+  #reportedFailure = '';
+
+  constructor(parts: HostedRaftStoreParts) {
+    const { clientTransport } = parts;
+    this.#parts = parts;
+    this.store = new RaftStore({ ...parts, serve: (call) => this.#serve(call, true) });
+    this.#clients =
+      clientTransport &&
+      openChannel({ ...parts, transport: clientTransport }, (call) => this.#serve(call, false));
+  }
+
+  get isBusy(): boolean {
+    return this.#parts.servers().some(({ busy }) => busy > 0);
+  }
+
+  tick(): void {
+    const { router, committer } = this.store;
+    for (const server of this.#parts.servers()) {
+      const { config } = server.machine.state;
+      if (config) router.adopt(config);
+      server.tick();
+      const janitor =
+        this.#janitors.get(server) ??
+        new Janitor(server, router, committer, (error) => this.#report(error));
+      this.#janitors.set(server, janitor);
+      if (!this.isStopping) janitor.tick();
+    }
+  }
+
+  async close(why: string): Promise<void> {
+    await this.store.close(why);
+    this.#clients?.close();
+  }
+
+  /** A relayed request keeps the rights of the client that sent it. */
+  #serve([, shard, kind, route, body]: WireCall, isPeer: boolean): Promise<Reply> {
+    const local = this.isStopping ? undefined : this.#parts.directory.local(shard);
+    const mustRelay = route === 'relay' && !isPeer && !this.isStopping;
+    if (mustRelay) return this.store.router.route(shard).link.attempt(kind, body, false, true);
+    if (local) return local.handle(kind, body, isPeer && route === 'direct');
+    const cause = this.isStopping
+      ? `'${this.#parts.transport.self}' is stopping`
+      : this.#parts.absenceOf(shard);
+    return Promise.resolve({ status: 'redirect', leader: null, body: utf8(cause) });
+  }
+
+  /** A task that lacked a quorum runs again, and `status` reports the shard. */
+  #report(error: unknown): void {
+    if (isTransient(error) || this.store.closed.aborted) return;
+    const problem = `store '${this.#parts.name}': a background task failed: ${messageOf(error)}`;
+    if (problem !== this.#reportedFailure) this.#parts.onProblem(problem);
+    this.#reportedFailure = problem;
+  }
+}

@@ -1,0 +1,178 @@
+/**
+ * The queue in which contended operations wait on the leader, in order of arrival.
+ *
+ * Transactions are optimistic, so under contention most of their attempts would be wasted. An
+ * operation that has lost once therefore claims its footprint, and runs again when every earlier
+ * conflicting claim is released. Meanwhile the leader refuses the operations that would overtake
+ * it. So n contenders cost O(n) attempts, and none starves.
+ *
+ * A coordinator claims its shards in ascending order, all keys of one at a time, and holds no lock
+ * while it waits. So claims cannot deadlock. They only schedule: they are not replicated, a new
+ * leader starts without any, and validation alone keeps transactions serializable.
+ *
+ * Cost of a claim: O(1) per key, apart from the claims that share it. One of a range visits all claims.
+ */
+import { contains, type Key } from '../format/keys.ts';
+import type { Footprint } from './locks.ts';
+
+/** Reads are compatible with each other, and so are writes that depend on no read. */
+type Mode = 'read' | 'blind' | 'update';
+
+/** The last two groups of mutually compatible claims of a key. Earlier groups are done before these. */
+interface KeyQueue {
+  mode: Mode;
+  last: Set<Claim>;
+  previous: Set<Claim>;
+}
+
+export class Claim {
+  readonly id: number;
+  readonly footprint: Footprint;
+  readonly modes: ReadonlyMap<Key, Mode>;
+  /** The number of earlier claims that it waits for. */
+  blockers = 0;
+  readonly dependents: Claim[] = [];
+  isReleased = false;
+  /** Its coordinator renews it until then. */
+  expiresAtMs = 0;
+  /** Ends the wait of the coordinator's current request. */
+  wake: (() => void) | undefined;
+
+  constructor(id: number, footprint: Footprint) {
+    this.id = id;
+    this.footprint = footprint;
+    this.modes = modesOf(footprint);
+  }
+
+  get isGranted(): boolean {
+    return this.blockers === 0;
+  }
+}
+
+export class Claims {
+  readonly #byId = new Map<number, Claim>();
+  /** Includes released claims that still wait, because later ones wait through them. */
+  readonly #queued = new Set<Claim>();
+  readonly #granted = new Set<Claim>();
+  readonly #withSpans = new Set<Claim>();
+  readonly #keys = new Map<Key, KeyQueue>();
+
+  get isEmpty(): boolean {
+    return this.#queued.size === 0;
+  }
+
+  get(id: number): Claim | undefined {
+    return this.#byId.get(id);
+  }
+
+  add(id: number, footprint: Footprint): Claim {
+    const claim = new Claim(id, footprint);
+    const blockers = new Set(this.#inTheWayOfRanges(claim));
+    for (const [key, mode] of claim.modes) {
+      const queue = this.#keys.get(key) ?? { mode, last: new Set(), previous: new Set() };
+      this.#keys.set(key, queue);
+      if (queue.last.size > 0 && !areCompatible(queue.mode, mode)) {
+        queue.previous = queue.last;
+        queue.last = new Set();
+      }
+      queue.mode = mode;
+      queue.last.add(claim);
+      for (const earlier of queue.previous) blockers.add(earlier);
+    }
+    for (const blocker of blockers) blocker.dependents.push(claim);
+    claim.blockers = blockers.size;
+    this.#byId.set(id, claim);
+    this.#queued.add(claim);
+    if (claim.isGranted) this.#granted.add(claim);
+    if (footprint.spans.length > 0) this.#withSpans.add(claim);
+    return claim;
+  }
+
+  release(id: number): void {
+    const claim = this.#byId.get(id);
+    if (claim === undefined) return;
+    this.#byId.delete(id);
+    claim.isReleased = true;
+    claim.wake?.();
+    const done = claim.isGranted ? [claim] : [];
+    for (const each of done) {
+      this.#remove(each);
+      for (const next of each.dependents) {
+        next.blockers -= 1;
+        if (!next.isGranted) continue;
+        if (next.isReleased) done.push(next);
+        else this.#granted.add(next);
+        next.wake?.();
+      }
+    }
+  }
+
+  /** Whether an operation would overtake a claim. One with a claim overtakes only granted ones. */
+  refuses(footprint: Footprint, id: number): boolean {
+    const own = this.#byId.get(id);
+    const asking = new Claim(id, footprint);
+    if (own?.isGranted) {
+      for (const other of this.#granted) if (other !== own && conflict(asking, other)) return true;
+      return false;
+    }
+    for (const [key, mode] of asking.modes) {
+      const queue = this.#keys.get(key);
+      if (queue && (queue.previous.size > 0 || !areCompatible(queue.mode, mode))) return true;
+    }
+    return this.#inTheWayOfRanges(asking).length > 0;
+  }
+
+  /** Releases the claims of dead coordinators, and ends the waits of the others for a renewal. */
+  expire(nowMs: number, renewBeforeMs: number): void {
+    for (const claim of [...this.#byId.values()]) {
+      if (claim.expiresAtMs <= nowMs) this.release(claim.id);
+      else if (claim.expiresAtMs <= renewBeforeMs) claim.wake?.();
+    }
+  }
+
+  #inTheWayOfRanges(claim: Claim): Claim[] {
+    const others = claim.footprint.spans.length > 0 ? this.#queued : this.#withSpans;
+    return [...others].filter(
+      (other) => readsWritesOf(claim, other) || readsWritesOf(other, claim),
+    );
+  }
+
+  #remove(claim: Claim): void {
+    this.#queued.delete(claim);
+    this.#granted.delete(claim);
+    this.#withSpans.delete(claim);
+    for (const key of claim.modes.keys()) {
+      const queue = this.#keys.get(key)!;
+      queue.last.delete(claim);
+      queue.previous.delete(claim);
+      if (queue.last.size === 0) this.#keys.delete(key);
+    }
+  }
+}
+
+function modesOf({ reads, writes, spans }: Footprint): Map<Key, Mode> {
+  const modes = new Map<Key, Mode>(reads.map((key) => [key, 'read']));
+  for (const key of writes) {
+    const isRead = modes.has(key) || spans.some((span) => contains(span, key));
+    modes.set(key, isRead ? 'update' : 'blind');
+  }
+  return modes;
+}
+
+function areCompatible(a: Mode, b: Mode): boolean {
+  return a === b && a !== 'update';
+}
+
+/** Whether a range of `reader` has a key that `writer` writes. */
+function readsWritesOf(reader: Claim, writer: Claim): boolean {
+  const { writes } = writer.footprint;
+  return reader.footprint.spans.some((span) => writes.some((key) => contains(span, key)));
+}
+
+function conflict(a: Claim, b: Claim): boolean {
+  for (const [key, mode] of a.modes) {
+    const other = b.modes.get(key);
+    if (other !== undefined && !areCompatible(mode, other)) return true;
+  }
+  return readsWritesOf(a, b) || readsWritesOf(b, a);
+}

@@ -1,0 +1,197 @@
+/**
+ * The background work of a shard's leader. Each task is idempotent, so after a failure or a change
+ * of the leader it simply runs again.
+ *
+ * - Recovers the transactions that have been prepared for too long.
+ * - Deletes the keys whose TTL has passed.
+ * - Trims the change log to its retention.
+ * - Deletes the outcomes that dead coordinators have left.
+ */
+import { byteString } from '@ds/internal';
+import type { Committer } from '../coordinator/committer.ts';
+import type { Router } from '../coordinator/router.ts';
+import { decode } from '../format/codec.ts';
+import { readChange } from '../format/items.ts';
+import { bytesOf, type Key, NUMBER_BYTES, numberAt, SPACE, spanOf } from '../format/keys.ts';
+import type { Transaction } from '../format/operations.ts';
+import { serves } from '../format/placement.ts';
+import { partRecords } from './commit-protocol.ts';
+import type { ShardServer } from './server.ts';
+import { changeKey, expiryKey } from './shard-state.ts';
+
+/** How long `resolveTransaction` can tell the outcome. */
+export const OUTCOME_RETENTION_MS: number = 7 * 86_400_000;
+const OUTCOME_INTERVAL_MS = 3_600_000;
+/** A live coordinator resolves within a round trip. A large transaction gets more time. */
+const RECOVERY_MS = 1_500;
+const RECOVERY_MS_PER_PART = 100;
+const EXPIRIES_PER_STEP = 500;
+/** For keys that are moving away, or whose deletion has failed. */
+const EXPIRY_RESCAN_MS = 5_000;
+const EXPIRY_END = bytesOf(spanOf(SPACE.expiry).upper);
+
+type Task = 'expire' | 'trim' | 'outcomes';
+
+export class Janitor {
+  readonly #server: ShardServer;
+  readonly #router: Router;
+  readonly #committer: Committer;
+  readonly #onFailure: (error: unknown) => void;
+  /** The tasks in progress, and the ids of the transactions that are being recovered. */
+  readonly #running = new Set<string>();
+  /** By the key of a prepared part: when this replica first saw it. */
+  #seenMs = new Map<Key, number>();
+  #outcomesDueMs: number;
+  #rescanDueMs = Number.POSITIVE_INFINITY;
+
+  constructor(
+    server: ShardServer,
+    router: Router,
+    committer: Committer,
+    onFailure: (error: unknown) => void,
+  ) {
+    this.#server = server;
+    this.#router = router;
+    this.#committer = committer;
+    this.#onFailure = onFailure;
+    this.#outcomesDueMs = router.clock.monotonic() + OUTCOME_INTERVAL_MS / 60;
+  }
+
+  tick(): void {
+    const { machine, isLeader } = this.#server;
+    const { state } = machine;
+    const nowMs = this.#router.clock.monotonic();
+    if (!isLeader || state.config === undefined || !machine.isSettled) return;
+    this.#recoverOverdue(nowMs);
+    if (nowMs >= this.#rescanDueMs) {
+      this.#rescanDueMs = Number.POSITIVE_INFINITY;
+      state.nextExpiryMs = 0;
+    }
+    const mayBeDue = state.counters.mayExpire && state.nextExpiryMs <= this.#router.clock.now();
+    if (mayBeDue) this.#start('expire', () => this.#expire());
+    if (this.#trimBeforeMs() !== undefined) this.#start('trim', () => this.#trim());
+    if (nowMs < this.#outcomesDueMs) return;
+    this.#outcomesDueMs = nowMs + OUTCOME_INTERVAL_MS;
+    this.#start('outcomes', () => this.#forgetOldOutcomes());
+  }
+
+  #start(name: Task | Transaction['id'], task: () => Promise<unknown>): void {
+    if (this.#running.has(name)) return;
+    this.#running.add(name);
+    void task()
+      .catch(this.#onFailure)
+      .finally(() => this.#running.delete(name));
+  }
+
+  #recoverOverdue(nowMs: number): void {
+    const { prepared } = this.#server.machine.state.locks;
+    if (prepared.size + this.#seenMs.size === 0) return;
+    const seenMs = new Map<Key, number>();
+    for (const { key, transaction } of prepared.values()) {
+      const sinceMs = this.#seenMs.get(key) ?? nowMs;
+      seenMs.set(key, sinceMs);
+      const patienceMs = RECOVERY_MS + RECOVERY_MS_PER_PART * transaction.participants.length;
+      if (nowMs - sinceMs < patienceMs) continue;
+      this.#start(transaction.id, () =>
+        this.#committer.protocol.recover(transaction, this.#router.begin()),
+      );
+    }
+    this.#seenMs = seenMs;
+  }
+
+  /** Starts at the earliest possible time, so that it does not cross the tombstones of earlier steps. */
+  async #expire(): Promise<void> {
+    const { machine } = this.#server;
+    const { state } = machine;
+    const router = this.#router;
+    let from = expiryKey(state.nextExpiryMs);
+    // A write lowers it again, also during this pass.
+    state.nextExpiryMs = Number.MAX_SAFE_INTEGER;
+    try {
+      while (this.#server.isLeader && !machine.isApplying) {
+        const nowMs = router.clock.now();
+        const due: Key[] = [];
+        let next: Key | undefined;
+        for (const entry of machine.reader.range({ gte: from, lt: EXPIRY_END })) {
+          const key = byteString(entry.key);
+          if (numberAt(key, 1) > nowMs || due.length === EXPIRIES_PER_STEP) {
+            next = key;
+            break;
+          }
+          due.push(key.slice(1 + NUMBER_BYTES));
+        }
+        await this.#delete(due);
+        from = next === undefined ? EXPIRY_END : bytesOf(next);
+        if (due.length < EXPIRIES_PER_STEP) break;
+      }
+    } finally {
+      const leftMs = from === EXPIRY_END ? Number.MAX_SAFE_INTEGER : numberAt(byteString(from), 1);
+      state.nextExpiryMs = Math.min(state.nextExpiryMs, leftMs);
+    }
+  }
+
+  async #delete(keys: readonly Key[]): Promise<void> {
+    const { state, reader } = this.#server.machine;
+    const call = this.#router.begin();
+    const deletions = keys.map((key) => {
+      const item = serves(state.config!, state.shard, key) && state.item(reader, key);
+      return item ? this.#committer.settle(key, item, call) : false;
+    });
+    if ((await Promise.all(deletions)).every(Boolean)) return;
+    this.#rescanDueMs = Math.min(
+      this.#rescanDueMs,
+      this.#router.clock.monotonic() + EXPIRY_RESCAN_MS,
+    );
+  }
+
+  /** Undefined if no change is due. A little slack lets one step delete many. */
+  #trimBeforeMs(): number | undefined {
+    const { state, reader, isApplying } = this.#server.machine;
+    const { logStart, logEnd } = state.counters;
+    const { isMoving, feed } = state.config!;
+    if (logStart === logEnd || isMoving || isApplying) return undefined;
+    if (feed === undefined) return Number.MAX_SAFE_INTEGER;
+    const beforeMs = Math.floor(this.#router.clock.now() - feed.retentionMs);
+    const oldest = reader.get(changeKey(logStart));
+    const slackMs = Math.min(5_000, feed.retentionMs / 10);
+    return oldest && decode(readChange, oldest).timeMs < beforeMs - slackMs ? beforeMs : undefined;
+  }
+
+  async #trim(): Promise<void> {
+    const { shard, config } = this.#server.machine.state;
+    const router = this.#router;
+    const argument = this.#trimBeforeMs()!;
+    const step = {
+      type: 'sweep',
+      task: 'trim',
+      epoch: config!.epoch,
+      argument,
+      lower: '',
+      upper: '',
+    } as const;
+    for (let deleted = 1; deleted > 0 && this.#server.isLeader; ) {
+      deleted = (await router.route(shard).batcher.submit(step, router.begin().deadlineMs)).number;
+    }
+  }
+
+  /** A commit is forgotten only after every part is known to be resolved. */
+  async #forgetOldOutcomes(): Promise<void> {
+    const { state, reader } = this.#server.machine;
+    const router = this.#router;
+    const beforeMs = router.clock.now() - OUTCOME_RETENTION_MS;
+    const old = [];
+    for (const each of partRecords(reader)) {
+      const { commit, timeMs } = each[1];
+      if (commit === undefined && timeMs < beforeMs && old.push(each) === 10_000) break;
+    }
+    for (const [{ id, part }, { version, participants }] of old) {
+      const { deadlineMs } = router.begin();
+      const resolve = (shard: number, other: number) =>
+        router
+          .route(shard)
+          .batcher.submit({ type: 'resolve', id, part: other, version }, deadlineMs);
+      if (version !== 0) await Promise.all(participants.map(resolve));
+      router.route(state.shard).batcher.defer({ type: 'forget', id, part });
+    }
+  }
+}

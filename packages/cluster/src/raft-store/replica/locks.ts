@@ -1,0 +1,88 @@
+/**
+ * The locks of the prepared transactions of one shard, kept apart from the values as in TiKV's lock
+ * column. They are derived from the transactions' records, and rebuilt from those at start-up.
+ *
+ * A prepared part holds what it writes exclusively, and what it read in shared mode.
+ * Cost of a test: one lookup per key, and a pass over the locks for each range.
+ */
+import { contains, type Key, type Span } from '../format/keys.ts';
+import type { Commit, Transaction } from '../format/operations.ts';
+
+/** What an operation touches on one shard, with the entries of local indexes. */
+export interface Footprint {
+  readonly reads: readonly Key[];
+  readonly spans: readonly Span[];
+  readonly writes: readonly Key[];
+}
+
+export interface Prepared {
+  /** The key of its record. */
+  readonly key: Key;
+  readonly transaction: Transaction;
+  readonly commit: Commit;
+  readonly footprint: Footprint;
+  /** It will commit with this version or a higher one. */
+  readonly version: number;
+  /** The leader's clock at the prepare, from which its TTLs count. */
+  readonly timeMs: number;
+}
+
+export class Locks {
+  /** By the key of the record. */
+  readonly prepared: Map<Key, Prepared> = new Map();
+  readonly #writers = new Map<Key, Prepared>();
+  readonly #readers = new Map<Key, Prepared[]>();
+  readonly #withSpans = new Set<Prepared>();
+
+  get isEmpty(): boolean {
+    return this.prepared.size === 0;
+  }
+
+  add(prepared: Prepared): void {
+    const { reads, spans, writes } = prepared.footprint;
+    this.prepared.set(prepared.key, prepared);
+    for (const key of writes) this.#writers.set(key, prepared);
+    for (const key of reads) this.#readers.set(key, [...(this.#readers.get(key) ?? []), prepared]);
+    if (spans.length > 0) this.#withSpans.add(prepared);
+  }
+
+  remove(prepared: Prepared): void {
+    const { reads, writes } = prepared.footprint;
+    this.prepared.delete(prepared.key);
+    for (const key of writes) this.#writers.delete(key);
+    for (const key of reads) {
+      const others = this.#readers.get(key)?.filter((each) => each !== prepared) ?? [];
+      if (others.length === 0) this.#readers.delete(key);
+      else this.#readers.set(key, others);
+    }
+    this.#withSpans.delete(prepared);
+  }
+
+  /** The parts that will write `target` if they commit. */
+  writersOf(target: Key | Span): Prepared[] {
+    if (typeof target === 'string') {
+      const writer = this.#writers.get(target);
+      return writer === undefined ? [] : [writer];
+    }
+    const writers = new Set<Prepared>();
+    for (const [key, writer] of this.#writers) if (contains(target, key)) writers.add(writer);
+    return [...writers];
+  }
+
+  /** Whether a transaction other than `id` holds a conflicting lock. */
+  conflictsWith({ reads, spans, writes }: Footprint, id?: string): boolean {
+    if (this.isEmpty) return false;
+    const isOther = (holder: Prepared | undefined): boolean =>
+      holder !== undefined && holder.transaction.id !== id;
+    for (const key of reads) if (isOther(this.#writers.get(key))) return true;
+    for (const span of spans) if (this.writersOf(span).some(isOther)) return true;
+    for (const key of writes) {
+      if (isOther(this.#writers.get(key)) || this.#readers.get(key)?.some(isOther)) return true;
+    }
+    for (const holder of this.#withSpans) {
+      const covers = (span: Span): boolean => writes.some((key) => contains(span, key));
+      if (isOther(holder) && holder.footprint.spans.some(covers)) return true;
+    }
+    return false;
+  }
+}

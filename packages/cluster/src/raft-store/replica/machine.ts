@@ -1,0 +1,188 @@
+/**
+ * The Raft state machine of one shard. `openKvStateMachine` supplies the atomic batches, client
+ * sessions and snapshots. This class runs the operations, and keeps the state in memory in step
+ * with the stored one.
+ *
+ * A batch changes the memory first and the engine a moment later. `isSettled` is false in between
+ * if a reader could notice: a lock is gone but its write is not there yet, or the layout has changed.
+ */
+import {
+  type ApplyResult,
+  type CommittedEntry,
+  type KvStateMachine,
+  type KvStateMachineSnapshot,
+  openKvStateMachine,
+  type StateMachine,
+} from '@ds/raft';
+import type { KeyValueStore, Reader, Transaction } from '@ds/storage';
+import { decode, type Encoder, encode } from '../format/codec.ts';
+import { MAX_KEY_BYTES } from '../format/keys.ts';
+import {
+  addsData,
+  type Operation,
+  type Outcome,
+  outcome,
+  readCommand,
+  writeOutcome,
+} from '../format/operations.ts';
+import { CommitProtocol } from './commit-protocol.ts';
+import { configure, importItems, sweep } from './maintenance.ts';
+import { type ShardEvent, ShardState } from './shard-state.ts';
+
+const CONTENDED = outcome('contended');
+
+export class ShardMachine implements StateMachine {
+  readonly state: ShardState;
+  /** A sequence number that the engine has reached. */
+  visibleSequence = 0;
+  isSettled = true;
+  isApplying = false;
+  /** Called after each batch and each restore. */
+  onApplied: (events: readonly ShardEvent[]) => void = () => {};
+  readonly #protocol: CommitProtocol;
+  #inner!: KvStateMachine;
+  #lastRunIndex = 0;
+  #isCacheValid = true;
+
+  private constructor(shard: number) {
+    this.state = new ShardState(shard);
+    this.#protocol = new CommitProtocol(this.state);
+  }
+
+  static async open(store: KeyValueStore, shard: number): Promise<ShardMachine> {
+    const machine = new ShardMachine(shard);
+    machine.#inner = await openKvStateMachine({
+      store,
+      maxKeyBytes: MAX_KEY_BYTES,
+      isDeletion: (command) => machine.isDeletion(command),
+      apply: (changes, command, { index }) => machine.#run(changes, command, index),
+    });
+    machine.#load(machine.#inner);
+    machine.visibleSequence = machine.state.counters.sequence;
+    return machine;
+  }
+
+  /** The stored state. */
+  get reader(): KvStateMachine {
+    return this.#inner;
+  }
+
+  get appliedIndex(): number {
+    return this.#inner.appliedIndex;
+  }
+
+  get appliedTerm(): number {
+    return this.#inner.appliedTerm;
+  }
+
+  get isLowOnSpace(): boolean {
+    return this.#inner.isLowOnSpace === true;
+  }
+
+  probeSpace(): void {
+    this.#inner.probeSpace?.();
+  }
+
+  isDeletion(command: Uint8Array): boolean {
+    try {
+      return !decode(readCommand, command).operations.some(addsData);
+    } catch (error) {
+      // A malformed command changes nothing, and its proposer learns why when it is applied.
+      if (error instanceof RangeError || error instanceof TypeError) return true;
+      throw error;
+    }
+  }
+
+  /** The commands are only read, so the inner machine need not copy them. */
+  async apply(entries: readonly CommittedEntry[]): Promise<readonly ApplyResult[]> {
+    this.isApplying = true;
+    const results = await this.#inner.apply(entries, true);
+    if (!this.#isCacheValid) this.#load(this.#inner);
+    this.#publish(this.state.events?.splice(0) ?? []);
+    return results;
+  }
+
+  sync(): Promise<number> {
+    return this.#inner.sync();
+  }
+
+  snapshot(): KvStateMachineSnapshot {
+    return this.#inner.snapshot();
+  }
+
+  async restore(...snapshot: Parameters<StateMachine['restore']>): Promise<void> {
+    this.isApplying = true;
+    this.isSettled = false;
+    await this.#inner.restore(...snapshot);
+    this.#load(this.#inner);
+    this.state.events?.splice(0);
+    this.#publish(['reset']);
+  }
+
+  close(): Promise<void> {
+    return this.#inner.close();
+  }
+
+  #load(reader: Reader): void {
+    this.state.load(reader);
+    this.#protocol.load(reader);
+    this.#isCacheValid = true;
+  }
+
+  #publish(events: readonly ShardEvent[]): void {
+    this.visibleSequence = this.state.counters.sequence;
+    this.isApplying = false;
+    this.isSettled = true;
+    this.onApplied(events);
+  }
+
+  #run(changes: Transaction, bytes: Uint8Array, index: number): Uint8Array {
+    const { operations, refused, timeMs } = decode(readCommand, bytes);
+    // A batch runs again after the engine has failed a read. A failed command is rolled back.
+    if (!this.#isCacheValid || index <= this.#lastRunIndex) {
+      this.#load(changes);
+      this.state.events?.splice(0, Infinity, 'reset');
+    }
+    this.#lastRunIndex = index;
+    this.#isCacheValid = false;
+    const skipped = refused.length > 0 ? new Set(refused) : undefined;
+    const eventCount = this.state.events?.length ?? 0;
+    try {
+      const outcomes = operations.map((operation, position) =>
+        skipped?.has(position) ? CONTENDED : this.#perform(changes, operation, timeMs),
+      );
+      this.state.saveCounters(changes);
+      this.#isCacheValid = true;
+      return encode(writeOutcomes, outcomes);
+    } catch (error) {
+      this.isSettled = false;
+      this.state.events?.splice(eventCount);
+      throw error;
+    }
+  }
+
+  #perform(changes: Transaction, operation: Operation, timeMs: number): Outcome {
+    switch (operation.type) {
+      case 'commit':
+        return this.#protocol.commit(changes, operation, timeMs);
+      case 'resolve':
+        this.isSettled = false;
+        return this.#protocol.resolve(changes, operation, timeMs);
+      case 'inquire':
+        return this.#protocol.inquire(changes, operation, timeMs);
+      case 'forget':
+        return this.#protocol.forget(changes, operation);
+      case 'configure':
+        this.isSettled = false;
+        return configure(this.state, changes, operation, timeMs);
+      case 'import':
+        return importItems(this.state, changes, operation);
+      case 'sweep':
+        return sweep(this.state, changes, operation);
+    }
+  }
+}
+
+function writeOutcomes(out: Encoder, outcomes: readonly Outcome[]): void {
+  out.list(outcomes, writeOutcome);
+}

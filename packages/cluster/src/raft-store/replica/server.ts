@@ -1,0 +1,403 @@
+/**
+ * Serves the requests for one replica of a shard.
+ *
+ * A batch of operations is proposed as it came, in the coordinator's session. The leader decodes it
+ * only while there are claims, to refuse the operations that would overtake one.
+ *
+ * A read waits for the parts that were prepared on its keys when it arrived: their transaction may
+ * have been acknowledged already. It need not wait for later ones, so it cannot starve.
+ *
+ * Every wait is bounded. A coordinator that still needs the answer asks again.
+ */
+import type { Clock } from '@ds/clock';
+import { Waiters } from '@ds/internal';
+import { RaftError, type RaftNode } from '@ds/raft';
+import { Decoder, decode, encode, NOTHING, utf8 } from '../format/codec.ts';
+import { UnindexableError } from '../format/index-entries.ts';
+import {
+  type Description,
+  type Level,
+  type Progress,
+  type Reply,
+  type RequestKind,
+  readReadRequest,
+  VERDICTS,
+  type Verdict,
+  writeProgress,
+} from '../format/messages.ts';
+import {
+  BYPASS_CLAIMS,
+  type Commit,
+  type Operation,
+  readCommit,
+  readOperation,
+  readOutcome,
+  writeHeader,
+} from '../format/operations.ts';
+import { type Claim, Claims } from './claims.ts';
+import type { Footprint } from './locks.ts';
+import type { ShardMachine } from './machine.ts';
+import { isAnyPrepared, writeChangePage, writeFindings } from './reads.ts';
+import { failedRead, isRoutedHere } from './validation.ts';
+
+export interface ShardServerParts {
+  readonly node: RaftNode;
+  readonly machine: ShardMachine;
+  readonly clock: Clock;
+  /** The largest reply. */
+  readonly maxBytes: number;
+}
+
+/** The longest wait for a lock, a claim or a change. */
+export const POLL_MS = 1_000;
+const CLAIM_LEASE_MS = 3_000;
+/** The longest wait for a quorum. */
+const QUORUM_MS = 3_000;
+/** How long new prepares are held back, so that a change of the configuration finds none. */
+const DRAIN_MS = 250;
+const NO_POSITIONS: readonly number[] = [];
+const NO_PROGRESS: Progress = { epoch: 0, position: 0 };
+
+/** A failure that had no effect. */
+class Refusal extends Error {
+  readonly status: Reply['status'];
+
+  constructor(status: Reply['status'], message: string) {
+    super(message);
+    this.status = status;
+  }
+}
+
+export class ShardServer {
+  readonly node: RaftNode;
+  readonly machine: ShardMachine;
+  /** Checked after every applied batch. */
+  readonly waiters: Waiters;
+  leader: string | undefined;
+  /** The batches and reads in progress. */
+  busy = 0;
+  readonly #clock: Clock;
+  readonly #maxBytes: number;
+  readonly #claims = new Claims();
+  /** The requests of one tick share a signal, because creating one costs as much as a write. */
+  readonly #limits: { readonly controller: AbortController; readonly endsAtMs: number }[] = [];
+  #limit: AbortSignal | undefined;
+  #lastProposal: Promise<unknown> = Promise.resolve();
+  #draining = 0;
+
+  constructor({ node, machine, clock, maxBytes }: ShardServerParts) {
+    this.node = node;
+    this.machine = machine;
+    this.waiters = new Waiters(clock);
+    this.leader = node.status().leader;
+    this.#clock = clock;
+    this.#maxBytes = maxBytes;
+    node.onChange(({ leader }) => {
+      this.leader = leader;
+      if (!this.isLeader) this.#claims.expire(Infinity, Infinity);
+    });
+  }
+
+  get isLeader(): boolean {
+    return this.leader === this.node.self;
+  }
+
+  /** Never rejects. */
+  async handle(kind: RequestKind, body: Uint8Array, isFromMember: boolean): Promise<Reply> {
+    const weight = kind === 'changes' || kind === 'claim' ? 0 : 1;
+    this.busy += weight;
+    try {
+      const result = await this.#answer(kind, body, isFromMember);
+      return { status: 'ok', leader: this.leader ?? null, body: result };
+    } catch (error) {
+      const hint = error instanceof RaftError ? error.leaderHint : undefined;
+      const leader = hint ?? this.leader ?? null;
+      const message = error instanceof Error ? error.message : String(error);
+      const cause = error instanceof RaftError && error.code === 'RAFT_REFUSED' ? error.cause : '';
+      const text = cause ? `${message}: ${cause}` : message;
+      return { status: statusOf(error, kind), leader, body: utf8(text.slice(0, 1_000)) };
+    } finally {
+      this.busy -= weight;
+    }
+  }
+
+  tick(): void {
+    const nowMs = this.#clock.monotonic();
+    this.#limit = undefined;
+    while (this.#limits.length > 0 && this.#limits[0]!.endsAtMs <= nowMs) {
+      const message = `no quorum responded within ${QUORUM_MS} ms`;
+      this.#limits.shift()!.controller.abort(new DOMException(message, 'TimeoutError'));
+    }
+    if (!this.#claims.isEmpty) this.#claims.expire(nowMs, nowMs + CLAIM_LEASE_MS - POLL_MS);
+  }
+
+  close(): void {
+    const closed = new Error('the replica is closed');
+    this.waiters.close(closed);
+    this.#claims.expire(Infinity, Infinity);
+    for (const { controller } of this.#limits.splice(0)) controller.abort(closed);
+  }
+
+  /** Resolves when the state has every write that was acknowledged before the call. */
+  confirm(): Promise<unknown> {
+    return this.node.readIndex({ signal: this.#signal() });
+  }
+
+  /** Resolves with whether `holds` became true within `ms`. */
+  until(ms: number, holds: () => boolean): Promise<boolean> {
+    return this.waiters.until(holds, { deadline: this.#clock.monotonic() + ms });
+  }
+
+  /** Await this while the machine is not settled, and read in the same turn in which it is. */
+  async settled(): Promise<void> {
+    if (await this.until(QUORUM_MS, () => this.machine.isSettled)) return;
+    throw new Refusal('redirect', 'the replica is restoring a snapshot, or waiting for its disk');
+  }
+
+  #answer(kind: RequestKind, body: Uint8Array, isFromMember: boolean): Promise<Uint8Array> {
+    switch (kind) {
+      case 'apply':
+        return this.#apply(body, isFromMember);
+      case 'read':
+        return this.#read(body);
+      case 'validate':
+        return this.#validate(decode(readCommit, body)).then(verdictBytes);
+      case 'claim':
+        return this.#claim(decode(readCommit, body)).then(verdictBytes);
+      case 'release':
+        this.#claims.release(new Decoder(body).integer());
+        return Promise.resolve(NOTHING);
+      case 'session':
+        return this.#register();
+      case 'describe':
+        return this.#describe(body[0] === 1);
+      case 'changes':
+        return this.#changes(new Decoder(body));
+    }
+  }
+
+  async #register(): Promise<Uint8Array> {
+    this.#checkLeader();
+    const session = await this.node.registerSession({ signal: this.#signal() });
+    return encode((out) => out.integer(session), undefined);
+  }
+
+  async #apply(body: Uint8Array, mayAdminister: boolean): Promise<Uint8Array> {
+    this.#checkLeader();
+    const input = new Decoder(body);
+    const tag = {
+      session: input.integer(),
+      sequence: input.integer(),
+      acknowledged: input.integer(),
+    };
+    const changesConfig = input.byte() === 1 && mayAdminister;
+    const batch = input.bytes(input.remaining);
+    if (changesConfig) await this.#drain();
+    const isScheduled = !this.#claims.isEmpty || this.#draining > 0;
+    const operations = isScheduled ? readBatch(batch, mayAdminister) : undefined;
+    const refused = operations ? this.#overtaking(operations) : NO_POSITIONS;
+    const timeMs = Math.max(1, Math.floor(this.#clock.now()));
+    const command = encode((out) => {
+      writeHeader(out, { timeMs, mayAdminister, refused });
+      out.bytes(batch);
+    }, undefined);
+    if (this.node.isOutOfSpace && !this.machine.isDeletion(command)) {
+      throw new Refusal('disk-full', 'the disks of too many members are full');
+    }
+    const proposal = this.node.propose(command, { tag, signal: this.#signal() });
+    this.#lastProposal = proposal;
+    const outcomes = await proposal;
+    if (operations) this.#releaseUsedClaims(operations, outcomes);
+    return encode((out) => {
+      writeProgress(out, this.#progress());
+      out.bytes(outcomes);
+    }, undefined);
+  }
+
+  async #drain(): Promise<void> {
+    this.#draining += 1;
+    try {
+      await this.#barrier();
+      await this.until(DRAIN_MS, () => this.machine.state.locks.isEmpty);
+    } finally {
+      this.#draining -= 1;
+    }
+  }
+
+  #overtaking(operations: readonly Operation[]): number[] {
+    return operations.flatMap((operation, position) => {
+      if (operation.type !== 'commit') return [];
+      const isPrepare = (operation.transaction?.participants.length ?? 1) > 1;
+      if (isPrepare && this.#draining > 0) return [position];
+      if (operation.claim === BYPASS_CLAIMS || this.#claims.isEmpty) return [];
+      return this.#claims.refuses(this.#footprintOf(operation), operation.claim) ? [position] : [];
+    });
+  }
+
+  /** Saves the next in the queue the coordinator's round trip. A prepared part has its locks. */
+  #releaseUsedClaims(operations: readonly Operation[], encoded: Uint8Array): void {
+    const outcomes = decode((input) => input.list(readOutcome), encoded);
+    for (const [position, operation] of operations.entries()) {
+      if (operation.type !== 'commit' || outcomes[position]?.status !== 'ok') continue;
+      this.#claims.release(operation.claim);
+    }
+  }
+
+  /** Also renews the claim. The verdict spares the coordinator a commit whose reads have changed. */
+  async #claim(commit: Commit): Promise<Verdict> {
+    this.#checkLeader();
+    while (!this.machine.isSettled) await this.settled();
+    const known = this.#claims.get(commit.claim);
+    const claim = known ?? this.#claims.add(commit.claim, this.#footprintOf(commit));
+    claim.expiresAtMs = this.#clock.monotonic() + CLAIM_LEASE_MS;
+    if (!claim.isGranted) await nextWake(claim);
+    if (!claim.isGranted || claim.isReleased) return 'waiting';
+    await this.#barrier();
+    const isUnlocked = (): boolean => !this.machine.state.locks.conflictsWith(claim.footprint);
+    if (!(await this.until(POLL_MS, isUnlocked))) return 'waiting';
+    while (!this.machine.isSettled) await this.settled();
+    return this.#verdictOn(commit);
+  }
+
+  async #validate(commit: Commit): Promise<Verdict> {
+    const { machine } = this;
+    await this.confirm();
+    const footprint = this.#footprintOf(commit);
+    const targets = [...footprint.reads, ...footprint.spans];
+    const writers = targets.flatMap((target) => machine.state.locks.writersOf(target));
+    if (!(await this.until(POLL_MS, () => !isAnyPrepared(machine, writers)))) return 'waiting';
+    while (!machine.isSettled) await this.settled();
+    if (machine.state.locks.conflictsWith(footprint)) return 'changed';
+    const verdict = this.#verdictOn(commit);
+    // The check of an absent key carries the sequence number of its read.
+    const { lastDeletion } = machine.state;
+    const followsDeletion =
+      commit.checks.some(({ type, version }) => type === 'absent' && version < lastDeletion) ||
+      commit.spans.some(({ sequence }) => sequence < lastDeletion);
+    return verdict === 'valid' && followsDeletion ? 'deletions' : verdict;
+  }
+
+  #verdictOn(commit: Commit): Verdict {
+    const { state, reader } = this.machine;
+    if (!isRoutedHere(state, commit)) return 'stale';
+    return failedRead(state, reader, commit, 0) ? 'changed' : 'valid';
+  }
+
+  async #read(body: Uint8Array): Promise<Uint8Array> {
+    const { machine } = this;
+    const { level, seen, waitMs, maxBytes, targets } = decode(readReadRequest, body);
+    if (level === 'leader') this.#checkLeader();
+    else await this.#catchUp(level, seen);
+    let isBlocked: ((position: number) => boolean) | undefined;
+    const { locks } = machine.state;
+    if (level !== 'stale' && !locks.isEmpty) {
+      const writers = targets.map((target) => locks.writersOf(target));
+      const all = writers.flat();
+      if (all.length > 0) {
+        await this.until(Math.min(waitMs, POLL_MS), () => !isAnyPrepared(machine, all));
+        isBlocked = (position) => isAnyPrepared(machine, writers[position]!);
+      }
+    }
+    while (!machine.isSettled) await this.settled();
+    return encode((out) => {
+      writeProgress(out, this.#progress());
+      out.integer(Math.max(0, Math.floor(this.#clock.now())));
+      writeFindings(out, machine, targets, Math.min(maxBytes, this.#maxBytes), isBlocked);
+    }, undefined);
+  }
+
+  /** A replica that has applied a later layout than the bookmark's has all that it has seen. */
+  async #catchUp(level: Level, seen: Progress): Promise<void> {
+    const isBehind = (): boolean => {
+      const { epoch, position } = this.#progress();
+      return (epoch - seen.epoch || position - seen.position) < 0;
+    };
+    if (level === 'stale' || (level === 'session' && !isBehind())) return;
+    await this.confirm();
+    if (!isBehind()) return;
+    if (this.#progress().epoch < seen.epoch)
+      throw new Refusal('redirect', 'a cutover is under way');
+    const problem = `the bookmark has seen log index ${seen.position}, which this shard has not committed`;
+    throw new Refusal('invalid-bookmark', `${problem}; discard it`);
+  }
+
+  async #describe(isConfirmed: boolean): Promise<Uint8Array> {
+    await this.#catchUp(isConfirmed ? 'linearizable' : 'stale', NO_PROGRESS);
+    while (!this.machine.isSettled) await this.settled();
+    const { config, counters, lastDeletion } = this.machine.state;
+    const { sequence, logEnd } = counters;
+    return utf8(JSON.stringify({ config, sequence, lastDeletion, logEnd } satisfies Description));
+  }
+
+  async #changes(input: Decoder): Promise<Uint8Array> {
+    const { machine } = this;
+    const offset = input.integer();
+    const waitMs = Math.min(input.integer(), POLL_MS);
+    const maxBytes = Math.min(input.integer(), this.#maxBytes);
+    await this.confirm();
+    await this.until(waitMs, () => machine.state.counters.logEnd !== offset);
+    while (!machine.isSettled) await this.settled();
+    return encode((out) => writeChangePage(out, machine, offset, maxBytes), undefined);
+  }
+
+  /** Resolves when the operations that this leader has admitted so far are applied, or have failed. */
+  #barrier(): Promise<unknown> {
+    return Promise.allSettled([this.#lastProposal]);
+  }
+
+  /** The state machine reports a value that cannot be indexed. For scheduling, its key suffices. */
+  #footprintOf(commit: Commit): Footprint {
+    const { state, reader } = this.machine;
+    try {
+      return state.footprintOf(reader, commit);
+    } catch (error) {
+      if (!(error instanceof UnindexableError)) throw error;
+      return { reads: [], spans: [], writes: commit.writes.map(({ key }) => key) };
+    }
+  }
+
+  #progress(): Progress {
+    const { state, appliedIndex } = this.machine;
+    return { epoch: state.config?.layout.epoch ?? 0, position: appliedIndex };
+  }
+
+  #checkLeader(): void {
+    if (this.isLeader) return;
+    const { leader } = this;
+    throw new Refusal('redirect', leader ? `'${leader}' leads` : 'no leader is elected');
+  }
+
+  #signal(): AbortSignal {
+    if (this.#limit !== undefined) return this.#limit;
+    const controller = new AbortController();
+    this.#limits.push({ controller, endsAtMs: this.#clock.monotonic() + QUORUM_MS });
+    this.#limit = controller.signal;
+    return this.#limit;
+  }
+}
+
+function readBatch(batch: Uint8Array, mayAdminister: boolean): Operation[] {
+  return decode((input) => input.list((each) => readOperation(each, mayAdminister)), batch);
+}
+
+function verdictBytes(verdict: Verdict): Uint8Array {
+  return Uint8Array.of(VERDICTS.indexOf(verdict));
+}
+
+/** A repeated request ends the wait of the one before. */
+function nextWake(claim: Claim): Promise<void> {
+  claim.wake?.();
+  return new Promise((resolve) => {
+    claim.wake = resolve;
+  });
+}
+
+function statusOf(error: unknown, kind: RequestKind): Reply['status'] {
+  if (error instanceof Refusal) return error.status;
+  if (error instanceof RangeError || error instanceof TypeError) return 'rejected';
+  const code = error instanceof RaftError ? error.code : undefined;
+  if (code === 'RAFT_REFUSED') return 'rejected';
+  if (code === 'RAFT_SESSION_EXPIRED' || code === 'RAFT_SESSION_STALE') return 'session-expired';
+  const isNotAppended = code === 'RAFT_NOT_LEADER' || code === 'RAFT_OVERLOADED';
+  return kind !== 'apply' || isNotAppended ? 'redirect' : 'uncertain';
+}

@@ -1,0 +1,245 @@
+/**
+ * The data of one shard: its items, and what is kept with them in the same atomic write. A change
+ * of a key also changes its local index entries, its place in the expiry index, and the change log.
+ *
+ * The fields are a cache of the stored state. After a failed command they are loaded again.
+ */
+import { byteString } from '@ds/internal';
+import { RESERVED_PREFIX } from '@ds/kv/intents';
+import type { Reader, Transaction } from '@ds/storage';
+import {
+  type Decoder,
+  decode,
+  type Encoder,
+  encode,
+  NOTHING,
+  textOf,
+  utf8,
+} from '../format/codec.ts';
+import { type Config, checkConfig, type IndexConfig } from '../format/config.ts';
+import { entriesOf, isCovered, missingFrom, storedEntriesOf } from '../format/index-entries.ts';
+import { decodeItem, encodeItem, type Item, writeChange } from '../format/items.ts';
+import { bytesOf, type Key, numberText, SPACE, type Span, userKeyOf } from '../format/keys.ts';
+import type { Commit } from '../format/operations.ts';
+import { isOwn } from '../format/placement.ts';
+import { type Footprint, Locks } from './locks.ts';
+
+export interface Counters {
+  /** The highest version so far. */
+  sequence: number;
+  /** The change log holds the offsets from `logStart` up to `logEnd`. */
+  logStart: number;
+  logEnd: number;
+  /** While both are false, a put of a key without indexes reads nothing. */
+  mayExpire: boolean;
+  mayHaveLegacyIntents: boolean;
+}
+
+/** For watches: a changed data key, or a change of the keys that the shard owns. */
+export type ShardEvent = { readonly key: Key; readonly item: Item | undefined } | 'reset';
+
+export interface Row {
+  readonly key: Key;
+  readonly item: Item;
+  readonly stored: Uint8Array;
+}
+
+const FORMAT = 1;
+/** Clients of 0.4.0 delete a record of their own after each transaction. No user reads those. */
+const LEGACY_RECORDS = SPACE.data + RESERVED_PREFIX;
+const COUNTERS_KEY = bytesOf(SPACE.counters);
+const CONFIG_KEY = bytesOf(SPACE.config);
+
+export class ShardState {
+  readonly shard: number;
+  /** Undefined until the store's creation has configured the shard. */
+  config: Config | undefined;
+  localIndexes: readonly IndexConfig[] = [];
+  globalIndexes: readonly IndexConfig[] = [];
+  counters: Counters = freshCounters();
+  locks: Locks = new Locks();
+  /** No key was deleted after this sequence number. Not stored, so only an upper bound. */
+  lastDeletion = 0;
+  /** No key expires before this time. Not stored, so only a lower bound. */
+  nextExpiryMs = 0;
+  /** Undefined while the shard has no watch. */
+  events: ShardEvent[] | undefined;
+
+  constructor(shard: number) {
+    this.shard = shard;
+  }
+
+  load(reader: Reader): void {
+    const counters = reader.get(COUNTERS_KEY);
+    const config = reader.get(CONFIG_KEY);
+    this.counters = counters ? decode(readCounters, counters) : freshCounters();
+    this.#adopt(config && checkConfig(JSON.parse(textOf(config))));
+    this.locks = new Locks();
+    this.lastDeletion = this.counters.sequence;
+    this.nextExpiryMs = 0;
+  }
+
+  saveCounters(changes: Transaction): void {
+    changes.put(COUNTERS_KEY, encode(writeCounters, this.counters));
+  }
+
+  /** A new layout goes into the change log, where it tells the feed to change shards. */
+  configure(changes: Transaction, config: Config, timeMs: number): void {
+    const former = this.config;
+    changes.put(CONFIG_KEY, utf8(JSON.stringify(config)));
+    this.#adopt(config);
+    this.counters.sequence = Math.max(this.counters.sequence, config.minVersion);
+    if (former === undefined || former.layout.epoch === config.layout.epoch) return;
+    this.#log(changes, SPACE.config, utf8(JSON.stringify(config.layout)), timeMs);
+    this.events?.push('reset');
+  }
+
+  item(reader: Reader, key: Key): Item | undefined {
+    const stored = reader.get(bytesOf(key));
+    return stored && decodeItem(stored);
+  }
+
+  /** All items in `span`. `isOwnRow` tells those of a move apart. */
+  *rows(reader: Reader, { lower, upper }: Span, reverse = false): Generator<Row> {
+    for (const { key, value } of reader.range({
+      gte: bytesOf(lower),
+      lt: bytesOf(upper),
+      reverse,
+    })) {
+      yield { key: byteString(key), item: decodeItem(value), stored: value };
+    }
+  }
+
+  isOwnRow({ key, item }: Pick<Row, 'key' | 'item'>): boolean {
+    const { isMoving, layout } = this.config!;
+    return !isMoving || isOwn(layout, this.shard, key, item);
+  }
+
+  /** Applies a user's write. Undefined deletes the key. */
+  write(changes: Transaction, key: Key, item: Item | undefined, timeMs: number): void {
+    const stored = this.store(changes, key, item);
+    if (stored === undefined) return;
+    const { isMoving, feed } = this.config!;
+    const isData = key[0] === SPACE.data;
+    if (isMoving || (feed && isData)) this.#log(changes, key, stored, timeMs);
+    if (isData) this.events?.push({ key, item });
+  }
+
+  /**
+   * Changes an item without logging it, as a move does. Returns its encoding, which is empty after
+   * a delete, or undefined if there was nothing to delete.
+   */
+  store(changes: Transaction, key: Key, item: Item | undefined): Uint8Array | undefined {
+    const { counters } = this;
+    const isIndexed = this.localIndexes.length > 0 && isCovered(this.localIndexes, key);
+    const needsFormer = item === undefined || isIndexed || counters.mayExpire;
+    const former = needsFormer ? this.item(changes, key) : undefined;
+    if (item === undefined && former === undefined) return undefined;
+    if (isIndexed) this.#replaceEntries(changes, key, former, item);
+    if (former?.expiresAtMs) changes.delete(expiryKey(former.expiresAtMs, key));
+    if (item === undefined) {
+      changes.delete(bytesOf(key));
+      if (!key.startsWith(LEGACY_RECORDS)) this.lastDeletion = counters.sequence;
+      return NOTHING;
+    }
+    if (item.expiresAtMs !== 0) {
+      changes.put(expiryKey(item.expiresAtMs, key), NOTHING);
+      counters.mayExpire = true;
+      this.nextExpiryMs = Math.min(this.nextExpiryMs, item.expiresAtMs);
+    }
+    counters.mayHaveLegacyIntents ||= item.isLegacyIntent;
+    const stored = encodeItem(item);
+    changes.put(bytesOf(key), stored);
+    return stored;
+  }
+
+  putEntry(changes: Transaction, entry: Key, record: Key, version: number): void {
+    const item = { version, expiresAtMs: 0, isLegacyIntent: false, value: userKeyOf(record) };
+    changes.put(bytesOf(entry), encodeItem(item));
+  }
+
+  /** @throws {UnindexableError} */
+  footprintOf(reader: Reader, commit: Commit): Footprint {
+    const writes = commit.writes.map(({ key }) => key);
+    for (const { type, key, value } of this.localIndexes.length > 0 ? commit.writes : []) {
+      if (!isCovered(this.localIndexes, key)) continue;
+      const before = storedEntriesOf(
+        this.localIndexes,
+        key,
+        indexedValueOf(this.item(reader, key)),
+      );
+      const after = entriesOf(this.localIndexes, key, type === 'put' ? value : undefined);
+      for (const entry of [...missingFrom(after, before), ...missingFrom(before, after)]) {
+        writes.push(entry.key);
+      }
+    }
+    return { reads: commit.checks.map(({ key }) => key), spans: commit.spans, writes };
+  }
+
+  #replaceEntries(
+    changes: Transaction,
+    key: Key,
+    former: Item | undefined,
+    item: Item | undefined,
+  ) {
+    const before = storedEntriesOf(this.localIndexes, key, indexedValueOf(former));
+    const after = storedEntriesOf(this.localIndexes, key, indexedValueOf(item));
+    for (const entry of missingFrom(after, before)) {
+      changes.delete(bytesOf(entry.key));
+      this.lastDeletion = this.counters.sequence;
+    }
+    for (const entry of missingFrom(before, after)) {
+      this.putEntry(changes, entry.key, key, item!.version);
+    }
+  }
+
+  #log(changes: Transaction, key: Key, stored: Uint8Array, timeMs: number): void {
+    changes.put(changeKey(this.counters.logEnd), encode(writeChange, { timeMs, key, stored }));
+    this.counters.logEnd += 1;
+  }
+
+  #adopt(config: Config | undefined): void {
+    this.config = config;
+    this.localIndexes = config?.indexes.filter(({ scope }) => scope === 'local') ?? [];
+    this.globalIndexes = config?.indexes.filter(({ scope }) => scope === 'global') ?? [];
+  }
+}
+
+/** The value that indexes see. */
+export function indexedValueOf(item: Item | undefined): Uint8Array | undefined {
+  return item?.isLegacyIntent ? undefined : item?.value;
+}
+
+export function changeKey(offset: number): Uint8Array {
+  return bytesOf(SPACE.change + numberText(offset));
+}
+
+export function expiryKey(timeMs: number, key: Key = ''): Uint8Array {
+  return bytesOf(SPACE.expiry + numberText(timeMs) + key);
+}
+
+function freshCounters(): Counters {
+  return { sequence: 0, logStart: 0, logEnd: 0, mayExpire: false, mayHaveLegacyIntents: false };
+}
+
+function writeCounters(out: Encoder, counters: Counters): void {
+  out.byte(FORMAT);
+  out.integer(counters.sequence);
+  out.integer(counters.logStart);
+  out.integer(counters.logEnd);
+  out.byte(Number(counters.mayExpire));
+  out.byte(Number(counters.mayHaveLegacyIntents));
+}
+
+function readCounters(input: Decoder): Counters {
+  const format = input.byte();
+  if (format !== FORMAT)
+    throw new RangeError(`the shard has format ${format}; upgrade this member`);
+  return {
+    sequence: input.integer(),
+    logStart: input.integer(),
+    logEnd: input.integer(),
+    mayExpire: input.byte() === 1,
+    mayHaveLegacyIntents: input.byte() === 1,
+  };
+}

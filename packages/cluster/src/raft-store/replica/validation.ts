@@ -1,0 +1,135 @@
+/** Decides whether a commit may apply to the current state of a shard. It changes nothing. */
+import { showKey } from '@ds/internal';
+import { compareBytes, type Reader } from '@ds/storage';
+import { textOf } from '../format/codec.ts';
+import { entriesOf, isCovered, missingFrom, storedEntriesOf } from '../format/index-entries.ts';
+import { type Item, isOverdue } from '../format/items.ts';
+import { type Key, userKeyOf } from '../format/keys.ts';
+import {
+  type Check,
+  type Commit,
+  type Mutation,
+  type Outcome,
+  outcome,
+  type SpanCheck,
+  UNCHECKED,
+} from '../format/operations.ts';
+import { serves } from '../format/placement.ts';
+import { indexedValueOf, type ShardState } from './shard-state.ts';
+
+/** Whether the coordinator has routed `commit` by the configuration that the shard has. */
+export function isRoutedHere({ config, shard }: ShardState, commit: Commit): boolean {
+  if (config === undefined) return false;
+  if (commit.indexEpoch !== 0 && commit.indexEpoch !== config.indexEpoch) return false;
+  const hasSameLayout = commit.layoutEpoch === config.layout.epoch && !config.previous;
+  if (commit.spans.length > 0 && !hasSameLayout) return false;
+  for (const { key } of commit.checks) if (!serves(config, shard, key)) return false;
+  for (const { key } of commit.writes) if (!serves(config, shard, key)) return false;
+  return true;
+}
+
+/** The first check or span that does not hold. */
+export function failedRead(
+  state: ShardState,
+  reader: Reader,
+  { checks, spans, isLegacy }: Commit,
+  timeMs: number,
+): Outcome | undefined {
+  for (let position = 0; position < checks.length; position += 1) {
+    const check = checks[position]!;
+    const item = state.item(reader, check.key);
+    const mustSettle = item && check.type !== 'overdue' && isUnsettled(item, isLegacy, timeMs);
+    if (mustSettle) return unsettled(check.key);
+    if (!holds(check, item, timeMs)) return outcome('conflict', item?.version ?? 0, position);
+  }
+  const changed = spans.findIndex((span) => hasChanged(state, reader, span));
+  return changed < 0 ? undefined : outcome('conflict', 0, checks.length + changed);
+}
+
+/**
+ * The first write that the shard cannot apply as it is.
+ * @throws {UnindexableError}
+ */
+export function refusedWrite(
+  state: ShardState,
+  reader: Reader,
+  commit: Commit,
+  timeMs: number,
+): Outcome | undefined {
+  const { indexes } = state.config!;
+  const mayMeetIntent = state.counters.mayHaveLegacyIntents && !commit.isLegacy;
+  for (const write of commit.writes) {
+    const { type, key } = write;
+    if (mayMeetIntent && state.item(reader, key)?.isLegacyIntent) return unsettled(key);
+    if (type === 'increment') {
+      const item = state.item(reader, key);
+      if (item && isOverdue(item, timeMs)) return unsettled(key);
+      if (incremented(item, write) === undefined) return notACounter(key);
+    }
+    if (indexes.length === 0 || !isCovered(indexes, key)) continue;
+    if (type === 'legacy-intent') {
+      const remedy = 'upgrade the client, which cannot maintain indexes in such a transaction';
+      return outcome('invalid', 0, 0, `${showKey(userKeyOf(key))} is indexed; ${remedy}`);
+    }
+    const added = entriesOf(indexes, key, type === 'put' ? write.value : undefined);
+    if (commit.indexEpoch !== 0 || !isCovered(state.globalIndexes, key)) continue;
+    const before = storedEntriesOf(
+      state.globalIndexes,
+      key,
+      indexedValueOf(state.item(reader, key)),
+    );
+    const after = added.filter(({ index }) => index.scope === 'global');
+    const isUnchanged = before.length === after.length && missingFrom(before, after).length === 0;
+    if (!isUnchanged) return outcome('needs-entries');
+  }
+  return undefined;
+}
+
+/** Undefined unless the value and the sum are safe integers in decimal. */
+export function incremented(item: Item | undefined, { value }: Mutation): number | undefined {
+  const terms = [item ? textOf(item.value) : '0', textOf(value)];
+  if (!terms.every((term) => /^-?\d{1,16}$/.test(term))) return undefined;
+  const numbers = terms.map(Number);
+  const sum = numbers[0]! + numbers[1]!;
+  return [...numbers, sum].every(Number.isSafeInteger) ? sum : undefined;
+}
+
+export function unsettled(key: Key): Outcome {
+  return outcome('unsettled', 0, 0, key);
+}
+
+/** An expired key counts as absent only once it is deleted, so that no clock can bring it back. */
+function isUnsettled(item: Item, isLegacy: boolean, timeMs: number): boolean {
+  return item.isLegacyIntent ? !isLegacy : isOverdue(item, timeMs);
+}
+
+function holds({ type, version, holder }: Check, item: Item | undefined, timeMs: number): boolean {
+  switch (type) {
+    case 'absent':
+      return item === undefined;
+    case 'exists':
+      return item !== undefined;
+    case 'version':
+      return item?.version === version;
+    case 'overdue':
+      return item?.version === version && isOverdue(item, timeMs);
+    case 'holder':
+      return item === undefined || compareBytes(item.value, holder!) === 0;
+  }
+}
+
+function hasChanged(state: ShardState, reader: Reader, span: SpanCheck): boolean {
+  if (span.count === UNCHECKED) return false;
+  let count = 0;
+  for (const row of state.rows(reader, span)) {
+    if (!state.isOwnRow(row)) continue;
+    count += 1;
+    if (count > span.count || row.item.version > span.sequence) return true;
+  }
+  return count !== span.count;
+}
+
+function notACounter(key: Key): Outcome {
+  const problem = `${showKey(userKeyOf(key))} must hold a safe integer, before and after an increment`;
+  return outcome('invalid', 0, 0, `${problem}; overwrite or delete it`);
+}

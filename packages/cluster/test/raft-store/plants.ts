@@ -1,0 +1,61 @@
+/** Mutants of the commit protocol and of alterations, which `runRaftStore` must detect. */
+import { Driver } from '../../src/raft-store/alter/driver.ts';
+import { ParallelCommit } from '../../src/raft-store/coordinator/parallel-commit.ts';
+import { outcome } from '../../src/raft-store/format/operations.ts';
+import { CommitProtocol } from '../../src/raft-store/replica/commit-protocol.ts';
+import { Locks } from '../../src/raft-store/replica/locks.ts';
+import { runRaftStore } from './scenario.ts';
+
+type Run = (seed: number) => Promise<{ events: number }>;
+
+function replacing<T, Name extends keyof T>(
+  prototype: T,
+  name: Name,
+  mutate: (sound: T[Name]) => T[Name] & ThisType<T>,
+) {
+  const spoiled: Run = async (seed) => {
+    const sound = prototype[name];
+    prototype[name] = mutate(sound);
+    try {
+      return await runRaftStore(seed);
+    } finally {
+      prototype[name] = sound;
+    }
+  };
+  return { spoiled, sound: runRaftStore };
+}
+
+export const RAFT_STORE_PLANTS: Readonly<Record<string, { spoiled: Run; sound: Run }>> = {
+  'recovery does not fence a part that has yet to arrive': replacing(
+    CommitProtocol.prototype,
+    'abortUnknown',
+    () => () => outcome('aborted'),
+  ),
+  'recovery commits when the first part is prepared': replacing(
+    ParallelCommit.prototype,
+    'decide',
+    () => async (inquiries) => {
+      const answers = await Promise.all(inquiries);
+      return answers.find(({ status }) => status !== 'aborted')?.number ?? 0;
+    },
+  ),
+  'a read does not wait for a prepared write': replacing(
+    Locks.prototype,
+    'writersOf',
+    () => () => [],
+  ),
+  'a prepared part does not lock what it has read': replacing(
+    Locks.prototype,
+    'add',
+    (sound) =>
+      function (prepared) {
+        const footprint = { ...prepared.footprint, reads: [], spans: [] };
+        sound.call(this, { ...prepared, footprint });
+      },
+  ),
+  'a cutover does not replay the last changes': replacing(
+    Driver.prototype,
+    'drainLogs',
+    () => async () => {},
+  ),
+};
