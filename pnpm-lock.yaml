@@ -907,9 +907,18 @@ importers:
 
   packages/cluster:
     dependencies:
+      '@ds/broker':
+        specifier: workspace:*
+        version: link:../broker
+      '@ds/cache':
+        specifier: workspace:*
+        version: link:../cache
       '@ds/clock':
         specifier: workspace:*
         version: link:../clock
+      '@ds/eventstore':
+        specifier: workspace:*
+        version: link:../eventstore
       '@ds/hashring':
         specifier: workspace:*
         version: link:../hashring
@@ -925,12 +934,18 @@ importers:
       '@ds/raft':
         specifier: workspace:*
         version: link:../raft
+      '@ds/ratelimit':
+        specifier: workspace:*
+        version: link:../ratelimit
       '@ds/replication':
         specifier: workspace:*
         version: link:../replication
       '@ds/resilience':
         specifier: workspace:*
         version: link:../resilience
+      '@ds/saga':
+        specifier: workspace:*
+        version: link:../saga
       '@ds/shard':
         specifier: workspace:*
         version: link:../shard
@@ -959,18 +974,9 @@ importers:
         specifier: 15.1.3
         version: 15.1.3
     devDependencies:
-      '@ds/cache':
-        specifier: workspace:*
-        version: link:../cache
       '@ds/internal':
         specifier: workspace:*
         version: link:../internal
-      '@ds/ratelimit':
-        specifier: workspace:*
-        version: link:../ratelimit
-      '@ds/saga':
-        specifier: workspace:*
-        version: link:../saga
       '@ds/sim':
         specifier: workspace:*
         version: link:../sim

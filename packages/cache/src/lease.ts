@@ -16,10 +16,18 @@ export interface Instant {
   readonly wallMs: number;
 }
 
+/**
+ * Reads both clocks, for `Lease.extend`.
+ * @private
+ */
 export function instant(clock: Clock): Instant {
   return { monotonicMs: clock.monotonic(), wallMs: clock.now() };
 }
 
+/**
+ * For the implementations of `Tier` in other packages.
+ * @private
+ */
 export class Lease {
   #untilMs = Number.NEGATIVE_INFINITY;
   #untilWallMs = Number.NEGATIVE_INFINITY;

@@ -21,6 +21,7 @@ import {
   object,
   onAbort,
   orAborted,
+  positive,
   renameOptions,
   validator,
   WriteWindow,
@@ -44,6 +45,8 @@ import { CallSignals } from './call-signals.ts';
 import type {
   BatchOperation,
   BatchOptions,
+  BatchWrite,
+  CallOptions,
   Change,
   ClusterClient,
   ClusterJournal,
@@ -60,13 +63,16 @@ import type {
 import { acquireNested, runLocked } from './critical-section.ts';
 import { ClusterError, warn } from './errors.ts';
 import { ExpiringKeys, type KeyLease } from './expiring-keys.ts';
+import type { LeaderCaller } from './leader-calls.ts';
 import { LockAcquirer } from './lock-acquirer.ts';
 import type { Due, Turn } from './lock-queues.ts';
 import { expiryOf } from './lock-ticket.ts';
+import { closeServices, type ServiceContext, serviceContexts } from './service-context.ts';
 import type { OpenStoreOptions, Store, StoreDefinition } from './stores/store.ts';
 import { NAME, PREFIX, VERSION } from './validators.ts';
 import { keyOf, lockOf, valueToPut } from './values.ts';
 import { closable } from './watcher.ts';
+import { CONDITION, type Expectation, expectationOf } from './write-conditions.ts';
 
 export interface ClusterApiParts {
   readonly self: string;
@@ -81,6 +87,11 @@ export interface ClusterApiParts {
   /** Receives operator alerts. @default console.warn */
   readonly onProblem?: ((problem: string) => void) | undefined;
 }
+
+type ConditionalWrite = (
+  ifVersion: number | undefined,
+  signal: AbortSignal | undefined,
+) => Promise<CoordinationResult>;
 
 const NO_OPTIONS = {};
 const LEASE_MS = 5_000;
@@ -102,9 +113,15 @@ export const FENCE_NAMES = ['fence', 'ifHeld'] as const;
 export const FENCE: Fields<Omit<FenceOptions, 'ifHeld'>> = {
   fence: object<LockHandle>('the handle passed to the callback of lock() or lead()'),
 };
-const WRITE: Fields<Omit<WriteOptions, 'ifHeld'>> = { ...FENCE, signal, ifVersion: VERSION };
+const CALL: Fields<CallOptions> = { signal, timeoutMs: positive };
+const WRITE: Fields<Omit<WriteOptions, 'ifHeld'>> = {
+  ...FENCE,
+  ...CALL,
+  ifVersion: VERSION,
+  if: CONDITION,
+};
 const PUT: Fields<Omit<PutOptions, 'ifHeld'>> = { ...WRITE, ttlMs: integer(1, MAX_TTL_MS) };
-const BATCH: Fields<BatchOptions> = { ...FENCE, signal };
+const BATCH: Fields<BatchOptions> = { ...FENCE, ...CALL };
 const LEAD: Fields<LeadOptions> = { signal, holdUntilAborted: flag };
 
 export abstract class ClusterApi implements ClusterClient {
@@ -124,6 +141,8 @@ export abstract class ClusterApi implements ClusterClient {
     send: (command, signal) => this.#send(command, signal),
     read: (key, signal) => this.#untilAbandoned.run(signal, (until) => this.findLease(key, until)),
   });
+  readonly #services: ServiceContext;
+  readonly #servicesClosed = new AbortController();
   #hasWarnedOfLead = false;
   #heldLocks = 0;
   #lease: Promise<Lease> | undefined;
@@ -135,6 +154,15 @@ export abstract class ClusterApi implements ClusterClient {
     this.self = parts.self;
     this.#parts = parts;
     const { self, client, clock, random } = parts;
+    this.#services = {
+      clock,
+      random,
+      onProblem: (problem) => invokeSafely('cluster', parts.onProblem ?? warn, problem),
+      closed: this.#servicesClosed.signal,
+      leader: () => this.leaderCaller(),
+      open: new Set(),
+    };
+    serviceContexts.set(this, this.#services);
     this.#acquirer = new LockAcquirer({
       ...{ self, clock, random },
       execute: client.propose,
@@ -153,6 +181,7 @@ export abstract class ClusterApi implements ClusterClient {
   protected abstract due(turn: Turn, signal: AbortSignal): Promise<Due | undefined>;
   protected abstract openJournal(clock: Clock): ClusterJournal;
   protected abstract openKv(): Kv;
+  protected abstract leaderCaller(): LeaderCaller;
   /** Closes the underlying resources, after all locks are released. */
   protected abstract closeResources(): Promise<void>;
 
@@ -278,47 +307,55 @@ export abstract class ClusterApi implements ClusterClient {
     }
   }
 
-  async get(key: string, options?: WaitOptions): Promise<unknown> {
+  async get(key: string, options?: CallOptions): Promise<unknown> {
     return (await this.entry(key, options))?.value;
   }
 
-  async entry(key: string, options: WaitOptions = {}): Promise<Entry | undefined> {
+  async entry(key: string, options: CallOptions = {}): Promise<Entry | undefined> {
     argument('get: the key', key, NAME);
-    const { signal } = checkOptions('get', options, WAIT);
-    return this.whileOpen(signal, (until) => this.find(key, until));
+    return this.#timed(checkOptions('get', options, CALL), (signal) =>
+      this.whileOpen(signal, (until) => this.find(key, until)),
+    );
   }
 
-  async entries(prefix: string, options: WaitOptions = {}): Promise<readonly Entry[]> {
+  async entries(prefix: string, options: CallOptions = {}): Promise<readonly Entry[]> {
     argument('entries: the prefix', prefix, PREFIX);
-    const { signal } = checkOptions('entries', options, WAIT);
-    return this.whileOpen(signal, (until) => this.findAll(prefix, until));
+    return this.#timed(checkOptions('entries', options, CALL), (signal) =>
+      this.whileOpen(signal, (until) => this.findAll(prefix, until)),
+    );
   }
 
   async put(key: string, value: unknown, options: PutOptions = NO_OPTIONS): Promise<number> {
     argument('put: the key', key, NAME);
-    const { ifVersion, fence, signal, ttlMs } = writeOptions('put', options, PUT);
+    const given = writeOptions('put', options, PUT);
+    const { expected, fence, ttlMs } = given;
     const onlyIf = fenceOf(fence);
-    const put = {
-      kind: 'put',
-      key: keyOf(key),
-      value: valueToPut(value),
-      ifVersion,
-      onlyIf,
-    } as const;
-    const result = await this.#propose(put, signal, () =>
-      ttlMs === undefined
-        ? this.#expiring.overwrite(key, put, signal)
-        : this.#expiring.put(key, put, ttlMs, signal),
+    const bytes = valueToPut(value);
+    const write: ConditionalWrite = (ifVersion, signal) => {
+      const put = { kind: 'put', key: keyOf(key), value: bytes, ifVersion, onlyIf } as const;
+      return this.#propose(put, signal, () =>
+        ttlMs === undefined
+          ? this.#expiring.overwrite(key, put, signal)
+          : this.#expiring.put(key, put, ttlMs, signal),
+      );
+    };
+    const result = await this.#timed(given, (signal) =>
+      this.#writeIf(key, expected, write, signal),
     );
     return versionOf(key, result);
   }
 
-  async batch(given: readonly BatchOperation[], options: BatchOptions = {}): Promise<number> {
-    const { fence, signal } = checkOptions('batch', options, BATCH);
+  async batch(
+    given: readonly (BatchOperation | BatchWrite)[],
+    options: BatchOptions = {},
+  ): Promise<number> {
+    const { fence, ...call } = checkOptions('batch', options, BATCH);
     checkConditions('batch', options, ['fence']);
     const operations = batchOperations(given, fenceOf(fence));
     const keys = given.map(({ key }) => key);
-    const result = await this.#propose({ kind: 'batch', operations }, signal);
+    const result = await this.#timed(call, (signal) =>
+      this.#propose({ kind: 'batch', operations }, signal),
+    );
     if (result.status === 'ok') return result.number;
     const key = keys[(result.operation ?? 0) - (fence ? 1 : 0)];
     throw key === undefined ? fenceRejected() : conflict(key, result.number);
@@ -326,12 +363,51 @@ export abstract class ClusterApi implements ClusterClient {
 
   async delete(key: string, options: WriteOptions = {}): Promise<void> {
     argument('delete: the key', key, NAME);
-    const { ifVersion, fence, signal } = writeOptions('delete', options);
-    const onlyIf = fenceOf(fence);
-    const command = { kind: 'delete', key: keyOf(key), ifVersion, onlyIf } as const;
-    const withLease = () => this.#expiring.delete(key, command, signal);
-    const send = this.#expiring.isInUse ? withLease : undefined;
-    versionOf(key, await this.#propose(command, signal, send));
+    const given = writeOptions('delete', options);
+    const onlyIf = fenceOf(given.fence);
+    const write: ConditionalWrite = (ifVersion, signal) => {
+      const command = { kind: 'delete', key: keyOf(key), ifVersion, onlyIf } as const;
+      const withLease = () => this.#expiring.delete(key, command, signal);
+      return this.#propose(command, signal, this.#expiring.isInUse ? withLease : undefined);
+    };
+    versionOf(
+      key,
+      await this.#timed(given, (signal) => this.#writeIf(key, given.expected, write, signal)),
+    );
+  }
+
+  #writeIf(
+    key: string,
+    expected: Expectation,
+    write: ConditionalWrite,
+    signal: AbortSignal | undefined,
+  ): Promise<CoordinationResult> {
+    return expected === 'exists'
+      ? this.#writeExisting(key, write, signal)
+      : write(expected, signal);
+  }
+
+  /** The commands that keep a key's lease compare versions, so this follows the current one. */
+  async #writeExisting(
+    key: string,
+    write: ConditionalWrite,
+    signal: AbortSignal | undefined,
+  ): Promise<CoordinationResult> {
+    let version = (await this.entry(key, { signal }))?.version ?? 0;
+    while (version !== 0) {
+      const result = await write(version, signal);
+      if (result.status !== 'conflict') return result;
+      version = result.number;
+    }
+    throw conflict(key, 0);
+  }
+
+  #timed<T>(
+    { signal, timeoutMs }: CallOptions,
+    call: (signal: AbortSignal | undefined) => Promise<T>,
+  ): Promise<T> {
+    if (timeoutMs === undefined) return call(signal);
+    return withTimeout(this.#parts.clock, timeoutMs, signal, call);
   }
 
   watch(prefix: string, options: WaitOptions = {}): AsyncIterable<Change> {
@@ -365,8 +441,20 @@ export abstract class ClusterApi implements ClusterClient {
   }
 
   close(): Promise<void> {
-    this.#closed ??= this.#close();
+    this.#closed ??= this.afterServices(() => this.#close());
     return this.#closed;
+  }
+
+  /** Closes the services first, because their running handlers may use the whole cluster. */
+  protected afterServices(close: () => Promise<void>): Promise<void> {
+    const proceed = (): Promise<void> => {
+      this.#servicesClosed.abort(
+        new ClusterError('CLUSTER_CLOSED', 'the cluster was closed in this process'),
+      );
+      return close();
+    };
+    if (this.#services.open.size === 0) return proceed();
+    return closeServices(this.#services, this.#stopTimeoutMs).then(proceed);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -544,12 +632,31 @@ function fenceRejected(): ClusterError {
   return new ClusterError('CLUSTER_LOCK_LOST', message);
 }
 
-function writeOptions(who: string, options: PutOptions, fields = WRITE): PutOptions {
+function writeOptions(
+  who: string,
+  options: PutOptions,
+  fields = WRITE,
+): PutOptions & { readonly expected?: Expectation } {
   if (options === NO_OPTIONS) return options;
   const given = checkOptions(who, renameOptions(who, options, RENAMED_OPTIONS), fields);
   checkConditions(who, options, FENCE_NAMES);
-  checkConditions(who, options, ['ifVersion'], ', or pass 0 to require that the key is absent');
-  return given;
+  return { ...given, expected: expectationOf(who, options) };
+}
+
+async function withTimeout<T>(
+  clock: Clock,
+  timeoutMs: number,
+  signal: AbortSignal | undefined,
+  call: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  using limit = deadline(clock, timeoutMs, signal);
+  try {
+    return await orAborted(call(limit.signal), limit.signal);
+  } catch (cause) {
+    if (signal?.aborted || !limit.signal.aborted) throw cause;
+    const message = `no result within ${timeoutMs} ms, and a write may still take effect; check that a majority of the voters is up`;
+    throw new ClusterError('CLUSTER_TIMEOUT', message, { cause });
+  }
 }
 
 function fenceOf(held: LockHandle | undefined): Fence | undefined {

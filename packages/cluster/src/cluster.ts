@@ -28,7 +28,7 @@ export interface Entry {
   readonly key: string;
   /** A JSON value or a `Uint8Array`. */
   readonly value: unknown;
-  /** Increases with every write to any key. Pass it as `ifVersion`. */
+  /** Increases with every write to any key. Pass it as `if: { version }`. */
   readonly version: number;
 }
 
@@ -47,6 +47,24 @@ export interface WaitOptions {
   /** Cancels the call. Without a quorum, calls wait indefinitely. */
   readonly signal?: AbortSignal | undefined;
 }
+
+/** The options of the reads and writes of the cluster's own keys. */
+export interface CallOptions extends WaitOptions {
+  /**
+   * Rejects with `CLUSTER_TIMEOUT` after this long. A write may then still take effect.
+   * @default no timeout
+   */
+  readonly timeoutMs?: number | undefined;
+}
+
+/** What a key must satisfy for a write to apply, spelled as for a store. */
+export type KeyCondition =
+  | {
+      /** The version that the key must have. */
+      readonly version: number | string;
+    }
+  | 'exists'
+  | 'absent';
 
 /** Options of {@link Cluster.add}. */
 export interface AddMemberOptions extends WaitOptions {
@@ -72,9 +90,11 @@ export interface FenceOptions {
 }
 
 /** Options of {@link ClusterClient.delete} and {@link ClusterClient.put}. */
-export interface WriteOptions extends WaitOptions, FenceOptions {
+export interface WriteOptions extends CallOptions, FenceOptions {
+  /** Writes only if the key satisfies this. An explicit `undefined` throws a `TypeError`. */
+  readonly if?: KeyCondition;
   /**
-   * Writes only if the key has this version; 0 requires that the key is absent. An explicit
+   * The same as `if: { version }`; 0 requires that the key is absent. An explicit
    * `undefined`, as from `entry?.version`, throws a `TypeError`.
    */
   readonly ifVersion?: number;
@@ -121,8 +141,26 @@ export type BatchOperation =
       readonly ifVersion: number;
     };
 
+/** One step of an atomic batch, with its condition spelled as for a store. */
+export type BatchWrite = {
+  /** The key to write or, in a `check`, to test. */
+  readonly key: string;
+  /** Evaluated against the state before the batch. */
+  readonly if: KeyCondition;
+  /** Excluded by `if`. */
+  readonly ifVersion?: never;
+} & (
+  | {
+      readonly type: 'put';
+      /** A JSON value or a `Uint8Array`. */
+      readonly value: unknown;
+    }
+  | { readonly type: 'delete' }
+  | { readonly type: 'check' }
+);
+
 /** Options of {@link ClusterClient.batch}. */
-export interface BatchOptions extends WaitOptions, Pick<FenceOptions, 'fence'> {}
+export interface BatchOptions extends CallOptions, Pick<FenceOptions, 'fence'> {}
 
 /** Options of {@link ClusterClient.lead}. */
 export interface LeadOptions extends WaitOptions {
@@ -250,11 +288,11 @@ export interface ClusterClient extends AsyncDisposable {
   lockHolder(name: string, options?: WaitOptions): Promise<LockHolder | undefined>;
 
   /** Linearizable read of a value. */
-  get(key: string, options?: WaitOptions): Promise<unknown>;
+  get(key: string, options?: CallOptions): Promise<unknown>;
   /** Linearizable read of a value and its version. */
-  entry(key: string, options?: WaitOptions): Promise<Entry | undefined>;
+  entry(key: string, options?: CallOptions): Promise<Entry | undefined>;
   /** A consistent snapshot of all keys that start with `prefix`, in key order. */
-  entries(prefix: string, options?: WaitOptions): Promise<readonly Entry[]>;
+  entries(prefix: string, options?: CallOptions): Promise<readonly Entry[]>;
   /**
    * Resolves with the new version once the write is durable on a majority.
    * @param value a JSON value or a Uint8Array
@@ -277,13 +315,16 @@ export interface ClusterClient extends AsyncDisposable {
    * @example
    * ```ts
    * await cluster.batch([
-   *   { type: 'check', key: 'frozen', ifVersion: 0 },
-   *   { type: 'delete', key: 'todo/7', ifVersion: todo.version },
+   *   { type: 'check', key: 'frozen', if: 'absent' },
+   *   { type: 'delete', key: 'todo/7', if: { version: todo.version } },
    *   { type: 'put', key: 'done/7', value: todo.value },
    * ]);
    * ```
    */
-  batch(operations: readonly BatchOperation[], options?: BatchOptions): Promise<number>;
+  batch(
+    operations: readonly (BatchOperation | BatchWrite)[],
+    options?: BatchOptions,
+  ): Promise<number>;
   /**
    * Yields all keys that start with `prefix`, then every change. A slow consumer skips only values
    * that were overwritten meanwhile. Use `break` to stop. Memory: the watched key names. The loop
@@ -335,8 +376,8 @@ export interface ClusterClient extends AsyncDisposable {
   ): Promise<Store<E>>;
 
   /**
-   * Releases this process's locks and resources; other members continue. Idempotent. Close users of
-   * the cluster, such as sagas, first. Without a quorum, it can take `leaseMs` longer.
+   * Releases this process's locks and resources; other members continue. Idempotent. It first closes
+   * what `@ds/cluster/services` has opened; close other users of the cluster yourself. Without a quorum, it can take `leaseMs` longer.
    */
   close(): Promise<void>;
 }

@@ -43,6 +43,7 @@ import { CurrentRing } from './current-ring.ts';
 import { deferringJoins } from './deferred-joins.ts';
 import { warn } from './errors.ts';
 import { type KeyLease, keyLeaseIn } from './expiring-keys.ts';
+import { LeaderServer, type LeaderServerParts } from './leader-calls.ts';
 import { type Due, LockQueues, type Turn } from './lock-queues.ts';
 import { MemberChanges } from './member-changes.ts';
 import { announceMembers } from './member-discovery.ts';
@@ -74,6 +75,7 @@ export interface MemberParts {
   /** The members that join without a vote. */
   readonly nonVoters: readonly string[];
   readonly stores: StoreSettings;
+  readonly sharedStateModule?: LeaderServerParts['sharedStateModule'];
   /** Closes the storage and network beneath the node. */
   readonly closeResources: () => Promise<void>;
 }
@@ -84,6 +86,7 @@ export class ClusterMember extends ClusterApi implements Cluster {
   readonly #lazyStores: LazyStores;
   readonly #parts: MemberParts;
   readonly #changes: MemberChanges;
+  readonly #leaderServer: LeaderServer;
   readonly #queues: LockQueues;
   readonly #readServer: ReadServer | undefined;
   readonly #stopAnnouncing: (() => void) | undefined;
@@ -118,6 +121,7 @@ export class ClusterMember extends ClusterApi implements Cluster {
     this.#parts = parts;
     this.#changes = new MemberChanges(parts);
     parts.gate?.start((member) => this.#changes.releaseOf(member));
+    this.#leaderServer = new LeaderServer(parts);
     this.#readServer = readServer;
     this.#stopAnnouncing = clientTransport && announceMembers(node, clientTransport, clock);
     this.#stopEnabling = enableTtlAllowance(parts);
@@ -224,11 +228,12 @@ export class ClusterMember extends ClusterApi implements Cluster {
 
   /** The stores close first, because their leaders hand over while they still hold their locks. */
   override close(): Promise<void> {
-    if (this.#closing !== undefined) return this.#closing;
-    const stores = this.#lazyStores.close();
-    this.#closing = this.#lazyStores.host
-      ? stores.finally(() => super.close())
-      : Promise.all([stores, super.close()]).then(() => {});
+    this.#closing ??= this.afterServices(() => {
+      const stores = this.#lazyStores.close();
+      return this.#lazyStores.host
+        ? stores.finally(() => super.close())
+        : Promise.all([stores, super.close()]).then(() => {});
+    });
     return this.#closing;
   }
 
@@ -301,6 +306,10 @@ export class ClusterMember extends ClusterApi implements Cluster {
     return createRaftKv({ node, machine, transport, clock, client, namespace });
   }
 
+  protected leaderCaller(): LeaderServer {
+    return this.#leaderServer;
+  }
+
   protected override drainServers(): Promise<void>[] {
     return this.#served && this.#parts.drainsOnClose ? [this.#served.server.drain()] : [];
   }
@@ -313,6 +322,7 @@ export class ClusterMember extends ClusterApi implements Cluster {
     this.#readServer?.close();
     this.#ring?.close();
     this.#changes.close();
+    this.#leaderServer.close();
     this.#parts.gate?.close();
     await this.#parts.node.close();
     await this.#parts.closeResources();

@@ -11,7 +11,7 @@ import type { Transport } from '@ds/transport';
 import type { Cluster } from './cluster.ts';
 import { guardDisk } from './disk-guard.ts';
 import { warn } from './errors.ts';
-import { ClusterMember } from './member.ts';
+import { ClusterMember, type MemberParts } from './member.ts';
 import type { ReleaseGate } from './release-gate.ts';
 import { mayJoin } from './removed-members.ts';
 import type { StoreSettings } from './stores/lazy-stores.ts';
@@ -51,6 +51,7 @@ export interface OpenMemberOptions {
   readonly log?: Pick<RaftLogOptions, 'segmentBytes'> | undefined;
   readonly store?: Partial<LsmStoreOptions> | undefined;
   readonly storesModule?: StoreSettings['module'];
+  readonly sharedStateModule?: MemberParts['sharedStateModule'];
   /** Deletes a directory, which `fileSystem` cannot. @default only its files are deleted */
   readonly removeTree?: StoreSettings['removeTree'];
 }
@@ -118,6 +119,7 @@ export async function openMember(
         nonVoters,
       },
       gate: options.gate,
+      sharedStateModule: options.sharedStateModule,
       stores: {
         ...{ name, members, fileSystem, removeTree, zone },
         directory: `${fileSystem.resolve(directory)}/stores`,

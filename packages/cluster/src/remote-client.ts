@@ -18,6 +18,7 @@ import { ClusterApi } from './cluster-api.ts';
 import { openClientJournal } from './cluster-journal.ts';
 import { isRefusal } from './errors.ts';
 import type { KeyLease } from './expiring-keys.ts';
+import { connectToLeader, type LeaderCaller } from './leader-calls.ts';
 import type { Due, Turn } from './lock-queues.ts';
 import {
   decodeDue,
@@ -67,6 +68,7 @@ export class RemoteClient extends ClusterApi {
   readonly #storesModule: StoresModule | undefined;
   readonly #kvWindow = new WriteWindow(SEND_WINDOW_BYTES);
   #stores: ClientStores | undefined;
+  #leaderCaller: LeaderCaller | undefined;
   /** The members, starting with the leader if it is known. */
   #servers: readonly string[];
   #leader: string | undefined;
@@ -225,7 +227,14 @@ export class RemoteClient extends ClusterApi {
     return withBackpressure(kv, { window, maxWaitMs: KV_MAX_WAIT_MS, clock: this.#clock });
   }
 
+  protected leaderCaller(): LeaderCaller {
+    const ports = { transport: this.#transport, clock: this.#clock, random: this.#random };
+    this.#leaderCaller ??= connectToLeader(ports, () => this.#servers);
+    return this.#leaderCaller;
+  }
+
   protected async closeResources(): Promise<void> {
+    this.#leaderCaller?.close();
     await this.#stores?.close();
     await this.#transport.close();
   }

@@ -4,6 +4,7 @@ import {
   callable,
   checkOptions,
   type Fields,
+  flag,
   integer,
   object,
   required,
@@ -39,6 +40,12 @@ export interface EventStoreOptions {
    * @default a generated id, kept in `store`
    */
   readonly consumerId?: string | undefined;
+  /**
+   * Whether each projection registers a checkpoint, so that retention keeps its unread events. Turn
+   * it off for read models that are rebuilt at every start.
+   * @default true
+   */
+  readonly holdsRetention?: boolean | undefined;
   /** The number of aggregate states cached in memory. @default 1_000 */
   readonly cachedStates?: number | undefined;
   /**
@@ -59,6 +66,7 @@ const FIELDS: Fields<EventStoreOptions> = {
   projections: arrayOf(projectionKind),
   journal: object<Journal>('a Journal', 'append', 'read', 'moveCheckpoint'),
   consumerId: consumerIdKind,
+  holdsRetention: flag,
   cachedStates: integer(0),
   onProblem: callable,
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
@@ -108,7 +116,8 @@ export async function openWith(options: EventStoreOptions, rules: EventRules): P
     const consumerId = isShared
       ? (given.consumerId ?? (await consumerIdOf(store, clock)))
       : undefined;
-    const shared = { journal, store, clock, rules, onProblem, consumerId };
+    const { holdsRetention } = given;
+    const shared = { journal, store, clock, rules, onProblem, consumerId, holdsRetention };
     for (const projection of projections) {
       const projector = new Projector(projection, shared);
       projectors.push(projector);

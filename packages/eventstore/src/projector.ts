@@ -33,6 +33,7 @@ export interface ProjectorOptions {
   readonly clock: Clock;
   readonly rules: EventRules;
   readonly consumerId: string | undefined;
+  readonly holdsRetention?: boolean | undefined;
   readonly onProblem: (problem: unknown) => void;
 }
 

@@ -18,6 +18,8 @@ export interface RetentionCheckpointOptions {
   readonly clock: Clock;
   /** Undefined if the journal is in the same store. */
   readonly consumerId?: string | undefined;
+  /** @default true */
+  readonly holdsRetention?: boolean | undefined;
   readonly onProblem: (problem: unknown) => void;
 }
 
@@ -80,6 +82,7 @@ export class RetentionCheckpoint {
 
   /** Records that the read model includes all events up to `position`. */
   move(position: number): void {
+    if (this.#options.holdsRetention === false) return;
     this.#position = position;
     this.#timer ??= this.#options.clock.setTimer(DELAY_MS, () => this.#moveNow());
   }

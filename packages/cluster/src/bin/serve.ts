@@ -29,7 +29,8 @@ export async function serve(settings: Settings, isJson: boolean, stop: AbortSign
   const onProblem = (problem: string): void =>
     log('warn', opened ? withCommands(problem, opened) : problem);
   // A closed terminal or a log rotation must not stop a member.
-  process.on('SIGHUP', () => log('info', 'ignoring SIGHUP; settings are read only at the start'));
+  const onHangUp = (): void => log('info', 'ignoring SIGHUP; settings are read only at the start');
+  process.on('SIGHUP', onHangUp);
   // The port first, so that a conflict is found before the directory is created.
   let answer: RequestListener = (_request, response) => response.writeHead(503).end('starting\n');
   const server = await listen(settings, (...exchange) => answer(...exchange), onProblem);
@@ -63,6 +64,7 @@ export async function serve(settings: Settings, isJson: boolean, stop: AbortSign
     // Closing a member that has failed may fail too, which must not hide the cause.
     throw failure === undefined ? error : stopped(failure, error);
   } finally {
+    process.off('SIGHUP', onHangUp);
     server.close();
     server.closeAllConnections();
   }

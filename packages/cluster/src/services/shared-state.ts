@@ -1,0 +1,66 @@
+/** Answers the calls of leader-calls.ts on a member. */
+import { Cache } from '@ds/cache';
+import { argument } from '@ds/internal';
+import { RaftError } from '@ds/raft';
+import { type LeaderCall, type LeaderServerParts, MIRROR } from '../leader-calls.ts';
+import { NAME } from '../validators.ts';
+import { CacheServer } from './cache-server.ts';
+import { LimiterServer, type Send } from './limiter-server.ts';
+
+/** Beyond it, the least recently used cache is emptied. */
+const MAX_CACHES = 100;
+
+export class SharedState {
+  readonly #parts: LeaderServerParts;
+  readonly #limiters: LimiterServer;
+  readonly #caches = new Cache<string, CacheServer>({ maxEntries: MAX_CACHES, policy: 'lru' });
+  readonly #unsubscribe: () => void;
+  /** The term in which the caches were filled. */
+  #term = 0;
+
+  constructor(parts: LeaderServerParts, send: Send) {
+    this.#parts = parts;
+    this.#limiters = new LimiterServer(parts, send);
+    this.#unsubscribe = parts.node.onChange(({ role }) => {
+      if (role !== 'leader') this.#caches.clear();
+    });
+  }
+
+  async answer([service, ...given]: LeaderCall, signal: AbortSignal): Promise<unknown> {
+    if (service === MIRROR) return this.#limiters.mirror(given);
+    const term = this.#leadingTerm();
+    if (service === 'ping') return null;
+    if (service === 'limiter') return this.#limiters.answer(given);
+    if (service !== 'cache') throw new TypeError('malformed call to the leader');
+
+    const [name, ...call] = given;
+    const reply = await this.#cacheOf(argument('the cache', name, NAME), term).answer(call, signal);
+    // A deposed leader must neither renew a lease nor acknowledge a deletion.
+    await this.#parts.node.readIndex({ signal });
+    if (this.#leadingTerm() === term) return reply;
+    throw new RaftError('RAFT_NOT_LEADER', 'the leader changed during the call');
+  }
+
+  close(): void {
+    this.#unsubscribe();
+    this.#limiters.close();
+    this.#caches.clear();
+  }
+
+  #leadingTerm(): number {
+    const { self, role, term } = this.#parts.node.status();
+    if (role === 'leader') return term;
+    throw new RaftError('RAFT_NOT_LEADER', `'${self}' is not the leader`);
+  }
+
+  #cacheOf(name: string, term: number): CacheServer {
+    // Another leader may have accepted deletions in between.
+    if (term !== this.#term) this.#caches.clear();
+    this.#term = term;
+    const known = this.#caches.get(name);
+    if (known !== undefined) return known;
+    const cache = new CacheServer(this.#parts.clock, this.#parts.random);
+    this.#caches.set(name, cache);
+    return cache;
+  }
+}
