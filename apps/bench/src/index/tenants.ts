@@ -1,6 +1,7 @@
 /**
  * The bytes that a search reads from its store, with and without a filter for one tenant of a
- * thousand. WordNet's entries are dealt to the tenants in turn, so each is spread over every page.
+ * thousand. Each search opens the index anew, so that no page is cached.
+ * WordNet's entries are dealt to the tenants in turn, so each is spread over every page.
  */
 import { openTextIndex } from '@ds/index/text';
 import type { Bounds, KeyValueStore } from '@ds/storage';
@@ -37,7 +38,9 @@ const queries = wordPairs(corpus).map((words) => words.join(' '));
 async function measure(partitionBy: string | undefined): Promise<object> {
   const store = counting(new MemoryStore());
   const fields = { title: 2, body: 1 };
-  const index = await openTextIndex({ store, name: 't', fields, filters: ['tenant'], partitionBy });
+  const options = { store, name: 't', fields, filters: ['tenant'], partitionBy };
+  const index = await openTextIndex(options);
+  const start = process.cpuUsage();
   await inBatches(corpus.entries(), (batch) =>
     index.write(
       batch.map(([at, entry]) => ({
@@ -47,23 +50,22 @@ async function measure(partitionBy: string | undefined): Promise<object> {
       })),
     ),
   );
-  const meanBytes = (isFiltered: boolean): number => {
+  const indexingCpuMs = Math.round(process.cpuUsage(start).user / 1_000);
+  const meanBytes = async (isFiltered: boolean): Promise<number> => {
     bytesRead = 0;
     for (const [at, query] of queries.entries()) {
-      index.search(query, { where: isFiltered ? { tenant: (at * 11) % TENANTS } : undefined });
+      const where = isFiltered ? { tenant: (at * 11) % TENANTS } : undefined;
+      (await openTextIndex(options)).search(query, { where });
     }
     return Math.round(bytesRead / queries.length);
   };
-  const first = { filtered: meanBytes(true), unfiltered: meanBytes(false) };
-  // Queries also load the keys of pages, once. Later ones show the steady state.
-  for (let round = 0; round < 5; round += 1) meanBytes(true);
-  const [filtered, unfiltered] = [meanBytes(true), meanBytes(false)];
+  const [filtered, unfiltered] = [await meanBytes(true), await meanBytes(false)];
   bytesRead = 0;
   const keys = [...store.range()].length;
   return {
     keys,
     storedBytes: bytesRead,
-    first,
+    indexingCpuMs,
     filtered,
     unfiltered,
     share: filtered / unfiltered,

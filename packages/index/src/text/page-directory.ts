@@ -3,47 +3,74 @@
  * point read, which Bloom filters serve, where a range must seek in every layer of the engine.
  *
  * A directory is loaded a few keys per lookup, so neither opening nor any one query pays for it.
+ * It also keeps the pages that it read last, which covers all of a small segment.
  *
  * Invariant: a directory lists the first pages of a committed segment that no merge reads or
  * writes. Such a segment never changes and its id is never reused, so no update invalidates it.
  */
-import { compareBytes, type Entry, type Reader } from '@ds/storage';
+import type { Entry, Reader } from '@ds/storage';
 import type { Keys } from '../encoding.ts';
 import { corrupt } from '../errors.ts';
-import { type Manifest, TEXT } from './manifest.ts';
+import { type Manifest, type Position, TEXT } from './manifest.ts';
+import { endsBefore, listRuns } from './page-search.ts';
 
-/** Bounds the memory to about 4,000 keys for each of the few segments of this size. */
+/** Bounds the memory to about 4,000 keys (50,000 with partitions) for each of the few segments of this size. */
 const MAX_SEGMENT_BYTES = 16_000_000;
 /** Small segments are merged away soon, so loading starts only after this many lookups. */
 const COLD_LOOKUPS = 8;
 const KEYS_PER_LOOKUP = 16;
+/** About 1 MB per segment. */
+const CACHED_PAGES = 256;
+/** A page is larger only if a word occurs thousands of times in one document. */
+const MAX_CACHED_PAGE_BYTES = 8_000;
+
+export interface ListedPage extends Entry {
+  /** The offsets of its runs, once it has been found twice. */
+  runs: readonly number[] | undefined;
+}
 
 export class PageDirectory {
   readonly #store: Reader;
+  readonly #keys: Keys;
   readonly #prefix: Uint8Array;
   readonly #pageKeys: Uint8Array[] = [];
+  /** By the ordinal of their key, oldest first. */
+  readonly #cache = new Map<number, ListedPage>();
   #lookups = 0;
   #isComplete = false;
 
-  constructor(store: Reader, prefix: Uint8Array) {
+  constructor(store: Reader, keys: Keys, segment: number) {
     this.#store = store;
-    this.#prefix = prefix;
+    this.#keys = keys;
+    this.#prefix = keys.of(TEXT.page, segment);
   }
 
-  /** The first page whose key is at least `gte`, or undefined if no listed page is. */
-  find(gte: Uint8Array): Entry | undefined {
+  /** The first page that reaches `target`, or undefined if no listed page does. */
+  find(target: Position): ListedPage | undefined {
     if (!this.#isComplete && ++this.#lookups > COLD_LOOKUPS) this.#extend();
     let low = 0;
     for (let high = this.#pageKeys.length; low < high; ) {
       const middle = (low + high) >>> 1;
-      if (compareBytes(this.#pageKeys[middle]!, gte) < 0) low = middle + 1;
+      if (endsBefore(this.#keys, this.#pageKeys[middle]!, target)) low = middle + 1;
       else high = middle;
     }
-    const key = this.#pageKeys[low];
-    if (key === undefined) return undefined;
+    if (low === this.#pageKeys.length) return undefined;
+    const cached = this.#cache.get(low);
+    if (cached === undefined) return this.#read(low);
+    // Listing the runs costs two scans, which a page that is used once would not repay.
+    cached.runs ??= listRuns(cached.value);
+    return cached;
+  }
+
+  #read(ordinal: number): ListedPage {
+    const key = this.#pageKeys[ordinal]!;
     const value = this.#store.get(key);
     if (value === undefined) throw corrupt('a page of postings is missing');
-    return { key, value };
+    const page: ListedPage = { key, value, runs: undefined };
+    if (value.length > MAX_CACHED_PAGE_BYTES) return page;
+    if (this.#cache.size === CACHED_PAGES) this.#cache.delete(this.#cache.keys().next().value!);
+    this.#cache.set(ordinal, page);
+    return page;
   }
 
   #extend(): void {
@@ -68,7 +95,7 @@ export function directoriesOf(
   const directories = new Map<number, PageDirectory>();
   for (const { id, bytes, merge } of segments) {
     if (merge !== undefined || bytes > MAX_SEGMENT_BYTES) continue;
-    directories.set(id, former.get(id) ?? new PageDirectory(store, keys.of(TEXT.page, id)));
+    directories.set(id, former.get(id) ?? new PageDirectory(store, keys, id));
   }
   return directories;
 }

@@ -10,6 +10,7 @@ import { type Keys, RecordWriter } from '../encoding.ts';
 import { corrupt } from '../errors.ts';
 import { type Position, TEXT } from './manifest.ts';
 import type { PageDirectory } from './page-directory.ts';
+import { bisectRuns, endsBefore, scanRuns } from './page-search.ts';
 import { PARTITION } from './terms.ts';
 
 export const PAGE_BYTES = 4_000;
@@ -147,36 +148,6 @@ function pageKey(keys: Keys, segment: number, { term, document }: Position): Uin
   return keys.of(TEXT.page, segment, term, SEPARATOR, document);
 }
 
-/**
- * The offset of the first run from `start` on whose term is at least `term`, if there is one. A
- * lookup passes half of a page's runs, so this decodes only their terms and sizes.
- */
-function skipRuns(page: Uint8Array, start: number, term: Uint8Array): number | undefined {
-  const end = page.length;
-  for (let at = start; at < end; ) {
-    const run = at;
-    const length = page[at++]!;
-    // The caller decodes the rare term whose length takes two bytes.
-    if (length >= 0x80) return run;
-    let shared = 0;
-    while (shared < length && shared < term.length && page[at + shared] === term[shared]) shared++;
-    if (shared === term.length || (shared < length && page[at + shared]! > term[shared]!))
-      return run;
-    at += length;
-    // The count, and the first and last document.
-    for (let left = 3; left > 0 && at < end; ) if (page[at++]! < 0x80) left -= 1;
-    let bytes = 0;
-    for (let left = 2, factor = 1; left > 0 && at < end; ) {
-      const byte = page[at++]!;
-      bytes += (byte & 0x7f) * factor;
-      factor = byte < 0x80 ? 1 : factor * 0x80;
-      if (byte < 0x80) left -= 1;
-    }
-    at += bytes;
-  }
-  return undefined;
-}
-
 /** Iterates over the runs of a segment. The public fields describe the current run. */
 export class RunCursor {
   page: Uint8Array = NO_BYTES;
@@ -229,15 +200,20 @@ export class RunCursor {
     const target = isHidden
       ? { term: after.term, document: after.document + 1 }
       : { term, document };
-    const gte = pageKey(this.#keys, this.#segment, target);
-    if (this.key === undefined || compareBytes(this.key, gte) < 0) {
-      const listed = this.#directory?.find(gte);
+    let runs: readonly number[] | undefined;
+    if (this.key === undefined || endsBefore(this.#keys, this.key, target)) {
+      const listed = this.#directory?.find(target);
+      runs = listed?.runs;
       this.#ahead = listed ? [listed] : [];
       this.#readAhead = 1;
-      if (!this.#load({ gte })) return false;
+      if (!this.#load(listed ? {} : { gte: pageKey(this.#keys, this.#segment, target) }))
+        return false;
     }
     if (this.compareTerm(target.term, 0, target.term.length) < 0) {
-      this.#parse(skipRuns(this.page, this.end, target.term) ?? this.#start);
+      const { page } = this;
+      this.#parse(
+        runs ? bisectRuns(page, runs, target.term) : scanRuns(page, this.#start, target.term),
+      );
     }
     for (;;) {
       const order = this.compareTerm(target.term, 0, target.term.length);

@@ -109,7 +109,7 @@ export const STANDARD: Tokenizer = {
     const words: Word[] = [];
     pattern.lastIndex = 0;
     for (let run = pattern.exec(normalized); run; run = pattern.exec(normalized)) {
-      const needsSegmenter = run[1] !== undefined && !HANGUL.test(run[0]);
+      const needsSegmenter = run[1] !== undefined && run[0].length > 1 && !HANGUL.test(run[0]);
       let start = run.index;
       for (const written of needsSegmenter ? segment(run[0]) : [run[0]]) {
         words.push({ written, folded: fold(written), start, end: start + written.length });

@@ -110,6 +110,10 @@ export interface CrashOptions {
   readonly source?: string;
   /** The one disk call that crashes. @default several random ones */
   readonly crashAt?: number;
+  /** The number of writes. @default 16 */
+  readonly steps?: number;
+  /** The most random crashes. @default 3 */
+  readonly crashes?: number;
 }
 
 function drawChanges(subject: Subject, random: Random): Change[] {
@@ -133,9 +137,9 @@ export function runCrashes(
     const source = await SOURCES[sourceName]!(random);
     const disk = new SimDisk({ random: seededRandom(seed + 1) });
     if (options.crashAt !== undefined) disk.failAt(options.crashAt, 'crash');
-    for (let steps = 16, isDone = false; !isDone; ) {
+    for (let steps = options.steps ?? 16, isDone = false; !isDone; ) {
       const { crashes } = disk.status();
-      if (options.crashAt === undefined && crashes < 3)
+      if (options.crashAt === undefined && crashes < (options.crashes ?? 3))
         disk.failAt(disk.calls + drawInteger(random, 0, 60), 'crash');
       try {
         const settings = { memtableBytes: 16_384, logPreallocateBytes: 0 };
