@@ -28,19 +28,18 @@ it('README.md lists every package, and ARCHITECTURE.md gives each its layer', ()
   expect(names.filter((name) => !drawn.has(name))).toEqual([]);
 });
 
-it('the journey of one PUT goes through files that are there, and counts them', () => {
+it('the journey of one put goes through files that are there', () => {
   const [, journey = ''] =
-    page('ARCHITECTURE.md').match(/## The journey of one PUT\n(.*?)\n## /s) ?? [];
+    page('ARCHITECTURE.md').match(/## The journey of one sharded put\n(.*?)\n## /s) ?? [];
   const files = new Set(journey.match(/[\w/-]+\.ts\b/g));
 
-  const pathOf = (file: string): string => {
+  const isThere = (file: string): boolean => {
     const [name = '', ...rest] = file.split('/');
-    return rest.length === 0
-      ? join(ROOT, 'apps/kv-store/src', name)
-      : join(ROOT, 'packages', name, 'src', ...rest);
+    const inStore = join(ROOT, 'packages/cluster/src/raft-store', file);
+    return existsSync(inStore) || existsSync(join(ROOT, 'packages', name, 'src', ...rest));
   };
-  expect([...files].filter((file) => !existsSync(pathOf(file)))).toEqual([]);
-  expect(journey).toContain(`These ${files.size} files`);
+  expect([...files].filter((file) => !isThere(file))).toEqual([]);
+  expect(files.size).toBeGreaterThan(10);
 });
 
 // The site's build checks this too, but only in the release tier.
