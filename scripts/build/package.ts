@@ -1,12 +1,13 @@
 import { readFileSync, rmSync } from 'node:fs';
 import type { Options } from 'tsup';
 import { writeDeclarations } from './declarations.ts';
+import { pureInitializers } from './pure-initializers.ts';
 
 /** Builds a package. The entries are the `@ds/source` targets of its `exports`. */
 export default function config(more: Options = {}): Options[] {
   const manifest = JSON.parse(readFileSync('package.json', 'utf8')) as {
     exports: Record<string, string | { '@ds/source'?: string }>;
-    ds?: { entries?: string[] };
+    ds?: { entries?: string[]; browserSafe?: boolean };
   };
   const sources = Object.values(manifest.exports).flatMap((target) =>
     typeof target === 'object' && target['@ds/source'] ? [target['@ds/source']] : [],
@@ -24,6 +25,7 @@ export default function config(more: Options = {}): Options[] {
     {
       ...both,
       format: 'esm',
+      plugins: [...(more.plugins ?? []), ...(manifest.ds?.browserSafe ? [pureInitializers] : [])],
       // Source maps reference the published sources instead of embedding them.
       sourcemap: true,
       esbuildOptions: (options) => {

@@ -51,9 +51,11 @@ export interface QuotaStatus {
   readonly problem: unknown;
 }
 
-const { burst: _burst, maxKeys: _maxKeys, ...POLICY_FIELDS } = BUCKET_FIELDS;
 const FIELDS: Fields<QuotaOptions> = {
-  ...POLICY_FIELDS,
+  limit: BUCKET_FIELDS.limit,
+  per: BUCKET_FIELDS.per,
+  windowMs: BUCKET_FIELDS.windowMs,
+  clock: BUCKET_FIELDS.clock,
   store: required(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write')),
   name,
   saveEveryMs: positive,

@@ -39,9 +39,10 @@ export interface WaitOptions {
   readonly signal?: AbortSignal;
 }
 
-const { limit, per, windowMs } = BUCKET_FIELDS;
 const FIELDS: Fields<ShaperOptions> = {
-  ...{ limit, per, windowMs },
+  limit: BUCKET_FIELDS.limit,
+  per: BUCKET_FIELDS.per,
+  windowMs: BUCKET_FIELDS.windowMs,
   maxWaiting: integer(0, 1_000_000),
   clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
 };

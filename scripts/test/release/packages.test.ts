@@ -5,10 +5,12 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { packTarballs } from '../../build/tarballs.mjs';
 import { bundle, openBrowser, runInBrowser } from '../../checks/browser.mjs';
+import { BUNDLERS } from '../../checks/bundlers.mjs';
 import {
   asCommonJs,
   asEsm,
@@ -21,6 +23,16 @@ import { typeCheck } from '../../checks/type-check.mjs';
 import { publicPackages } from '../../setup/workspace.mjs';
 import { node, run, TIMEOUT_MS, temporaryDirectory, unavailable, write } from './project.ts';
 import { importAll, linkOptionalPeers, userOptions } from './user-types.ts';
+
+/** The limit of the README example, minified and gzipped, and an export that needs no other. */
+const BUNDLES: Record<string, { exampleBytes: number; lone: string }> = {
+  clock: { exampleBytes: 4_500, lone: 'compareLamport' },
+  cache: { exampleBytes: 13_500, lone: 'CacheError' },
+  ratelimit: { exampleBytes: 4_500, lone: 'RateLimitError' },
+  hashring: { exampleBytes: 3_000, lone: 'HashringError' },
+  crdt: { exampleBytes: 26_000, lone: 'CrdtError' },
+};
+const LONE_EXPORT_BYTES = 400;
 
 const packages = publicPackages();
 const scratch = temporaryDirectory();
@@ -94,6 +106,20 @@ for (const member of packages) {
       const file = write(project, 'older.ts', importAll(entries.map((e) => name + e.slice(1))));
       expect(typeCheck([file], userOptions('older', types))).toBe('');
     });
+
+    const limits = BUNDLES[member.name];
+    if (limits !== undefined) {
+      it.each(Object.entries(BUNDLERS))('bundles with %s, without the rest', async (_, bundler) => {
+        const example = await bundler(project, join(project, 'example.mjs'));
+        expect(gzipSync(example).length).toBeLessThan(limits.exampleBytes);
+        const printed = await node(project, write(project, 'bundled.mjs', example));
+        expect(printed.split('\n')[0]).toBe((await runAsEsm()).split('\n')[0]);
+
+        const program = `import { ${limits.lone} } from '${name}'; console.log(${limits.lone});`;
+        const lone = await bundler(project, write(project, 'lone.mjs', program));
+        expect(gzipSync(lone).length).toBeLessThan(LONE_EXPORT_BYTES);
+      });
+    }
 
     if (ds?.browserSafe === true) {
       it('runs its example in a browser', async (context) => {
