@@ -1,0 +1,6 @@
+/** Members that run in the deterministic simulator `@ds/sim`, for testing an application. */
+export {
+  openSimulatedMember,
+  type SimulatedEnvironment,
+  type SimulatedMemberOptions,
+} from './simulated-member.ts';
