@@ -34,6 +34,7 @@ function manifest() {
     name: `@ds/${name}`,
     version: '0.0.0',
     description: '',
+    keywords: ['distributed-systems'],
     license: 'MIT',
     type: 'module',
     sideEffects: false,

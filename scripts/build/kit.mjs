@@ -4,9 +4,10 @@
 //             is flat because code finds its worker programs beside its own file.
 //   dist/api  one re-export per entry point, which the root's wildcard `exports` resolves to.
 //   dist/bin  the commands.
+//   dist/starter  the template of `ds new`.
 //
 // It needs only the root's dependencies: npm installs no others when it prepares a git dependency.
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { dirname, join, posix } from 'node:path';
 import { rolldown } from 'rolldown';
@@ -43,6 +44,7 @@ export async function buildKit() {
     const { exports } = chunks.find(({ fileName }) => fileName === `${flatName(path)}.js`);
     writeEntryPoint(path, exports.includes('default'));
   }
+  cpSync(join(ROOT, 'scripts/starter/template'), join(DIST, 'starter'), { recursive: true });
   writeCommand('ds', 'ds');
   for (const [name, file] of commands()) writeCommand(name, programs.get(file));
 }

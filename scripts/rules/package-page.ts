@@ -9,6 +9,7 @@ export interface PackagePage {
   readonly manifest: {
     readonly name: string;
     readonly description?: string;
+    readonly keywords?: readonly string[];
     readonly license?: string;
     readonly files?: readonly string[];
     readonly ds?: { readonly browserSafe?: boolean; readonly reason?: string };
@@ -53,6 +54,7 @@ function manifestFaults({ manifest, hasDocs }: PackagePage): string[] {
     faults.push('no "docs" in "files": the links of the installed README would be broken');
   }
   if (!description) faults.push('no description');
+  if (!manifest.keywords?.length) faults.push('no keywords, by which a registry finds it');
   if (license !== 'MIT') faults.push('no license');
   if (ds?.browserSafe === undefined) faults.push('no "ds": { "browserSafe": true or false }');
   if (ds?.browserSafe === false && !ds.reason) faults.push('"browserSafe": false without a reason');

@@ -14,6 +14,7 @@ const GOOD: PackagePage = {
   manifest: {
     name: '@ds/raft',
     description: 'Consensus.',
+    keywords: ['raft'],
     license: 'MIT',
     files: ['dist', 'docs'],
     ds: { browserSafe: false, reason: 'it keeps files' },

@@ -114,6 +114,20 @@ describe.each([
   });
 
   if (manager === 'pnpm' && source === 'tarball') {
+    it(
+      'writes a starter that needs no registry for @ds, and passes its test',
+      options,
+      async () => {
+        const starter = join(scratch, 'starter');
+        await run(project, bin('ds'), 'new', starter);
+        expect(readJson(join(starter, 'package.json')).dependencies).toEqual({
+          '@ds/kit': expect.stringMatching(/^file:vendor\//),
+        });
+        await run(starter, ...PNPM, 'install');
+        await run(starter, ...PNPM, 'test');
+      },
+    );
+
     it.each(publicPackages())('runs the first example of $name', options, async ({ name, dir }) => {
       const example = firstExample(dir).replaceAll("'@ds/", "'@ds/kit/");
       const cwd = join(project, name);

@@ -1,23 +1,33 @@
 /**
- * Lints each tarball as it would be published: publint reads the manifest and the files it names,
- * and attw resolves the types as ESM and CommonJS importers would.
+ * Packs everything as `npm run release` does, and uses those tarballs twice. publint reads each
+ * manifest and the files it names, and attw resolves the types. Then all are published to a private
+ * registry, from which npm and pnpm install into empty projects.
  */
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { publint } from 'publint';
 import { formatMessage } from 'publint/utils';
-import { beforeAll, describe, expect, it } from 'vitest';
-import { packTarballs } from '../../build/tarballs.mjs';
-import { publicPackages, ROOT, tool } from '../../setup/workspace.mjs';
-import { node, TIMEOUT_MS, temporaryDirectory } from './project.ts';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { packForRegistry } from '../../build/registry-tarballs.mjs';
+import { asEsm, runnableExamples } from '../../checks/example.mjs';
+import { publish } from '../../commands/release.mjs';
+import { publicPackages, ROOT, readJson, tool } from '../../setup/workspace.mjs';
+import { attempt, node, run, TIMEOUT_MS, temporaryDirectory, write } from './project.ts';
+import { checkService } from './starter.ts';
+import { type Registry, startVerdaccio } from './verdaccio.ts';
 
+const REPOSITORY = 'https://example.invalid/owner/ds';
+const MANAGERS = {
+  npm: ['npm'],
+  pnpm: ['npx', '--yes', readJson(join(ROOT, 'package.json')).packageManager],
+} as const;
 const ATTW = tool('@arethetypeswrong/cli', 'dist/index.js');
 const manifests = publicPackages().map(({ manifest }) => manifest);
 const folder = temporaryDirectory();
 let tarballs: Map<string, string>;
 
 beforeAll(async () => {
-  const names = manifests.map(({ name }) => name);
-  tarballs = await packTarballs(names, folder, { forRegistry: true });
+  tarballs = await packForRegistry(join(folder, 'tarballs'), REPOSITORY);
 }, TIMEOUT_MS);
 
 for (const manifest of manifests) {
@@ -34,3 +44,90 @@ for (const manifest of manifests) {
     });
   });
 }
+
+describe('a registry', { timeout: TIMEOUT_MS }, () => {
+  let registry: Registry;
+  let ds: string;
+
+  /** Other packages come from the usual registry. */
+  const useRegistry = (project: string) => write(project, '.npmrc', `@ds:registry=${registry.url}`);
+
+  function emptyProject(name: string): string {
+    const project = join(folder, name);
+    write(project, 'package.json', '{ "private": true }');
+    useRegistry(project);
+    return project;
+  }
+
+  beforeAll(async () => {
+    registry = await startVerdaccio(join(folder, 'registry'));
+    for (const tarball of tarballs.values()) {
+      expect(await publish(tarball, registry.url, registry.credentials)).toBe('published');
+    }
+    const tools = emptyProject('tools');
+    await run(tools, 'npm', 'install', '@ds/kit');
+    ds = join(tools, 'node_modules/.bin/ds');
+  }, TIMEOUT_MS);
+  afterAll(() => registry?.close());
+
+  it('shows each package with its repository, keywords and a README that links there', async () => {
+    expect(tarballs.size).toBe(manifests.length + 1);
+    for (const name of tarballs.keys()) {
+      const shown = JSON.parse(await (await fetch(registry.url + name)).text());
+      expect(shown.versions[manifests[0]!.version], name).toMatchObject({
+        repository: { url: `git+${REPOSITORY}.git` },
+        homepage: expect.stringContaining(REPOSITORY),
+        keywords: expect.arrayContaining(['distributed-systems']),
+      });
+      expect(shown.readme, name).toContain(`](${REPOSITORY}/blob/`);
+    }
+  });
+
+  it('keeps a version that is published again', async () => {
+    const again = await publish(tarballs.get('@ds/clock')!, registry.url, registry.credentials);
+    expect(again).toBe('already published');
+  });
+
+  describe.each(['npm', 'pnpm'] as const)('with %s', (manager) => {
+    const [command, ...prefix] = MANAGERS[manager];
+    const manage = (project: string, ...args: string[]) =>
+      run(project, command, ...prefix, ...args);
+
+    it('installs @ds/cluster alone, which then runs its README example', async () => {
+      const project = emptyProject(`${manager}-cluster`);
+      await manage(project, 'add', '@ds/cluster');
+      const readme = readFileSync(join(project, 'node_modules/@ds/cluster/README.md'), 'utf8');
+      const example = write(project, 'example.mjs', asEsm(runnableExamples(readme)[0]!.code));
+      expect(await node(project, example)).not.toBe('');
+    });
+
+    const starter = join(folder, `${manager}-starter`);
+
+    it('installs the starter, which type-checks and passes its test', async () => {
+      await run(folder, ds, 'new', starter);
+      useRegistry(starter);
+      expect(readJson(join(starter, 'package.json')).dependencies).toHaveProperty('@ds/cluster');
+      await manage(starter, 'install');
+      // The script compiles first, in strict mode.
+      expect(await manage(starter, 'test')).toMatch(/ pass 1\n/);
+    });
+
+    if (manager === 'pnpm') return;
+
+    it('runs the starter on one node', () => checkService(starter, 'start', 1));
+
+    it('runs the starter on three nodes', () => checkService(starter, 'cluster', 3));
+
+    it("fails the starter's test if a repeated transfer is applied again", async () => {
+      const bank = readFileSync(join(starter, 'dist/src/bank.js'), 'utf8');
+      write(starter, 'dist/src/bank.js', bank.replace('earlier !== undefined', 'false'));
+      const { code, output } = await attempt(starter, process.execPath, 'dist/test/simulation.js');
+      expect([code, output]).toEqual([1, expect.stringContaining('DS_SEED=')]);
+    });
+
+    it('writes no starter over a project', async () => {
+      const { code, output } = await attempt(folder, ds, 'new', starter);
+      expect([code, output]).toEqual([1, expect.stringContaining('is not empty')]);
+    });
+  });
+});

@@ -1,0 +1,45 @@
+name: CI
+
+on:
+  pull_request:
+  # The release workflow runs these jobs for each push to main.
+  workflow_call:
+
+permissions:
+  contents: read
+
+env:
+  # With CI=true, a test fails without its data set, and those are not in the repository.
+  CI: "false"
+
+jobs:
+  quick:
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    strategy:
+      matrix:
+        node: ["20.19", "24"]
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: ${{ matrix.node }}
+      - run: npm test
+
+  full:
+    runs-on: ubuntu-latest
+    timeout-minutes: 180
+    # .ci/run installs Debian's servers and browser, as root.
+    container:
+      image: node:20-bookworm
+      options: --init
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The upgrade tests take earlier releases from the history.
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: .ci/run

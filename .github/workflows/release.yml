@@ -1,0 +1,39 @@
+# While changesets are pending, this keeps a pull request open that turns them into a version. Once
+# that is merged, it publishes the version. It needs the secret NPM_TOKEN.
+name: Release
+
+on:
+  push:
+    branches: [main]
+
+concurrency: release
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    uses: ./.github/workflows/ci.yml
+
+  release:
+    needs: test
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    permissions:
+      contents: write
+      pull-requests: write
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-node@v4
+        with:
+          node-version: "20"
+      - run: npx --yes "$(node -p "require('./package.json').packageManager")" install --frozen-lockfile
+      - uses: changesets/action@v1
+        with:
+          publish: npm run release
+        env:
+          GITHUB_TOKEN: ${{ secrets.GITHUB_TOKEN }}
+          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+          DS_REPOSITORY_URL: ${{ github.server_url }}/${{ github.repository }}

@@ -1,0 +1,64 @@
+// Packs every public package and the kit as they are published. The checkout is not changed.
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { capture } from '../setup/child.mjs';
+import { publicPackages, ROOT, readJson } from '../setup/workspace.mjs';
+import { registryManifest, registryReadme } from './registry-form.mjs';
+import { packTarballs, withDependencies } from './tarballs.mjs';
+
+/**
+ * The packages must be built already.
+ * @param {string} folder an empty one
+ * @param {string} repository its web address
+ * @returns {Promise<Map<string, string>>} the path of each tarball by name, dependencies first
+ */
+export async function packForRegistry(folder, repository) {
+  const commit = (await run(ROOT, 'git', 'rev-parse', 'HEAD')).trim();
+  const all = publicPackages();
+  // A package has more transitive dependencies than any of its own dependencies has.
+  const depth = ({ manifest }) => withDependencies([manifest.name], all).length;
+  const packages = all.toSorted((a, b) => depth(a) - depth(b));
+  const names = packages.map(({ manifest }) => manifest.name);
+  const packed = await packTarballs(names, folder, { forRegistry: true });
+  const staging = join(folder, 'staging');
+  const tarballs = new Map();
+  for (const { dir, manifest } of packages) {
+    const tarball = packed.get(manifest.name);
+    mkdirSync(staging);
+    await run(staging, 'tar', '-xzf', tarball);
+    await repack(staging, tarball, { repository, commit, folder: relative(ROOT, dir) });
+    tarballs.set(manifest.name, tarball);
+  }
+
+  await run(ROOT, process.execPath, 'scripts/build/lifecycle.mjs', 'prepack');
+  for (const name of ['package.json', 'README.md', 'LICENSE', 'dist']) {
+    cpSync(join(ROOT, name), join(staging, 'package', name), { recursive: true });
+  }
+  // The root is private, so that only this function publishes it. Changesets does not version it.
+  const { version } = packages[0].manifest;
+  const kit = join(folder, `ds-kit-${version}.tgz`);
+  const changes = { version, private: undefined, scripts: undefined };
+  await repack(staging, kit, { repository, commit, folder: '' }, changes);
+  return tarballs.set('@ds/kit', kit);
+}
+
+/** Rewrites the manifest and README in `staging`, packs it, and removes it. */
+async function repack(staging, tarball, location, changes = {}) {
+  const manifestFile = join(staging, 'package/package.json');
+  const manifest = registryManifest({ ...readJson(manifestFile), ...changes }, location);
+  writeFileSync(manifestFile, `${JSON.stringify(manifest, null, 2)}\n`);
+  const readmeFile = join(staging, 'package/README.md');
+  writeFileSync(readmeFile, registryReadme(readFileSync(readmeFile, 'utf8'), location));
+  await run(staging, 'tar', '-czf', tarball, 'package');
+  rmSync(staging, { recursive: true });
+}
+
+async function run(cwd, command, ...args) {
+  // The variable keeps the tar of macOS from adding files of metadata.
+  const { code, output, stdout } = await capture(command, args, {
+    cwd,
+    env: { COPYFILE_DISABLE: '1' },
+  });
+  if (code !== 0) throw new Error(`${command} ${args.join(' ')} failed\n${output}`);
+  return stdout;
+}

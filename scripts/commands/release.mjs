@@ -1,0 +1,69 @@
+// `npm run release [-- --registry URL]`: publishes every package, and the kit, at its version. A
+// version that the registry already has is skipped, so an interrupted release can be repeated.
+import { readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { repositoryAddress } from '../build/registry-form.mjs';
+import { packForRegistry } from '../build/registry-tarballs.mjs';
+import { build } from '../setup/build.mjs';
+import { capture } from '../setup/child.mjs';
+import { Stop } from '../setup/stop.mjs';
+import { publicPackages, ROOT, SCRATCH } from '../setup/workspace.mjs';
+
+const USAGE =
+  'usage: DS_REPOSITORY_URL=https://HOST/OWNER/NAME npm run release [-- --registry URL]';
+const ALREADY_PUBLISHED = /EPUBLISHCONFLICT|code E409|cannot publish over the previously published/;
+
+/** @param {string[]} args */
+export async function run(args) {
+  const { registry, help } = parse(args);
+  if (help) {
+    console.log(USAGE);
+    return 0;
+  }
+  const repository = repositoryAddress();
+  if (repository === undefined) {
+    throw new Stop(`DS_REPOSITORY_URL must be the web address of this repository.\n${USAGE}`);
+  }
+  const pending = readdirSync(join(ROOT, '.changeset')).filter((name) => name.endsWith('.md'));
+  if (pending.length > 0) {
+    throw new Stop(
+      `${pending.length} changesets are in no version yet: run npx changeset version.`,
+    );
+  }
+  await build(publicPackages().map(({ manifest }) => manifest.name));
+  const folder = join(SCRATCH, 'release');
+  rmSync(folder, { recursive: true, force: true });
+  for (const [name, tarball] of await packForRegistry(folder, repository)) {
+    console.log(`${name}: ${await publish(tarball, registry)}`);
+  }
+  return 0;
+}
+
+/**
+ * @param {string} tarball
+ * @param {string | undefined} registry by default that of npm's settings
+ * @param {Record<string, string>} [env]
+ * @returns {Promise<'published' | 'already published'>}
+ */
+export async function publish(tarball, registry, env) {
+  // A registry that is configured for the scope would override `--registry`.
+  const target = registry ? [`--registry=${registry}`, `--@ds:registry=${registry}`] : [];
+  const args = ['publish', tarball, '--access=public', ...target];
+  const { code, output } = await capture('npm', args, { env });
+  if (code === 0) return 'published';
+  if (ALREADY_PUBLISHED.test(output)) return 'already published';
+  const errors = output.split('\n').filter((line) => !line.startsWith('npm notice'));
+  throw new Stop(`${tarball} could not be published:\n${errors.join('\n')}`);
+}
+
+function parse(args) {
+  try {
+    const options = { registry: { type: 'string' }, help: { type: 'boolean' } };
+    const { values } = parseArgs({ args, options });
+    if (values.registry === undefined || URL.canParse(values.registry)) return values;
+    throw new Error(`--registry must be a URL, got '${values.registry}'`);
+  } catch (error) {
+    throw new Stop(`${error.message}\n${USAGE}`);
+  }
+}

@@ -1,0 +1,23 @@
+/** Runs three members on this machine. In production, run main.ts on each of three hosts. */
+import { fork } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+
+const LOCAL = { a: 'ws://127.0.0.1:7100', b: 'ws://127.0.0.1:7101', c: 'ws://127.0.0.1:7102' };
+const { MEMBERS = JSON.stringify(LOCAL), PORT = '3000' } = process.env;
+const KEY = randomBytes(32).toString('hex');
+
+const children = Object.keys(JSON.parse(MEMBERS)).map((SELF, index) => {
+  // Port 0 lets the system choose.
+  const port = PORT === '0' ? 0 : Number(PORT) + index;
+  const env = { ...process.env, SELF, KEY, MEMBERS, PORT: String(port) };
+  return fork(new URL('main.js', import.meta.url), { env }).on('exit', (code, signal) => {
+    console.log(`${SELF} exited with ${signal ?? code}`);
+    if (code) process.exitCode = code;
+  });
+});
+
+for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+  process.on(signal, () => {
+    for (const child of children) child.kill(signal);
+  });
+}
