@@ -186,6 +186,7 @@ export async function simulateJobControl(seed: number, tamper?: Tamper): Promise
       await deletion.check(broker.queue('scratch'));
       return { jobs, nextAtMs: schedule?.nextAtMs };
     });
+    await judgeOccurrences(stage);
     judgeSchedule(jobs, nextAtMs);
     for (const id of added) {
       const job = jobs.find((each) => each.id === id);
@@ -280,6 +281,20 @@ function judgeSchedule(jobs: readonly JobInfo[], nextAtMs: number | undefined): 
   }
   if (times.length > 0 && times.at(-1)! + EVERY_MS < (nextAtMs ?? 0)) {
     throw new Error(`the schedule skipped an occurrence before ${nextAtMs}: ${times}`);
+  }
+}
+
+/** The jobs of a repeated occurrence share an id, so a list of completed jobs shows only one. */
+async function judgeOccurrences(stage: Stage): Promise<void> {
+  const sequences = new Map<string, number>();
+  for await (const page of stage.journal.read({ stream: 'ds-queue/jobs' })) {
+    for (const { sequence, job } of page.flatMap(({ data }) => (data as Changes).put)) {
+      if (job.scheduledAt === undefined) continue;
+      if ((sequences.get(job.id) ?? sequence) !== sequence) {
+        throw new Error(`the schedule repeated an occurrence: ${job.scheduledAt}`);
+      }
+      sequences.set(job.id, sequence);
+    }
   }
 }
 
