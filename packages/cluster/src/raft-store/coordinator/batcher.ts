@@ -1,8 +1,6 @@
 /**
  * Sends one process's operations for a shard in batches, each of which becomes one log entry.
- *
- * As in Nagle's algorithm, a batch leaves immediately if none is in flight, and otherwise when one
- * returns or it is full. So a lone caller waits for nobody, and many callers share the cost of an entry.
+ * rounds.ts decides when they leave.
  *
  * A batch has a sequence number in a Raft client session. If its outcome is unknown, it is repeated
  * unchanged until a leader answers, and the session applies it once. If it certainly had no effect,
@@ -21,6 +19,7 @@ import {
   readOutcome,
   writeOperation,
 } from '../format/operations.ts';
+import type { Round, Rounds, Sender } from './rounds.ts';
 import { type LinkParts, type ShardLink, ShardRemoved, TIMEOUT_MS } from './shard-link.ts';
 
 interface Pending {
@@ -48,13 +47,13 @@ const MAX_BATCHES_IN_FLIGHT = 16;
 const MAX_BYTES_IN_FLIGHT = 2 ** 22;
 /** How long an operation that nobody awaits may wait for a batch to join. */
 const DEFERRED_MS = 500;
-const DONE = Promise.resolve();
 
-export class Batcher {
+export class Batcher implements Sender {
   /** What the shard had applied after the latest batch. */
   progress: Progress = { epoch: 0, position: 0 };
   readonly #parts: LinkParts;
   readonly #link: ShardLink;
+  readonly #rounds: Rounds;
   readonly #maxBatchBytes: number;
   #queue: Pending[] = [];
   #queuedBytes = 0;
@@ -63,12 +62,12 @@ export class Batcher {
   #session: Session | undefined;
   #batchesInFlight = 0;
   #bytesInFlight = 0;
-  #isFlushDue = false;
   /** While it registers a session, or backs off after a refusal. */
   #isPaused = false;
   #refusals = 0;
 
-  constructor(parts: LinkParts, link: ShardLink) {
+  constructor(parts: LinkParts, link: ShardLink, rounds: Rounds) {
+    this.#rounds = rounds;
     this.#parts = parts;
     this.#link = link;
     this.#maxBatchBytes = Math.min(FULL_BYTES, parts.network.maxBytes - 1_024);
@@ -122,28 +121,27 @@ export class Batcher {
     fail(pending, pending.state === 'sent' ? this.#link.uncertain(cause) : reason);
   }
 
-  #schedule(): void {
-    if (this.#isFlushDue) return;
-    this.#isFlushDue = true;
-    void DONE.then(this.#flush);
-  }
-
-  readonly #flush = (): void => {
-    this.#isFlushDue = false;
+  flush(round: Round): void {
     while (this.#queue.length > 0 && this.#maySend()) {
       if (this.#session === undefined) void this.#register();
-      else this.#sendBatch(this.#session);
+      else this.#sendBatch(this.#session, round);
     }
-  };
+  }
+
+  #schedule(): void {
+    if (this.#queue.length > 0 && this.#maySend()) this.#rounds.request(this, this.#isFull);
+  }
+
+  get #isFull(): boolean {
+    return this.#queue.length >= FULL_OPERATIONS || this.#queuedBytes >= this.#maxBatchBytes;
+  }
 
   #maySend(): boolean {
     if (this.#isPaused || this.#parts.closed.aborted) return false;
     if (this.#batchesInFlight === 0) return true;
-    const isFull =
-      this.#queue.length >= FULL_OPERATIONS || this.#queuedBytes >= this.#maxBatchBytes;
     const hasRoom =
       this.#batchesInFlight < MAX_BATCHES_IN_FLIGHT && this.#bytesInFlight < MAX_BYTES_IN_FLIGHT;
-    return isFull && hasRoom;
+    return hasRoom && this.#isFull;
   }
 
   async #register(): Promise<void> {
@@ -163,7 +161,7 @@ export class Batcher {
     this.#deferred = [];
   }
 
-  #sendBatch(session: Session): void {
+  #sendBatch(session: Session, round: Round): void {
     if (this.#deferred.length > 0) this.#enqueueDeferred();
     const batch: Pending[] = [];
     let bytes = 0;
@@ -178,10 +176,15 @@ export class Batcher {
       bytes += pending.bytes;
     }
     this.#queue = taken === this.#queue.length ? [] : this.#queue.slice(taken);
-    if (batch.length > 0) void this.#deliver(session, batch, bytes);
+    if (batch.length > 0) void this.#deliver(session, batch, bytes, round);
   }
 
-  async #deliver(session: Session, batch: readonly Pending[], bytes: number): Promise<void> {
+  async #deliver(
+    session: Session,
+    batch: readonly Pending[],
+    bytes: number,
+    round: Round,
+  ): Promise<void> {
     const { clock } = this.#parts;
     const sequence = ++session.lastSequence;
     session.inFlight.add(sequence);
@@ -195,13 +198,16 @@ export class Batcher {
     }, undefined);
     this.#batchesInFlight += 1;
     this.#bytesInFlight += bytes;
+    round.inFlight += 1;
     let reply = await this.#link.attempt('apply', body);
+    // After this turn, in which its waiting operations ask for the next round.
+    void Promise.resolve().then(() => this.#rounds.returned(round));
     const isInDoubt = reply.status === 'uncertain';
     try {
-      for (let round = 1; isInDoubt && isWorthRepeating(reply); round += 1) {
+      for (let retry = 1; isInDoubt && isWorthRepeating(reply); retry += 1) {
         if (batch.every((each) => each.state === 'settled' || each.deadlineMs <= clock.monotonic()))
           break;
-        await this.#link.pause(round);
+        await this.#link.pause(retry);
         reply = await this.#link.attempt('apply', body);
       }
       if (reply.status === 'ok') this.#resolve(batch, reply);

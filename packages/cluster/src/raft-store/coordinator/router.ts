@@ -11,6 +11,7 @@ import type { Description, Progress } from '../format/messages.ts';
 import { Batcher } from './batcher.ts';
 import type { Network } from './network.ts';
 import { ReadBatcher } from './read-batcher.ts';
+import { Rounds } from './rounds.ts';
 import { type LinkParts, ShardLink, ShardRemoved, TIMEOUT_MS } from './shard-link.ts';
 
 export interface RouterParts {
@@ -50,6 +51,7 @@ export class Router implements LinkParts {
   readonly #closing = new AbortController();
   readonly #routes: (Route | undefined)[] = [];
   readonly #refreshing = new Map<number, Promise<unknown>>();
+  readonly #rounds: Rounds;
   readonly #idPrefix: string;
   #lastSerial = 0;
 
@@ -61,6 +63,7 @@ export class Router implements LinkParts {
     this.random = parts.random;
     this.config = parts.config;
     this.closed = this.#closing.signal;
+    this.#rounds = new Rounds(parts.clock);
     this.#idPrefix = [0, 1].map(() => Math.floor(this.random() * 2 ** 36).toString(36)).join('');
   }
 
@@ -68,7 +71,11 @@ export class Router implements LinkParts {
     let route = this.#routes[shard];
     if (route === undefined) {
       const link = new ShardLink(this, shard);
-      route = { link, batcher: new Batcher(this, link), reads: new ReadBatcher(this, link) };
+      route = {
+        link,
+        batcher: new Batcher(this, link, this.#rounds),
+        reads: new ReadBatcher(this, link),
+      };
       this.#routes[shard] = route;
     }
     return route;
@@ -155,6 +162,7 @@ export class Router implements LinkParts {
   close(reason: KvError): void {
     this.#closing.abort(reason);
     for (const route of this.#routes) route?.batcher.close();
+    this.#rounds.close();
     this.network.close();
   }
 
