@@ -20,9 +20,10 @@ import { MemberObjectsTarget, type ObjectStorePlan } from '../backup/objects-tar
 import { MemberRestoreTarget, type StorePlan } from '../backup/restore-target.ts';
 import { ClusterError } from '../errors.ts';
 import type { StoreHost } from '../stores/host.ts';
-import { leaversOf } from '../stores/records.ts';
+import { storeHostOf } from '../stores/lazy-stores.ts';
+import { infoOf, leaversOf } from '../stores/records.ts';
 import { creationProblem } from '../stores/status.ts';
-import type { StoreDefinition, StoreInfo } from '../stores/store.ts';
+import type { StoreChanges, StoreDefinition, StoreInfo } from '../stores/store.ts';
 import { type ClusterReport, reportOf } from './health.ts';
 import type { Call } from './protocol.ts';
 import { type Needs, supervised } from './supervisor.ts';
@@ -75,6 +76,9 @@ export interface Operations {
   undrain: Operation<OfMember, void>;
   list: Operation<object, readonly StoreInfo[]>;
   create: Operation<OfStore & { definition: StoreDefinition }, StoreDefinition>;
+  /** Both result in the definition that the store then has. */
+  alter: Operation<OfStore & { changes: StoreChanges }, StoreDefinition>;
+  'cancel-alteration': Operation<OfStore, StoreDefinition>;
   drop: Operation<OfStore, void>;
   promote: Operation<OfShard & { force?: boolean | undefined }, void>;
   repair: Operation<OfStore & { acceptDataLoss?: boolean | undefined }, void>;
@@ -150,6 +154,26 @@ export const OPERATIONS: Operations = {
       return created.definition;
     },
   ),
+  alter: operation(
+    { ...STORE, changes: required(object<StoreChanges>('the changes of a store')) },
+    async ({ store, changes }: OfStore & { changes: StoreChanges }, call) => {
+      const needs = needsAlteration(store, continues(`stores cancel-alteration ${store}`));
+      await supervised(call, needs, ({ signal, onProgress }) =>
+        call.cluster.stores.alter(store, changes, {
+          signal,
+          onProgress: (alteration) => onProgress({ alteration }),
+        }),
+      );
+      return definitionOf(store, call);
+    },
+  ),
+  'cancel-alteration': operation(STORE, async ({ store }: OfStore, call) => {
+    const needs = needsAlteration(store, 'Repeat the command once that is resolved');
+    await supervised(call, needs, ({ signal }) =>
+      call.cluster.stores.cancelAlteration(store, { signal }),
+    );
+    return definitionOf(store, call);
+  }),
   drop: operation(STORE, ({ store }: OfStore, { cluster, signal }) =>
     cluster.stores.drop(store, { signal }),
   ),
@@ -260,6 +284,22 @@ function needsStore(name: string, isForced = false): Needs {
     shard: ({ store, isUnavailable }) => store === name && isUnavailable && !isForced,
     aftermath: 'Repeat the command once that is resolved',
   };
+}
+
+function needsAlteration(name: string, aftermath: string): Needs {
+  return {
+    shard: ({ store, isUnavailable, blocksMove }) =>
+      store === name && (isUnavailable || blocksMove),
+    obstacle: ({ catalog }) => catalog.stores.get(name)?.alteration?.obstacle,
+    aftermath,
+  };
+}
+
+async function definitionOf(name: string, { cluster }: Call): Promise<StoreDefinition> {
+  const { catalog } = await storeHostOf(cluster);
+  const record = catalog.stores.get(name);
+  if (record === undefined) throw catalog.notFound(name);
+  return infoOf(record).definition;
 }
 
 /** Waits for the moves that follow a completed change. */

@@ -1,6 +1,7 @@
 /** What both ends of the administration protocol share (docs/cli.md). */
 import type { Clock } from '@ds/clock';
 import type { Cluster } from '../cluster.ts';
+import type { AlterationInfo } from '../stores/store.ts';
 
 export const ADMIN_PATH = '/admin/v1/';
 /** A running call sends a blank line this often, so that silence means a lost member. */
@@ -25,6 +26,8 @@ export interface Progress {
   readonly remaining: number;
   /** What holds the operation up, with the remedy. */
   readonly waitingFor?: string | undefined;
+  /** The alteration that it waits for. */
+  readonly alteration?: AlterationInfo | undefined;
 }
 
 export interface WireError {

@@ -14,7 +14,6 @@ import { type Diagnosis, describeDiagnoses } from '../stores/availability.ts';
 import type { StoreHost } from '../stores/host.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
 import { surveyOf } from '../stores/status.ts';
-import type { MoveOptions } from '../stores/store.ts';
 import { within } from '../stores/waiting.ts';
 import type { Call, Progress } from './protocol.ts';
 
@@ -30,13 +29,18 @@ export interface Needs {
   readonly aftermath: string;
 }
 
+interface WorkOptions {
+  readonly signal: AbortSignal;
+  readonly onProgress: (change: Partial<Progress>) => void;
+}
+
 const CHECK_INTERVAL_MS = 1_000;
 const QUORUM_MS = 3_000;
 
 export async function supervised(
   call: Call,
   needs: Needs,
-  work: (options: MoveOptions & { readonly signal: AbortSignal }) => Promise<void>,
+  work: (options: WorkOptions) => Promise<void>,
 ): Promise<void> {
   const { clock, stallTimeoutMs } = call;
   const host = await storeHostOf(call.cluster);

@@ -1,5 +1,5 @@
 /** A cluster's report as tables of text, for the status page and the command. */
-import type { StoreStatus } from '../stores/store.ts';
+import type { AlterationInfo, StoreStatus } from '../stores/store.ts';
 import type { ClusterReport } from './health.ts';
 
 /** The first row has the headings. */
@@ -10,6 +10,12 @@ const UNITS = ['B', 'kB', 'MB', 'GB', 'TB'];
 export function showBytes(bytes: number): string {
   const power = Math.min(UNITS.length - 1, Math.floor(Math.log10(Math.max(bytes, 1)) / 3));
   return `${(bytes / 1000 ** power).toFixed(power === 0 ? 0 : 1)} ${UNITS[power]}`;
+}
+
+/** Such as `copying, 1200 keys`. */
+export function showAlteration({ phase, keys, isCancelled }: AlterationInfo): string {
+  if (isCancelled) return 'undoing';
+  return keys === 0 ? phase : `${phase}, ${keys} keys`;
 }
 
 export function membersTable({ members, leader }: ClusterReport): Table {
@@ -32,10 +38,10 @@ export function storesTable({ stores }: ClusterReport): Table {
       ({ shard, member, isServing }) => isServing && store.shards[shard]?.members.includes(member),
     );
     const bytes = store.replicas.reduce((sum, replica) => sum + replica.bytes, 0);
-    return [
-      ...[store.name, store.definition.topology, String(store.shards.length), store.state],
-      ...[`${serving.length} of ${placed}`, showBytes(bytes)],
-    ];
+    const { name, definition, shards, alteration } = store;
+    const state = alteration ? `altering (${showAlteration(alteration)})` : store.state;
+    const share = `${serving.length} of ${placed}`;
+    return [name, definition.topology, String(shards.length), state, share, showBytes(bytes)];
   });
   return [['Store', 'Topology', 'Shards', 'State', 'Serving', 'Disk'], ...rows];
 }

@@ -1,12 +1,13 @@
 /** The commands that show and change members and stores. */
 import { type Command, Option } from 'commander';
 import type { WireEntry } from '../admin/operations.ts';
-import { membersTable, replicasTable, storesTable } from '../admin/tables.ts';
-import type { StoreDefinition } from '../stores/store.ts';
-import type { CallOptions } from './admin-client.ts';
+import { membersTable, replicasTable, showAlteration, storesTable } from '../admin/tables.ts';
+import type { StoreDefinition, StoreInfo } from '../stores/store.ts';
+import { addAlterCommands } from './alter-commands.ts';
 import { CommandError, invalid } from './failure.ts';
-import { action, integerFrom, repeated, type Session } from './session.ts';
-import { entryLine, linesOf, note, Progress, tableOf, writeOut } from './terminal.ts';
+import { cancelledBy, moving, showingProgress } from './long-calls.ts';
+import { action, integerFrom, repeated, replicaCount, type Session } from './session.ts';
+import { entryLine, linesOf, note, tableOf, writeOut } from './terminal.ts';
 
 interface ShardOption {
   readonly shard?: number;
@@ -18,7 +19,9 @@ export function addClusterCommands(program: Command): void {
     .description('Shows members, stores and problems. Exits with 1 if there are problems.')
     .action(action(status));
   addMembers(program.command('members').description('Lists, adds and removes members.'));
-  addStores(program.command('stores').description('Lists, shows, creates and drops stores.'));
+  addStores(
+    program.command('stores').description('Lists, shows, creates, alters and drops stores.'),
+  );
   program
     .command('promote <store> <member>')
     .description("Makes a member the leader of a store's shards.")
@@ -111,9 +114,7 @@ function addStores(stores: Command): void {
       '--topology <name>',
       'single, raft, single-leader, chain, multi-leader, leaderless',
     )
-    .option('--replicas <count>', "copies of each shard, or 'all'", (text) =>
-      text === 'all' ? text : integerFrom(1)(text),
-    )
+    .option('--replicas <count>', "copies of each shard, or 'all'", replicaCount)
     .option('--shards <count>', 'independent replica groups', integerFrom(1))
     .option('--split-at <key>', 'shard by range at this key; repeatable', repeated)
     .option('--partition-delimiter <character>', 'keys that are equal up to it share a shard')
@@ -129,6 +130,7 @@ function addStores(stores: Command): void {
         await session.print({ name: store, definition }, text);
       }),
     );
+  addAlterCommands(stores);
   stores
     .command('drop <store>')
     .description('Deletes a store and all its data.')
@@ -147,9 +149,11 @@ async function status(session: Session): Promise<void> {
   const setAside = report.members.flatMap((member) =>
     member.setAside.map((path) => `${member.name}: ${path}`),
   );
+  const alterations = stores.flatMap((store) => alterationLines(store, `${store.name}: `));
   const parts = [
     tableOf(membersTable(report)),
     stores.length === 0 ? linesOf('no stores') : tableOf(storesTable(report)),
+    ...(alterations.length === 0 ? [] : [linesOf('ALTERATIONS', ...alterations)]),
     ...(setAside.length === 0 ? [] : [linesOf('SET ASIDE (unused; delete by hand)', ...setAside)]),
     problems.length === 0 ? linesOf('no problems') : linesOf('PROBLEMS', ...problems),
   ];
@@ -169,9 +173,17 @@ async function showStore(session: Session, name: string): Promise<void> {
   }
   const head = linesOf(
     `${name}: ${store.state}, ${JSON.stringify(store.definition)}`,
+    ...alterationLines(store, 'alteration: '),
     ...store.problems,
   );
   await session.print(store, `${head}\n${tableOf(replicasTable(store))}`);
+}
+
+function alterationLines({ alteration }: StoreInfo, label: string): string[] {
+  if (alteration === undefined) return [];
+  const { target, waitingFor } = alteration;
+  const line = `${label}${showAlteration(alteration)}; target ${JSON.stringify(target)}`;
+  return waitingFor === undefined ? [line] : [line, `${label}waiting: ${waitingFor}`];
 }
 
 async function promote(
@@ -248,31 +260,4 @@ async function lostWrites(
   const onEntry = (entry: WireEntry) =>
     writeOut(entryLine(entry, session.isJson ? 'json' : 'text'));
   await session.client.call('lost-writes', { store }, { isLong: true, onEntry });
-}
-
-async function moving(
-  session: Session,
-  call: (options: CallOptions) => Promise<unknown>,
-): Promise<void> {
-  await session.client.findQuorum();
-  await showingProgress(call);
-}
-
-async function showingProgress(call: (options: CallOptions) => Promise<unknown>): Promise<void> {
-  using progress = new Progress();
-  let noted: string | undefined;
-  await call({
-    isLong: true,
-    onProgress: ({ remaining, waitingFor }) => {
-      if (waitingFor !== undefined && waitingFor !== noted) {
-        progress.clear();
-        note(`waiting: ${waitingFor}`);
-      } else if (remaining > 0) progress.show(`shards left to move: ${remaining}`);
-      noted = waitingFor;
-    },
-  });
-}
-
-function cancelledBy(command: string): string {
-  return `what has begun continues, until \`ds-cluster ${command}\` cancels it`;
 }

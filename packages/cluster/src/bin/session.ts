@@ -122,6 +122,10 @@ export function integerFrom(least: number): (text: string) => number {
   };
 }
 
+export function replicaCount(text: string): number | 'all' {
+  return text === 'all' ? text : integerFrom(1)(text);
+}
+
 export function repeated(text: string, earlier: readonly string[] = []): string[] {
   return [...earlier, text];
 }

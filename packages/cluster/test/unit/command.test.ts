@@ -110,3 +110,32 @@ it('lost-writes marks the writes of a transaction that may not have committed', 
   await run('--json lost-writes s', answer);
   expect(output).toContain('"transaction":"its-id"');
 });
+
+it('stores alter sends its flags as changes, and shows the progress that status shows', async () => {
+  const definition = { topology: 'raft', shards: 2 };
+  const alteration = { target: definition, phase: 'copying', keys: 300, waitingFor: 'a disk' };
+  const store = { name: 's', definition, shards: [], replicas: [], alteration };
+  const answer = (response: ServerResponse, operation: string): void => {
+    const result = operation === 'status' ? { ...REPORT, stores: [store] } : definition;
+    const lines = [{ item: { remaining: 0, alteration } }, { result }];
+    response.writeHead(200, { 'Content-Type': 'application/x-ndjson' });
+    response.end(lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
+  };
+  const flags = '--shards 2 --hash --index a={"fields":"x"} --drop-index b --retention 2592000000';
+  await run(`stores alter s ${flags}`, answer);
+  const changes = {
+    shards: 2,
+    splitAt: null,
+    indexes: { a: { fields: 'x' }, b: null },
+    changes: { retentionMs: 2_592_000_000 },
+  };
+  expect(requests.at(-1)).toEqual(['alter', { store: 's', changes }]);
+  expect(output).toBe(`altering s\ncopying, 300 keys\ns is ready: ${JSON.stringify(definition)}\n`);
+
+  await run('status', answer);
+  expect(output).toContain('altering (copying, 300 keys)');
+  expect(output).toContain('s: waiting: a disk');
+  await run('stores cancel-alteration s', answer);
+  expect(requests.at(-1)).toEqual(['cancel-alteration', { store: 's' }]);
+  await expect(run('stores alter s')).rejects.toThrow('pass a change');
+});
