@@ -64,10 +64,15 @@ export function incompatibilities(reader: Schema, writer: Schema): Incompatibili
   return resolution.faults;
 }
 
+/** The logical types of Avro 1.12. The specification has readers ignore any other. */
+const SPECIFIED =
+  /^(decimal\(.*|big-decimal|uuid|date|duration|time-(millis|micros)|(local-)?timestamp-(millis|micros|nanos))$/;
+
 /** Where two schemas give the same bytes another meaning, such as another unit or scale. */
 export function changesOfMeaning(reader: Schema, writer: Schema): Incompatibility[] {
-  const withoutPrecision = (logicalType: string): string => logicalType.replace(/\(\d+, /, '(');
-  const resolution = new Resolution(withoutPrecision);
+  const resolution = new Resolution((logicalType) =>
+    SPECIFIED.test(logicalType) ? logicalType.replace(/\(\d+, /, '(') : undefined,
+  );
   resolution.check(reader, writer, '');
   return resolution.faults;
 }
@@ -80,9 +85,9 @@ export function describe(faults: readonly Incompatibility[]): string {
 class Resolution {
   readonly faults: Incompatibility[] = [];
   readonly #visited = new Set<string>();
-  readonly #meaningOf: (logicalType: string) => string;
+  readonly #meaningOf: (logicalType: string) => string | undefined;
 
-  constructor(meaningOf = (logicalType: string): string => logicalType) {
+  constructor(meaningOf = (logicalType: string): string | undefined => logicalType) {
     this.#meaningOf = meaningOf;
   }
 
@@ -104,7 +109,8 @@ class Resolution {
 
   #checkContents(reader: Schema, writer: Schema, path: string): void {
     const [wanted, written] = [reader, writer].map((each) => (each as Annotated).logicalType);
-    if (wanted && written && this.#meaningOf(wanted) !== this.#meaningOf(written)) {
+    const [expected, stored] = [wanted, written].map((each) => each && this.#meaningOf(each));
+    if (expected && stored && expected !== stored) {
       // The bytes would decode, but milliseconds would be taken for microseconds.
       this.#fail(`${path}/logicalType`, `${written} cannot be read as ${wanted}`);
     } else if ('items' in reader && 'items' in writer) {

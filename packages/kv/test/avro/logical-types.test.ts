@@ -118,3 +118,11 @@ it('no compatibility rule admits another unit under the same fingerprint', async
   await open(decimal(2));
   expect((await open({ ...decimal(2), precision: 12 })).version).toBe(3);
 });
+
+it("'none' admits a change from or to a logical type that Avro does not define", async () => {
+  const open = await subject();
+  await open(long('user-id'), { compatibility: 'none' });
+  expect((await open(long('account-id'))).version).toBe(2);
+  expect((await open(millis)).version).toBe(3);
+  await expect(open(long('time-micros'))).rejects.toThrow(/would misread/);
+});
