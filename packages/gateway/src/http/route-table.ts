@@ -30,9 +30,19 @@ export function parsePattern(pattern: string): Pattern {
   return { host: host.toLowerCase(), prefix: prefixOf(path) };
 }
 
-/** A `Host` header without its port and final dot, in lower case. */
+/**
+ * The name in a `Host` header, in lower case and without final dots. It is decoded, and ends at the
+ * first character that no name has, because a lenient backend reads it that way: otherwise
+ * `admin.example:x` would reach it past the route of `admin.example`.
+ */
 export function hostnameOf(host: string): string {
-  return host.toLowerCase().replace(/\.?(:\d*)?$/, '');
+  const decoded = host.replace(/%([0-7][\da-f])/gi, (_, hex: string) =>
+    String.fromCharCode(Number.parseInt(hex, 16)),
+  );
+  const name = /^(\[[^\]]*\]|[\w.~\u0080-\uffff-]*)/.exec(decoded.toLowerCase())![0];
+  let end = name.length;
+  while (name[end - 1] === '.') end--;
+  return name.slice(0, end);
 }
 
 export class RouteTable<Route extends Pattern> {

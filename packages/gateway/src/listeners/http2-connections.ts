@@ -25,6 +25,8 @@ export class Http2Connections {
   /** It never listens: the TLS server hands it the connections that chose `h2`. */
   readonly #server = createServer({
     maxSessionMemory: MAX_SESSION_MEGABYTES,
+    // Browsers send each cookie as a field of its own. This is the limit of HTTP/1.1.
+    maxHeaderListPairs: 2_000,
     settings: { maxConcurrentStreams: MAX_STREAMS },
   });
   readonly #sessions = new Set<ServerHttp2Session>();
