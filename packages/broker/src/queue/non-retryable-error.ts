@@ -20,6 +20,12 @@ export class NonRetryableError extends Error {
     super(argument('NonRetryableError: the message', message, text), options);
     Object.defineProperty(this, BRAND, { value: true });
   }
+
+  /** Also matches errors of another copy of this package. */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    if (Function.prototype[Symbol.hasInstance].call(this, value)) return true;
+    return (this as unknown) === NonRetryableError && isNonRetryable(value);
+  }
 }
 
 export function isNonRetryable(error: unknown): boolean {
