@@ -368,6 +368,9 @@ importers:
       '@ds/kv':
         specifier: workspace:*
         version: link:../../packages/kv
+      '@ds/objects':
+        specifier: workspace:*
+        version: link:../../packages/objects
       '@ds/raft':
         specifier: workspace:*
         version: link:../../packages/raft

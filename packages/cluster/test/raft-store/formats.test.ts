@@ -70,7 +70,7 @@ it('every decoder reads damaged input or rejects it as malformed', () => {
       try {
         decode<unknown>(read, bytes);
       } catch (error) {
-        expect(['RangeError', 'TypeError', 'SyntaxError']).toContain(error.name);
+        expect(['RangeError', 'TypeError', 'SyntaxError']).toContain((error as Error).name);
       }
     }),
     SEEDED,
@@ -78,7 +78,7 @@ it('every decoder reads damaged input or rejects it as malformed', () => {
 });
 
 it('a client can neither reconfigure a shard nor write its own records', () => {
-  const read = (operation) =>
+  const read = (operation: Parameters<typeof writeOperation>[1]) =>
     decode((input) => readOperation(input, false), encode(writeOperation, operation));
   expect(() => read({ type: 'import', epoch: 1, items: [] })).toThrow('only a member');
   const writes = [{ type: 'put', key: 'f', value: utf8('{}'), ttlMs: 0, expiresAtMs: 0 }];
@@ -121,10 +121,10 @@ it('granted claims never conflict, and every claim is granted once the earlier o
   fc.assert(
     fc.property(fc.array(fc.oneof(footprint, fc.nat()), { maxLength: 30 }), (steps) => {
       const claims = new Claims();
-      let live = [];
+      let live: ReturnType<Claims['add']>[] = [];
       for (const [id, step] of steps.entries()) {
         if (typeof step === 'object') live.push(claims.add(id, step));
-        else if (live.length > 0) claims.release(live[step % live.length].id);
+        else if (live.length > 0) claims.release(live[step % live.length]!.id);
         live = live.filter(({ isReleased }) => !isReleased);
         const granted = live.filter(({ isGranted }) => isGranted);
         for (const a of granted)

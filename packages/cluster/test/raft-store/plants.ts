@@ -48,7 +48,7 @@ export const RAFT_STORE_PLANTS: Readonly<Record<string, { spoiled: Run; sound: R
     Locks.prototype,
     'add',
     (sound) =>
-      function (prepared) {
+      function (this: Locks, prepared) {
         const footprint = { ...prepared.footprint, reads: [], spans: [] };
         sound.call(this, { ...prepared, footprint });
       },

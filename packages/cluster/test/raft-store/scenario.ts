@@ -90,7 +90,8 @@ export async function runRaftStore(seed: number): Promise<RaftStoreRun> {
     try {
       // A short timeout ends some transactions in the middle of their commit.
       await move(store, id, random() < 0.3 ? drawInteger(random, 5, 60) : undefined);
-    } catch (error) {
+    } catch (thrown) {
+      const error = thrown as { code: string; id: string };
       if (error.code === 'TXN_UNCERTAIN') {
         uncertain.set(id, error.id);
         // Asking immediately races with the prepares that are still on their way.
@@ -243,7 +244,7 @@ export async function runRaftStore(seed: number): Promise<RaftStoreRun> {
         ((await local.resolveTransaction(name)) === 'committed' ? committed : failed).add(id);
       }
       const users = [...stored].filter(([key]) => key.startsWith('user/'));
-      const emails = users.map(([, { value }]) => value.email);
+      const emails = users.map(([, { value }]) => (value as { email: string }).email);
       check(new Set(emails).size === emails.length, 'addresses are unique', users);
       for (const index of Object.keys(local.definition.indexes!)) {
         const keys = (await client.transaction((tx) => tx.query(index)))
