@@ -53,7 +53,6 @@ const OPEN: Readonly<Record<StoreTopology, (context: ReplicaContext) => Promise<
 };
 
 const MIB = 2 ** 20;
-const LOG_BUFFER_BYTES = 2 ** 16;
 const RETRY_MS = 500;
 const REOPEN_MS = 5_000;
 /** Lets the calls in flight finish before a replica that stopped serving hands over. */
@@ -314,20 +313,13 @@ export class HostedReplica {
 /** The shards of a store share the memory that four engines would take. */
 function openEngine(
   { fileSystem, lsm }: HostParts,
-  { definition: { engine, shards }, config }: StoreRecord,
+  { definition: { engine, shards } }: StoreRecord,
   directory: string,
 ): Promise<KeyValueStore> {
   const share = (mib: number): number => Math.max(MIB, Math.floor((mib * MIB * 4) / shards));
-  // The Raft log provides durability, so an apply needs no system call.
-  const log = config && { logBufferBytes: LOG_BUFFER_BYTES };
   if (engine === 'btree') {
-    return openBtreeStore({
-      ...log,
-      fileSystem,
-      directory,
-      ...(shards > 4 && { cacheBytes: share(32) }),
-    });
+    return openBtreeStore({ fileSystem, directory, ...(shards > 4 && { cacheBytes: share(32) }) });
   }
   const sizes = shards > 4 && { memtableBytes: share(8), blockCacheBytes: share(24) };
-  return openLsmStore({ ...sizes, ...log, ...lsm, fileSystem, directory });
+  return openLsmStore({ ...sizes, ...lsm, fileSystem, directory });
 }
