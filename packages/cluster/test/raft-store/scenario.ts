@@ -208,6 +208,7 @@ export async function runRaftStore(seed: number): Promise<RaftStoreRun> {
     const altering = operator.stores.alter('s', { splitAt: null, ...changes }).then(() => {
       alterations += 1;
     }, isRefused);
+    void Promise.allSettled([altering]);
     if (random() < 0.25) {
       await elapse(drawInteger(random, 100, 3_000));
       await operator.stores.cancelAlteration('s').catch(isRefused);
@@ -225,6 +226,8 @@ export async function runRaftStore(seed: number): Promise<RaftStoreRun> {
     dieRepeatedly(),
   ];
   const altering = alter();
+  // It is awaited below, unless the run fails before that.
+  void Promise.allSettled([altering]);
   await cluster.run(Promise.race([...workers, feed, elapse(CHAOS_MS)]));
   nemesis.stop();
   await cluster.run(Promise.race([...workers, feed, altering]));

@@ -9,8 +9,15 @@ const OPTIONS = {
   progress: (): void => {},
 };
 
-/** Bugs that no seed in the common range exposes. */
-const FIRST_SEEDS: Record<string, number> = { 'close keeps its locks until the lease expires': 50 };
+/** Bugs that no seed in the common range exposes, or whose runs take seconds. */
+const FIRST_SEEDS: Record<string, number> = {
+  'close keeps its locks until the lease expires': 50,
+  'recovery commits when the first part is prepared': 1,
+  'a read does not wait for a prepared write': 0,
+  'a prepared part does not lock what it has read': 0,
+  'a cutover does not replay the last changes': 3,
+  'a plain write replaces the intent of a transaction': 4,
+};
 
 describe('the simulation notices when', () => {
   for (const [name, plant] of Object.entries(PLANTS)) {
