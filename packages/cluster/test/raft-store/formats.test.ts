@@ -78,8 +78,8 @@ it('every decoder reads damaged input or rejects it as malformed', () => {
 });
 
 it('a client can neither reconfigure a shard nor write its own records', () => {
-  const read = (operation: Parameters<typeof writeOperation>[1]) =>
-    decode((input) => readOperation(input, false), encode(writeOperation, operation));
+  const read = (operation: object) =>
+    decode((input) => readOperation(input, false), encode(writeOperation, operation as Commit));
   expect(() => read({ type: 'import', epoch: 1, items: [] })).toThrow('only a member');
   const writes = [{ type: 'put', key: 'f', value: utf8('{}'), ttlMs: 0, expiresAtMs: 0 }];
   expect(() => read({ ...fc.sample(commit, { seed: 1 })[0], writes })).toThrow('malformed key');
@@ -129,7 +129,8 @@ it('granted claims never conflict, and every claim is granted once the earlier o
         const granted = live.filter(({ isGranted }) => isGranted);
         for (const a of granted)
           for (const b of granted)
-            if (a !== b) expect(disturbs(a.footprint, b.footprint)).toBe(false);
+            if (a !== b)
+              expect(disturbs(a.footprint as Footprint, b.footprint as Footprint)).toBe(false);
       }
       for (const claim of live) {
         expect(claim.isGranted).toBe(true);
