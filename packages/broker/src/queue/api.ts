@@ -122,7 +122,7 @@ export interface TransactionOptions {
   /**
    * An open transaction in the journal's database: a `pg` client, or a transaction of Drizzle,
    * Kysely, Knex or Prisma. The jobs exist if and when it commits. The call is one insert, which
-   * blocks nobody and works at every isolation level.
+   * blocks no other writer and works at every isolation level.
    */
   readonly transaction?: object | undefined;
 }

@@ -17,7 +17,7 @@ export type LimiterOperation = 'decide' | 'peek' | 'refund' | 'penalize' | 'bloc
 export type Send = (member: string, calls: readonly LeaderCall[]) => Promise<unknown>;
 
 const OPERATION = oneOf<LimiterOperation>('decide', 'peek', 'refund', 'penalize', 'block', 'reset');
-/** Beyond it, the least recently used limiter starts anew. */
+/** Beyond it, the least recently used limiter is evicted. */
 const MAX_LIMITERS = 1_000;
 const MIRROR_INTERVAL_MS = 50;
 /** Even with the longest keys, these fit a message. */

@@ -67,7 +67,7 @@ export function diagnose(view: ShardView): Diagnosis | undefined {
       settled.length - missing.length + soon.length >= quorumOf(definition, settled.length);
     const mayReturn = settled.length - missing.filter(view.isRemoved).length;
     const isLost = mayReturn < quorumOf(definition, settled.length);
-    // The leader of a synchronous store drops a removed replica by itself.
+    // The leader of a synchronous store drops a removed replica automatically.
     const lasting = isLost && leader === undefined ? 'loss' : 'outage';
     const cause = isStarting ? 'transient' : lasting;
     const up = settled.length - missing.length;

@@ -193,7 +193,7 @@ export class StoreHost {
     return this.#stores.get(id)?.replicas[shard]?.replica;
   }
 
-  /** Undefined for a store with one shard, and for a Raft store, which routes by itself. */
+  /** Undefined for a store with one shard, and for a Raft store, which has its own router. */
   async router(store: string, signal: AbortSignal): Promise<ShardedKv | undefined> {
     const hosted = await this.ready(store, undefined, signal);
     return hosted.raft ? undefined : (await orAborted(hosted.openLayered(), signal)).router;

@@ -1,5 +1,5 @@
 /**
- * A route with `cacheMs`: the shared cache, asked on behalf of nobody.
+ * A route with `cacheMs`: the shared cache, queried with anonymous requests.
  *
  * 1. The cache gets the request without the caller's headers, so nothing that it stores can depend
  *    on a user.

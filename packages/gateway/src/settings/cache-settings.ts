@@ -49,7 +49,7 @@ export interface CachePolicy {
    */
   readonly credentialHeaders?: readonly string[];
   /**
-   * Further request headers that identify nobody, so that `defaultTtlMs` applies despite them.
+   * Further request headers that identify no user, so that `defaultTtlMs` applies despite them.
    * @default only the standard headers of browsers, proxies and tracers
    */
   readonly anonymousHeaders?: readonly string[];

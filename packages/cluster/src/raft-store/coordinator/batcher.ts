@@ -45,7 +45,7 @@ const FULL_BYTES = 2 ** 16;
 const MAX_BATCHES_IN_FLIGHT = 16;
 /** A backlog beyond this would only time out in the leader's log. */
 const MAX_BYTES_IN_FLIGHT = 2 ** 22;
-/** How long an operation that nobody awaits may wait for a batch to join. */
+/** How long a background operation may wait for a batch to join. */
 const DEFERRED_MS = 500;
 
 export class Batcher implements Sender {

@@ -2,7 +2,7 @@
  * Decides when the batches of one process leave, for all shards of a store together.
  *
  * As in Nagle's algorithm, operations leave immediately if none is in flight, and otherwise when
- * those have returned. So a lone caller waits for nobody, and many callers share their log entries.
+ * those have returned. So a lone caller is not delayed, and many callers share their log entries.
  * The batches of a round leave in one turn, so on each member they also share frames and a sync.
  *
  * A round ends without its stragglers after twice the usual time, so a slow shard delays the others
