@@ -13,13 +13,15 @@ import {
 import { toBytes } from './bytes.ts';
 import { KvError } from './errors.ts';
 import type { BatchOptions, Input, Kv, ReadOptions, WriteOptions, Written } from './kv.ts';
+import { UpdateQueue } from './update-queue.ts';
 import { ackLevel, anyKv, consistencyLevel, unsupported } from './validate.ts';
 
 /** Options of {@link update}. */
 export interface UpdateOptions extends ReadOptions, Omit<BatchOptions, 'useReserve'> {
   /**
    * How long to retry before rejecting with `KV_CONFLICT`, or with `KV_TOO_LARGE` for too many
-   * siblings.
+   * siblings. The default leaves out the wait for this process's earlier updates of the key; a value
+   * that you pass includes it.
    *
    * @default 30000
    */
@@ -30,6 +32,7 @@ export interface UpdateOptions extends ReadOptions, Omit<BatchOptions, 'useReser
   readonly random?: (() => number) | undefined;
 }
 
+const DEFAULT_TIMEOUT_MS = 30_000;
 const MAX_BACKOFF_MS = 250;
 const checkedByStore = /* @__PURE__ */ validator('any value', () => true);
 
@@ -38,9 +41,9 @@ const checkedByStore = /* @__PURE__ */ validator('any value', () => true);
  * deletes the key. `change` receives the current value and the list of all concurrent values, which
  * is empty for an absent key. It may run several times, but at most one result is applied.
  *
- * Under conflicts `'none'` this is a compare-and-set loop with jittered exponential backoff. Under
- * `'siblings'` and `'merge'` the write replaces exactly the values read, so under `'siblings'`
- * `change` must combine its second argument.
+ * Under conflicts `'none'` this is a compare-and-set loop. Contending calls of one process queue, and
+ * processes compete with jittered exponential backoff. Under `'siblings'` and `'merge'` the write
+ * replaces exactly the values read, so under `'siblings'` `change` must combine its second argument.
  *
  * `change` may be async. The backoff is at most 250 ms, and also applies while the key has too many
  * siblings. After `KV_UNCERTAIN`, a write that is conditional on a version is repeated once to
@@ -62,7 +65,7 @@ export async function update<V, K, R extends Written<V> | undefined = Written<V>
   argument('update: the store', kv, anyKv);
   argument('update: change', change, callable);
   const {
-    timeoutMs = 30_000,
+    timeoutMs,
     clock = systemClock,
     random = Math.random,
     consistency,
@@ -89,40 +92,70 @@ export async function update<V, K, R extends Written<V> | undefined = Written<V>
   const ownKey = typeof key === 'string' ? key : toBytes('the key', key);
   // A weaker read may miss the key, so its absence is then confirmed by a conditional delete.
   const trustsAbsence = !isOrdered || (consistency ?? kv.guarantees.reads[0]) === 'linearizable';
-  const deadline = clock.monotonic() + timeoutMs;
+  let deadlineMs = clock.monotonic() + (timeoutMs ?? DEFAULT_TIMEOUT_MS);
+  /** The queue whose head this call is. */
+  let headOf: UpdateQueue | undefined;
 
-  for (let attempt = 0; ; attempt += 1) {
+  async function attempt(): Promise<{ result: R } | { lostWith: KvError }> {
     const entry = await kv.get(ownKey, { ...call, consistency });
-    const next = await (entry?.siblings
+    const result = await (entry?.siblings
       ? combine(entry.value, entry.siblings, change)
       : change(entry?.value, entry ? [entry.value] : []));
-    if (next === undefined && entry === undefined && trustsAbsence) return next;
+    if (result === undefined && entry === undefined && trustsAbsence) return { result };
     const guard: WriteOptions = isOrdered
       ? { if: entry ? { version: entry.version } : 'absent' }
       : { replaces: entry?.version };
     const write = (): Promise<unknown> =>
-      next === undefined
+      result === undefined
         ? kv.delete(ownKey, { ...call, ack, ...guard })
-        : kv.put(ownKey, next as Written<V>, { ...call, ack, ...guard });
+        : kv.put(ownKey, result as Written<V>, { ...call, ack, ...guard });
     try {
       await write();
-      return next;
     } catch (error) {
-      if (hasCode(error, 'KV_UNCERTAIN') && isOrdered && entry) {
-        // A version never recurs, so at most one of the two writes applies. 'absent' can recur.
-        // If the second write fails, even by a conflict, the outcome of the first stays unknown.
-        await write().catch(() => Promise.reject(error));
-        return next;
-      }
       // Concurrent writers filled the key with siblings. A new read lets this write replace them.
       // A single oversized value is rejected without `key`.
       const isCrowded =
         conflicts === 'siblings' && hasCode(error, 'KV_TOO_LARGE') && error.key !== undefined;
-      if (!(isCrowded || hasCode(error, 'KV_CONFLICT')) || clock.monotonic() >= deadline)
-        throw error;
+      if (isCrowded || hasCode(error, 'KV_CONFLICT')) return { lostWith: error };
+      if (!(hasCode(error, 'KV_UNCERTAIN') && isOrdered && entry)) throw error;
+      // A version never recurs, so at most one of the two writes applies. 'absent' can recur.
+      // If the second write fails, even by a conflict, the outcome of the first stays unknown.
+      await write().catch(() => Promise.reject(error));
     }
-    if (attempt > 0)
-      await sleep(clock, random() * backoffMs(attempt, 1, MAX_BACKOFF_MS), call.signal);
+    return { result };
+  }
+
+  async function waitForTurn(queue: UpdateQueue): Promise<void> {
+    const startMs = clock.monotonic();
+    const limitMs = timeoutMs === undefined ? Number.POSITIVE_INFINITY : deadlineMs - startMs;
+    if (!(await queue.wait(limitMs, call.signal))) return;
+    headOf = queue;
+    if (timeoutMs === undefined) deadlineMs += clock.monotonic() - startMs;
+  }
+
+  try {
+    for (let losses = 0, lostMs = 0; ; losses += 1) {
+      if (isOrdered && (headOf === undefined || headOf.isDissolved)) {
+        const queue = UpdateQueue.find(kv.guarantees, clock, ownKey);
+        headOf =
+          !queue && losses > 0 ? UpdateQueue.create(kv.guarantees, clock, ownKey) : undefined;
+        if (losses > 0) queue?.expectAttempt(lostMs);
+        if (queue) await waitForTurn(queue);
+      }
+      headOf?.expectAttempt(lostMs);
+      const startMs = clock.monotonic();
+      const outcome = await attempt();
+      if ('result' in outcome) return outcome.result;
+      if (clock.monotonic() >= deadlineMs) throw outcome.lostWith;
+      lostMs = clock.monotonic() - startMs;
+      if (losses > 0)
+        await sleep(clock, random() * backoffMs(losses, 1, MAX_BACKOFF_MS), call.signal);
+    }
+  } catch (error) {
+    if (hasCode(error, 'KV_UNAVAILABLE') || hasCode(error, 'KV_UNCERTAIN')) headOf?.dissolve();
+    throw error;
+  } finally {
+    headOf?.advance();
   }
 }
 
