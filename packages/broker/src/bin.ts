@@ -35,6 +35,7 @@ require that no process has the directory open.
   resume JOURNAL QUEUE        deliver jobs again
   schedules JOURNAL           list the schedules of all queues
   delete-queue JOURNAL QUEUE  delete all jobs and schedules of a queue
+  finish-upgrade JOURNAL      declare that no process of release 0.4.0 is left
            --yes                required: this cannot be undone
   streams JOURNAL             list the stream jobs and their lag
   ui     JOURNAL              serve the dashboard

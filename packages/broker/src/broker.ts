@@ -19,15 +19,18 @@ import { BrokerError } from './errors.ts';
 import { GroupMember, type PartitionHandler, partitionCount } from './group/member.ts';
 import { deleteQueue, isDeleted } from './queue/deletion.ts';
 import type { Queue, QueueOptions } from './queue/index.ts';
-import { QueueLog } from './queue/log.ts';
+import { QueueLog, type QueuePorts } from './queue/log.ts';
 import { type QueueSettings, queueSettings } from './queue/options.ts';
-import { openQueue } from './queue/queue.ts';
+import { openQueue, startArchiving } from './queue/queue.ts';
 import { dataOf, FORMAT, link, Session } from './session.ts';
 import { TopicLog } from './topic/log.ts';
 import { listStreamJobs, type StreamJobStatus } from './topic/stream-jobs.ts';
 import { Topic } from './topic/topic.ts';
 
+/** The metadata that tells this release's catalog entries from those of earlier ones. */
+const WRITER = { readsArchive: true };
 const CATALOG = 'ds-broker/catalog';
+const UPGRADES = 'ds-broker/upgrades';
 const CONCURRENT_READS = 16;
 const NAME = /* @__PURE__ */ word(100);
 const TOPIC_NAME = /* @__PURE__ */ validator(
@@ -35,6 +38,10 @@ const TOPIC_NAME = /* @__PURE__ */ validator(
   (value) => NAME.accepts(value) && !(value as string).includes('/'),
   'string',
 );
+
+interface Upgrade {
+  readonly catalogVersion: number;
+}
 
 /** The options of {@link openBroker}. */
 export interface BrokerOptions<Tx = Transaction> {
@@ -154,6 +161,9 @@ export class Broker<Tx = Transaction> implements AsyncDisposable {
   readonly #siblings: Broker<Tx>[] = [];
   readonly #release: (() => Promise<void>) | undefined;
   #catalogVersion = 0;
+  /** Catalog versions: of the last entry of an earlier release, and at the last `finishUpgrade`. */
+  #oldEntryVersion = 0;
+  #upgradeVersion = 0;
   #closed: Promise<void> | undefined;
 
   constructor(
@@ -224,14 +234,18 @@ export class Broker<Tx = Transaction> implements AsyncDisposable {
   }
 
   #openQueue(name: string, settings: QueueSettings): OpenQueue {
-    const { journal, clock, random } = this.#session;
-    const ports = { journal: journal as Journal<never>, store: this.#store, clock, random };
-    const queue = openQueue(name, settings, ports);
+    const queue = openQueue(name, settings, this.#queuePorts());
     const registered = this.#register('queue', { name }).catch(async (error: unknown) => {
       await queue.close();
       throw error;
     });
     return { queue, settings, registered };
+  }
+
+  #queuePorts(): Omit<QueuePorts, 'cacheBytes'> {
+    const { journal, clock, random } = this.#session;
+    const isUpgraded = (): boolean => this.#upgradeVersion >= this.#oldEntryVersion;
+    return { journal: journal as Journal<never>, store: this.#store, clock, random, isUpgraded };
   }
 
   /**
@@ -242,7 +256,7 @@ export class Broker<Tx = Transaction> implements AsyncDisposable {
     const id = `${type}/${entry.name}`;
     if (!this.#catalog.has(id)) await this.#readCatalog();
     if (!this.#catalog.has(id)) {
-      const records = [{ type, id, data: { format: FORMAT, ...entry } }];
+      const records = [{ type, id, data: { format: FORMAT, ...entry }, metadata: WRITER }];
       await this.#session.append([{ stream: CATALOG, records }]);
       await this.#readCatalog();
     }
@@ -252,7 +266,14 @@ export class Broker<Tx = Transaction> implements AsyncDisposable {
   /** Reads the entries that are new since the last call. */
   async #readCatalog(): Promise<void> {
     const after = this.#catalogVersion || undefined;
-    for (const record of await this.#session.records({ stream: CATALOG, after })) {
+    const records = await this.#session.records({ stream: CATALOG, after });
+    const oldEntry = records.findLast(({ metadata }) => metadata?.readsArchive !== true);
+    if (oldEntry) {
+      const upgrade = await this.#session.last(UPGRADES);
+      if (upgrade) this.#upgradeVersion = dataOf<Upgrade>(upgrade, 'upgrade').catalogVersion;
+      this.#oldEntryVersion = Math.max(this.#oldEntryVersion, oldEntry.version);
+    }
+    for (const record of records) {
       this.#catalog.set(record.id ?? '', record);
       this.#catalogVersion = Math.max(this.#catalogVersion, record.version);
     }
@@ -307,11 +328,27 @@ export class Broker<Tx = Transaction> implements AsyncDisposable {
     });
   }
 
+  /**
+   * Declares that no process of release 0.4.0 or earlier uses the journal any more. Workers then
+   * move retained completed jobs to where they cost no memory or start-up time, and where those
+   * releases do not find them. It is idempotent, and unnecessary if they never used the journal.
+   */
+  async finishUpgrade(): Promise<void> {
+    const names = await this.queues();
+    const catalogVersion = this.#catalogVersion;
+    const records = [{ type: 'upgrade', data: { format: FORMAT, catalogVersion } }];
+    await this.#session.append([{ stream: UPGRADES, records }]);
+    this.#upgradeVersion = catalogVersion;
+    for (const name of names) await startArchiving(name, this.#queuePorts());
+  }
+
   /** Gives access to a queue's streams without opening the queue. */
   async #withLog<T>(name: string, use: (log: QueueLog) => Promise<T>): Promise<T> {
-    const { journal, clock, random, timeoutMs } = this.#session;
-    const ports = { journal: journal as Journal<never>, store: this.#store, clock, random };
-    const log = new QueueLog(name, { ...ports, cacheBytes: 1 }, timeoutMs);
+    const log = new QueueLog(
+      name,
+      { ...this.#queuePorts(), cacheBytes: 1 },
+      this.#session.timeoutMs,
+    );
     try {
       return await use(log);
     } finally {

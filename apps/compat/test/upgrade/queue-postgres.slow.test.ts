@@ -36,11 +36,20 @@ describeWithPostgres(`a queue beside release ${RELEASE} on PostgreSQL`, () => {
       };
     });
 
-    async function open(version: typeof current, schema: string): Promise<Queue> {
+    async function openBroker(version: typeof current, schema: string) {
       const journal = await version.openPostgresJournal({ pool, schema });
       const broker = await version.openBroker({ journal });
       onTestFinished(() => broker.close().then(() => journal.close()));
-      return broker.queue('q', { retentionMs: 3_600_000 });
+      return broker;
+    }
+
+    async function open(version: typeof current, schema: string, name = 'q'): Promise<Queue> {
+      return (await openBroker(version, schema)).queue(name, { retentionMs: 3_600_000 });
+    }
+
+    async function archived(schema: string): Promise<number> {
+      const text = `SELECT FROM ${schema}.records WHERE category = 'ds-completed'`;
+      return (await pool.query(text)).rows.length;
     }
 
     async function addInTransaction(queue: Queue, data: unknown): Promise<string> {
@@ -73,7 +82,30 @@ describeWithPostgres(`a queue beside release ${RELEASE} on PostgreSQL`, () => {
       expect(await old.waitFor(id)).toMatchObject({ state: 'completed', result: 'job' });
     });
 
-    it('both run each job once, and a new process finds every result', async () => {
+    it.each(['q', 'created_later'])('an old reader finds all results of queue %s', async (name) => {
+      const schema = `reader_${name}`;
+      await open(released, schema);
+      const upgraded = await open(current, schema, name);
+      upgraded.work(({ data }) => data);
+      const id = await upgraded.add('job');
+      await completed(upgraded, 1);
+      const old = await open(released, schema, name);
+      expect(await old.waitFor(id)).toMatchObject({ state: 'completed', result: 'job' });
+      expect((await old.list({ state: 'completed' })).jobs).toMatchObject([{ id }]);
+    });
+
+    it('an old writer that joins a new journal finds the results from then on', async () => {
+      const upgraded = await open(current, 'joined');
+      await upgraded.add('first');
+      await upgraded.pause();
+      const old = await open(released, 'joined');
+      await old.resume();
+      upgraded.work(({ data }) => data);
+      await completed(upgraded, 1);
+      expect((await old.list({ state: 'completed' })).jobs).toMatchObject([{ result: 'first' }]);
+    });
+
+    it('both run each job once and find every result, which is archived afterwards', async () => {
       const old = await open(released, 'mixed');
       const seen: number[] = [];
       const handler = ({ data }: { data: unknown }): unknown => seen.push(data as number) && data;
@@ -90,12 +122,20 @@ describeWithPostgres(`a queue beside release ${RELEASE} on PostgreSQL`, () => {
       }
       for (const each of [old, upgraded]) await completed(each, ids.length);
       expect(seen.sort((a, b) => a - b)).toEqual(ids.map((_, at) => at));
-      const fresh = await open(current, 'mixed');
-      const listed = await fresh.list({ state: 'completed', limit: 10_000 });
-      expect(listed.jobs.map(({ id }) => id).sort()).toEqual([...ids].sort());
-      for (const at of [0, 1_199, ids.length - 1]) {
-        expect(await fresh.get(ids[at]!)).toMatchObject({ state: 'completed', result: at });
-      }
+      const expectResults = async (queue: Queue): Promise<void> => {
+        const listed = await queue.list({ state: 'completed', limit: 10_000 });
+        expect(listed.jobs.map(({ id }) => id).sort()).toEqual([...ids].sort());
+        for (const at of [0, 1_199, 1_400, ids.length - 1]) {
+          expect(await queue.get(ids[at]!)).toMatchObject({ state: 'completed', result: at });
+        }
+      };
+      for (const each of [old, upgraded]) await expectResults(each);
+      expect(await archived('mixed')).toBe(0);
+
+      await old.close();
+      await (await openBroker(current, 'mixed')).finishUpgrade();
+      await vi.waitFor(async () => expect(await archived('mixed')).toBe(ids.length), PATIENT);
+      await expectResults(await open(current, 'mixed'));
     });
   });
 });

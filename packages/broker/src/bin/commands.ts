@@ -45,6 +45,7 @@ export const COMMANDS: ReadonlyMap<string, Command> = new Map<string, Command>([
   ['resume', { arity: [1, 1], flags: [], run: forQueue('resume') }],
   ['schedules', { arity: [0, 0], flags: ['json'], run: schedules }],
   ['delete-queue', { arity: [1, 1], flags: ['yes'], run: deleteQueue }],
+  ['finish-upgrade', { arity: [0, 0], flags: [], run: (broker) => broker.finishUpgrade() }],
   ['streams', { arity: [0, 0], flags: ['json'], run: streams }],
   ['ui', { arity: [0, 0], flags: ['port', 'host', 'allow-host'], run: ui }],
 ]);

@@ -78,6 +78,8 @@ export class Admission {
       await admit((decision) => {
         for (const job of jobs) decision.add(job);
         decision.counters.admitted = version;
+        const hasOldProducer = jobs.some(({ addedAt }) => addedAt === undefined);
+        if (hasOldProducer) decision.counters.isArchiving = undefined;
       });
       jobs = [];
       size = 0;

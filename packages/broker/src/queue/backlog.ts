@@ -85,8 +85,6 @@ export class Backlog {
   readonly delayed: SpillSet;
   readonly scheduled: SpillSet;
   readonly completed: SpillSet;
-  /** Those of the completed jobs that only wait for room in an append to move to the archive. */
-  readonly unarchived: SpillSet;
   /** Ranked by monotonic expiry time. */
   readonly leased: SpillSet;
   readonly dead: SpillSet;
@@ -94,6 +92,7 @@ export class Backlog {
   readonly copies: SpillSet;
   readonly #keys: SpillMap<string, KeyGroup>;
   readonly #area: SpillArea;
+  readonly #startsArchiving: true | undefined;
   /** Sequence numbers by job id. Built on first use, so that workers do not pay for it. */
   #ids: SpillMap<string, number> | undefined;
   /** What `endPreview` restores. */
@@ -104,8 +103,11 @@ export class Backlog {
   #logSize = 0;
   #liveSize = 0;
 
-  constructor(area: SpillArea) {
+  /** @param startsArchiving whether a new or deleted queue archives its completed jobs */
+  constructor(area: SpillArea, startsArchiving: boolean) {
     this.#area = area;
+    this.#startsArchiving = startsArchiving || undefined;
+    this.counters.isArchiving = this.#startsArchiving;
     this.jobs = new SpillMap(
       area,
       'j',
@@ -123,7 +125,6 @@ export class Backlog {
     this.suspects = new SpillSet(area, 's');
     this.scheduled = new SpillSet(area, 'p');
     this.completed = new SpillSet(area, 'f');
-    this.unarchived = new SpillSet(area, 'a');
   }
 
   /** Returns a job that is known to be live. */
@@ -192,7 +193,7 @@ export class Backlog {
       RECORD_OVERHEAD + CHANGE_SIZE * (changes.remove.length + changes.update.length);
     if (changes.counters.recent)
       this.window.observe(changes.counters.recent, now, this.isReplaying);
-    this.counters = changes.counters;
+    this.counters = this.#countersAfter(changes);
     this.format = changes.format;
     this.version = version;
   }
@@ -220,6 +221,12 @@ export class Backlog {
     for (const map of [this.jobs, this.duplicates, this.deadIds, this.#keys]) map.evict();
     this.#ids?.evict();
     return this.#area.flush();
+  }
+
+  #countersAfter({ counters, isDeletion, replayFrom }: Changes): Counters {
+    if (isDeletion) return { ...counters, isArchiving: this.#startsArchiving };
+    // Earlier releases write no `replayFrom`, and copy the counters that they do not know.
+    return replayFrom === undefined ? { ...counters, isArchiving: undefined } : counters;
   }
 
   #insert(entry: Entry, now: Instant): void {
@@ -305,7 +312,6 @@ export class Backlog {
     if (job.schedule) {
       this.#enter(entry, 'scheduled', dueAt ?? 0);
     } else if (state.keepUntil !== undefined) {
-      if (job.addedAt !== undefined) this.unarchived.add(0, sequence);
       this.#enter(entry, 'completed', state.keepUntil);
     } else if (state.error !== undefined) {
       this.deadIds.delete(job.id);
@@ -333,6 +339,5 @@ export class Backlog {
   #unplace({ place, rank, sequence, job }: Entry): void {
     this[place].delete(rank, sequence);
     if (place === 'dead') this.deadIds.delete(job.id);
-    if (place === 'completed' && job.addedAt !== undefined) this.unarchived.delete(0, sequence);
   }
 }

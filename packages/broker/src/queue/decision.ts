@@ -73,12 +73,6 @@ const ARCHIVE_RECORD_BYTES = 200;
 
 const NEW: JobState = { attempts: 0 };
 
-/**
- * Release 0.4.0 looks for completed jobs in the log only. This many of the jobs that it has added
- * stay there, so that its producers can await their results during an upgrade.
- */
-const MAX_COMPLETED_IN_LOG = 1_000;
-
 const encoder = /* @__PURE__ */ new TextEncoder();
 
 /**
@@ -287,18 +281,10 @@ export class Decision {
 
   /** Moves completed jobs to the archive, as far as they fit. The others wait for a later append. */
   archive(): void {
-    const { unarchived, completed } = this.#backlog;
-    const candidates = unarchived.first(BATCH_JOBS).map(({ sequence }) => sequence);
+    if (!this.counters.isArchiving) return;
+    const candidates = this.#backlog.completed.first(BATCH_JOBS).map(({ sequence }) => sequence);
     for (const [sequence, { keepUntil }] of this.#update) {
-      const isDue =
-        keepUntil !== undefined && this.#backlog.entry(sequence).job.addedAt !== undefined;
-      if (isDue) candidates.push(sequence);
-    }
-    const excess = completed.size - unarchived.size - MAX_COMPLETED_IN_LOG;
-    if (excess > 0) {
-      candidates.push(
-        ...completed.first(Math.min(excess, BATCH_JOBS)).map((each) => each.sequence),
-      );
+      if (keepUntil !== undefined) candidates.push(sequence);
     }
     for (const sequence of candidates) {
       const entry = this.#backlog.entry(sequence);
@@ -344,6 +330,7 @@ export class Decision {
       this.#remove.size + this.#put.length + this.#update.size === 0 &&
       counters.admitted === before.admitted &&
       counters.isPaused === before.isPaused &&
+      counters.isArchiving === before.isArchiving &&
       // A lower count records that removed jobs have been skipped.
       counters.live >= before.live;
     if (isUnchanged) return [];

@@ -39,6 +39,8 @@ export interface QueuePorts {
   readonly cacheBytes: number;
   readonly clock: Clock;
   readonly random: () => number;
+  /** Whether the catalog, as last read, shows no process of an earlier release. */
+  readonly isUpgraded: () => boolean;
 }
 
 /** Finished records kept for readers that are slightly behind, and the interval of trimming. */
@@ -89,7 +91,7 @@ export class QueueLog {
     this.#ports = ports;
     this.#timeoutMs = timeoutMs;
     this.#area = new SpillArea(ports.store, name, ports.cacheBytes);
-    this.backlog = new Backlog(this.#area);
+    this.backlog = new Backlog(this.#area, false);
     const draw = (): number => ports.random() * 2 ** 32;
     this.instance = [ports.clock.now(), draw(), draw()]
       .map((part) => Math.floor(part).toString(36))
@@ -337,7 +339,7 @@ export class QueueLog {
   async #discardBacklog(): Promise<void> {
     this.#isUsed = true;
     await this.change(() => this.#area.clear());
-    this.backlog = new Backlog(this.#area);
+    this.backlog = new Backlog(this.#area, this.#ports.isUpgraded());
     this.rebuilds += 1;
   }
 

@@ -63,6 +63,7 @@ import {
   LIST,
   policyOf,
   type QueueSettings,
+  queueSettings,
   SCHEDULE,
   TRANSACTION,
   WORK,
@@ -88,9 +89,32 @@ export function openQueue(
   settings: QueueSettings,
   ports: Omit<QueuePorts, 'cacheBytes'>,
 ): Queue {
+  return new WorkQueue(dispatcherOf(name, settings, ports), ports.journal);
+}
+
+/** Lets the queue's workers archive its completed jobs. */
+export async function startArchiving(
+  name: string,
+  ports: Omit<QueuePorts, 'cacheBytes'>,
+): Promise<void> {
+  const dispatcher = dispatcherOf(name, queueSettings(undefined), ports);
+  const decide = ({ counters }: Decision): void => {
+    counters.isArchiving = true;
+  };
+  try {
+    await dispatcher.submit({ decide, needsSync: true, size: 0 });
+  } finally {
+    await dispatcher.close(new BrokerError('BROKER_CLOSED', `queue '${name}' is closed`));
+  }
+}
+
+function dispatcherOf(
+  name: string,
+  settings: QueueSettings,
+  ports: Omit<QueuePorts, 'cacheBytes'>,
+): Dispatcher {
   const { cacheBytes } = settings;
-  const policy = policyOf(settings, ports.random);
-  return new WorkQueue(new Dispatcher(name, { ...ports, cacheBytes }, policy), ports.journal);
+  return new Dispatcher(name, { ...ports, cacheBytes }, policyOf(settings, ports.random));
 }
 
 function withContext(

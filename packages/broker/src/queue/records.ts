@@ -121,6 +121,8 @@ export interface Counters {
   /** Stored jobs and schedules after the append. A replay that finds fewer has missed records. */
   live: number;
   isPaused?: true | undefined;
+  /** No process of release 0.4.0 uses the queue, so completed jobs may leave the log (archive.ts). */
+  isArchiving?: true | undefined;
   /** The lowest sequence number and the total of the jobs archived since the queue was deleted. */
   archive?: { readonly from: number; readonly count: number } | undefined;
   /** The recent leases of workers with a rate limit, oldest first. */

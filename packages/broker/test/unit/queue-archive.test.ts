@@ -67,13 +67,17 @@ it('a new process reads the same amount however many jobs are retained', async (
   expect(bytes[1]).toBeLessThan(1.5 * bytes[0]!);
 });
 
-it('jobs of an earlier release are archived except for the newest, and listed once', async () => {
+it('a producer of an earlier release stops archiving until the upgrade is finished', async () => {
   const fixture = await setUp(RETAINED);
-  const old = jobs(1_200).map(({ data }) => ({ id: `old-${data}`, json: `${data}` }));
+  const old = jobs(700).map(({ data }) => ({ id: `old-${data}`, json: `${data}` }));
   const records = [{ type: 'jobs', data: { format: 1, jobs: old } }];
   await fixture.journal.append([{ stream: 'ds-inbox/q', records }]);
   await complete(fixture, 0);
-  expect(await fixture.journal.head(ARCHIVE)).toBe(200);
+  expect(await fixture.journal.head(ARCHIVE)).toBe(0);
+  const upgrade = (await fixture.start()).broker.finishUpgrade();
+  await fixture.clock.run(2_000);
+  await upgrade;
+  expect(await fixture.journal.head(ARCHIVE)).toBe(700);
   const { queue } = await fixture.start();
   for (const limit of [100, 333]) {
     const results = (await listAll(queue, limit)) as number[];
