@@ -38,7 +38,6 @@ import {
   type Lease,
   openLease,
 } from '@ds/raft/coordination';
-import type { Encoding } from '@ds/txn';
 import { SEND_WINDOW_BYTES } from './backpressure.ts';
 import { batchOperations } from './batch.ts';
 import { CallSignals } from './call-signals.ts';
@@ -48,7 +47,7 @@ import type {
   BatchWrite,
   CallOptions,
   Change,
-  ClusterClient,
+  ClusterHandle,
   ClusterJournal,
   Entry,
   FenceOptions,
@@ -68,7 +67,9 @@ import { LockAcquirer } from './lock-acquirer.ts';
 import type { Due, Turn } from './lock-queues.ts';
 import { expiryOf } from './lock-ticket.ts';
 import { closeServices, type ServiceContext, serviceContexts } from './service-context.ts';
-import type { OpenStoreOptions, Store, StoreDefinition } from './stores/store.ts';
+import type { AnyStore } from './stores/access.ts';
+import type { StoreRequest } from './stores/definition.ts';
+import type { StoreDefinition } from './stores/store.ts';
 import { NAME, PREFIX, VERSION } from './validators.ts';
 import { keyOf, lockOf, valueToPut } from './values.ts';
 import { closable } from './watcher.ts';
@@ -124,7 +125,7 @@ const PUT: Fields<Omit<PutOptions, 'ifHeld'>> = { ...WRITE, ttlMs: integer(1, MA
 const BATCH: Fields<BatchOptions> = { ...FENCE, ...CALL };
 const LEAD: Fields<LeadOptions> = { signal, holdUntilAborted: flag };
 
-export abstract class ClusterApi implements ClusterClient {
+export abstract class ClusterApi implements ClusterHandle {
   readonly self: string;
   readonly #parts: ClusterApiParts;
   readonly #closing = new AbortController();
@@ -185,11 +186,20 @@ export abstract class ClusterApi implements ClusterClient {
   /** Closes the underlying resources, after all locks are released. */
   protected abstract closeResources(): Promise<void>;
 
-  abstract store<E extends Encoding = 'bytes'>(
-    name: string,
-    definition?: StoreDefinition,
-    options?: OpenStoreOptions<E>,
-  ): Promise<Store<E>>;
+  /** The code of stores is loaded on first use. */
+  protected abstract checkStoreRequest(
+    ...given: [unknown, unknown, unknown]
+  ): Promise<StoreRequest>;
+  protected abstract openStore(request: StoreRequest, signal: AbortSignal): Promise<AnyStore>;
+
+  async store(name: string, definition?: StoreDefinition, options?: object): Promise<never> {
+    const request = await this.checkStoreRequest(name, definition, options);
+    const opened = await this.#timed(request, (signal) =>
+      this.openStore(request, this.callSignal(signal)),
+    );
+    // The overloads of ClusterHandle derive the handle's type from the options.
+    return opened as never;
+  }
 
   async lead(
     task: string,

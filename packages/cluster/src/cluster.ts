@@ -5,8 +5,16 @@ import type { Kv } from '@ds/kv';
 import type { ReplicatedObjects } from '@ds/objects';
 import type { RaftRole, RaftStatus } from '@ds/raft';
 import type { Transport } from '@ds/transport';
-import type { Encoding } from '@ds/txn';
-import type { OpenStoreOptions, Store, StoreDefinition, Stores } from './stores/store.ts';
+import type { Encoding, KeyOf, ValueOf } from '@ds/txn';
+import type {
+  OpenStoreOptions,
+  Store,
+  StoreDefinition,
+  StoreHandle,
+  Stores,
+  StoresHandle,
+  TypedStoreOptions,
+} from './stores/store.ts';
 
 /** A held lock. */
 export interface LockHandle {
@@ -48,7 +56,7 @@ export interface WaitOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** The options of the reads and writes of the cluster's own keys. */
+/** The options of `store`, and of the reads and writes of the cluster's own keys. */
 export interface CallOptions extends WaitOptions {
   /**
    * Rejects with `CLUSTER_TIMEOUT` after this long. A write may then still take effect.
@@ -230,7 +238,7 @@ export interface ClusterStatus {
   readonly raft: RaftStatus;
 }
 
-/** Operations available on both members and clients. */
+/** Operations available on both members and clients. {@link ClusterHandle} adds to them. */
 export interface ClusterClient extends AsyncDisposable {
   /** This process's name, which others see as the `owner` of its locks. */
   readonly self: string;
@@ -354,21 +362,7 @@ export interface ClusterClient extends AsyncDisposable {
    * - Members of release 0.2.0 replicate its writes, but do not serve it. A client skips them.
    */
   readonly kv: Kv;
-  /**
-   * Opens a store with a topology, engine and shards of its own, and creates it if there is a
-   * `definition`. Resolves when the store accepts calls.
-   *
-   * `name` has up to 64 ASCII letters, digits, `_`, `-` or `.`. Any number of processes may create
-   * a store concurrently. That needs a majority of the voters, and of its replicas; after 10
-   * seconds, an alert says what is missing.
-   *
-   * @throws {ClusterError} `CLUSTER_STORE_NOT_FOUND`, `CLUSTER_STORE_CONFLICT`: nothing was changed
-   * @example
-   * ```ts
-   * const bank = await cluster.store('bank', { topology: 'raft' }, { encoding: 'json' });
-   * await bank.transaction((tx) => Promise.all([tx.put('ada', 70), tx.put('bob', 30)]));
-   * ```
-   */
+  /** Opens or creates a store. See {@link ClusterHandle.store}. */
   store<E extends Encoding = 'bytes'>(
     name: string,
     definition?: StoreDefinition,
@@ -382,7 +376,7 @@ export interface ClusterClient extends AsyncDisposable {
   close(): Promise<void>;
 }
 
-/** A cluster member, leader or follower. */
+/** A cluster member, leader or follower. {@link MemberHandle} adds to it. */
 export interface Cluster extends ClusterClient {
   /**
    * The transport between members, for use by other packages. Closed together with the cluster,
@@ -432,4 +426,59 @@ export interface Cluster extends ClusterClient {
   add(node: string, options?: AddMemberOptions): Promise<void>;
   /** Removes a member. If it is up, its replicas of stores move first; otherwise afterwards. */
   remove(node: string, options?: WaitOptions): Promise<void>;
+}
+
+/**
+ * A member or a client, as `openCluster` and `connectCluster` return it. Give an application's
+ * parameter this type, and the application runs on both.
+ */
+export interface ClusterHandle extends ClusterClient {
+  /**
+   * Opens a store with a topology, engine and shards of its own, and creates it if there is a
+   * `definition`. Resolves when the store accepts calls.
+   *
+   * `name` has up to 64 ASCII letters, digits, `_`, `-` or `.`. Any number of processes may create
+   * a store concurrently. That needs a majority of the voters, and of its replicas; after 10
+   * seconds, an alert says what is missing.
+   *
+   * @throws {ClusterError} `CLUSTER_STORE_NOT_FOUND`, `CLUSTER_STORE_CONFLICT`: nothing was changed
+   * @example
+   * ```ts
+   * const bank = await cluster.store('bank', { topology: 'raft' }, { encoding: 'json' });
+   * await bank.transaction((tx) => Promise.all([tx.put('ada', 70), tx.put('bob', 30)]));
+   * ```
+   */
+  store<E extends Encoding = 'bytes'>(
+    name: string,
+    definition?: StoreDefinition,
+    options?: OpenStoreOptions<E>,
+  ): Promise<StoreHandle<ValueOf<E>, KeyOf<E>>>;
+  /**
+   * Opens a [typed store](../docs/types.md) of JSON values.
+   *
+   * @example
+   * ```ts
+   * const orders = await cluster.store<Order>('orders', { topology: 'raft' }, { encoding: 'json' });
+   * const users = await cluster.store('users', { topology: 'raft' }, { schema: User });
+   * ```
+   */
+  store<V extends Accepted, Accepted = unknown>(
+    name: string,
+    definition: StoreDefinition | undefined,
+    options: TypedStoreOptions<V, Accepted>,
+  ): Promise<StoreHandle<V>>;
+  /** The signature that `ReturnType` and mocking libraries see. A call matches an earlier one. */
+  store<E extends Encoding = 'bytes'>(
+    name: string,
+    definition?: StoreDefinition,
+    options?: OpenStoreOptions<E>,
+  ): Promise<Store<E>>;
+}
+
+/** A member, as `openCluster` returns it. */
+export interface MemberHandle extends Cluster, ClusterHandle {
+  /** Opens or creates a store. See {@link ClusterHandle.store}. */
+  store: ClusterHandle['store'];
+  /** The administration of the stores that `store` opens. */
+  readonly stores: StoresHandle;
 }

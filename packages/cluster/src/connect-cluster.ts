@@ -14,7 +14,7 @@ import {
 } from '@ds/internal';
 import { type ClientTransport, openClientTransport, readPem } from '@ds/transport-ws';
 import { CLIENT, clientUrl } from './client-listener.ts';
-import type { ClusterClient } from './cluster.ts';
+import type { ClusterClient, ClusterHandle } from './cluster.ts';
 import { ClusterError, warn } from './errors.ts';
 import { followMembers } from './member-discovery.ts';
 import type { ClusterTls } from './open-cluster.ts';
@@ -73,10 +73,13 @@ const CONNECT_TIMEOUT_MS = 10_000;
  * @example
  * ```ts
  * await using client = await connectCluster({ members: { a: 'ws://10.0.0.1:7100' }, token });
- * await client.put('config/colour', 'green');
+ * const config = await client.store('config', { topology: 'raft' }, { encoding: 'json' });
  * ```
  */
-export function connectCluster(options: ConnectClusterOptions): Promise<ClusterClient> {
+export function connectCluster(options: ConnectClusterOptions): Promise<ClusterHandle>;
+/** The signature that `ReturnType` and mocking libraries see. A call matches the first. */
+export function connectCluster(options: ConnectClusterOptions): Promise<ClusterClient>;
+export function connectCluster(options: ConnectClusterOptions): Promise<ClusterHandle> {
   return connectWithClock(systemClock, options);
 }
 
@@ -85,7 +88,7 @@ export async function connectWithClock(
   clock: Clock,
   options: ConnectClusterOptions,
   random: () => number = Math.random,
-): Promise<ClusterClient> {
+): Promise<ClusterHandle> {
   const given = checkOptions('connectCluster', options, FIELDS);
   const { members, token, tls, signal } = given;
   const { onProblem = warn, leaseMs } = given;

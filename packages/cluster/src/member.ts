@@ -22,17 +22,16 @@ import { RaftClient, type RaftNode } from '@ds/raft';
 import type { CoordinationMachine } from '@ds/raft/coordination';
 import { createRaftKv } from '@ds/raft/kv';
 import type { Transport } from '@ds/transport';
-import type { Encoding } from '@ds/txn';
 import { streamState } from './backup-format.ts';
 import { authorizeClient } from './client-permissions.ts';
 import type {
   AddMemberOptions,
   Change,
-  Cluster,
   ClusterJournal,
   ClusterStatus,
   Entry,
   LockHolder,
+  MemberHandle,
   Members,
   ObjectsOptions,
   WaitOptions,
@@ -50,8 +49,10 @@ import { announceMembers } from './member-discovery.ts';
 import { ReadServer } from './read-server.ts';
 import type { ReleaseGate } from './release-gate.ts';
 import { isMarkedRemoved, markRemoved, unmarkRemoved } from './removed-members.ts';
+import type { AnyStore } from './stores/access.ts';
+import type { StoreRequest } from './stores/definition.ts';
 import { LazyStores, type StoreSettings } from './stores/lazy-stores.ts';
-import type { OpenStoreOptions, Store, StoreDefinition, Stores } from './stores/store.ts';
+import type { StoresHandle } from './stores/store.ts';
 import { enableTtlAllowance } from './ttl-allowance.ts';
 import { decodeValue, KV_PREFIX, keyOf, lockOf, nameOf, ownerOf } from './values.ts';
 import { closable, Watcher } from './watcher.ts';
@@ -80,9 +81,9 @@ export interface MemberParts {
   readonly closeResources: () => Promise<void>;
 }
 
-export class ClusterMember extends ClusterApi implements Cluster {
+export class ClusterMember extends ClusterApi implements MemberHandle {
   readonly transport: Transport;
-  readonly stores: Stores;
+  readonly stores: StoresHandle;
   readonly #lazyStores: LazyStores;
   readonly #parts: MemberParts;
   readonly #changes: MemberChanges;
@@ -184,14 +185,12 @@ export class ClusterMember extends ClusterApi implements Cluster {
     return this.#ring.current;
   };
 
-  async store<E extends Encoding = 'bytes'>(
-    name: string,
-    definition?: StoreDefinition,
-    options?: OpenStoreOptions<E>,
-  ): Promise<Store<E>> {
-    const request = (await this.#lazyStores.module()).checkRequest(name, definition, options);
-    const signal = this.callSignal(request.signal);
-    return (await (await this.#lazyStores.load()).store(request, signal)) as Store<E>;
+  protected async checkStoreRequest(...given: [unknown, unknown, unknown]): Promise<StoreRequest> {
+    return (await this.#lazyStores.module()).checkRequest(...given);
+  }
+
+  protected async openStore(request: StoreRequest, signal: AbortSignal): Promise<AnyStore> {
+    return (await this.#lazyStores.load()).store(request, signal);
   }
 
   async objects(name: string, options?: ObjectsOptions): Promise<ReplicatedObjects> {

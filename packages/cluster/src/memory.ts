@@ -4,7 +4,7 @@ import { type Clock, systemClock } from '@ds/clock';
 import { arrayOf, checkOptions, type Fields, name, object } from '@ds/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
-import type { Cluster, ClusterClient } from './cluster.ts';
+import type { ClusterHandle, MemberHandle } from './cluster.ts';
 import { openMember } from './open-member.ts';
 import { RemoteClient } from './remote-client.ts';
 import { LEASE_TTL } from './validators.ts';
@@ -22,11 +22,11 @@ export interface MemoryClusterOptions {
 /** All members of a cluster in one process. */
 export interface MemoryCluster extends AsyncDisposable {
   /** The members, by name. */
-  readonly members: Readonly<Record<string, Cluster>>;
+  readonly members: Readonly<Record<string, MemberHandle>>;
   /** Use it to partition and heal links between members. */
   readonly network: MemoryNetwork;
   /** Returns a client, like `connectCluster`. It is closed together with the cluster. */
-  connect(): ClusterClient;
+  connect(): ClusterHandle;
   /** Closes every member and client. */
   close(): Promise<void>;
 }
@@ -43,7 +43,7 @@ const FIELDS: Fields<MemoryClusterOptions> = {
  * @example
  * ```ts
  * await using cluster = await openMemoryCluster();
- * await cluster.connect().put('greeting', 'hello');
+ * const notes = await cluster.connect().store('notes', { topology: 'raft' });
  * cluster.network.cut('a', 'b');
  * ```
  */
@@ -74,8 +74,8 @@ export async function openMemoryCluster(
     return [self, cluster] as const;
   });
   const members = Object.fromEntries(await Promise.all(opening));
-  const clients: ClusterClient[] = [];
-  const connect = (): ClusterClient => {
+  const clients: ClusterHandle[] = [];
+  const connect = (): ClusterHandle => {
     const transport = clientNetwork.join(`client/${clients.length}`);
     const client = new RemoteClient({
       servers: names,

@@ -23,7 +23,7 @@ import type { Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { Certificates, openWebSocketTransport } from '@ds/transport-ws';
 import { listenForClients } from './client-listener.ts';
-import type { Cluster } from './cluster.ts';
+import type { Cluster, MemberHandle } from './cluster.ts';
 import { warn } from './errors.ts';
 import { type OpenMemberOptions, openMember } from './open-member.ts';
 import { readFile } from './read-file.ts';
@@ -229,12 +229,19 @@ export function isTls(value: unknown, names: readonly string[]): boolean {
  * ```ts
  * const members = { a: 'ws://10.0.0.1:7100', b: 'ws://10.0.0.2:7100', c: 'ws://10.0.0.3:7100' };
  * const cluster = await openCluster({ name: 'shop', directory: 'data', self: 'a', key, members });
- * await cluster.put('config/colour', 'green');
+ * const config = await cluster.store('config', { topology: 'raft' }, { encoding: 'json' });
  * ```
  */
+export function openCluster(
+  options: OpenClusterOptions | OpenClusterWithTransportOptions,
+): Promise<MemberHandle>;
+/** The signature that `ReturnType` and mocking libraries see. A call matches the first. */
+export function openCluster(
+  options: OpenClusterOptions | OpenClusterWithTransportOptions,
+): Promise<Cluster>;
 export async function openCluster(
   options: OpenClusterOptions | OpenClusterWithTransportOptions,
-): Promise<Cluster> {
+): Promise<MemberHandle> {
   const given = checkOptions<AnyOptions>('openCluster', options, FIELDS);
   const { transport, directory, leaseMs, onProblem, nonVoters, zone, merges } = given;
   if (nonVoters) checkNonVoters(nonVoters, given.members);

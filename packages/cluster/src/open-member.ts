@@ -8,7 +8,7 @@ import { openReplica } from '@ds/raft/server';
 import type { FileSystem } from '@ds/storage';
 import { type LsmStoreOptions, openLsmStore } from '@ds/storage-lsm';
 import type { Transport } from '@ds/transport';
-import type { Cluster } from './cluster.ts';
+import type { MemberHandle } from './cluster.ts';
 import { guardDisk } from './disk-guard.ts';
 import { warn } from './errors.ts';
 import { ClusterMember, type MemberParts } from './member.ts';
@@ -65,7 +65,7 @@ const DEFERRED_APPEND_INTERVAL_MS = 20;
 export async function openMember(
   options: OpenMemberOptions,
   Member: typeof ClusterMember = ClusterMember,
-): Promise<Cluster> {
+): Promise<MemberHandle> {
   const { name, self, members, address, transport, clientTransport, fileSystem, directory } =
     options;
   const { clock, random = Math.random, onProblem, leaseMs, raft } = options;

@@ -11,7 +11,6 @@ import { RaftClient, RaftError } from '@ds/raft';
 import { raftKvGuarantees } from '@ds/raft/kv';
 import { compareBytes } from '@ds/storage';
 import type { Transport } from '@ds/transport';
-import type { Encoding } from '@ds/txn';
 import { SEND_WINDOW_BYTES, withBackpressure } from './backpressure.ts';
 import type { Change, ClusterJournal, Entry, LockHolder } from './cluster.ts';
 import { ClusterApi } from './cluster-api.ts';
@@ -28,8 +27,9 @@ import {
   encodeQuery,
   type Page,
 } from './read-messages.ts';
+import type { AnyStore } from './stores/access.ts';
 import type { ClientStores } from './stores/client-stores.ts';
-import type { OpenStoreOptions, Store, StoreDefinition } from './stores/store.ts';
+import type { StoreRequest } from './stores/definition.ts';
 import { KV_PREFIX } from './values.ts';
 
 export interface RemoteClientOptions {
@@ -65,7 +65,7 @@ export class RemoteClient extends ClusterApi {
   readonly #clock: Clock;
   readonly #random: () => number;
   readonly #onProblem: (problem: string) => void;
-  readonly #storesModule: StoresModule | undefined;
+  #storesModule: StoresModule | undefined;
   readonly #kvWindow = new WriteWindow(SEND_WINDOW_BYTES);
   #stores: ClientStores | undefined;
   #leaderCaller: LeaderCaller | undefined;
@@ -104,20 +104,18 @@ export class RemoteClient extends ClusterApi {
     this.#servers = leaderFirst(this.#servers, leader);
   }
 
-  async store<E extends Encoding = 'bytes'>(
-    name: string,
-    definition?: StoreDefinition,
-    options?: OpenStoreOptions<E>,
-  ): Promise<Store<E>> {
-    const { ClientStores, checkRequest } =
-      this.#storesModule ?? (await import('./stores/client-stores.ts'));
-    const request = checkRequest(name, definition, options);
-    const signal = this.callSignal(request.signal);
+  protected async checkStoreRequest(...given: [unknown, unknown, unknown]): Promise<StoreRequest> {
+    this.#storesModule ??= await import('./stores/client-stores.ts');
+    return this.#storesModule.checkRequest(...given);
+  }
+
+  protected openStore(request: StoreRequest, signal: AbortSignal): Promise<AnyStore> {
+    const { ClientStores } = this.#storesModule!;
     this.#stores ??= new ClientStores({
       ...{ transport: this.#transport, clock: this.#clock, random: this.#random },
       ...{ servers: () => this.#servers, onProblem: this.#onProblem },
     });
-    return (await this.#stores.store(request, signal)) as Store<E>;
+    return this.#stores.store(request, signal);
   }
 
   protected async find(key: string, signal: AbortSignal): Promise<Entry | undefined> {

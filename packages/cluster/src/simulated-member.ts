@@ -15,7 +15,7 @@ import {
 } from '@ds/internal';
 import type { FileSystem } from '@ds/storage';
 import type { Transport } from '@ds/transport';
-import type { Cluster } from './cluster.ts';
+import type { MemberHandle } from './cluster.ts';
 import type { OpenClusterOptions } from './open-cluster.ts';
 import { openMember } from './open-member.ts';
 import * as sharedStateModule from './services/shared-state.ts';
@@ -65,7 +65,7 @@ const FIELDS: Fields<SimulatedMemberOptions> = {
 export async function openSimulatedMember(
   environment: SimulatedEnvironment,
   options: SimulatedMemberOptions,
-): Promise<Cluster> {
+): Promise<MemberHandle> {
   argument('openSimulatedMember: the environment', environment, ENVIRONMENT);
   const given = checkOptions('openSimulatedMember', options, FIELDS);
   const { self, clock, transport, fileSystem, random } = environment;

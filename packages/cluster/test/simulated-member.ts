@@ -1,7 +1,7 @@
 /** Members a, b and c of a simulated cluster, and its clients. */
 import type { NodeEnvironment, World } from '@ds/sim';
 import type { Transport } from '@ds/transport';
-import type { Cluster, ClusterClient } from '../src/index.ts';
+import type { ClusterHandle, MemberHandle } from '../src/index.ts';
 import type { ClusterMember } from '../src/member.ts';
 import { type OpenMemberOptions, openMember } from '../src/open-member.ts';
 import { RemoteClient, type RemoteClientOptions } from '../src/remote-client.ts';
@@ -11,7 +11,7 @@ export const MEMBERS: readonly string[] = ['a', 'b', 'c'];
 const quiet = (): void => {};
 
 /** Every handle opened in the current world, including crashed ones. */
-const opened: ClusterClient[] = [];
+const opened: ClusterHandle[] = [];
 
 /**
  * Closes all handles of a world. Node retains composite signals while they have listeners, and a
@@ -27,7 +27,7 @@ export async function openSimulated(
   environment: NodeEnvironment,
   options: Partial<OpenMemberOptions> = {},
   Member?: typeof ClusterMember,
-): Promise<Cluster> {
+): Promise<MemberHandle> {
   const { self, clock, transport, fileSystem, random } = environment;
   const all: OpenMemberOptions = {
     ...{ name: 'simulated', self, members: MEMBERS, directory: 'data' },
@@ -54,7 +54,7 @@ export function connectSimulated(
   { clock, transport, random }: NodeEnvironment,
   leaseMs?: number,
   more: Partial<RemoteClientOptions> = {},
-): ClusterClient {
+): ClusterHandle {
   const options = { servers: MEMBERS, transport: apart(transport), leaseMs, ...more };
   const client = new RemoteClient({ ...options, clock, random, onProblem: quiet });
   opened.push(client);

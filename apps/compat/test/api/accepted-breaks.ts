@@ -39,11 +39,4 @@ export const ACCEPTED_BREAKS: Readonly<Record<string, Readonly<Record<string, st
     '@ds/storage/engine TombstoneProbe.found': '`TombstoneProbe`',
     '@ds/transport Channel.isClosed': 'isClosed',
   },
-  '0.4.0': {
-    '@ds/cluster Store.changes': 'A mock of `Store`',
-    '@ds/cluster Store.increment': 'A mock of `Store`',
-    '@ds/cluster Store.query': 'A mock of `Store`',
-    '@ds/cluster Stores.alter': 'A mock of `Store`',
-    '@ds/cluster Stores.cancelAlteration': 'A mock of `Store`',
-  },
 };

@@ -27,7 +27,7 @@ import { decodePieces } from '../backup/object-pieces.ts';
 import { MemberObjectsTarget } from '../backup/objects-target.ts';
 import { decodeRecords } from '../backup/records.ts';
 import { MemberRestoreTarget } from '../backup/restore-target.ts';
-import type { Cluster } from '../cluster.ts';
+import type { Cluster, MemberHandle } from '../cluster.ts';
 import { ClusterMetrics } from '../cluster-metrics.ts';
 import { ClusterError } from '../errors.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
@@ -236,7 +236,8 @@ class Routes {
     try {
       const emit = (item: unknown): Promise<void> =>
         this.#write(response, lineOf({ item }), signal);
-      const result = await run({ cluster: this.#cluster, clock, signal, emit });
+      const cluster = this.#cluster as MemberHandle;
+      const result = await run({ cluster, clock, signal, emit });
       response.end(lineOf({ result: result ?? null }));
     } finally {
       heartbeat.cancel();

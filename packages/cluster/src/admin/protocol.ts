@@ -1,6 +1,6 @@
 /** What both ends of the administration protocol share (docs/cli.md). */
 import type { Clock } from '@ds/clock';
-import type { Cluster } from '../cluster.ts';
+import type { MemberHandle } from '../cluster.ts';
 import type { AlterationInfo } from '../stores/store.ts';
 
 export const ADMIN_PATH = '/admin/v1/';
@@ -12,7 +12,7 @@ export const STALL_TIMEOUT_MS = 60_000;
 
 /** An operation's context on the member. */
 export interface Call {
-  readonly cluster: Cluster;
+  readonly cluster: MemberHandle;
   readonly clock: Clock;
   /** Aborts when the caller disconnects. */
   readonly signal: AbortSignal;

@@ -1,10 +1,12 @@
 /** What a handle needs of an open store, and the handle that users get. */
+import type { Clock } from '@ds/clock';
 import {
   argument,
   callable,
   checkOptions,
   eitherSignal,
   type Fields,
+  flag,
   integer,
   oneOf,
   orAborted,
@@ -16,11 +18,17 @@ import {
 import { type Entry, type Input, jsonKv, type Kv, KvError, textKv } from '@ds/kv';
 import type { IndexPart, IndexQuery } from '@ds/shard';
 import { type DistributedTransactions, type Encoding, TxnError } from '@ds/txn';
+import type { WaitOptions } from '../cluster.ts';
 import type { FeedEvent, FeedRequest } from '../raft-store/coordinator/change-feed.ts';
 import { closable } from '../watcher.ts';
-import { checkDefinition } from './definition.ts';
+import { withTimeouts } from './call-timeouts.ts';
+import { checkDefinition, type HandleOptions } from './definition.ts';
 import type { StoreRecord } from './records.ts';
-import type { ChangesOptions, IncrementOptions, Store } from './store.ts';
+import { withSchema } from './schema-validation.ts';
+import type { ChangesOptions, IncrementOptions, StoreChange, StoreHandle } from './store.ts';
+
+/** A handle of any encoding. */
+export type AnyStore = StoreHandle<unknown, Input>;
 
 type Transactions = Pick<DistributedTransactions<Encoding>, 'run'>;
 
@@ -46,13 +54,22 @@ const KEY = validator<Input>(
 );
 const AMOUNT = integer(Number.MIN_SAFE_INTEGER);
 const WAIT = { signal: signalKind };
-const INCREMENT: Fields<IncrementOptions> = { ttlMs: integer(1, 100 * 366 * 86_400_000), ...WAIT };
+const INCREMENT: Fields<Omit<IncrementOptions, 'timeoutMs'>> = {
+  ttlMs: integer(1, 100 * 366 * 86_400_000),
+  ...WAIT,
+};
 const CHANGES: Fields<ChangesOptions> = {
   after: text,
   from: oneOf('start', 'now'),
   prefix: KEY,
+  reportCurrent: flag,
   ...WAIT,
 };
+/**
+ * As on the watch of a view of `@ds/kv`: the key of a second iterable, which yields the `KvError` of
+ * an undecodable change and continues. The followers of `@ds/index` read it.
+ */
+const WITH_ERRORS = Symbol.for('@ds/kv/watch-with-errors');
 const VIEWS = { bytes: (plain: Kv) => plain, text: textKv, json: jsonKv };
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
@@ -61,8 +78,14 @@ const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 export function openHandle(
   access: StoreAccess,
   record: () => StoreRecord,
-  encoding: Encoding = 'bytes',
-): Store<Encoding> {
+  { encoding = 'bytes', schema }: HandleOptions,
+  clock: Clock,
+): AnyStore {
+  const handle = withTimeouts(plainHandle(access, record, encoding), clock);
+  return schema === undefined ? handle : withSchema(handle, schema);
+}
+
+function plainHandle(access: StoreAccess, record: () => StoreRecord, encoding: Encoding): AnyStore {
   const closing = new AbortController();
   const kv = access.openKv(() => closing.abort(new KvError('KV_CLOSED', 'this handle is closed')));
   const refusal = (): unknown =>
@@ -86,8 +109,40 @@ export function openHandle(
     throw new KvError('KV_TOO_LARGE', message);
   }
 
+  async function* changes(
+    options: ChangesOptions | undefined,
+    end: AbortSignal,
+  ): AsyncGenerator<StoreChange<unknown, Input> | KvError> {
+    const {
+      after,
+      from,
+      prefix = '',
+      reportCurrent,
+      signal,
+    } = checkOptions('changes', options, CHANGES);
+    checkOpen();
+    const stopped = eitherSignal(signal, eitherSignal(end, closing.signal));
+    const request = {
+      after,
+      startsNow: from === 'now',
+      reportsCurrent: reportCurrent === true,
+      prefix: keyBytes('the prefix', prefix),
+      signal: stopped,
+    };
+    try {
+      for await (const event of access.changes(request)) {
+        yield decodedOrError(event, encoding);
+        stopped.throwIfAborted();
+      }
+    } catch (error) {
+      signal?.throwIfAborted();
+      // Like a watch, a feed ends when its store closes.
+      if (refusal() === undefined && !end.aborted) throw error;
+    }
+  }
+
   return {
-    ...(VIEWS[encoding](kv) as Kv<never, never>),
+    ...(VIEWS[encoding](kv) as Kv<unknown, Input>),
     name: record().name,
     get definition() {
       return checkDefinition(record().definition);
@@ -118,37 +173,33 @@ export function openHandle(
     },
     async query(index, query, options) {
       argument('query: the index', index, word(100));
-      const { signal } = checkOptions('query', options, WAIT);
+      const { signal } = checkOptions<WaitOptions>('query', options, WAIT);
       checkOpen();
       const page = await access.query(index, query, signal);
       return { ...page, entries: page.entries.map((entry) => decoded(entry, encoding)) };
     },
-    changes: (options) =>
-      closable(async function* (end) {
-        const { after, from, prefix = '', signal } = checkOptions('changes', options, CHANGES);
-        checkOpen();
-        const stopped = eitherSignal(signal, eitherSignal(end, closing.signal));
-        const request = {
-          after,
-          startsNow: from === 'now',
-          prefix: keyBytes('the prefix', prefix),
-          signal: stopped,
-        };
-        try {
-          for await (const event of access.changes(request)) {
-            yield event.type === 'current' ? event : decoded(event, encoding);
-            stopped.throwIfAborted();
-          }
-        } catch (error) {
-          signal?.throwIfAborted();
-          // Like a watch, a feed ends when its store closes.
-          if (refusal() === undefined && !end.aborted) throw error;
+    changes(options) {
+      const withErrors = closable((end) => changes(options, end));
+      const feed = closable(async function* (end) {
+        for await (const change of changes(options, end)) {
+          if (change instanceof KvError) throw change;
+          yield change;
         }
-      }),
+      });
+      return Object.assign(feed, { [WITH_ERRORS]: withErrors });
+    },
   };
 }
 
-function decoded<T extends { key: Uint8Array; value?: Uint8Array }>(
+function decodedOrError(event: FeedEvent, encoding: Encoding): FeedEvent | KvError {
+  try {
+    return event.type === 'current' ? event : decoded(event, encoding);
+  } catch (error) {
+    return error as KvError;
+  }
+}
+
+function decoded<T extends { key: Uint8Array; value?: Uint8Array; version?: string }>(
   entry: T,
   encoding: Encoding,
 ): T {
@@ -160,6 +211,10 @@ function decoded<T extends { key: Uint8Array; value?: Uint8Array }>(
     return { ...entry, key, value: encoding === 'json' ? JSON.parse(value) : value };
   } catch (cause) {
     const message = `cannot decode an entry as ${encoding}; read it with the encoding 'bytes', or overwrite it`;
-    throw new KvError('KV_INVALID_VALUE', message, { key: entry.key, cause });
+    throw new KvError('KV_INVALID_VALUE', message, {
+      key: entry.key,
+      version: entry.version,
+      cause,
+    });
   }
 }

@@ -50,7 +50,7 @@ import type {
   StoreChanges,
   StoreInfo,
   StoreLostWrite,
-  Stores,
+  StoresHandle,
   StoresStatus,
 } from './store.ts';
 import { withoutMember } from './topologies/raft.ts';
@@ -67,7 +67,7 @@ const POLL_MS = 100;
 const unsafe = (message: string): ClusterError =>
   new ClusterError('CLUSTER_UNSAFE_CHANGE', message);
 
-export class Administration implements Stores {
+export class Administration implements StoresHandle {
   readonly #host: StoreHost;
 
   constructor(host: StoreHost) {

@@ -5,9 +5,8 @@
 import type { Timer } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
 import { auxiliary, Requests, type Transport, TransportError } from '@ds/transport';
-import type { Encoding } from '@ds/txn';
 import { RaftStore } from '../raft-store/raft-store.ts';
-import { openHandle } from './access.ts';
+import { type AnyStore, openHandle } from './access.ts';
 import { decodeFollowed, decodeOpened } from './client-protocol.ts';
 import type { StoreRequest } from './definition.ts';
 import { SharedStore } from './layered/open-store.ts';
@@ -15,7 +14,6 @@ import type { Ports } from './layered/router.ts';
 import { CLIENT_CHANNEL, decodeText } from './lazy-stores.ts';
 import { RAFT_STORE_FORMAT, type StoreRecord, serversOf } from './records.ts';
 import { connectShard, type RemoteShard } from './shard-route.ts';
-import type { Store } from './store.ts';
 import { messageOf, pause } from './waiting.ts';
 
 export { checkRequest } from './definition.ts';
@@ -61,7 +59,7 @@ export class ClientStores {
     });
   }
 
-  async store(request: StoreRequest, caller: AbortSignal): Promise<Store<Encoding>> {
+  async store(request: StoreRequest, caller: AbortSignal): Promise<AnyStore> {
     const signal = eitherSignal(caller, this.#closing.signal);
     const record = await this.#open(request, signal);
     signal.throwIfAborted();
@@ -70,7 +68,7 @@ export class ClientStores {
     const kvs = store.shards.map(({ kv }) => kv);
     const access =
       store.raft ?? (await orAborted(store.shared.open(record, kvs, this.#parts), signal));
-    return openHandle(access, () => store.record, request.encoding);
+    return openHandle(access, () => store.record, request, this.#parts.clock);
   }
 
   async close(): Promise<void> {

@@ -8,6 +8,7 @@ import {
   integer,
   isPlainObject,
   oneOf,
+  positive,
   required,
   signal,
   type Validator,
@@ -17,6 +18,7 @@ import {
 import { compareBytes } from '@ds/storage';
 import type { Encoding } from '@ds/txn';
 import { ClusterError } from '../errors.ts';
+import type { StandardSchema } from './standard-schema.ts';
 import type { OpenStoreOptions, StoreDefinition, StoreIndex } from './store.ts';
 
 /** A definition with its defaults. Options that its topology lacks are absent. */
@@ -35,8 +37,12 @@ export interface IndexSpec extends StoreIndex {
   readonly prefix: string;
 }
 
+export interface HandleOptions extends OpenStoreOptions<Encoding> {
+  readonly schema?: StandardSchema | undefined;
+}
+
 /** The validated arguments of `store`. */
-export interface StoreRequest extends OpenStoreOptions<Encoding> {
+export interface StoreRequest extends HandleOptions {
   readonly name: string;
   readonly definition: Definition | undefined;
 }
@@ -113,9 +119,14 @@ const INDEX_FIELDS: Fields<StoreIndex> = {
   ),
 };
 
-const OPEN: Fields<OpenStoreOptions<Encoding>> = {
+const OPEN: Fields<HandleOptions> = {
   signal,
+  timeoutMs: positive,
   encoding: oneOf('bytes', 'text', 'json'),
+  schema: validator('a Standard Schema of version 1, such as one of zod or Valibot', (value) => {
+    const standard = Object(Object(value)['~standard']);
+    return standard.version === 1 && typeof standard.validate === 'function';
+  }),
 };
 
 export function checkRequest(name: unknown, definition: unknown, options: unknown): StoreRequest {
@@ -127,8 +138,16 @@ export function checkRequest(name: unknown, definition: unknown, options: unknow
   return {
     name: argument('store: the name', name, STORE_NAME),
     definition: definition === undefined ? undefined : checkDefinition(definition),
-    ...checkOptions('store', options as OpenStoreOptions<Encoding>, OPEN),
+    ...checkHandleOptions(options),
   };
+}
+
+function checkHandleOptions(options: unknown): HandleOptions {
+  const given = checkOptions('store', options as HandleOptions, OPEN);
+  if (given.schema === undefined) return given;
+  const { encoding = 'json' } = given;
+  if (encoding === 'json') return { ...given, encoding };
+  throw new TypeError(`store: a schema needs the encoding 'json', got '${encoding}'; omit it`);
 }
 
 /** Returns a copy whose JSON text is equal for equivalent definitions. */
@@ -140,7 +159,7 @@ export function checkDefinition(plain: unknown): Definition {
   const { replicas = topology === 'single' ? 1 : isEverywhere ? 'all' : 3 } = given;
   const hasConflicts = topology === 'multi-leader' || topology === 'leaderless';
   const demand = (holds: boolean, rule: string): void => {
-    if (!holds) throw new RangeError(`store: ${rule}, got ${JSON.stringify(given)}`);
+    if (!holds) throw new RangeError(`store: ${rule}, got ${describe(given)}`);
   };
   demand(topology !== 'single' || replicas === 1, "the topology 'single' has one replica");
   demand(replicas !== 'all' || topology === 'multi-leader', "replicas 'all' is for 'multi-leader'");
@@ -174,6 +193,11 @@ export function checkDefinition(plain: unknown): Definition {
   };
 }
 
+/** Lists the indexes by name only, to keep a message short. */
+function describe({ indexes, ...others }: StoreDefinition): string {
+  return JSON.stringify({ ...others, indexes: indexes && Object.keys(indexes) });
+}
+
 function checkIndex([name, plain]: [string, StoreIndex]): [string, IndexSpec] {
   argument('store: the name of an index', name, STORE_NAME);
   const given = checkOptions(`store: index '${name}'`, plain ?? null, INDEX_FIELDS);
@@ -203,9 +227,9 @@ export function checkSameDefinition(
   const differences = fields.flatMap((field) => {
     const wanted = JSON.stringify(given[field]);
     const known = stored.map((definition) => JSON.stringify(definition[field]));
-    return known.includes(wanted)
-      ? []
-      : [`${field} is ${known[0] ?? 'not set'}, not ${wanted ?? 'unset'}`];
+    if (known.includes(wanted)) return [];
+    if (field === 'indexes') return indexDifferences(stored[0]!.indexes, given.indexes);
+    return [difference(field, stored[0]![field], given[field])];
   });
   if (differences.length === 0) return;
   const message =
@@ -213,6 +237,24 @@ export function checkSameDefinition(
     'definition to open it. To change it, use stores.alter() or `ds-cluster stores alter`, or ' +
     'restore a backup of it into a new store';
   throw new ClusterError('CLUSTER_STORE_CONFLICT', message);
+}
+
+function indexDifferences(
+  stored: Definition['indexes'] = {},
+  given: Definition['indexes'] = {},
+): string[] {
+  return Object.keys({ ...stored, ...given }).flatMap((name) => {
+    if (!Object.hasOwn(stored, name)) return [`it has no index '${name}'`];
+    if (!Object.hasOwn(given, name)) return [`it also has the index '${name}'`];
+    const [has, wanted] = [stored[name]!, given[name]!];
+    return (Object.keys(has) as (keyof IndexSpec)[])
+      .filter((option) => JSON.stringify(has[option]) !== JSON.stringify(wanted[option]))
+      .map((option) => difference(`${option} of index '${name}'`, has[option], wanted[option]));
+  });
+}
+
+function difference(subject: string, stored: unknown, given: unknown): string {
+  return `${subject} is ${JSON.stringify(stored) ?? 'not set'}, not ${JSON.stringify(given) ?? 'unset'}`;
 }
 
 /** The name of the merge function that a member needs to hold a replica. */

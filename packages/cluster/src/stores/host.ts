@@ -12,11 +12,10 @@ import { eitherSignal, orAborted } from '@ds/internal';
 import type { RaftGroups } from '@ds/raft/kv';
 import type { ShardedKv } from '@ds/shard';
 import type { KeyValueStore } from '@ds/storage';
-import type { Encoding } from '@ds/txn';
 import { ReplicaReaders } from '../backup/replica-readers.ts';
 import { ClusterError } from '../errors.ts';
 import { initialConfig } from '../raft-store/alter/configuration.ts';
-import { openHandle } from './access.ts';
+import { type AnyStore, openHandle } from './access.ts';
 import { Administration } from './administration.ts';
 import { Catalog } from './catalog.ts';
 import { answerClient } from './client-protocol.ts';
@@ -45,7 +44,7 @@ import {
 } from './records.ts';
 import type { Replica } from './replica.ts';
 import { sweep } from './replica-directories.ts';
-import type { ReplicaStatus, Store } from './store.ts';
+import type { ReplicaStatus } from './store.ts';
 import { messageOf, pause, until, within } from './waiting.ts';
 
 export { checkRequest } from './definition.ts';
@@ -105,10 +104,10 @@ export class StoreHost {
     void this.#start();
   }
 
-  async store(request: StoreRequest, signal: AbortSignal): Promise<Store<Encoding>> {
+  async store(request: StoreRequest, signal: AbortSignal): Promise<AnyStore> {
     const hosted = await this.ready(request.name, request.definition, signal);
     const opened = await orAborted(hosted.open(), signal);
-    return openHandle(opened, () => hosted.record, request.encoding);
+    return openHandle(opened, () => hosted.record, request, this.parts.clock);
   }
 
   /**

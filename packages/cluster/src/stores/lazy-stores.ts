@@ -13,7 +13,7 @@ import { auxiliary, type Channel, Requests, type Transport } from '@ds/transport
 import type { Cluster } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
 import type { StoreHost } from './host.ts';
-import type { MergeFunction, Stores } from './store.ts';
+import type { MergeFunction, Stores, StoresHandle } from './store.ts';
 
 type HostModule = typeof import('./host.ts');
 
@@ -83,7 +83,7 @@ export class LazyStores {
   #loading: Promise<StoreHost> | undefined;
   #isClosed = false;
 
-  readonly administration: Stores = {
+  readonly administration: StoresHandle = {
     list: async (...args) => (await this.#administration()).list(...args),
     status: async (...args) => (await this.#administration()).status(...args),
     localStatus: () => this.host?.localStatus() ?? [],
@@ -156,11 +156,13 @@ export class LazyStores {
     });
   }
 
-  async #administration(): Promise<Stores> {
+  async #administration(): Promise<StoresHandle> {
     return (await this.load()).administration;
   }
 
-  async *#lostWrites(...args: Parameters<Stores['lostWrites']>): ReturnType<Stores['lostWrites']> {
+  async *#lostWrites(
+    ...args: Parameters<StoresHandle['lostWrites']>
+  ): ReturnType<StoresHandle['lostWrites']> {
     yield* (await this.#administration()).lostWrites(...args);
   }
 }

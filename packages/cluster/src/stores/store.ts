@@ -1,18 +1,30 @@
 /** The public interfaces of a cluster's stores. */
 import type {
   BatchOptions,
+  Bounds,
   Entry,
   Input,
   Kv,
   KvProblem,
+  Page,
+  ReadOptions,
   Version,
   Write,
   WriteOptions,
   Written,
 } from '@ds/kv';
 import type { IndexPart, IndexQuery } from '@ds/shard';
-import type { DistributedTransaction, Encoding, KeyOf, RunOptions, ValueOf } from '@ds/txn';
-import type { WaitOptions } from '../cluster.ts';
+import type {
+  DistributedTransaction,
+  Encoding,
+  KeyOf,
+  RangeOptions,
+  RunOptions,
+  IndexQuery as TransactionQuery,
+  ValueOf,
+} from '@ds/txn';
+import type { CallOptions, WaitOptions } from '../cluster.ts';
+import type { StandardSchema } from './standard-schema.ts';
 
 /** `'single'` is a Raft group of one replica, so that it can move to another member. */
 export type StoreTopology =
@@ -40,7 +52,7 @@ export interface StoreIndex {
   readonly prefix?: string | undefined;
 }
 
-/** Plain data, which names no member. {@link Stores.alter} changes it while the store serves. */
+/** Plain data, which names no member. {@link StoresHandle.alter} changes it while the store serves. */
 export interface StoreDefinition {
   /** How each shard is [replicated](../../docs/stores.md#topologies). */
   readonly topology: StoreTopology;
@@ -85,7 +97,7 @@ export interface StoreDefinition {
   /** For `'raft'` and `'single'`: up to 16 secondary indexes, by name. */
   readonly indexes?: Readonly<Record<string, StoreIndex>> | undefined;
   /**
-   * For `'raft'` and `'single'`: keeps every change for {@link Store.changes}. `true` keeps a day.
+   * For `'raft'` and `'single'`: keeps every change for {@link StoreHandle.changes}. `true` keeps a day.
    *
    * @default false
    */
@@ -98,7 +110,7 @@ export interface StoreDefinition {
     | undefined;
 }
 
-/** What {@link Stores.alter} changes. A field that is absent stays as it is. */
+/** What {@link StoresHandle.alter} changes. A field that is absent stays as it is. */
 export interface StoreChanges extends Pick<StoreDefinition, 'shards' | 'replicas' | 'changes'> {
   /** New split keys, or `null` to hash the keys. */
   readonly splitAt?: readonly string[] | null | undefined;
@@ -115,13 +127,22 @@ export interface TtlOptions {
   readonly ttlMs?: number | undefined;
 }
 
-/** Options of {@link Store.increment}. */
-export interface IncrementOptions extends WaitOptions {
+/** The options of every read and write of a {@link StoreHandle}. */
+export interface StoreCallOptions extends WaitOptions {
+  /**
+   * Rejects after this long with `KV_UNAVAILABLE`, or with `KV_UNCERTAIN` if a write may have been
+   * sent. It cannot extend the 15 seconds for which a call waits for its shard.
+   */
+  readonly timeoutMs?: number | undefined;
+}
+
+/** Options of {@link StoreHandle.increment}. */
+export interface IncrementOptions extends StoreCallOptions {
   /** The TTL of a counter that this call creates. An existing counter keeps its own. */
   readonly ttlMs?: number | undefined;
 }
 
-/** The result of {@link Store.query}. */
+/** The result of {@link StoreHandle.query}. */
 export interface QueryPage<V, K> {
   /** The matching records, by index key and then by their own key. */
   readonly entries: (Entry<V, K> & {
@@ -132,7 +153,7 @@ export interface QueryPage<V, K> {
   readonly cursor?: string;
 }
 
-/** Options of {@link Store.changes}. */
+/** Options of {@link StoreHandle.changes}. */
 export interface ChangesOptions extends WaitOptions {
   /** Resumes after the change that had this `position`. */
   readonly after?: string | undefined;
@@ -140,9 +161,11 @@ export interface ChangesOptions extends WaitOptions {
   readonly from?: 'start' | 'now' | undefined;
   /** Only the keys that start with this. @default '' */
   readonly prefix?: Input | undefined;
+  /** With `after`: yields `'current'` once the feed has caught up. @default false */
+  readonly reportCurrent?: boolean | undefined;
 }
 
-/** An event of {@link Store.changes}. `'current'` ends the listing of a feed that began without a position. */
+/** An event of {@link StoreHandle.changes}. `'current'` ends the listing of a feed that began without a position. */
 export type StoreChange<V, K> = {
   /** Store it with the effects of this change, and pass it as `after` to resume. */
   readonly position: string;
@@ -159,61 +182,49 @@ export type StoreChange<V, K> = {
 /** Must be synchronous, associative, commutative and idempotent, and the same on every member. */
 export type MergeFunction = (a: Uint8Array, b: Uint8Array) => Uint8Array;
 
-/** Options of {@link ClusterClient.store}. */
-export interface OpenStoreOptions<E extends Encoding = 'bytes'> extends WaitOptions {
+/** Options of {@link ClusterHandle.store}. */
+export interface OpenStoreOptions<E extends Encoding = 'bytes'> extends CallOptions {
   /** The type of this handle's values. With `'text'` and `'json'`, keys are strings. @default 'bytes' */
   readonly encoding?: E | undefined;
 }
 
 /**
- * A handle of a store, with the guarantees of its topology. Closing it affects neither the store
- * nor other handles. Once the store is dropped or the cluster is closed, calls reject with
- * `KV_CLOSED`.
+ * Options of {@link ClusterHandle.store} for JSON values of type `V`. They need `encoding` or
+ * `schema`, because a type argument alone has no effect at run time.
+ */
+export type TypedStoreOptions<V, Accepted = unknown> = OpenStoreOptions<'json'> &
+  (
+    | {
+        /** Values are JSON. Without a `schema`, their type is not checked at run time. */
+        readonly encoding: 'json';
+        /** Absent here. */
+        readonly schema?: undefined;
+      }
+    | {
+        /**
+         * [Validates](../../docs/types.md) each value that this handle writes. Its output is stored,
+         * and must be JSON data that the schema also accepts.
+         */
+        readonly schema: StandardSchema<Accepted, V>;
+      }
+  );
+
+/**
+ * The part of a {@link StoreHandle} that a mock must implement. A handle has the guarantees of its
+ * store's topology. Closing it affects neither the store nor other handles. Once the store is
+ * dropped or the cluster is closed, calls reject with `KV_CLOSED`.
  */
 export interface Store<E extends Encoding = 'bytes'> extends Kv<ValueOf<E>, KeyOf<E>> {
   /** The name under which the store was created. */
   readonly name: string;
   /** The stored definition, with its defaults filled in. */
   readonly definition: StoreDefinition;
-  /** Stores a value, and resolves with its new version. */
-  put(
-    key: Input,
-    value: Written<ValueOf<E>>,
-    options?: WriteOptions & TtlOptions,
-  ): Promise<Version>;
-  /** Applies writes atomically. In a `'raft'` store they may span shards. */
-  batch(
-    writes: readonly (Write<Written<ValueOf<E>>> & TtlOptions)[],
-    options?: BatchOptions,
-  ): Promise<Version>;
-  /**
-   * Adds `amount` to the integer under `key`, which counts as 0 if it is absent, and resolves with
-   * the sum. The value is stored in decimal, so a `'json'` handle reads it as a number.
-   *
-   * @param amount a safe integer; 1 by default
-   * @throws {KvError} `KV_INVALID_VALUE` unless the value and the sum are safe integers
-   */
-  increment(key: Input, amount?: number, options?: IncrementOptions): Promise<number>;
-  /**
-   * Reads one page of an index. It has every write that was acknowledged before the call.
-   *
-   * @example
-   * ```ts
-   * const { entries } = await shop.query('byUser', { prefix: ['ada'], reverse: true, limit: 20 });
-   * ```
-   */
-  query(
-    index: string,
-    query?: IndexQuery,
-    options?: WaitOptions,
-  ): Promise<QueryPage<ValueOf<E>, KeyOf<E>>>;
-  /**
-   * Follows the [change feed](../../docs/changes.md): every committed change, in order per key, also
-   * across failovers and alterations. It ends when the handle closes.
-   *
-   * @throws {ClusterError} `CLUSTER_POSITION_EXPIRED` if the store no longer has the next change
-   */
-  changes(options?: ChangesOptions): AsyncIterable<StoreChange<ValueOf<E>, KeyOf<E>>>;
+  /** Optional in a mock. See {@link StoreHandle.increment}. */
+  increment?: StoreHandle<ValueOf<E>, KeyOf<E>>['increment'];
+  /** Optional in a mock. See {@link StoreHandle.query}. */
+  query?: StoreHandle<ValueOf<E>, KeyOf<E>>['query'];
+  /** Optional in a mock. See {@link StoreHandle.changes}. */
+  changes?: StoreHandle<ValueOf<E>, KeyOf<E>>['changes'];
   /**
    * Runs `body` as one strictly serializable transaction across all shards. After a conflict it
    * runs again, so it must have no effects outside `tx`.
@@ -225,6 +236,82 @@ export interface Store<E extends Encoding = 'bytes'> extends Kv<ValueOf<E>, KeyO
   ): Promise<T>;
   /** The outcome of the transaction that failed with `TXN_UNCERTAIN` and this `id`. */
   resolveTransaction(id: string, options?: WaitOptions): Promise<'committed' | 'aborted'>;
+}
+
+/** One attempt of {@link StoreHandle.transaction}: a transaction of `@ds/txn` with typed values. */
+export interface StoreTransaction<V, K = string>
+  extends Pick<DistributedTransaction, 'attempt' | 'signal' | 'delete'> {
+  /** Reads a key's value, or undefined if it is absent. */
+  get(key: Input): Promise<V | undefined>;
+  /** Reads the entries within the bounds, in byte order. */
+  range(options?: RangeOptions): Promise<Pick<Entry<V, K>, 'key' | 'value'>[]>;
+  /** Buffers a write until the commit. */
+  put(key: Input, value: V, options?: TtlOptions): Promise<void>;
+  /** Queries an index. It sees the attempt's own writes, and has no phantoms and no default limit. */
+  query(
+    index: string,
+    query?: TransactionQuery,
+  ): Promise<Pick<QueryPage<V, K>['entries'][number], 'key' | 'value' | 'indexKey'>[]>;
+}
+
+/**
+ * An open store with values of type `V`: everything of {@link Store}, and indexes, TTLs, counters,
+ * the change feed and timeouts. With the encoding `'bytes'`, `V` and `K` are `Uint8Array`.
+ */
+export interface StoreHandle<V, K = string>
+  extends Kv<V, K>,
+    Pick<Store, 'name' | 'definition' | 'resolveTransaction'> {
+  /** Reads a key, and resolves with undefined if it is absent. */
+  get(key: Input, options?: ReadOptions & StoreCallOptions): Promise<Entry<V, K> | undefined>;
+  /** Reads one page in byte order. Use `scan` of `@ds/kv` for all pages. */
+  range(bounds?: Bounds, options?: ReadOptions & StoreCallOptions): Promise<Page<V, K>>;
+  /** Stores a value, and resolves with its new version. */
+  put(
+    key: Input,
+    value: Written<V>,
+    options?: WriteOptions & TtlOptions & StoreCallOptions,
+  ): Promise<Version>;
+  /** Removes a key. Without a condition, deleting an absent key succeeds. */
+  delete(key: Input, options?: WriteOptions & StoreCallOptions): Promise<void>;
+  /** Applies writes atomically. In a `'raft'` store they may span shards. */
+  batch(
+    writes: readonly (Write<Written<V>> & TtlOptions)[],
+    options?: BatchOptions & StoreCallOptions,
+  ): Promise<Version>;
+  /**
+   * Adds `amount` to the integer under `key`, which counts as 0 if it is absent, and resolves with
+   * the sum. The value is stored in decimal, so a `'json'` handle reads it as a number.
+   *
+   * @param amount a safe integer; 1 by default
+   * @throws {KvError} `KV_INVALID_VALUE` unless the value and the sum are safe integers;
+   *   `KV_UNSUPPORTED` on a handle with a `schema`
+   */
+  increment(key: Input, amount?: number, options?: IncrementOptions): Promise<number>;
+  /**
+   * Reads one page of an index. It has every write that was acknowledged before the call.
+   *
+   * @example
+   * ```ts
+   * const { entries } = await shop.query('byUser', { prefix: ['ada'], reverse: true, limit: 20 });
+   * ```
+   */
+  query(index: string, query?: IndexQuery, options?: StoreCallOptions): Promise<QueryPage<V, K>>;
+  /**
+   * Follows the [change feed](../../docs/changes.md): every committed change, in order per key, also
+   * across failovers and alterations. It ends when the handle closes.
+   *
+   * @throws {ClusterError} `CLUSTER_POSITION_EXPIRED` if the store no longer has the next change
+   */
+  changes(options?: ChangesOptions): AsyncIterable<StoreChange<V, K>>;
+  /**
+   * Runs `body` as one strictly serializable transaction across all shards. After a conflict it
+   * runs again, so it must have no effects outside `tx`.
+   * @throws {TxnError} `TXN_UNSUPPORTED` unless the store offers linearizable reads
+   */
+  transaction<T>(
+    body: (tx: StoreTransaction<V, K>) => T | PromiseLike<T>,
+    options?: RunOptions,
+  ): Promise<T>;
 }
 
 /** One replica of one shard. */
@@ -259,7 +346,7 @@ export interface ShardInfo {
   readonly leaving: readonly string[];
 }
 
-/** The progress of {@link Stores.alter}. */
+/** The progress of {@link StoresHandle.alter}. */
 export interface AlterationInfo {
   /** The definition that the store will have. */
   readonly target: StoreDefinition;
@@ -275,7 +362,7 @@ export interface AlterationInfo {
   readonly isCancelled: boolean;
 }
 
-/** Options of {@link Stores.alter}. */
+/** Options of {@link StoresHandle.alter}. */
 export interface AlterOptions extends WaitOptions {
   /** Called about once a second. */
   readonly onProgress?: ((progress: AlterationInfo) => void) | undefined;
@@ -385,23 +472,10 @@ export interface Stores {
   status(options?: WaitOptions): Promise<StoresStatus>;
   /** This member's replicas. Answers from local state. */
   localStatus(): readonly ReplicaStatus[];
-  /**
-   * [Changes](../../docs/altering.md) a store's shards, replicas, indexes or change feed while it
-   * serves, and resolves when that is complete. It continues after an abort or a crash; repeat the
-   * call to wait for it again.
-   *
-   * @throws {ClusterError} `CLUSTER_UNSAFE_CHANGE`: the store is unchanged
-   * @example
-   * ```ts
-   * await cluster.stores.alter('shop', { shards: 8, indexes: { email: { fields: 'email', unique: true } } });
-   * ```
-   */
-  alter(store: string, changes: StoreChanges, options?: AlterOptions): Promise<void>;
-  /**
-   * Undoes the alteration that is in progress, if any.
-   * @throws {ClusterError} `CLUSTER_UNSAFE_CHANGE` once it is past its commit point
-   */
-  cancelAlteration(store: string, options?: WaitOptions): Promise<void>;
+  /** Optional in a mock. See {@link StoresHandle.alter}. */
+  alter?: StoresHandle['alter'];
+  /** Optional in a mock. See {@link StoresHandle.cancelAlteration}. */
+  cancelAlteration?: StoresHandle['cancelAlteration'];
   /** Deletes a store and, on each member as soon as it is reachable, its data. */
   drop(store: string, options?: WaitOptions): Promise<void>;
   /**
@@ -439,4 +513,25 @@ export interface Stores {
    * before `close`, which does the same for at most a second.
    */
   handOver(options?: WaitOptions): Promise<void>;
+}
+
+/** `cluster.stores`: everything of {@link Stores}, and alterations. */
+export interface StoresHandle extends Stores {
+  /**
+   * [Changes](../../docs/altering.md) a store's shards, replicas, indexes or change feed while it
+   * serves, and resolves when that is complete. It continues after an abort or a crash; repeat the
+   * call to wait for it again.
+   *
+   * @throws {ClusterError} `CLUSTER_UNSAFE_CHANGE`: the store is unchanged
+   * @example
+   * ```ts
+   * await cluster.stores.alter('shop', { shards: 8, indexes: { email: { fields: 'email', unique: true } } });
+   * ```
+   */
+  alter(store: string, changes: StoreChanges, options?: AlterOptions): Promise<void>;
+  /**
+   * Undoes the alteration that is in progress, if any.
+   * @throws {ClusterError} `CLUSTER_UNSAFE_CHANGE` once it is past its commit point
+   */
+  cancelAlteration(store: string, options?: WaitOptions): Promise<void>;
 }

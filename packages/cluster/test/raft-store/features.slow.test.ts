@@ -1,8 +1,9 @@
 /** Indexes, TTLs, counters, the change feed and alterations, on a simulated cluster without faults. */
 import { scan } from '@ds/kv';
+import type { ValueOf } from '@ds/txn';
 import { describe, expect, it } from 'vitest';
 import { backupStores, restoreStores } from '../../src/admin.ts';
-import type { Store, StoreDefinition } from '../../src/index.ts';
+import type { StoreDefinition, StoreHandle } from '../../src/index.ts';
 import { collect } from '../backup/contents.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';
 
@@ -30,7 +31,7 @@ async function start(definition: Partial<StoreDefinition> = {}) {
   };
 }
 
-async function keysOf(store: Store<'json'>, bounds = {}): Promise<string[]> {
+async function keysOf(store: StoreHandle<ValueOf<'json'>>, bounds = {}): Promise<string[]> {
   const keys: string[] = [];
   for await (const { key } of scan(store, bounds)) keys.push(key);
   return keys;

@@ -11,7 +11,8 @@
  */
 import { scan } from '@ds/kv';
 import { chaos, drawInteger, drawOne, seededRandom } from '@ds/sim';
-import type { ClusterClient, Store, StoreChanges, StoreDefinition } from '../../src/index.ts';
+import type { ValueOf } from '@ds/txn';
+import type { ClusterHandle, StoreChanges, StoreDefinition, StoreHandle } from '../../src/index.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';
 
 const CHAOS_MS = 5_000;
@@ -50,7 +51,7 @@ export async function runRaftStore(seed: number): Promise<RaftStoreRun> {
     changes: true,
     indexes: { email: EMAIL },
   };
-  const open = (via: ClusterClient) => via.store('s', definition, { encoding: 'json' });
+  const open = (via: ClusterHandle) => via.store('s', definition, { encoding: 'json' });
   const client = await cluster.run(open(await cluster.connect('x')));
   // It is never crashed, so that its calls settle.
   const operator = await cluster.add('d', await cluster.member('a'), false);
@@ -75,7 +76,7 @@ export async function runRaftStore(seed: number): Promise<RaftStoreRun> {
   const committed = new Set<string>();
   const failed = new Set<string>();
   const uncertain = new Map<string, string>();
-  const move = (store: Store<'json'>, id: string, timeoutMs?: number) => {
+  const move = (store: StoreHandle<ValueOf<'json'>>, id: string, timeoutMs?: number) => {
     const [from, to] = [drawOne(random, ACCOUNTS), drawOne(random, ACCOUNTS)];
     return store.transaction(
       async (tx) => {
@@ -86,7 +87,7 @@ export async function runRaftStore(seed: number): Promise<RaftStoreRun> {
       { timeoutMs },
     );
   };
-  const transfer = (store: Store<'json'>) => async (id: string) => {
+  const transfer = (store: StoreHandle<ValueOf<'json'>>) => async (id: string) => {
     try {
       // A short timeout ends some transactions in the middle of their commit.
       await move(store, id, random() < 0.3 ? drawInteger(random, 5, 60) : undefined);
@@ -110,7 +111,7 @@ export async function runRaftStore(seed: number): Promise<RaftStoreRun> {
     const rows = await client.transaction((tx) => tx.range({ prefix: 'acct/' }));
     check(rows.reduce((sum, { value }) => sum + value, 0) === TOTAL, 'audits have the total', rows);
   };
-  const leaveDuty = (store: Store<'json'>, own: string, other: string) =>
+  const leaveDuty = (store: StoreHandle<ValueOf<'json'>>, own: string, other: string) =>
     store.transaction(async (tx) => {
       if (await tx.get(other)) await tx.put(own, 0);
     });

@@ -1,6 +1,6 @@
 /** A simulated cluster that hosts stores. */
 import { type NodeEnvironment, World, type WorldOptions } from '@ds/sim';
-import type { Cluster, ClusterClient } from '../../src/index.ts';
+import type { ClusterHandle, MemberHandle } from '../../src/index.ts';
 import type { OpenMemberOptions } from '../../src/open-member.ts';
 import * as clientModule from '../../src/stores/client-stores.ts';
 import * as hostModule from '../../src/stores/host.ts';
@@ -30,7 +30,7 @@ export class SimulatedCluster {
   /** The factory of a node, for `world.restart`. */
   opener(
     more: Partial<OpenMemberOptions> = {},
-  ): (environment: NodeEnvironment) => Promise<Cluster> {
+  ): (environment: NodeEnvironment) => Promise<MemberHandle> {
     const { members = MEMBERS, options } = this.#given;
     return (environment) =>
       openSimulated(environment, {
@@ -47,8 +47,8 @@ export class SimulatedCluster {
     this.world.addNode(id, this.opener(more));
   }
 
-  async member(id: string): Promise<Cluster> {
-    const node = this.world.node<Cluster>(id);
+  async member(id: string): Promise<MemberHandle> {
+    const node = this.world.node<MemberHandle>(id);
     await this.until(() => node.state === 'running');
     return node.handle;
   }
@@ -56,15 +56,15 @@ export class SimulatedCluster {
   async connect(
     id: string,
     servers: readonly string[] = this.#given.members ?? MEMBERS,
-  ): Promise<ClusterClient> {
+  ): Promise<ClusterHandle> {
     this.#addClient(id, servers);
     return this.member(id);
   }
 
   /** Like `connect`, for code that runs while another call advances the time. */
-  async startClient(id: string, elapse: (ms: number) => Promise<void>): Promise<ClusterClient> {
+  async startClient(id: string, elapse: (ms: number) => Promise<void>): Promise<ClusterHandle> {
     this.#addClient(id, this.#given.members ?? MEMBERS);
-    const node = this.world.node<ClusterClient>(id);
+    const node = this.world.node<ClusterHandle>(id);
     while (node.state !== 'running') await elapse(1);
     return node.handle;
   }
@@ -88,7 +88,7 @@ export class SimulatedCluster {
   }
 
   /** Starts a member and adds it through `via`. */
-  async add(id: string, via: Cluster, voter = true): Promise<Cluster> {
+  async add(id: string, via: MemberHandle, voter = true): Promise<MemberHandle> {
     this.start(id);
     const member = await this.member(id);
     await this.run(via.add(id, { voter }));
@@ -98,7 +98,7 @@ export class SimulatedCluster {
   describe(): string {
     const running = this.world.nodes.filter(({ state }) => state === 'running');
     const replicas = running.flatMap(
-      ({ handle }) => (handle as Cluster).stores?.localStatus() ?? [],
+      ({ handle }) => (handle as MemberHandle).stores?.localStatus() ?? [],
     );
     const lines = replicas.map(({ store, shard, member, role, isServing, error, problems }) =>
       [store, shard, member, role, isServing, error, ...problems.map(({ kind }) => kind)].join(' '),

@@ -38,6 +38,8 @@ import { ShardRemoved } from './shard-link.ts';
 export interface FeedRequest {
   readonly after: string | undefined;
   readonly startsNow: boolean;
+  /** Whether a feed that resumes yields `current` when it has caught up. */
+  readonly reportsCurrent?: boolean;
   readonly prefix: Uint8Array;
   readonly signal: AbortSignal;
 }
@@ -82,6 +84,8 @@ export class ChangeFeed {
   readonly #span: Span;
   readonly #signal: AbortSignal;
   #position!: Position;
+  /** Whether `current` is due once every log has been read to the end that it first showed. */
+  #isCatchingUp = false;
 
   constructor(router: Router, reader: CommittedReader, request: FeedRequest) {
     this.#router = router;
@@ -96,7 +100,9 @@ export class ChangeFeed {
     this.#position = text === undefined ? await this.#ends(startsNow) : this.#parse(text);
     const isListing = this.#position.listFrom !== undefined;
     if (isListing) yield* this.#listing();
-    if (isListing || text === undefined) yield { type: 'current', position: this.#text() };
+    this.#isCatchingUp = text !== undefined && this.#request.reportsCurrent === true;
+    if (!this.#isCatchingUp && (isListing || text === undefined))
+      yield { type: 'current', position: this.#text() };
     for (;;) {
       const layout = yield* this.#untilCutover();
       const { offsets } = this.#position;
@@ -149,7 +155,8 @@ export class ChangeFeed {
     const { offsets } = this.#position;
     const streams = offsets.map((_, shard) => (stop: AbortSignal) => this.#log(shard, stop));
     let left = offsets.length;
-    for await (const { shard, changes } of mergeStreams(streams, this.#signal)) {
+    const behind = new Set(offsets.keys());
+    for await (const { shard, changes, isAtEnd } of mergeStreams(streams, this.#signal)) {
       for (const { key, stored } of changes) {
         const layout = this.#nextLayoutIn({ key, stored });
         // The offset stays at the record, so a feed that resumes finds it again.
@@ -160,21 +167,30 @@ export class ChangeFeed {
         const item = stored.length === 0 ? undefined : decodeItem(stored);
         if (!item?.isLegacyIntent) yield this.#eventOf(key, item);
       }
+      if (isAtEnd) behind.delete(shard);
+      if (this.#isCatchingUp && behind.size === 0) {
+        this.#isCatchingUp = false;
+        yield { type: 'current', position: this.#text() };
+      }
     }
     throw this.#signal.reason;
   }
 
   async *#log(shard: number, stop: AbortSignal) {
     let offset = this.#position.offsets[shard]!;
+    let firstEnd: number | undefined;
     for (;;) {
-      const fetch = () => orAborted(fetchChanges(this.#router, shard, offset, POLL_MS), stop);
+      const waitMs = this.#isCatchingUp && firstEnd === undefined ? 0 : POLL_MS;
+      const fetch = () => orAborted(fetchChanges(this.#router, shard, offset, waitMs), stop);
       const { logStart, logEnd, feedEpoch, changes } = await this.#patiently(fetch);
       if (feedEpoch === 0) throw this.#isOff();
       const isKept = feedEpoch === this.#position.feedEpoch && offset >= logStart;
       if (!isKept || offset > logEnd) throw this.#expired();
       const endsLayout = changes.some((change) => this.#nextLayoutIn(change));
       offset += changes.length;
-      if (changes.length > 0) yield { shard, changes };
+      firstEnd ??= logEnd;
+      const isAtEnd = this.#isCatchingUp && !endsLayout && offset >= firstEnd;
+      if (changes.length > 0 || isAtEnd) yield { shard, changes, isAtEnd };
       if (endsLayout) await orAborted(new Promise(() => {}), stop);
     }
   }
