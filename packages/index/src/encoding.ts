@@ -13,7 +13,14 @@ export const NUMBER_BYTES = 7;
 const SHORT_TEXT = 32;
 
 /** The key spaces that all kinds of index share. Each kind numbers its own from 16. */
-export const SPACE = { header: 0, journal: 1, follower: 2, sourceKey: 3, owner: 4 } as const;
+export const SPACE = {
+  header: 0,
+  journal: 1,
+  follower: 2,
+  sourceKey: 3,
+  owner: 4,
+  feed: 5,
+} as const;
 
 export function utf8(text: string): Uint8Array {
   return encoder.encode(text);

@@ -6,16 +6,20 @@
  * 1. skips the listed entries that match their record, and reindexes the others;
  * 2. at `current`, removes the keys that the listing did not show;
  * 3. applies changes until `reset`, and then starts again at step 1.
+ *
+ * A change feed has positions, so follow-store.ts can begin at step 3.
  */
 import {
   argument,
   callable,
   checkOptions,
   crc32,
+  type Fields,
   object,
   offAbort,
   onAbort,
   required,
+  type Validator,
   validator,
 } from '@ds/internal';
 import { type Change, type Entry, type Kv, KvError } from '@ds/kv';
@@ -52,12 +56,13 @@ export interface FollowKvOptions<Value, Id = string, V = Uint8Array, K = Uint8Ar
 }
 
 type Key = string | Uint8Array;
-type Options = FollowKvOptions<unknown, unknown, unknown, Key>;
+export type Options = FollowKvOptions<unknown, unknown, unknown, Key>;
 type Source = Pick<Kv<unknown, Key>, 'watch'>;
 
 /** A view such as `jsonKv` also offers its changes with errors in place of the undecodable ones. */
 const WITH_ERRORS = Symbol.for('@ds/kv/watch-with-errors');
-type Watch = AsyncIterable<Change<unknown, Key> | KvError> & { readonly [WITH_ERRORS]?: Watch };
+type SourceEvent = Change<unknown, Key> & { readonly position?: string };
+export type Watch = AsyncIterable<SourceEvent | KvError>;
 
 /** A batch ends at either bound. The watch is not read while a full one waits. */
 const BATCH_ENTRIES = 1_000;
@@ -65,7 +70,7 @@ const BATCH_BYTES = 1024 * 1024;
 
 const strictDecoder = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
 const lenientDecoder = new TextDecoder('utf-8', { ignoreBOM: true });
-const PREFIX = validator(
+export const PREFIX: Validator<Key> = validator(
   'a string or a Uint8Array',
   (value) => typeof value === 'string' || value instanceof Uint8Array,
 );
@@ -84,18 +89,27 @@ export async function followKv<Value, Id = string, V = Uint8Array, K = Uint8Arra
   options: FollowKvOptions<Value, Id, V, K>,
 ): Promise<void> {
   argument('followKv: the Kv', kv, object<Source>('a Kv', 'watch'));
-  const given = checkOptions('followKv', options as unknown as Options, {
-    ...FOLLOWER_FIELDS,
-    prefix: required(PREFIX),
-    map: callable,
-    flatMap: callable,
-  });
-  if (given.map && given.flatMap) throw new TypeError('followKv: pass map or flatMap, not both');
+  const given = checkKvOptions('followKv', options as unknown as Options, required(PREFIX));
+  async function* watch(signal: AbortSignal): Watch {
+    yield { type: 'reset' };
+    yield* withErrors((kv as Source).watch(given.prefix, { signal }));
+  }
   const index = given.into as AnyIndex;
-  await index.asFollower(() => new KvFollower(index, given).run(kv as Source));
+  await index.asFollower(() => new KvFollower(index, given).run(watch));
 }
 
-class KvFollower {
+export function checkKvOptions(who: string, options: Options, prefix: Validator<Key>): Options {
+  const fields = { ...FOLLOWER_FIELDS, prefix, map: callable, flatMap: callable };
+  const given = checkOptions(who, options, fields as Fields<Options>);
+  if (given.map && given.flatMap) throw new TypeError(`${who}: pass map or flatMap, not both`);
+  return { ...given, prefix: given.prefix ?? '' };
+}
+
+export function withErrors(watch: Watch): Watch {
+  return (watch as { readonly [WITH_ERRORS]?: Watch })[WITH_ERRORS] ?? watch;
+}
+
+export class KvFollower {
   readonly #index: AnyIndex;
   readonly #options: Options;
   readonly #checkpoint: KvCheckpoint;
@@ -108,18 +122,19 @@ class KvFollower {
   constructor(index: AnyIndex, options: Options) {
     this.#index = index;
     this.#options = options;
-    this.#checkpoint = new KvCheckpoint(index);
+    this.#checkpoint = new KvCheckpoint(index, bytesOf(options.prefix));
   }
 
-  async run(kv: Source): Promise<void> {
-    const { prefix, once, onCurrent, signal } = this.#options;
+  /** @param watch yields `reset` before each listing; `position` is where the last run stopped */
+  async run(
+    watch: (signal: AbortSignal, position: () => string | undefined) => Watch,
+  ): Promise<void> {
+    const { once, onCurrent, signal } = this.#options;
     signal?.throwIfAborted();
     const abort = (): void => this.#stop.abort(signal?.reason);
     onAbort(signal, abort);
     try {
-      this.#checkpoint.beginListing();
-      const watch: Watch = kv.watch(prefix, { signal: this.#stop.signal });
-      for await (const change of watch[WITH_ERRORS] ?? watch) {
+      for await (const change of watch(this.#stop.signal, () => this.#checkpoint.position())) {
         if (!('type' in change)) {
           await this.#skipUndecodable(change);
           continue;
@@ -137,15 +152,22 @@ class KvFollower {
     }
   }
 
-  async #receive(change: Change<unknown, Key>): Promise<void> {
-    if (change.type === 'put') return this.#enqueue(...this.#prepare(change));
-    if (change.type === 'delete') return this.#enqueue({ key: bytesOf(change.key), changes: [] });
+  async #receive(change: SourceEvent): Promise<void> {
+    const { position } = change;
+    if (change.type === 'put') return this.#enqueue(...this.#prepare(change, position));
+    if (change.type === 'delete') {
+      return this.#enqueue({ key: bytesOf(change.key), changes: [], position });
+    }
     await this.#drained();
-    if (change.type === 'reset') return this.#checkpoint.beginListing();
+    if (change.type === 'reset') {
+      await this.#checkpoint.savePosition(undefined);
+      return this.#checkpoint.beginListing();
+    }
     for await (const key of this.#checkpoint.endListing()) {
       await this.#enqueue({ key, changes: [] });
     }
     await this.#drained();
+    await this.#checkpoint.savePosition(position);
   }
 
   #skipUndecodable(error: KvError): Promise<void> {
@@ -158,7 +180,10 @@ class KvFollower {
     return this.#enqueue({ key: key!, changes: [] });
   }
 
-  #prepare(entry: Entry<unknown, Key>): [SourceChange, bytes: number] {
+  #prepare(
+    entry: Entry<unknown, Key>,
+    position: string | undefined,
+  ): [SourceChange, bytes: number] {
     let content: Uint8Array = new Uint8Array();
     const changes = prepareItem(entry, this.#options.onInvalid, () => {
       const prepared = this.#index.prepare(this.#map(entry));
@@ -167,7 +192,7 @@ class KvFollower {
     });
     // The checksum also notices a changed mapping, and another store that reuses a version.
     const stamp = changes.length > 0 ? `${crc32(content)}:${entry.version}` : undefined;
-    return [{ key: bytesOf(entry.key), stamp, changes }, content.length];
+    return [{ key: bytesOf(entry.key), stamp, changes, position }, content.length];
   }
 
   #map(entry: Entry<unknown, Key>): IndexChange<unknown, unknown>[] {

@@ -4,9 +4,14 @@
  * Invariant: a key's record and its index entries change in one batch. An id that differs from its
  * key also has an owner record, so that an id may move between keys in either order of changes.
  *
+ * A follower of a change feed also stores its position, in the batch of the changes up to it. There
+ * is none during a listing, whose marks a crash would lose.
+ *
  * Cost: a listing marks one bit of memory per key, and writes nothing for an unchanged key.
  */
+import { toBase64Url } from '@ds/internal';
 import { compareBytes, type Entry, type Transaction } from '@ds/storage';
+import { borrow, commitWrites } from '../commit.ts';
 import { decodeJson, encodeJson, SPACE, textOf } from '../encoding.ts';
 import type { Prepared } from '../stored-index.ts';
 import type { AnyIndex } from './follower.ts';
@@ -16,6 +21,14 @@ export interface SourceChange {
   readonly key: Uint8Array;
   readonly stamp?: string | undefined;
   readonly changes: readonly Prepared[];
+  /** Of this change in a feed. */
+  readonly position?: string | undefined;
+}
+
+interface FeedRecord {
+  /** In base64url. */
+  readonly prefix: string;
+  readonly position: string;
 }
 
 interface KeyRecord {
@@ -31,10 +44,36 @@ const SWEEP_PAGE = 1_000;
 
 export class KvCheckpoint {
   readonly #index: AnyIndex;
+  readonly #prefix: string;
+  readonly #feedKey: Uint8Array;
   #marks: Map<number, number> | undefined;
 
-  constructor(index: AnyIndex) {
+  constructor(index: AnyIndex, prefix: Uint8Array) {
     this.#index = index;
+    this.#prefix = toBase64Url(prefix);
+    this.#feedKey = index.keys.of(SPACE.feed);
+  }
+
+  /** Where to resume. Undefined if the index was built from another prefix, and needs a listing. */
+  position(): string | undefined {
+    const stored = this.#index.store.get(this.#feedKey);
+    const record = stored && decodeJson<FeedRecord>(stored);
+    return record?.prefix === this.#prefix ? record.position : undefined;
+  }
+
+  /** `undefined` removes the position. */
+  async savePosition(position: string | undefined): Promise<void> {
+    const { store } = this.#index;
+    const isSaved =
+      position === undefined
+        ? store.get(this.#feedKey) === undefined
+        : position === this.position();
+    if (!isSaved) await commitWrites(store, true, (tx) => this.#setPosition(tx, position), borrow);
+  }
+
+  #setPosition(tx: Transaction, position: string | undefined): void {
+    if (position === undefined) tx.delete(this.#feedKey);
+    else tx.put(this.#feedKey, encodeJson({ prefix: this.#prefix, position }));
   }
 
   beginListing(): void {
@@ -85,6 +124,9 @@ export class KvCheckpoint {
       tx.put(recordKey, encodeJson({ ordinal, stamp, ids: changes.map(({ id }) => id) }));
     }
     this.#index.apply(tx, updates);
+    const isListing = this.#marks !== undefined;
+    const position = batch.findLast((change) => change.position !== undefined)?.position;
+    if (position !== undefined && !isListing) this.#setPosition(tx, position);
   }
 
   /** Gives up `id`. Returns false if another key has claimed it since. */

@@ -50,6 +50,17 @@ sweepValidation(
       ]),
       call: catchingUp(main.followKv),
     },
+    followStore: {
+      ...call(async () => [
+        Object.create({
+          async *changes() {
+            yield { type: 'current', position: '0' };
+          },
+        }),
+        { ...(await follower()), prefix: '', map: point },
+      ]),
+      call: catchingUp(main.followStore),
+    },
     followJournal: {
       ...call(async () => [
         await openJournal({ store: new MemoryStore() }),
