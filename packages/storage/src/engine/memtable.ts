@@ -311,7 +311,12 @@ export class Memtable implements MemtableMemory {
     return this.#findBefore(word, key, highest, undefined);
   }
 
-  /** Skip list search for `#nodeBefore`. Fills `before` with the predecessor on each level. */
+  /**
+   * Skip list search for `#nodeBefore`. Fills `before` with the predecessor on each level.
+   *
+   * A node between two others shares with `key` at least as many leading bytes as both of them do,
+   * so a comparison skips those (Manber and Myers, 1993). This helps keys of several families.
+   */
   #findBefore(
     word: number,
     key: Uint8Array,
@@ -320,39 +325,53 @@ export class Memtable implements MemtableMemory {
   ): number {
     const { nodes } = this;
     let node = HEAD;
+    /** The first node that is known not to precede the target. */
+    let limit = 0;
+    let sharedBelow = this.#prefixLength;
+    let sharedAbove = sharedBelow;
     for (let level = this.#height - 1; level >= 0; level -= 1) {
-      for (;;) {
-        const next = nodes[node + LINKS + level]!;
-        if (next === 0) break;
+      for (let next = nodes[node + LINKS + level]!; next !== limit; ) {
         const nextWord = nodes[next + WORD]!;
-        if (nextWord > word) break;
+        let precedes = nextWord < word;
         if (nextWord === word) {
-          const order = this.#compareTail(next, key);
-          if (order > 0 || (order === 0 && nodes[next + SEQUENCE]! <= highest)) break;
+          const shared = this.#sharedBytes(next, key, Math.min(sharedBelow, sharedAbove));
+          const order = this.#orderAt(next, key, shared);
+          precedes = order < 0 || (order === 0 && nodes[next + SEQUENCE]! > highest);
+          if (precedes) sharedBelow = shared;
+          else sharedAbove = shared;
         }
-        node = next;
+        if (precedes) {
+          node = next;
+          next = nodes[node + LINKS + level]!;
+        } else limit = next;
       }
       if (before !== undefined) before[level] = node;
     }
     return node;
   }
 
-  /** Compares the node's key with `key`, both starting with the shared prefix. */
-  #compareTail(node: number, key: Uint8Array): number {
+  /** The number of leading bytes that the node's key shares with `key`, which is at least `known`. */
+  #sharedBytes(node: number, key: Uint8Array, known: number): number {
     const { nodes, data } = this;
     const start = nodes[node + KEY_START]!;
+    const shorter = Math.min(nodes[node + KEY_LENGTH]!, key.length);
+    let shared = known;
+    while (shared < shorter && data[start + shared] === key[shared]) shared += 1;
+    return shared;
+  }
+
+  /** Compares the node's key with `key`, given that they share exactly `shared` leading bytes. */
+  #orderAt(node: number, key: Uint8Array, shared: number): number {
+    const { nodes } = this;
     const length = nodes[node + KEY_LENGTH]!;
-    const shared = Math.min(length, key.length);
-    for (let i = this.#prefixLength; i < shared; i += 1) {
-      const difference = data[start + i]! - key[i]!;
-      if (difference !== 0) return difference;
-    }
-    return length - key.length;
+    if (shared === length || shared === key.length) return length - key.length;
+    return this.data[nodes[node + KEY_START]! + shared]! - key[shared]!;
   }
 
   #orderOf(node: number, word: number, key: Uint8Array): number {
     const nodeWord = this.nodes[node + WORD]!;
-    return nodeWord === word ? this.#compareTail(node, key) : nodeWord - word;
+    if (nodeWord !== word) return nodeWord - word;
+    return this.#orderAt(node, key, this.#sharedBytes(node, key, this.#prefixLength));
   }
 
   #newNode(height: number): number {
