@@ -5,10 +5,13 @@
  * A batch has a sequence number in a Raft client session. If its outcome is unknown, it is repeated
  * unchanged until a leader answers, and the session applies it once. If it certainly had no effect,
  * its operations return to the queue, where they can still be withdrawn.
+ *
+ * A cleanup is deferred: it joins the front of the next batch, and gets a batch of its own only if
+ * none comes in time, or if this process reads a key that it unlocks.
  */
-import type { Timer } from '@ds/clock';
-import { offAbort, onAbort } from '@ds/internal';
+import { DeadlineTimer, offAbort, onAbort } from '@ds/internal';
 import { Decoder, encode, NOTHING, textOf } from '../format/codec.ts';
+import type { Key } from '../format/keys.ts';
 import { type Progress, type Reply, readProgress } from '../format/messages.ts';
 import {
   addsData,
@@ -45,8 +48,10 @@ const FULL_BYTES = 2 ** 16;
 const MAX_BATCHES_IN_FLIGHT = 16;
 /** A backlog beyond this would only time out in the leader's log. */
 const MAX_BYTES_IN_FLIGHT = 2 ** 22;
-/** How long a background operation may wait for a batch to join. */
+/** How long a cleanup that blocks no call may wait for a batch to join. */
 const DEFERRED_MS = 500;
+/** The same for one that releases locks, for which another process may be waiting. */
+export const DEFERRED_UNLOCK_MS = 10;
 
 export class Batcher implements Sender {
   /** What the shard had applied after the latest batch. */
@@ -58,7 +63,10 @@ export class Batcher implements Sender {
   #queue: Pending[] = [];
   #queuedBytes = 0;
   #deferred: Pending[] = [];
-  #deferredTimer: Timer | undefined;
+  /** The keys that the deferred operations unlock. */
+  readonly #lockedKeys = new Set<Key>();
+  #deferredDueMs = Number.POSITIVE_INFINITY;
+  readonly #deferredTimer: DeadlineTimer;
   #session: Session | undefined;
   #batchesInFlight = 0;
   #bytesInFlight = 0;
@@ -71,6 +79,10 @@ export class Batcher implements Sender {
     this.#parts = parts;
     this.#link = link;
     this.#maxBatchBytes = Math.min(FULL_BYTES, parts.network.maxBytes - 1_024);
+    this.#deferredTimer = new DeadlineTimer(parts.clock, (nowMs) => {
+      if (this.#deferredDueMs <= nowMs) this.sendDeferred();
+      return this.#deferredDueMs;
+    });
   }
 
   /** @throws {KvError} `KV_UNCERTAIN`; after any other error, the operation had no effect */
@@ -88,16 +100,21 @@ export class Batcher implements Sender {
 
   /** For a cleanup that the shard's janitor makes up for if it is lost. */
   defer(operation: Operation): void {
-    const { clock, closed } = this.#parts;
-    if (closed.aborted) return;
-    const ignore = (): void => {};
-    this.#deferred.push(
-      pendingOf(operation, clock.monotonic() + TIMEOUT_MS, undefined, ignore, ignore),
+    this.#defer(operation, DEFERRED_MS, ignore, ignore);
+  }
+
+  /** For an operation that releases the locks of `writes`. It fails as `submit` does. */
+  deferUnlock(operation: Operation, writes: readonly { readonly key: Key }[]): Promise<Outcome> {
+    for (const { key } of writes) this.#lockedKeys.add(key);
+    return new Promise((resolve, reject) =>
+      this.#defer(operation, DEFERRED_UNLOCK_MS, resolve, reject),
     );
-    this.#deferredTimer ??= clock.setTimer(DEFERRED_MS, () => {
-      this.#deferredTimer = undefined;
-      this.sendDeferred();
-    });
+  }
+
+  /** Call it before a read, which would otherwise wait for a deferred unlock. */
+  unlock(target: Key | object): void {
+    if (this.#lockedKeys.size === 0) return;
+    if (typeof target !== 'string' || this.#lockedKeys.has(target)) this.sendDeferred();
   }
 
   sendDeferred(): void {
@@ -112,8 +129,27 @@ export class Batcher implements Sender {
 
   /** Call it after `closed` has aborted. */
   close(): void {
-    this.#deferredTimer?.cancel();
+    this.#deferredTimer.cancel();
+    this.#enqueueDeferred();
     this.#rejectQueued(() => true, this.#parts.closed.reason);
+  }
+
+  #defer(
+    operation: Operation,
+    delayMs: number,
+    resolve: Pending['resolve'],
+    reject: Pending['reject'],
+  ): void {
+    const { clock, closed } = this.#parts;
+    if (closed.aborted) {
+      reject(closed.reason);
+      return;
+    }
+    const nowMs = clock.monotonic();
+    this.#deferred.push(pendingOf(operation, nowMs + TIMEOUT_MS, undefined, resolve, reject));
+    if (nowMs + delayMs >= this.#deferredDueMs) return;
+    this.#deferredDueMs = nowMs + delayMs;
+    this.#deferredTimer.set(this.#deferredDueMs);
   }
 
   #withdraw(pending: Pending, reason: unknown): void {
@@ -153,12 +189,13 @@ export class Batcher implements Sender {
     this.#schedule();
   }
 
+  /** They go first, so that no operation of this process meets a lock that they release. */
   #enqueueDeferred(): void {
-    for (const pending of this.#deferred) {
-      this.#queue.push(pending);
-      this.#queuedBytes += pending.bytes;
-    }
+    for (const pending of this.#deferred) this.#queuedBytes += pending.bytes;
+    this.#queue = this.#deferred.concat(this.#queue);
     this.#deferred = [];
+    this.#lockedKeys.clear();
+    this.#deferredDueMs = Number.POSITIVE_INFINITY;
   }
 
   #sendBatch(session: Session, round: Round): void {
@@ -297,6 +334,8 @@ function pendingOf(
     state: 'queued',
   };
 }
+
+function ignore(): void {}
 
 function isWorthRepeating({ status }: Reply): boolean {
   return status === 'uncertain' || status === 'redirect';

@@ -163,8 +163,10 @@ export class ItemReader {
   }
 
   #find(shard: number, target: Key | ScanRequest, level: Level, call: Call): Promise<Finding> {
+    const { batcher, reads } = this.#router.route(shard);
+    batcher.unlock(target);
     if (call.bookmark) return this.#findAlone(shard, target, level, call);
-    return orAborted(this.#router.route(shard).reads.read(target, level), call.signal);
+    return orAborted(reads.read(target, level), call.signal);
   }
 
   async #findAlone(shard: number, target: Key | ScanRequest, level: Level, call: Call) {

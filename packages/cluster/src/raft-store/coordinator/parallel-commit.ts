@@ -6,7 +6,8 @@
  * if all have been. So the coordinator and any number of recoveries come to the same decision.
  */
 import { KvError } from '@ds/kv';
-import type { Outcome } from '../format/operations.ts';
+import { NO_CLAIM, type Outcome } from '../format/operations.ts';
+import { DEFERRED_UNLOCK_MS } from './batcher.ts';
 import { commitOf, type Plan, type PlannedPart } from './plan.ts';
 import type { Call, Router } from './router.ts';
 
@@ -43,6 +44,7 @@ const PRECEDENCE: readonly Outcome['status'][] = [
 
 export class ParallelCommit {
   readonly #router: Router;
+  #lastCommitMs = Number.NEGATIVE_INFINITY;
 
   constructor(router: Router) {
     this.#router = router;
@@ -91,7 +93,7 @@ export class ParallelCommit {
       throw new UncertainCommit(errors[0] as KvError, name);
     }
     const first = (votes[0] as PromiseFulfilledResult<Outcome>).value;
-    if (parts.length > 1) this.cleanUp(name, [...parts.keys()], version);
+    if (parts.length > 1) this.#resolveCommitted(name, parts, version, claim);
     else router.route(participants[0]!).batcher.defer({ type: 'forget', id, part: 0 });
     return { outcome: { ...first, status: 'ok', number: version }, part: parts[0]! };
   }
@@ -140,17 +142,53 @@ export class ParallelCommit {
     });
   }
 
-  /** The outcomes may go only when no part is prepared any more, because a recovery needs them. */
   cleanUp({ id, participants }: TransactionName, parts: readonly number[], version: number): void {
     const router = this.#router;
     const { deadlineMs } = router.begin();
-    const batcherOf = (part: number) => router.route(participants[part]!).batcher;
-    const resolving = parts.map((part) =>
-      batcherOf(part).submit({ type: 'resolve', id, part, version }, deadlineMs),
-    );
+    const resolving = parts.map((part) => {
+      const { batcher } = router.route(participants[part]!);
+      return batcher.submit({ type: 'resolve', id, part, version }, deadlineMs);
+    });
+    this.#forgetAfter(resolving, { id, participants }, parts);
+  }
+
+  /**
+   * In a stream of uncontended transactions, a resolution joins a later prepare, and so costs no
+   * log entry. Otherwise it leaves now, because no batch may come, or others wait for its keys.
+   */
+  #resolveCommitted(
+    name: TransactionName,
+    planned: readonly PlannedPart[],
+    version: number,
+    claim: number,
+  ): void {
+    const router = this.#router;
+    const parts = planned.map((_, part) => part);
+    const nowMs = router.clock.monotonic();
+    const isStream = nowMs - this.#lastCommitMs < DEFERRED_UNLOCK_MS;
+    this.#lastCommitMs = nowMs;
+    if (!isStream || claim !== NO_CLAIM) {
+      this.cleanUp(name, parts, version);
+      return;
+    }
+    const resolving = planned.map(({ shard, writes }, part) => {
+      const { batcher } = router.route(shard);
+      return batcher.deferUnlock({ type: 'resolve', id: name.id, part, version }, writes);
+    });
+    this.#forgetAfter(resolving, name, parts);
+  }
+
+  /** The outcomes may go only when no part is prepared any more, because a recovery needs them. */
+  #forgetAfter(
+    resolving: readonly Promise<Outcome>[],
+    { id, participants }: TransactionName,
+    parts: readonly number[],
+  ): void {
     void Promise.allSettled(resolving).then((results) => {
       if (results.some(({ status }) => status === 'rejected')) return;
-      for (const part of parts) batcherOf(part).defer({ type: 'forget', id, part });
+      for (const part of parts) {
+        this.#router.route(participants[part]!).batcher.defer({ type: 'forget', id, part });
+      }
     });
   }
 }

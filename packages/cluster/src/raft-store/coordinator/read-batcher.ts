@@ -1,4 +1,4 @@
-/** Sends the reads that one process makes of a shard in one turn as one request. */
+/** Sends the reads that one process makes of a shard as one request per round (rounds.ts). */
 import { Decoder, encode, NOTHING } from '../format/codec.ts';
 import type { Key } from '../format/keys.ts';
 import {
@@ -10,6 +10,7 @@ import {
   type ScanRequest,
   writeReadRequest,
 } from '../format/messages.ts';
+import type { Round, Rounds, Sender } from './rounds.ts';
 import { type LinkParts, type ShardLink, ShardRemoved, TIMEOUT_MS } from './shard-link.ts';
 
 type Target = Key | ScanRequest;
@@ -34,21 +35,23 @@ const STALE: Finding = {
   sequence: 0,
   nowMs: 0,
 };
-const DONE = Promise.resolve();
 
-export class ReadBatcher {
+export class ReadBatcher implements Sender {
   readonly #parts: LinkParts;
   readonly #link: ShardLink;
+  readonly #rounds: Rounds;
   readonly #gathered = new Map<Level, Pending[]>();
+  #inFlight = 0;
 
-  constructor(parts: LinkParts, link: ShardLink) {
+  constructor(parts: LinkParts, link: ShardLink, rounds: Rounds) {
+    this.#rounds = rounds;
     this.#parts = parts;
     this.#link = link;
   }
 
   read(target: Target, level: Level): Promise<Finding> {
     return new Promise((resolve, reject) => {
-      if (this.#gathered.size === 0) void DONE.then(this.#flush);
+      if (this.#gathered.size === 0) this.#rounds.request(this);
       const gathered = this.#gathered.get(level);
       if (gathered) gathered.push({ target, resolve, reject });
       else this.#gathered.set(level, [{ target, resolve, reject }]);
@@ -65,25 +68,28 @@ export class ReadBatcher {
     return { finding: findings[0]!, progress };
   }
 
-  readonly #flush = (): void => {
+  flush(round: Round): void {
     for (const [level, gathered] of this.#gathered) {
       let start = 0;
       let bytes = 0;
       for (const [position, { target }] of gathered.entries()) {
         bytes += 24 + (typeof target === 'string' ? target : target.lower + target.upper).length;
         if (bytes < MAX_REQUEST_BYTES) continue;
-        void this.#send(gathered.slice(start, position + 1), level);
+        void this.#send(gathered.slice(start, position + 1), level, round);
         start = position + 1;
         bytes = 0;
       }
-      if (start < gathered.length) void this.#send(gathered.slice(start), level);
+      if (start < gathered.length) void this.#send(gathered.slice(start), level, round);
     }
     this.#gathered.clear();
-  };
+  }
 
   /** A reply has the leading findings that fit, so the rest is asked for again. */
-  async #send(batch: Pending[], level: Level): Promise<void> {
+  async #send(batch: Pending[], level: Level, round: Round): Promise<void> {
     let left = batch;
+    // A round does not wait for a shard that has not answered an earlier one.
+    const isCounted = this.#inFlight++ === 0;
+    if (isCounted) round.inFlight += 1;
     try {
       while (left.length > 0) {
         const targets = left.map(({ target }) => target);
@@ -94,6 +100,8 @@ export class ReadBatcher {
     } catch (error) {
       for (const { reject } of left) reject(error);
     }
+    this.#inFlight -= 1;
+    if (isCounted) this.#rounds.returned(round);
   }
 
   async #request(targets: readonly Target[], level: Level, seen: Progress) {

@@ -4,6 +4,7 @@
  * As in Nagle's algorithm, operations leave immediately if none is in flight, and otherwise when
  * those have returned. So a lone caller is not delayed, and many callers share their log entries.
  * The batches of a round leave in one turn, so on each member they also share frames and a sync.
+ * Reads have rounds of their own, and share the messages that confirm their leaders.
  *
  * A round ends without its stragglers after twice the usual time, so a slow shard delays the others
  * once, and briefly.

@@ -51,7 +51,8 @@ export class Router implements LinkParts {
   readonly #closing = new AbortController();
   readonly #routes: (Route | undefined)[] = [];
   readonly #refreshing = new Map<number, Promise<unknown>>();
-  readonly #rounds: Rounds;
+  readonly #writeRounds: Rounds;
+  readonly #readRounds: Rounds;
   readonly #idPrefix: string;
   #lastSerial = 0;
 
@@ -63,7 +64,8 @@ export class Router implements LinkParts {
     this.random = parts.random;
     this.config = parts.config;
     this.closed = this.#closing.signal;
-    this.#rounds = new Rounds(parts.clock);
+    this.#writeRounds = new Rounds(parts.clock);
+    this.#readRounds = new Rounds(parts.clock);
     this.#idPrefix = [0, 1].map(() => Math.floor(this.random() * 2 ** 36).toString(36)).join('');
   }
 
@@ -73,8 +75,8 @@ export class Router implements LinkParts {
       const link = new ShardLink(this, shard);
       route = {
         link,
-        batcher: new Batcher(this, link, this.#rounds),
-        reads: new ReadBatcher(this, link),
+        batcher: new Batcher(this, link, this.#writeRounds),
+        reads: new ReadBatcher(this, link, this.#readRounds),
       };
       this.#routes[shard] = route;
     }
@@ -162,7 +164,8 @@ export class Router implements LinkParts {
   close(reason: KvError): void {
     this.#closing.abort(reason);
     for (const route of this.#routes) route?.batcher.close();
-    this.#rounds.close();
+    this.#writeRounds.close();
+    this.#readRounds.close();
     this.network.close();
   }
 
