@@ -80,13 +80,9 @@ export class StoreView {
       return this.#snapshot(shard, until);
     };
     if (raft) {
-      const snapshotOf = (shard: number) => open(this.#parts.shardInfo(shard), signal);
-      const { snapshots, layout, pausedMs } = await takeCut(
-        raft.router,
-        raft.committer,
-        snapshotOf,
-        signal,
-      );
+      const snapshotOf = (shard: number, until: AbortSignal) =>
+        open(this.#parts.shardInfo(shard), until);
+      const { snapshots, layout, pausedMs } = await takeCut(raft.router, snapshotOf, signal);
       return cutOf(snapshots, (key) => shardOf(layout, dataKey(key)), pausedMs);
     }
     // One replica group needs no pause.

@@ -1,10 +1,21 @@
-/** Holds all shards still for a moment, so that their snapshots together are one point in time. */
+/**
+ * Holds back the writes of all shards for three commits, so that their snapshots together are one
+ * point in time. Reads continue.
+ *
+ * 1. Put a barrier on every shard: a prepared part that read-locks all keys. It joins no queue, and
+ *    does not conflict with the parts that are prepared already.
+ * 2. Take the snapshots. Each waits for those earlier parts, whose transactions have either prepared
+ *    everywhere or will be refused by a barrier. So a transaction is in all snapshots or in none.
+ * 3. Remove the barriers. The snapshots count only if every one was still in place.
+ *
+ * A barrier names its own shard for a second part, which is never sent. If the coordinator dies, each
+ * janitor therefore aborts its barrier without needing another shard.
+ */
+import { deadline, sleep } from '@ds/clock';
 import type { Layout } from '../format/config.ts';
 import { SPACE, spanOf } from '../format/keys.ts';
-import { UNCHECKED } from '../format/operations.ts';
-import { ClaimHolder } from './claim-holder.ts';
-import type { Committer } from './committer.ts';
-import { commitOf, type Plan } from './plan.ts';
+import { BYPASS_CLAIMS, type Operation, UNCHECKED } from '../format/operations.ts';
+import { commitOf } from './plan.ts';
 import type { Router } from './router.ts';
 
 export interface Cut<Snapshot> {
@@ -15,73 +26,121 @@ export interface Cut<Snapshot> {
   readonly pausedMs: number;
 }
 
-/**
- * Prepares a transaction that read-locks every key, takes the snapshots, and aborts it. They count
- * only if no janitor has released a lock meanwhile.
- */
-export async function takeCut<Snapshot extends { close(): Promise<void> }>(
+interface Closable {
+  close(): Promise<void>;
+}
+
+type SnapshotOf<Snapshot> = (shard: number, signal: AbortSignal) => Promise<Snapshot>;
+
+/** Below the time after which a janitor would remove the barriers. */
+const MAX_PAUSE_MS = 1_500;
+const TIMEOUT_MS = 60_000;
+const MIN_REST_MS = 50;
+
+export async function takeCut<Snapshot extends Closable>(
   router: Router,
-  committer: Committer,
-  snapshotOf: (shard: number) => Promise<Snapshot>,
+  snapshotOf: SnapshotOf<Snapshot>,
   signal: AbortSignal,
 ): Promise<Cut<Snapshot>> {
-  const call = { deadlineMs: router.begin().deadlineMs + 45_000, signal };
-  for (let round = 0; ; round += 1) {
+  const { clock } = router;
+  const call = { deadlineMs: clock.monotonic() + TIMEOUT_MS, signal };
+  for (;;) {
     await router.describe(0);
-    const { layout } = router.config;
-    const { epoch: layoutEpoch, shards } = layout;
-    const isInCutover = router.config.previous !== undefined;
-    const all = Array.from({ length: shards }, (_, shard) => shard);
-    const spans = all.map((shard) => ({
-      ...spanOf(SPACE.data),
-      shard,
-      count: UNCHECKED,
-      sequence: 0,
-    }));
-    const plan: Plan = { checks: [], writes: [], spans, layoutEpoch };
-    const parts = committer.partsOf(plan);
-    const id = router.newTransactionId();
-    const batcherOf = (shard: number) => router.route(shard).batcher;
-    const areAllPrepared = async (
-      votes: readonly Promise<{ status: string }>[],
-    ): Promise<boolean> => (await Promise.all(votes)).every(({ status }) => status === 'prepared');
-    const claims = new ClaimHolder(router);
-    const startMs = router.clock.monotonic();
-    let taken: PromiseSettledResult<Snapshot>[] = [];
-    let isValid = false;
-    try {
-      if (shards > 1) await claims.acquire(plan, parts, call);
-      const prepare = (shard: number) => {
-        const commit = commitOf(plan, parts[shard]!, claims.id, {
-          id,
-          part: shard,
-          participants: all,
-        });
-        return batcherOf(shard).submit(commit, router.begin().deadlineMs, signal);
-      };
-      if (shards === 1 || (await areAllPrepared(all.map(prepare)))) {
-        taken = await Promise.allSettled(all.map(snapshotOf));
-        const snapshots = taken.map(valueOrThrow);
-        const pausedMs = shards === 1 ? 0 : router.clock.monotonic() - startMs;
-        const inquire = (part: number) =>
-          batcherOf(part).submit({ type: 'inquire', id, part }, router.begin().deadlineMs, signal);
-        if (shards === 1) await router.describe(0);
-        const isHeld = shards === 1 || (await areAllPrepared(all.map(inquire)));
-        isValid = isHeld && router.config.layout.epoch === layoutEpoch && !isInCutover;
-        if (isValid) return { snapshots, layout, pausedMs };
-      }
-    } finally {
-      claims.release();
-      if (shards > 1) committer.protocol.cleanUp({ id, participants: all }, all, 0);
-      const unused = isValid ? [] : taken.filter((each) => each.status === 'fulfilled');
-      await Promise.all(unused.map(({ value }) => value.close()));
+    const { layout, previous } = router.config;
+    // Also for several shards, so that no write is held back while a shard is down or recovering.
+    const unaligned = await snapshotsOf(layout, snapshotOf, signal);
+    const startMs = clock.monotonic();
+    if (layout.shards > 1 || previous !== undefined) await closeAll(unaligned);
+    else if (await keepsLayout(router, layout, unaligned)) {
+      return { snapshots: unaligned, layout, pausedMs: 0 };
     }
-    router.checkTime(call, 'its shards could not be locked together');
-    await router.backOff(round, call);
+    if (layout.shards > 1 && previous === undefined) {
+      const snapshots = await behindBarriers(router, layout, snapshotOf, signal);
+      if (snapshots) return { snapshots, layout, pausedMs: clock.monotonic() - startMs };
+    }
+    router.checkTime(call, `its shards did not pause together within ${MAX_PAUSE_MS} ms`);
+    await sleep(clock, Math.max(MIN_REST_MS, 2 * (clock.monotonic() - startMs)), signal);
   }
 }
 
-function valueOrThrow<T>(result: PromiseSettledResult<T>): T {
-  if (result.status === 'rejected') throw result.reason;
-  return result.value;
+/** Closes the snapshots unless it resolves with true. */
+async function keepsLayout(router: Router, { epoch }: Layout, snapshots: readonly Closable[]) {
+  let isKept = false;
+  try {
+    await router.describe(0);
+    isKept = router.config.layout.epoch === epoch;
+    return isKept;
+  } finally {
+    if (!isKept) await closeAll(snapshots);
+  }
+}
+
+/** Undefined if a shard has refused its barrier, or was too slow. */
+async function behindBarriers<Snapshot extends Closable>(
+  router: Router,
+  layout: Layout,
+  snapshotOf: SnapshotOf<Snapshot>,
+  signal: AbortSignal,
+): Promise<Snapshot[] | undefined> {
+  const shards = Array.from({ length: layout.shards }, (_, shard) => shard);
+  const name = { id: router.newTransactionId(), part: 0 };
+  const { deadlineMs } = router.begin();
+  const batcherOf = (shard: number) => router.route(shard).batcher;
+  const isPrepared = async (shard: number, operation: Operation, until?: AbortSignal) =>
+    (await batcherOf(shard).submit(operation, deadlineMs, until)).status === 'prepared';
+  const raise = (shard: number, until: AbortSignal): Promise<boolean> => {
+    const spans = [{ ...spanOf(SPACE.data), count: UNCHECKED, sequence: 0 }];
+    const plan = { checks: [], writes: [], layoutEpoch: layout.epoch };
+    const part = { shard, checks: [], writes: [], spans };
+    const transaction = { ...name, participants: [shard, shard] };
+    return isPrepared(shard, commitOf(plan, part, BYPASS_CLAIMS, transaction), until);
+  };
+  /** Both operations share a log entry. The inquiry also fences a barrier that is still on its way. */
+  const remove = async (shard: number): Promise<boolean> => {
+    const [wasInPlace] = await Promise.all([
+      isPrepared(shard, { type: 'inquire', ...name }),
+      batcherOf(shard).submit({ type: 'resolve', ...name, version: 0 }, deadlineMs),
+    ]);
+    batcherOf(shard).defer({ type: 'forget', ...name });
+    return wasInPlace;
+  };
+
+  using limit = deadline(router.clock, MAX_PAUSE_MS, signal);
+  let snapshots: Snapshot[] | undefined;
+  let removals: Promise<PromiseSettledResult<boolean>[]>;
+  try {
+    const raised = await Promise.allSettled(shards.map((shard) => raise(shard, limit.signal)));
+    if (raised.every(isTrue)) snapshots = await snapshotsOf(layout, snapshotOf, limit.signal);
+  } catch (error) {
+    if (signal.aborted || !limit.signal.aborted) throw error;
+  } finally {
+    removals = Promise.allSettled(shards.map(remove));
+  }
+  if (snapshots === undefined || (await removals).every(isTrue)) return snapshots;
+  await closeAll(snapshots);
+  return undefined;
+}
+
+/** Takes all of them or none. */
+async function snapshotsOf<Snapshot extends Closable>(
+  { shards }: Layout,
+  snapshotOf: SnapshotOf<Snapshot>,
+  signal: AbortSignal,
+): Promise<Snapshot[]> {
+  const results = await Promise.allSettled(
+    Array.from({ length: shards }, (_, shard) => snapshotOf(shard, signal)),
+  );
+  const taken = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
+  const failure = results.find((result) => result.status === 'rejected');
+  if (failure === undefined) return taken;
+  await closeAll(taken);
+  throw failure.reason;
+}
+
+async function closeAll(snapshots: readonly Closable[]): Promise<void> {
+  await Promise.all(snapshots.map((snapshot) => snapshot.close()));
+}
+
+function isTrue(result: PromiseSettledResult<boolean>): boolean {
+  return result.status === 'fulfilled' && result.value;
 }

@@ -32,6 +32,7 @@ import {
   type Resolve,
   readCommit,
   readShard,
+  UNCHECKED,
   writeCommit,
   writeShard,
 } from '../format/operations.ts';
@@ -127,6 +128,7 @@ export class CommitProtocol {
     try {
       const isLocked =
         !state.locks.isEmpty &&
+        !isBarrier(commit) &&
         state.locks.conflictsWith(state.footprintOf(reader, commit), transaction?.id);
       if (isLocked) return CONTENDED;
       return (
@@ -193,6 +195,11 @@ export function* partRecords(reader: Reader): Generator<readonly [Part, PartReco
       decode(readRecord, entry.value),
     ];
   }
+}
+
+/** The barrier of coordinator/cut.ts reads nothing, and only keeps later writes out. */
+function isBarrier({ spans, checks, writes }: Commit): boolean {
+  return checks.length + writes.length === 0 && spans.every(({ count }) => count === UNCHECKED);
 }
 
 function expiryOf({ ttlMs, expiresAtMs }: Mutation, timeMs: number): number {
