@@ -2,7 +2,7 @@
 import { scan } from '@ds/kv';
 import type { ValueOf } from '@ds/txn';
 import { describe, expect, it } from 'vitest';
-import { backupStores, restoreStores } from '../../src/admin.ts';
+import { backupStores, restoreStores, verifyBackup } from '../../src/admin.ts';
 import type { StoreDefinition, StoreHandle } from '../../src/index.ts';
 import { collect } from '../backup/contents.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';
@@ -204,6 +204,52 @@ describe('contention', () => {
     await run(writers);
     expect(longestMs).toBeGreaterThan(0);
     expect(longestMs).toBeLessThan(500);
+  });
+
+  it('a long queue for hot keys delays neither the pause of a backup nor an alteration', async () => {
+    await using test = await start({ shards: 4 });
+    const { cluster, a, run, elapse } = test;
+    const { world } = cluster;
+    // The planner's own transactions must be resolved while it reconfigures a shard.
+    const local = await run(a.store('s', undefined, JSON_VALUES));
+    const hot = numbered(6);
+    await run(local.batch(hot.map((key) => ({ type: 'put', key, value: 0 }))));
+    let isBusy = true;
+    let commits = 0;
+    const contend = async (): Promise<void> => {
+      for (; isBusy; commits += 1) {
+        await local.transaction(async (tx) => {
+          const values = await Promise.all(hot.map((key) => tx.get(key)));
+          await elapse(40);
+          for (const [i, key] of hot.entries()) await tx.put(key, values[i] + 1);
+        });
+      }
+    };
+    const contenders = Promise.all(Array.from({ length: 30 }, contend));
+    await world.runFor(300);
+
+    const { stores } = await run(verifyBackup(backupStores(a)));
+    expect(stores[0]!.pausedMs).toBeLessThan(200);
+    const startMs = world.now;
+    await run(a.stores.alter('s', { shards: 2 }));
+    expect(world.now - startMs).toBeLessThan(2_000);
+    isBusy = false;
+    await run(contenders);
+    for (const key of hot) expect((await run(local.get(key)))?.value).toBe(commits);
+  });
+
+  it('a backup that waits for a shard holds back no write to the others', async () => {
+    await using test = await start({ topology: 'single', shards: 2, splitAt: ['m'] });
+    const { cluster, a, store, run } = test;
+    const holders = (await run(a.stores.list()))[0]!.shards.map(({ members }) => members[0]!);
+    const via = await cluster.member(holders[0]!);
+    cluster.world.crash(holders[1]!);
+    const failing = expect(collect(backupStores(via))).rejects.toThrow('shard 1');
+    await cluster.world.runFor(1_000);
+    const startMs = cluster.world.now;
+    await run(store.put('first shard', 1));
+    expect(cluster.world.now - startMs).toBeLessThan(200);
+    await run(failing);
   });
 
   it('a transaction may be larger than a message', async () => {

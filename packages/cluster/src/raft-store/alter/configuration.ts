@@ -37,6 +37,20 @@ export function movesKeys({ layout }: Config, definition: Definition): boolean {
   return shards !== layout.shards || JSON.stringify(splitAt) !== JSON.stringify(layout.splitAt);
 }
 
+/** Whether a move may take keys from `shard`. Jump hashing shrinks by emptying the last shards only. */
+export function losesKeys(former: Definition, target: Definition, shard: number): boolean {
+  if (shard >= former.shards) return false;
+  const isHashed = former.splitAt === undefined && target.splitAt === undefined;
+  return !isHashed || target.shards > former.shards || shard >= target.shards;
+}
+
+/** Whether `next` lacks or redefines an index of `before`. */
+export function dropsIndex(before: Definition, next: Definition): boolean {
+  return Object.entries(before.indexes ?? {}).some(
+    ([name, spec]) => JSON.stringify(spec) !== JSON.stringify(next.indexes?.[name]),
+  );
+}
+
 /** Adds the indexes of `definition` that `config` lacks, to be maintained but not yet queried. */
 export function withNewIndexes(config: Config, definition: Definition): Config {
   const indexes = [...config.indexes];

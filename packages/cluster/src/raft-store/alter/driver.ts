@@ -20,7 +20,14 @@ import type { Alteration, AlterationPhase } from '../../stores/alter/alteration.
 import type { StoreRecord } from '../../stores/records.ts';
 import type { Config, Layout } from '../format/config.ts';
 import type { RaftStore } from '../raft-store.ts';
-import { asDefined, layoutOf, movesKeys, withNewIndexes } from './configuration.ts';
+import {
+  asDefined,
+  dropsIndex,
+  layoutOf,
+  losesKeys,
+  movesKeys,
+  withNewIndexes,
+} from './configuration.ts';
 import { type Checkpoint, ShardWork } from './shard-work.ts';
 
 /** The store's record, which only the current driver can change. */
@@ -36,6 +43,7 @@ export interface AlteredRecord {
 const CAUGHT_UP_CHANGES = 500;
 /** If writes outrun the replay, the cutover holds them back. */
 const MAX_REPLAY_ROUNDS = 8;
+const CONCURRENT_CLEANUPS = 4;
 
 export class Driver {
   readonly #store: RaftStore;
@@ -74,12 +82,24 @@ export class Driver {
     await this.#install(asDefined(this.#config, this.#record.current.definition));
     if (this.#config.previous) await this.#cutOver();
     const config = this.#config;
-    const done: Checkpoint = (keys) => this.#record.report('cleaning', keys);
-    for (const shard of this.#record.current.shards.keys()) {
-      if (config.isMoving) await this.#work.purge(shard, config, done);
-      await this.#work.dropEntries(shard, config, done);
-    }
+    await this.#cleanUp(config);
     if (config.isMoving) await this.#install({ ...config, isMoving: false });
+  }
+
+  /** Visits only the shards that can hold something to delete. */
+  async #cleanUp(config: Config): Promise<void> {
+    const { former, target, isCommitted } = this.#alteration;
+    const done: Checkpoint = (keys) => this.#record.report('cleaning', keys);
+    const mayDropEntries = isCommitted ? dropsIndex(former, target) : dropsIndex(target, former);
+    const cleanShard = async (shard: number): Promise<void> => {
+      const hasForeignKeys = isCommitted ? losesKeys(former, target, shard) : true;
+      if (config.isMoving && hasForeignKeys) await this.#work.purge(shard, config, done);
+      if (mayDropEntries) await this.#work.dropEntries(shard, config, done);
+    };
+    const shards = [...this.#record.current.shards.keys()];
+    for (let first = 0; first < shards.length; first += CONCURRENT_CLEANUPS) {
+      await Promise.all(shards.slice(first, first + CONCURRENT_CLEANUPS).map(cleanShard));
+    }
   }
 
   get #alteration(): Alteration {
@@ -118,7 +138,7 @@ export class Driver {
   /** Returns the new layout. */
   async #copy(): Promise<Layout> {
     const config = this.#config;
-    const { target } = this.#alteration;
+    const { former, target } = this.#alteration;
     if (this.#alteration.offsets === undefined) {
       const described = await this.#describe(Math.max(config.layout.shards, target.shards));
       await this.#saveOffsets(described.map(({ logEnd }) => logEnd));
@@ -126,6 +146,7 @@ export class Driver {
     // A shard that owns nothing logs nothing, so its offset is still that of the start.
     const layout = layoutOf(target, config.layout.epoch + 1, this.#alteration.offsets!);
     for (let source = 0; source < config.layout.shards; source += 1) {
+      if (!losesKeys(former, target, source)) continue;
       await this.#resumable('copying', [1, source], (from, done) =>
         this.#work.copy(source, config, layout, from, done),
       );

@@ -1,11 +1,18 @@
 /**
  * The bulk work of an alteration: filling an index, and moving keys between shards. Every step is
- * small and idempotent, and is followed by a rest as long as it took, so the store keeps serving.
+ * small and idempotent. Between two steps of a pass is a rest as long as a step, so the store keeps
+ * serving.
+ *
+ * The work has batchers of its own. A shard holds a new configuration back until its prepared parts
+ * are resolved, and this process's resolves must not queue behind that, nor its writes behind imports.
  */
 import { sleep } from '@ds/clock';
+import { eitherSignal } from '@ds/internal';
 import { KvError } from '@ds/kv';
+import { Batcher } from '../coordinator/batcher.ts';
 import { fetchChanges } from '../coordinator/change-feed.ts';
 import { ClaimHolder } from '../coordinator/claim-holder.ts';
+import { Rounds } from '../coordinator/rounds.ts';
 import type { Call } from '../coordinator/router.ts';
 import type { Config, IndexConfig, Layout } from '../format/config.ts';
 import { entriesOf, entryPrefix, recordPrefix } from '../format/index-entries.ts';
@@ -29,10 +36,12 @@ const MOVED: readonly Span[] = [spanOf(SPACE.data), spanOf(SPACE.globalIndex)];
 export class ShardWork {
   readonly #store: RaftStore;
   readonly #signal: AbortSignal;
+  /** By shard. */
+  readonly #batchers: (Batcher | undefined)[] = [];
 
   constructor(store: RaftStore, signal: AbortSignal) {
     this.#store = store;
-    this.#signal = signal;
+    this.#signal = eitherSignal(signal, store.closed);
   }
 
   async configure(shard: number, config: Config): Promise<void> {
@@ -99,7 +108,7 @@ export class ShardWork {
         isLast = !mayContinue;
         if (rows.length > 0) span = restOf(span, after(rows.at(-1)!.key));
         await done(rows.length, span.lower);
-        await this.#rest(startMs);
+        if (!isLast) await this.#rest(startMs);
       }
     } finally {
       claims.release();
@@ -131,7 +140,7 @@ export class ShardWork {
         await this.#import(source, config, target, rows);
         unread = result.unread;
         await done(rows.length, unread?.lower ?? space.upper);
-        await this.#rest(startMs);
+        if (unread !== undefined) await this.#rest(startMs);
       }
     }
   }
@@ -209,7 +218,7 @@ export class ShardWork {
       }
       lower = text === '' ? span.upper : text;
       await done(number, lower);
-      await this.#rest(startMs);
+      if (lower < span.upper) await this.#rest(startMs);
     }
   }
 
@@ -246,9 +255,13 @@ export class ShardWork {
 
   async #submit(shard: number, operation: Operation): Promise<Outcome> {
     const { deadlineMs, signal } = this.#call();
-    const result = await this.#store.router
-      .route(shard)
-      .batcher.submit(operation, deadlineMs, signal);
+    const { router } = this.#store;
+    this.#batchers[shard] ??= new Batcher(
+      router,
+      router.route(shard).link,
+      new Rounds(router.clock),
+    );
+    const result = await this.#batchers[shard].submit(operation, deadlineMs, signal);
     if (result.status === 'stale') throw deposed(shard);
     return result;
   }

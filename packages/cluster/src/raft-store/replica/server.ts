@@ -54,7 +54,7 @@ const CLAIM_LEASE_MS = 3_000;
 /** The longest wait for a quorum. */
 const QUORUM_MS = 3_000;
 /** How long new prepares are held back, so that a change of the configuration finds none. */
-const DRAIN_MS = 250;
+const DRAIN_MS = 1_000;
 const NO_POSITIONS: readonly number[] = [];
 const NO_PROGRESS: Progress = { epoch: 0, position: 0 };
 
