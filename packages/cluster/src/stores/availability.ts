@@ -110,7 +110,9 @@ function recoveryOf(
 
   let command = `promote ${store} ${survivor} --force`;
   if (definition.topology === 'leaderless') command = `repair ${store} --accept-data-loss`;
-  let lastResort = `run \`ds-cluster ${command}\`, which may lose acknowledged writes`;
+  // Every replica of a synchronous store has every acknowledged write.
+  const risk = definition.mode === 'synchronous' ? 'loses no' : 'may lose';
+  let lastResort = `run \`ds-cluster ${command}\`, which ${risk} acknowledged writes`;
   if (definition.topology === 'leaderless' && missing.some(view.isRemoved) && !view.isMoving) {
     lastResort = `add new members, and ${lastResort}`;
   }

@@ -3,7 +3,7 @@ import { type Diagnosis, describeDiagnoses, diagnose } from './availability.ts';
 import type { StoreHost } from './host.ts';
 import type { MemberReport } from './member-calls.ts';
 import { shardKey } from './move-progress.ts';
-import { type Layout, wantedReplicas } from './placement.ts';
+import { type Layout, neverShrinks, wantedReplicas } from './placement.ts';
 import { infoOf, isMoving, type StoreRecord } from './records.ts';
 import type { MemberStatus, ReplicaStatus, StoresStatus } from './store.ts';
 import { pause } from './waiting.ts';
@@ -109,12 +109,21 @@ function diagnosesOf(
 }
 
 function problemsOf(
-  { name, definition, shards }: StoreRecord,
+  { name, definition, shards, alteration }: StoreRecord,
   replicas: readonly ReplicaStatus[],
   layout: Layout,
   hasAnswered: (member: string) => boolean,
 ): string[] {
   const problems: string[] = [];
+  if (alteration?.obstacle !== undefined) {
+    const mayCancel =
+      !alteration.isCommitted && !alteration.isCancelled && !neverShrinks(definition);
+    const cancel = mayCancel
+      ? `, or \`ds-cluster stores cancel-alteration ${name}\` undoes it`
+      : '';
+    const remedy = `it continues once that is resolved${cancel}`;
+    problems.push(`its alteration is stalled (${alteration.obstacle}); ${remedy}`);
+  }
   for (const member of new Set(shards.flatMap(({ members }) => members))) {
     if (!layout.members.includes(member)) {
       problems.push(`the removed member '${member}' has not been replaced; add a member`);

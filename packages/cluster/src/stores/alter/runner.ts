@@ -9,16 +9,17 @@ import { eitherSignal } from '@ds/internal';
 import { type AlteredRecord, Driver } from '../../raft-store/alter/driver.ts';
 import { UnindexableError } from '../../raft-store/format/index-entries.ts';
 import type { StoreHost } from '../host.ts';
-import { placeStore, wantedReplicas } from '../placement.ts';
+import { eligibleFor, type Layout, placeStore, wantedReplicas } from '../placement.ts';
 import {
   isMoving,
   leaversOf,
   newShard,
   randomId,
+  type ShardRecord,
   type StoreRecord,
   withoutShardsFrom,
 } from '../records.ts';
-import { codeOf, messageOf, pause, until } from '../waiting.ts';
+import { codeOf, messageOf, pause } from '../waiting.ts';
 import { type Alteration, type AlterationPhase, changesShards } from './alteration.ts';
 
 const RETRY_MS = 500;
@@ -140,18 +141,32 @@ class Run implements AlteredRecord {
   async #awaitReplicas(): Promise<void> {
     const host = this.#host;
     if (this.#progress.phase === 'starting') await this.report('replicating');
-    await until(host.parts.clock, this.#signal, () => {
-      const { definition, shards } = this.current;
+    for (; ; await pause(host.parts.clock, this.#signal)) {
+      const record = this.current;
       const layout = host.layout();
-      const wanted = wantedReplicas(definition, layout.members.length);
-      return shards.every(
+      const eligible = eligibleFor(record, layout);
+      // A store on all members has no replica on one that is draining.
+      const members = record.definition.replicas === 'all' ? eligible : layout.members;
+      const wanted = wantedReplicas(record.definition, members.length);
+      const pending = record.shards.filter(
         (shard) =>
-          shard.isNew ||
-          (shard.members.length === wanted &&
-            !isMoving(shard) &&
-            !leaversOf(shard).some(layout.isAlive)),
+          !shard.isNew &&
+          (shard.members.length !== wanted ||
+            isMoving(shard) ||
+            leaversOf(shard).some(layout.isAlive)),
       );
-    });
+      const usable = new Set(eligible.filter(layout.isAlive));
+      const obstacle = pending
+        .map((shard) => whyNotPlaced(shard, wanted, usable, layout))
+        .find((cause) => cause !== undefined);
+      if (obstacle !== record.alteration.obstacle) {
+        await this.update((latest, alteration) => ({
+          ...latest,
+          alteration: { ...alteration, obstacle },
+        }));
+      }
+      if (pending.length === 0) return;
+    }
   }
 
   async #startShards(): Promise<void> {
@@ -252,6 +267,22 @@ class Run implements AlteredRecord {
     const alteration = record?.id === this.#store.id ? record.alteration : undefined;
     return alteration?.id === id && alteration.isCancelled === isCancelled;
   }
+}
+
+/** What keeps a shard from reaching `wanted` replicas, apart from the time that copies take. */
+function whyNotPlaced(
+  shard: ShardRecord,
+  wanted: number,
+  usable: ReadonlySet<string>,
+  { isAlive }: Layout,
+): string | undefined {
+  const hasCandidate = [...usable].some((member) => !shard.members.includes(member));
+  if (shard.members.length < wanted && !hasCandidate) {
+    return `a shard has ${shard.members.length} of ${wanted} replicas, and no other member is up and not draining; start or add one`;
+  }
+  const down = shard.members.filter((member) => !isAlive(member));
+  if (down.length === 0 || !leaversOf(shard).some(isAlive)) return undefined;
+  return `a replica waits to hand its shard over to ${down.join(', ')}; start or remove those`;
 }
 
 export function cancelled(record: StoreRecord, alteration: Alteration): StoreRecord {
