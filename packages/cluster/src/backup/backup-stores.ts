@@ -25,7 +25,7 @@ import { surveyOf } from '../stores/status.ts';
 import type { ShardInfo, StoreInfo } from '../stores/store.ts';
 import { within } from '../stores/waiting.ts';
 import { closable } from '../watcher.ts';
-import { objectStoreSections } from './backup-objects.ts';
+import { objectStoreSections, staleObjectStoreSections } from './backup-objects.ts';
 import { type Section, writeSections } from './format.ts';
 import { bytesOfRecord } from './records.ts';
 import { storesBeingRestored } from './restore-target.ts';
@@ -44,7 +44,7 @@ export interface BackupStoresOptions extends WaitOptions {
   readonly objects?: boolean | undefined;
   /**
    * Reads whatever has no quorum from a surviving replica instead of failing. Recent writes may then
-   * be missing, and the backup holds a warning for each such store. Object stores are left out.
+   * be missing, and the backup holds a warning for each such store.
    *
    * @default false
    */
@@ -86,13 +86,9 @@ export function backupStores(
   if (stores?.length === 0) {
     throw new RangeError('backupStores: stores is empty: name a store, or omit it for all');
   }
-  if (allowStale) {
-    return closable((end) =>
-      writeSections(staleSectionsOf(cluster, stores, eitherSignal(signal, end))),
-    );
-  }
+  const read = allowStale ? staleSectionsOf : sectionsOf;
   return closable((end) =>
-    writeSections(sectionsOf(cluster, stores, objects, eitherSignal(signal, end))),
+    writeSections(read(cluster, stores, objects, eitherSignal(signal, end))),
   );
 }
 
@@ -137,6 +133,7 @@ async function* sectionsOf(
 async function* staleSectionsOf(
   cluster: Cluster,
   wanted: readonly string[] | undefined,
+  hasObjects: boolean,
   signal: AbortSignal,
 ): AsyncGenerator<Section> {
   const host = await storeHostOf(cluster);
@@ -144,21 +141,25 @@ async function* staleSectionsOf(
   await host.started(signal);
   const hasQuorum = await within(clock, QUORUM_MS, signal, (limit) => host.catalog.sync(limit));
   const all = [...host.catalog.stores.keys()];
-  const unknown = wanted?.find((store) => !all.includes(store));
-  if (unknown !== undefined) throw notFound(unknown, all);
+  const allObjectStores = hasObjects ? host.objects.definitions() : new Map<string, number>();
+  const known = [...new Set([...all, ...allObjectStores.keys()])];
+  const unknown = wanted?.find((store) => !known.includes(store));
+  if (unknown !== undefined) throw notFound(unknown, known);
+  const objectStores = [...allObjectStores].filter(([store]) => wanted?.includes(store) ?? true);
 
   yield {
     type: 'manifest',
     cluster: clusterName,
     createdAtMs: clock.now(),
     mayExpire: hasRaftStores(host),
+    objectStores: hasObjects ? objectStores.length : undefined,
   };
   if (wanted === undefined) {
     for await (const bytes of streamState(machine, clock, signal)) {
       yield { type: 'cluster-state', bytes };
     }
   }
-  for (const storeName of new Set(wanted ?? all)) {
+  for (const storeName of new Set(wanted?.filter((store) => all.includes(store)) ?? all)) {
     const { status, diagnoses } = await surveyOf(host, signal);
     const store = status.stores.find((each) => each.name === storeName);
     const record = host.catalog.stores.get(storeName);
@@ -167,6 +168,9 @@ async function* staleSectionsOf(
     const cut = hasQuorum && !isDown ? undefined : () => staleCut(host, record, store, signal);
     yield { type: 'store', name: storeName, definition: store.definition };
     yield* contentsOf(cluster, host, store, signal, cut);
+  }
+  for (const [name, replicas] of objectStores) {
+    yield* staleObjectStoreSections(host, { name, replicas }, hasQuorum, signal);
   }
 }
 

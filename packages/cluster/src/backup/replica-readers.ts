@@ -7,7 +7,8 @@
  * - `'session'`: a multi-leader replica waits for a bookmark, and adds its own position to it.
  * - `'quorum'`: a leaderless replica delivers its hints and reconciles its keys.
  *
- * A `'stale'` reader confirms nothing, and so needs no quorum.
+ * A `'stale'` reader confirms nothing, and so needs no quorum. It reads a chain or single-leader
+ * replica to the end of its log, because a survivor cannot learn which of those writes committed.
  *
  * Every request is idempotent. A page travels in pieces, since it may exceed a message. A reader
  * that is not renewed expires, so that a dead member's backup pins no data.
@@ -23,7 +24,15 @@ import {
   required,
   text,
 } from '@ds/internal';
-import { Bookmark, type Bounds, type Kv, KvError, type KvSnapshot, type Page } from '@ds/kv';
+import {
+  type BackendSnapshot,
+  Bookmark,
+  type Bounds,
+  type Kv,
+  KvError,
+  type KvSnapshot,
+  type Page,
+} from '@ds/kv';
 import { Requests, type Transport, TransportError } from '@ds/transport';
 import type { Replica } from '../stores/replica.ts';
 import { decodeRecords, encodeRecords, entryOfRecord, recordOfEntry } from './records.ts';
@@ -80,6 +89,7 @@ const REQUEST_MS = 10_000;
 /** A repair may have much to transfer. */
 const REPAIR_MS = 600_000;
 const READ_ATTEMPTS = 3;
+const PAGE_ENTRIES = 1_000;
 
 export class ReplicaReaders {
   readonly #options: ReplicaReadersOptions;
@@ -152,6 +162,7 @@ export class ReplicaReaders {
     if (target.kind === 'snapshot') return { ...(await kv.snapshot!({ signal })), ...state };
     const live = { ...state, range: (bounds?: Bounds) => kv.range(bounds), close: async () => {} };
     if (target.kind === 'stale') {
+      if (replica.salvage) return { ...forwardReaderOf(replica.salvage()), ...state };
       return { ...live, range: (bounds) => kv.range(bounds, { consistency: 'stale' }) };
     }
     if (target.kind === 'quorum') {
@@ -205,6 +216,21 @@ export class ReplicaReaders {
     // The request that opens a reader reports its failure.
     void Promise.allSettled([session?.opened.then((reader) => reader.close())]);
   }
+}
+
+/** Supports the one bound by which a stale cut pages. */
+function forwardReaderOf(snapshot: BackendSnapshot): Pick<ReplicaReader, 'range' | 'close'> {
+  let isOpen = true;
+  return {
+    async range({ gt } = {}) {
+      const gte = gt === undefined ? new Uint8Array(0) : Uint8Array.of(...(gt as Uint8Array), 0);
+      return snapshot.range({ gte, lt: undefined, limit: PAGE_ENTRIES, reverse: false });
+    },
+    async close() {
+      if (isOpen) snapshot.release();
+      isOpen = false;
+    },
+  };
 }
 
 /** The member keeps one page per reader, so a reader's calls must not overlap. */

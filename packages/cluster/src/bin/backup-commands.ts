@@ -31,7 +31,7 @@ export function addBackupCommands(program: Command): void {
     .description("Backs up the running cluster to a file, s3://BUCKET/KEY, or '-' for stdout.")
     .option('--store <name>', 'only this store; repeatable', repeated)
     .option('--no-objects', 'leaves out the object stores')
-    .option('--allow-stale', 'read a surviving replica where there is no quorum; without objects')
+    .option('--allow-stale', 'read a surviving replica where there is no quorum')
     .action(action(backup));
   program
     .command('verify <location>')

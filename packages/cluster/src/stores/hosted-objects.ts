@@ -22,6 +22,7 @@ import { ClusterError } from '../errors.ts';
 import { OBJECT_STORES_SHIFT } from './heartbeats.ts';
 import type { StoreHost } from './host.ts';
 import { OBJECTS } from './lazy-stores.ts';
+import { delegate } from './shard-route.ts';
 import { codeOf, isTransient, messageOf, pause, until, within } from './waiting.ts';
 
 interface Definition {
@@ -206,7 +207,7 @@ export class HostedObjects {
     const { parts, closed: signal, heartbeats } = this.#host;
     const { fileSystem, clock, random } = parts;
     const { openReplicatedObjects } = await import('@ds/objects');
-    const kv = this.#records();
+    const kv = this.#withLocalConstants([DEFINITIONS + name, `${prefixOf(name)}id`]);
     const { replicas } = decodeDefinition((await kv.get(DEFINITIONS + name, { signal }))!.value);
     // A cluster with fewer members than a majority of the replicas still accepts puts.
     const minReplicas = (): number =>
@@ -300,6 +301,19 @@ export class HostedObjects {
       problemWith: (peer) => transport.problemWith?.(peer),
       status: () => transport.status(),
       close: async () => {},
+    };
+  }
+
+  /** The records `keys` never change, so a survivor without a quorum can open a store by its copies. */
+  #withLocalConstants(keys: readonly string[]): Kv {
+    const kv = this.#records();
+    return {
+      ...delegate(kv.guarantees, () => kv),
+      async get(key, options) {
+        const isConstant = typeof key === 'string' && keys.includes(key);
+        const local = isConstant && (await kv.get(key, { ...options, consistency: 'stale' }));
+        return local || kv.get(key, options);
+      },
     };
   }
 

@@ -1,5 +1,5 @@
 /** The interface between a member and the topology of one of its replicas. See `topologies/`. */
-import type { Kv, KvProblem } from '@ds/kv';
+import type { BackendSnapshot, Kv, KvProblem } from '@ds/kv';
 import type { RaftGroups } from '@ds/raft/kv';
 import type { Conflicts } from '@ds/replication';
 import type { KeyValueStore } from '@ds/storage';
@@ -82,6 +82,8 @@ export interface Replica {
   handOver?(signal: AbortSignal): Promise<void>;
   /** Continues from the available data, although acknowledged writes may be missing. */
   force(signal: AbortSignal): Promise<void>;
+  /** The data that `force` would continue from, if a stale read may show less. */
+  salvage?(): BackendSnapshot;
   repair?(signal: AbortSignal): Promise<void>;
   lostWrites?(signal: AbortSignal): AsyncIterable<LostChange>;
   clearLostWrites?(): Promise<void>;

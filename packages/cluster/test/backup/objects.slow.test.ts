@@ -27,6 +27,7 @@ const LARGE = Buffer.alloc(3 * MIB + 5, 'a period that no piece size divides');
 async function open(
   members = ['a'],
   diskOf: () => FileSystem = () => new MemoryFileSystem(),
+  started = members,
 ): Promise<[Cluster, ...Cluster[]]> {
   const network = new MemoryNetwork();
   const start = async (self: string): Promise<Cluster> => {
@@ -43,7 +44,7 @@ async function open(
     onTestFinished(() => member.close());
     return member;
   };
-  return (await Promise.all(members.map(start))) as [Cluster, ...Cluster[]];
+  return (await Promise.all(started.map(start))) as [Cluster, ...Cluster[]];
 }
 
 async function fill(member: Cluster): Promise<void> {
@@ -63,6 +64,34 @@ async function contentsOf(member: Cluster, name = 'files'): Promise<unknown[]> {
   }
   return contents;
 }
+
+it.each(['running', 'restarted'])(
+  'a %s survivor backs up the objects that it has',
+  async (state) => {
+    const disks = [0, 1, 2].map(() => new MemoryFileSystem());
+    const unused = [...disks];
+    const members = await open(['a', 'b', 'c'], () => unused.shift()!);
+    let [survivor] = members;
+    await fill(survivor);
+    const all = await contentsOf(survivor);
+    const files = await survivor.objects('files');
+    const held: unknown[] = [];
+    for (const object of all as [string][]) {
+      const chunks = (await files.locate(object[0]))!;
+      if (chunks.every(({ nodes }) => nodes.includes('a'))) held.push(object);
+    }
+    for (const member of members.slice(state === 'running' ? 1 : 0)) await member.close();
+    if (state === 'restarted') [survivor] = await open(['a', 'b', 'c'], () => disks[0]!, ['a']);
+
+    const backup = await collect(backupStores(survivor, { allowStale: true }));
+    const [summary] = (await verifyBackup(backup)).objectStores!;
+    expect(summary!.warnings[0]).toContain('without a quorum');
+    expect(summary!.warnings).toHaveLength(1 + all.length - held.length);
+    const [target] = await open();
+    await restoreStores(target, { read: () => backup });
+    expect(await contentsOf(target)).toEqual(held);
+  },
+);
 
 async function serve(member: Cluster): Promise<string> {
   const handler = createAdminHandler(member, { token: TOKEN });

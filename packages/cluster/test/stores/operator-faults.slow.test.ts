@@ -1,14 +1,12 @@
 /** The operator's mistakes and disasters, handled as the operations guide and `status` say. */
 import { deadline } from '@ds/clock';
 import { describe, expect, it } from 'vitest';
-import { reportOf } from '../../src/admin/health.ts';
-import { OPERATIONS, type Operations } from '../../src/admin/operations.ts';
-import type { Call, Progress } from '../../src/admin/protocol.ts';
 import { backupStores, restoreStores, verifyBackup } from '../../src/admin.ts';
 import { forceNewClusterOn } from '../../src/force-new-cluster.ts';
 import type { Cluster, StoreDefinition } from '../../src/index.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { collect } from '../backup/contents.ts';
+import { Operator } from './operator.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 
 const TEXT = { encoding: 'text' } as const;
@@ -21,45 +19,6 @@ const DEFINITIONS: Readonly<Record<string, StoreDefinition>> = {
   multi: { topology: 'multi-leader' },
   leaderless: { topology: 'leaderless', shards: 2 },
 };
-
-/** Runs the commands of `ds-cluster` on one member. */
-class Operator {
-  readonly progress: Progress[] = [];
-  readonly #cluster: SimulatedCluster;
-  readonly #id: string;
-
-  constructor(cluster: SimulatedCluster, id: string) {
-    this.#cluster = cluster;
-    this.#id = id;
-  }
-
-  async run<Name extends keyof Operations>(name: Name, given: Parameters<Operations[Name]>[0]) {
-    return this.#cluster.run<unknown>(OPERATIONS[name](given as never, await this.#call()));
-  }
-
-  async problems(): Promise<readonly string[]> {
-    const { cluster, clock, signal } = await this.#call();
-    return (await this.#cluster.run(reportOf(cluster, clock, signal))).problems;
-  }
-
-  /** Runs the forced recoveries that `status` names. */
-  async followRemedies(): Promise<void> {
-    const text = (await this.problems()).join('\n');
-    for (const [, store, member] of text.matchAll(/`ds-cluster promote (\S+) (\S+) --force`/g)) {
-      await this.run('promote', { store: store!, member: member!, force: true });
-    }
-    for (const [, store] of text.matchAll(/`ds-cluster repair (\S+) --accept-data-loss`/g)) {
-      await this.run('repair', { store: store!, acceptDataLoss: true });
-    }
-  }
-
-  async #call(): Promise<Call> {
-    const cluster = await this.#cluster.member(this.#id);
-    const { clock } = (await storeHostOf(cluster)).parts;
-    const emit = async (item: unknown) => void this.progress.push(item as Progress);
-    return { cluster, clock, signal: new AbortController().signal, stallTimeoutMs: 20_000, emit };
-  }
-}
 
 async function fill(cluster: SimulatedCluster, via: Cluster, ...names: string[]): Promise<void> {
   const create = async (name: string) => (await via.store(name, DEFINITIONS[name])).put('k', name);
@@ -160,12 +119,6 @@ it.each(['running', 'restarted'])(
     const names = Object.keys(DEFINITIONS);
     await cluster.run((await cluster.member('a')).put('own', 'key'));
     await fill(cluster, await cluster.member('a'), ...names);
-    // A replica records that a write has committed together with the next one.
-    const a = await cluster.member('a');
-    await cluster.run(
-      Promise.all(names.map(async (name) => (await a.store(name)).put('next', ''))),
-    );
-    await world.runFor(1_000);
     for (const id of ['b', 'c']) world.crash(id);
     if (state === 'restarted') {
       world.crash('a', { disk: 'process' });
@@ -188,6 +141,20 @@ it.each(['running', 'restarted'])(
 );
 
 describe('a command', () => {
+  it('that waits for a member to take a new replica says so, and so does status', async () => {
+    await using cluster = new SimulatedCluster({ members: [...'abcd'] });
+    const a = await cluster.member('a');
+    await fill(cluster, a, 'chain');
+    const { members } = (await cluster.run(a.stores.list()))[0]!.shards[0]!;
+    const spare = [...'abcd'].find((id) => !members.includes(id))!;
+    const operator = new Operator(cluster, members[0]!);
+    cluster.world.pause(spare);
+    const altering = operator.run('alter', { store: 'chain', changes: { replicas: 4 } });
+    await expect(altering).rejects.toMatchObject({ code: 'CLUSTER_STALLED' });
+    expect((await operator.problems()).join()).toMatch(/alteration is stalled.*cancel-alteration/);
+    await operator.run('cancel-alteration', { store: 'chain' });
+  });
+
   it('says that it waits for a member that never connects, and then ends', async () => {
     await using cluster = new SimulatedCluster();
     const operator = new Operator(cluster, 'a');

@@ -48,6 +48,8 @@ export interface NameNodeOptions {
   readonly random: () => number;
   /** How long to retry while the `Kv` is unavailable. */
   readonly timeoutMs: number;
+  /** Only a name node that never writes may read `'stale'` records. @default 'linearizable' */
+  readonly consistency?: 'linearizable' | 'stale';
 }
 
 export interface NewChunk {
@@ -372,13 +374,13 @@ export class NameNode {
   }
 
   #get(key: string, signal: AbortSignal): Promise<Entry | undefined> {
-    const { kv } = this.#options;
-    return this.#retry(signal, () => kv.get(key, { consistency: 'linearizable', signal }));
+    const { kv, consistency = 'linearizable' } = this.#options;
+    return this.#retry(signal, () => kv.get(key, { consistency, signal }));
   }
 
   #range(bounds: Bounds, signal: AbortSignal): Promise<{ entries: Entry[]; more: boolean }> {
-    const { kv } = this.#options;
-    return this.#retry(signal, () => kv.range(bounds, { consistency: 'linearizable', signal }));
+    const { kv, consistency = 'linearizable' } = this.#options;
+    return this.#retry(signal, () => kv.range(bounds, { consistency, signal }));
   }
 
   #scan(space: Space, signal: AbortSignal): AsyncIterable<Entry> {

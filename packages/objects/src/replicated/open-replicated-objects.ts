@@ -53,6 +53,11 @@ export interface ReplicatedObjects extends ObjectStore {
   repair(options?: RepairOptions): Promise<RepairReport>;
   /** Returns the store's id and the outcome of this node's last repair pass. */
   status(): ReplicatedObjectsStatus;
+  /**
+   * Reads by stale records, and so without a quorum of the `Kv`. Recent changes may be missing.
+   * @private
+   */
+  readonly stale?: Pick<ReplicatedObjects, 'get' | 'list' | 'locate'>;
 }
 
 /**
@@ -105,13 +110,20 @@ export async function openWithRules(
     await repairer.close();
     await dataNode?.close();
   });
-  return {
-    ...createStore(backend, lifetime),
-    async locate(key, call) {
+  const locateIn =
+    (source: ReplicatedBackend): ReplicatedObjects['locate'] =>
+    async (key, call) => {
       argument('locate: the key', key, KEY);
       const given = checkOptions('locate', call, CALL);
-      return lifetime.run(given.signal, (signal) => backend.locate(key, signal));
-    },
+      return lifetime.run(given.signal, (signal) => source.locate(key, signal));
+    };
+  const staleNames = new NameNode({ ...settings, consistency: 'stale' });
+  const staleBackend = new ReplicatedBackend({ ...context, nameNode: staleNames }, backend.close);
+  const { get, list } = createStore(staleBackend, lifetime);
+  return {
+    ...createStore(backend, lifetime),
+    stale: { get, list, locate: locateIn(staleBackend) },
+    locate: locateIn(backend),
     async repair(call) {
       const given = checkOptions<RepairOptions>('repair', call, {
         scrub: flag,

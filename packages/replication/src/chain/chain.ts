@@ -1,5 +1,5 @@
 /** The public interface of a chain node. */
-import type { Kv, KvProblem } from '@ds/kv';
+import type { BackendSnapshot, Kv, KvProblem } from '@ds/kv';
 import type { NodeId } from '@ds/transport';
 import type { ChangeSource } from '../log/capture.ts';
 import type { LostWrite } from '../log/problems.ts';
@@ -109,6 +109,12 @@ export interface Chain extends Kv, ChangeSource {
   }): AsyncIterable<LostWrite>;
   /** Deletes what `lostWrites` lists, which resolves the `'lost-writes'` problem. */
   clearLostWrites(): Promise<void>;
+  /**
+   * The state after this node's whole log, as a forced recovery would keep it. It needs no other
+   * node, and includes the writes that this one does not know to be committed.
+   * @private
+   */
+  salvage?(): BackendSnapshot;
   /** Returns this node's place in the chain, its log positions and its problems. */
   status(): ChainStatus;
 }

@@ -103,6 +103,7 @@ export async function openChain(options: ChainOptions): Promise<Chain> {
       node.checkOpen();
       await log.clearLostWrites();
     },
+    salvage: () => log.snapshot(log.last.position),
     changes: (options?: ChangesOptions) => followChanges(log, options, node.closing.signal),
     status(): ChainStatus {
       const { view, role, error } = node;

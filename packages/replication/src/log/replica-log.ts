@@ -195,8 +195,8 @@ export interface ReplicaLog {
   /** Reads the committed state. The caller owns the result. */
   get(key: Uint8Array, fence: readonly Fence[]): Entry | undefined;
   range(page: PageRequest, fence: readonly Fence[]): Page;
-  /** Keeps the committed state readable while the log advances. */
-  snapshot(): BackendSnapshot;
+  /** Keeps the state at `position`, by default the committed one, readable while the log advances. */
+  snapshot(position?: number): BackendSnapshot;
   watch(prefix: Uint8Array, signal: AbortSignal): AsyncIterable<Change>;
   /** Whether an uncommitted entry changes the key, the range or a key of the fence. */
   isDirty(target: Uint8Array | PageRequest, fence: readonly Fence[]): boolean;

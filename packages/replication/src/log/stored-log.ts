@@ -404,8 +404,8 @@ export class StoredLog implements ReplicaLog {
     return this.#page(this.#overlay, this.#beginRead(position, fence), page);
   }
 
-  snapshot(): BackendSnapshot {
-    const at = this.#beginRead(this.committed, []);
+  snapshot(position: number = this.committed): BackendSnapshot {
+    const at = this.#beginRead(position, []);
     const stored = this.#reading(() => this.#store.snapshot());
     const overlay = this.#overlay.frozenAt(at, stored);
     return { range: (page) => this.#page(overlay, at, page), release: () => stored.release() };

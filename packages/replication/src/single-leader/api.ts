@@ -1,6 +1,6 @@
 /** The public types of a single-leader store. */
 import type { Clock } from '@ds/clock';
-import type { Kv, KvProblem } from '@ds/kv';
+import type { BackendSnapshot, Kv, KvProblem } from '@ds/kv';
 import type { KeyValueStore } from '@ds/storage';
 import type { NodeId, Transport } from '@ds/transport';
 import type { ChangeSource } from '../log/capture.ts';
@@ -180,6 +180,12 @@ export interface SingleLeader extends Kv, ChangeSource {
   lostWrites(options?: OperationOptions): AsyncIterable<LostWrite>;
   /** Deletes what `lostWrites` lists, which resolves the `'lost-writes'` problem. */
   clearLostWrites(): Promise<void>;
+  /**
+   * The state after this node's whole log, as a forced recovery would keep it. It needs no other
+   * node, and includes the writes that this one does not know to be committed.
+   * @private
+   */
+  salvage?(): BackendSnapshot;
   /** Returns this node's role, log positions and problems, and on the leader the followers' lag. */
   status(): SingleLeaderStatus;
 }

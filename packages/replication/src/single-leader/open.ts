@@ -215,6 +215,7 @@ export async function openSingleLeader(options: SingleLeaderOptions): Promise<Si
       node.check();
       await log.clearLostWrites();
     },
+    salvage: () => log.snapshot(log.last.position),
     changes: (given?: ChangesOptions) => followChanges(log, given, node.closing.signal),
     status: () => statusOf(node, shipping),
   });

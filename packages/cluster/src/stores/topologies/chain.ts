@@ -64,6 +64,7 @@ export async function openChainReplica(context: ReplicaContext): Promise<Replica
     },
     force: (signal) => kv.recoverView({ acceptDataLoss: true, signal }),
     repair: (signal) => kv.recoverView({ signal }),
+    salvage: () => kv.salvage!(),
     lostWrites: (signal) => changesOf(kv.lostWrites({ signal })),
     clearLostWrites: () => kv.clearLostWrites(),
     async close() {

@@ -110,6 +110,7 @@ export async function openSingleLeaderReplica(context: ReplicaContext): Promise<
       if (to !== undefined) await kv.handOver(to, { signal });
     },
     force: (signal) => kv.promote({ force: true, signal }),
+    salvage: () => kv.salvage!(),
     lostWrites: (signal) => changesOf(kv.lostWrites({ signal })),
     clearLostWrites: () => kv.clearLostWrites(),
     async close() {
