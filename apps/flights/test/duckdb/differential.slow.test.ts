@@ -90,10 +90,13 @@ async function checkJob(path: string, type: SqlType, count: number): Promise<voi
     // NaN could not pass through the result.
     const values: unknown[] = [];
     const job = dataset('in', { columns }).filter(({ value }) => values.push(value) < 0);
-    await collectDataset({ job, inputs: { in: path }, scratch: new MemoryStore() });
+    const inputs = { in: path };
+    const { warnings } = await collectDataset({ job, inputs, scratch: new MemoryStore() });
+    if (warnings.length > 0) throw new Error(warnings[0]);
     return values;
   };
-  const refusal = /the column 'value' (has .*cannot hold exactly|holds bytes that are not UTF-8)/;
+  const refusal =
+    /the column 'value' (has .*cannot hold exactly|has (0001|1582|9999)-.*was rounded|holds bytes that are not UTF-8)/;
   let values: unknown[];
   try {
     values = await read();
@@ -227,7 +230,7 @@ const WRITTEN = {
   us: [
     'timestamp-micros',
     'TIMESTAMP',
-    ["'1969-12-31 23:59:59.999999'", "'2024-02-29 1:02:03.000004'"],
+    ["'1969-12-31 23:59:59.999999'", "'2024-02-29 1:02:03.000004'", "'infinity'", "'-infinity'"],
   ],
   ns: ['timestamp-nanos', 'TIMESTAMP_NS', ["'1969-12-31 23:59:59.999999999'", "'2024-02-29'"]],
 } as const;
@@ -303,5 +306,23 @@ describe.skipIf(isAbsent)('DuckDB agrees', { timeout: 120_000 }, () => {
     const run = { job, inputs: { in: original }, scratch: new MemoryStore() };
     await runDataset({ ...run, output: copy, outputColumns: columns });
     await expectCopy(original, copy, ['s', 'f', 'b', 'us']);
+  });
+
+  it.each(['parquet', 'csv'])('that now() and infinity survive a sort into %s', async (format) => {
+    const [original, copy] = [join(folder, 'times.parquet'), join(folder, `sorted.${format}`)];
+    // CSV output has whole milliseconds.
+    const now = format === 'csv' ? "date_trunc('millisecond', now())" : 'now()';
+    const times = `VALUES ('infinity'::TIMESTAMPTZ), (${now}), ('-infinity'::TIMESTAMPTZ)`;
+    await duck.query(`COPY (FROM (${times}) t(seen)) TO ${quote(original)}`);
+    const outputColumns = { seen: 'timestamp' } as const;
+    const job = dataset('in').sortBy('seen');
+    const run = { job, inputs: { in: original }, scratch: new MemoryStore() };
+    const { warnings } = await runDataset({ ...run, output: copy, outputColumns });
+    expect(warnings).toEqual([]);
+    const select = (from: string) => duck.query(`SELECT seen::TIMESTAMPTZ::VARCHAR FROM ${from}`);
+    expect(await select(quote(copy))).toEqual(await select(`${quote(original)} ORDER BY seen`));
+    const reread = dataset('in', { columns: outputColumns });
+    const { rows } = await collectDataset({ ...run, job: reread, inputs: { in: copy } });
+    expect(rows).toEqual((await collectDataset(run)).rows);
   });
 });

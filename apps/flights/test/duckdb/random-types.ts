@@ -99,7 +99,8 @@ function decimal(random: Random): SqlType {
 function timeText(value: Date | number | string): string {
   if (value instanceof Date) return value.toISOString();
   if (typeof value === 'string' && !/^-?[\d.]+$/.test(value)) return value;
-  if (!Number.isFinite(Number(value))) return String(value);
+  // A job has a finite number for `infinity`, and a scan has Infinity.
+  if (Math.abs(Number(value)) >= 2 ** 63 / 1_000) return String(Number(value) / 0);
   const [whole, fraction = ''] = String(value).split('.');
   const ns = BigInt(whole + fraction.padEnd(6, '0'));
   const extra = ((ns % 1_000_000n) + 1_000_000n) % 1_000_000n;

@@ -240,8 +240,10 @@ class Scanner implements ParquetFile {
       const readAs = this.#readAs.get(name);
       const format = formatOf(column, readAs);
       const isDecoded = tested.has(name) && comparedFormatOf(column, readAs) === format;
-      const values = isDecoded ? compared.get(name)! : await stored.get(name)!.decode(format);
-      entries.push([name, matching?.map((row) => values[row]) ?? values]);
+      const values = isDecoded
+        ? matching!.map((row) => compared.get(name)![row])
+        : await stored.get(name)!.decode(format, matching);
+      entries.push([name, values]);
     }
     return { rows: matching?.length ?? count, columns: Object.fromEntries(entries) };
   }

@@ -50,7 +50,8 @@ export function comparedFormatOf(column: Column, readAs: ReadAs | undefined): Va
   const scalarType = kind && SCALAR_TYPES[kind];
   // The other columns are only tested for null.
   if (scalarType === undefined) return formatOf(column, readAs);
-  return kind === 'decimal' || scalarType === 'timestamp' ? STORED : formatOf(column, undefined);
+  const isConverted = kind === 'decimal' || kind === 'text' || scalarType === 'timestamp';
+  return isConverted ? STORED : formatOf(column, undefined);
 }
 
 /** @throws {IndexError} `INDEX_INVALID_QUERY` if an operand has another type than the column */

@@ -73,9 +73,15 @@ export function formatOf(column: Column, readAs: ReadAs | undefined): ValueForma
   return { ...format, decimal: nearestDecimal, keys: { ...format.keys, decimal: NESTED.decimal } };
 }
 
-/** Decimals, dates and timestamps as the integers that are stored. */
+const lenientUtf8 = /* @__PURE__ */ new TextDecoder('utf-8', { ignoreBOM: true });
+
+/**
+ * What filters compare: decimals, dates and timestamps as the integers that are stored. It refuses
+ * no string, so that a filter can exclude those that are not UTF-8.
+ */
 export const STORED: ValueFormat = {
   ...FLAT,
+  text: (bytes) => lenientUtf8.decode(bytes),
   decimal: unchanged,
   timestamp: unchanged,
   date: unchanged,

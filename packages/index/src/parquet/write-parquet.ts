@@ -11,7 +11,7 @@ import {
   signal,
   validator,
 } from '@ds/internal';
-import { ParquetEncoder } from '@ds/internal/parquet';
+import { INFINITE_TICKS, ParquetEncoder } from '@ds/internal/parquet';
 import { IndexError, invalidValue } from '../errors.ts';
 import { checkRecord, fieldOf } from '../stored-index.ts';
 import { translated } from './failures.ts';
@@ -20,7 +20,8 @@ import { FILE_LOCATION, type FileLocation } from './sources.ts';
 /**
  * The type of a written column. Every column is nullable. A timestamp is a `Date`, a
  * {@link PreciseDate} or milliseconds. `'timestamp'` keeps whole milliseconds, and
- * `'timestamp-micros'` and `'timestamp-nanos'` keep finer units.
+ * `'timestamp-micros'` and `'timestamp-nanos'` keep finer units. `Infinity` and `-Infinity` are
+ * written as DuckDB's `infinity` and `-infinity`.
  */
 export type ColumnType =
   | 'string'
@@ -92,8 +93,10 @@ const ENCODINGS: Readonly<Record<ColumnType, Encoding>> = {
 /** A finer time is stored as the unit that contains it. */
 function timestamps(unitNs: bigint, range: string): Encoding {
   return {
-    words: `a valid Date or integer milliseconds${range}`,
+    words: `a valid Date or integer milliseconds${range}, or ±Infinity`,
     convert: (value) => {
+      if (value === Infinity) return INFINITE_TICKS;
+      if (value === -Infinity) return -INFINITE_TICKS;
       const ms = value instanceof Date ? value.getTime() : value;
       if (!Number.isInteger(ms) || Math.abs(ms as number) > 8.64e15) return undefined;
       if (unitNs === 1_000_000n) return BigInt(ms as number);

@@ -127,3 +127,15 @@ it.each<[RegExp, Uint8Array]>([
   });
   expect(error.message).not.toMatch(/damaged|truncated/);
 });
+
+it('a value in a row that the filter excludes causes no refusal', async () => {
+  const type = { type: 'INT64', converted_type: 'DECIMAL', precision: 18, scale: 2 } as const;
+  const decimals = fileOf([type], [10n ** 17n + 1n, 150n, null]);
+  expect(await valuesOf(decimals, [{ a: { lt: 2 } }, { a: null }])).toEqual([1.5, null]);
+  await expect(valuesOf(decimals, { a: { gt: 1 } })).rejects.toThrow(/cannot hold exactly/);
+  const text = { type: 'BYTE_ARRAY', converted_type: 'UTF8' } as const;
+  const strings = fileOf([text], ['zzz', 'good'], { codec: 'UNCOMPRESSED' });
+  strings[strings.indexOf('zzz')] = 0xff;
+  expect(await valuesOf(strings, { a: 'good' })).toEqual(['good']);
+  await expect(valuesOf(strings, { a: { ne: 'good' } })).rejects.toThrow(/not UTF-8/);
+});

@@ -12,6 +12,7 @@ export {
   EXACT_TEXT,
   exactDecimal,
   exactJson,
+  INFINITE_TICKS,
   isoText,
   losslessDecimal,
   nearestDecimal,

@@ -20,7 +20,7 @@ import { type Decompressors, withCodec } from './compression.ts';
 import { columnError, damaged, loadPeer, ParquetError } from './errors.ts';
 import { fieldDecoder } from './nested.ts';
 import { type Column, columnsOf, leafTypeOf } from './schema.ts';
-import { leafDecoder, type ValueFormat } from './values.ts';
+import { type Decode, leafDecoder, type ValueFormat } from './values.ts';
 
 type Library = typeof import('hyparquet') & { readonly readStruct: ReadStruct };
 
@@ -39,8 +39,8 @@ export interface ReaderOptions {
 
 /** The checked bytes of one column in one row group. */
 export interface StoredColumn {
-  /** Returns one value for each row. */
-  decode(format: ValueFormat): Promise<DecodedArray>;
+  /** Returns one value for each of `rows`, by default all. Other rows cannot cause a refusal. */
+  decode(format: ValueFormat, rows?: readonly number[]): Promise<DecodedArray>;
 }
 
 const MAGIC = 'PAR1';
@@ -124,7 +124,8 @@ export class ParquetReader {
     });
     const bytes = concatenate(parts);
     const metadata = fileOfOneColumn(group, column, chunks);
-    return { decode: (format) => named(() => this.#decode(column, metadata, bytes, format)) };
+    const read = (decodeLeaf?: Decode) => this.#readValues(metadata, bytes, decodeLeaf);
+    return { decode: (format, rows) => named(() => convert(column, read, format, rows)) };
   }
 
   #chunksOf(group: RowGroup, { firstLeaf, endLeaf }: Column): ColumnChunk[] {
@@ -142,18 +143,16 @@ export class ParquetReader {
     return chunks;
   }
 
-  async #decode(
-    { type, tree }: Column,
+  async #readValues(
     metadata: FileMetaData,
     bytes: ArrayBuffer,
-    format: ValueFormat,
+    decodeLeaf: Decode | undefined,
   ): Promise<DecodedArray> {
     for (const { meta_data } of metadata.row_groups[0]!.columns) {
       this.#decompressors = await withCodec(this.#decompressors, meta_data!.codec);
     }
     // hyparquet calls a parser once per entry of a dictionary instead of once per row. It has none
     // for most types, so a flat column that needs converting is presented as one of dates.
-    const decodeLeaf = type && leafDecoder(type, format);
     const [root, leaf] = metadata.schema;
     const scan = await this.#library.parquetScan({
       file: {
@@ -172,9 +171,32 @@ export class ParquetReader {
     const rowEnd = Number(metadata.num_rows);
     const values = await scan.readColumn({ column: '0', rowStart: 0, rowEnd });
     if (values.length !== rowEnd) throw new Error(`it has ${values.length} of ${rowEnd} rows`);
-    if (type !== undefined) return values;
+    return values;
+  }
+}
+
+async function convert(
+  { type, tree }: Column,
+  read: (decodeLeaf?: Decode) => Promise<DecodedArray>,
+  format: ValueFormat,
+  rows: readonly number[] | undefined,
+): Promise<DecodedArray> {
+  const selected = (values: DecodedArray) =>
+    (rows?.map((row) => values[row]) ?? values) as unknown[];
+  if (type === undefined) {
     const decodeField = fieldDecoder(tree, format);
-    return (values as unknown[]).map((value) => decodeField(value));
+    return selected(await read()).map((value) => decodeField(value));
+  }
+  const decodeLeaf = leafDecoder(type, format);
+  try {
+    return selected(await read(decodeLeaf));
+  } catch (error) {
+    if (!(error instanceof ParquetError) || rows === undefined || !decodeLeaf) throw error;
+    // The refused value may be in a row that is not wanted, so the others are converted one by one.
+    const stored = selected(await read(unchanged));
+    return stored.map((value) =>
+      value === null || value === undefined ? value : decodeLeaf(value),
+    );
   }
 }
 

@@ -36,7 +36,8 @@ const DAY_MS = 86_400_000;
 const DAY_NS = 86_400_000_000_000n;
 const JULIAN_DAY_OF_1970 = 2_440_588n;
 const INFINITE_DAYS = 2 ** 31 - 1;
-const INFINITE_TICKS = 2n ** 63n - 1n;
+/** DuckDB's timestamp `infinity`, in every unit. */
+export const INFINITE_TICKS: bigint = 2n ** 63n - 1n;
 /** Bounds the padding that a damaged footer can cause. */
 const MAX_SCALE = 1_000;
 /** The powers of ten that a double holds exactly. */

@@ -132,6 +132,7 @@ export async function openAvroCodec<V = unknown>(options: AvroCodecOptions): Pro
   // Compiled first, so that a schema that no codec can use is never registered.
   const type = compile(schema.json, given);
   const subject = new Subject(given);
+  if (given.logicalTypes) await subject.checkMeaning(schema, given.signal);
   const { versions, version } = await subject.register(schema, given.compatibility, given.signal);
   const { maxBytes = 2 ** 20 } = given;
   return new RegistryCodec({ subject, compile, type, maxBytes }, versions, version);

@@ -159,14 +159,24 @@ export class Subject {
         `registered: ${describe(faults)}. Add defaults or aliases, or use a new subject`;
       throw new AvroError('AVRO_INCOMPATIBLE', message, { incompatibilities: faults });
     }
-    // A fingerprint omits logical types, so no reader could tell the values of the two apart.
-    if (fingerprintOf(root) !== earlier.fingerprint) return;
-    const faults = changesOfMeaning(root, earlier.parsed.root);
-    if (faults.length === 0) return;
-    const message =
-      `the schema would misread the data of version ${earlier.version} of '${this.name}', so it ` +
-      `was not registered: ${describe(faults)}. Rename the field, or use a new subject`;
-    throw new AvroError('AVRO_INCOMPATIBLE', message, { incompatibilities: faults });
+  }
+
+  /**
+   * For a codec that decodes logical types. A fingerprint omits them, so it could not tell the
+   * values of two versions apart that differ only in a unit or scale.
+   * @throws {AvroError} `AVRO_INCOMPATIBLE`
+   */
+  async checkMeaning({ root }: ParsedSchema, signal?: AbortSignal): Promise<void> {
+    const fingerprint = fingerprintOf(root);
+    for (const other of await this.read(0, signal)) {
+      if (other.fingerprint !== fingerprint) continue;
+      const faults = changesOfMeaning(root, other.parsed.root);
+      if (faults.length === 0) continue;
+      const message =
+        `with logicalTypes, the schema would misread the data of version ${other.version} of ` +
+        `'${this.name}': ${describe(faults)}. Rename the field, or use a new subject`;
+      throw new AvroError('AVRO_INCOMPATIBLE', message, { incompatibilities: faults });
+    }
   }
 
   #keyOf(version: number): string {

@@ -111,12 +111,15 @@ it.each<[object, unknown]>([
   expect(() => codec.encode(value)).toThrow(/does not match its schema/);
 });
 
-it('no compatibility rule admits another unit under the same fingerprint', async () => {
+it('a codec that decodes logical types refuses another unit under the same fingerprint', async () => {
   const open = await subject();
   await open(millis, { compatibility: 'none' });
-  await expect(open(long('timestamp-micros'))).rejects.toThrow(/would misread/);
+  const [micros, decoding] = [long('timestamp-micros'), { logicalTypes: true }];
+  await expect(open(micros, decoding)).rejects.toThrow(/would misread/);
   await open(decimal(2));
-  expect((await open({ ...decimal(2), precision: 12 })).version).toBe(3);
+  expect((await open({ ...decimal(2), precision: 12 }, decoding)).version).toBe(3);
+  expect((await open(micros)).version).toBe(4);
+  await expect(open(micros, decoding)).rejects.toThrow(/would misread/);
 });
 
 it("'none' admits a change from or to a logical type that Avro does not define", async () => {
@@ -124,5 +127,5 @@ it("'none' admits a change from or to a logical type that Avro does not define",
   await open(long('user-id'), { compatibility: 'none' });
   expect((await open(long('account-id'))).version).toBe(2);
   expect((await open(millis)).version).toBe(3);
-  await expect(open(long('time-micros'))).rejects.toThrow(/would misread/);
+  expect((await open(millis, { logicalTypes: true })).version).toBe(3);
 });

@@ -276,7 +276,7 @@ describe('a Parquet column', () => {
     const columnData = [{ name: 'a', data }];
     return Buffer.from(parquetWriteBuffer({ columnData, schema, codec: 'UNCOMPRESSED' }));
   }
-  const valuesOf = async (file: Uint8Array, type?: 'string' | 'number') =>
+  const valuesOf = async (file: Uint8Array, type?: 'string' | 'number' | 'timestamp') =>
     (await read('a.parquet', file, type && { columns: { a: type } })).rows.map(({ a }) => a);
 
   it.each([1, 50])('of 64-bit integers is exact or rejected, with %i copies of each', async (n) => {
@@ -287,7 +287,7 @@ describe('a Parquet column', () => {
     await expect(valuesOf(large)).rejects.toThrow(/9007199254740993, which a number cannot/);
   });
 
-  it('of fine timestamps or wide decimals is rounded only if declared as a number', async () => {
+  it('of fine timestamps or wide decimals is rounded only if its type is declared', async () => {
     const logical_type = { type: 'TIMESTAMP', isAdjustedToUTC: true, unit: 'NANOS' } as const;
     const times = (ns: bigint) => fileOf({ type: 'INT64', logical_type }, [ns]);
     expect(await valuesOf(times(1_700_000_000_123_456_000n))).toEqual([1_700_000_000_123.456]);
@@ -295,10 +295,25 @@ describe('a Parquet column', () => {
     await expect(valuesOf(fine)).rejects.toThrow(/'a' has 2023-11-14T22:13:20\.123000001Z, /);
     expect(await valuesOf(fine, 'string')).toEqual(['2023-11-14T22:13:20.123000001Z']);
     expect(await valuesOf(fine, 'number')).toEqual([1_700_000_000_123]);
+    expect(await valuesOf(fine, 'timestamp')).toEqual([1_700_000_000_123]);
     const decimal = { type: 'INT64', converted_type: 'DECIMAL', precision: 18, scale: 18 } as const;
     const wide = fileOf(decimal, [5n * 10n ** 17n + 1n]);
     await expect(valuesOf(wide)).rejects.toThrow(/'a' has 0\.500000000000000001, /);
     expect(await valuesOf(wide, 'number')).toEqual([0.5]);
+  });
+
+  it('of microseconds needs no option, and a warning names one that is rounded', async () => {
+    const times = (...us: bigint[]) =>
+      fileOf({ type: 'INT64', converted_type: 'TIMESTAMP_MICROS' }, us);
+    expect(await read('a.parquet', times(1_798_444_800_123_457n))).toMatchObject({
+      rows: [{ a: 1_798_444_800_123.457 }],
+      warnings: [],
+    });
+    const noEnd = times(253_402_300_799_999_999n, 253_402_300_799_999_998n);
+    const { rows, warnings } = await read('a.parquet', noEnd);
+    expect(rows[0]).toEqual({ a: 253_402_300_800_000 });
+    expect(warnings).toEqual([expect.stringMatching(/'a' has 9999-12-31T23:59:59\.999999Z, /)]);
+    expect((await read('a.parquet', noEnd, { columns: { a: 'timestamp' } })).warnings).toEqual([]);
   });
 
   it('of JSON is never rounded', async () => {

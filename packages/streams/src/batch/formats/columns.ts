@@ -10,6 +10,12 @@ import type { ColumnType, InputOptions } from '../dataset.ts';
 
 export type Convert = (value: unknown) => unknown;
 
+/**
+ * The time `infinity` of DuckDB and PostgreSQL, which both store as 2^63 - 1 microseconds. Unlike
+ * `Infinity`, it is JSON data and a valid key, so it passes through shuffles and sorts last.
+ */
+export const INFINITE_MS: number = 2 ** 63 / 1_000;
+
 /** Some locales, such as Swedish, write negative numbers with it. */
 const MINUS_SIGN = '\u2212';
 const NUMBER = /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i;
@@ -103,6 +109,7 @@ const NOT: Readonly<Record<ColumnType, string>> = {
 
 /** A time without a zone is UTC, so that every worker reads it alike. */
 function parseTimestamp(text: string): number | undefined {
+  if (/^-?infinity$/i.test(text)) return text[0] === '-' ? -INFINITE_MS : INFINITE_MS;
   const iso = text[4] === '/' ? text.replaceAll('/', '-') : text;
   const [, date, day, time = '00:00', zone = 'Z'] = TIMESTAMP.exec(iso) ?? [];
   // Date.parse would turn 30 February into March.

@@ -198,7 +198,7 @@ async function rangesOf(
   });
 }
 
-/** Yields the rows of a split in batches. Calls `warn` for each skipped line. */
+/** Yields the rows of a split in batches. Calls `warn` for what it skips or rounds. */
 export async function* readSplit(
   split: Split,
   options: InputOptions,
@@ -208,10 +208,11 @@ export async function* readSplit(
   for (const file of split) {
     const { key, format } = file;
     try {
-      if (format === 'parquet') yield* readParquet(file, options, read);
+      const warnOfFile = (message: string): void => warn(`${key}: ${message}`);
+      if (format === 'parquet') yield* readParquet(file, options, read, warnOfFile);
       else {
-        if (file.size === 0) warn(`${key}: the file is empty`);
-        yield* TEXT_READERS[format](file, options, read, (message) => warn(`${key}: ${message}`));
+        if (file.size === 0) warnOfFile('the file is empty');
+        yield* TEXT_READERS[format](file, options, read, warnOfFile);
       }
     } catch (error) {
       throw named(key, error);

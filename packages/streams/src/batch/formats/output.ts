@@ -4,12 +4,13 @@
  * Invariant: a row is written completely or the output fails; no field is dropped or coerced.
  */
 import { isPlainObject, show } from '@ds/internal';
-import { ParquetEncoder, type WrittenType } from '@ds/internal/parquet';
+import { INFINITE_TICKS, ParquetEncoder, type WrittenType } from '@ds/internal/parquet';
 import { isMarkedAsData, isRepeatedHeader } from '@ds/internal/records';
 import { StreamsError } from '../../errors.ts';
 import type { ColumnType, ColumnTypes, Format } from '../dataset.ts';
 import { gzipped } from '../node/compression.ts';
 import { linesOf } from '../segments.ts';
+import { INFINITE_MS } from './columns.ts';
 import { COMPRESSED, formatOf } from './input.ts';
 import { translated } from './parquet.ts';
 
@@ -110,7 +111,7 @@ class Table {
   }
 
   check(index: number, type: ColumnType, cell: unknown): void {
-    const isTime = typeof cell === 'number' && Math.abs(cell) <= 8.64e15;
+    const isTime = typeof cell === 'number' && (Math.abs(cell) <= 8.64e15 || isInfinite(cell));
     if (cell === null || (type === 'timestamp' ? isTime : typeof cell === type)) return;
     throw invalid(
       `the output column '${this.names![index]}' is a ${type}, but a row has ${show(cell)}: ` +
@@ -151,7 +152,7 @@ async function* encodeCsv(bytes: Bytes, table: Table, delimiter: string): Bytes 
   const encoder = new TextEncoder();
   const textOf = (cell: unknown, type?: ColumnType): string => {
     if (cell === null) return '';
-    if (type === 'timestamp') return new Date(cell as number).toISOString();
+    if (type === 'timestamp') return timeText(cell as number);
     // As digits, it would claim a precision that it lacks, and `dataset` would reject it.
     if (typeof cell === 'number' && Math.abs(cell) >= 2 ** 53) return cell.toExponential();
     return typeof cell === 'string' ? cell : JSON.stringify(cell);
@@ -240,8 +241,18 @@ async function* encodeParquet(
   yield await started().finish();
 }
 
-/** Multiplying the whole number by 1,000 would round it. */
+function isInfinite(ms: number): boolean {
+  return Math.abs(ms) === INFINITE_MS;
+}
+
+function timeText(ms: number): string {
+  if (isInfinite(ms)) return ms > 0 ? 'infinity' : '-infinity';
+  return new Date(ms).toISOString();
+}
+
 function microsecondsOf(ms: number): bigint {
+  if (isInfinite(ms)) return ms > 0 ? INFINITE_TICKS : -INFINITE_TICKS;
+  // Multiplying the whole number by 1,000 would round it.
   const whole = Math.floor(ms);
   return BigInt(whole) * 1_000n + BigInt(Math.round((ms - whole) * 1_000));
 }

@@ -1,8 +1,9 @@
 /**
  * Converts Parquet's values to the JSON data of a job's rows, and to their declared types.
  *
- * Invariant: a value is exact or rejected, except that a column declared as `'number'` has the
- * nearest one.
+ * Invariant: no value is rounded silently. A column declared as `'number'` or `'timestamp'` has the
+ * nearest number. An undeclared one is exact or rejected, except for distant microseconds, which are
+ * rounded with a warning.
  */
 import { decimalText } from '@ds/internal';
 import {
@@ -19,7 +20,7 @@ import {
 } from '@ds/internal/parquet';
 import { InputError } from '@ds/internal/records';
 import type { InputOptions } from '../dataset.ts';
-import { type Convert, converter } from './columns.ts';
+import { type Convert, converter, INFINITE_MS } from './columns.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -48,7 +49,7 @@ const EXACT: ValueFormat = {
     throw inexact(isoText(ticks, digits));
   },
   date: (days) => days * DAY_MS,
-  infinity: (value) => value,
+  infinity: (value) => Math.sign(value) * INFINITE_MS,
   text: utf8Text,
   json: exactJson,
   binary: utf8Text,
@@ -68,20 +69,54 @@ const NEAREST: ValueFormat = {
 };
 
 /** For JSON text, in which what a JSON number would alter is quoted. */
-const QUOTED: ValueFormat = { ...EXACT, ...EXACT.keys, json: exactJson };
+const QUOTED: ValueFormat = {
+  ...EXACT,
+  ...EXACT.keys,
+  json: exactJson,
+  decimal(unscaled, scale, precision) {
+    // A variant has no schema by which a reader could tell a quoted decimal from a string.
+    const isInVariant = precision === 0;
+    return (isInVariant ? losslessDecimal(unscaled, scale) : null) ?? decimalText(unscaled, scale);
+  },
+};
+
+/**
+ * Microseconds are the default unit of DuckDB and Spark, and 9999-12-31 23:59:59.999999 often stands
+ * for "no end". A number holds them only from the year 1692 to 2248, but a job must still run.
+ */
+function undeclaredFormat(name: string, warn: (message: string) => void): ValueFormat {
+  let hasWarned = false;
+  const timestamp: ValueFormat['timestamp'] = (ticks, digits) => {
+    const ms = millisecondsOf(ticks, digits);
+    if (ms !== undefined) return ms;
+    if (digits === 9 && ticks % 1_000n !== 0n) throw inexact(isoText(ticks, digits));
+    if (!hasWarned) {
+      warn(
+        `the column '${name}' has ${isoText(ticks, digits)}, which was rounded to the nearest ` +
+          "number: declare the column as 'timestamp' to accept that, or as 'string' for exact text",
+      );
+    }
+    hasWarned = true;
+    return NEAREST.timestamp(ticks, digits);
+  };
+  return { ...EXACT, timestamp };
+}
 
 /** How a column's values are decoded, and then converted to the declared type. */
 export function conversionOf(
   name: string,
   column: Column,
   options: InputOptions,
+  warn: (message: string) => void,
 ): { format: ValueFormat; convert: Convert } {
   const type = options.columns?.[name];
-  if (type === undefined) return { format: EXACT, convert: (value) => value ?? null };
+  if (type === undefined) {
+    return { format: undeclaredFormat(name, warn), convert: (value) => value ?? null };
+  }
   if (type === 'string' && (column.type === undefined || column.type.kind === 'interval')) {
     return { format: QUOTED, convert: (value) => nestedText(name, value) };
   }
-  const format = type === 'string' ? EXACT_TEXT : type === 'number' ? NEAREST : EXACT;
+  const format = type === 'string' ? EXACT_TEXT : NEAREST;
   return { format, convert: converter(name, type, options) };
 }
 

@@ -29,7 +29,8 @@ export function translated(error: unknown): unknown {
     return new StreamsError('STREAMS_MISSING_LIBRARY', message, { cause: error });
   }
   if (problem === 'inexact') {
-    const remedy = "declare the column as 'string' for exact text, or 'number' to round a fraction";
+    const remedy =
+      "declare the column as 'string' for exact text, or as 'number' or 'timestamp' to round a fraction";
     return new InputError(`${message}: ${remedy}`);
   }
   if (problem !== 'not-text') return new InputError(message);
@@ -67,6 +68,7 @@ export async function* readParquet(
   split: FileSplit,
   options: InputOptions,
   read: ReadObject,
+  warn: (message: string) => void,
 ): AsyncGenerator<unknown[]> {
   const reader = await open(split, read);
   const stored = reader.columns.map(({ name }) => name);
@@ -75,7 +77,7 @@ export async function* readParquet(
   const storedNames = names.filter((name) => !partition.has(name));
   const fields = storedNames.map((name) => {
     const column = reader.columns[indexOfColumn(stored, name)]!;
-    return { name, column, ...conversionOf(name, column, options) };
+    return { name, column, ...conversionOf(name, column, options, warn) };
   });
   const template = emptyRow(names);
   for (const [name, text] of partition) {
