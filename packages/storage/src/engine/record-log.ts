@@ -153,8 +153,11 @@ export function claimBehind(
   let claimed = 0;
   const low = logNumber & 0xff;
   for (let at = start; at + RECORD_HEADER_BYTES <= bytes.length; ) {
-    // Rejects almost every position: file numbers are not zero, but unwritten bytes are.
-    const isOurs = bytes[at + 12] === low && getU32(bytes, at + 12) === logNumber >>> 0;
+    // Skips almost every position: file numbers are not zero, but unwritten bytes are. Every open
+    // scans a preallocated tail, which the native search does faster than a loop that is still cold.
+    at = bytes.indexOf(low, at + 12) - 12;
+    if (at < 0 || at + RECORD_HEADER_BYTES > bytes.length) break;
+    const isOurs = getU32(bytes, at + 12) === logNumber >>> 0;
     if (!isOurs || !headerIsValid(bytes, at, decisions)) {
       at += 1;
       continue;
