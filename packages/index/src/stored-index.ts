@@ -21,7 +21,7 @@ import { decodeJson, encodeJson, Keys, SPACE } from './encoding.ts';
 import { IndexError, invalidValue } from './errors.ts';
 
 /** The newest format of any kind of index. */
-const NEWEST_FORMAT = 2;
+const NEWEST_FORMAT = 3;
 const ID = word(512);
 const TRANSACTION = object<Transaction>('a Transaction', 'get', 'put', 'delete', 'range');
 const PUT_FIELDS = { type: true, id: true, value: true } as const;
@@ -130,7 +130,7 @@ export abstract class StoredIndex<Value, Id, Entry> implements Index<Value, Id> 
     await inTurn(store, async () => {
       const bytes = store.get(key);
       const stored = bytes && decodeJson<Header>(bytes);
-      const format = stored?.format === 1 ? 1 : newest;
+      const format = stored && isFormatUpTo(stored.format, newest) ? stored.format : newest;
       const wanted = { format, kind, definition: define(format) };
       if (stored === undefined)
         await store.write([{ type: 'put', key, value: encodeJson(wanted) }]);
@@ -211,9 +211,13 @@ interface Header {
   readonly definition: object;
 }
 
+function isFormatUpTo(format: number, newest: number): boolean {
+  return Number.isInteger(format) && format >= 1 && format <= newest;
+}
+
 function checkHeader(name: string, stored: Header, wanted: Header): void {
   const newest = stored.kind === wanted.kind ? wanted.format : NEWEST_FORMAT;
-  if (stored.format !== 1 && stored.format !== newest) {
+  if (!isFormatUpTo(stored.format, newest)) {
     const message = `index '${name}' has format ${show(stored.format)}, and this release reads up to ${newest}; upgrade @ds/index`;
     throw new IndexError('INDEX_FORMAT', message);
   }

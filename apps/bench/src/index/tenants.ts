@@ -5,10 +5,10 @@
  */
 import { openTextIndex } from '@ds/index/text';
 import type { Bounds, KeyValueStore } from '@ds/storage';
-import { MemoryStore } from '@ds/storage/memory';
+import { inFolder } from '../saga/load.ts';
 import { definitions } from './datasets.ts';
-import { inBatches } from './on-disk.ts';
-import { wordPairs } from './workload.ts';
+import { inBatches, openStore } from './on-disk.ts';
+import { meanMicroseconds, wordPairs } from './workload.ts';
 
 const TENANTS = 1_000;
 let bytesRead = 0;
@@ -35,11 +35,12 @@ function counting(store: KeyValueStore): KeyValueStore {
 const corpus = [...definitions()];
 const queries = wordPairs(corpus).map((words) => words.join(' '));
 
-async function measure(partitionBy: string | undefined): Promise<object> {
-  const store = counting(new MemoryStore());
+async function measure(directory: string, partitionBy: string | undefined) {
+  await using engine = await openStore(directory);
+  const store = counting(engine);
   const fields = { title: 2, body: 1 };
   const options = { store, name: 't', fields, filters: ['tenant'], partitionBy };
-  const index = await openTextIndex(options);
+  const index = await openTextIndex({ ...options, store: engine });
   const start = process.cpuUsage();
   await inBatches(corpus.entries(), (batch) =>
     index.write(
@@ -51,27 +52,32 @@ async function measure(partitionBy: string | undefined): Promise<object> {
     ),
   );
   const indexingCpuMs = Math.round(process.cpuUsage(start).user / 1_000);
-  const meanBytes = async (isFiltered: boolean): Promise<number> => {
+  const searches = async (isFiltered: boolean) => {
+    const whereOf = (at: number) => (isFiltered ? { tenant: (at * 11) % TENANTS } : undefined);
     bytesRead = 0;
     for (const [at, query] of queries.entries()) {
-      const where = isFiltered ? { tenant: (at * 11) % TENANTS } : undefined;
-      (await openTextIndex(options)).search(query, { where });
+      (await openTextIndex(options)).search(query, { where: whereOf(at) });
     }
-    return Math.round(bytesRead / queries.length);
+    const microseconds = meanMicroseconds([...queries.entries()], ([at, query]) => {
+      // A tenant may have no match, which the timer would take for a fault.
+      return 1 + index.search(query, { where: whereOf(at) }).total;
+    });
+    return {
+      bytes: Math.round(bytesRead / queries.length),
+      microseconds: Math.round(microseconds),
+    };
   };
-  const [filtered, unfiltered] = [await meanBytes(true), await meanBytes(false)];
-  bytesRead = 0;
-  const keys = [...store.range()].length;
-  return {
-    keys,
-    storedBytes: bytesRead,
-    indexingCpuMs,
-    filtered,
-    unfiltered,
-    share: filtered / unfiltered,
-  };
+  const [filtered, unfiltered] = [await searches(true), await searches(false)];
+  let storedBytes = 0;
+  for (const { key, value } of engine.range()) storedBytes += key.length + value.length;
+  return { storedBytes, indexingCpuMs, filtered, unfiltered };
 }
 
-console.log(
-  JSON.stringify({ partitioned: await measure('tenant'), plain: await measure(undefined) }),
-);
+await inFolder(async (folder) => {
+  const partitioned = await measure(`${folder}/partitioned`, 'tenant');
+  const plain = await measure(`${folder}/plain`, undefined);
+  // Partitions make an unfiltered search read more, so the plain index is the stricter baseline.
+  const share = partitioned.filtered.bytes / partitioned.unfiltered.bytes;
+  const shareOfPlain = partitioned.filtered.bytes / plain.unfiltered.bytes;
+  console.log(JSON.stringify({ partitioned, plain, share, shareOfPlain }));
+});

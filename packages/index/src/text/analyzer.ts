@@ -8,7 +8,7 @@ import { show } from '@ds/internal';
 import { invalidQuery } from '../errors.ts';
 import { FORMAT_1_TOKENIZER } from './format-1.ts';
 import type { Phrase } from './query.ts';
-import { unitsOf, withoutProclitics } from './subwords.ts';
+import { unitsOf, withoutClitics } from './subwords.ts';
 import { BIGRAM, PART_END, reversedTerm, STEMMED, termOf } from './terms.ts';
 import {
   asciiWords,
@@ -46,7 +46,7 @@ export type Sequence = readonly (readonly Pattern[])[];
 export class Analyzer {
   readonly tokenizer: Tokenizer;
   readonly format: number;
-  /** Whether bigrams and words without proclitics are indexed. */
+  /** Whether bigrams and words without clitics are indexed. */
   readonly hasSubwords: boolean;
   readonly #options: AnalyzerOptions;
 
@@ -92,7 +92,7 @@ export class Analyzer {
   /** The terms under which one occurrence of a word is indexed. */
   termsOf({ written, folded }: Word): string[] {
     const { stem, suffixes } = this.#options;
-    const spellings = this.hasSubwords ? [folded, ...withoutProclitics(folded)] : [folded];
+    const spellings = this.hasSubwords ? [folded, ...withoutClitics(folded, written)] : [folded];
     const terms = spellings.map(termOf);
     if (suffixes) terms.push(reversedTerm(folded));
     if (!stem) return terms;

@@ -35,7 +35,7 @@ export type Visit = (run: RunCursor, visible: DocumentSet | undefined, edits: nu
 /** What finding a run and testing a fuzzy term cost, relative to decoding one posting. */
 const RUN_COST = 4;
 const FUZZY_COST = 50;
-/** The terms of all documents have no prefix. */
+/** Without `partitionBy`, terms have no prefix. */
 const UNPARTITIONED = [''];
 
 export class Dictionary {
@@ -96,14 +96,16 @@ export class Dictionary {
 
   /** Visits each term from `gte` up to `lt` at least once, also those of deleted documents. */
   visitTerms(gte: string, lt: string, visit: (term: Uint8Array) => void): void {
-    const end = bytesOfTerm(lt);
-    this.#eachCursor((run) => {
-      let hasRun = run.seek(bytesOfTerm(gte));
-      while (hasRun && run.compareTerm(end, 0, end.length) < 0) {
-        visit(run.term);
-        hasRun = skipTo(run, Number.POSITIVE_INFINITY);
-      }
-    });
+    for (const partition of this.#partitions) {
+      const end = bytesOfTerm(partition + lt);
+      this.#eachCursor((run) => {
+        let hasRun = run.seek(bytesOfTerm(partition + gte));
+        while (hasRun && run.compareTerm(end, 0, end.length) < 0) {
+          visit(run.term.subarray(partition.length));
+          hasRun = skipTo(run, Number.POSITIVE_INFINITY);
+        }
+      });
+    }
   }
 
   #visitFuzzy(word: string, maxEdits: number, visit: Visit): void {

@@ -4,8 +4,9 @@
  * so every comparison is a range of terms, and reads only the documents that it matches.
  *
  * A filter alone cannot spare the pages of a common word if its documents are spread over all of
- * them. With `partitionBy`, each term of a document is therefore also written under the prefix of
- * the document's partition, and a search within that partition reads only those.
+ * them. `partitionBy` therefore hashes a document's value to one of a fixed number of partitions,
+ * whose prefix all its terms get. A search for that value reads one partition, and any other search
+ * reads all. Each posting is stored once; a partition per value would repeat the dictionary in each.
  */
 import { show, word } from '@ds/internal';
 import { corrupt, invalidQuery, invalidValue } from '../errors.ts';
@@ -15,7 +16,7 @@ import type { FieldTerms } from './analyzer.ts';
 import { afterPrefix, type Dictionary, type DocumentSet, justAfter } from './dictionary.ts';
 import { combine, Matches } from './matches.ts';
 import { hasMoreIn, type RunCursor, Varints } from './pages.ts';
-import { KEYWORD, PART_END, PARTITION, termOf, termOfBytes, wordOf } from './terms.ts';
+import { KEYWORD, partitionOf, termOf, termOfBytes, withoutPartition, wordOf } from './terms.ts';
 
 /** The number of matching documents that have one value in a field. */
 export interface FacetCount {
@@ -43,8 +44,6 @@ const TAG = { null: '0', boolean: 'b', number: 'n', string: 's' } as const;
 const STRING = word(512);
 const PARTITION_STRING = word(128);
 const MAX_VALUES = 10_000;
-/** For more partitions, the seeks in each one cost more than the common postings. */
-const MAX_PARTITIONS = 16;
 const SIGN = 1n << 63n;
 const ALL_BITS = 2n * SIGN - 1n;
 const float = new DataView(new ArrayBuffer(8));
@@ -59,7 +58,7 @@ export class Keywords {
     this.#partitionBy = partitionBy;
   }
 
-  /** Adds the terms of a record's values to its first field, and those of its partition to all. */
+  /** Adds the terms of a record's values to its first field, and moves all to its partition. */
   addTo(
     fields: readonly FieldTerms[],
     record: Readonly<Record<string, unknown>>,
@@ -71,18 +70,14 @@ export class Keywords {
     for (const name of this.#names) {
       const values = this.#valuesOf(record, name, what);
       for (const value of values) keywords.push(this.#prefixOf(name) + value);
-      if (name === this.#partitionBy) partition = partitionPrefix(values[0]!);
+      if (name === this.#partitionBy) partition = partitionOf(values[0]!);
     }
     return fields.map((field, number) => {
       const added = number === 0 ? keywords : [];
       const terms = [...field.terms, ...added];
       const positions = [...(field.positions ?? field.terms.keys()), ...added.map(() => 0)];
       if (partition === undefined) return { length: field.length, terms, positions };
-      return {
-        length: field.length,
-        terms: terms.concat(terms.map((term) => partition + term)),
-        positions: positions.concat(positions),
-      };
+      return { length: field.length, terms: terms.map((term) => partition + term), positions };
     });
   }
 
@@ -109,9 +104,8 @@ export class Keywords {
         count += 1;
       });
       if (count === 0) return;
-      const term = termOfBytes(run.term);
-      // The term may start with a partition.
-      counts.push({ value: decode(term.slice(term.indexOf(PART_END) + 1 + prefix.length)), count });
+      const term = withoutPartition(termOfBytes(run.term));
+      counts.push({ value: decode(term.slice(prefix.length)), count });
     });
     return sumFacets(counts);
   }
@@ -155,9 +149,9 @@ export class Keywords {
         (each) => each.column === this.#partitionBy && each.operator === 'in',
       );
       if (test?.operator !== 'in') return undefined;
-      for (const operand of test.operands) partitions.add(partitionPrefix(encodeOperand(operand)));
+      for (const operand of test.operands) partitions.add(partitionOf(encodeOperand(operand)));
     }
-    return partitions.size <= MAX_PARTITIONS ? [...partitions] : undefined;
+    return [...partitions];
   }
 
   /** The documents that pass all tests. In an array, one item must pass all tests of its field. */
@@ -238,10 +232,6 @@ function intersect(left: readonly Range[], right: readonly Range[]): Range[] {
     }
   }
   return shared;
-}
-
-function partitionPrefix(encoded: string): string {
-  return PARTITION + encoded + PART_END;
 }
 
 /** Undefined for what a field cannot hold. */

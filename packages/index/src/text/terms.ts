@@ -2,6 +2,7 @@
  * The terms of the dictionary. A term is UTF-8 with one character per byte, so that strings sort as
  * their keys do. Terms other than words start with a control character, and none contains NUL.
  */
+import { crc32 } from '@ds/internal';
 import { textOf, utf8 } from '../encoding.ts';
 import { NOT_ASCII } from './words.ts';
 
@@ -14,6 +15,20 @@ export const PARTITION = '\x05';
 export const FIRST_WORD = ' ';
 /** Joins the parts of a term. UTF-8 never has this byte. */
 export const PART_END = '\xff';
+
+/** The prefixes of the terms in an index with `partitionBy`. Their number is part of the format. */
+export const PARTITIONS: readonly string[] = /* @__PURE__ */ Array.from(
+  { length: 32 },
+  (_, number) => PARTITION + String.fromCharCode(0x20 + number),
+);
+
+export function partitionOf(encodedValue: string): string {
+  return PARTITIONS[crc32(bytesOfTerm(encodedValue)) % PARTITIONS.length]!;
+}
+
+export function withoutPartition(term: string): string {
+  return term.startsWith(PARTITION) ? term.slice(PARTITIONS[0]!.length) : term;
+}
 
 export function termOf(word: string): string {
   return NOT_ASCII.test(word) ? termOfBytes(utf8(word)) : word;

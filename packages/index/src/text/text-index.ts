@@ -61,6 +61,7 @@ import {
   type TextStatistics,
 } from './ranking.ts';
 import { type AnalyzedDocument, writeSegment } from './segment-builder.ts';
+import { PARTITIONS } from './terms.ts';
 
 /** An object whose indexed fields are strings, arrays of strings, or absent. */
 export type TextDocument = object;
@@ -78,8 +79,8 @@ export interface TextIndexOptions extends IndexOptions {
    */
   readonly filters?: readonly string[] | undefined;
   /**
-   * One of `filters`, such as a tenant. Postings are also stored by its value, so a search within
-   * one value reads little else. Makes the index up to five times as large.
+   * One of `filters`, such as a tenant. Postings are grouped by a hash of its value, so a search
+   * within one value reads little else. The index is larger, and a search across all values slower.
    */
   readonly partitionBy?: string | undefined;
   /**
@@ -150,7 +151,9 @@ export interface HighlightingTextIndex extends TextIndex {
   ): TextMatch[];
 }
 
-const FORMAT = 2;
+const FORMAT = 3;
+/** Format 2 has all its postings outside the partitions too, and only those are used. */
+const FIRST_PARTITIONED_FORMAT = 3;
 const MAX_FILTERS = 64;
 /** An update merges this many bytes, plus a multiple of what it adds or makes obsolete. */
 const MERGE_BASE_BYTES = 16_000;
@@ -214,23 +217,25 @@ class InvertedIndex
 {
   readonly #options: TextIndexOptions;
   readonly #fields: readonly string[];
-  readonly #keywords: Keywords;
-  /** Depends on the stored format, and so is set by `openText`. */
+  /** These depend on the stored format, and so are set by `openText`. */
   #analyzer!: Analyzer;
+  #keywords!: Keywords;
+  #isPartitioned = false;
   #directories: PageDirectories = new Map();
 
   constructor(options: TextIndexOptions) {
     super(options);
-    const { fields, filters = [], partitionBy } = options;
-    this.#options = { ...options, fields: { ...fields } };
+    const { fields, filters = [] } = options;
+    this.#options = { ...options, fields: { ...fields }, filters: [...new Set(filters)].sort() };
     this.#fields = Object.keys(fields).sort();
-    this.#keywords = new Keywords([...new Set(filters)].sort(), partitionBy);
   }
 
   async openText(): Promise<this> {
-    const { stem, analyzerVersion } = this.#options;
+    const { stem, analyzerVersion, filters = [], partitionBy } = this.#options;
     await this.openFormat('text', FORMAT, (format) => {
       this.#analyzer = new Analyzer(this.#options, format);
+      this.#isPartitioned = partitionBy !== undefined && format >= FIRST_PARTITIONED_FORMAT;
+      this.#keywords = new Keywords(filters, this.#isPartitioned ? partitionBy : undefined);
       return definitionOf(this.#options, this.#analyzer);
     });
     if (stem && analyzerVersion === undefined) {
@@ -302,13 +307,17 @@ class InvertedIndex
     const budget = new Budget('maxPostings', maxPostings);
     const directories = directoriesOf(store, keys, manifest, this.#directories);
     this.#directories = directories;
-    return { manifest, dictionary: new Dictionary({ store, keys, manifest, directories, budget }) };
+    const snapshot = { store, keys, manifest, directories, budget };
+    const partitions = this.#isPartitioned ? PARTITIONS : undefined;
+    return { manifest, dictionary: new Dictionary(snapshot, partitions) };
   }
 
   #read(query: string, options: SearchOptions) {
     this.checkNotDropped();
-    const { syntax, where, maxPostings = 5_000_000 } = options;
+    const { syntax, facets, maxPostings = 5_000_000 } = options;
     const { root, phrases } = this.#parse(query, syntax);
+    // The facets of a blank query are those of all documents.
+    const where = options.where ?? (facets?.length && query.trim() === '' ? {} : undefined);
     const weights = this.#weights(options);
     const { manifest, dictionary: whole } = this.#snapshot(maxPostings);
     const selection = where && this.#keywords.select(whole, where);
@@ -403,8 +412,8 @@ class InvertedIndex
       added.push(document);
     }
     const addedBytes = this.#addSegment(tx, manifest, added, firstDocument);
-    const { stem, suffixes, partitionBy } = this.#options;
-    const termsPerWord = (1 + (stem ? 1 : 0) + (suffixes ? 1 : 0)) * (partitionBy ? 2 : 1);
+    const { stem, suffixes } = this.#options;
+    const termsPerWord = 1 + (stem ? 1 : 0) + (suffixes ? 1 : 0);
     const changedBytes = addedBytes + obsoleteWords * BYTES_PER_WORD * termsPerWord;
     new Merger(tx, keys, manifest, live).run(MERGE_BASE_BYTES + MERGE_FACTOR * changedBytes);
     live.save(tx);

@@ -80,12 +80,39 @@ it('a search within a partition reads a small part of the postings', async () =>
     { body: 'common word', tenant: at % 500 },
   ]);
   const index = await open(entries, { filters: ['tenant'], partitionBy: 'tenant' });
-  const options = { where: { tenant: 7 }, facets: ['tenant'], maxPostings: 100 };
+  const options = { where: { tenant: 7 }, facets: ['tenant'], maxPostings: 400 };
   expect(index.search('common word', options).facets).toEqual({ tenant: [{ value: 7, count: 6 }] });
   expect(await codeOf(() => index.search('common word', { maxPostings: 5_000 }))).toBe(
     'INDEX_QUERY_LIMIT',
   );
 });
+
+it('partitions store each posting once', async () => {
+  const entries = Array.from({ length: 1_000 }, (_, at): [string, object] => [
+    `${at}`,
+    { body: 'a b c d e f g h i j k l', tenant: at },
+  ]);
+  const bytesOf = async (partitionBy: string | undefined): Promise<number> => {
+    const { store } = await open(entries, { filters: ['tenant'], partitionBy });
+    return [...store.range()].reduce((sum, { key, value }) => sum + key.length + value.length, 0);
+  };
+  expect(await bytesOf('tenant')).toBeLessThan(1.25 * (await bytesOf(undefined)));
+});
+
+it.each([undefined, 'tenant'])(
+  'the facets of a blank query count all documents, partitioned by %s',
+  async (partitionBy) => {
+    const entries = ['a', 'b', 'b'].map((tenant, at): [string, object] => [`${at}`, { tenant }]);
+    const index = await open(entries, { partitionBy });
+    const result = index.search(' ', { facets: ['tenant'] });
+    expect(result.facets!.tenant).toEqual([
+      { value: 'b', count: 2 },
+      { value: 'a', count: 1 },
+    ]);
+    expect(await searchShards([index], '', { facets: ['tenant'] })).toEqual(result);
+    expect(index.search('').total).toBe(0);
+  },
+);
 
 it('a filter skips the pages that hold none of its documents', async () => {
   const body = 'common '.repeat(100);

@@ -20,6 +20,7 @@ type Golden = Record<string, { changes: Change[]; entries: [string, string][] }>
 const FILES = {
   'index-v1.json': ['text', 'places', 'series', 'graph', 'bitmap'],
   'text-v2.json': ['filtered text'],
+  'text-v3.json': ['filtered text'],
 };
 const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
 
@@ -64,19 +65,22 @@ async function kvOf(changes: readonly Change[]) {
   return kv;
 }
 
+/** By kind: its newest version. */
 const GOLDEN: Golden = {};
+const VERSIONS: [kind: string, file: string, golden: Golden[string]][] = [];
 for (const [name, kinds] of Object.entries(FILES)) {
   const file = new URL(`../golden/${name}`, import.meta.url);
   // A golden is written once, when its version is introduced.
   if (!existsSync(file) && process.env.DS_WRITE_GOLDEN)
     writeFileSync(file, `${JSON.stringify(await record(kinds))}\n`);
   Object.assign(GOLDEN, JSON.parse(readFileSync(file, 'utf8')));
+  for (const kind of kinds) VERSIONS.push([kind, name, GOLDEN[kind]!]);
 }
 
-async function restore(kind: string): Promise<MemoryStore> {
+async function restore(kind: string, golden = GOLDEN[kind]!): Promise<MemoryStore> {
   const store = new MemoryStore();
   await store.write(
-    GOLDEN[kind]!.entries.map(([key, value]) => ({
+    golden.entries.map(([key, value]) => ({
       type: 'put',
       key: Buffer.from(key, 'base64'),
       value: Buffer.from(value, 'base64'),
@@ -85,15 +89,18 @@ async function restore(kind: string): Promise<MemoryStore> {
   return store;
 }
 
-it.each(Object.keys(SUBJECTS))('the golden of %s opens whole, and takes updates', async (kind) => {
+it.each(VERSIONS)('%s in %s opens whole, and takes updates', async (kind, _file, golden) => {
   const subject = SUBJECTS[kind]!;
   const [stored, rebuilt] = [
-    await subject.open(await restore(kind)),
+    await subject.open(await restore(kind, golden)),
     await subject.open(new MemoryStore()),
   ];
-  await rebuilt.index.write(GOLDEN[kind]!.changes);
+  await rebuilt.index.write(golden.changes);
   expect(stored.observe()).toEqual(rebuilt.observe());
-  for (const { index } of [stored, rebuilt]) await index.delete(subject.id(1));
+  for (const { index } of [stored, rebuilt]) {
+    await index.delete(subject.id(1));
+    await index.put(subject.id(20), subject.value(seededRandom(1)));
+  }
   expect(stored.observe()).toEqual(rebuilt.observe());
 });
 
@@ -112,7 +119,7 @@ it('version 1 of the checkpoints is understood', async () => {
 it('a later format is rejected', async () => {
   const store = await restore('text');
   await store.write([
-    { type: 'put', key: new Keys('text').of(SPACE.header), value: encodeJson({ format: 3 }) },
+    { type: 'put', key: new Keys('text').of(SPACE.header), value: encodeJson({ format: 4 }) },
   ]);
   expect(await codeOf(() => SUBJECTS.text!.open(store))).toBe('INDEX_FORMAT');
 });

@@ -37,6 +37,17 @@ it.each([
   ['โรงพยาบาล', 'พยาบาล'],
   ['قرأت الكتاب', 'كتاب'],
   ['ובספרייה', 'ספרייה'],
+  ['وبكتابهم', 'كتاب'],
+  ['مدرستها', 'مدرسة'],
+  ['اختر ملفًا', 'ملف'],
+  ['للكتاب', 'الكتاب'],
+  ['سيتم', 'يتم'],
+  ['النص', 'نص'],
+  ['השם', 'שם'],
+  ['בספריהם', 'ספר'],
+  ['מכתבך', 'מכתב'],
+  ['שלומו', 'שלום'],
+  ['משפחתו', 'משפחה'],
   ['データベース', 'デタベース~1 OR データベーズ~1'],
 ])('%s contains %s', async (body, query) => {
   expect((await open(body)).search(query).total).toBe(1);
@@ -62,6 +73,8 @@ it.each([
   ['バス', 'パス'],
   ['東京、都', '京都'],
   ['ป่า', 'ป้า'],
+  ['مكتبة', 'مكتب'],
+  ['מים', 'ים'],
 ])('%s does not contain %s', async (body, query) => {
   expect((await open(body)).search(query).total).toBe(0);
 });
@@ -109,7 +122,7 @@ it('every kind of query matches by stem, and counts an occurrence once', async (
   expect(index.search('she running', { syntax: 'typeahead' }).total).toBe(1);
 });
 
-it.each([1, 2])('format %i detects a stemmer that differs in one indexed word', async (format) => {
+it.each([1, 3])('format %i detects a stemmer that differs in one indexed word', async (format) => {
   const probes = 'running generously studies organization chevaux hausern canciones';
   const store = format === 1 ? await format1(probes) : new MemoryStore();
   const except = (exception: string) => (word: string) => (word === exception ? 'x' : word);
