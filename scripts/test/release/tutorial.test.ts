@@ -45,6 +45,7 @@ async function follow(name: string, pages: readonly string[]): Promise<void> {
   const logs = join(scratch, name, 'logs');
   const packed = installedNames(read(pages[0]!)).filter((each: string) => each.startsWith('@ds/'));
   install(project, packed);
+  if (name === 'tutorial') installTools(project);
 
   // One shell runs everything, because a step uses the variables and processes of earlier ones.
   const withFreePorts = await portMapping();
@@ -93,6 +94,15 @@ function install(project: string, names: readonly string[]): void {
       symlinkSync(join(dir, file), join(modules, '.bin', command));
     }
   }
+}
+
+/** Links what the tutorial installs from the registry. */
+function installTools(project: string): void {
+  const modules = join(project, 'node_modules');
+  mkdirSync(join(modules, '@types'));
+  symlinkSync(join(ROOT, 'node_modules/@types/node'), join(modules, '@types/node'));
+  symlinkSync(join(ROOT, 'packages/cluster/node_modules/zod'), join(modules, 'zod'));
+  symlinkSync(join(ROOT, 'node_modules/typescript-native/bin/tsc'), join(modules, '.bin/tsc'));
 }
 
 /** Shifts the ports by one offset, since a member's HTTP port follows from its own. */

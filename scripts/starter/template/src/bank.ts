@@ -1,5 +1,5 @@
 /** The application. It uses only the cluster, so the same code runs in the simulator. */
-import type { Cluster } from '@ds/cluster';
+import type { ClusterHandle } from '@ds/cluster';
 
 export const OPENING_BALANCE = 100;
 
@@ -13,25 +13,31 @@ export interface Transfer {
 
 export type Outcome = 'paid' | 'insufficient funds';
 
+/** The balance of an account, or the outcome of a transfer. */
+type Stored = number | Outcome;
+
+const asBalance = (stored: Stored | undefined): number =>
+  typeof stored === 'number' ? stored : OPENING_BALANCE;
+
 export interface Bank {
   balance(account: string): Promise<number>;
   transfer(transfer: Transfer): Promise<Outcome>;
 }
 
-export async function openBank(cluster: Cluster): Promise<Bank> {
-  const store = await cluster.store('bank', { topology: 'raft' }, { encoding: 'json' });
+export async function openBank(cluster: ClusterHandle): Promise<Bank> {
+  const store = await cluster.store<Stored>('bank', { topology: 'raft' }, { encoding: 'json' });
   return {
     async balance(account) {
       const entry = await store.get(`account/${account}`);
-      return entry?.value ?? OPENING_BALANCE;
+      return asBalance(entry?.value);
     },
 
     transfer: ({ id, from, to, amount }) =>
       store.transaction(async (tx): Promise<Outcome> => {
-        const earlier: Outcome | undefined = await tx.get(`transfer/${id}`);
-        if (earlier !== undefined) return earlier;
+        const earlier = await tx.get(`transfer/${id}`);
+        if (typeof earlier === 'string') return earlier;
         const balanceOf = async (account: string): Promise<number> =>
-          (await tx.get(`account/${account}`)) ?? OPENING_BALANCE;
+          asBalance(await tx.get(`account/${account}`));
         const available = await balanceOf(from);
         const outcome = available >= amount ? 'paid' : 'insufficient funds';
         if (outcome === 'paid') {
