@@ -105,6 +105,9 @@ importers:
       '@types/node':
         specifier: 20.19.25
         version: 20.19.25
+      esbuild:
+        specifier: 0.27.7
+        version: 0.27.7
       fast-check:
         specifier: 4.10.2
         version: 4.10.2

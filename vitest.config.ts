@@ -1,11 +1,10 @@
 // Tests come in two tiers, selected by DS_TIER: `quick` for `npm test`, `release` for
 // `npm run test:release`. Without DS_TIER, as in `npx vitest packages/raft`, every test runs.
-import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-/** Release tier only. Each file gets its own process. */
+/** Release tier only. Without a tier, too, each file gets its own process. */
 const SLOW = [
   '**/*.slow.test.ts',
   '**/planted*.test.ts',
@@ -78,8 +77,8 @@ const RELEASE_ONLY = [...SLOW, ...HEAVY];
 const SIMULATIONS = ['**/test/simulation/**/*.test.ts', '**/simulation.test.ts'];
 
 /**
- * Quick tests that change or observe global state, and so get their own process. The other files
- * of a package share one, which saves more than a second per file.
+ * Quick tests that change or observe global state, and so get their own process. All other quick
+ * tests share a few, which saves more than a second per file.
  */
 const QUICK_ISOLATED = [
   'apps/compat/test/wire/*.test.ts',
@@ -89,27 +88,50 @@ const QUICK_ISOLATED = [
 /** The share of each simulation's seeds that fits the tier's time budget. */
 const SEED_FACTORS: Record<string, string> = { quick: '0.1', release: '0.3' };
 
-const { DS_TIER: tier, DS_SEEDS, DS_FIRST_SEED, DS_TEST_FOLDER } = process.env;
-const FOLDERS = '{packages,apps,scripts}';
-const anywhere = (patterns: string[]) => patterns.map((pattern) => `${FOLDERS}/${pattern}`);
+const { DS_TIER: tier, DS_SEEDS, DS_FIRST_SEED } = process.env;
+const anywhere = (patterns: string[]) => patterns.map((each) => `{packages,apps,scripts}/${each}`);
 const exclude = ['**/{node_modules,dist,.ds}/**', ...(tier === 'quick' ? RELEASE_ONLY : [])];
-const isolated = [
-  ...(tier === 'quick' ? [] : anywhere(SLOW)),
-  ...(tier === 'release' ? [] : QUICK_ISOLATED),
-];
-// A turbo task names its folder, because searching the whole repository takes half a second.
-const shared =
+// Every file of the release tier runs for long enough to pay for a process of its own.
+const isolated =
   tier === 'release'
-    ? [...HEAVY, ...anywhere(SIMULATIONS)]
-    : [`${DS_TEST_FOLDER ?? FOLDERS}/**/*.test.ts`];
+    ? [...anywhere([...SLOW, ...SIMULATIONS]), ...HEAVY]
+    : [...anywhere(SLOW), ...QUICK_ISOLATED];
+const shared = tier === 'release' ? [] : anywhere(['**/*.test.ts']);
 
 // Packages are tested from their sources, so no build has to come first.
 const conditions = ['@ds/source', 'node'];
 
-// vitest deletes its cache when the lockfile changes, which races between concurrent turbo tasks.
-// One directory per lockfile is never deleted.
-const lockfile = readFileSync(new URL('pnpm-lock.yaml', import.meta.url));
-const fsModuleCachePath = `node_modules/.vitest-${createHash('sha256').update(lockfile).digest('hex').slice(0, 12)}`;
+/** These mock or reload modules, which only Vite's module runner can do on Node 20. */
+const MOCKING = [
+  'apps/notes/test/unit/note-cache.test.ts',
+  'packages/saga/test/unit/definitions.test.ts',
+];
+
+// The projects' own value would override this flag.
+const hasWorkersFlag = process.argv.some((argument) => /^--max-?workers/i.test(argument));
+
+const SETUP = 'scripts/testing/setup.ts';
+
+/** Node imports the modules itself, which loads and runs them faster than Vite's module runner. */
+const nativeImports = {
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+  setupFiles: ['scripts/testing/register-typescript.mjs', SETUP],
+};
+
+/**
+ * Keeps a member's files together, so that its result is known early. Within a project the
+ * order depends only on the paths, so a run is repeatable. The longest files are in `scripts` and
+ * `apps`, which therefore come first.
+ */
+class ByMember extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const keyOf = ({ project, moduleId }: TestSpecification): string => {
+      const path = moduleId.slice(this.ctx.config.root.length);
+      return `${project.name} ${path.startsWith('/scripts/') ? 0 : 1} ${path}`;
+    };
+    return files.toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
+  }
+}
 
 export default defineConfig({
   resolve: { conditions },
@@ -118,27 +140,31 @@ export default defineConfig({
     // Timeouts only catch hangs. They are generous because the machine may be busy.
     testTimeout: 600_000,
     hookTimeout: 600_000,
-    // turbo already runs several packages in parallel. A second worker would load and compile the
-    // package's modules again, which is a large part of a quick run. Unset without a tier, because
-    // the projects' value would override `--maxWorkers`.
-    ...(tier && { maxWorkers: tier === 'quick' ? 1 : availableParallelism() }),
     env: {
       DS_SEEDS: DS_SEEDS || SEED_FACTORS[tier ?? ''] || '1',
       DS_FIRST_SEED: DS_FIRST_SEED || '0',
     },
-    setupFiles: ['scripts/testing/setup.ts'],
-    experimental: { fsModuleCache: true, fsModuleCachePath },
+    // A worker sometimes waits for I/O, and the extra one fills those gaps.
+    ...(tier && !hasWorkersFlag && { maxWorkers: availableParallelism() + 1 }),
+    sequence: { setupFiles: 'list', sequencer: ByMember },
     projects: [
       {
         extends: true,
         test: {
+          ...nativeImports,
           name: 'shared',
           isolate: false,
+          // Simulations allocate fast, and most of it is garbage by the next collection.
+          execArgv: ['--max-semi-space-size=32'],
           include: shared,
-          exclude: [...exclude, ...isolated],
+          exclude: [...exclude, ...isolated, ...MOCKING],
         },
       },
-      { extends: true, test: { name: 'isolated', include: isolated, exclude } },
+      { extends: true, test: { ...nativeImports, name: 'isolated', include: isolated, exclude } },
+      {
+        extends: true,
+        test: { name: 'mocking', setupFiles: [SETUP], include: tier === 'release' ? [] : MOCKING },
+      },
     ],
   },
 });

@@ -1,9 +1,6 @@
 // Bundles a program of an installed project for browsers, minified, as a user's bundler would.
-import { createRequire } from 'node:module';
+import * as esbuild from 'esbuild';
 import { build as vite } from 'vite';
-
-// esbuild is resolved through tsup, which depends on it.
-const esbuild = createRequire(createRequire(import.meta.url).resolve('tsup'))('esbuild');
 
 /** @type {Record<string, (project: string, file: string) => Promise<string>>} */
 export const BUNDLERS = {

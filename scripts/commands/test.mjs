@@ -1,20 +1,32 @@
-// `npm test` and `npm run test:release`: runs turbo tasks, then counts the results of all of them.
-// A task that passes prints one line, and one that fails its whole log.
+// `npm test` and `npm run test:release`: runs the checks through turbo and the tests in one vitest,
+// then counts the results of all of them. A member whose inputs have passed before is not run again.
 import { existsSync, readdirSync, rmSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
-import { join, relative } from 'node:path';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { build } from '../setup/build.mjs';
+import { build, turbo } from '../setup/build.mjs';
 import { handOver } from '../setup/child.mjs';
-import { pnpmCommand } from '../setup/pnpm.mjs';
 import { Stop } from '../setup/stop.mjs';
 import { members, ROOT, readJson } from '../setup/workspace.mjs';
 import { environmentHash } from '../testing/environment.mjs';
-import { countResults, reportPath, summaryLine, taskLine } from '../testing/report.mjs';
-import { watchReports } from '../testing/watch-reports.mjs';
+import { nameOf } from '../testing/member-reporter.mjs';
+import {
+  countResults,
+  readReport,
+  reportPath,
+  summaryLine,
+  taskLine,
+  writeReport,
+} from '../testing/report.mjs';
+
+/**
+ * @typedef {import('../testing/report.mjs').TaskResult} TaskResult
+ * @typedef {{ force: boolean, verbose: boolean }} Flags
+ */
 
 const CHECKS = ['lint', 'typecheck', 'boundaries'];
 const RUN_SUMMARIES = join(ROOT, '.turbo', 'runs');
+const VITEST_TASK = join(ROOT, 'scripts/testing/vitest-task.mjs');
+const IS_CI = process.env.CI === 'true';
 
 /** The tier of each task that runs vitest. */
 const TIERS = {
@@ -32,23 +44,12 @@ export async function run(args) {
   const { selection, force, json, verbose } = parse(args);
   // The install tests pack the built packages.
   if (selection.includes('//#test:installs')) await build([]);
-  const isCi = process.env.CI === 'true';
-  const printed = new Set();
-  const print = (/** @type {import('../testing/report.mjs').TaskResult} */ result) => {
-    const line = taskLine(result, isCi);
-    if (!printed.has(line)) console.log(line);
-    printed.add(line);
-  };
-  const stopWatching = watchReports(reportsOf(selection), (task, files) =>
-    print({ task, ok: true, files }),
-  );
-  const logs = `--output-logs=${verbose ? 'full' : 'errors-only'}`;
-  const tasks = await runTasks([...selection, logs, ...(force ? ['--force'] : [])]);
-  stopWatching();
-  // The checks, cached results, and tasks that failed outside their tests have no line yet.
-  for (const task of tasks) print(task);
+  const tests = selection.filter((taskId) => tierOf(taskId) !== undefined);
+  const checks = selection.filter((taskId) => tierOf(taskId) === undefined);
+  const flags = { force, verbose };
+  const results = await Promise.all([runChecks(checks, flags), runTests(tests, flags)]);
 
-  const totals = countResults(tasks, isCi);
+  const totals = countResults(results.flat(), IS_CI);
   for (const title of totals.skipped) console.log(`skipped: ${title}`);
   for (const title of totals.failed) console.log(`FAILED: ${title}`);
   console.log(`\n${summaryLine(totals)}`);
@@ -99,52 +100,90 @@ export function parse(args) {
 }
 
 /**
- * @param {string[]} selection
- * @returns {Map<string, string>} the report file of each vitest task
+ * @param {string} taskId
+ * @returns {string | undefined}
  */
-function reportsOf(selection) {
-  const all = [...members('packages'), ...members('apps')];
-  const reports = new Map();
-  for (const taskId of selection) {
-    const [name, task] = taskId.split('#');
-    if (!Object.hasOwn(TIERS, task)) continue;
-    const dir = all.find(({ manifest }) => manifest.name === name)?.dir ?? join(ROOT, 'scripts');
-    reports.set(taskId, reportPath(dir, TIERS[task]));
-  }
-  return reports;
+function tierOf(taskId) {
+  return TIERS[taskId.split('#').at(-1)];
 }
 
 /**
- * @param {string[]} selection
- * @returns {Promise<import('../testing/report.mjs').TaskResult[]>}
+ * Prints one line for each check, and the whole log of one that fails.
+ * @param {string[]} checks
+ * @param {Flags} flags
+ * @returns {Promise<TaskResult[]>}
  */
-async function runTasks(selection) {
+async function runChecks([first, ...others], { force, verbose }) {
+  if (first === undefined) return [];
   rmSync(RUN_SUMMARIES, { recursive: true, force: true });
-  const flags = ['--continue=dependencies-successful', '--summarize', '--log-order=grouped'];
-  // A quick task has one worker, which sometimes waits for I/O. The extra task fills those gaps.
-  const isRelease = selection.some((task) => TIERS[task.split('#').at(-1)] === 'release');
-  const concurrency = `--concurrency=${availableParallelism() + (isRelease ? 0 : 1)}`;
-  const turbo = pnpmCommand(['exec', 'turbo', 'run', ...selection, ...flags, concurrency]);
-  // The test tasks hash every DS_* variable.
-  const env = { DS_ENVIRONMENT: environmentHash() };
-  const code = await handOver(...turbo, { cwd: ROOT, env });
-  if (!existsSync(RUN_SUMMARIES)) return [{ task: 'turbo', ok: false }];
+  const flags = ['--continue=dependencies-successful', '--summarize'];
+  flags.push(`--output-logs=${verbose ? 'full' : 'errors-only'}`, ...(force ? ['--force'] : []));
+  const { code, output } = await turbo(first, [...others, ...flags]);
+  if (code !== 0 || verbose) console.log(output);
 
-  const { tasks } = readJson(join(RUN_SUMMARIES, readdirSync(RUN_SUMMARIES)[0]));
-  const results = tasks.filter(({ command }) => command !== '<NONEXISTENT>').map(resultOf);
-  const isExplained = code === 0 || results.some(({ ok }) => !ok);
-  return isExplained ? results : [...results, { task: 'turbo', ok: false }];
+  const [summary] = existsSync(RUN_SUMMARIES) ? readdirSync(RUN_SUMMARIES) : [];
+  const results = (summary ? readJson(join(RUN_SUMMARIES, summary)).tasks : [])
+    .filter(({ command }) => command !== '<NONEXISTENT>')
+    .map(({ taskId, execution }) => ({
+      task: taskId.replace('//#', ''),
+      ok: execution?.exitCode === 0,
+    }));
+  if (code !== 0 && results.every(({ ok }) => ok)) results.push({ task: 'turbo', ok: false });
+  for (const result of results) console.log(taskLine(result, IS_CI));
+  return results;
 }
 
-/** @returns {import('../testing/report.mjs').TaskResult} */
-function resultOf({ taskId, task, directory, execution }) {
-  const ok = execution?.exitCode === 0;
-  if (!Object.hasOwn(TIERS, task)) return { task: taskId, ok };
-  const report = reportPath(join(ROOT, directory || 'scripts'), TIERS[task]);
-  if (!existsSync(report)) return { task: taskId, ok: false };
-  const files = readJson(report).testResults.map((file) => ({
-    ...file,
-    name: relative(ROOT, file.name),
-  }));
-  return { task: taskId, ok, files };
+/**
+ * @param {string[]} taskIds of one tier
+ * @param {Flags} flags
+ * @returns {Promise<TaskResult[]>}
+ */
+async function runTests(taskIds, { force, verbose }) {
+  if (taskIds.length === 0) return [];
+  const tier = tierOf(taskIds[0]);
+  /** @type {TaskResult[]} */
+  const results = [];
+  const outdated = [];
+  for (const { dir, hash } of await hashInputs(taskIds)) {
+    const report = force || hash === undefined ? undefined : readReport(dir, tier);
+    if (report !== undefined && report.hash === hash) {
+      const result = { task: nameOf(dir), ok: true, files: report.files };
+      console.log(`${taskLine(result, IS_CI)} (cached)`);
+      results.push(result);
+    } else {
+      rmSync(reportPath(dir, tier), { force: true });
+      outdated.push({ dir, hash });
+    }
+  }
+  if (outdated.length === 0) return results;
+
+  const args = [tier, ...(verbose ? [] : ['--quiet']), ...outdated.map(({ dir }) => dir)];
+  const code = await handOver(process.execPath, [VITEST_TASK, ...args], { cwd: ROOT });
+  for (const { dir, hash } of outdated) {
+    const report = readReport(dir, tier);
+    const result = { task: nameOf(dir), ok: report?.ok ?? false, files: report?.files };
+    const hasPassed = countResults([result], IS_CI).failed.length === 0;
+    if (hasPassed && report.isReusable) writeReport(dir, tier, { ...report, hash });
+    results.push(result);
+  }
+  const isExplained = code === 0 || countResults(results, false).failed.length > 0;
+  return isExplained ? results : [...results, { task: 'an error outside every test', ok: false }];
+}
+
+/**
+ * Asks turbo for the hash of each task's inputs, which turbo.json lists.
+ * @param {string[]} taskIds
+ * @returns {Promise<{ dir: string, hash: string | undefined }[]>} no hash if caching is off
+ */
+async function hashInputs(taskIds) {
+  const [first, ...others] = taskIds;
+  const { code, output, stdout } = await turbo(first, [...others, '--dry=json']);
+  if (code !== 0) throw new Stop(`turbo could not hash the inputs of the tests:\n${output}`);
+  const environment = environmentHash();
+  return JSON.parse(stdout)
+    .tasks.filter(({ taskId }) => taskIds.includes(taskId))
+    .map(({ directory, hash, resolvedTaskDefinition }) => ({
+      dir: join(ROOT, directory || 'scripts'),
+      hash: resolvedTaskDefinition.cache ? `${hash} ${environment}` : undefined,
+    }));
 }

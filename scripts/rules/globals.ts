@@ -93,10 +93,12 @@ const FORBIDDEN = new Set([
   ...['localStorage', 'sessionStorage', 'indexedDB', 'navigator', 'eval'],
 ]);
 
-/** Parsing a file is expensive, so it is skipped unless one of these words occurs. */
+/** Parsing a file is expensive, so it is skipped unless one of these words occurs in its code. */
 const SUSPECT = new RegExp(
-  `\\b(${[...FORBIDDEN, 'Date', 'AbortSignal', 'Math(?!\\.(?!random))'].join('|')})\\b`,
+  `\\b(${[...FORBIDDEN, 'Date', '(?<!\\?: )AbortSignal', 'Math(?!\\.(?!random))'].join('|')})\\b`,
 );
+/** Comments that begin a line. */
+const COMMENTS = /^\s*(\/\/.*|\/\*[\s\S]*?\*\/)/gm;
 
 const CALENDAR = new Set(['UTC', 'parse', 'prototype']);
 
@@ -118,8 +120,12 @@ function isBuiltin(specifier: string): boolean {
 }
 
 function globalReferences(source: Source): Fault[] {
-  if (!SUSPECT.test(source.text)) return [];
-  const tree = ts.createSourceFile(source.file, source.text, ts.ScriptTarget.Latest, true);
+  if (!SUSPECT.test(source.text.replace(COMMENTS, ''))) return [];
+  const options = {
+    languageVersion: ts.ScriptTarget.Latest,
+    jsDocParsingMode: ts.JSDocParsingMode.ParseNone,
+  };
+  const tree = ts.createSourceFile(source.file, source.text, options, true);
   let checker: ts.TypeChecker | undefined;
   const faults: Fault[] = [];
   const visit = (node: ts.Node): void => {

@@ -15,7 +15,7 @@ export interface Import {
 }
 
 export function importsOf({ file, text }: Source): Import[] {
-  const source = ts.createSourceFile(file, text, {
+  const source = ts.createSourceFile(file, partWithImports(text), {
     languageVersion: ts.ScriptTarget.Latest,
     jsDocParsingMode: ts.JSDocParsingMode.ParseNone,
   });
@@ -31,6 +31,13 @@ export function importsOf({ file, text }: Source): Import[] {
   };
   visit(source);
   return found;
+}
+
+/** Parsing is expensive, and the imports of most files end within their first lines. */
+function partWithImports(text: string): string {
+  if (/\b(import|require)\s*\(/.test(text)) return text;
+  const last = [...text.matchAll(/\b(from|import)\s*['"].*/g)].at(-1);
+  return last === undefined ? '' : text.slice(0, last.index + last[0].length);
 }
 
 function askedBy(node: ts.Node): { specifier: ts.StringLiteral; typeOnly: boolean } | undefined {

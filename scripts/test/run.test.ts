@@ -1,7 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { parse as parseDocs } from '../commands/docs.mjs';
 import { passed as plantedPassed } from '../commands/planted.mjs';
 import { passed as soakPassed } from '../commands/soak.mjs';
@@ -9,7 +6,6 @@ import { parse } from '../commands/test.mjs';
 import { handOver } from '../setup/child.mjs';
 import { members } from '../setup/workspace.mjs';
 import { countResults, summaryLine, taskLine } from '../testing/report.mjs';
-import { watchReports } from '../testing/watch-reports.mjs';
 
 describe('the selection of tasks', () => {
   const all = [...members('packages'), ...members('apps')];
@@ -66,10 +62,10 @@ describe('the final count', () => {
   it('is preceded by one line for each package and check', () => {
     const files = [file('passed', ['passed', 'passed'])];
     const lines = [
-      { task: '@ds/raft#test', ok: true, files },
-      { task: '@ds/raft#test:release', ok: false, files },
-      { task: '//#test:scripts', ok: true, files },
-      { task: '//#lint', ok: false },
+      { task: 'raft', ok: true, files },
+      { task: 'raft', ok: false, files },
+      { task: 'scripts', ok: true, files },
+      { task: 'lint', ok: false },
     ].map((result) => taskLine(result, false).replace(/ +/g, ' '));
     expect(lines).toEqual([
       '✓ raft 2 passed, 0 failed',
@@ -90,7 +86,6 @@ describe('the final count', () => {
         'differs',
         `\u001b[31mError: 1 is not 2\u001b[39m\n\n${'x'.repeat(999)}\n  at a\n  at b`,
       ),
-      failed('hangs', 'Error: STACK_TRACE_ERROR\n    at c'),
     ];
     const files = [
       { name: 'a.test.ts', status: 'failed', assertionResults },
@@ -98,7 +93,6 @@ describe('the final count', () => {
     ];
     expect(countResults([{ task: 'task', ok: false, files }], false).failed).toEqual([
       `a.test.ts: differs\n    Error: 1 is not 2\n    ${'x'.repeat(300)}\n    at a`,
-      'a.test.ts: hangs\n    Error: timed out\n    at c',
       'log.test.ts\n    Cannot find module',
     ]);
   });
@@ -118,28 +112,6 @@ it('planted bugs pass only when there are some and all are caught', () => {
 
 it('a program that is handed the terminal gives its exit code', async () => {
   expect(await handOver(process.execPath, ['-e', 'process.exit(3)'])).toBe(3);
-});
-
-it('a report is announced once it is whole, and never if an earlier run left it', () => {
-  const dir = mkdtempSync(join(tmpdir(), 'ds-reports-'));
-  vi.useFakeTimers();
-  onTestFinished(() => {
-    vi.useRealTimers();
-    rmSync(dir, { recursive: true });
-  });
-  const reports = new Map(['old', 'new'].map((task) => [task, join(dir, task)]));
-  const announced: string[] = [];
-  const afterWriting = (task: string, text: string): string[] => {
-    writeFileSync(join(dir, task), text);
-    vi.advanceTimersByTime(5_000);
-    return announced;
-  };
-
-  afterWriting('old', '{"testResults":[]}');
-  const stop = watchReports(reports, (task) => announced.push(task));
-  expect(afterWriting('new', '{"testRes')).toEqual([]);
-  expect(afterWriting('new', '{"testResults":[]}')).toEqual(['new']);
-  stop();
 });
 
 it('npm run docs rejects an invalid port and an unknown flag', () => {

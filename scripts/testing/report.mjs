@@ -1,5 +1,6 @@
 // Adds up the vitest reports of one run into a line per task and the final `N passed, N failed` line.
-import { join } from 'node:path';
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 
 const MAX_CAUSE_LINES = 3;
@@ -8,8 +9,11 @@ const MAX_CAUSE_COLUMNS = 300;
 /**
  * @typedef {{ passed: number, failed: string[], skipped: string[] }} Totals
  * @typedef {{ status: string, fullName: string, failureMessages?: string[] | null }} TestResult
- * @typedef {{ name: string, status: string, message?: string, assertionResults: TestResult[] }} FileResult
+ * @typedef {{ name: string, status: string, message?: string, durationMs?: number,
+ *   assertionResults: TestResult[] }} FileResult
  * @typedef {{ task: string, ok: boolean, files?: FileResult[] }} TaskResult
+ * @typedef {{ ok: boolean, isReusable: boolean, files: FileResult[], hash?: string }} Report
+ *   One member's results of one tier. `hash` covers the inputs of a run that passed.
  */
 
 /**
@@ -19,6 +23,28 @@ const MAX_CAUSE_COLUMNS = 300;
  */
 export function reportPath(dir, tier) {
   return join(dir, '.ds', `${tier}-tests.json`);
+}
+
+/**
+ * @param {string} dir
+ * @param {string} tier
+ * @returns {Report | undefined}
+ */
+export function readReport(dir, tier) {
+  const file = reportPath(dir, tier);
+  return existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : undefined;
+}
+
+/**
+ * @param {string} dir
+ * @param {string} tier
+ * @param {Report} report
+ */
+export function writeReport(dir, tier, report) {
+  const file = reportPath(dir, tier);
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(`${file}.partial`, JSON.stringify(report));
+  renameSync(`${file}.partial`, file);
 }
 
 /**
@@ -59,8 +85,6 @@ export function countResults(tasks, isCi) {
  */
 function withCause(title, message = '') {
   const lines = stripVTControlCharacters(message)
-    // vitest's JSON report holds the stack, where a timeout has only this placeholder.
-    .replace(/^Error: STACK_TRACE_ERROR/, 'Error: timed out')
     .split('\n')
     .map((line) => line.trim().slice(0, MAX_CAUSE_COLUMNS))
     .filter((line) => line !== '');
@@ -85,6 +109,6 @@ export function summaryLine({ passed, failed, skipped }) {
 export function taskLine(result, isCi) {
   const totals = countResults([result], isCi);
   const mark = totals.failed.length === 0 ? '✓' : '✗';
-  const name = result.task.replace(/^\/\/#(test:)?|^@ds\/|#test(:release)?$/g, '');
-  return result.files ? `${mark} ${name.padEnd(16)} ${summaryLine(totals)}` : `${mark} ${name}`;
+  const { task, files } = result;
+  return files ? `${mark} ${task.padEnd(16)} ${summaryLine(totals)}` : `${mark} ${task}`;
 }

@@ -2,7 +2,8 @@
 import { createHash } from 'node:crypto';
 import { relative } from 'node:path';
 import fc from 'fast-check';
-import { beforeEach, expect } from 'vitest';
+import { afterAll, beforeEach, expect } from 'vitest';
+import { disableAsyncContexts } from './async-contexts.ts';
 
 const { DS_SEED, DS_FIRST_SEED } = process.env;
 const seed = Number(DS_SEED || DS_FIRST_SEED);
@@ -30,3 +31,4 @@ function reseed(scope: string): void {
 
 reseed(relative(process.cwd(), expect.getState().testPath ?? ''));
 beforeEach(({ task }) => reseed(task.id));
+afterAll(disableAsyncContexts);

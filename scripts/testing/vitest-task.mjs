@@ -1,24 +1,29 @@
-// The `test` and `test:release` task of every workspace member: runs the member's tests of one tier
-// with the root vitest.config.ts, and writes the report that `npm test` counts.
+// Runs one tier of the tests of some workspace members with the root vitest.config.ts, and writes
+// the reports that `npm test` counts. All members share one vitest, so that the modules which they
+// have in common are loaded and optimized once per worker.
 //
-// usage: node vitest-task.mjs quick|release [FOLDER]   (default: the working directory)
-import { rmSync } from 'node:fs';
-import { join, relative, resolve, sep } from 'node:path';
+// usage: node vitest-task.mjs quick|release [--quiet] [FOLDER...]   (default: the working directory)
+import { join, relative, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
 import { startVitest } from 'vitest/node';
 import { ROOT } from '../setup/workspace.mjs';
-import { reportPath } from './report.mjs';
+import { MemberReporter } from './member-reporter.mjs';
 
-const [tier, folder = '.'] = process.argv.slice(2);
-const dir = resolve(folder);
+const { values, positionals } = parseArgs({
+  options: { quiet: { type: 'boolean', default: false } },
+  allowPositionals: true,
+});
+const [tier, ...folders] = positionals;
+const dirs = (folders.length > 0 ? folders : ['.']).map((folder) => resolve(folder));
 
-rmSync(reportPath(dir, tier), { force: true });
 // Tests resolve paths such as DS_DATA against the repository root.
 process.chdir(ROOT);
 process.env.DS_TIER = tier;
-process.env.DS_TEST_FOLDER = relative(ROOT, dir).replaceAll(sep, '/');
+const reporter = new MemberReporter(dirs, tier);
 // Without the trailing separator, packages/storage would also match packages/storage-lsm.
-await startVitest('test', [join(relative(ROOT, dir), '/')], {
+const filters = dirs.map((dir) => join(relative(ROOT, dir), '/'));
+await startVitest('test', filters, {
   run: true,
   passWithNoTests: true,
-  reporters: ['default', ['json', { outputFile: reportPath(dir, tier) }]],
+  reporters: values.quiet ? [reporter] : ['default', reporter],
 });

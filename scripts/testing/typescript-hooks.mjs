@@ -1,0 +1,66 @@
+// Module hooks that let Node import the repository's TypeScript, in place of Vite's module runner.
+//
+// The runner rewrites every module in JavaScript, sends it to each worker, and turns each use of an
+// import into a call of a getter. Here esbuild only removes the types, and Node links the modules.
+import { createHash, randomUUID } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { fileURLToPath } from 'node:url';
+
+const require = createRequire(import.meta.url);
+const CACHE = new URL('../../node_modules/.cache/ds-typescript/', import.meta.url);
+const ESBUILD_VERSION = require('esbuild/package.json').version;
+
+/** @type {import('esbuild').TransformOptions} */
+const OPTIONS = {
+  loader: 'ts',
+  format: 'esm',
+  target: 'node20.19',
+  sourcemap: 'inline',
+  sourcesContent: false,
+  tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
+};
+
+let isWatching = false;
+
+/** @type {import('node:module').InitializeHook<{ isWatching: boolean }>} */
+export function initialize(data) {
+  isWatching = data.isWatching;
+  mkdirSync(CACHE, { recursive: true });
+}
+
+/** @type {import('node:module').ResolveHook} */
+export function resolve(specifier, context, nextResolve) {
+  // vitest's own hook reports every import to the main process, which only watch mode needs.
+  if (!isWatching && /^\.\.?\/.*\.ts$/.test(specifier)) {
+    const url = new URL(specifier, context.parentURL);
+    if (existsSync(url)) return { url: url.href, shortCircuit: true };
+  }
+  return nextResolve(specifier, context);
+}
+
+/** @type {import('node:module').LoadHook} */
+export async function load(url, context, nextLoad) {
+  if (!/^file:[^?]*\.ts(\?|$)/.test(url)) return nextLoad(url, context);
+  return { format: 'module', source: await compile(fileURLToPath(url)), shortCircuit: true };
+}
+
+/**
+ * Compiles a file once for all processes.
+ * @param {string} file
+ * @returns {Promise<string>}
+ */
+async function compile(file) {
+  const source = readFileSync(file, 'utf8');
+  const options = { ...OPTIONS, sourcefile: file };
+  const key = createHash('sha256').update(JSON.stringify([ESBUILD_VERSION, options]));
+  const cached = new URL(key.update(source).digest('hex'), CACHE);
+  if (existsSync(cached)) return readFileSync(cached, 'utf8');
+
+  const { code } = await require('esbuild').transform(source, options);
+  // Renamed into place, so that another process never reads half a file.
+  const partial = new URL(randomUUID(), CACHE);
+  writeFileSync(partial, code);
+  renameSync(partial, cached);
+  return code;
+}
