@@ -177,7 +177,7 @@ export function createRaftGroups(options: RaftGroupsOptions): RaftGroups {
     transport: Transport,
   ): Promise<MachineGroup<Machine>> {
     const initialMembers = [...members];
-    const { log, release } = await sharedLog.acquire();
+    const { log, release } = await sharedLog.acquire(group);
     const { node, machine, store } = await openReplica({
       self,
       segmentBytes,

@@ -29,7 +29,7 @@ export class SharedLogUsers {
     this.#options = options;
   }
 
-  async acquire(): Promise<SharedLogUse> {
+  async acquire(group: string): Promise<SharedLogUse> {
     const opened = (this.#opened ??= this.#open());
     const { log } = opened;
     if (log.failure) {
@@ -40,11 +40,12 @@ export class SharedLogUsers {
     opened.users += 1;
     try {
       await opened.recovered;
+      if (log.isStranded(group)) await log.detach(group);
     } catch (error) {
       await this.#leave(opened);
       throw error;
     }
-    return { log, release: () => log.checkpoint().finally(() => this.#leave(opened)) };
+    return { log, release: () => log.detach(group).finally(() => this.#leave(opened)) };
   }
 
   #open(): Opened {

@@ -1,37 +1,46 @@
 /**
- * Group commit across the Raft groups of one node, through a physical redo log.
+ * One write-ahead log for all Raft groups of a node: a physical redo log of their segments.
  *
- * Each group still writes its own segments, but only to the page cache. Syncs run in rounds:
+ * Syncs run in rounds, each with one record, one write and one sync, however many groups take part:
  *
- *  1. The segments that asked for a sync since the last round began form the next.
- *  2. Their new bytes are appended to the shared log as one entry, and only that log is synced. A
- *     segment that is alone in its round, or has changed its size, is synced itself instead.
+ *  1. The segments that asked for a sync since the last round began form the next. While several
+ *     groups are busy, it starts at the end of the event-loop turn.
+ *  2. Their new bytes are appended to the shared log as one entry, and only that log is synced. The
+ *     segments' own files are written later (shared-segment.ts). A segment that is alone in its
+ *     round, or has changed its size, is synced itself instead.
  *  3. When the shared log is large, or a group closes, a checkpoint syncs the segments that depend on
  *     it, and then discards its entries.
  *  4. After a crash, its entries are replayed into the segments before any group opens. Segments are
  *     append-only, so replaying a write that has survived changes nothing.
+ *  5. A segment that cannot be written or synced fails only its group. Its writes are stranded: each
+ *     checkpoint copies them forward, until a replay succeeds when that group closes or opens.
  *
  * The shared log is an ordinary Raft log without a node, so it has that format's checksums, and
  * tells a torn write from corruption. It is created when two groups first sync together.
  *
  * Invariants: every byte whose sync has resolved is durable in its segment or in the shared log. No
- * two syncs of a file overlap, since one could hide the failure of the other. A failure that concerns
- * the shared log fails all later syncs, and leaves its entries for the next start.
+ * two syncs of a file overlap, since one could hide the failure of the other. A failure of the shared
+ * log itself fails all later syncs, and leaves its entries for the next start.
  */
+import type { Timer } from '@ds/clock';
 import { ByteWriter } from '@ds/internal';
-import { crc32, type File, type FileSystem, isResourceExhausted } from '@ds/storage';
+import { crc32, type FileSystem, isResourceExhausted } from '@ds/storage';
 import { completeFileSystem, takeLock } from '@ds/storage/engine';
 import { isSegmentName, withoutDraftEnding } from '../log/log-names.ts';
 import { openRaftLog } from '../log/open-log.ts';
 import type { RaftLog } from '../log/raft-log.ts';
 import { initialConfiguration } from '../members/configuration.ts';
+import {
+  directoryExists,
+  type GroupsLocation,
+  redoWrites,
+  syncRemoval,
+  writesIn,
+} from './shared-replay.ts';
 import { type SegmentHost, SharedSegment } from './shared-segment.ts';
-import { decodeWrites, encodeWrites } from './shared-writes.ts';
+import { encodeWrites, type SegmentWrites } from './shared-writes.ts';
 
-export interface SharedLogOptions {
-  readonly fileSystem: FileSystem;
-  /** The directory of all groups. */
-  readonly directory: string;
+export interface SharedLogOptions extends GroupsLocation {
   readonly clusterId: string;
   readonly self: string;
   readonly segmentBytes: number;
@@ -46,11 +55,16 @@ interface SyncRequest extends Waiter {
   readonly segment: SharedSegment;
 }
 
+interface DetachRequest extends Waiter {
+  readonly group: string;
+}
+
 /** The segments of the shared log that trigger a checkpoint. Bounds its size and the replay. */
 const CHECKPOINT_SEGMENTS = 16;
 /** After a failure to create the shared log for lack of resources, the rounds until the next try. */
 const ROUNDS_BEFORE_RETRY = 1_000;
-const REPLAY_READ_BYTES = 2 ** 20;
+/** How far a segment's file may lag behind the shared log. */
+const WRITE_BACK_MS = 250;
 const TERM = 1;
 const NO_MEMBERS = /* @__PURE__ */ initialConfiguration([]);
 
@@ -61,19 +75,26 @@ export class SharedLog implements SegmentHost {
   readonly #writer = new ByteWriter();
   /** The segments with bytes that are durable only in the shared log. */
   readonly #dependent = new Set<SharedSegment>();
+  /** The segments of step 5 and their errors, by name. */
+  readonly #stranded = new Map<string, unknown>();
   #log: RaftLog | undefined;
   #lastIndex = 0;
   #bytesSinceCheckpoint = 0;
   #roundsBeforeRetry = 0;
   #requests: SyncRequest[] = [];
-  #checkpointWaiters: Waiter[] = [];
+  #detachRequests: DetachRequest[] = [];
+  /** Whether the last round served or delayed a second segment. */
+  #isContended = false;
+  /** A moving average of the requests per round. */
+  #usualRequests = 0;
   #running: Promise<void> | undefined;
+  #writeBackTimer: Timer | undefined;
   #failure: { readonly cause: unknown } | undefined;
 
   constructor(options: SharedLogOptions) {
-    const { fileSystem, directory, clusterId, self } = options;
-    this.#options = options;
-    this.#fileSystem = completeFileSystem(fileSystem);
+    const { directory, clusterId, self } = options;
+    this.#fileSystem = completeFileSystem(options.fileSystem);
+    this.#options = { ...options, fileSystem: this.#fileSystem };
     // No group's name has a dot. Deployments that share a directory get a log each.
     const owner = crc32(new TextEncoder().encode(`${clusterId}\0${self}`));
     this.#directory = `${directory}/shared.${owner.toString(36)}`;
@@ -83,12 +104,16 @@ export class SharedLog implements SegmentHost {
     return this.#failure;
   }
 
+  get usualRequests(): number {
+    return this.#usualRequests;
+  }
+
   /** Step 4. Must resolve before any group opens. */
   async recover(): Promise<void> {
-    if (unlessMissing(() => this.#fileSystem.list(this.#directory)) === undefined) return;
+    if (!directoryExists(this.#fileSystem, this.#directory)) return;
     const log = await this.#open();
     try {
-      await this.replay(log);
+      await this.replay(log, () => true);
       await this.#discardEntries(log);
     } catch (error) {
       await log.close();
@@ -143,12 +168,20 @@ export class SharedLog implements SegmentHost {
     if (!this.#dependent.has(segment)) segment.file.close();
   }
 
-  /** Resolves when no segment depends on the shared log, so that a closed group can be copied. */
-  checkpoint(): Promise<void> {
+  /** Whether `group` needs `detach` before it opens. */
+  isStranded(group: string): boolean {
+    return this.#strandedOf(group).length > 0;
+  }
+
+  /**
+   * Resolves when the directory of `group`, which must be closed, no longer depends on the shared
+   * log, so that it can be copied or opened.
+   */
+  detach(group: string): Promise<void> {
     // A failure has already been reported to the groups.
     if (this.#failure !== undefined) return Promise.resolve();
     return new Promise((resolve, reject) => {
-      this.#checkpointWaiters.push({ resolve, reject });
+      this.#detachRequests.push({ group, resolve, reject });
       this.#running ??= this.#run();
     });
   }
@@ -156,124 +189,156 @@ export class SharedLog implements SegmentHost {
   /** Call it after the groups have closed. */
   async close(): Promise<void> {
     await this.#running;
+    this.#writeBackTimer?.cancel();
     for (const { file } of this.#dependent) file.close();
     await this.#log?.close().catch((error: unknown) => {
       if (this.#failure === undefined) throw error;
     });
   }
 
-  /** Writes every entry to its segments, and makes them durable. */
-  protected async replay(log: RaftLog): Promise<void> {
-    const files = new Map<string, File | undefined>();
-    const { base, lastIndex } = log.recovered();
-    try {
-      for (let next = base.index + 1; next <= lastIndex; ) {
-        for (const { command } of log.read(next, lastIndex, REPLAY_READ_BYTES)) {
-          for (const { name, position, bytes } of decodeWrites(command, this.#directory)) {
-            if (!files.has(name)) files.set(name, this.#openExisting(name));
-            files.get(name)?.write(position, bytes);
-          }
-          next += 1;
-        }
-      }
-      await allDone([...files].map(([name, file]) => file?.datasync() ?? this.#syncRemoval(name)));
-    } finally {
-      for (const file of files.values()) file?.close();
-    }
+  /** Makes the entries' writes durable in the wanted segments, and strands those that fail. */
+  protected async replay(log: RaftLog, isWanted: (name: string) => boolean): Promise<void> {
+    const failures = await redoWrites(this.#options, writesIn(log, this.#directory), isWanted);
+    for (const name of this.#stranded.keys()) if (isWanted(name)) this.#stranded.delete(name);
+    for (const [name, error] of failures) this.#stranded.set(name, error);
   }
 
   /** Makes a segment independent of the shared log. */
   protected async persist(segment: SharedSegment): Promise<void> {
     try {
-      if (!segment.isRemoved) await segment.file.datasync();
+      if (!segment.isRemoved) await segment.syncFile();
     } catch (error) {
       // The sync of a file may fail if it is removed meanwhile.
       if (!segment.isRemoved) throw error;
     }
-    if (segment.isRemoved) await this.#syncRemoval(segment.name);
+    if (segment.isRemoved) await syncRemoval(this.#options, segment.name);
+  }
+
+  /** Appends the stranded writes again, so that the entries which hold them can be discarded. */
+  protected copyStranded(log: RaftLog): void {
+    for (const batch of writesIn(log, this.#directory)) {
+      const kept = batch.filter(({ name }) => this.#stranded.has(name));
+      const segments = kept.map((write) => ({ name: write.name, writes: [write] }));
+      if (segments.length > 0) this.#appendEntry(log, segments);
+    }
   }
 
   async #run(): Promise<void> {
-    // Lets the other groups of this turn join the first round.
-    await undefined;
-    while (this.#requests.length + this.#checkpointWaiters.length > 0) {
+    do {
+      await this.#gather();
       const requests = this.#requests;
-      const waiters = this.#checkpointWaiters;
+      const detachRequests = this.#detachRequests;
       this.#requests = [];
-      this.#checkpointWaiters = [];
+      this.#detachRequests = [];
       try {
         if (this.#failure !== undefined) throw this.#failure.cause;
         await this.#round(requests);
         const isLarge =
           this.#bytesSinceCheckpoint >= CHECKPOINT_SEGMENTS * this.#options.segmentBytes;
-        if (isLarge || waiters.length > 0) await this.#checkpoint();
-        for (const { resolve } of waiters) resolve();
+        if (isLarge || detachRequests.length > 0) await this.#checkpoint();
+        for (const request of detachRequests) await this.#detach(request);
       } catch (cause) {
         this.#failure ??= { cause };
-        for (const { reject } of [...requests, ...waiters]) reject(cause);
+        for (const { reject } of [...requests, ...detachRequests]) reject(cause);
       }
-    }
+      this.#usualRequests += (requests.length - this.#usualRequests) / 8;
+      this.#isContended = requests.length > 1 || this.#requests.length > 0;
+    } while (this.#requests.length + this.#detachRequests.length > 0);
     this.#running = undefined;
+  }
+
+  /** Step 1. A group that is busy alone waits only for the microtasks that are already due. */
+  #gather(): Promise<void> | undefined {
+    const { clock } = this.#fileSystem;
+    if (!this.#isContended || clock === undefined) return undefined;
+    return new Promise((resolve) => void clock.setTimer(0, resolve));
   }
 
   /** Step 2. */
   async #round(requests: readonly SyncRequest[]): Promise<void> {
-    const sharable = (): SyncRequest[] => requests.filter(({ segment }) => !segment.needsOwnSync);
-    if (this.#log === undefined && sharable().length > 1) await this.#create();
-    const shared = new Set(sharable().map(({ segment }) => segment));
+    if (this.#log === undefined && sharableOf(requests).size > 1) await this.#create();
+    const shared = sharableOf(requests);
     if (shared.size < 2 || !this.#append(shared)) shared.clear();
-    const logSync = shared.size > 0 ? this.#log!.sync() : undefined;
     const ownSyncs = new Map<SharedSegment, Promise<void>>();
-    const syncs = requests.map(({ segment, resolve, reject }) => {
-      if (shared.has(segment)) return logSync!.then(resolve);
-      if (!ownSyncs.has(segment)) ownSyncs.set(segment, syncOwn(segment));
-      return ownSyncs.get(segment)!.then(resolve, (error: unknown) => {
-        // Otherwise only that group fails. A checkpoint could no longer make this segment durable.
-        if (this.#dependent.has(segment)) throw error;
-        reject(error);
-      });
-    });
-    await (syncs.length === 1 ? syncs[0] : allDone(syncs));
+    const ownResults: Promise<void>[] = [];
+    for (const { segment, resolve, reject } of requests) {
+      if (shared.has(segment)) continue;
+      if (!ownSyncs.has(segment)) ownSyncs.set(segment, segment.syncFile());
+      ownResults.push(ownSyncs.get(segment)!.then(resolve, reject));
+    }
+    try {
+      if (shared.size === 0) return;
+      await this.#log!.sync();
+      for (const { segment, resolve } of requests) if (shared.has(segment)) resolve();
+    } finally {
+      for (const result of ownResults) await result;
+    }
   }
 
   /** Returns false if there is no space. The segments themselves are preallocated. */
   #append(segments: ReadonlySet<SharedSegment>): boolean {
-    const log = this.#log;
-    if (log === undefined) return false;
-    const command = encodeWrites(this.#writer, segments);
+    if (this.#log === undefined) return false;
     try {
-      log.write({
-        entries: [{ index: this.#lastIndex + 1, term: TERM, kind: 'command', command }],
-      });
+      this.#appendEntry(this.#log, segments);
     } catch (error) {
       if (isResourceExhausted(error)) return false;
       throw error;
     }
-    this.#lastIndex += 1;
-    this.#bytesSinceCheckpoint += command.length;
     for (const segment of segments) {
-      segment.covered();
+      segment.shared();
       this.#dependent.add(segment);
     }
+    this.#writeBackTimer ??= this.#fileSystem.clock?.setTimer(WRITE_BACK_MS, () => {
+      this.#writeBackTimer = undefined;
+      for (const segment of this.#dependent) segment.writeThrough();
+    });
     return true;
+  }
+
+  #appendEntry(log: RaftLog, segments: Iterable<SegmentWrites>): void {
+    const command = encodeWrites(this.#writer, segments);
+    log.write({ entries: [{ index: this.#lastIndex + 1, term: TERM, kind: 'command', command }] });
+    this.#lastIndex += 1;
+    this.#bytesSinceCheckpoint += command.length;
   }
 
   /** Step 3. */
   async #checkpoint(): Promise<void> {
     if (this.#log === undefined || this.#bytesSinceCheckpoint === 0) return;
-    await allDone([...this.#dependent].map((segment) => this.persist(segment)));
-    for (const { isClosed, file } of this.#dependent) if (isClosed) file.close();
+    const persistOrStrand = (segment: SharedSegment): Promise<void> =>
+      this.persist(segment).catch((error: unknown) => void this.#stranded.set(segment.name, error));
+    await Promise.all([...this.#dependent].map(persistOrStrand));
+    for (const segment of this.#dependent) {
+      if (segment.isClosed) segment.file.close();
+      else segment.shrink();
+    }
     this.#dependent.clear();
     await this.#discardEntries(this.#log);
   }
 
+  /** Step 5, after a checkpoint. */
+  async #detach({ group, resolve, reject }: DetachRequest): Promise<void> {
+    const names = this.#strandedOf(group);
+    if (names.length > 0) {
+      await this.replay(this.#log!, (name) => names.includes(name));
+      await this.#discardEntries(this.#log!);
+    }
+    const [failed] = this.#strandedOf(group);
+    if (failed === undefined) resolve();
+    else reject(this.#stranded.get(failed));
+  }
+
+  #strandedOf(group: string): string[] {
+    return [...this.#stranded.keys()].filter((name) => name.startsWith(`${group}/`));
+  }
+
   async #discardEntries(log: RaftLog): Promise<void> {
-    if (log.recovered().base.index === this.#lastIndex) return;
+    const index = this.#lastIndex;
+    if (log.recovered().base.index === index) return;
     try {
-      log.write({
-        entries: [],
-        compact: { index: this.#lastIndex, term: TERM, configuration: NO_MEMBERS },
-      });
+      // The log keeps the order of its records, so the copies are durable if the compaction is.
+      if (this.#stranded.size > 0) this.copyStranded(log);
+      log.write({ entries: [], compact: { index, term: TERM, configuration: NO_MEMBERS } });
     } catch (error) {
       // The entries are harmless, and the next checkpoint discards them.
       if (isResourceExhausted(error)) return;
@@ -300,39 +365,12 @@ export class SharedLog implements SegmentHost {
     this.#lastIndex = log.recovered().lastIndex;
     return log;
   }
-
-  #openExisting(name: string): File | undefined {
-    const path = `${this.#options.directory}/${name}`;
-    const existing = unlessMissing(() => this.#fileSystem.open(path, { mode: 'read' }));
-    existing?.close();
-    return existing && this.#fileSystem.open(path, { mode: 'write' });
-  }
-
-  /** Otherwise a power loss could bring a removed segment back, without its last writes. */
-  async #syncRemoval(name: string): Promise<void> {
-    const directory = `${this.#options.directory}/${name.slice(0, name.lastIndexOf('/'))}`;
-    const exists = unlessMissing(() => this.#fileSystem.list(directory)) !== undefined;
-    if (exists) await this.#fileSystem.syncDirectory(directory);
-  }
 }
 
-async function syncOwn(segment: SharedSegment): Promise<void> {
-  segment.covered();
-  await segment.file.datasync();
-}
-
-/** Like `Promise.all`, but leaves no sync in flight when it rejects. */
-async function allDone(syncs: readonly Promise<void>[]): Promise<void> {
-  for (const result of await Promise.allSettled(syncs)) {
-    if (result.status === 'rejected') throw result.reason;
+function sharableOf(requests: readonly SyncRequest[]): Set<SharedSegment> {
+  const sharable = new Set<SharedSegment>();
+  for (const { segment } of requests) {
+    if (!segment.needsOwnSync && segment.failure === undefined) sharable.add(segment);
   }
-}
-
-function unlessMissing<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch (error) {
-    if (Object(error).code === 'STORAGE_NOT_FOUND') return undefined;
-    throw error;
-  }
+  return sharable;
 }

@@ -16,6 +16,10 @@ export interface SegmentWrite {
   readonly bytes: Uint8Array;
 }
 
+export interface NamedWrite extends SegmentWrite {
+  readonly name: string;
+}
+
 export interface SegmentWrites {
   readonly name: string;
   readonly writes: readonly SegmentWrite[];
@@ -41,10 +45,7 @@ export function encodeWrites(writer: ByteWriter, files: Iterable<SegmentWrites>)
 }
 
 /** @throws {RaftError} `RAFT_FORMAT` for another version, `RAFT_CORRUPT` for malformed input. */
-export function decodeWrites(
-  command: Uint8Array,
-  path: string,
-): (SegmentWrite & { readonly name: string })[] {
+export function decodeWrites(command: Uint8Array, path: string): NamedWrite[] {
   if (command[0] !== VERSION) {
     const text = `${path} is of format version ${command[0]}; this program reads version ${VERSION}`;
     throw new RaftError('RAFT_FORMAT', text, { path });

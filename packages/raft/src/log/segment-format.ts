@@ -437,11 +437,10 @@ function getVote(bytes: Uint8Array, at: number): string | undefined {
 }
 
 function putText(bytes: Uint8Array, at: number, text: string): number {
-  const encoded = TEXT.encode(text);
-  bytes[at] = encoded.length >> 8;
-  bytes[at + 1] = encoded.length & 0xff;
-  bytes.set(encoded, at + 2);
-  return at + 2 + encoded.length;
+  const { written } = TEXT.encodeInto(text, bytes.subarray(at + 2));
+  bytes[at] = written >> 8;
+  bytes[at + 1] = written & 0xff;
+  return at + 2 + written;
 }
 
 function getText(bytes: Uint8Array, at: number): [text: string, end: number] {

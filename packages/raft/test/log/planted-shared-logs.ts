@@ -24,6 +24,20 @@ export const plantedSharedLogs: readonly PlantedSharedLog[] = [
     },
   },
   {
+    name: 'a checkpoint syncs the segments without their buffered writes',
+    Log: class extends SharedLog {
+      protected override async persist(segment: SharedSegment): Promise<void> {
+        if (!segment.isRemoved) await segment.file.datasync();
+      }
+    },
+  },
+  {
+    name: 'a checkpoint discards the writes of a failed group',
+    Log: class extends SharedLog {
+      protected override copyStranded(): void {}
+    },
+  },
+  {
     name: 'a new segment is synced through the shared log',
     Log: class extends SharedLog {
       override sync(segment: SharedSegment): Promise<void> {

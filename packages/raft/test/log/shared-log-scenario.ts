@@ -1,8 +1,10 @@
 /**
  * The logs of several groups append, sync, compact and close through one shared log, on a disk that
- * crashes, fails or fills up at a random call, also during recovery.
+ * crashes, fails or fills up at a random call, also during recovery. Or all files of one group
+ * start to fail.
  *
- * Invariant: a log that reopens has every entry whose sync has resolved, unless it was compacted.
+ * Invariants: a log that reopens has every entry whose sync has resolved, unless it was compacted; the
+ * failure of one group's files stops no other group.
  */
 import assert from 'node:assert/strict';
 import { drawInteger, drawOne, SimDisk, seededRandom } from '@ds/sim';
@@ -11,6 +13,7 @@ import { openRaftLog, type RaftLog } from '../../src/index.ts';
 import { initialConfiguration } from '../../src/members/configuration.ts';
 
 const GROUPS = ['x', 'y', 'z'];
+const BROKEN_GROUP = 'z';
 const LIVES = 4;
 const SYNCS_PER_LIFE = 40;
 const IDENTITY = { self: 'a', clusterId: 'test', segmentBytes: 4096 };
@@ -19,14 +22,18 @@ const configuration = initialConfiguration([]);
 const commandOf = (group: string, index: number): Uint8Array =>
   new Uint8Array(40 + ((index * 97) % 500)).fill(group.charCodeAt(0) + index);
 
+const isAssertionError = (error: unknown): boolean => error instanceof assert.AssertionError;
+
 export async function runSharedLog(
   seed: number,
   Log: typeof SharedLog = SharedLog,
-): Promise<{ sharedSyncs: number; faults: number }> {
+): Promise<{ sharedSyncs: number; faults: number; brokenGroups: number }> {
   const random = seededRandom(seed, 'shared log');
   const disk = new SimDisk({ random });
   const acknowledged = new Map(GROUPS.map((group) => [group, 0]));
-  const counts = { sharedSyncs: 0, faults: 0 };
+  const counts = { sharedSyncs: 0, faults: 0, brokenGroups: 0 };
+  /** The groups that have made all their appends in this life, and closed. */
+  const finished = new Set<string>();
 
   function verify(group: string, log: RaftLog): void {
     const { base, lastIndex } = log.recovered();
@@ -45,6 +52,7 @@ export async function runSharedLog(
       log.write({ entries: [entry], compact });
       await log.sync();
       acknowledged.set(group, index);
+      if (index % 7 === 0) assert.deepEqual(log.read(index, index, 1)[0]!.command, entry.command);
     }
   }
 
@@ -53,8 +61,8 @@ export async function runSharedLog(
     const fileSystem = disk.fileSystem();
     const shared = new Log({ ...IDENTITY, fileSystem, directory: '/groups' });
     if (isShared) await shared.recover();
-    const logs: RaftLog[] = [];
-    for (const group of GROUPS) {
+    const runGroup = async (group: string): Promise<void> => {
+      if (shared.isStranded(group)) await shared.detach(group);
       const own = isShared ? shared.fileSystemOf(group) : fileSystem;
       const log = await openRaftLog({
         ...IDENTITY,
@@ -62,23 +70,33 @@ export async function runSharedLog(
         directory: `/groups/${group}/log`,
       });
       verify(group, log);
-      logs.push(log);
-    }
-    if (!writes) return;
-    const appended = await Promise.allSettled(GROUPS.map((group, i) => append(group, logs[i]!)));
-    for (const result of appended) if (result.status === 'rejected') throw result.reason;
-    for (const log of logs) await log.close();
-    await shared.checkpoint();
+      if (!writes) return;
+      await append(group, log);
+      await log.close();
+      await shared.detach(group);
+      finished.add(group);
+    };
+    const results = await Promise.allSettled(GROUPS.map(runGroup));
+    const errors = results.flatMap((result) =>
+      result.status === 'rejected' ? [result.reason] : [],
+    );
+    if (errors.length > 0) throw errors.find(isAssertionError) ?? errors[0];
     await shared.close();
   }
 
   let isClosedCleanly = false;
   for (let life = 0; life < LIVES; life += 1) {
     const faultAt = disk.calls + drawInteger(random, 0, 900);
-    const fault = drawOne(random, ['crash', 'crash', 'crash', 'fail', 'full'] as const);
+    const fault = drawOne(random, ['crash', 'crash', 'crash', 'fail', 'full', 'group'] as const);
+    finished.clear();
     let hasFaulted = false;
     disk.onCall(({ operation, path }) => {
       if (operation === 'datasync' && path.includes('/shared.')) counts.sharedSyncs += 1;
+      if (fault === 'group') {
+        const isBroken = disk.calls >= faultAt && path.startsWith(`/groups/${BROKEN_GROUP}/`);
+        hasFaulted ||= isBroken;
+        return isBroken ? 'fail' : 'ok';
+      }
       if (hasFaulted || disk.calls < faultAt) return 'ok';
       hasFaulted = true;
       return fault;
@@ -87,9 +105,14 @@ export async function runSharedLog(
       await live(true, true);
       isClosedCleanly = !hasFaulted;
     } catch (error) {
-      if (!hasFaulted || error instanceof assert.AssertionError) throw error;
+      if (!hasFaulted || isAssertionError(error)) throw error;
       isClosedCleanly = false;
       counts.faults += 1;
+    }
+    if (fault === 'group' && hasFaulted) {
+      const stopped = GROUPS.filter((group) => group !== BROKEN_GROUP && !finished.has(group));
+      assert.deepEqual(stopped, [], 'the failure of one group has stopped others');
+      counts.brokenGroups += 1;
     }
     disk.onCall(undefined);
     disk.crash(random() < 0.25 ? 'process' : 'random');

@@ -7,11 +7,12 @@ simulation(
   'groups that share their syncs keep every synced entry through crashes and disk faults',
   {
     seeds: 100,
-    evidence(runs: readonly { sharedSyncs: number; faults: number }[]) {
+    evidence(runs: readonly { sharedSyncs: number; faults: number; brokenGroups: number }[]) {
       expect(runs.filter(({ sharedSyncs }) => sharedSyncs > 0).length).toBeGreaterThan(
         runs.length / 2,
       );
       expect(runs.some(({ faults }) => faults > 0)).toBe(true);
+      expect(runs.some(({ brokenGroups }) => brokenGroups > 0)).toBe(true);
     },
   },
   (seed) => runSharedLog(seed),
