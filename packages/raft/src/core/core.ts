@@ -46,6 +46,13 @@ import { detectSlowDisk, transfer } from './leadership-transfer.ts';
 import { bootstrap, settleConfiguration } from './membership.ts';
 import type { RaftMessage } from './message.ts';
 import { receivePersisted, takeWrite } from './persistence.ts';
+import {
+  agreesWith,
+  idleFollowers,
+  quiescentUntil,
+  receiveAgreement,
+  receiveClaim,
+} from './quiescence.ts';
 import { type CoreOptions, Effects, invariant, type RaftRole, RaftState } from './raft-state.ts';
 import {
   advanceReads,
@@ -143,8 +150,8 @@ export class RaftCore {
   /** When the next time event is due, on the clock that the events carry. */
   get deadline(): number {
     const raft = this.#raft;
-    if (raft.role === 'leader') return Math.min(raft.heartbeatDueMs, deferredDeadline(raft));
-    return Math.min(raft.electionDeadlineMs, readDeadline(raft));
+    if (raft.role !== 'leader') return Math.min(raft.electionDeadlineMs, readDeadline(raft));
+    return Math.min(Math.max(raft.heartbeatDueMs, quiescentUntil(raft)), deferredDeadline(raft));
   }
 
   /** Maximum bytes of entries or snapshot data in a message that every member accepts. */
@@ -187,6 +194,22 @@ export class RaftCore {
     return this.#raft.progress.get(peer)?.state === 'snapshot';
   }
 
+  /** The followers to which another heartbeat would tell nothing new. */
+  idleFollowers(): NodeId[] {
+    return idleFollowers(this.#raft);
+  }
+
+  /** Whether this member follows `leader`, and has committed its log up to `end`. */
+  agreesWith(leader: NodeId, end: LogPosition): boolean {
+    return agreesWith(this.#raft, leader, end);
+  }
+
+  /** Whether this member leads, and its latest entries are not committed yet. */
+  get isReplicating(): boolean {
+    const { role, commitIndex, log } = this.#raft;
+    return role === 'leader' && commitIndex < log.lastIndex;
+  }
+
   /** Whether a snapshot at this position is ahead of the commit index and can be installed now. */
   isWanted({ index }: LogPosition): boolean {
     return index > this.commitIndex && !this.restoring;
@@ -219,6 +242,14 @@ export class RaftCore {
       case 'read':
         raft.nowMs = Math.max(raft.nowMs, event.nowMs);
         receiveRead(raft, event.id);
+        return;
+      case 'claim':
+        raft.nowMs = Math.max(raft.nowMs, event.nowMs);
+        receiveClaim(raft, event.from, event.end);
+        return;
+      case 'agreement':
+        raft.nowMs = Math.max(raft.nowMs, event.nowMs);
+        receiveAgreement(raft, event.peer, event.term, event.untilMs);
         return;
       case 'bootstrap':
         bootstrap(raft, event.configuration);

@@ -21,6 +21,7 @@ const MAX_MISSED_COMMITS = 8;
 /** Called after each commit. Defers the slowest voters, as many as a quorum can spare. */
 export function chooseDeferred(raft: RaftState): void {
   if (!raft.options.deferredAppendIntervalMs) return;
+  if (startsAfresh(raft)) return;
   if (raft.missedCommits !== undefined) {
     raft.missedCommits = hasMissedCommit(raft) ? raft.missedCommits + 1 : 0;
     if (raft.missedCommits < MAX_MISSED_COMMITS) return;
@@ -35,6 +36,22 @@ export function chooseDeferred(raft: RaftState): void {
     if (quorumIndex(configuration, isImmediate) === 0) follower.isDeferred = false;
   }
   raft.missedCommits = 0;
+}
+
+/**
+ * Defers nobody until the next commit, once per `quorumChoiceIntervalMs`. The intervals are aligned to
+ * the clock, so the busy groups of a node choose from the same responses, and agree. Their entries
+ * then share one frame and one follower's sync.
+ */
+function startsAfresh(raft: RaftState): boolean {
+  const { quorumChoiceIntervalMs: intervalMs } = raft.options;
+  if (intervalMs === undefined) return false;
+  const interval = Math.floor(raft.nowMs / intervalMs);
+  if (interval === raft.quorumChoiceInterval) return false;
+  raft.quorumChoiceInterval = interval;
+  raft.missedCommits = undefined;
+  for (const follower of raft.progress.values()) follower.isDeferred = false;
+  return true;
 }
 
 /** Whether the last commit did without a follower of the quorum. */

@@ -32,6 +32,21 @@ export type RaftEvent =
   | { readonly kind: 'read'; readonly id: number; readonly nowMs: number }
   /** All initial members have reported empty logs: start with this configuration. */
   | { readonly kind: 'bootstrap'; readonly configuration: Configuration }
+  /** The node's heartbeat claims that `from` leads an idle log with this end; see quiescence.ts. */
+  | {
+      readonly kind: 'claim';
+      readonly from: NodeId;
+      readonly end: LogPosition;
+      readonly nowMs: number;
+    }
+  /** The response to a claim. `peer` needs no heartbeat of this group before `untilMs`. */
+  | {
+      readonly kind: 'agreement';
+      readonly peer: NodeId;
+      readonly term: number;
+      readonly untilMs: number;
+      readonly nowMs: number;
+    }
   /** The host was suspended, so more time may have passed than `nowMs` shows. */
   | { readonly kind: 'resumed' }
   /** Persists the durable watermarks if no other write has done so. */

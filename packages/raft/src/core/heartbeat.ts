@@ -5,6 +5,7 @@
 import type { DurableWatermark } from '../log/raft-log.ts';
 import { recordWatermarks } from './durable-watermarks.ts';
 import type { Progress } from './progress.ts';
+import { isQuiescent } from './quiescence.ts';
 import type { RaftState } from './raft-state.ts';
 import { historyUpTo } from './term-history.ts';
 
@@ -48,28 +49,44 @@ export function broadcastHeartbeat(
  */
 export function periodicHeartbeat(raft: RaftState): void {
   raft.heartbeatDueMs = raft.nowMs + raft.options.heartbeatIntervalMs;
-  for (const progress of raft.progress.values()) progress.probeSent = false;
-  const followers = [...raft.progress.values()].filter((progress) => !maySkip(raft, progress));
+  const followers: Progress[] = [];
+  for (const progress of raft.progress.values()) {
+    progress.probeSent = false;
+    if (!maySkip(raft, progress)) followers.push(progress);
+    progress.tickMatchIndex = progress.matchIndex;
+  }
   if (followers.length === 0 && raft.progress.size > 0) return;
   recordWatermarks(raft);
+  const isDurable = raft.durableIndex === raft.log.lastIndex;
   for (const progress of followers) {
     progress.heartbeatSentMs = raft.nowMs;
+    progress.heartbeatWatermarks = isDurable ? raft.watermarks : undefined;
     progress.heartbeatCommitIndex = Math.min(raft.commitIndex, progress.matchIndex);
   }
   broadcastHeartbeat(raft, raft.watermarks, followers);
 }
 
 /**
- * Whether a follower is idle and has answered a heartbeat of the current idle interval. A lost
- * heartbeat is thus repeated at the normal rate. The intervals are aligned to the clock, so that the
- * groups of one process send together. Skipping affects only liveness, like message loss.
+ * Whether a follower needs no heartbeat now. Skipping affects only liveness, like message loss.
+ *
+ * Unless it is quiescent, it gets one per idle interval. The intervals are aligned to the clock, so
+ * that the groups of one process send together. In between, it gets none while:
+ *
+ *  - it has the whole log, and has answered a heartbeat that says so; or
+ *  - it keeps acknowledging a stream of appends, which carry the commit index too.
+ *
+ * A lost heartbeat or append thus restores the normal rate.
  */
-function maySkip({ options, nowMs, log, reads }: RaftState, progress: Progress): boolean {
+function maySkip(raft: RaftState, progress: Progress): boolean {
+  const { options, nowMs, log, reads } = raft;
   const { idleHeartbeatIntervalMs: intervalMs = 0, leaseReads } = options;
   if (intervalMs === 0 || leaseReads || reads.rounds.length > 0) return false;
-  return (
-    progress.heartbeatCommitIndex === log.lastIndex &&
-    progress.lastContactMs >= progress.heartbeatSentMs &&
-    Math.floor(nowMs / intervalMs) === Math.floor(progress.heartbeatSentMs / intervalMs)
-  );
+  if (isQuiescent(raft, progress)) return true;
+  const { matchIndex, heartbeatSentMs } = progress;
+  if (Math.floor(nowMs / intervalMs) !== Math.floor(heartbeatSentMs / intervalMs)) return false;
+  if (progress.heartbeatCommitIndex === log.lastIndex) {
+    return progress.lastContactMs >= heartbeatSentMs;
+  }
+  const isAdvancing = progress.state === 'replicate' && matchIndex > progress.tickMatchIndex;
+  return isAdvancing && matchIndex < log.lastIndex;
 }

@@ -9,6 +9,7 @@
  * empty except in `replicate`.
  */
 import type { NodeId } from '@ds/transport';
+import type { DurableWatermark } from '../log/raft-log.ts';
 
 export type ProgressState = 'probe' | 'replicate' | 'snapshot';
 
@@ -29,6 +30,12 @@ export class Progress {
   /** When the last periodic heartbeat was sent, and the commit index that it is known to convey. */
   heartbeatSentMs: number = Number.NEGATIVE_INFINITY;
   heartbeatCommitIndex = 0;
+  /** The watermarks in that heartbeat, if the leader's whole log was durable by then. */
+  heartbeatWatermarks: readonly DurableWatermark[] | undefined;
+  /** `matchIndex` when a periodic heartbeat was last due. */
+  tickMatchIndex = 0;
+  /** Until when the node's heartbeat stands in for the group's; see quiescence.ts. */
+  quiescentUntilMs: number = Number.NEGATIVE_INFINITY;
   /** Whether a quorum can do without this follower, and when its next append is then due. */
   isDeferred = false;
   deferredUntilMs: number = Number.NEGATIVE_INFINITY;

@@ -54,6 +54,8 @@ export interface CoreOptions {
   readonly idleHeartbeatIntervalMs?: number | undefined;
   /** The least time between appends to a voter that no quorum needs; 0 or absent for none. */
   readonly deferredAppendIntervalMs?: number | undefined;
+  /** How often the quorum of deferred-appends.ts is chosen afresh; absent for never. */
+  readonly quorumChoiceIntervalMs?: number | undefined;
   readonly electionPriority: number;
   readonly leaseReads: boolean;
   readonly maxClockDrift: number;
@@ -165,6 +167,8 @@ export class RaftState {
   heartbeatDueMs = 0;
   /** Consecutive commits without the chosen quorum (deferred-appends.ts), once there is one. */
   missedCommits: number | undefined;
+  /** The number of the interval in which that quorum was chosen. */
+  quorumChoiceInterval = 0;
   transfer: { readonly to: NodeId; readonly deadlineMs: number; sent: boolean } | undefined;
   /** Slow-disk detection: a committed entry not yet durable here, and when that was first seen. */
   overtaken: { readonly index: number; readonly sinceMs: number } | undefined;

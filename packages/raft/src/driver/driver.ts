@@ -57,11 +57,21 @@ const NOTHING = new Uint8Array(0);
 const DONE = Promise.resolve();
 /** Longer than a sync on any working disk. */
 const CLOSE_TIMEOUT_MS = 15_000;
+/** A batch of this size gains little by growing. */
+const MAX_HELD_PROPOSALS = 32;
+
+/** The node of a member that is one of many groups. */
+export interface GroupHost {
+  /** Whether so many groups are busy that their CPU time, and not the disk, limits them. */
+  isCrowded(): boolean;
+  readonly quorumChoiceIntervalMs: number;
+}
 
 export class RaftDriver {
   readonly self: NodeId;
   readonly core: RaftCore;
   readonly #options: ResolvedOptions;
+  readonly #host: GroupHost | undefined;
   readonly #clock: Clock;
   readonly #channel: Channel<unknown>;
   readonly #messages: MessageSender;
@@ -82,6 +92,8 @@ export class RaftDriver {
   #failure: unknown;
   #flushing = false;
   #flushDue = false;
+  /** Set by a clock tick, so that no proposal is held back for longer. */
+  #isHoldOver = false;
   readonly #suspendDetector: SuspendDetector;
   readonly #timer: DeadlineTimer;
   readonly #healthMonitor: HealthMonitor;
@@ -90,15 +102,17 @@ export class RaftDriver {
   readonly #pacer: ApplyPacer;
   readonly #compaction: Compaction;
 
-  constructor(options: ResolvedOptions, rules: Rules) {
+  constructor(options: ResolvedOptions, rules: Rules, host?: GroupHost) {
     const { self, clock, transport, log, machine, random } = options;
     this.#options = options;
+    this.#host = host;
     this.#clock = clock;
     this.self = self;
     this.changes = new ChangeEmitter(self, () => this.status());
     this.core = new RaftCore(
       {
         ...options,
+        quorumChoiceIntervalMs: host?.quorumChoiceIntervalMs,
         recovered: log.recovered(),
         appliedIndex: machine.appliedIndex,
         nowMs: clock.monotonic(),
@@ -168,6 +182,7 @@ export class RaftDriver {
       else if (this.#pacer.deadline < this.core.deadline) return this.#pacer.deadline;
       if (nowMs < this.core.deadline) return this.core.deadline;
       // The flush that follows this step sets the next deadline.
+      this.#isHoldOver = true;
       step({ kind: 'time', nowMs, random: random() });
       return Number.POSITIVE_INFINITY;
     });
@@ -330,6 +345,10 @@ export class RaftDriver {
     for (const result of closed) if (result.status === 'rejected') throw result.reason;
   }
 
+  get isOpen(): boolean {
+    return this.#state === 'open';
+  }
+
   checkOpen(): void {
     if (this.#state === 'closed') throw new RaftError('RAFT_CLOSED', 'the node is closed');
     if (this.#state === 'failed') throw failed(this.#failure);
@@ -388,10 +407,9 @@ export class RaftDriver {
     this.#flushing = true;
     try {
       if (this.#options.leaseReads && this.core.role === 'leader') this.#checkSuspend();
-      const gathered = this.#proposals.takeGathered();
-      if (gathered.length > 0) {
-        this.core.step({ kind: 'propose', proposals: gathered, nowMs: this.#clock.monotonic() });
-      }
+      const isHolding = this.#proposals.gathered > 0 && this.#mayHoldProposals();
+      this.#isHoldOver = false;
+      if (!isHolding) this.#proposeGathered();
       if (this.#reads.hasGathered) {
         const nowMs = this.#clock.monotonic();
         this.core.step({ kind: 'read', id: this.#reads.takeGathered(nowMs), nowMs });
@@ -401,6 +419,7 @@ export class RaftDriver {
         this.#processReady(ready);
         if (this.#state !== 'open') return;
       }
+      if (isHolding && !this.core.isReplicating) this.#schedule();
       this.#handleStateChange();
       if (this.#conditions.size > 0) this.#conditions.check();
       if (this.#state === 'open') {
@@ -411,6 +430,25 @@ export class RaftDriver {
     } finally {
       this.#flushing = false;
     }
+  }
+
+  /**
+   * As in Nagle's algorithm, a leader on a crowded node keeps one small batch in flight. The proposals
+   * that arrive meanwhile then share their messages, log record and apply.
+   */
+  #mayHoldProposals(): boolean {
+    return (
+      this.#host?.isCrowded() === true &&
+      this.core.isReplicating &&
+      !this.#isHoldOver &&
+      this.#proposals.gathered < MAX_HELD_PROPOSALS
+    );
+  }
+
+  #proposeGathered(): void {
+    const proposals = this.#proposals.takeGathered();
+    if (proposals.length === 0) return;
+    this.core.step({ kind: 'propose', proposals, nowMs: this.#clock.monotonic() });
   }
 
   /** After a host suspend, voids the read lease and the freshness of earlier reads. */

@@ -21,13 +21,21 @@ import type { Kv } from '@ds/kv';
 import type { KeyValueStore } from '@ds/storage';
 import type { NodeId, Transport } from '@ds/transport';
 import { openCoordinationMachine } from '../coordination/state-machine.ts';
+import { raftRules } from '../core/safety-rules.ts';
 import { RaftError } from '../errors.ts';
 import { createRaftKv } from '../kv/raft-kv.ts';
 import { MAX_SEGMENT_BYTES, MIN_SEGMENT_BYTES } from '../log/open-log.ts';
 import type { RaftNode, RaftStatus } from '../node/node.ts';
-import { openReplica, type ReplicaOptions, type StoreLocation } from '../server/replica.ts';
+import { openWithRules, RaftNodeHandle } from '../node/open-node.ts';
+import {
+  type OpenReplicaOptions,
+  openReplicaWith,
+  type ReplicaOptions,
+  type StoreLocation,
+} from '../server/replica.ts';
 import type { StateMachine } from '../state-machine/state-machine.ts';
 import { clock as clockKind, fileSystem, nodeId, transport } from '../validators.ts';
+import { NodeHeartbeats } from './node-heartbeats.ts';
 import { SharedLogUsers } from './shared-log-users.ts';
 import { sharedTicks, sharedTimeouts } from './shared-ticks.ts';
 import { shareTransport } from './shared-transport.ts';
@@ -129,8 +137,11 @@ const MACHINE_FIELDS: Fields<MachineGroupOptions<StateMachine>> = {
   ...GROUP_FIELDS,
   openMachine: required(callable),
 };
-/** As in `openCluster`: a steady stream reaches the followers outside the fastest quorum in batches. */
-const DEFERRED_APPEND_INTERVAL_MS = 20;
+/** A timer that is set on one tick for this share of the interval fires on the next tick. */
+const UNTIL_NEXT_TICK = 0.9;
+/** The groups per sync from which leaders hold proposals back; see driver.ts. */
+const CROWDED_GROUPS = 8;
+const QUORUM_CHOICE_INTERVAL_MS = 2_000;
 /** Lower case only, because some file systems would give `a` and `A` the same directory. */
 const GROUP_NAME = validator<string>(
   "1 to 48 lower-case letters, digits, '-' or '_'",
@@ -150,6 +161,14 @@ const GROUP_NAME = validator<string>(
  * ```
  */
 export function createRaftGroups(options: RaftGroupsOptions): RaftGroups {
+  return createGroupsWith(options, NodeHeartbeats);
+}
+
+/** Like {@link createRaftGroups}, with a part replaced for mutation tests. */
+export function createGroupsWith(
+  options: RaftGroupsOptions,
+  Heartbeats: typeof NodeHeartbeats,
+): RaftGroups {
   checkOptions('createRaftGroups', options, FIELDS);
   const { fileSystem, openStore, timeoutMs, clock = systemClock, random = Math.random } = options;
   const { heartbeatIntervalMs = 50, electionTimeoutMs = 1_000, segmentBytes = 2 ** 20 } = options;
@@ -166,6 +185,17 @@ export function createRaftGroups(options: RaftGroupsOptions): RaftGroups {
   const transportOf = shareTransport(options.transport);
   const { directory, clusterId } = options;
   const sharedLog = new SharedLogUsers({ fileSystem, directory, clusterId, self, segmentBytes });
+  const idleHeartbeatIntervalMs = electionTimeoutMs * 0.4;
+  const idleTicks = Math.floor(idleHeartbeatIntervalMs / heartbeatIntervalMs);
+  const heartbeats = new Heartbeats({
+    transport: options.transport,
+    clusterId,
+    clock: ticks,
+    random,
+    intervalMs: (idleTicks - 0.5) * heartbeatIntervalMs,
+    // After a lost heartbeat, the groups' own must still precede an election timeout.
+    validMs: (idleTicks + 1) * heartbeatIntervalMs,
+  });
   /** Includes the groups that are opening or closing. */
   const groups = new Map<string, Promise<{ close(): Promise<void> }>>();
   const nodes = new Map<string, RaftNode>();
@@ -178,7 +208,11 @@ export function createRaftGroups(options: RaftGroupsOptions): RaftGroups {
   ): Promise<MachineGroup<Machine>> {
     const initialMembers = [...members];
     const { log, release } = await sharedLog.acquire(group);
-    const { node, machine, store } = await openReplica({
+    const host = {
+      isCrowded: () => log.usualRequests >= CROWDED_GROUPS,
+      quorumChoiceIntervalMs: QUORUM_CHOICE_INTERVAL_MS,
+    };
+    const replica: OpenReplicaOptions<Machine> = {
       self,
       segmentBytes,
       random,
@@ -194,12 +228,14 @@ export function createRaftGroups(options: RaftGroupsOptions): RaftGroups {
         clock: ticks,
         // Due between two ticks, so sent on the next. A whole interval would just miss it.
         heartbeatIntervalMs: heartbeatIntervalMs / 2,
-        idleHeartbeatIntervalMs: electionTimeoutMs * 0.4,
-        followerApplyIntervalMs: heartbeatIntervalMs / 2,
-        deferredAppendIntervalMs: DEFERRED_APPEND_INTERVAL_MS,
+        idleHeartbeatIntervalMs,
+        followerApplyIntervalMs: heartbeatIntervalMs * UNTIL_NEXT_TICK,
+        deferredAppendIntervalMs: heartbeatIntervalMs * UNTIL_NEXT_TICK,
         onProblem: (problem) => onProblem(problem, group),
       },
-    }).catch(async (error: unknown) => {
+    };
+    const opening = openReplicaWith(replica, (each) => openWithRules(each, raftRules, host));
+    const { node, machine, store } = await opening.catch(async (error: unknown) => {
       await release();
       throw error;
     });
@@ -210,10 +246,12 @@ export function createRaftGroups(options: RaftGroupsOptions): RaftGroups {
         .finally(() => store.close())
         .finally(release)
         .finally(() => {
+          heartbeats.remove(group);
           groups.delete(group);
           nodes.delete(group);
         }));
     nodes.set(group, node);
+    heartbeats.add(group, RaftNodeHandle.driverOf(node));
     return { node, machine, close, [Symbol.asyncDispose]: close };
   }
 

@@ -3,7 +3,7 @@ import { argument, callable, checkOptions, offAbort, onAbort } from '@ds/interna
 import type { NodeId, Unsubscribe } from '@ds/transport';
 import type { RaftCore } from '../core/core.ts';
 import { type Rules, raftRules } from '../core/safety-rules.ts';
-import { RaftDriver } from '../driver/driver.ts';
+import { type GroupHost, RaftDriver } from '../driver/driver.ts';
 import type { PendingProposal } from '../driver/requests/pending-proposals.ts';
 import { initializeLog, recoverMachine } from '../driver/storage/recovery.ts';
 import { notLeader, RaftError } from '../errors.ts';
@@ -45,15 +45,16 @@ export function openRaftNode(options: RaftNodeOptions): Promise<RaftNode> {
   return openWithRules(options, raftRules);
 }
 
-/** Like {@link openRaftNode}, with safety rules replaced for mutation tests. */
+/** Like {@link openRaftNode}, for one of many groups, or with safety rules replaced for mutation tests. */
 export async function openWithRules(
   options: RaftNodeOptions,
   rules: Rules,
+  host?: GroupHost,
 ): Promise<RaftNodeHandle> {
   const resolved = resolveOptions(options);
   await initializeLog(resolved);
   await recoverMachine(options.log, options.machine);
-  const node = new RaftNodeHandle(resolved, rules);
+  const node = new RaftNodeHandle(resolved, rules, host);
   resolved.machine.opened?.(node, resolved.clock);
   return node;
 }
@@ -66,13 +67,18 @@ export class RaftNodeHandle implements RaftNode {
   readonly #driver: RaftDriver;
   #closing: Promise<void> | undefined;
 
-  constructor(options: ResolvedOptions, rules: Rules) {
+  constructor(options: ResolvedOptions, rules: Rules, host?: GroupHost) {
     this.self = options.self;
     this.#options = options;
-    this.#driver = new RaftDriver(options, rules);
+    this.#driver = new RaftDriver(options, rules, host);
     this.core = this.#driver.core;
     // Bound, so that callers can pass `{ execute: node.propose }`.
     this.propose = this.propose.bind(this);
+  }
+
+  /** For the node that hosts this member among many groups. */
+  static driverOf(node: RaftNodeHandle): RaftDriver {
+    return node.#driver;
   }
 
   get isOutOfSpace(): boolean {

@@ -100,12 +100,20 @@ export async function openReplica<Machine extends StateMachine>(
   options: OpenReplicaOptions<Machine>,
 ): Promise<Replica<Machine>> {
   checkOptions<OpenReplicaOptions<StateMachine>>('openReplica', options, OPEN_FIELDS);
+  return openReplicaWith(options, openRaftNode);
+}
+
+/** Like {@link openReplica}, for valid options and a node from `openNode`. */
+export async function openReplicaWith<Machine extends StateMachine, Node extends RaftNode>(
+  options: OpenReplicaOptions<Machine>,
+  openNode: (options: RaftNodeOptions) => Promise<Node>,
+): Promise<Replica<Machine> & { readonly node: Node }> {
   const { self, clusterId, random } = options;
   const storage = await openStorage(options);
   const { log, store } = storage;
   try {
     const machine = await options.openMachine(store);
-    const node = await openRaftNode({
+    const node = await openNode({
       ...options.raft,
       ...(random && { random }),
       ...{ self, clusterId, log, machine },

@@ -84,17 +84,18 @@ describe('createRaftGroups', () => {
     }
   });
 
-  it('sends an eighth of the heartbeats while idle, in shared frames, and keeps its leaders', async () => {
-    const { transports, hosts, pass } = await start([...'stuvwxyz']);
-    await pass(500);
+  it('sends one heartbeat per pair of nodes while idle, and keeps its leaders', async () => {
+    const { transports, hosts, groups, pass } = await start([...'stuvwxyz']);
+    await pass(1_500);
     const terms = () => Object.values(hosts[0]!.status()).map(({ term }) => term);
     const sent = () => transports.reduce((sum, each) => sum + each.status().sent, 0);
     const before = { terms: terms(), sent: sent() };
     let flushes = 0;
     for (const transport of transports) transport.flush = () => void (flushes += 1);
     await pass(4_000);
-    // 10 rounds of 8 groups, each with two heartbeats and two responses.
-    expect(sent() - before.sent).toBe(10 * 8 * 4);
+    // 10 rounds, in which each node that leads a group sends two heartbeats and gets two responses.
+    const leaders = new Set(groups.map((group) => leaderOf(group).node.self));
+    expect(sent() - before.sent).toBe(10 * leaders.size * 4);
     expect(flushes).toBe(0);
     expect(terms()).toEqual(before.terms);
   });

@@ -37,6 +37,10 @@ export class PendingProposals {
     return this.#gathered.length + this.#appended.length - this.#head;
   }
 
+  get gathered(): number {
+    return this.#gathered.length;
+  }
+
   /** Term of the most recently appended proposals. */
   get term(): number {
     return this.#term;
