@@ -113,8 +113,11 @@ export interface KvBackend {
    * Applies all writes or none. `writes` is not empty, and puts or deletes each key at most once.
    */
   write(writes: readonly CheckedWrite[], call: WriteCall): Promise<Version>;
-  /** `signal` aborts when the caller aborts or stops iterating, and when the store closes. */
-  watch?(prefix: Uint8Array, signal: AbortSignal): AsyncIterable<Change>;
+  /**
+   * `signal` aborts when the caller aborts or stops iterating, and when the store closes.
+   * `isAsStored` is true for a coordinator of transactions, from which no intent may be hidden.
+   */
+  watch?(prefix: Uint8Array, signal: AbortSignal, isAsStored?: boolean): AsyncIterable<Change>;
   /** Implements {@link Kv.health}. */
   health?(signal: AbortSignal | undefined): Promise<KvHealth>;
   /** `call` has the default read level, and neither a fence nor a bookmark. */

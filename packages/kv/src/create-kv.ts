@@ -12,6 +12,7 @@ import type { CheckedWrite, KvBackend, ReadCall, WriteCall } from './backend.ts'
 import { type CallFacts, calls } from './diagnostics.ts';
 import { closed } from './errors.ts';
 import { checkedGets, checkedPuts } from './forward.ts';
+import { isAsStored } from './intents/as-stored.ts';
 import type {
   Change,
   Entry,
@@ -119,16 +120,16 @@ export function createKv(backend: KvBackend): Kv {
   }
 
   async function* changes(
-    start: () => { prefix: Uint8Array; signal: AbortSignal | undefined },
+    start: () => { prefix: Uint8Array; signal: AbortSignal | undefined; isStored: boolean },
     stop: AbortController,
   ): AsyncGenerator<Change> {
-    const { prefix, signal } = start();
+    const { prefix, signal, isStored } = start();
     admit(signal);
     const abort = () => stop.abort(signal?.reason);
     if (signal) onAbort(signal, abort);
     watches.add(stop);
     try {
-      for await (const change of backend.watch!(prefix, stop.signal)) {
+      for await (const change of backend.watch!(prefix, stop.signal, isStored)) {
         if (stop.signal.aborted) break;
         yield change;
         if (stop.signal.aborted) break;
@@ -199,7 +200,8 @@ export function createKv(backend: KvBackend): Kv {
         const prefix = checkPrefix(guarantees, input);
         const { signal } = checkOptions<WatchOptions>('watch', options, { signal: abortSignal });
         if (!guarantees.watch) throw unsupported('watch', 'poll with range()');
-        start = () => ({ prefix, signal });
+        const isStored = isAsStored(options);
+        start = () => ({ prefix, signal, isStored });
       } catch (error) {
         start = () => {
           throw error;

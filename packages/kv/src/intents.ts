@@ -1,4 +1,6 @@
+export { asStored, isAsStored } from './intents/as-stored.ts';
 export { type CapturedEvent, committedEvents } from './intents/captured-events.ts';
+export { type Claim, type ClaimedSpan, Claims, LockNames } from './intents/claims.ts';
 export {
   decodeStored,
   encodeEnvelope,
@@ -11,5 +13,5 @@ export {
   recordKey,
   type Stored,
 } from './intents/format.ts';
-export type { IndexPosition, IndexScan, TransactionHooks } from './intents/hooks.ts';
+export type { IndexedAs, IndexPosition, IndexScan, TransactionHooks } from './intents/hooks.ts';
 export { type Committed, readThrough } from './intents/read-through.ts';

@@ -30,6 +30,7 @@ import {
 import { Bookmark } from './bookmark.ts';
 import { prefixEnd, showKey, successor, toBytes } from './bytes.ts';
 import { KvError } from './errors.ts';
+import { asStored, isAsStored } from './intents/as-stored.ts';
 import type {
   Ack,
   BatchOptions,
@@ -158,7 +159,13 @@ export function readCall(offer: Guarantees, options: ReadOptions): ReadCall {
     throw unsupported(`'${consistency}' reads`, `use ${offer.reads.join(' or ')}`);
   }
   const fence = checkFence(offer, options.fence);
-  return { consistency, fence, bookmark: checkBookmark(options), signal: checkSignal(options) };
+  const call = {
+    consistency,
+    fence,
+    bookmark: checkBookmark(options),
+    signal: checkSignal(options),
+  };
+  return isAsStored(options) ? asStored(call) : call;
 }
 
 export function writeCall(offer: Guarantees, options: BatchOptions, names: Names): WriteCall {
@@ -170,6 +177,7 @@ export function writeCall(offer: Guarantees, options: BatchOptions, names: Names
   }
   const fence = checkFence(offer, options.fence);
   const call = { ack, fence, bookmark: checkBookmark(options), signal: checkSignal(options) };
+  if (isAsStored(options)) asStored(call);
   if (options.useReserve === undefined) return call;
   return { ...call, useReserve: argument('useReserve', options.useReserve, flag) };
 }

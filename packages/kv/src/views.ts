@@ -2,6 +2,7 @@
 import { argument, jsonText, object, text } from '@ds/internal';
 import { showKey } from './bytes.ts';
 import { KvError } from './errors.ts';
+import { isReservedKey, peekStored } from './intents/format.ts';
 import type { Change, Entry, Input, Kv, Write } from './kv.ts';
 import { anyKv } from './validate.ts';
 
@@ -78,7 +79,7 @@ function view<V>(who: string, kv: Kv, { encode, decode }: Codec<V>): Kv<V, strin
       if (expiresAtMs !== undefined) return { ...entry, expiresAtMs };
       return siblings ? { ...entry, siblings: siblings.map(decode) } : entry;
     } catch (cause) {
-      throw undecodable(key, version, cause);
+      throw undecodable({ key, value, version }, cause);
     }
   }
 
@@ -88,7 +89,7 @@ function view<V>(who: string, kv: Kv, { encode, decode }: Codec<V>): Kv<V, strin
     try {
       return { type: 'delete', key: utf8.decode(change.key) };
     } catch (cause) {
-      throw undecodable(change.key, undefined, cause);
+      throw undecodable(change, cause);
     }
   }
 
@@ -158,7 +159,13 @@ function mapChanges<T>(
   };
 }
 
-function undecodable(key: Uint8Array, version: string | undefined, cause: unknown): KvError {
-  const message = `cannot decode the entry of key ${showKey(key)}; read it without the view, or overwrite it`;
+function undecodable(
+  { key, value, version }: Pick<Entry, 'key'> & Partial<Entry>,
+  cause: unknown,
+): KvError {
+  const isOfTransaction = isReservedKey(key) || (value && peekStored(key, value).type !== 'value');
+  const message = isOfTransaction
+    ? `the key ${showKey(key)} holds the state of a transaction instead of a value; leave it unchanged, and read through the transactions' kv or run()`
+    : `cannot decode the entry of key ${showKey(key)}; read it without the view, or overwrite it`;
   return new KvError('KV_INVALID_VALUE', message, { key, version, cause });
 }

@@ -10,6 +10,8 @@ import { rangeIndex } from './map.ts';
 import { type MoveMethods, moveMethods } from './moves/methods.ts';
 import { checkShardedOptions, type ShardedOptions } from './options.ts';
 import { withPinnedKeys } from './pinned.ts';
+import { committedChanges } from './plain-calls/committed-changes.ts';
+import { PlainCalls } from './plain-calls/plain-calls.ts';
 import { get } from './reads.ts';
 import { type RecoveryMethods, recoveryMethods } from './recovery/methods.ts';
 import { Router } from './router.ts';
@@ -85,15 +87,25 @@ export async function openSharded(options: ShardedOptions): Promise<ShardedKv> {
 export function routedKv(router: Router, overrides?: Partial<Guarantees>): Kv {
   const offer = shardedGuarantees(router.limits, router.map.fixed);
   const lossyFailover = router.map.shards.some((entry) => isLossy(router, entry));
+  const stored = withPinnedKeys(router, {
+    get: coalescing((key, call) => get(router, key, call)),
+    range: (page, call) => range(router, page, call),
+    write: (writes, call) => write(router, writes, call),
+  });
+  const plain = new PlainCalls(router, stored);
+  // Transactions reject such a store, so it has no intents.
+  if (!offer.conditions || !offer.reads.includes('linearizable')) router.showsIntents = true;
   return createKv({
     namespace: router.map.name,
     guarantees: { ...offer, ...(lossyFailover && { lossyFailover }), ...overrides },
-    ...withPinnedKeys(router, {
-      get: coalescing((key, call) => get(router, key, call)),
-      range: (page, call) => range(router, page, call),
-      write: (writes, call) => write(router, writes, call),
-    }),
-    watch: (prefix, signal) => watch(router, prefix, signal),
+    get: (key, call) => plain.get(key, call),
+    range: (page, call) => plain.range(page, call),
+    write: (writes, call) => plain.write(writes, call),
+    watch(prefix, signal, isAsStored) {
+      const changes = watch(router, prefix, signal);
+      if (isAsStored || router.showsIntents) return changes;
+      return committedChanges(router, plain, changes, signal);
+    },
     health: (signal) => health(router, signal),
     close: () => router.close(),
   });

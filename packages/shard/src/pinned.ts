@@ -27,7 +27,7 @@ export interface PinnedCall extends WriteCall {
   readonly pinned?: readonly CheckedWrite[];
 }
 
-type Calls = Pick<KvBackend, 'get' | 'range'> & {
+export type Calls = Pick<KvBackend, 'get' | 'range'> & {
   write(writes: readonly CheckedWrite[], call: PinnedCall): Promise<string>;
 };
 

@@ -15,6 +15,7 @@ import {
   type Kv,
   KvError,
 } from '@ds/kv';
+import type { TransactionHooks } from '@ds/kv/intents';
 import { Backpressure } from './backpressure.ts';
 import { claimInitialShard, openMap } from './create.ts';
 import { mapChanged } from './diagnostics.ts';
@@ -81,6 +82,10 @@ export interface Failure {
 export class Rerouted extends Error {}
 
 export class Router {
+  /** Whether it has seen a sign of `@ds/txn` in the store. */
+  hasTransactions = false;
+  /** Whether all calls see and write values as they are stored (plain-calls/). */
+  showsIntents = false;
   readonly options: Settings;
   readonly clock: Settings['clock'];
   readonly layout: Layout;
@@ -465,6 +470,8 @@ export class Router {
       state.isReachable = error === state.fault;
       throw error;
     });
+    // If the shard is a router too, the intents in it are this store's.
+    (kv as { transactionHooks?: TransactionHooks }).transactionHooks?.showIntents?.();
     state.isReachable = true;
     if (this.map.fixed) state.fault = undefined;
     const shard = {

@@ -16,6 +16,7 @@ import {
   type Write,
   type WriteCall,
 } from '@ds/kv';
+import { isAsStored, peekStored } from '@ds/kv/intents';
 import { putBytes } from './backpressure.ts';
 import {
   type Attachment,
@@ -42,6 +43,9 @@ import {
 } from './reads.ts';
 import { type Failure, Rerouted, type Route, type Router } from './router.ts';
 import { MOVE_RESERVE_BYTES, reserveOption, type Shard } from './shards.ts';
+
+/** A plain write, which had no effect, depends on a key that holds an intent or a tombstone. */
+export class MetTransaction extends Error {}
 
 export function write(
   router: Router,
@@ -194,8 +198,9 @@ async function evaluate(
   routes: readonly Route[],
   writes: readonly CheckedWrite[],
   fence: readonly Fence[],
-  { bookmark, signal }: WriteCall,
+  given: WriteCall,
 ): Promise<ShardWrite> {
+  const { bookmark, signal } = given;
   const call = { bookmark, signal };
   // The routes were read first, so this map lists every index that their fences stand for.
   const { map } = router;
@@ -206,6 +211,8 @@ async function evaluate(
       isIndexed || each.if ? readRecord(router, routes, each.key, call) : undefined,
     ),
   );
+  if (!router.showsIntents && !isAsStored(given) && records.some(isOfTransaction))
+    throw new MetTransaction();
   for (const [index, { key, if: condition }] of writes.entries()) {
     const version = versionOf(records[index]);
     if (!condition || holds(condition, version)) continue;
@@ -242,7 +249,11 @@ async function evaluate(
   return { batch: stamped, fence: own };
 }
 
-function holds(condition: Condition, version: Version | undefined): boolean {
+function isOfTransaction(record: StoredRecord | undefined): boolean {
+  return record?.value !== undefined && peekStored(record.key, record.value).type !== 'value';
+}
+
+export function holds(condition: Condition, version: Version | undefined): boolean {
   if (condition === 'exists') return version !== undefined;
   return version === (condition === 'absent' ? undefined : condition.version);
 }

@@ -265,7 +265,10 @@ describe('a query in a transaction', () => {
 
   it('never misses a key that moves away before each read of the index', async () => {
     const { open } = await cluster();
-    const mover = await open();
+    // The reader's calls wait for the mover, which must therefore not see the reader's claim.
+    const mover = await open((_, method, [key]) =>
+      method === 'get' && text(key as Uint8Array).endsWith('txn/queue') ? never : undefined,
+    );
     await mover.kv.index('city').build();
     await mover.db.run((tx) => tx.put('zoe', { city: 'Oslo' }));
     let previous: Promise<unknown> = Promise.resolve();

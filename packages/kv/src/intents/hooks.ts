@@ -12,12 +12,25 @@ export interface IndexPosition {
 }
 
 /**
+ * A key of a local index that a value has, encoded as the start of its entry's position.
+ *
+ * @private
+ */
+export interface IndexedAs {
+  readonly index: string;
+  readonly indexKey: Uint8Array;
+  readonly isUnique: boolean;
+}
+
+/**
  * An interval of a local index. All reads are linearizable.
  *
  * @private
  */
 export interface IndexScan {
   readonly index: string;
+  /** The bounds of its positions. */
+  readonly interval?: { readonly gte: Uint8Array; readonly lt: Uint8Array };
   /** The entries within the interval that a record with this committed value has. */
   entriesOf(key: Uint8Array, value: Uint8Array): IndexPosition[];
   /**
@@ -46,8 +59,12 @@ export interface TransactionHooks {
    * shard is removed, calls on them reject with `KV_UNSUPPORTED`.
    */
   pinnedPrefixes(): ReadonlyMap<string, string>;
+  /** From now on no call hides an intent, because the caller handles them for all its users. */
+  showIntents?(): void;
   /** @param bounds `eq`, `prefix`, `gt`, `gte`, `lt` and `lte` of an index query */
   scanIndex?(index: string, bounds: object, signal: AbortSignal): Promise<IndexScan>;
+  /** The keys that a value would have in the local indexes. An index that rejects it adds none. */
+  indexKeys?(key: Uint8Array, value: Uint8Array): IndexedAs[];
   /**
    * One scan for each key of a unique index that `after` has and `before` lacks. Call it after the
    * intent is written, when the store knows all the indexes that apply to it.

@@ -24,7 +24,9 @@ import { measurePlain, type NodeId, type Requests } from '@ds/transport';
 import type { Fence } from '../backend.ts';
 import { Bookmark } from '../bookmark.ts';
 import { KvError } from '../errors.ts';
-import type { Entry, Kv, ReadOptions } from '../kv.ts';
+import { asStored } from '../intents/as-stored.ts';
+import { isReservedKey } from '../intents/format.ts';
+import type { Entry, Kv, ReadOptions, Write } from '../kv.ts';
 import { FenceDecoder } from './fences.ts';
 import { LargeEntries } from './large-entries.ts';
 import {
@@ -257,7 +259,9 @@ class Server implements KvServer {
             this.#fences.decode(fence),
             text,
           );
-          const version = await this.#kv.batch(writes.map(decodeWrite), options);
+          const decoded = writes.map(decodeWrite);
+          if (decoded.some(mayBeOfCoordinator)) asStored(options);
+          const version = await this.#kv.batch(decoded, options);
           return [true, version, textAfterWrite(options.bookmark)];
         }
         case GET:
@@ -314,6 +318,8 @@ class Server implements KvServer {
     options: ReadOptions,
   ): Promise<unknown> {
     const room = this.#room(request[4]);
+    // The client may run transactions.
+    asStored(options);
     if (request[0] === GET) {
       const entry = await this.#kv.get(request[5], options);
       return entry === undefined ? null : encodeFitting([entry], room, this.#oversize(from))[0];
@@ -338,6 +344,11 @@ class Server implements KvServer {
   #room(clientMessageBytes: number): number {
     return Math.min(this.#maxMessageBytes, clientMessageBytes) - ENVELOPE_BYTES;
   }
+}
+
+/** Coordinators of transactions write blindly only to delete their records. */
+function mayBeOfCoordinator({ key, if: condition }: Write): boolean {
+  return condition !== undefined || isReservedKey(key as Uint8Array);
 }
 
 function callOptions<Level extends object>(

@@ -16,6 +16,7 @@
 import type { Clock, Timer } from '@ds/clock';
 import { measurePlain, type NodeId } from '@ds/transport';
 import { KvError } from '../errors.ts';
+import { asStored } from '../intents/as-stored.ts';
 import type { Entry, Kv } from '../kv.ts';
 import { encodeChange, type PollRequest } from './protocol.ts';
 
@@ -129,7 +130,7 @@ class Cursor {
   async fill(kv: Kv, prefix: Uint8Array, room: number, oversize: Oversize): Promise<void> {
     const { signal } = this.#closing;
     try {
-      for await (const change of kv.watch(prefix, { signal })) {
+      for await (const change of kv.watch(prefix, asStored({ signal }))) {
         const encoded = encodeChange(change);
         const bytes = measurePlain(encoded);
         if (

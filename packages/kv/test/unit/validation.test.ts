@@ -158,5 +158,7 @@ sweepValidation(intents, {
   encodeStored: 'receives only what decodeStored returns or a coordinator builds',
   encodeEnvelope: 'as encodeStored',
   recordKey: 'receives only a decoded intent',
+  asStored: 'receives only options that its caller has built',
+  isAsStored: 'receives only options that a store has checked',
   readThrough: 'receives only an entry that a store has returned',
 });

@@ -1,9 +1,10 @@
 /** What a router offers to `@ds/txn`: pinned keys, and the raw entries of its local indexes. */
 import { KvError } from '@ds/kv';
-import type { IndexScan, TransactionHooks } from '@ds/kv/intents';
+import type { IndexedAs, IndexScan, TransactionHooks } from '@ds/kv/intents';
 import { compare, concat, contains, successor } from '../keys.ts';
 import { pinnedPrefixes } from '../pinned.ts';
 import type { Router } from '../router.ts';
+import { storedIndexKeys } from './committed.ts';
 import { definitionOf, indexKeysOf, type ListedIndex } from './definition.ts';
 import { decodeIndexKey, type IndexPart } from './encoding.ts';
 import { type IndexQuery, planQuery } from './query.ts';
@@ -22,12 +23,16 @@ export function transactionHooks(
 ): TransactionHooks {
   return {
     pinnedPrefixes: () => pinnedPrefixes(router),
+    showIntents() {
+      router.showsIntents = true;
+    },
     async scanIndex(name, bounds, signal) {
       const index = await ready(name, signal);
       if (index.scope === 'local') return scanOf(router, index, bounds);
       const message = `index '${name}' is global, and lags behind its records; query it outside the transaction, or define a local index`;
       throw new KvError('KV_UNSUPPORTED', message);
     },
+    indexKeys: (key, value) => localIndexKeys(router, key, value),
     admitUniqueKeys(id) {
       admitted.add(id);
       return () => void admitted.delete(id);
@@ -44,6 +49,16 @@ export function transactionHooks(
   };
 }
 
+export function localIndexKeys(router: Router, key: Uint8Array, value: Uint8Array): IndexedAs[] {
+  return router.map.indexes.flatMap(({ name, scope, state }) => {
+    const definition = router.options.definitions.get(name);
+    if (!definition || scope !== 'local' || state === 'dropping') return [];
+    const isUnique = definition.unique === true;
+    const keys = storedIndexKeys(name, definition, value, key, true);
+    return [...keys.values()].map(({ indexKey }) => ({ index: name, indexKey, isUnique }));
+  });
+}
+
 function scanOf(router: Router, index: ListedIndex, query: IndexQuery): IndexScan {
   const { gte, lt } = planQuery(index.name, query);
   const definition = definitionOf(router.options.definitions, index.name);
@@ -51,6 +66,7 @@ function scanOf(router: Router, index: ListedIndex, query: IndexQuery): IndexSca
   const leading = (Array.isArray(whole) ? whole : [whole]) as IndexPart[];
   return {
     index: index.name,
+    interval: { gte, lt },
     entriesOf: (key, value) =>
       indexKeysOf(index.name, definition, value, key)
         .map((bytes) => ({

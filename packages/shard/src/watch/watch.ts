@@ -144,7 +144,11 @@ async function* readThrough(
 }
 
 /** A watch outlasts an outage. */
-async function retry<T>(router: Router, signal: AbortSignal, read: () => Promise<T>): Promise<T> {
+export async function retry<T>(
+  router: Router,
+  signal: AbortSignal,
+  read: () => Promise<T>,
+): Promise<T> {
   for (;;) {
     try {
       return await read();

@@ -5,7 +5,8 @@
  * 1. Create the pending record, on a shard that the transaction touches. Heartbeats keep it alive.
  * 2. Replace each written key with an intent, conditional on the version that was read.
  * 3. Validate the other reads and the unique indexes. The reads all held at one instant of this
- *    step, while the intents were in place. That instant is the place in the serial order.
+ *    step, while the intents were in place. That instant is the place in the serial order. A plain
+ *    put may overwrite an intent, so those are validated too. A later put follows in that order.
  * 4. Commit by compare-and-set on the record.
  * 5. Replace the intents with values, then delete the record.
  *
@@ -73,6 +74,17 @@ export class Commit {
   /** The keys whose versions this try has changed, even if it was rolled back. */
   get disturbedKeys(): Key[] {
     return [...this.#sent.keys()];
+  }
+
+  /**
+   * Looks for a duplicate before anything is written, which spares the losers of a unique key their
+   * intents. Finding none proves nothing, so `run` looks again.
+   */
+  async rejectDuplicate(): Promise<void> {
+    const duplicate = await this.findDuplicate();
+    if (duplicate === undefined) return;
+    await this.#reads.validate([...this.#reads.observed], this.#sent);
+    throw duplicate;
   }
 
   /** After an error, the caller must call `rollBack`. */

@@ -8,6 +8,9 @@
  * 4. If it still loses at the head of that queue, the writers are of release 0.3.0, or slow to notice
  *    its claim. It pauses them all.
  *
+ * Deletes anywhere in the store can defeat the validation of a range. Those writers are paused only
+ * for the validation, which is repeated without running the function again.
+ *
  * A wait counts as queued up to the last decision ahead of it. The default timeout leaves that time
  * out, so it ends a wait that has stalled, and not one that is merely long.
  */
@@ -45,6 +48,8 @@ export class Contender {
   #losses = 0;
   #lossesAtHead = 0;
   #needsNotice = false;
+  /** The spans that are claimed only until the attempt ends. */
+  #pauses: Span[] = [];
   #queuedMs = 0;
   #wait: { readonly sinceMs: number; advancedMs(): number } | undefined;
 
@@ -58,6 +63,16 @@ export class Contender {
     return this.#queuedMs + (wait ? Math.max(0, wait.advancedMs() - wait.sinceMs) : 0);
   }
 
+  /** Whether it has waited for a transaction of this process that was then decided. */
+  get hasFollowed(): boolean {
+    return this.#request.advancedMs > Number.NEGATIVE_INFINITY;
+  }
+
+  /** Whether some writers have ignored its claim. */
+  get hasLostAtHead(): boolean {
+    return this.#lossesAtHead > 0;
+  }
+
   addRead(key: Key): void {
     this.#contention.locks.addRead(this.#request, key);
   }
@@ -65,10 +80,33 @@ export class Contender {
   addFootprint(writes: Iterable<Key>, spans: readonly Span[]): void {
     const request = this.#request;
     for (const key of writes) request.writes.add(key);
-    const distinct = [...request.spans, ...spans].map(
-      (span) => [JSON.stringify(span), span] as const,
-    );
-    request.spans = [...new Map(distinct).values()];
+    request.spans = [...request.spans, ...this.#unclaimed(spans)];
+  }
+
+  #unclaimed(spans: readonly Span[]): Span[] {
+    const byName = new Map(spans.map((span) => [JSON.stringify(span), span]));
+    for (const span of this.#request.spans) byName.delete(JSON.stringify(span));
+    return [...byName.values()];
+  }
+
+  /**
+   * Holds back the writers of `spans` until the attempt ends. The caller must have no intents.
+   * @param awaitsNotice whether to wait until other processes have had time to see the claim
+   */
+  async pauseWriters(
+    spans: readonly Span[],
+    awaitsNotice: boolean,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { queue } = this.#contention;
+    const added = this.#unclaimed(spans);
+    signal.throwIfAborted();
+    this.#pauses.push(...added);
+    this.addFootprint([], added);
+    if (added.length > 0) queue.join(this.#request);
+    await this.acquire(signal);
+    await queue.waitUntilStored(this.#request, signal);
+    if (awaitsNotice) await queue.waitUntilNoticed(this.#request, signal);
   }
 
   /** Notes a conflict with another process, after a function that ran for `durationMs`. */
@@ -136,7 +174,13 @@ export class Contender {
   }
 
   endAttempt(): void {
-    this.#contention.locks.release(this.#request);
+    const { locks, queue } = this.#contention;
+    const request = this.#request;
+    locks.release(request);
+    const pauses = this.#pauses.splice(0);
+    if (pauses.length === 0) return;
+    request.spans = request.spans.filter((span) => !pauses.includes(span));
+    if (queue.has(request)) queue.join(request);
   }
 
   end(): void {

@@ -8,6 +8,7 @@
  */
 import { sleep } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
+import { LockNames } from '@ds/kv/intents';
 import {
   type Attempt,
   type AttemptContext,
@@ -19,14 +20,14 @@ import {
   writesWithin,
 } from '../attempt.ts';
 import { TxnError } from '../errors.ts';
-import type { Key } from '../keys.ts';
+import { ALL_KEYS, bytesOfKey, type Key } from '../keys.ts';
 import { SortedKeys } from '../sorted-keys.ts';
 import { Commit } from './commit.ts';
 import { Contender, type Contention } from './contender.ts';
 import type { Protocol } from './context.ts';
 import { isReserved } from './format.ts';
 import { add, remove } from './locks.ts';
-import { Changed, conflict, isSameValue, ReadSet } from './read-set.ts';
+import { Changed, conflict, Disturbed, isSameValue, ReadSet } from './read-set.ts';
 import { inParallel, translate } from './store.ts';
 
 /** What the attempts of one process share. */
@@ -37,6 +38,15 @@ export interface Shared extends Protocol {
 }
 
 const MAX_TRIES = 4;
+/**
+ * Whom a disturbed validation pauses before it is repeated, in order. Writers of this process stop
+ * immediately, those of others once they notice, and those of 0.4.0 only for a claim of their keys.
+ */
+const PAUSES = [
+  { isForAll: false, awaitsNotice: false },
+  { isForAll: false, awaitsNotice: true },
+  { isForAll: true, awaitsNotice: true },
+];
 const NO_WRITES: ReadonlyMap<Key, Value> = new Map();
 const ENDED = /* @__PURE__ */ new Error('the attempt has ended');
 
@@ -54,6 +64,7 @@ export class Coordinator implements Attempt {
   #writeOrder: SortedKeys | undefined;
   #startMs: number;
   #commit: Commit | undefined;
+  #disturbances = 0;
 
   constructor(shared: Shared, { age, previous }: AttemptContext) {
     const { clock } = shared.settings;
@@ -149,6 +160,7 @@ export class Coordinator implements Attempt {
       await this.#admission;
       if (writes.size > 0) {
         this.#contender.addFootprint(writes.keys(), reads.spans());
+        this.addLockNames(writes);
         const signal = eitherSignal(this.#signal, this.#overwritten.signal);
         isItsTurn = !(await this.#contender.acquire(signal));
         signal.throwIfAborted();
@@ -168,27 +180,61 @@ export class Coordinator implements Attempt {
         await orAborted(reads.rejectMissingEntry(reads.phantom), this.#signal).catch(rethrow);
       if (error instanceof TxnError && error.code === 'TXN_CONFLICT' && !this.#signal.aborted) {
         this.#contender.endAttempt();
-        this.#contender.addFootprint([], reads.spans());
+        const isBeyondPauses = this.#disturbances > PAUSES.length;
+        const spans = isBeyondPauses ? [ALL_KEYS] : reads.spans(this.#contender.hasLostAtHead);
+        this.#contender.addFootprint([], spans);
         if (isItsTurn && !this.#overwritten.signal.aborted) this.#contender.noteLoss(durationMs);
       }
       rethrow(error);
     }
   }
 
+  addLockNames(writes: ReadonlyMap<Key, Value>): void {
+    const { hooks } = this.#shared.store;
+    const names: Key[] = [];
+    for (const [key, value] of writes) {
+      if (value === undefined) names.push(LockNames.ofDelete(key));
+      for (const entry of (value && hooks?.indexKeys?.(bytesOfKey(key), value)) ?? []) {
+        const name = LockNames.ofEntry(key, entry);
+        names.push(name);
+        // The check for a duplicate reads the unique key, so a claim must cover it.
+        if (entry.isUnique) this.#contender.addRead(name);
+      }
+    }
+    this.#contender.addFootprint(names, []);
+  }
+
+  /** @throws {TxnError} `TXN_CONFLICT` if no pause has helped */
+  async pauseDisturbers({ message }: Disturbed): Promise<void> {
+    const pause = PAUSES[this.#disturbances++];
+    if (pause === undefined) throw conflict([], message);
+    const spans = pause.isForAll ? [ALL_KEYS] : this.#reads.guardSpans();
+    // The wait must not let other writers change what was read.
+    this.#contender.addFootprint([], this.#reads.spans());
+    await this.#contender.pauseWriters(spans, pause.awaitsNotice, this.#signal);
+  }
+
   async #tryUntilDecided(writes: ReadonlyMap<Key, Value>): Promise<void> {
     const { clock, random } = this.#shared.settings;
     const reads = this.#reads;
-    for (let tries = 1; ; tries += 1) {
+    for (let tries = 1; ; ) {
       reads.rejectPhantoms();
       this.#signal.throwIfAborted();
       const commit = new Commit(this.#shared, reads, writes, this.#signal);
       const startMs = clock.monotonic();
       this.#commit = commit;
       try {
+        if (tries > 1 || this.#contender.hasFollowed) await commit.rejectDuplicate();
         return await commit.run();
       } catch (error) {
         // An abort during the commit has left the intents in place.
         const rollback = commit.rollBack();
+        if (error instanceof Disturbed) {
+          await orAborted(rollback, this.#signal);
+          await this.pauseDisturbers(error);
+          await reads.refresh(commit.disturbedKeys);
+          continue;
+        }
         if (!(error instanceof Changed)) throw error;
         // A claim must cover a written key that others keep changing.
         this.#contender.addRead(error.key);
@@ -202,6 +248,7 @@ export class Coordinator implements Attempt {
         if (commit.disturbedKeys.length > 0)
           await sleep(clock, tries * tookMs * random(), this.#signal);
         await reads.refresh(commit.disturbedKeys);
+        tries += 1;
       }
     }
   }

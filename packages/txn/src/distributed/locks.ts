@@ -9,11 +9,15 @@
  * - A younger transaction may pass a waiter whose other keys are busy, but only `MAX_BYPASSES` times.
  */
 import { orAborted } from '@ds/internal';
-import { inSpan, type Key, type Span } from '../keys.ts';
+import { LockNames } from '@ds/kv/intents';
+import type { Key, Span } from '../keys.ts';
 
 const MAX_BYPASSES = 4;
 
-/** The locks of one transaction, through all its attempts. Shared for reads, exclusive for writes. */
+/**
+ * The locks of one transaction, through all its attempts, on keys and on the lock names of
+ * `@ds/kv/intents`. Shared for reads, exclusive for writes.
+ */
 export class LockRequest {
   readonly age: number;
   readonly reads: Set<Key> = new Set();
@@ -148,7 +152,7 @@ export function lastAdvanceMs(request: LockRequest): number {
 }
 
 function writesInto({ writes }: LockRequest, { spans }: LockRequest): boolean {
-  for (const key of writes) if (spans.some((span) => inSpan(key, span))) return true;
+  for (const key of writes) if (spans.some((span) => LockNames.isIn(key, span))) return true;
   return false;
 }
 

@@ -12,9 +12,10 @@
  */
 import { deadline, sleep } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
+import { type Claim, Claims } from '@ds/kv/intents';
 import { publish } from '../diagnostics.ts';
 import { bytesOfKey } from '../keys.ts';
-import { type Claim, covers, decodeClaims, encodeClaims, summarize } from './claims.ts';
+import { summarize } from './claims.ts';
 import type { Context } from './context.ts';
 import { corrupt, QUEUE } from './format.ts';
 import type { LockRequest } from './locks.ts';
@@ -72,7 +73,7 @@ export class Queue {
     const own = this.#claimOf.get(request);
     for (const claim of this.#claims) {
       if (claim.id === own?.id) return false;
-      if (!this.#own.has(claim.id) && covers(claim, request.writes)) return true;
+      if (!this.#own.has(claim.id) && Claims.covers(claim, request.writes)) return true;
     }
     return false;
   }
@@ -134,11 +135,23 @@ export class Queue {
       signal.throwIfAborted();
       const isBlocked = this.blocks(request);
       if (isBlocked && !this.has(request)) this.join(request);
-      const claim = this.#claimOf.get(request);
-      if (!isBlocked && (!claim || this.#hasFailed || claim.storedRevision === claim.revision))
-        return;
-      await orAborted(new Promise<void>((wake) => this.#waiters.push(wake)), signal);
+      if (!isBlocked && this.#isStored(request)) return;
+      await this.#nextSynchronization(signal);
     }
+  }
+
+  /** Unlike `waitForTurn`, this never waits for another claim, so the caller may hold locks. */
+  async waitUntilStored(request: LockRequest, signal: AbortSignal): Promise<void> {
+    while (!this.#isStored(request)) await this.#nextSynchronization(signal);
+  }
+
+  #isStored(request: LockRequest): boolean {
+    const claim = this.#claimOf.get(request);
+    return !claim || this.#hasFailed || claim.storedRevision === claim.revision;
+  }
+
+  #nextSynchronization(signal: AbortSignal): Promise<void> {
+    return orAborted(new Promise<void>((wake) => this.#waiters.push(wake)), signal);
   }
 
   /** Waits until the other writers have had time to notice the transaction's claim. */
@@ -198,7 +211,7 @@ export class Queue {
   async #synchronize(signal: AbortSignal): Promise<boolean> {
     const { store, settings, recoveryMs } = this.#context;
     const entry = await store.get(KEY, signal);
-    const stored = entry ? decodeClaims(entry.value) : [];
+    const stored = entry ? Claims.decode(entry.value) : [];
     if (!stored) throw corrupt(KEY, 'it is not a list of claims');
     const nowMs = settings.clock.monotonic();
     const finished = [...this.#own.values()].filter(({ members }) => members.size === 0);
@@ -222,7 +235,7 @@ export class Queue {
       written.set(claim, claim.revision);
     }
     if (written.size > 0 || next.length !== stored.length) {
-      const value = next.length > 0 ? encodeClaims(next) : undefined;
+      const value = next.length > 0 ? Claims.encode(next) : undefined;
       if (!(await store.swap(plainStep(KEY, value, entry?.version), signal))) return false;
       this.#claims = next;
     }

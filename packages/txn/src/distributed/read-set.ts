@@ -10,7 +10,7 @@
  * have the same value again. Validation throws `Changed`, and `refresh` compares the values.
  */
 import type { Entry } from '@ds/kv';
-import type { IndexPosition, IndexScan } from '@ds/kv/intents';
+import { type IndexPosition, type IndexScan, LockNames } from '@ds/kv/intents';
 import {
   type Change,
   type IndexRow,
@@ -42,6 +42,13 @@ export class Changed extends Error {
   constructor(key: Key) {
     super('a key has changed');
     this.key = key;
+  }
+}
+
+/** The guards changed during every round of a validation. What was read may still be current. */
+export class Disturbed extends Error {
+  constructor() {
+    super('deletions kept disturbing the validation of ranges, queries or absent keys');
   }
 }
 
@@ -95,8 +102,6 @@ export class ReadSet {
   readonly #queries: ScannedIndex[] = [];
   /** The key whose read began after all others had ended, if there is one. */
   #last: Key | undefined;
-  /** What has defeated the validation of gaps. */
-  #disturbed: 'phantom' | 'deletions' | undefined;
 
   constructor(protocol: Protocol, signal: AbortSignal, onObserve: (key: Key) => void) {
     this.#protocol = protocol;
@@ -108,12 +113,22 @@ export class ReadSet {
     return this.#ranges.length > 0 || this.#queries.length > 0;
   }
 
-  /** The spans that writers must avoid if a retry is to succeed. */
-  spans(): Span[] {
-    if (this.#disturbed === undefined) return this.#ranges.map(({ span }) => span);
-    // A write of any key may be a deletion, or change an index.
-    if (this.#disturbed === 'deletions' || this.#queries.length > 0) return [ALL_KEYS];
-    return this.#ranges.map(({ requested }) => requested);
+  /**
+   * The spans that writers must avoid if a retry is to succeed.
+   * @param isIgnored whether writers have ignored a claim, as those of 0.4.0 do with lock names
+   */
+  spans(isIgnored = false): Span[] {
+    if (this.phantom === undefined) return this.#ranges.map(({ span }) => span);
+    const intervals = this.#queries.map(({ scan: { index, interval } }) =>
+      interval && !isIgnored ? LockNames.entries(index, interval) : ALL_KEYS,
+    );
+    return [...this.#ranges.map(({ requested }) => requested), ...intervals];
+  }
+
+  /** The lock names of the writes that change the guards. */
+  guardSpans(): Span[] {
+    const indexes = this.#queries.map(({ scan }) => LockNames.entries(scan.index));
+    return [LockNames.allDeletes(), ...indexes];
   }
 
   load(key: Key, found?: Entry): Promise<Cell> {
@@ -230,7 +245,6 @@ export class ReadSet {
           positionsOf(scan, key, value).some((each) => covers(each) && !positions.has(each)),
         );
       if (!isMissed) continue;
-      this.#disturbed = 'phantom';
       this.phantom = key;
       throw conflict([key]);
     }
@@ -280,7 +294,7 @@ export class ReadSet {
 
   /**
    * Returns if `keys`, the ranges and the queries were as read at one instant of this call.
-   * @param sent the attempt's own intents
+   * @param sent the attempt's own intents, which no plain put must have overwritten by then
    */
   async validate(keys: readonly Key[], sent: Sent): Promise<void> {
     const absent = this.absent(keys);
@@ -291,20 +305,20 @@ export class ReadSet {
       await this.checkQueries(sent);
       await this.checkKeys(absent);
       // The instant is here.
-      const unchecked = new Set(keys);
+      const unchecked = new Set([...keys, ...this.intentsToCheck(sent)]);
       if (!isGuarded) for (const key of absent) unchecked.delete(key);
       for (const key of await this.checkRanges(sent)) unchecked.delete(key);
       await this.checkQueries(sent);
-      await this.checkKeys([...unchecked]);
+      await this.checkKeys([...unchecked], sent);
       const before = guards;
       guards = await this.readGuards(keys);
       if (guards === before) return;
     }
-    this.#disturbed = 'deletions';
-    throw conflict(
-      [],
-      'deletions kept disturbing the validation of ranges, queries or absent keys',
-    );
+    throw new Disturbed();
+  }
+
+  intentsToCheck(sent: Sent): Iterable<Key> {
+    return sent.keys();
   }
 
   async readGuards(keys: readonly Key[]): Promise<string> {
@@ -315,10 +329,11 @@ export class ReadSet {
     return JSON.stringify(guards);
   }
 
-  checkKeys(keys: readonly Key[]): Promise<void> {
+  checkKeys(keys: readonly Key[], sent?: Sent): Promise<void> {
     return inParallel(keys, async (key) => {
       const entry = await this.#protocol.store.get(bytesOfKey(key), this.#signal);
-      if (entry?.version !== this.cells.get(key)!.version) throw new Changed(key);
+      if (entry?.version !== (sent?.get(key) ?? this.cells.get(key)!).version)
+        throw new Changed(key);
     });
   }
 

@@ -9,7 +9,7 @@ import {
   type KvErrorCode,
   type Version,
 } from '@ds/kv';
-import { encodeStored, type TransactionHooks } from '@ds/kv/intents';
+import { asStored, encodeStored, type TransactionHooks } from '@ds/kv/intents';
 import type { Value } from '../attempt.ts';
 import { TxnError } from '../errors.ts';
 import { boundsOf, type Key, keyOfBytes, type Span } from '../keys.ts';
@@ -110,7 +110,7 @@ export class Store {
   }
 
   get(key: Uint8Array, signal: AbortSignal): Promise<Entry | undefined> {
-    return orAborted(this.kv.get(key, { consistency: 'linearizable', signal }), signal);
+    return orAborted(this.kv.get(key, asStored({ consistency: 'linearizable', signal })), signal);
   }
 
   /** Yields a span page by page. `wanted` sets the size of the next page. */
@@ -122,7 +122,7 @@ export class Store {
   ): AsyncGenerator<Entry[]> {
     for (let rest = span; ; ) {
       const bounds = { ...boundsOf(rest), reverse, limit: Math.min(wanted(), PAGE_ENTRIES) };
-      const page = this.kv.range(bounds, { consistency: 'linearizable', signal });
+      const page = this.kv.range(bounds, asStored({ consistency: 'linearizable', signal }));
       const { entries, more } = await orAborted(page, signal);
       yield entries;
       if (!more) return;
@@ -137,7 +137,7 @@ export class Store {
    */
   async write(steps: readonly Step[], signal: AbortSignal, addsData = false): Promise<Version> {
     signal.throwIfAborted();
-    const options = { ack: this.#ack, signal };
+    const options = asStored({ ack: this.#ack, signal });
     // A store without `health` predates the option.
     const useReserve = !addsData && this.kv.health !== undefined;
     return orAborted(

@@ -10,7 +10,7 @@ import {
   type PageRequest,
   type ReadCall,
 } from '@ds/kv';
-import { decodeStored, isReservedKey, readThrough } from '@ds/kv/intents';
+import { asStored, decodeStored, isReservedKey, readThrough } from '@ds/kv/intents';
 import type { Value } from '../attempt.ts';
 import { publish } from '../diagnostics.ts';
 import { type Key, keyOfBytes } from '../keys.ts';
@@ -40,7 +40,7 @@ export function committedView(protocol: Protocol): Kv {
   async function range({ gte, lt, limit, reverse }: PageRequest, call: ReadCall) {
     let bounds: object = { ...(gte.length > 0 && { gte }), lt };
     for (let size = limit; ; size = Math.max(size, 100)) {
-      const page = await kv.range({ ...bounds, limit: size, reverse }, call);
+      const page = await kv.range({ ...bounds, limit: size, reverse }, asStored({ ...call }));
       const found: (Entry | undefined)[] = [];
       await inParallel([...page.entries.entries()], async ([i, entry]) => {
         found[i] = await committed(entry, call);
@@ -56,7 +56,7 @@ export function committedView(protocol: Protocol): Kv {
 
   return createKv({
     guarantees: kv.guarantees,
-    get: async (key, call) => committed(await kv.get(key, call), call),
+    get: async (key, call) => committed(await kv.get(key, asStored({ ...call })), call),
     range,
     async write() {
       const message = 'the kv of transactions is read-only; write with run';
@@ -81,7 +81,7 @@ async function* watchCommitted(
   const intents = new Map<Key, { version: string; ended: AbortController }>();
   let isListing = true;
   try {
-    for await (const change of protocol.store.kv.watch(prefix, { signal })) {
+    for await (const change of protocol.store.kv.watch(prefix, asStored({ signal }))) {
       if (change.type === 'current' || change.type === 'reset') {
         isListing = change.type === 'reset';
         if (isListing) yielded.clear();

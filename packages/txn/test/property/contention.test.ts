@@ -1,8 +1,11 @@
+import { Claims, LockNames } from '@ds/kv/intents';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { covers, decodeClaims, encodeClaims, summarize } from '../../src/distributed/claims.ts';
+import { summarize } from '../../src/distributed/claims.ts';
 import { LockRequest, Locks } from '../../src/distributed/locks.ts';
 import { inSpan } from '../../src/keys.ts';
+
+const { covers, decode: decodeClaims, encode: encodeClaims } = Claims;
 
 const key = fc
   .tuple(fc.nat(80), fc.uint8Array({ minLength: 1, maxLength: 3 }))
@@ -23,6 +26,19 @@ it('a stored claim is small, and covers every key that its members read', () => 
     }),
     { numRuns: 30 },
   );
+});
+
+it('a claim of keys covers no lock name, and one of lock names no key', () => {
+  const deletes = [LockNames.ofDelete('a')];
+  const claimOf = (spans: ReturnType<typeof LockNames.allDeletes>[]) => ({
+    id: 'a',
+    beat: 1,
+    ...summarize([{ reads: new Set<string>(), spans }]),
+  });
+  const many = Array.from({ length: 20 }, (_, i) => ({ lower: `x${i}`, upper: `y${i}` }));
+  expect(covers(claimOf([{ lower: '', upper: undefined }]), deletes)).toBe(false);
+  expect(covers(claimOf([LockNames.allDeletes(), ...many]), deletes)).toBe(true);
+  expect(covers(claimOf([LockNames.allDeletes(), ...many]), ['a'])).toBe(false);
 });
 
 it('any other JSON is rejected as a list of claims, or usable', () => {

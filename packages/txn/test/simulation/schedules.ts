@@ -188,7 +188,10 @@ export const recoveryDuringCommit: Schedule = () =>
 /** One of two keys always exists, but never the one that the reader is about to read. */
 export const evasiveToken: Schedule = async () => {
   await using kv = await openKv({ store: new MemoryStore() });
-  await using mover = await openTransactions({ kv, ...SIMULATED });
+  // The reader's calls wait for the mover, which must therefore not yield to the reader's claim.
+  const isQueue = (key: unknown) => String.fromCharCode(...(key as Uint8Array)) === '\0txn/queue';
+  const heedless: Kv = { ...kv, get: async (key) => (isQueue(key) ? undefined : kv.get(key)) };
+  await using mover = await openTransactions({ kv: heedless, ...SIMULATED });
   let events = 0;
   let previous: Promise<unknown> = Promise.resolve();
   const get: Kv['get'] = (key, options) => {
@@ -208,7 +211,12 @@ export const evasiveToken: Schedule = async () => {
     batch: kv.batch.bind(kv),
     guarantees: kv.guarantees,
   };
-  await using reader = await openTransactions({ kv: evasive, ...SIMULATED, maxAttempts: 1 });
+  await using reader = await openTransactions({
+    kv: evasive,
+    ...SIMULATED,
+    maxAttempts: 1,
+    recoveryMs: 50,
+  });
   const reading = reader.run(async (tx) => [await tx.get('a'), await tx.get('x')]);
   await assert.rejects(reading, { code: 'TXN_CONFLICT' }, 'the reader found no token');
   return { events };

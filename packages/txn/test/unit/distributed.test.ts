@@ -241,11 +241,14 @@ describe('two-phase commit', () => {
       expect(await other.run((tx) => tx.get('a'))).toBeUndefined();
       waitedMs = clock.monotonic() - startMs;
     };
-    const pause = before({ 'get d 2': () => (paused = read()) });
+    let reads = 0;
     const slow = await open(
-      async (call, send) => {
-        await paused;
-        return pause(call, send);
+      async ({ type, key }, send) => {
+        if (type !== 'get') await paused;
+        const result = await send();
+        // The second read of the key is the validation of its intent.
+        if (type === 'get' && key === 'a' && ++reads === 2) paused = read();
+        return result;
       },
       { maxAttempts: 1 },
     );
@@ -287,7 +290,8 @@ describe('validation', () => {
   it('never sees a moving token absent from both keys', async () => {
     const { open, plain } = await cluster();
     await plain.put('b', 'token');
-    const other = await open();
+    // The reader's calls wait for the mover, which must therefore not yield to the reader's claim.
+    const other = await open(async ({ key }, send) => (key === '\0txn/queue' ? undefined : send()));
     const db = await open(async ({ type, key }, send) => {
       if (type !== 'get' || key.length !== 1) return send();
       const turn = queue.then(async () => {

@@ -40,6 +40,8 @@ export async function openStore(
       await pause(ports.clock, closed, RETRY_MS);
     }
   }
+  // `OrderedStore` handles intents, in a way that is also safe beside coordinators of 0.4.0.
+  router?.transactionHooks?.showIntents?.();
   const kv = router ?? shards[0]!;
   return new OpenStore(
     record,

@@ -1,0 +1,21 @@
+/**
+ * Marks the calls of a transaction's coordinator, which must see and write intents where a router
+ * hides them from other callers. The mark is a symbol on the call's options, so it passes through
+ * wrappers and `createKv`, and every other store ignores it.
+ */
+const AS_STORED = /* @__PURE__ */ Symbol.for('@ds/kv/as-stored');
+
+/**
+ * Adds the mark to options that the caller owns, and returns them.
+ *
+ * @private
+ */
+export function asStored<const Options extends object>(options: Options): Options {
+  (options as Record<symbol, true>)[AS_STORED] = true;
+  return options;
+}
+
+/** @private */
+export function isAsStored(options: object | undefined): boolean {
+  return options !== undefined && AS_STORED in options;
+}

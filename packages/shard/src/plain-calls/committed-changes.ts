@@ -1,0 +1,75 @@
+/**
+ * Removes the transaction protocol from a watch.
+ *
+ * Every intent is followed by a plain write of the decided value, which the watch reports. If that
+ * write is overdue, the watcher finishes the transaction itself. A listing yields the committed side
+ * of an intent. So does an intent that follows another, since the value between them was missed.
+ */
+import { sleep } from '@ds/clock';
+import { byteString, eitherSignal } from '@ds/internal';
+import type { Change } from '@ds/kv';
+import { isReservedKey, peekStored } from '@ds/kv/intents';
+import type { Router } from '../router.ts';
+import { retry } from '../watch/watch.ts';
+import { mayBeInternal, type PlainCalls } from './plain-calls.ts';
+
+export async function* committedChanges(
+  router: Router,
+  plain: PlainCalls,
+  changes: AsyncIterable<Change>,
+  signal: AbortSignal,
+): AsyncGenerator<Change> {
+  /** By key whose last change was an intent: ends the wait for the write that is due. */
+  const intents = new Map<string, AbortController>();
+  let isListing = true;
+
+  async function finishWhenOverdue(key: Uint8Array, ended: AbortSignal): Promise<void> {
+    const scope = { fence: [], bookmark: undefined, signal: eitherSignal(ended, signal) };
+    for (let isSettled = false; !isSettled && !scope.signal.aborted; ) {
+      // The watch outlasts an outage, so a failure only means another try.
+      isSettled = await sleep(router.clock, plain.intents.recoveryMs / 4, scope.signal)
+        .then(() => plain.intents.settled(key, scope, Number.POSITIVE_INFINITY))
+        .then(
+          () => true,
+          () => false,
+        );
+    }
+  }
+
+  for await (const change of changes) {
+    if (change.type === 'current' || change.type === 'reset') {
+      isListing = change.type === 'reset';
+      yield change;
+      continue;
+    }
+    const { key } = change;
+    if (intents.size === 0 && change.type === 'put' && !mayBeInternal(change)) {
+      yield change;
+      continue;
+    }
+    if (isReservedKey(key)) continue;
+    const name = byteString(key);
+    const followsIntent = intents.has(name);
+    intents.get(name)?.abort();
+    intents.delete(name);
+    if (change.type === 'delete') {
+      yield change;
+      continue;
+    }
+    const stored = peekStored(key, change.value);
+    let committed = stored.type === 'value' ? { ...change, value: stored.value } : undefined;
+    if (stored.type === 'intent') {
+      const ended = new AbortController();
+      intents.set(name, ended);
+      void finishWhenOverdue(key.slice(), ended.signal);
+      if (!isListing && !followsIntent) continue;
+      const side = isListing
+        ? await retry(router, signal, () => plain.intents.committedSide(stored, signal))
+        : 'before';
+      const value = stored[side];
+      committed = value && { ...change, value, version: `${change.version}+${side}` };
+    }
+    if (committed) yield committed;
+    else if (!isListing) yield { type: 'delete', key };
+  }
+}

@@ -1,0 +1,199 @@
+/**
+ * Lets plain calls share keys with the transactions of `@ds/txn`, at no cost in a store without any.
+ *
+ * - A read returns the committed side of an intent, and hides the protocol's keys.
+ * - An unconditional put stays one blind write, and may overwrite an intent. The coordinator checks
+ *   its intents while it validates. So it either runs again, or precedes the put in the serial order.
+ * - A write whose condition or index entries depend on an intent waits for its outcome.
+ * - A delete first changes the guard by which transactions validate absent keys, once this router
+ *   knows that the store has transactions.
+ * - A write waits for the claims of starving transactions (claimed-keys.ts).
+ *
+ * A coordinator's own calls are marked `asStored`, and pass through.
+ */
+import { sleep } from '@ds/clock';
+import { backoffMs, byteString } from '@ds/internal';
+import {
+  type CheckedWrite,
+  type Entry,
+  KvError,
+  MAX_PAGE_BYTES,
+  type Page,
+  type PageRequest,
+  type ReadCall,
+  type Version,
+  type WriteCall,
+} from '@ds/kv';
+import {
+  asStored,
+  encodeStored,
+  isAsStored,
+  isReservedKey,
+  peekStored,
+  RESERVED_PREFIX,
+  readThrough,
+} from '@ds/kv/intents';
+import { hasCode } from '../errors.ts';
+import { showKey, successor } from '../keys.ts';
+import type { Calls } from '../pinned.ts';
+import { failed } from '../reads.ts';
+import type { Router } from '../router.ts';
+import { holds, MetTransaction } from '../writes.ts';
+import { ClaimedKeys } from './claimed-keys.ts';
+import { IntentResolver, TOMBSTONE } from './intent-resolver.ts';
+
+/** Every coordinator reads this key when it opens. */
+const HORIZON = `${RESERVED_PREFIX}horizon`;
+const MIN_REFILL_ENTRIES = 100;
+const MAX_BACKOFF_MS = 50;
+
+/** A cheap test that every envelope and every reserved key passes. */
+export function mayBeInternal({ key, value }: Entry): boolean {
+  return value[0] === TOMBSTONE[0] || key[0] === 0;
+}
+
+const isProtocolKey = (key: Uint8Array): boolean => key[0] === 0 && isReservedKey(key);
+
+export class PlainCalls {
+  readonly intents: IntentResolver;
+  readonly #router: Router;
+  readonly #stored: Calls;
+  readonly #claims: ClaimedKeys;
+
+  constructor(router: Router, stored: Calls) {
+    this.#router = router;
+    this.#stored = stored;
+    this.intents = new IntentResolver(router, stored);
+    this.#claims = new ClaimedKeys(router, this.intents);
+  }
+
+  get(key: Uint8Array, call: ReadCall): Promise<Entry | undefined> {
+    const reading = this.#stored.get(key, call);
+    if (isProtocolKey(key)) {
+      if (byteString(key) === HORIZON) this.#noteCoordinator(call);
+      return reading;
+    }
+    if (this.#router.showsIntents || isAsStored(call)) return reading;
+    return reading.then((entry) =>
+      entry && mayBeInternal(entry) ? this.committed(entry, call.signal) : entry,
+    );
+  }
+
+  async range(request: PageRequest, call: ReadCall): Promise<Page> {
+    let page = await this.#stored.range(request, call);
+    if (this.#router.showsIntents || isAsStored(call)) return page;
+    if (!page.entries.some(mayBeInternal)) return page;
+    const { limit, reverse } = request;
+    const entries: Entry[] = [];
+    let bytes = 0;
+    // Hidden keys do not count towards the limit, so further pages fill it up.
+    for (;;) {
+      const found = await Promise.all(
+        page.entries.map((each) => this.committed(each, call.signal)),
+      );
+      for (const entry of found) {
+        if (entry === undefined) continue;
+        if (entries.length === limit) return { entries, more: true };
+        entries.push(entry);
+        bytes += entry.key.length + entry.value.length;
+      }
+      const isFull = entries.length === limit || bytes >= MAX_PAGE_BYTES;
+      if (isFull || !page.more) return { entries, more: page.more };
+      const { key } = page.entries.at(-1)!;
+      const rest = reverse ? { ...request, lt: key } : { ...request, gte: successor(key) };
+      const wanted = Math.max(limit - entries.length, MIN_REFILL_ENTRIES);
+      page = await this.#stored.range({ ...rest, limit: wanted }, call);
+    }
+  }
+
+  write(given: readonly CheckedWrite[], call: WriteCall): Promise<Version> {
+    if (given.some(({ key }) => isProtocolKey(key))) this.#noteCoordinator(call);
+    if (this.#router.showsIntents || isAsStored(call)) return this.#stored.write(given, call);
+    const writes = given.map(escaped);
+    const turn = this.#claims.turnOf(given, call.signal);
+    return turn ? turn.then(() => this.#send(writes, call)) : this.#send(writes, call);
+  }
+
+  /** The user's view of a stored entry. Never waits for a transaction. */
+  async committed(entry: Entry, signal: AbortSignal | undefined): Promise<Entry | undefined> {
+    const { key } = entry;
+    if (isReservedKey(key)) return undefined;
+    const get = (which: Uint8Array) => this.intents.get(which, signal);
+    const found = await readThrough(entry, () => get(key), get);
+    if (found?.side) this.#router.hasTransactions = true;
+    return found?.value && { ...found.source, value: found.value, version: found.version };
+  }
+
+  /**
+   * A wrapper that rebuilds the options drops the mark. Its coordinator would take the committed side
+   * of an intent for a settled value, so from then on this router hides nothing.
+   */
+  #noteCoordinator(call: ReadCall | WriteCall): void {
+    this.#router.hasTransactions = true;
+    if (!isAsStored(call)) this.#router.showsIntents = true;
+  }
+
+  #send(writes: readonly CheckedWrite[], call: WriteCall): Promise<Version> {
+    if (writes.some((write) => this.mustReadFirst(write)))
+      return this.#writeAfterReading(writes, call);
+    return this.#stored.write(writes, call).catch((error) => {
+      if (!(error instanceof MetTransaction)) throw error;
+      this.#router.hasTransactions = true;
+      return this.#writeAfterReading(writes, call);
+    });
+  }
+
+  /** Other conditions fail on an intent. The router then reads it, unless its map is fixed. */
+  mustReadFirst({ type, if: condition }: CheckedWrite): boolean {
+    const { hasTransactions, map } = this.#router;
+    // An intent and a tombstone satisfy this condition, although the key may be absent.
+    if (condition === 'exists') return true;
+    return hasTransactions && (type === 'delete' || (map.fixed && condition !== undefined));
+  }
+
+  async #writeAfterReading(writes: readonly CheckedWrite[], call: WriteCall): Promise<Version> {
+    const { clock, options } = this.#router;
+    const { fence, bookmark, signal } = call;
+    const untilMs = clock.monotonic() + options.timeoutMs;
+    for (let attempt = 0; ; attempt += 1) {
+      const found = await Promise.all(
+        writes.map(({ key }) => this.intents.settled(key, { fence, bookmark, signal }, untilMs)),
+      );
+      let steps = writes.map((write, index) => conditionalOn(found[index], write, index));
+      const removesKey = ({ type, if: condition }: CheckedWrite): boolean =>
+        type === 'delete' && condition !== 'absent';
+      const mustAnnounce = this.#router.hasTransactions && steps.some(removesKey);
+      if (mustAnnounce && !(await this.intents.announceDeletion(signal))) {
+        steps = steps.map((step) =>
+          removesKey(step) ? { ...step, type: 'put', value: TOMBSTONE } : step,
+        );
+      }
+      const useReserve = call.useReserve || writes.every(({ type }) => type !== 'put');
+      try {
+        return await this.#stored.write(steps, asStored({ ...call, useReserve }));
+      } catch (error) {
+        if (!hasCode(error, 'KV_CONFLICT')) throw error;
+        if (clock.monotonic() >= untilMs) {
+          const message = `other writers kept changing ${showKey(writes[0]!.key)} for ${options.timeoutMs} ms; the call had no effect; retry, or use a transaction, which queues`;
+          throw new KvError('KV_UNAVAILABLE', message, { cause: error });
+        }
+      }
+      if (attempt > 0)
+        await sleep(clock, options.random() * backoffMs(attempt, 1, MAX_BACKOFF_MS), signal);
+    }
+  }
+}
+
+/** Wraps a value that could be mistaken for an envelope. */
+function escaped(write: CheckedWrite): CheckedWrite {
+  if (write.type !== 'put' || write.value[0] !== TOMBSTONE[0]) return write;
+  return { ...write, value: encodeStored({ type: 'value', value: write.value }) };
+}
+
+/** Evaluates the caller's condition, and replaces it by the version of `entry`. */
+function conditionalOn(entry: Entry | undefined, write: CheckedWrite, index: number): CheckedWrite {
+  const exists = entry !== undefined && peekStored(entry.key, entry.value).type !== 'tombstone';
+  const version = exists ? entry.version : undefined;
+  if (write.if && !holds(write.if, version)) throw failed('KV_CONFLICT', write.key, version, index);
+  return { ...write, if: entry ? { version: entry.version } : 'absent' };
+}
