@@ -24,7 +24,7 @@ import type { Forward } from '../http/exchange.ts';
 import { type PublicUrl, parsePublicUrl, purgeOf, resourceOf } from './purge.ts';
 import type { PurgeLog } from './purge-log.ts';
 import type { RouteCache } from './route-cache.ts';
-import { freshnessOf, NOBODY } from './rules.ts';
+import { ANONYMOUS, freshnessOf } from './rules.ts';
 
 /** Options of `preload` and `push`. */
 export interface PreloadOptions {
@@ -121,7 +121,9 @@ export class Preloader {
       ...checkHeaders(given),
       'content-length': String(body.length),
     };
-    if (!freshnessOf({ status: 200, headers }, NOBODY, {}, this.#options.clock.now())?.lifetimeMs) {
+    if (
+      !freshnessOf({ status: 200, headers }, ANONYMOUS, {}, this.#options.clock.now())?.lifetimeMs
+    ) {
       throw new RangeError(
         `push: the headers must allow a shared cache to reuse the body, got Cache-Control '${headers['cache-control']}'`,
       );

@@ -24,7 +24,7 @@ import {
 import { VIA_NAME } from '../http/forwarding.ts';
 import { Identities } from './identity.ts';
 import { type CacheParts, RouteCache } from './route-cache.ts';
-import { demandsOf, freshnessOf, NOBODY, type RoutePolicy, variedNames } from './rules.ts';
+import { ANONYMOUS, demandsOf, freshnessOf, type RoutePolicy, variedNames } from './rules.ts';
 import { hasCopy, notModified, withoutFields } from './stored-response.ts';
 import { UncacheableKeys } from './uncacheable-keys.ts';
 
@@ -82,7 +82,7 @@ export class PublicPages {
   }
 
   #isShareable(response: ProxyResponse): boolean {
-    return freshnessOf(response, NOBODY, this.#policy, this.#clock.now()) !== undefined;
+    return freshnessOf(response, ANONYMOUS, this.#policy, this.#clock.now()) !== undefined;
   }
 }
 

@@ -26,7 +26,7 @@ export interface Requester {
   readonly isAnonymous: boolean;
 }
 
-export const NOBODY: Requester = { hasCredentials: false, isAnonymous: true };
+export const ANONYMOUS: Requester = { hasCredentials: false, isAnonymous: true };
 
 export interface Freshness {
   /** The age up to which the response may be reused without validation. */

@@ -114,6 +114,13 @@ describe('an HTTP/2 caller', () => {
     });
   });
 
+  it("may send 150 cookies, which is more than Node's default of 128 fields", async () => {
+    const { ask } = await dial((request, response) => response.end(request.headers.cookie));
+    const cookie = Array.from({ length: 150 }, (_, index) => `c${index}=${index}`);
+    const { headers, body } = await ask({ cookie });
+    expect([headers[':status'], body]).toEqual([200, cookie.join('; ')]);
+  });
+
   it('gets early hints, large and cached bodies, HEAD and 304', async () => {
     const page = 'x'.repeat(300_000);
     const { ask, session } = await dial(
