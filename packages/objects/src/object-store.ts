@@ -116,7 +116,7 @@ export interface PutOptions extends CallOptions {
   readonly annotation?: string | (() => string | undefined) | undefined;
   /** The expected size. A shorter or longer body is `OBJECTS_BAD_BODY`. */
   readonly size?: number | undefined;
-  /** The expected MD5 digest, in hexadecimal. Another body is `OBJECTS_BAD_BODY`. */
+  /** The expected MD5 digest, in hexadecimal of either case. Another body is `OBJECTS_BAD_BODY`. */
   readonly md5?: string | undefined;
 }
 

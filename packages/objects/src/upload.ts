@@ -128,7 +128,9 @@ export class Upload {
     const { size = this.size, md5 } = this.#expected;
     if (this.size !== size) throw badBody(`ended after ${this.size} of ${size} bytes`);
     this.#md5 = this.#hash?.digest('hex') ?? '';
-    if (md5 !== undefined && md5 !== this.#md5) throw badBody(`has MD5 ${this.#md5}, not ${md5}`);
+    if (md5 !== undefined && md5.toLowerCase() !== this.#md5) {
+      throw badBody(`has MD5 ${this.#md5}, not ${md5}`);
+    }
   }
 }
 

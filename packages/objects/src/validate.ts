@@ -123,8 +123,8 @@ export const PUT: Fields<PutOptions> = {
   ),
   size: integer(0),
   md5: validator(
-    '32 lower-case hexadecimal digits',
-    (value) => typeof value === 'string' && /^[0-9a-f]{32}$/.test(value),
+    '32 hexadecimal digits',
+    (value) => typeof value === 'string' && /^[0-9a-f]{32}$/i.test(value),
     'string',
   ),
   signal,

@@ -2,8 +2,9 @@
  * Finds the bucket and key of a request. A path-style request is `HOST/BUCKET/KEY`, and a
  * virtual-hosted one, the default of the AWS SDKs, is `BUCKET.DOMAIN/KEY`.
  *
- * Nothing in a request says which it is: `a.example.com/b/c` is the key `c` of bucket `b`, or the key
- * `b/c` of bucket `a`. So the server must be told its domains, and refuses what it would have to guess.
+ * The two can be identical, signature included: `a.example.com/b/c` is the key `c` of bucket `b`, or
+ * the key `b/c` of bucket `a`. Without its domains, the server serves a request that can only be
+ * path-style, and refuses what it would have to guess.
  */
 import { isIP } from 'node:net';
 import { type Validator, validator } from '@ds/internal';
@@ -23,12 +24,31 @@ export const DOMAIN: Validator<string> = validator(
   'string',
 );
 
+/** The bucket names that S3 allows, and so the only ones that an SDK puts in a host name. */
+const HOSTABLE = /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/;
+
+/** Parameters that only the list of buckets takes. */
+const SERVICE_PARAMETERS = ['max-buckets', 'bucket-region'];
+
+/** Parameters that only operations on a whole bucket take. */
+const BUCKET_PARAMETERS = [
+  'list-type',
+  'prefix',
+  'delimiter',
+  'encoding-type',
+  'max-keys',
+  'marker',
+  'location',
+  'versioning',
+  'delete',
+];
+
 export function addressOf(
   request: ParsedRequest,
   domains: ReadonlySet<string>,
   buckets: ReadonlyMap<string, unknown>,
 ): Address {
-  const { path, query, message } = request;
+  const { path, message } = request;
   const inPath = splitPath(path);
   const host = (message.headers.host ?? '').replace(/\.?(:\d*)?$/, '').toLowerCase();
   if (domains.has(host) || isIP(host) !== 0) return inPath;
@@ -38,11 +58,11 @@ export function addressOf(
   for (let dot = host.indexOf('.'); dot > 0; dot = host.indexOf('.', dot + 1)) {
     const bucket = host.slice(0, dot);
     if (domains.has(host.slice(dot + 1))) return { bucket, key: path.slice(1) };
-    if (buckets.has(bucket)) suspected = bucket;
+    if (buckets.has(bucket) && HOSTABLE.test(bucket)) suspected = bucket;
   }
   // A server is often named after its bucket, as in `files.example.com/files/KEY`.
   if (suspected === undefined || suspected === inPath.bucket) return inPath;
-  if (path === '/' && query.get('x-id') === 'ListBuckets') return inPath;
+  if (isPathStyle(request, inPath)) return inPath;
   const domain = host.slice(suspected.length + 1);
   throw new S3Error(
     'InvalidRequest',
@@ -50,4 +70,22 @@ export function addressOf(
       `If it is, set forcePathStyle on the client, or add '${domain}' to the server's domains. ` +
       `If not, add '${host}' to them`,
   );
+}
+
+/** Whether something other than its host shows that a request is path-style. */
+function isPathStyle({ method, query, headers }: ParsedRequest, { bucket, key }: Address): boolean {
+  // The SDKs that choose the host for their caller all name themselves. A request that is signed
+  // by an unnamed client comes from `connectS3`, which is always path-style, or has a hand-written URL.
+  const namesClient = headers.has('user-agent') || headers.has('amz-sdk-invocation-id');
+  if (headers.has('authorization') && !namesClient) return true;
+
+  if (key !== '') return false;
+  if (bucket === '') {
+    return (
+      query.get('x-id') === 'ListBuckets' || SERVICE_PARAMETERS.some((name) => query.has(name))
+    );
+  }
+  // A virtual-hosted operation on a bucket has the path `/`.
+  const listsUploads = method === 'GET' && query.has('uploads');
+  return listsUploads || BUCKET_PARAMETERS.some((name) => query.has(name));
 }
