@@ -1,4 +1,7 @@
-/** A member that is two releases behind is refused, and clients of every release are served. */
+/**
+ * A member that is two releases behind is refused, limits change only when all members know them,
+ * and clients of every release are served.
+ */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -14,6 +17,7 @@ const TOO_OLD = ['0.2.0', '0.3.0'];
 const RELEASES = [...TOO_OLD, PREVIOUS_RELEASE];
 const KEY = 'a secret of more than 32 characters';
 const TOKEN = 'a token of more than thirty-two characters';
+const TTL_KEYS = 10_000;
 const PATIENT = { timeout: 120_000, interval: 50 };
 
 describe.skipIf(!RELEASES.every(hasRelease) && process.env.CI !== 'true')('the wire policy', () => {
@@ -85,6 +89,40 @@ describe.skipIf(!RELEASES.every(hasRelease) && process.env.CI !== 'true')('the w
     await vi.waitFor(() => {
       for (const member of [b, c]) expect(member.status().problem).toBeUndefined();
     }, PATIENT);
+  });
+
+  test('keys with a TTL get their own limit only once no member runs 0.4.0', async () => {
+    const members = await freeAddresses(['a', 'b', 'c']);
+    const optionsOf = (self: string) => {
+      const directory = join(work, 'ttl', self);
+      return { name: 'mixed', self, members, key: KEY, directory };
+    };
+    const open = (self: string) => openCluster({ ...optionsOf(self), onProblem: () => {} });
+    const old = await startMember('0.4.0', optionsOf('a'));
+    await using b = await open('b');
+    await using c = await open('c');
+    // An election on a busy machine may fail a write, and repeating this one is harmless.
+    const store = (index: number) =>
+      vi.waitFor(() => b.put(`session/${index}`, 'ada', { ttlMs: 3_600_000 }), PATIENT);
+    let stored = 0;
+    const writers = Array.from({ length: 100 }, async () => {
+      while (stored < TTL_KEYS) await store(stored++);
+    });
+    await Promise.all(writers);
+
+    // The old member would refuse the lock's command, so the others must refuse it too.
+    const locked = () => c.lock('job', () => 'held');
+    const isOverloaded = () => expect(locked()).rejects.toMatchObject({ code: 'RAFT_OVERLOADED' });
+    await vi.waitFor(isOverloaded, PATIENT);
+    expect(await old.get(`session/${TTL_KEYS - 1}`)).toBe('ada');
+
+    await old.stop();
+    await using a = await open('a');
+    await vi.waitFor(async () => {
+      await store(0);
+      expect(await locked()).toBe('held');
+    }, PATIENT);
+    expect(await a.lock('job', () => a.get(`session/${TTL_KEYS - 1}`))).toBe('ada');
   });
 
   test.for(RELEASES)('serves a client of %s', async (release) => {
