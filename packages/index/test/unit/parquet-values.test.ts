@@ -118,6 +118,9 @@ it.each<[RegExp, Uint8Array]>([
   [/is encrypted/, Buffer.from('PARE\0\0\0\0\0\0\0\0PARE')],
   [/not Parquet: it is compressed with gzip/, gzipSync(compressed('GZIP'))],
   [/not Parquet: it does not start with PAR1/, Buffer.from('a,b\n1,2\n')],
+  [/Git LFS pointer/, Buffer.from('version https://git-lfs.github.com/spec/v1\n')],
+  [/is HTML or XML/, Buffer.from('<!DOCTYPE html><title>Sign in</title>')],
+  [/white space after its footer/, Buffer.concat([compressed('GZIP'), Buffer.from('\r\n')])],
   [/is empty/, new Uint8Array()],
 ])('an intact file is not called damaged: %s', async (cause, file) => {
   const error = (await valuesOf(file).catch((error: unknown) => error)) as Error;

@@ -41,7 +41,9 @@ export function loadPeer<Module>(name: string, loading: Promise<Module>): Promis
 }
 
 export function damaged(subject: string, cause: unknown, column?: string): ParquetError {
-  const reason = cause instanceof Error ? cause.message : String(cause);
+  const words = cause instanceof Error ? cause.message : String(cause);
+  // hyparquet reports a missing structure as a TypeError about its own variables.
+  const reason = cause instanceof TypeError ? 'its bytes cannot be decoded' : words;
   const message = `${subject} is damaged (${reason}): restore the file, or export it again`;
   return new ParquetError('damaged', message, column === undefined ? { cause } : { cause, column });
 }

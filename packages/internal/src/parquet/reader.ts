@@ -215,7 +215,9 @@ async function readFooter(source: ByteSource): Promise<ArrayBuffer> {
   const tail = await readRange(source, Math.max(0, size - TAIL_BYTES), size);
   const magic = String.fromCharCode(...tail.subarray(-MAGIC.length));
   if (magic === ENCRYPTED_MAGIC) throw new ParquetError('unsupported', `the file ${ENCRYPTED}`);
-  if (magic !== MAGIC || size < MAGIC.length + TRAILER_BYTES) throw await withoutTrailer(source);
+  if (magic !== MAGIC || size < MAGIC.length + TRAILER_BYTES) {
+    throw await withoutTrailer(source, tail);
+  }
   const trailer = new DataView(tail.buffer, tail.byteOffset + tail.length - TRAILER_BYTES);
   const length = trailer.getUint32(0, true) + TRAILER_BYTES;
   if (length > size) throw damaged('the footer', `it claims ${length} of ${size} bytes`);
@@ -225,15 +227,25 @@ async function readFooter(source: ByteSource): Promise<ArrayBuffer> {
   ]);
 }
 
-async function withoutTrailer(source: ByteSource): Promise<ParquetError> {
+async function withoutTrailer(source: ByteSource, tail: Uint8Array): Promise<ParquetError> {
   const head = await readRange(source, 0, Math.min(HEAD_BYTES, source.size));
   if (MAGIC.startsWith(String.fromCharCode(...head.subarray(0, MAGIC.length)))) {
-    const message = 'the file is truncated, or still being written: it has no footer';
+    const end = String.fromCharCode(...tail.subarray(-HEAD_BYTES));
+    const message = /.PAR1\s+$/s.test(end)
+      ? 'the file has white space after its footer: copy it again as binary, not as text'
+      : 'the file is truncated, or still being written: it has no footer';
     return new ParquetError('damaged', message);
   }
+  return new ParquetError('unsupported', `the file is not Parquet: ${describeOther(head)}`);
+}
+
+function describeOther(head: Uint8Array): string {
   const container = containerOf(head);
-  const found = container ? `it is ${container.words}` : `it does not start with ${MAGIC}`;
-  return new ParquetError('unsupported', `the file is not Parquet: ${found}`);
+  if (container) return `it is ${container.words}`;
+  const text = String.fromCharCode(...head);
+  if (text === 'version https://') return 'it is a Git LFS pointer; run `git lfs pull`';
+  if (/^\s*<(!doctype|html|\?xml)/i.test(text)) return 'it is HTML or XML; download it again';
+  return `it does not start with ${MAGIC}`;
 }
 
 function concatenate(parts: readonly Uint8Array[]): ArrayBuffer {

@@ -59,9 +59,9 @@ export class DecodedText implements AsyncIterable<string> {
   #detectEncoding(bytes: Buffer): Encoding {
     const container = containerOf(bytes);
     if (container !== undefined) {
-      throw new InputError(
-        `${this.#name} is ${container.words}, not text: decompress it, or export it as text`,
-      );
+      const isPacked = container.words.startsWith('compressed') || container.name === 'zip';
+      const remedy = isPacked ? 'decompress it, or export it as text' : 'export it as text';
+      throw new InputError(`${this.#name} is ${container.words}, not text: ${remedy}`);
     }
     const signature = bytes.toString('hex', 0, SIGNATURE_BYTES);
     if (/^(fffe0000|0000feff)/.test(signature)) {

@@ -112,8 +112,10 @@ function jsonParser(options: InputOptions, warn: Warn) {
     } catch (error) {
       const { message } = error as Error;
       if (error instanceof RangeError) throw new InputError(message);
+      const problem =
+        text.trim() === '[' ? 'it starts an array' : syntaxProblem(text, error as Error);
       throw new InputError(
-        `this is not one JSON value (${syntaxProblem(text, error as Error)}): correct it, or pass format: 'json' for an ` +
+        `this is not one JSON value (${problem}): correct it, or pass format: 'json' for an ` +
           'array or for objects that span lines',
       );
     }
