@@ -2,7 +2,9 @@
 import { BrokerError } from '../errors.ts';
 import { codeOf } from '../session.ts';
 import { BATCH_SIZE, type Decision, type Policy } from './decision.ts';
+import type { Excerpt } from './excerpt.ts';
 import { missingRecord, type QueueLog } from './log.ts';
+import { deduplicationTerms } from './log-index.ts';
 import { readSubmissions, type Submission, sizeOf } from './records.ts';
 
 /** Commits or previews the decision that `fill` makes. */
@@ -16,10 +18,12 @@ function removed(jobs: string, options?: ErrorOptions): BrokerError {
 export class Admission {
   readonly #log: QueueLog;
   readonly #policy: Policy;
+  readonly #excerpt: Excerpt;
   readonly #onYield: () => void;
 
   /** @param onYield called when another process has asked for a turn */
-  constructor(log: QueueLog, policy: Policy, onYield: () => void) {
+  constructor(log: QueueLog, policy: Policy, excerpt: Excerpt, onYield: () => void) {
+    this.#excerpt = excerpt;
     this.#log = log;
     this.#policy = policy;
     this.#onYield = onYield;
@@ -34,8 +38,8 @@ export class Admission {
   /** Catches up with the log, and checks that no job is missing from it. */
   async catchUp(): Promise<void> {
     await this.#log.catchUp();
-    const { jobs, counters } = this.#log.backlog;
-    if (jobs.size < counters.live && this.#policy.whenRemoved === 'fail') {
+    const { jobs, counters, isExcerpt } = this.#log.backlog;
+    if (!isExcerpt && jobs.size < counters.live && this.#policy.whenRemoved === 'fail') {
       throw removed(`${counters.live - jobs.size} unfinished jobs of '${this.#log.stream}'`);
     }
   }
@@ -75,6 +79,7 @@ export class Admission {
     let size = 0;
     let version = after ?? 0;
     const flush = async (): Promise<void> => {
+      if (log.backlog.isExcerpt) await this.#excerpt.load(deduplicationTerms(jobs));
       await admit((decision) => {
         for (const job of jobs) decision.add(job);
         decision.counters.admitted = version;

@@ -3,6 +3,8 @@
  *
  * Invariants: a job is in exactly one {@link Place}. Of the unfinished jobs with one key, all but
  * the oldest are blocked. A deduplication id is derived from its job, so it cannot outlive it.
+ *
+ * An excerpt (excerpt.ts) has only some of the jobs, so its sizes and orders are not the queue's.
  */
 import { LeaseWindow } from './rate-limit.ts';
 import {
@@ -10,10 +12,13 @@ import {
   type Counters,
   dueAtOf,
   isFinished,
+  isKeyedAndDelayed,
   type JobState,
+  type StoredJob,
   type Submission,
   sizeOf,
   stateSizeOf,
+  type Tally,
 } from './records.ts';
 import { type SpillArea, SpillMap, SpillSet } from './spill.ts';
 
@@ -59,11 +64,23 @@ const CHANGE_SIZE = 40;
 const MIN_COMPACTION_SIZE = 2 ** 16;
 /** How many entries a scan of all jobs loads between two flushes. */
 const SCAN_JOBS = 64;
+/** A backlog is large from this size, or from a quarter of the cache if that is less. */
+const LARGE_SIZE = 2 ** 19;
 
 export class Backlog {
   version = 0;
   format = 1;
   counters: Counters = { sequence: 0, token: 0, admitted: 0, completed: 0, live: 0 };
+  /** Of the last record. */
+  replayFrom: number | undefined;
+  tally: Tally | undefined;
+  /** The approximate sizes of the applied records, and of the live jobs. */
+  logSize = 0;
+  liveSize = 0;
+  /** The live size from which the log gets an index and tallies. */
+  readonly largeSize: number;
+  /** The number of blocked jobs that were added with a delay. */
+  blockedWithDelay = 0;
   /** True until the backlog has first reached the end of the log. */
   isReplaying = true;
   /** An inbox version up to which no job is waiting for admission. */
@@ -96,16 +113,17 @@ export class Backlog {
   /** Sequence numbers by job id. Built on first use, so that workers do not pay for it. */
   #ids: SpillMap<string, number> | undefined;
   /** What `endPreview` restores. */
-  #beforePreview: { readonly counters: Counters; readonly format: number } | undefined;
+  #beforePreview: Pick<Backlog, 'counters' | 'format' | 'replayFrom' | 'tally'> | undefined;
   #groups = 0;
   /** The highest sequence number inserted. Saves a lookup in the store for each new job. */
   #newest = 0;
-  #logSize = 0;
-  #liveSize = 0;
+  /** Only in an excerpt: the last state of every job that a record has changed; null if removed. */
+  #changed: Map<number, JobState | null> | undefined;
 
   /** @param startsArchiving whether a new or deleted queue archives its completed jobs */
   constructor(area: SpillArea, startsArchiving: boolean) {
     this.#area = area;
+    this.largeSize = Math.min(LARGE_SIZE, area.cacheBytes / 4);
     this.#startsArchiving = startsArchiving || undefined;
     this.counters.isArchiving = this.#startsArchiving;
     this.jobs = new SpillMap(
@@ -125,6 +143,29 @@ export class Backlog {
     this.suspects = new SpillSet(area, 's');
     this.scheduled = new SpillSet(area, 'p');
     this.completed = new SpillSet(area, 'f');
+  }
+
+  get isExcerpt(): boolean {
+    return this.#changed !== undefined;
+  }
+
+  get isLarge(): boolean {
+    return this.isExcerpt || this.liveSize >= this.largeSize;
+  }
+
+  /** Makes an empty backlog an excerpt that has skipped the records up to `version`. */
+  skipTo(version: number): void {
+    this.version = version;
+    this.#changed = new Map();
+  }
+
+  /** Adds a job from the skipped records to an excerpt, unless a later record has removed it. */
+  include(version: number, { sequence, job, state: skipped }: StoredJob, now: Instant): void {
+    const changed = this.#changed?.get(sequence);
+    if (changed === null || this.jobs.get(sequence)) return;
+    const state = changed ?? skipped;
+    this.#insert({ sequence, job, state, place: 'ready', rank: 0, version, offset: 0 }, now);
+    this.copies.add(version, sequence);
   }
 
   /** Returns a job that is known to be live. */
@@ -151,20 +192,20 @@ export class Backlog {
 
   /** Adds jobs that are still in the inbox, so that a reader sees them without writing. */
   preview(changes: Changes, now: Instant): void {
-    this.#beforePreview ??= { counters: this.counters, format: this.format };
+    const { counters, format, replayFrom, tally } = this;
+    this.#beforePreview ??= { counters, format, replayFrom, tally };
     this.apply(this.version, changes, now);
   }
 
   /** Removes the previewed jobs. Must precede the next record or decision. */
   async endPreview(now: Instant): Promise<void> {
     if (!this.#beforePreview) return;
-    const { counters, format } = this.#beforePreview;
+    const { counters } = this.#beforePreview;
     for (let sequence = this.counters.sequence; sequence > counters.sequence; sequence -= 1) {
       this.#remove(sequence, now);
       if (sequence % SCAN_JOBS === 0) await this.flush();
     }
-    this.counters = counters;
-    this.format = format;
+    Object.assign(this, this.#beforePreview);
     this.#beforePreview = undefined;
   }
 
@@ -174,6 +215,10 @@ export class Backlog {
 
   /** Changes to unknown jobs are skipped: their copy was trimmed, and a later record has the rest. */
   apply(version: number, changes: Changes, now: Instant): void {
+    if (this.#changed) {
+      for (const sequence of changes.remove) this.#changed.set(sequence, null);
+      for (const [sequence, state] of changes.update) this.#changed.set(sequence, state);
+    }
     for (const sequence of changes.remove) this.#remove(sequence, now);
     for (const [sequence, state] of changes.update) this.#update(sequence, state, now);
     for (const { sequence, job, state } of changes.put) {
@@ -181,20 +226,21 @@ export class Backlog {
       if (known) {
         this.copies.delete(known.version, sequence);
         known.version = version;
-        known.offset = this.#logSize;
+        known.offset = this.logSize;
       } else {
-        const offset = this.#logSize;
+        const offset = this.logSize;
         this.#insert({ sequence, job, state, place: 'ready', rank: 0, version, offset }, now);
       }
       this.copies.add(version, sequence);
-      this.#logSize += sizeOf(job) + stateSizeOf(state);
+      this.logSize += sizeOf(job) + stateSizeOf(state);
     }
-    this.#logSize +=
-      RECORD_OVERHEAD + CHANGE_SIZE * (changes.remove.length + changes.update.length);
+    this.logSize += RECORD_OVERHEAD + CHANGE_SIZE * (changes.remove.length + changes.update.length);
     if (changes.counters.recent)
       this.window.observe(changes.counters.recent, now, this.isReplaying);
     this.counters = this.#countersAfter(changes);
     this.format = changes.format;
+    this.replayFrom = changes.replayFrom;
+    this.tally = changes.tally;
     this.version = version;
   }
 
@@ -213,7 +259,7 @@ export class Backlog {
 
   /** Whether the log since this job's copy is mostly finished history. */
   pinsHistory(entry: Entry): boolean {
-    return this.#logSize - entry.offset > 3 * this.#liveSize + MIN_COMPACTION_SIZE;
+    return this.logSize - entry.offset > 3 * this.liveSize + MIN_COMPACTION_SIZE;
   }
 
   /** Bounds the heap. Entries obtained before the call must not be used after it. */
@@ -232,7 +278,7 @@ export class Backlog {
   #insert(entry: Entry, now: Instant): void {
     this.jobs.add(entry.sequence, entry);
     this.#newest = Math.max(this.#newest, entry.sequence);
-    this.#liveSize += sizeOf(entry.job) + stateSizeOf(entry.state);
+    this.liveSize += sizeOf(entry.job) + stateSizeOf(entry.state);
     const { schedule } = entry.job;
     if (schedule) this.schedules.set(schedule.name, entry.sequence);
     else if (!isFinished(entry.state)) this.#claim(entry, now);
@@ -254,8 +300,8 @@ export class Backlog {
     if (state.isCancelled) this.hasCancellations = true;
     const growth = stateSizeOf(state) - stateSizeOf(entry.state);
     this.jobs.resize(growth);
-    this.#liveSize += growth;
-    this.#logSize += stateSizeOf(state);
+    this.liveSize += growth;
+    this.logSize += stateSizeOf(state);
     entry.state = state;
     this.#place(entry, now);
   }
@@ -270,7 +316,7 @@ export class Backlog {
     if (this.#ids?.get(id) === sequence) this.#ids.delete(id);
     this.copies.delete(entry.version, sequence);
     this.jobs.delete(sequence);
-    this.#liveSize -= sizeOf(entry.job) + stateSizeOf(entry.state);
+    this.liveSize -= sizeOf(entry.job) + stateSizeOf(entry.state);
   }
 
   /** Takes the job's deduplication id and its place among the jobs with its key. */
@@ -318,6 +364,7 @@ export class Backlog {
       this.deadIds.add(job.id, sequence);
       this.#enter(entry, 'dead', 0);
     } else if (jobs && jobs.oldest !== sequence) {
+      if (isKeyedAndDelayed(job)) this.blockedWithDelay += 1;
       this.#enter(entry, 'blocked', jobs.group);
     } else if (state.lease) {
       const { at, ms } = state.lease;
@@ -338,6 +385,7 @@ export class Backlog {
 
   #unplace({ place, rank, sequence, job }: Entry): void {
     this[place].delete(rank, sequence);
+    if (place === 'blocked' && isKeyedAndDelayed(job)) this.blockedWithDelay -= 1;
     if (place === 'dead') this.deadIds.delete(job.id);
   }
 }

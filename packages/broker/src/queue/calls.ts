@@ -12,6 +12,10 @@ export interface Operation<Result> {
   readonly needsIds?: boolean | undefined;
   readonly needsTime?: boolean | undefined;
   readonly isRead?: boolean | undefined;
+  /** The index terms of all jobs that it reads. Without them, it needs the whole backlog. */
+  readonly terms?: readonly string[] | undefined;
+  /** Whether an excerpt with those jobs gives the right answer. @default true */
+  fitsExcerpt?(backlog: Backlog, now: Instant): boolean;
   /** How much it adds to the append, in the unit of `sizeOf`. */
   readonly size: number;
   /** Replaces `size` once the backlog is known. */

@@ -11,6 +11,8 @@ import type { Call, Calls } from './calls.ts';
 import type { CommitLock } from './commit-lock.ts';
 import type { Contention } from './contention.ts';
 import { BATCH_JOBS, Decision, type Policy } from './decision.ts';
+import { type Excerpt, ExcerptMiss } from './excerpt.ts';
+import type { Indexer } from './indexer.ts';
 import type { QueueLog } from './log.ts';
 import type { Scheduler } from './scheduler.ts';
 import { announce } from './worker.ts';
@@ -26,6 +28,8 @@ export interface CommitterParts {
   readonly scheduler: Scheduler;
   readonly contention: Contention;
   readonly lock: CommitLock;
+  readonly excerpt: Excerpt;
+  readonly indexer: Indexer;
 }
 
 export class Committer {
@@ -84,11 +88,16 @@ export class Committer {
   }
 
   async #prepare(batch: readonly Call[]): Promise<void> {
-    const { log } = this.#parts;
+    const { log, excerpt } = this.#parts;
     const { backlog } = log;
+    if (backlog.isExcerpt)
+      await excerpt.load(batch.flatMap(({ operation }) => operation.terms ?? []));
     if (batch.some(({ operation }) => operation.needsIds))
       await log.change(() => backlog.indexIds());
     while (backlog.promote(log.now(), BATCH_JOBS) === BATCH_JOBS) await backlog.flush();
+    const misses = ({ operation }: Call): boolean =>
+      operation.fitsExcerpt?.(backlog, log.now()) === false;
+    if (backlog.isExcerpt && batch.some(misses)) throw new ExcerptMiss();
   }
 
   /** Commits the workers' outcomes, the changes of `extra`, and optionally new leases. */
@@ -96,10 +105,13 @@ export class Committer {
     mayGrant: boolean,
     extra: (decision: Decision, now: Instant) => (() => void) | undefined,
   ): Promise<void> {
-    const { name, log, policy, pool, scheduler, contention, lock } = this.#parts;
+    const { name, log, policy, pool, scheduler, contention, lock, indexer } = this.#parts;
     const now = log.now();
     const decision = new Decision(log.backlog, policy, now);
     const hasWorkers = pool.workers.size > 0;
+    // A worker has started during this attempt.
+    if (hasWorkers && log.backlog.isExcerpt) throw new ExcerptMiss();
+    const { logSize } = log.backlog;
     // Before the lease updates, whose callers must learn of a cancellation.
     pool.signalCancellations(log.backlog);
     const turn = pool.settle(decision, now);
@@ -130,6 +142,7 @@ export class Committer {
       this.hasMore = true;
     if (records.length === 0) return;
     this.commits += 1;
+    indexer.committed(log.backlog.logSize - logSize);
     this.trimming ??= log
       .trim()
       ?.catch(pool.report)

@@ -12,6 +12,7 @@ import {
   dueAtOf,
   formatOf,
   isFinished,
+  isKeyedAndDelayed,
   type JobState,
   maxBytesOf,
   type StoredJob,
@@ -19,7 +20,9 @@ import {
   sizeOf,
   startedAtOf,
   stateSizeOf,
+  type Tally,
 } from './records.ts';
+import { countIn, countOut, tallyOf } from './tally.ts';
 
 export interface Policy {
   readonly leaseMs: number;
@@ -305,6 +308,7 @@ export class Decision {
   /** Copies old jobs to the end of the log, so that the history behind them can be trimmed. */
   compact(): void {
     const backlog = this.#backlog;
+    if (backlog.isExcerpt) return;
     const [oldest] = backlog.copies.first(1);
     if (!oldest || !backlog.pinsHistory(backlog.entry(oldest.sequence))) return;
     let size = 0;
@@ -324,8 +328,8 @@ export class Decision {
   /** Returns the records to append: none if nothing has changed. */
   records(): Changes[] {
     const { counters } = this;
-    const { jobs, counters: before, scanned } = this.#backlog;
-    counters.live = jobs.size + this.#added - this.#remove.size;
+    const { jobs, counters: before, scanned, isExcerpt } = this.#backlog;
+    counters.live = (isExcerpt ? before.live : jobs.size) + this.#added - this.#remove.size;
     const isUnchanged =
       this.#remove.size + this.#put.length + this.#update.size === 0 &&
       counters.admitted === before.admitted &&
@@ -340,14 +344,39 @@ export class Decision {
     // Removals and updates come first, since they free deduplication ids that new jobs may take.
     const first = { remove: [...this.#remove], update: [...this.#update] };
     const later = { remove: [], update: [] };
-    const replayFrom = this.#replayFrom();
+    const replayFrom = isExcerpt ? this.#backlog.replayFrom : this.#replayFrom();
+    const tally = this.#tally();
     return puts.map((put, i) => ({
       format,
       counters,
       ...(i === 0 ? first : later),
       put,
       replayFrom,
+      tally,
     }));
+  }
+
+  /** The counts after this decision, if the backlog is or becomes large and they are known. */
+  #tally(): Tally | undefined {
+    const backlog = this.#backlog;
+    const { wallMs } = this.#now;
+    const isLarge = backlog.isLarge || backlog.liveSize + this.addedSize >= backlog.largeSize;
+    const tally = isLarge && backlog.blockedWithDelay === 0 && tallyOf(backlog, wallMs);
+    if (!tally) return undefined;
+    for (const sequence of this.#remove) countOut(tally, backlog.entry(sequence).place);
+    for (const [sequence, state] of this.#update) {
+      if (this.#remove.has(sequence)) continue;
+      const { job, place } = backlog.entry(sequence);
+      countOut(tally, place);
+      countIn(tally, job, state, wallMs);
+    }
+    for (const { sequence, job, state } of this.#put) {
+      const isCopy = sequence <= backlog.counters.sequence;
+      if (isCopy) continue;
+      if (isKeyedAndDelayed(job)) return undefined;
+      countIn(tally, job, state, wallMs);
+    }
+    return tally;
   }
 
   /** The first record that holds the latest copy of a job after this decision. */

@@ -9,6 +9,7 @@ import { BrokerError } from '../errors.ts';
 import { codeOf } from '../session.ts';
 import { BATCH_SIZE } from './decision.ts';
 import type { QueueLog } from './log.ts';
+import { LogIndex } from './log-index.ts';
 import { type Changes, readChanges } from './records.ts';
 
 const MAX_CONFLICTS = 100;
@@ -47,6 +48,10 @@ export async function deleteQueue(log: QueueLog): Promise<void> {
     await log.retain(log.stream, version + 1);
     await log.retain(log.inbox, yielded);
     if (ended !== undefined) await log.retain(log.archive, ended);
+    await new LogIndex(log).clear().catch((error: unknown) => {
+      // The process that is extending the index drops the old runs itself.
+      if (codeOf(error) !== 'JOURNAL_CONFLICT') throw error;
+    });
     return;
   }
   const message = `other processes won ${MAX_CONFLICTS} appends to '${log.stream}'; pause the queue and delete it again`;

@@ -4,7 +4,8 @@
  *
  * `Committer` makes each attempt, `CommitLock` orders or `Contention` paces the attempts, and
  * `Follower` reports the records of other processes. A process that only adds jobs appends to the
- * inbox and builds no backlog, and one that only reads writes nothing.
+ * inbox and builds no backlog, and one that only reads writes nothing. Without workers, an
+ * `Excerpt` stands in for a large backlog.
  */
 import { type Clock, sleep } from '@ds/clock';
 import { backoffMs, DeadlineTimer, runUntraced } from '@ds/internal';
@@ -17,7 +18,9 @@ import { CommitLock } from './commit-lock.ts';
 import { Committer } from './committer.ts';
 import { Contention } from './contention.ts';
 import type { Grant, Outcome, Policy } from './decision.ts';
+import { Excerpt, ExcerptMiss } from './excerpt.ts';
 import { Follower } from './follower.ts';
+import { Indexer } from './indexer.ts';
 import { missingRecord, QueueLog, type QueuePorts } from './log.ts';
 import { Scheduler } from './scheduler.ts';
 import { TimeSlice } from './time-slice.ts';
@@ -35,6 +38,8 @@ const MAX_RETRY_MS = 1_000;
 const GATHER_TICKS = 8;
 /** After this many conflicts at one version, the record that caused them may be missing. */
 const CONFLICTS_BEFORE_CHECK = 5;
+/** How often trimming may overtake the excerpt of one batch before the whole log is replayed. */
+const MAX_EXCERPTS = 3;
 
 /** The attempts to commit one batch, with the counters from before the first. */
 interface Round {
@@ -60,6 +65,8 @@ export class Dispatcher implements WorkerHost {
   readonly #lock: CommitLock;
   readonly #admission: Admission;
   readonly #committer: Committer;
+  readonly #excerpt: Excerpt;
+  readonly #indexer: Indexer;
   readonly #follower: Follower;
   readonly #timer: DeadlineTimer;
   readonly #slice: TimeSlice;
@@ -78,7 +85,9 @@ export class Dispatcher implements WorkerHost {
     const scheduler = new Scheduler(log, pool.report);
     const contention = new Contention(clock, random, policy.leaseMs);
     const lock = new CommitLock(ports.journal, log.stream, policy, clock, pool.report);
-    const admission = new Admission(log, policy, () => {
+    const excerpt = new Excerpt(log, clock);
+    const indexer = new Indexer(log, clock, pool.report);
+    const admission = new Admission(log, policy, excerpt, () => {
       lock.contended();
       contention.askedToYield();
     });
@@ -94,6 +103,8 @@ export class Dispatcher implements WorkerHost {
     this.#contention = contention;
     this.#lock = lock;
     this.#admission = admission;
+    this.#excerpt = excerpt;
+    this.#indexer = indexer;
     const calls = this.#calls;
     this.#committer = new Committer({
       name,
@@ -105,6 +116,8 @@ export class Dispatcher implements WorkerHost {
       scheduler,
       contention,
       lock,
+      excerpt,
+      indexer,
     });
     this.#follower = new Follower(log, admission, ports, {
       onRecord: () => this.#react(),
@@ -158,6 +171,7 @@ export class Dispatcher implements WorkerHost {
     await this.#loop;
     await this.#committer.trimming;
     await this.#archiveTrim;
+    await this.#indexer.close();
     await this.log.close();
   }
 
@@ -219,15 +233,37 @@ export class Dispatcher implements WorkerHost {
   }
 
   async #serve(batch: Call[]): Promise<void> {
-    const { log } = this;
-    const { isWorking } = this.pool;
-    if (isWorking) return this.#commit(batch).catch((error) => this.#readDespite(error, batch));
-    if (batch.every(({ operation }) => operation.blind)) {
+    const { log, pool, policy } = this;
+    if (!pool.isWorking && batch.every(({ operation }) => operation.blind)) {
       const jobs = batch.flatMap(({ operation }) => operation.blind?.jobs ?? []);
       if (jobs.length > 0) await log.append(log.inbox, log.inboxRecords(jobs));
       for (const { operation, resolve } of batch) resolve(operation.blind?.result);
       return;
     }
+    const mayUseExcerpt =
+      pool.workers.size === 0 &&
+      policy.whenRemoved === 'fail' &&
+      batch.every(({ operation }) => operation.terms);
+    for (let left = mayUseExcerpt ? MAX_EXCERPTS : 0; left > 0; left -= 1) {
+      try {
+        await this.#excerpt.open();
+        return await this.#serveFromBacklog(batch);
+      } catch (error) {
+        if (!(error instanceof ExcerptMiss)) throw error;
+        log.invalidate();
+        if (!error.isOutdated) break;
+      }
+    }
+    if (log.backlog.isExcerpt) {
+      log.invalidate();
+      this.#isStale = true;
+    }
+    return this.#serveFromBacklog(batch);
+  }
+
+  async #serveFromBacklog(batch: Call[]): Promise<void> {
+    const { isWorking } = this.pool;
+    if (isWorking) return this.#commit(batch).catch((error) => this.#readDespite(error, batch));
     // Skipping removed jobs is recorded for all processes, and so is a write.
     if (this.policy.whenRemoved === 'skip' || batch.some(({ operation }) => !operation.isRead)) {
       return this.#commit(batch);

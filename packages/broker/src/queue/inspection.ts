@@ -3,6 +3,7 @@ import type { JobInfo, JobPage, JobStatus, QueueCounts, ScheduleInfo } from './a
 import type { Archive } from './archive.ts';
 import type { Backlog, Place } from './backlog.ts';
 import { dueAtOf, type StoredJob, sizeOf, startedAtOf, stateSizeOf } from './records.ts';
+import { tallyOf } from './tally.ts';
 
 /** The places of the jobs in each state, in the order of a listing. */
 export const PLACES: Readonly<Record<JobStatus, readonly Place[]>> = {
@@ -28,15 +29,10 @@ export function parseCursor(text: string): Cursor | undefined {
   return isValid ? (parts as unknown as Cursor) : undefined;
 }
 
+/** An excerpt must have a tally. */
 export function countsOf(backlog: Backlog): QueueCounts {
-  const { ready, suspects, blocked, delayed, leased, dead, counters } = backlog;
-  return {
-    waiting: ready.size + suspects.size + blocked.size,
-    delayed: delayed.size,
-    leased: leased.size,
-    dead: dead.size,
-    completed: counters.completed,
-  };
+  const { waiting, delayed, leased, dead } = tallyOf(backlog, Number.NEGATIVE_INFINITY)!;
+  return { waiting, delayed, leased, dead, completed: backlog.counters.completed };
 }
 
 const parsed = (json: string | undefined): unknown =>

@@ -20,6 +20,7 @@ import {
   chunk,
   formatOf,
   inboxStream,
+  indexStream,
   logStream,
   readChanges,
   type StoredJob,
@@ -59,6 +60,7 @@ export class QueueLog {
   readonly stream: string;
   readonly inbox: string;
   readonly archive: string;
+  readonly index: string;
   backlog: Backlog;
   /** How often the backlog has been discarded. */
   rebuilds = 0;
@@ -88,6 +90,7 @@ export class QueueLog {
     this.stream = logStream(name);
     this.inbox = inboxStream(name);
     this.archive = archiveStream(name);
+    this.index = indexStream(name);
     this.#ports = ports;
     this.#timeoutMs = timeoutMs;
     this.#area = new SpillArea(ports.store, name, ports.cacheBytes);
@@ -101,6 +104,11 @@ export class QueueLog {
   /** Whether one other process wrote the most recent records. */
   get isMonopolized(): boolean {
     return this.#writer.records >= MONOPOLY_RECORDS;
+  }
+
+  /** Whether the backlog has been built, so that `catchUp` will continue it. */
+  get isValid(): boolean {
+    return this.#isValid;
   }
 
   newId(): string {
@@ -148,6 +156,12 @@ export class QueueLog {
         failedAt = first;
       }
     }
+  }
+
+  /** Replaces the backlog by an excerpt, to which `catchUp` applies the records after `version`. */
+  async startExcerpt(version: number): Promise<void> {
+    await this.#discardBacklog();
+    if (version > 0) this.backlog.skipTo(version);
   }
 
   /** Returns the version after which a new replay starts, or undefined to read the whole log. */
@@ -304,8 +318,8 @@ export class QueueLog {
 
   /** Removes the records that no replay needs. Returns `undefined` if too few have accumulated. */
   trim(): Promise<unknown> | undefined {
-    const { version, counters, copies } = this.backlog;
-    const needed = Math.min(copies.first(1)[0]?.rank ?? version, version - KEPT_RECORDS);
+    const { version, counters, replayFrom = 0 } = this.backlog;
+    const needed = Math.min(replayFrom, version - KEPT_RECORDS);
     const calls = [
       ...this.#retain(this.stream, needed),
       ...this.#retain(this.inbox, counters.admitted - KEPT_RECORDS),

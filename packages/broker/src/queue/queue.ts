@@ -29,6 +29,7 @@ import type {
   JobMessage,
   JobOptions,
   JobPage,
+  JobStatus,
   JobWaitOptions,
   NewJob,
   Queue,
@@ -41,10 +42,11 @@ import type {
   TransactionOptions,
   WorkOptions,
 } from './api.ts';
-import type { Entry } from './backlog.ts';
+import type { Backlog, Entry, Instant } from './backlog.ts';
 import type { Operation } from './calls.ts';
 import type { Decision } from './decision.ts';
 import { Dispatcher } from './dispatcher.ts';
+import { SCHEDULES } from './excerpt.ts';
 import {
   countsOf,
   describeJob,
@@ -54,6 +56,7 @@ import {
   parseCursor,
 } from './inspection.ts';
 import type { QueuePorts } from './log.ts';
+import { deduplicationTerms, idTerm } from './log-index.ts';
 import {
   ADD,
   BACKOFF,
@@ -69,14 +72,18 @@ import {
   WORK,
 } from './options.ts';
 import { storedJson } from './payload.ts';
-import { MAX_JOB_BYTES, type Submission, sizeOf } from './records.ts';
+import { isKeyedAndDelayed, MAX_JOB_BYTES, type Submission, sizeOf } from './records.ts';
 import { recurrenceOf, setSchedule } from './schedules.ts';
+import { tallyOf } from './tally.ts';
 import { Worker } from './worker.ts';
 
 const NEW_JOB: Validator = validator('an object such as { data }', isPlainObject);
 const NO_OPTIONS: AddOptions = {};
 const list: Validator<readonly never[]> = validator('an array', Array.isArray);
 const MAX_WAIT_POLL_MS = 500;
+/** For calls that read no job, and for those that read only the schedules. */
+const NO_JOBS = { terms: [] };
+const ALL_SCHEDULES = { terms: [SCHEDULES] };
 
 /** The method by which the PostgreSQL journal joins a caller's transaction. */
 interface JoinsTransactions {
@@ -102,7 +109,7 @@ export async function startArchiving(
     counters.isArchiving = true;
   };
   try {
-    await dispatcher.submit({ decide, needsSync: true, size: 0 });
+    await dispatcher.submit({ decide, needsSync: true, size: 0, terms: [] });
   } finally {
     await dispatcher.close(new BrokerError('BROKER_CLOSED', `queue '${name}' is closed`));
   }
@@ -115,6 +122,15 @@ function dispatcherOf(
 ): Dispatcher {
   const { cacheBytes } = settings;
   return new Dispatcher(name, { ...ports, cacheBytes }, policyOf(settings, ports.random));
+}
+
+function hasTally(backlog: Backlog, { wallMs }: Instant): boolean {
+  return tallyOf(backlog, wallMs) !== undefined;
+}
+
+/** An excerpt can list the jobs of a state only if there are none. */
+function listing(state: JobStatus): Pick<Operation<unknown>, 'terms' | 'fitsExcerpt'> {
+  return { terms: [], fitsExcerpt: (backlog, now) => tallyOf(backlog, now.wallMs)?.[state] === 0 };
 }
 
 function withContext(
@@ -178,7 +194,7 @@ class WorkQueue<Data> implements Queue<Data> {
   }
 
   counts(): Promise<QueueCounts> {
-    return this.#read((_, backlog) => countsOf(backlog));
+    return this.#read((_, backlog) => countsOf(backlog), { ...NO_JOBS, fitsExcerpt: hasTally });
   }
 
   async get(id: string): Promise<JobInfo<Data> | undefined> {
@@ -193,7 +209,10 @@ class WorkQueue<Data> implements Queue<Data> {
   async list(options: JobListOptions): Promise<JobPage<Data>> {
     const { state, limit = 100, after } = checkOptions('list', options, LIST);
     const cursor = after === undefined ? undefined : parseCursor(after);
-    const page = await this.#read((_, backlog) => listJobs<Data>(backlog, state, limit, cursor));
+    const page = await this.#read(
+      (_, backlog) => listJobs<Data>(backlog, state, limit, cursor),
+      listing(state),
+    );
     const { archive } = this.#dispatcher;
     const continues = state === 'completed' && page.next === undefined && archive.isUsed;
     return continues ? listArchived(archive, page, limit, cursor) : page;
@@ -227,15 +246,15 @@ class WorkQueue<Data> implements Queue<Data> {
   }
 
   pause(): Promise<void> {
-    return this.#synced((decision) => decision.setPaused(true));
+    return this.#synced((decision) => decision.setPaused(true), NO_JOBS);
   }
 
   resume(): Promise<void> {
-    return this.#synced((decision) => decision.setPaused(false));
+    return this.#synced((decision) => decision.setPaused(false), NO_JOBS);
   }
 
   isPaused(): Promise<boolean> {
-    return this.#read((_, { counters }) => counters.isPaused ?? false);
+    return this.#read((_, { counters }) => counters.isPaused ?? false, NO_JOBS);
   }
 
   async schedule(name: string, options: ScheduleOptions<Data>): Promise<ScheduleInfo<Data>> {
@@ -247,7 +266,7 @@ class WorkQueue<Data> implements Queue<Data> {
     const template = { ...this.#submission('schedule', data, rest), addedAt: undefined, schedule };
     const stored = await this.#synced(
       (decision, _, now) => setSchedule(decision, template, scheduler.timeAt(now)),
-      { size: sizeOf(template), needsTime: true },
+      { ...ALL_SCHEDULES, size: sizeOf(template), needsTime: true },
     );
     if (stored) return describeSchedule(stored);
     throw new RangeError(`schedule: cron has no future occurrence, got '${cron}'`);
@@ -255,14 +274,16 @@ class WorkQueue<Data> implements Queue<Data> {
 
   async unschedule(name: string): Promise<boolean> {
     argument('unschedule: the name', name, identifier);
-    return this.#synced((decision) => decision.unschedule(name));
+    return this.#synced((decision) => decision.unschedule(name), ALL_SCHEDULES);
   }
 
   schedules(): Promise<ScheduleInfo<Data>[]> {
-    return this.#read((_, backlog) =>
-      backlog.scheduled
-        .first(backlog.scheduled.size)
-        .map(({ sequence }) => describeSchedule<Data>(backlog.entry(sequence))),
+    return this.#read(
+      (_, backlog) =>
+        backlog.scheduled
+          .first(backlog.scheduled.size)
+          .map(({ sequence }) => describeSchedule<Data>(backlog.entry(sequence))),
+      ALL_SCHEDULES,
     );
   }
 
@@ -276,7 +297,7 @@ class WorkQueue<Data> implements Queue<Data> {
         const { attempts, error = '' } = state;
         return { id: job.id, data: JSON.parse(job.json) as Data, key: job.key, attempts, error };
       });
-    });
+    }, listing('dead'));
     if (letters) return letters;
     throw new RangeError(
       `deadLetters: after must be the id of a dead letter, got '${after}'; omit it to start again`,
@@ -293,6 +314,7 @@ class WorkQueue<Data> implements Queue<Data> {
         return job !== undefined;
       },
       {
+        terms: [idTerm(id)],
         sizeIn: (backlog) => {
           const sequence = backlog.deadIds.get(id);
           return sequence === undefined ? 0 : sizeOf(backlog.entry(sequence).job);
@@ -303,7 +325,7 @@ class WorkQueue<Data> implements Queue<Data> {
 
   async discard(id: string): Promise<boolean> {
     argument('discard: the id', id, identifier);
-    return this.#synced((decision) => decision.takeDead(id) !== undefined);
+    return this.#synced((decision) => decision.takeDead(id) !== undefined, { terms: [idTerm(id)] });
   }
 
   status(): QueueStatus {
@@ -330,8 +352,11 @@ class WorkQueue<Data> implements Queue<Data> {
     return this.#dispatcher.submit({ decide, needsSync: true, size: 100, ...traits });
   }
 
-  #read<Result>(decide: Operation<Result>['decide']): Promise<Result> {
-    return this.#synced(decide, { isRead: true });
+  #read<Result>(
+    decide: Operation<Result>['decide'],
+    traits: Partial<Operation<Result>>,
+  ): Promise<Result> {
+    return this.#synced(decide, { ...traits, isRead: true });
   }
 
   /** Resolves to undefined if there is no such job. */
@@ -347,6 +372,13 @@ class WorkQueue<Data> implements Queue<Data> {
       },
       {
         needsIds: true,
+        terms: [idTerm(id)],
+        fitsExcerpt: (backlog) => {
+          // Without a tally, it may be waiting behind a job that the excerpt lacks.
+          const entry = backlog.find(id);
+          const isInDoubt = entry?.place === 'delayed' && isKeyedAndDelayed(entry.job);
+          return !isInDoubt || !isRead || backlog.tally !== undefined;
+        },
         isRead,
         sizeIn: (backlog) => 100 + (backlog.find(id)?.state.progress?.length ?? 0),
       },
@@ -397,6 +429,7 @@ class WorkQueue<Data> implements Queue<Data> {
       // An earlier job with the same key may still be in the inbox.
       needsSync: deduplicates || jobs.some((job) => job.key !== undefined),
       size: jobs.reduce((sum, job) => sum + sizeOf(job), 0),
+      terms: deduplicates ? deduplicationTerms(jobs) : [],
       blind: deduplicates ? undefined : { jobs, result: jobs.map((job) => job.id) },
     });
   }

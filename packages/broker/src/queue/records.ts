@@ -20,6 +20,7 @@ export const MAX_JOB_BYTES: number = 256 * 1024;
 export const logStream = (name: string): string => `ds-queue/${name}`;
 export const inboxStream = (name: string): string => `ds-inbox/${name}`;
 export const archiveStream = (name: string): string => `ds-completed/${name}`;
+export const indexStream = (name: string): string => `ds-queue-index/${name}`;
 
 /** A job as its producer submits it. */
 export interface Submission {
@@ -91,6 +92,11 @@ export function isFinished({ error, keepUntil }: JobState): boolean {
   return error !== undefined || keepUntil !== undefined;
 }
 
+/** Whether the job has both a key and a delay. */
+export function isKeyedAndDelayed({ key, dueAt }: Submission): boolean {
+  return key !== undefined && dueAt !== undefined;
+}
+
 /** The wall-clock time before which the job is not delivered. */
 export function dueAtOf(job: Submission, state: JobState): number | undefined {
   return state.dueAt ?? (state.attempts === 0 ? job.dueAt : undefined);
@@ -129,6 +135,18 @@ export interface Counters {
   recent?: readonly LeaseBucket[] | undefined;
 }
 
+/** The stored jobs in each state; see tally.ts. */
+export interface Tally {
+  waiting: number;
+  delayed: number;
+  leased: number;
+  dead: number;
+  /** Only those in the log. */
+  completed: number;
+  /** No delay ends before this wall-clock time. */
+  nextDueAt?: number | undefined;
+}
+
 /** A log record. Its lists apply in this order. */
 export interface Changes {
   readonly format: number;
@@ -138,6 +156,8 @@ export interface Changes {
   readonly put: readonly StoredJob[];
   /** A replay may start at this version: no live job has its latest copy in an earlier record. */
   readonly replayFrom?: number | undefined;
+  /** The counts after the append. Only a large backlog has them. */
+  readonly tally?: Tally | undefined;
   /** The queue was deleted: nothing before this record counts. */
   readonly isDeletion?: true | undefined;
 }

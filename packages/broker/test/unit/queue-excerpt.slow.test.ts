@@ -1,0 +1,148 @@
+/** Processes without workers answer from the stored index, as they would from the whole backlog. */
+import { readFileSync } from 'node:fs';
+import type { Journal, StreamWrite } from '@ds/journal';
+import { drawOne, seededRandom } from '@ds/sim';
+import { expect, it } from 'vitest';
+import { openBroker, type Queue, type QueueOptions } from '../../src/index.ts';
+import { type Fixture, hang, QUIET, setUp } from './queue-fixture.ts';
+
+const INDEX = 'ds-queue-index/q';
+
+/** A new process that counts the bytes that it reads. */
+async function startMetered({ journal, clock }: Fixture, options?: QueueOptions) {
+  const meter = { bytes: 0 };
+  const port: Partial<Journal> = {
+    append: journal.append.bind(journal),
+    head: journal.head.bind(journal),
+    retain: journal.retain.bind(journal),
+    async *read(options) {
+      for await (const page of journal.read(options)) {
+        meter.bytes += JSON.stringify(page).length;
+        yield page;
+      }
+    },
+  };
+  const broker = await openBroker({ journal: port as Journal, clock });
+  return { meter, queue: await broker.queue('q', options) };
+}
+
+/** Half of the jobs become dead letters, and the others wait in a paused queue. */
+async function fill(fixture: Fixture, count: number): Promise<string[]> {
+  const { queue } = await fixture.start({ maxAttempts: 1, singleAttemptBatch: 512 });
+  const jobs = (from: number) =>
+    Array.from({ length: count / 2 }, (_, at) => ({
+      data: 'x'.repeat(200),
+      deduplicationId: `d${from + at}`,
+    }));
+  await queue.schedule('hourly', { everyMs: 3_600_000, data: 0 });
+  const ids = await queue.addMany(jobs(0));
+  queue.work(() => Promise.reject('bad'), { concurrency: 500, ...QUIET });
+  while ((await queue.counts()).dead < count / 2) await fixture.clock.run(10);
+  await queue.pause();
+  ids.push(...(await queue.addMany(jobs(count / 2))));
+  await queue.close();
+  return ids;
+}
+
+it('a new process reads about the same however many jobs wait or are dead', async () => {
+  const bytes = [];
+  for (const count of [3_000, 15_000]) {
+    const fixture = await setUp();
+    const ids = await fill(fixture, count);
+    const { queue, meter } = await startMetered(fixture);
+    expect(await queue.counts()).toMatchObject({ waiting: count / 2, dead: count / 2 });
+    expect(await queue.isPaused()).toBe(true);
+    expect(await queue.schedules()).toMatchObject([{ name: 'hourly' }]);
+    expect(await queue.get(ids[7]!)).toMatchObject({ state: 'dead', error: expect.any(String) });
+    expect(await queue.get('unknown')).toBe(undefined);
+    expect(await queue.add('again', { deduplicationId: `d${count / 2}` })).toBe(ids[count / 2]);
+    const added = await queue.add('free', { deduplicationId: 'd7' });
+    expect(await queue.get(added)).toMatchObject({ state: 'waiting', data: 'free' });
+    expect(await queue.retry(ids[8]!)).toBe(true);
+    expect(await queue.cancel(ids[count / 2 + 1]!)).toBe(true);
+    expect((await queue.list({ state: 'leased' })).jobs).toEqual([]);
+    expect(await queue.counts()).toMatchObject({ waiting: count / 2 + 1, dead: count / 2 - 1 });
+    bytes.push(meter.bytes);
+  }
+  expect(bytes[1]).toBeLessThan(2 * bytes[0]!);
+  expect(bytes[1]).toBeLessThan(1_000_000);
+});
+
+it('a process that has used an excerpt works all jobs, and then removes the index', async () => {
+  const fixture = await setUp();
+  const producer = (await fixture.start()).queue;
+  const job = { data: 'x'.repeat(1_000), key: 'k' };
+  const ids = await producer.addMany(Array.from({ length: 700 }, () => job));
+  await producer.add('last', { deduplicationId: 'last' });
+  await producer.close();
+  const { queue, meter } = await startMetered(fixture);
+  await queue.get(ids[500]!);
+  expect(meter.bytes).toBeLessThan(300_000);
+  const seen: string[] = [];
+  queue.work(({ id, key }) => void (key && seen.push(id)), { concurrency: 2 });
+  await fixture.clock.run(1_000);
+  expect(seen).toEqual(ids);
+  expect(await fixture.records(INDEX)).toMatchObject([{ data: { runs: [] } }]);
+});
+
+it.each([1, 2, 3, 4])('an excerpt agrees with the whole backlog (seed %i)', async (seed) => {
+  const random = seededRandom(seed);
+  const fixture = await setUp({ cacheBytes: 4_000, maxAttempts: 2, retentionMs: 2_000 });
+  const { queue: whole } = await fixture.start();
+  await whole.counts();
+  const { queue: working } = await fixture.start();
+  const handlers = [() => 1, () => Promise.reject('bad'), () => Promise.reject('bad'), hang];
+  working.work(() => drawOne(random, handlers)(), QUIET);
+  const ids: string[] = [];
+  const holders = new Map<string, string>();
+  const add = async (queue: Queue): Promise<void> => {
+    const deduplicationId = `d${Math.floor(random() * 40)}`;
+    const key = drawOne(random, [undefined, undefined, 'a', 'b']);
+    const delayMs = key && seed % 2 === 0 ? 0 : drawOne(random, [0, 0, 300, 5_000]);
+    const holder = await whole.get(holders.get(deduplicationId) ?? 'none');
+    const isHeld = holder !== undefined && !['dead', 'completed'].includes(holder.state);
+    const id = await queue.add('x'.repeat(500), { deduplicationId, key, delayMs });
+    expect(ids.includes(id) ? id : 'new').toBe(isHeld ? holder.id : 'new');
+    holders.set(deduplicationId, id);
+    ids.push(id);
+  };
+  const actions: ((queue: Queue) => Promise<unknown>)[] = [
+    ...[add, add, add, add],
+    (queue) => queue.cancel(drawOne(random, ids)),
+    (queue) => queue.promote(drawOne(random, ids)),
+    (queue) => queue.discard(drawOne(random, ids)),
+    (queue) => queue.schedule(drawOne(random, ['s', 't']), { everyMs: 900, data: random() }),
+    (queue) => queue.unschedule('s'),
+  ];
+  await add(whole);
+  let { queue } = await fixture.start();
+  for (let step = 0; step < 150; step += 1) {
+    if (random() < 0.5) {
+      await queue.close();
+      ({ queue } = await fixture.start());
+    }
+    let isDone = false;
+    const action = drawOne(random, actions)(queue).finally(() => (isDone = true));
+    for (await fixture.clock.run(0); !isDone; ) await fixture.clock.run(1);
+    await action;
+    await fixture.clock.run(random() * 200);
+    for (const id of [drawOne(random, ids), ids.at(-1)!]) {
+      expect(await queue.get(id)).toEqual(await whole.get(id));
+    }
+    expect(await queue.schedules()).toEqual(await whole.schedules());
+    expect(await queue.counts()).toEqual(await whole.counts());
+  }
+  expect(await fixture.journal.head(INDEX)).toBeGreaterThan(100);
+});
+
+it('opens a stored index', async () => {
+  const fixture = await setUp();
+  const golden = readFileSync(new URL('../golden/queue-index-1.json', import.meta.url), 'utf8');
+  const writes = JSON.parse(golden) as StreamWrite[];
+  await fixture.journal.append(writes);
+  const { queue } = await fixture.start();
+  const id = await queue.add('again', { deduplicationId: 'first' });
+  expect(await queue.get(id)).toMatchObject({ state: 'waiting', data: 'first' });
+  expect(await queue.schedules()).toMatchObject([{ name: 'hourly' }]);
+  expect(await queue.counts()).toMatchObject({ waiting: 2, delayed: 1 });
+});
