@@ -8,7 +8,9 @@ import type { Bench, Row, RunContext, Target } from '../bench.ts';
 import { isMet } from '../comparison.ts';
 import { runProgram } from '../rounds.ts';
 import { findPrograms } from '../saga/postgres.ts';
+import { history } from './history.ts';
 import { EMBEDDED, type Memory, ON_POSTGRES } from './names.ts';
+import { openTransaction } from './open-transaction.ts';
 import { scaling } from './scaling.ts';
 
 const HEAP = 'heap with a backlog';
@@ -50,6 +52,6 @@ export const bench: Bench = {
   ],
   settings: { seconds: '1', backlog: '10000000' },
   keepsData: true,
-  instead: { scaling },
+  instead: { scaling, history, 'open-transaction': openTransaction },
   once: { name: HEAP, measure: backlogRows },
 };

@@ -1,9 +1,11 @@
-/** A pool that counts its queries. It is small, so that 21 of them fit the server's 100 connections. */
+/** A pool that counts its queries and bytes. It is small, so that 21 of them fit the server's 100 connections. */
+import type { Socket } from 'node:net';
 import type { PostgresClient, PostgresPool } from '@ds/journal/postgres';
 import { peer } from '../contender.ts';
 
 interface Pool extends PostgresPool {
   queries: number;
+  bytesRead: number;
   on(event: 'connect', listener: (client: PostgresClient) => void): void;
   end(): Promise<void>;
 }
@@ -12,7 +14,12 @@ export async function openPool(host: string): Promise<Pool> {
   const { default: pg } = await peer<{ default: { Pool: new (options: object) => Pool } }>('pg');
   const pool = new pg.Pool({ host, user: 'postgres', max: 4 });
   pool.queries = 0;
+  pool.bytesRead = 0;
   pool.on('connect', (client) => {
+    const { stream } = (client as unknown as { connection: { stream: Socket } }).connection;
+    stream.on('data', (chunk: Buffer) => {
+      pool.bytesRead += chunk.length;
+    });
     const query = client.query.bind(client);
     client.query = (...args) => {
       pool.queries += 1;

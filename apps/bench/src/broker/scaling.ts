@@ -1,21 +1,23 @@
 /** `--scaling`: queries per job and throughput on PostgreSQL, with 2 and with 20 worker processes. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { openPostgresBroker } from '@ds/broker/postgres';
 import type { RunContext } from '../bench.ts';
-import { startPostgres } from '../saga/postgres.ts';
 import { openPool } from './scaling-pool.ts';
+import { withServer } from './server.ts';
 
-/** How long a handler takes. Without a duration, the journal is the only limit. */
-const JOB_MS = [50, 0];
+/** Without a duration, the journal is the only limit, and a run is short enough to need repeating. */
+const LOADS = [
+  { jobMs: 0, rounds: 3 },
+  { jobMs: 50, rounds: 1 },
+];
 const JOBS = 1_000;
 
 interface Figures {
   readonly queriesPerJob: number;
+  readonly commitsPerJob: number;
+  readonly conflictsPerJob: number;
   readonly jobsPerSecond: number;
 }
 
@@ -30,8 +32,9 @@ async function measure(
   host: string,
   processes: number,
   jobMs: number,
+  round: number,
 ): Promise<Figures> {
-  const schema = `scaling_${processes}_${jobMs}`;
+  const schema = `scaling_${processes}_${jobMs}_${round}`;
   const pool = await openPool(host);
   const broker = await openPostgresBroker({ pool, schema });
   const queue = await broker.queue('bench');
@@ -53,7 +56,12 @@ async function measure(
     await queue.addMany(Array.from({ length: JOBS }, (_, data) => ({ data })));
     while ((await sum('acknowledged')) < JOBS) await setTimeout(50);
     const jobsPerSecond = JOBS / ((performance.now() - startMs) / 1_000);
-    return { queriesPerJob: ((await sum('queries')) - queries) / JOBS, jobsPerSecond };
+    return {
+      queriesPerJob: ((await sum('queries')) - queries) / JOBS,
+      commitsPerJob: (await broker.journal.head('ds-queue/bench')) / JOBS,
+      conflictsPerJob: (await sum('conflicts')) / JOBS,
+      jobsPerSecond,
+    };
   } finally {
     const exits = children.map((child) => child.kill() && once(child, 'exit'));
     await Promise.all(exits);
@@ -62,24 +70,26 @@ async function measure(
   }
 }
 
-export async function scaling({ folder, progress }: RunContext): Promise<object> {
-  const host = mkdtempSync(join(process.env.BENCH_TMP ?? tmpdir(), 'ds-scaling-'));
-  const server = await startPostgres(host);
-  try {
+/** The round with the median rate. */
+function median(rounds: readonly Figures[]): Figures {
+  return rounds.toSorted((a, b) => a.jobsPerSecond - b.jobsPerSecond)[rounds.length >> 1]!;
+}
+
+export function scaling({ folder, progress }: RunContext): Promise<object> {
+  return withServer(async (host) => {
     const rows = [];
-    for (const jobMs of JOB_MS) {
-      progress(`${JOBS} jobs of ${jobMs} ms`);
-      const [two, twenty] = [
-        await measure(folder, host, 2, jobMs),
-        await measure(folder, host, 20, jobMs),
-      ];
+    for (const { jobMs, rounds } of LOADS) {
+      const [twos, twenties]: [Figures[], Figures[]] = [[], []];
+      for (let round = 0; round < rounds; round += 1) {
+        twos.push(await measure(folder, host, 2, jobMs, round));
+        twenties.push(await measure(folder, host, 20, jobMs, round));
+        progress(`jobs of ${jobMs} ms: ${JSON.stringify([twos[round], twenties[round]])}`);
+      }
+      const [two, twenty] = [median(twos), median(twenties)];
       const queries = twenty.queriesPerJob / two.queriesPerJob;
       const throughput = twenty.jobsPerSecond / two.jobsPerSecond;
       rows.push({ jobMs, two, twenty, queries, throughput, met: queries <= 2 && throughput >= 1 });
     }
     return { rows };
-  } finally {
-    await server.stop();
-    rmSync(host, { recursive: true, force: true });
-  }
+  });
 }

@@ -10,13 +10,14 @@ import type { Instant } from './backlog.ts';
 import type { Call, Calls } from './calls.ts';
 import type { CommitLock } from './commit-lock.ts';
 import type { Contention } from './contention.ts';
-import { BATCH_JOBS, Decision, type Policy } from './decision.ts';
+import { BATCH_JOBS, Decision, type Grant, type Policy } from './decision.ts';
 import { type Excerpt, ExcerptMiss } from './excerpt.ts';
 import type { Indexer } from './indexer.ts';
 import type { QueueLog } from './log.ts';
+import type { Ownership } from './ownership.ts';
 import type { Scheduler } from './scheduler.ts';
 import { announce } from './worker.ts';
-import type { WorkerPool } from './worker-pool.ts';
+import type { Turn, WorkerPool } from './worker-pool.ts';
 
 export interface CommitterParts {
   readonly name: string;
@@ -28,6 +29,7 @@ export interface CommitterParts {
   readonly scheduler: Scheduler;
   readonly contention: Contention;
   readonly lock: CommitLock;
+  readonly ownership: Ownership;
   readonly excerpt: Excerpt;
   readonly indexer: Indexer;
 }
@@ -100,6 +102,25 @@ export class Committer {
     if (backlog.isExcerpt && batch.some(misses)) throw new ExcerptMiss();
   }
 
+  /** Leases jobs for the free slots, unless this process leaves them to others. */
+  #grant(decision: Decision, turn: Turn): Grant[] {
+    const { log, policy, pool, contention, lock, ownership } = this.#parts;
+    const { counters } = decision;
+    contention.observe(log, turn.slots.length, pool.handlerMs, lock.isAvailable);
+    if (pool.workers.size === 0) return [];
+    ownership.observe(counters.owner, pool.concurrency);
+    const slots = contention.isOnStandby || ownership.isDeferring ? 0 : turn.slots.length;
+    const grants = decision.grant(slots, !turn.runsSuspect);
+    const isLimited = grants.length === 0 || policy.rateLimit !== undefined;
+    counters.owner = ownership.next(counters.owner, {
+      slots,
+      commitMs: contention.latencyMs,
+      jobsMs: pool.jobsMs,
+      leavesJobs: !isLimited && log.backlog.ready.size > grants.length,
+    });
+    return grants;
+  }
+
   /** Commits the workers' outcomes, the changes of `extra`, and optionally new leases. */
   async #commit(
     mayGrant: boolean,
@@ -121,9 +142,7 @@ export class Committer {
     // Expiry applies `maxAttempts`, which a process without workers may not have configured.
     if (hasWorkers && hasSettledAll) decision.expire();
     if (hasWorkers && mayGrant) scheduler.fire(decision, now);
-    if (mayGrant) contention.observe(log, turn.slots.length, pool.handlerMs, lock.isAvailable);
-    const slots = mayGrant && !contention.isOnStandby ? turn.slots.length : 0;
-    const grants = decision.grant(slots, !turn.runsSuspect);
+    const grants = mayGrant ? this.#grant(decision, turn) : [];
     if (hasWorkers) decision.archive();
     decision.compact();
     const records = decision.records();

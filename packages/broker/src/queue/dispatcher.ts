@@ -2,7 +2,8 @@
  * Drives one queue in one process. A single loop serves all callers and workers, and decides when:
  * it batches calls, retries after conflicts and failures, and sleeps until something is due.
  *
- * `Committer` makes each attempt, `CommitLock` orders or `Contention` paces the attempts, and
+ * `Committer` makes each attempt, `CommitLock` orders or `Contention` paces the attempts,
+ * `Ownership` leaves short jobs to one process, and
  * `Follower` reports the records of other processes. A process that only adds jobs appends to the
  * inbox and builds no backlog, and one that only reads writes nothing. Without workers, an
  * `Excerpt` stands in for a large backlog.
@@ -22,6 +23,8 @@ import { Excerpt, ExcerptMiss } from './excerpt.ts';
 import { Follower } from './follower.ts';
 import { Indexer } from './indexer.ts';
 import { missingRecord, QueueLog, type QueuePorts } from './log.ts';
+import { Ownership } from './ownership.ts';
+import { readChanges } from './records.ts';
 import { Scheduler } from './scheduler.ts';
 import { TimeSlice } from './time-slice.ts';
 import type { Run, Worker, WorkerHost } from './worker.ts';
@@ -40,6 +43,8 @@ const GATHER_TICKS = 8;
 const CONFLICTS_BEFORE_CHECK = 5;
 /** How often trimming may overtake the excerpt of one batch before the whole log is replayed. */
 const MAX_EXCERPTS = 3;
+/** A process keeps up with a larger backlog beside an owner, since rebuilding it would delay a takeover. */
+const MAX_UNFOLLOWED_JOBS = 10_000;
 
 /** The attempts to commit one batch, with the counters from before the first. */
 interface Round {
@@ -63,6 +68,7 @@ export class Dispatcher implements WorkerHost {
   readonly #calls = new Calls();
   readonly #contention: Contention;
   readonly #lock: CommitLock;
+  readonly #ownership: Ownership;
   readonly #admission: Admission;
   readonly #committer: Committer;
   readonly #excerpt: Excerpt;
@@ -85,6 +91,7 @@ export class Dispatcher implements WorkerHost {
     const scheduler = new Scheduler(log, pool.report);
     const contention = new Contention(clock, random, policy.leaseMs);
     const lock = new CommitLock(ports.journal, log.stream, policy, clock, pool.report);
+    const ownership = new Ownership(log.instance, clock, random, policy.leaseMs);
     const excerpt = new Excerpt(log, clock);
     const indexer = new Indexer(log, clock, pool.report);
     const admission = new Admission(log, policy, excerpt, () => {
@@ -102,6 +109,7 @@ export class Dispatcher implements WorkerHost {
     this.timedOut = pool.timedOut;
     this.#contention = contention;
     this.#lock = lock;
+    this.#ownership = ownership;
     this.#admission = admission;
     this.#excerpt = excerpt;
     this.#indexer = indexer;
@@ -116,11 +124,12 @@ export class Dispatcher implements WorkerHost {
       scheduler,
       contention,
       lock,
+      ownership,
       excerpt,
       indexer,
     });
     this.#follower = new Follower(log, admission, ports, {
-      onRecord: () => this.#react(),
+      onRecord: (jobs) => this.#react(jobs),
       onFailure: (error) => {
         if (error !== undefined) pool.report(error);
         this.#isStale = true;
@@ -291,12 +300,25 @@ export class Dispatcher implements WorkerHost {
     };
     if (batch.length === 0 && !this.#shouldLock(batch) && this.#defer()) return;
     for (;;) {
+      const mayPeek = batch.length === 0 && this.#ownership.shouldPeek && this.pool.isIdle;
+      if (mayPeek && (await this.#leaveToOwner())) return;
       const wasLocked = this.#shouldLock(batch) && (await this.#waitInLine());
       if (await this.#tryCommit(batch, round)) return this.#endRound(round);
       await this.#recordConflict(round);
       const next = await this.#prepareRetry(batch, round, wasLocked);
       if (next === 'deferred') return;
     }
+  }
+
+  /** Reads only the last record. Returns true, and polls later, if an owner is still busy. */
+  async #leaveToOwner(): Promise<boolean> {
+    const { log } = this;
+    const last = await log.record({ stream: log.stream, reverse: true });
+    const counters = last && readChanges(last).counters;
+    this.#ownership.observe(counters?.owner, this.pool.concurrency);
+    if (!this.#ownership.isDeferring || counters!.live > MAX_UNFOLLOWED_JOBS) return false;
+    this.#pollAt(this.clock.monotonic() + this.#ownership.pollMs());
+    return true;
   }
 
   /** Returns whether the commit lock was granted. */
@@ -362,7 +384,8 @@ export class Dispatcher implements WorkerHost {
   #shouldLock(batch: readonly Call[]): boolean {
     if (!this.#lock.isAdvised) return false;
     if (this.pool.hasOutcomes || batch.some(({ operation }) => !operation.isRead)) return true;
-    const mayLease = this.pool.hasFreeSlots && !this.#contention.isOnStandby;
+    const leavesJobs = this.#contention.isOnStandby || this.#ownership.isDeferring;
+    const mayLease = this.pool.hasFreeSlots && !leavesJobs;
     return mayLease && this.log.backlog.ready.size > 0 && !this.policy.rateLimit;
   }
 
@@ -453,7 +476,9 @@ export class Dispatcher implements WorkerHost {
     if (rateLimit && ready.size + suspects.size > 0) {
       this.#timer.set(window.nextMs(rateLimit, now.monotonicMs));
     }
-    const pollMs = this.#contention.pollMs(this.pool.hasFreeSlots);
+    const pollMs = this.#ownership.isDeferring
+      ? this.#ownership.pollMs()
+      : this.#contention.pollMs(this.pool.hasFreeSlots);
     if (pollMs === undefined) this.#follower.start();
     else this.#pollAt(now.monotonicMs + pollMs);
   }
@@ -473,8 +498,11 @@ export class Dispatcher implements WorkerHost {
     return leaseMs;
   }
 
-  #react(): void {
-    const delayMs = this.#contention.reactionMs();
+  #react(jobs: number): void {
+    // A journal with a lock is a server, which many processes may share.
+    const mayRace = this.#lock.isAvailable && !this.log.isLastWriter && this.pool.isIdle;
+    const burstDelayMs = mayRace ? this.#ownership.burstDelayMs(jobs) : 0;
+    const delayMs = burstDelayMs || this.#contention.reactionMs();
     if (delayMs === 0) this.wake();
     else this.#pollAt(this.clock.monotonic() + delayMs);
   }

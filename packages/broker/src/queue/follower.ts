@@ -1,18 +1,25 @@
 /** Follows a queue's two streams, to learn of other processes' records without polling. */
 import { sleep } from '@ds/clock';
+import type { JournalRecord } from '@ds/journal';
 import { codeOf } from '../session.ts';
 import type { Admission } from './admission.ts';
 import type { QueueLog, QueuePorts } from './log.ts';
+import type { InboxJobs } from './records.ts';
 
 const RETRY_MS = 100;
 
 export interface FollowerHost {
-  /** Called when a stream has a record that this process has not applied. */
-  onRecord(): void;
+  /** Called when a stream has a record that this process has not applied, with its new jobs. */
+  onRecord(jobs: number): void;
   /** Called when following has failed. The loop then reads the streams itself. */
   onFailure(error: unknown): void;
   /** Resolves when the loop has stopped. */
   idle(): Promise<void> | undefined;
+}
+
+/** An estimate: the loop validates the records when it admits them. */
+function countJobs(page: readonly JournalRecord[]): number {
+  return page.reduce((sum, { data }) => sum + ((data as InboxJobs | null)?.jobs?.length ?? 0), 0);
 }
 
 export class Follower {
@@ -75,7 +82,7 @@ export class Follower {
       const isOwn = last.id?.startsWith(log.instance);
       if (isLog) this.logHead = last.version;
       else this.inboxHead = last.version;
-      if (last.version > known()) this.#host.onRecord();
+      if (last.version > known()) this.#host.onRecord(isLog ? 0 : countJobs(page));
       if (!isLog || !isOwn) continue;
       // A busy loop learns of other processes' records from conflicts, so there is no need to
       // read its own records back.

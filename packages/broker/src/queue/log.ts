@@ -68,6 +68,8 @@ export class QueueLog {
   replayed = 0;
   /** How many leases those records have granted. */
   replayedLeases = 0;
+  /** Whether this process wrote the last record that it has applied. */
+  isLastWriter = false;
   /** Begins every id that this process generates for the queue. */
   readonly instance: string;
   #ids = 0;
@@ -209,6 +211,7 @@ export class QueueLog {
       throw error;
     }
     onCommit();
+    if (records.length > 0) this.isLastWriter = true;
     for (const [i, data] of changes.entries()) await this.#apply(version + i + 1, data);
   }
 
@@ -369,6 +372,7 @@ export class QueueLog {
 
   async #replay(record: JournalRecord): Promise<void> {
     const changes = readChanges(record);
+    this.isLastWriter = false;
     this.#archiveVersion = undefined;
     if (this.backlog.isPreviewing) await this.endPreview();
     if (changes.isDeletion && this.backlog.version > 0) await this.#discardBacklog();

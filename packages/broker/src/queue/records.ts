@@ -117,6 +117,15 @@ export interface StoredJob {
   readonly state: JobState;
 }
 
+/** The process that keeps the log busy on its own; see ownership.ts. */
+export interface Owner {
+  readonly instance: string;
+  readonly slots: number;
+  readonly commitMs: number;
+  /** Increases with each of its commits. */
+  readonly commits: number;
+}
+
 export interface Counters {
   /** The last sequence number and the last fencing token issued. */
   sequence: number;
@@ -131,6 +140,7 @@ export interface Counters {
   isArchiving?: true | undefined;
   /** The lowest sequence number and the total of the jobs archived since the queue was deleted. */
   archive?: { readonly from: number; readonly count: number } | undefined;
+  owner?: Owner | undefined;
   /** The recent leases of workers with a rate limit, oldest first. */
   recent?: readonly LeaseBucket[] | undefined;
 }

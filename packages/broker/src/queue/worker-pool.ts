@@ -45,6 +45,24 @@ export class WorkerPool {
     return [...this.workers].some((each) => !each.isClosing && each.runs.size < each.concurrency);
   }
 
+  get concurrency(): number {
+    return [...this.workers].reduce((sum, worker) => sum + worker.concurrency, 0);
+  }
+
+  /** Whether no job is running or waits for a commit. */
+  get isIdle(): boolean {
+    return !this.hasOutcomes && [...this.workers].every(({ runs }) => runs.size === 0);
+  }
+
+  /** The longest time that a job in a slot took to succeed; infinite if there is none. */
+  get jobsMs(): number {
+    let longestMs = -1;
+    for (const { runs } of this.workers) {
+      for (const run of runs) longestMs = Math.max(longestMs, run.succeededInMs);
+    }
+    return longestMs < 0 ? Number.POSITIVE_INFINITY : longestMs;
+  }
+
   /** Whether an outcome, a timeout or a lease update waits for a commit. */
   get hasOutcomes(): boolean {
     if (this.timedOut.size + this.updates.size > 0) return true;

@@ -24,6 +24,9 @@ export interface Run {
   /** Monotonic times of the next automatic renewal, and of the end of the last one. */
   renewAtMs: number;
   readonly limitMs: number;
+  readonly deliveredAtMs: number;
+  /** From the delivery to the handler's success; infinite until then. */
+  succeededInMs: number;
   isStarted: boolean;
   outcome: Outcome | undefined;
   /** Created on first use, since it costs more than the rest of a delivery. */
@@ -118,12 +121,15 @@ export class Worker {
   /** Takes a committed lease. The handler starts in a microtask. */
   deliver(grant: Grant, deadlineMs: number): void {
     const { leaseMs, maxLeaseMs } = this.#host.policy;
+    const deliveredAtMs = this.#host.clock.monotonic();
     const run: Run = {
       grant,
       worker: this,
       deadlineMs,
       renewAtMs: maxLeaseMs > leaseMs ? deadlineMs - leaseMs / 2 : Number.POSITIVE_INFINITY,
       limitMs: deadlineMs - leaseMs + maxLeaseMs,
+      deliveredAtMs,
+      succeededInMs: Number.POSITIVE_INFINITY,
       isStarted: false,
       outcome: undefined,
       controller: undefined,
@@ -303,6 +309,7 @@ export class Worker {
     const { clock, name, totals } = this.#host;
     const endMs = clock.monotonic();
     this.handlerMs = (3 * (this.handlerMs ?? endMs - startMs) + endMs - startMs) / 4;
+    if (outcome.type === 'complete') run.succeededInMs = endMs - run.deliveredAtMs;
     // A handler that blocked the thread finishes before the timer can fire.
     if (run.abortReason === undefined && endMs >= run.deadlineMs) this.#abandon(run);
     run.operation?.end();

@@ -133,6 +133,24 @@ it('with an advisory lock, 20 processes are several times as fast as 2', async (
   expect(twenty.elapsedMs).toBeLessThan(two.elapsedMs / 4);
 });
 
+it('with empty jobs, one process of 20 does the work of a burst', async () => {
+  const load = { isDirect: true, hasLock: true };
+  const one = await measure(1, 0, 0.4, undefined, load);
+  const twenty = await measure(20, 0, 0.4, undefined, load);
+  expect(twenty.queriesPerJob).toBeLessThan(2 * one.queriesPerJob);
+  expect(twenty.elapsedMs).toBeLessThan(1.1 * one.elapsedMs);
+});
+
+it('the others take over when the jobs of an owner become slow', async () => {
+  const { elapsedMs } = await measure(20, 0, 0.4, undefined, {
+    isDirect: true,
+    hasLock: true,
+    before: async (data, _, clock) => (data < JOBS / 2 ? undefined : sleep(clock, 1_000)),
+  });
+  // 40 slots need 5 s, and the owner alone 100 s.
+  expect(elapsedMs).toBeLessThan(8_000);
+});
+
 it.each([true, false])('20 processes keep up on a slow journal (direct: %s)', async (isDirect) => {
   const two = await measure(2, 50, 60, undefined, { isDirect });
   const twenty = await measure(20, 50, 60, undefined, { isDirect });

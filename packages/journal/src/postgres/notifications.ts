@@ -3,6 +3,9 @@
  * listens, from the first waiting reader until the journal closes. Readers also poll every second,
  * in case that connection has gone silent.
  *
+ * Every notification wakes every listening backend and its client. A process whose readers have
+ * stopped waiting therefore stops listening, until one waits again.
+ *
  * A pooler in transaction mode accepts LISTEN, but leaves it on a server connection that other
  * clients go on to use. Behind a pooler, readers therefore only poll, at a shorter interval. They
  * do the same while the pool has no connection to spare.
@@ -17,6 +20,8 @@ import type { PoolSemaphore } from './pool-semaphore.ts';
 
 const POLL_INTERVAL_MS = 1_000;
 const FAST_POLL_INTERVAL_MS = 200;
+/** Notifications that no reader waits for, after which the connection stops listening. */
+const MAX_UNHEEDED = 16;
 const BUCKETS = 1_024;
 const MAX_LISTED_STREAMS = 128;
 const BUCKET_LIST = /^\d{1,4}(,\d{1,4})*$/;
@@ -46,6 +51,8 @@ export class Notifications {
   #connecting: Promise<void> | undefined;
   #isClosed = false;
   #count = 0;
+  #unheeded = 0;
+  #isListening = false;
   /** For each bucket, the count after the last notification that matched it. */
   readonly #matched = new Float64Array(BUCKETS);
 
@@ -77,6 +84,8 @@ export class Notifications {
       this.#pollIntervalMs = mayListen ? POLL_INTERVAL_MS : FAST_POLL_INTERVAL_MS;
       if (mayListen) this.#connecting = runPolling(() => this.#listen());
     }
+    this.#unheeded = 0;
+    this.#setListening(true);
     if (isDue()) return;
     await new Promise<void>((resolve) => {
       const timer = this.#options.clock.setTimer(this.#pollIntervalMs, () => wake());
@@ -107,8 +116,30 @@ export class Notifications {
     this.#count += 1;
     if (!BUCKET_LIST.test(payload)) this.#matched.fill(this.#count);
     else for (const bucket of payload.split(',')) this.#matched[Number(bucket)] = this.#count;
+    if (this.#waiting.size === 0) this.#unheeded += 1;
+    if (this.#unheeded >= MAX_UNHEEDED) this.#setListening(false);
     for (const check of [...this.#waiting]) check();
   };
+
+  /** Keeps the connection, so that listening again costs one statement. */
+  #setListening(isListening: boolean): void {
+    const connection = this.#connection;
+    if (connection === undefined || this.#isClosed || this.#isListening === isListening) return;
+    this.#isListening = isListening;
+    const statement = `${isListening ? 'LISTEN' : 'UNLISTEN'} ${this.#options.schema}`;
+    const change = async (): Promise<void> => {
+      if (this.#connection !== connection) return;
+      try {
+        await connection.watch(connection.client.query(statement));
+        // Covers appends that happened before LISTEN took effect.
+        if (isListening) this.#wake();
+      } catch {
+        // Readers keep polling, and their own queries report the failure.
+        if (this.#connection === connection) this.#disconnect();
+      }
+    };
+    this.#connecting = this.#connecting?.then(() => runPolling(change));
+  }
 
   /** Drops the listening connection. The next waiting reader reconnects. */
   readonly #disconnect = (): void => {
@@ -129,6 +160,7 @@ export class Notifications {
       const connection = await connect(database);
       const { client } = connection;
       this.#connection = connection;
+      this.#isListening = true;
       const { rows } = await connection.watch(client.query('SELECT pg_backend_pid() AS pid'));
       // A pooler gives its clients process ids of its own.
       const { pid } = rows[0] as { pid: number };

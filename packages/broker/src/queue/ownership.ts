@@ -1,0 +1,100 @@
+/**
+ * Leaves a queue to one process while its jobs are shorter than a commit.
+ *
+ * The log then limits the rate, and every other process only adds conflicts, handovers and replays.
+ *
+ * 1. A process whose handlers have all succeeded within half a commit, and that leaves jobs ready,
+ *    names itself in `counters.owner`. It withdraws in the first commit for which that is not true.
+ * 2. The others take no jobs. They read only the last record, at a growing interval.
+ * 3. They compete again if the owner withdraws or commits too rarely, as after a crash or with a
+ *    slow job. A process with far more slots than the owner always competes.
+ * 4. A burst of jobs wakes all idle processes. Except for the log's last writer they wait a random
+ *    time, so that most find an owner instead of racing to admit the same jobs.
+ *
+ * Ownership is a hint. Safety never depends on it: every commit is still a compare-and-set.
+ */
+import type { Clock } from '@ds/clock';
+import { backoffMs } from '@ds/internal';
+import type { Owner } from './records.ts';
+
+/** An owner that averages fewer than one commit in this many latencies has stalled. */
+const STALL_LATENCIES = 8;
+const SLOTS_TO_DISPLACE = 4;
+const MIN_POLL_MS = 250;
+const MAX_POLL_MS = 1_000;
+const BURST_JOBS = 256;
+const MAX_BURST_DELAY_MS = 250;
+
+/** What a process knows about a commit that it is about to make. */
+export interface Pace {
+  readonly slots: number;
+  readonly commitMs: number;
+  /** How long its last jobs took; infinite if one has failed or is still running. */
+  readonly jobsMs: number;
+  readonly leavesJobs: boolean;
+}
+
+export class Ownership {
+  /** Whether this process leaves new jobs to the owner. */
+  isDeferring = false;
+  /** Whether an idle process should read the last record before it replays any. */
+  shouldPeek = false;
+  readonly #instance: string;
+  readonly #clock: Clock;
+  readonly #random: () => number;
+  readonly #maxWaitMs: number;
+  /** The owner at the start of the current sample. */
+  #sample: { readonly owner: Owner; readonly atMs: number } | undefined;
+  #polls = 0;
+
+  constructor(instance: string, clock: Clock, random: () => number, leaseMs: number) {
+    this.#instance = instance;
+    this.#clock = clock;
+    this.#random = random;
+    this.#maxWaitMs = leaseMs / 2;
+  }
+
+  /** Step 1. Returns the owner to record. */
+  next(owner: Owner | undefined, { slots, commitMs, jobsMs, leavesJobs }: Pace): Owner | undefined {
+    if (this.isDeferring) return owner;
+    if (!leavesJobs || jobsMs >= commitMs / 2) return undefined;
+    const commits = (owner?.commits ?? 0) + 1;
+    return { instance: this.#instance, slots, commitMs: Math.ceil(commitMs), commits };
+  }
+
+  /** Steps 2 and 3, with the owner in the log's last record and the slots of this process. */
+  observe(owner: Owner | undefined, slots: number): void {
+    const atMs = this.#clock.monotonic();
+    const sample = this.#sample;
+    if (!owner || owner.instance === this.#instance || slots > SLOTS_TO_DISPLACE * owner.slots) {
+      this.isDeferring = false;
+      this.#sample = undefined;
+    } else if (sample?.owner.instance !== owner.instance) {
+      this.isDeferring = true;
+      this.#sample = { owner, atMs };
+    } else {
+      const expected = (atMs - sample.atMs) / (STALL_LATENCIES * owner.commitMs);
+      if (expected >= 1) {
+        this.isDeferring = owner.commits - sample.owner.commits >= Math.floor(expected);
+        this.#sample = { owner, atMs };
+      }
+    }
+    this.shouldPeek = this.isDeferring;
+    if (!this.isDeferring) this.#polls = 0;
+  }
+
+  /** The time until a deferring process looks again. */
+  pollMs(): number {
+    const maxMs = Math.min(MAX_POLL_MS, this.#maxWaitMs);
+    const intervalMs = backoffMs(this.#polls, MIN_POLL_MS, maxMs);
+    this.#polls += 1;
+    return (intervalMs / 2) * (1 + this.#random());
+  }
+
+  /** Step 4: the wait before an idle process reacts to this many new jobs in the inbox. */
+  burstDelayMs(jobs: number): number {
+    if (jobs < BURST_JOBS) return 0;
+    this.shouldPeek = true;
+    return Math.min(MAX_BURST_DELAY_MS, this.#maxWaitMs) * this.#random();
+  }
+}
