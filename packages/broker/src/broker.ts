@@ -27,8 +27,6 @@ import { TopicLog } from './topic/log.ts';
 import { listStreamJobs, type StreamJobStatus } from './topic/stream-jobs.ts';
 import { Topic } from './topic/topic.ts';
 
-/** The metadata that tells this release's catalog entries from those of earlier ones. */
-const WRITER = { readsArchive: true };
 const CATALOG = 'ds-broker/catalog';
 const UPGRADES = 'ds-broker/upgrades';
 const CONCURRENT_READS = 16;
@@ -38,6 +36,10 @@ const TOPIC_NAME = /* @__PURE__ */ validator(
   (value) => NAME.accepts(value) && !(value as string).includes('/'),
   'string',
 );
+
+function isOfEarlierRelease({ data }: JournalRecord): boolean {
+  return (data as { readsArchive?: unknown } | null)?.readsArchive !== true;
+}
 
 interface Upgrade {
   readonly catalogVersion: number;
@@ -256,7 +258,7 @@ export class Broker<Tx = Transaction> implements AsyncDisposable {
     const id = `${type}/${entry.name}`;
     if (!this.#catalog.has(id)) await this.#readCatalog();
     if (!this.#catalog.has(id)) {
-      const records = [{ type, id, data: { format: FORMAT, ...entry }, metadata: WRITER }];
+      const records = [{ type, id, data: { format: FORMAT, ...entry, readsArchive: true } }];
       await this.#session.append([{ stream: CATALOG, records }]);
       await this.#readCatalog();
     }
@@ -267,7 +269,7 @@ export class Broker<Tx = Transaction> implements AsyncDisposable {
   async #readCatalog(): Promise<void> {
     const after = this.#catalogVersion || undefined;
     const records = await this.#session.records({ stream: CATALOG, after });
-    const oldEntry = records.findLast(({ metadata }) => metadata?.readsArchive !== true);
+    const oldEntry = records.findLast(isOfEarlierRelease);
     if (oldEntry) {
       const upgrade = await this.#session.last(UPGRADES);
       if (upgrade) this.#upgradeVersion = dataOf<Upgrade>(upgrade, 'upgrade').catalogVersion;
