@@ -21,8 +21,7 @@ export interface Heartbeat {
   /** The sender's log positions, or 0 unless its disk is a member's. */
   readonly position: number;
   readonly committed: number;
-  /** Release 0.3.0 omits and ignores this. */
-  readonly disk?: DiskReport | undefined;
+  readonly disk: DiskReport;
 }
 
 export interface DiskReport {
@@ -60,7 +59,7 @@ export function decodeHeartbeat(plain: unknown): Heartbeat {
     leased: argument('leased', leased, flag),
     position: decodeCount(position),
     committed: decodeCount(committed),
-    disk: disk === undefined ? undefined : decodeDiskReport(disk),
+    disk: decodeDiskReport(disk),
   };
 }
 
@@ -90,14 +89,14 @@ export class Heartbeats {
       if (chain === undefined) return;
       this.foreign.delete(from);
       if (heartbeat.chain !== chain) {
-        const hasData = (heartbeat.disk?.commit.position ?? heartbeat.committed) > 0;
+        const hasData = heartbeat.disk.commit.position > 0;
         if (peer && hasData) this.foreign.set(from, { chain: heartbeat.chain, silentTicks: 0 });
         return;
       }
       // A node that is stuck in an earlier epoch blocks the chain, and so counts as silent.
       const isWorking = epoch > 0 && heartbeat.epoch >= epoch;
       if (peer && isWorking) Object.assign(peer, { silentTicks: 0, latest: heartbeat });
-      listener.heard(Math.max(heartbeat.epoch, heartbeat.disk?.last.epoch ?? 0));
+      listener.heard(Math.max(heartbeat.epoch, heartbeat.disk.last.epoch));
     });
   }
 
@@ -136,7 +135,7 @@ export class Heartbeats {
   /** Whether `node` is responsive and reports a full disk. */
   isFull(node: NodeId): boolean {
     const isResponsive = this.silenceMs(node) <= this.#settings.failureTimeoutMs;
-    return isResponsive && this.latest(node)?.disk?.isFull === true;
+    return isResponsive && this.latest(node)?.disk.isFull === true;
   }
 
   close(): void {

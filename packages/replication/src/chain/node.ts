@@ -182,7 +182,7 @@ export class ChainNode {
    */
   isUnacknowledged(epoch: number): boolean {
     return (this.view?.members ?? []).some(({ id }) => {
-      const since = this.heartbeats.latest(id)?.disk?.memberSince ?? 0;
+      const since = this.heartbeats.latest(id)?.disk.memberSince ?? 0;
       return since > 0 && since <= epoch;
     });
   }
@@ -211,10 +211,9 @@ export class ChainNode {
       const heartbeat = this.heartbeats.latest(id);
       if (heartbeat?.epoch !== view.epoch) return false;
       // A successor has only entries that this node has synced. Others may hold uncommitted ones.
-      const { position, committed, disk } = heartbeat;
+      const { position, disk } = heartbeat;
       const isSuccessor = indexOf(view, id) > index && position > 0;
-      if (disk) return compareLogs(isSuccessor ? disk.last : disk.commit, last) > 0;
-      return (isSuccessor ? position : committed) > last.position;
+      return compareLogs(isSuccessor ? disk.last : disk.commit, last) > 0;
     });
   }
 
@@ -313,15 +312,15 @@ export class ChainNode {
     void this.refresh();
   }
 
-  /** Release 0.3.0 cannot follow a trimmed log, and a node from before the horizon needs a snapshot. */
+  /** A node from before the horizon needs a snapshot, so it is given time. */
   #mayTrimEpochs(view: View): boolean {
     const { log, heartbeats, settings } = this;
     const peers = nodesOf(view)
       .filter((id) => id !== settings.self)
       .map((id) => heartbeats.latest(id));
-    if (!this.isLeased || peers.some((peer) => peer && !peer.disk)) return false;
+    if (!this.isLeased) return false;
     const isCurrent = peers.every(
-      (peer) => (peer?.disk?.last.epoch ?? 0) >= log.last.epoch - RECENT_EPOCHS,
+      (peer) => (peer?.disk.last.epoch ?? 0) >= log.last.epoch - RECENT_EPOCHS,
     );
     return isCurrent || log.epochLoad >= MAX_EPOCH_LOAD;
   }
@@ -489,7 +488,7 @@ export class ChainNode {
     const others = view.members.map(({ id }) => id).filter((id) => id !== settings.self);
     if (!others.every(isHeard)) return false;
     // If every member has restarted, all may have been restored, and a standby node may know more.
-    if (others.some((id) => heartbeats.latest(id)!.disk?.memberSince !== 0)) return true;
+    if (others.some((id) => heartbeats.latest(id)!.disk.memberSince !== 0)) return true;
     return view.standby.every(
       (id) => isHeard(id) || heartbeats.silenceMs(id) > settings.failureTimeoutMs,
     );

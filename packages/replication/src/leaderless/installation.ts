@@ -37,32 +37,29 @@ export class Installation {
     this.#node = node;
   }
 
-  /**
-   * Whether two joined nodes belong to one installation. Release 0.3.0 merges the founders of any
-   * peer into its own, so a whole quorum of unknown founders also marks such a node as foreign.
-   */
-  isSame(ours: Membership, theirs: Membership, isLegacy: boolean): boolean {
-    const unknown = theirs.founders.filter((id) => !ours.founders.includes(id)).length;
-    const majority = Math.floor(ours.views[0]!.nodes.length / 2) + 1;
-    const sharesFounder = unknown < theirs.founders.length;
-    const mergedAnother = isLegacy && unknown >= Math.min(ours.founders.length, majority);
-    return ours.origin === theirs.origin && sharesFounder && !mergedAnother;
+  /** Whether two joined nodes belong to one installation. */
+  isSame(ours: Membership, theirs: Membership): boolean {
+    return (
+      ours.origin === theirs.origin && theirs.founders.some((id) => ours.founders.includes(id))
+    );
   }
 
   /**
    * Parses the membership that `peer` has sent.
-   * @throws {KvError} `KV_REJECTED` if it belongs to another installation
+   * @throws {KvError} `KV_REJECTED` if it belongs to another installation, or runs release 0.3.0
    */
   check(peer: string, text: string): Membership {
     const { membership: ours, replica, settings } = this.#node;
     const theirs = parseMembership(text, settings.minReplicas);
+    if (isLegacyMembership(text)) {
+      const message = `${peer} runs release 0.3.0, which ${settings.self} cannot replicate with; upgrade all nodes to 0.4.0 first, or stop them all and upgrade them together`;
+      throw new KvError('KV_REJECTED', message);
+    }
     const { joining } = replica.metadata;
     const id = installationIdOf(theirs);
     const isAcceptable =
       id === undefined ||
-      (ours.origin === ''
-        ? joining === '' || joining === id
-        : this.isSame(ours, theirs, isLegacyMembership(text)));
+      (ours.origin === '' ? joining === '' || joining === id : this.isSame(ours, theirs));
     if (isAcceptable) {
       this.forget(peer);
       return theirs;

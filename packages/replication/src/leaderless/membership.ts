@@ -93,7 +93,6 @@ export function joinMemberships(a: Membership, b: Membership): Membership {
   };
 }
 
-/** Release 0.3.0 reads the first four elements, and ignores the rest. */
 export function formatMembership(membership: Membership): string {
   const { origin, views, collected, founders, prepared, abandoned } = membership;
   const list = views.map(({ epoch, nodes }) => [epoch, nodes]);

@@ -1,9 +1,4 @@
-/**
- * The messages between nodes and their decoders, which validate every field.
- *
- * Invariant: a node of release 0.3.0 is sent only what its decoders accept. It knows neither
- * `sync` nor `progress`, and is recognised by the membership in its headers.
- */
+/** The messages between nodes and their decoders, which validate every field. */
 import {
   among,
   anything,
@@ -32,7 +27,7 @@ export type Page = [pairs: Pair[], more: boolean];
 /** Results of `apply`. */
 export const APPLIED = 0;
 export const NOT_HOME = -1;
-/** The disk is full. Release 0.3.0 answers this for a timestamp in the future. */
+/** The disk is full. */
 export const REFUSED = -2;
 
 /** The argument and the result of each call. */

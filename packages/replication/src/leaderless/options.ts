@@ -57,7 +57,7 @@ export interface LeaderlessOptions {
   /**
    * The fewest nodes in a view, the same on every node. With 1, a store can start on one node and
    * grow. A view of fewer than N nodes keeps one copy per node, and its R and W are a majority, or
-   * all nodes where they equal N. Nodes of 0.3.0 reject such a view.
+   * all nodes where they equal N.
    *
    * @default N
    */

@@ -15,7 +15,6 @@ import { captureTraceScope, type TraceScope } from '@ds/internal';
 import { Sessions } from '@ds/internal/calls';
 import { KvError } from '@ds/kv';
 import { Requests } from '@ds/transport';
-import { isLegacyMembership } from './membership.ts';
 import {
   type Argument,
   decodeRequest,
@@ -66,10 +65,6 @@ class Peer {
   probing = false;
   heardAt = Number.NEGATIVE_INFINITY;
   problem: unknown;
-  /** The membership in its last header. */
-  membership = '';
-  /** Whether it runs release 0.3.0. */
-  isLegacy = false;
   /** Higher if it was more recently among the first to acknowledge a write. */
   promptness = 0;
   /** Whether its queues are sent at the end of the tick. */
@@ -138,11 +133,6 @@ export class Peers {
   isReady(id: string): boolean {
     if (id === this.#node.settings.self) return this.#node.ready;
     return this.isReachable(id) && this.#peer(id).ready;
-  }
-
-  /** Whether the peer ran release 0.3.0 when it was last heard. */
-  isLegacy(id: string): boolean {
-    return this.#peer(id).isLegacy;
   }
 
   /** Ends all sessions, so that each peer is met anew. */
@@ -328,10 +318,6 @@ export class Peers {
       node.replica.metadata.peers.push([id, generation]);
       void node.replica.save();
     }
-    if (membership !== peer.membership) {
-      peer.membership = membership;
-      peer.isLegacy = isLegacyMembership(membership);
-    }
     const changed = !peer.responsive || peer.ready !== ready;
     peer.heardAt = node.settings.clock.monotonic();
     peer.responsive = true;
@@ -365,8 +351,6 @@ export class Peers {
     if (method === 'apply' && node.replica.isSaturated) {
       return [this.#header(from, node.ready), 'retry', null];
     }
-    // Release 0.3.0 numbers its rounds without regard to the timestamps that they collect.
-    if (method === 'barrier' && peer.isLegacy) return [this.#header(from, node.ready), 'ok', false];
     const { ready, incarnation } = node;
     const result = await handlers[method](argument as never);
     if (incarnation !== node.incarnation && method !== 'write')

@@ -74,9 +74,8 @@ export class Safety {
    * The preference lists, in the views before the newest, that may hold writes which no other list
    * does: those of the settled view and of prepared views. Another view can no longer settle.
    */
-  sources(homes: Homes, { views, prepared }: Membership, hasLegacyPeer: boolean): List[] {
-    const mayHaveSettled = (at: number): boolean =>
-      at === 0 || hasLegacyPeer || prepared.includes(views[at]!.epoch);
+  sources(homes: Homes, { views, prepared }: Membership): List[] {
+    const mayHaveSettled = (at: number): boolean => at === 0 || prepared.includes(views[at]!.epoch);
     return homes.lists.slice(0, -1).filter((_, at) => mayHaveSettled(at));
   }
 

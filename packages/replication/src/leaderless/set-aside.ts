@@ -155,13 +155,10 @@ export class SetAside {
   async #findWitnesses(): Promise<string[][] | undefined> {
     const node = this.#node;
     const peers = this.#peers;
-    const { placement, safety, membership } = node;
+    const { placement, safety } = node;
     const { fenced, keys, tombstones, hints } = node.replica.metadata;
     if (keys + tombstones + hints === 0) return placement.partitions().map(() => []);
-    const progressOf = async (id: string): Promise<[number, boolean]> => {
-      if (!peers.isLegacy(id)) return (await peers.call(id, 'progress', null)).result;
-      return [peers.isReady(id) ? membership.collected : 0, true];
-    };
+    const progressOf = async (id: string) => (await peers.call(id, 'progress', null)).result;
     const reachable = peers.others().filter((id) => peers.isReachable(id));
     const answers = await Promise.all(reachable.map(progressOf));
     const progress = new Map(reachable.map((id, at) => [id, answers[at]!]));

@@ -185,7 +185,7 @@ export class ViewChanges {
     const synced = new Set<string>();
     const sync = async (id: string): Promise<void> => {
       if (id === node.settings.self) await node.replica.save();
-      else await peers.call(id, peers.isLegacy(id) ? 'ping' : 'sync', null);
+      else await peers.call(id, 'sync', null);
       synced.add(id);
     };
     // A failure matters only if the majority is missed, and the next heartbeat tries again.
@@ -209,9 +209,7 @@ export class ViewChanges {
 
   #sources(homes: Homes): List[] {
     const { safety, membership } = this.#node;
-    // Release 0.3.0 settles a view without preparing it.
-    const hasLegacyPeer = this.#peers.others().some((id) => this.#peers.isLegacy(id));
-    return safety.sources(homes, membership, hasLegacyPeer);
+    return safety.sources(homes, membership);
   }
 
   #untilJoined(signal: AbortSignal | undefined): Promise<void> {

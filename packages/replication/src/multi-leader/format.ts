@@ -17,7 +17,7 @@ export const STAGED = 0x73;
 export const FLOOR = 0x74;
 /** One row for each writer. */
 export const VECTOR = 0x76;
-/** No node has this name, so release 0.3.0 relays a checkpoint as a delete without effect. */
+/** No node has this name, so a checkpoint is a delete without effect. */
 export const CHECKPOINT_KEY: Uint8Array = /* @__PURE__ */ Uint8Array.of(GONE, 0);
 export const METADATA_KEY: Uint8Array = /* @__PURE__ */ new TextEncoder().encode(
   '\0ds.multi-leader',

@@ -10,10 +10,10 @@ import { KvError } from '@ds/kv';
 import type { NodeId } from '@ds/transport';
 import type { Dot } from '../conflicts/key-state.ts';
 import { publish } from '../diagnostics.ts';
-import { coversAll, type Origin, originOf, type Vector, vectorOf } from './causality.ts';
+import { coversAll, type Origin, originOf, type Vector } from './causality.ts';
 import { issue, readLog, receive } from './changes.ts';
 import { decodeBlock, goneKey } from './format.ts';
-import { type Argument, type Header, isLegacy, type Result } from './messages.ts';
+import type { Argument, Header, Result } from './messages.ts';
 import type { Handlers, Peer, Peers } from './peers.ts';
 import type { Replica } from './replica.ts';
 import { OutgoingSnapshot, receiveSnapshot } from './snapshot.ts';
@@ -54,11 +54,10 @@ export class Links {
       const [entries, restDigest] = this.#replica.versions.page(cursor);
       return [entries.map(originOf), restDigest];
     },
-    level: async (_, dots, header) => {
+    level: (_, dots) => {
       const replica = this.#replica;
       const hasAll = () => coversAll(replica.vector, dots);
-      const isLevel = await replica.until(hasAll, replica.settings.tickMs);
-      return isLegacy(header) ? null : isLevel;
+      return replica.until(hasAll, replica.settings.tickMs);
     },
   };
 
@@ -98,8 +97,8 @@ export class Links {
   /** Resolves with true when `peer` has stored `dots`, or with false when the link ends. */
   deliver(peer: Peer, dots: readonly Dot[], signal: AbortSignal | undefined): Promise<boolean> {
     return this.#persist(peer, signal, async () => {
-      const [isLevel, header] = await this.#peers.call(peer, 'level', dots, signal);
-      return isLevel ?? coversAll(vectorOf(header[2]), dots);
+      const [isLevel] = await this.#peers.call(peer, 'level', dots, signal);
+      return isLevel;
     });
   }
 
@@ -177,7 +176,7 @@ export class Links {
     const [[first, second], header] = await this.#peers.call(peer, 'pull', position);
     if (!this.#isActive(peer)) return position;
     if (typeof first === 'number') {
-      await this.#fetchSnapshot(peer, first, second as Origin[], !isLegacy(header));
+      await this.#fetchSnapshot(peer, first, second as Origin[]);
       return position;
     }
     const changes = decodeBlock(first);
@@ -186,12 +185,7 @@ export class Links {
     return [header[0], second as number];
   }
 
-  async #fetchSnapshot(
-    peer: Peer,
-    id: number,
-    frontier: readonly Origin[],
-    hasArchive: boolean,
-  ): Promise<void> {
+  async #fetchSnapshot(peer: Peer, id: number, frontier: readonly Origin[]): Promise<void> {
     const replica = this.#replica;
     if (this.#isReceivingSnapshot) {
       // The snapshot of another neighbor may make this one unnecessary.
@@ -216,7 +210,7 @@ export class Links {
     this.#isReceivingSnapshot = true;
     try {
       const vector: VectorEntry[] = frontier.map((at) => ({ ...originOf(at), isArchived: false }));
-      for (let isLast = !hasArchive; !isLast; ) {
+      for (let isLast = false; !isLast; ) {
         const archived = await fetch('archive', vector.length - frontier.length);
         for (const at of archived) vector.push({ ...originOf(at), isArchived: true });
         isLast = archived.length < PAGE_ENTRIES;
@@ -253,7 +247,7 @@ export class Links {
       const id = replica.session + ++this.#lastSnapshotId;
       this.#outgoing.set(peer, { id, snapshot });
       this.#renew(peer);
-      const listed = snapshot.vector.filter(({ isArchived }) => !isArchived || isLegacy(header));
+      const listed = snapshot.vector.filter(({ isArchived }) => !isArchived);
       return [id, listed.map(originOf)];
     });
   }

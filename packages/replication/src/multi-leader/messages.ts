@@ -22,8 +22,6 @@ import { MAX_KEY_BYTES } from './options.ts';
 import type { VectorPage } from './version-vector.ts';
 
 export const PROTOCOL = 2;
-/** Release 0.3.0 has shorter headers with the whole vector, and lacks `vector` and `archive`. */
-export const LEGACY_PROTOCOL = 1;
 
 /** The errors that one leader reports to another. */
 export const REFUSALS = [
@@ -48,8 +46,8 @@ export interface Calls {
   archive: [[snapshot: number, offset: number], readonly Origin[]];
   /** The receiver's vector below a cursor, newest first. */
   vector: [Dot | null, VectorPage];
-  /** Held until the receiver has these changes, and tells whether it does; null in protocol 1. */
-  level: [readonly Dot[], boolean | null];
+  /** Held until the receiver has these changes, and tells whether it does. */
+  level: [readonly Dot[], boolean];
   /** Issues the ticket for one `write`, so that a duplicated request is not executed. */
   ticket: [null, number];
   write: [
@@ -77,11 +75,11 @@ export type Header = [
   listsReceiver: boolean,
   /** Why the sender has stopped applying the receiver's changes. */
   refusal: Refusal | null,
-  archiveDigest?: number,
-  installationId?: string | null,
+  archiveDigest: number,
+  installationId: string | null,
 ];
 export type Request = [protocol: number, configuration: string, Header, Method, argument: unknown];
-/** Protocol 2 rejects a request with a null header, since a thrown error means protocol 1. */
+/** A rejection has a null header, since 0.4.0 takes a thrown `KV_REJECTED` for protocol 1. */
 export type Response = [Header, result: unknown] | [null, Rejection];
 export type Rejection = [message: string, installationId: string | null];
 
@@ -96,7 +94,7 @@ const SHAPES: Record<Method, [argument: Shape, result: Shape]> = {
   page: [tuple(natural, natural), optional(bytes)],
   archive: [tuple(natural, natural), list(origin)],
   vector: [optional(dot), tuple(list(origin), natural)],
-  level: [dots, optional(flag)],
+  level: [dots, flag],
   ticket: [none, natural],
   write: [
     tuple(natural, natural, key, optional(bytes), optional(dots), dots),
@@ -104,33 +102,28 @@ const SHAPES: Record<Method, [argument: Shape, result: Shape]> = {
   ],
 };
 
-const LEGACY_HEADER = [natural, Number.isFinite, list(origin), flag, optional(refusal)];
-const legacyHeader = tuple(...LEGACY_HEADER);
-const header = tuple(...LEGACY_HEADER, natural, optional(text));
-const method = among(...Object.keys(SHAPES));
-const request = either(
-  tuple(among(PROTOCOL), text, header, method, anything),
-  tuple(among(LEGACY_PROTOCOL), text, legacyHeader, method, anything),
+const header = tuple(
+  natural,
+  Number.isFinite,
+  list(origin),
+  flag,
+  optional(refusal),
+  natural,
+  optional(text),
 );
-const response = either(
-  tuple(either(header, legacyHeader), anything),
-  tuple(none, tuple(text, optional(text))),
-);
+const request = tuple(among(PROTOCOL), text, header, among(...Object.keys(SHAPES)), anything);
+const response = either(tuple(header, anything), tuple(none, tuple(text, optional(text))));
 
-/** A request of a later protocol version passes unchecked, so that it can be rejected by name. */
+/** A request of another protocol version passes unchecked, so that it can be rejected by name. */
 export function decodeRequest(plain: unknown): Request {
   const message = plain as Request;
-  if (Array.isArray(plain) && natural(plain[0]) && plain[0] > PROTOCOL) return message;
+  if (Array.isArray(plain) && natural(plain[0]) && plain[0] !== PROTOCOL) return message;
   if (request(plain) && SHAPES[message[3]][0](message[4])) return message;
   throw new TypeError('malformed multi-leader request');
 }
 
 export function decodeResponse(plain: unknown): Response {
   return checked('multi-leader response', plain, response);
-}
-
-export function isLegacy(header: Header): boolean {
-  return header.length === LEGACY_HEADER.length;
 }
 
 export function decodeResult<M extends Method>(method: M, plain: unknown): Result<M> {

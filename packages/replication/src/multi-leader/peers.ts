@@ -1,8 +1,6 @@
 /**
  * Requests between leaders, and the state of each peer as its headers report it.
  *
- * A leader speaks protocol 2 until a peer rejects it, and tries it again when that peer restarts.
- *
  * Invariants: `Peer.vector` is a lower bound on what the peer has stored in its current session.
  * Leaders with different installation ids exchange nothing but those ids.
  */
@@ -17,8 +15,6 @@ import {
   decodeResponse,
   decodeResult,
   type Header,
-  isLegacy,
-  LEGACY_PROTOCOL,
   type Method,
   PROTOCOL,
   REFUSALS,
@@ -43,8 +39,6 @@ export class Peer {
   unreceived: readonly Origin[] = [];
   /** The peer's installation id, while it differs from this leader's. */
   foreignId: string | undefined;
-  /** Set if the peer has rejected protocol 2: its session then, or 0 until that is known. */
-  legacySession: number | undefined;
   heardAt: number = Number.NEGATIVE_INFINITY;
   listsUs = false;
   /** Increases when changes or snapshot pages move in either direction. */
@@ -121,7 +115,7 @@ export class Peers {
       this.#accept(peer, header);
       onRequest(peer);
       const result = await handlers[method](peer, argument as never, header);
-      return [this.#header(peer, protocol), result];
+      return [this.#header(peer), result];
     });
   }
 
@@ -133,14 +127,7 @@ export class Peers {
     signal?: AbortSignal,
   ): Promise<[Result<M>, Header]> {
     const { configuration, timeoutMs } = this.#replica.settings;
-    const protocol = peer.legacySession === undefined ? PROTOCOL : LEGACY_PROTOCOL;
-    const request: Request = [
-      protocol,
-      configuration,
-      this.#header(peer, protocol),
-      method,
-      argument,
-    ];
+    const request: Request = [PROTOCOL, configuration, this.#header(peer), method, argument];
     let response: Response;
     try {
       const options = { timeoutMs: timeoutMs / 2, ...(signal && { signal }) };
@@ -148,21 +135,10 @@ export class Peers {
     } catch (cause) {
       const { remoteCode, message } = Object(cause);
       if (remoteCode !== 'KV_REJECTED' && remoteCode !== 'KV_CORRUPT') throw cause;
-      // A write is never sent twice, and its ticket has settled the protocol.
-      if (remoteCode === 'KV_REJECTED' && protocol === PROTOCOL && method !== 'write') {
-        peer.legacySession ??= 0;
-        return this.call(peer, method, argument, signal);
-      }
       throw new KvError(remoteCode, message, { cause });
     }
     if (response[0] === null) throw this.#rejected(peer, response[1]);
     const [header, plain] = response;
-    if (protocol === LEGACY_PROTOCOL && peer.legacySession === 0) peer.legacySession = header[0];
-    if (protocol === LEGACY_PROTOCOL && peer.legacySession !== header[0] && method !== 'write') {
-      // The peer has restarted, and may now have an installation id to compare.
-      peer.legacySession = undefined;
-      return this.call(peer, method, argument, signal);
-    }
     const result = decodeResult(method, plain);
     this.#accept(peer, header);
     return [result, header];
@@ -201,7 +177,7 @@ export class Peers {
   #check(from: NodeId, [protocol, theirs, header]: Request): Rejection | undefined {
     const { self, configuration } = this.#replica.settings;
     const { installationId } = this.#replica.metadata;
-    if (protocol > PROTOCOL || theirs !== configuration) {
+    if (protocol !== PROTOCOL || theirs !== configuration) {
       const message =
         `${self} runs protocol ${PROTOCOL} with ${configuration}, but ${from} runs protocol ` +
         `${protocol} with ${theirs}; give all leaders the same version and settings`;
@@ -222,16 +198,13 @@ export class Peers {
     return new KvError('KV_REJECTED', message, { cause: { remoteCode: 'KV_REJECTED' } });
   }
 
-  #header(peer: Peer, protocol: number): Header {
+  #header(peer: Peer): Header {
     const { session, settings, metadata, versions } = this.#replica;
     // An error that the peer itself reported has a cause with a `remoteCode`.
     const { problem } = peer;
     const isOurs = problem instanceof KvError && !Object(problem.cause).remoteCode;
     const refusal = isOurs ? refusalOf(problem) : null;
     const [wallMs, listsPeer] = [settings.clock.now(), this.#lists(peer)];
-    if (protocol === LEGACY_PROTOCOL) {
-      return [session, wallMs, [...versions.entries.values()].map(originOf), listsPeer, refusal];
-    }
     const { frontier, archiveDigest } = versions;
     const installationId = metadata.installationId ?? null;
     return [session, wallMs, frontier, listsPeer, refusal, archiveDigest, installationId];
@@ -247,10 +220,9 @@ export class Peers {
   }
 
   #accept(peer: Peer, header: Header): void {
-    const [session, wallMs, frontier, listsUs, refusal, archiveDigest = 0] = header;
+    const [session, wallMs, frontier, listsUs, refusal, archiveDigest] = header;
     if (session !== peer.session) this.#beginSession(peer, session);
     if (extend(peer.vector, frontier)) peer.progress += 1;
-    if (!isLegacy(header)) peer.legacySession = undefined;
     peer.archiveDigest = archiveDigest;
     peer.foreignId = undefined;
     peer.heardAt = this.#replica.settings.clock.monotonic();

@@ -1,9 +1,4 @@
-/**
- * A node's periodic checks of its peers: for foreign disks, and before it trims its epoch table.
- *
- * Invariant: the table is not trimmed while a reachable peer runs release 0.3.0, which could not
- * follow afterwards.
- */
+/** A node's periodic checks of its peers: for foreign disks, and before it trims its epoch table. */
 import type { NodeId } from '@ds/transport';
 import type { LocalNode } from './node.ts';
 
@@ -43,7 +38,6 @@ export class Maintenance {
       const peers = this.#others([...voters, ...(leadership?.feeds.keys() ?? [])]);
       const replies = await Promise.all(peers.map((id) => node.ask(id, ['probe'])));
       const reports = replies.flatMap((reply) => (reply[0] === 'report' ? [reply[1]] : []));
-      if (reports.some(({ disk }) => disk === undefined)) return;
       // A peer that returns from before the horizon needs a snapshot, so it is given time.
       const current = reports.filter(({ epoch }) => epoch >= log.last.epoch - 1).length;
       const isOverdue = log.epochLoad >= MAX_EPOCH_LOAD && 2 * (current + 1) > voters.length;

@@ -59,8 +59,8 @@ export interface Report extends Configuration {
   readonly role: PromotionKind | 'candidate' | 'follower';
   /** The token of the lock under which the node leads, or 0. */
   readonly token: number;
-  /** The state of the disk. Release 0.3.0 omits it. */
-  readonly disk?: 'ok' | 'full' | 'stalled' | undefined;
+  /** The state of the disk. */
+  readonly disk: 'ok' | 'full' | 'stalled';
 }
 
 export type Command =
@@ -71,7 +71,7 @@ export type Command =
   | ['attach', promised: number, voting: boolean]
   /** Admits the read replica that still has `replicaId`, before it is added to the voters. */
   | ['admit', epoch: number, votesAt: number, replicaId: string]
-  /** Tells the leader that the sender's disk is full. Release 0.3.0 answers with an error. */
+  /** Tells the leader that the sender's disk is full. */
   | ['disk-full']
   | ['take-over', epoch: number, promotion: PromotionKind];
 
@@ -106,7 +106,7 @@ const report = record({
   ...{ replicaId: text, history: optional(text), promised: natural, ready: flag, voting: flag },
   ...{ epoch: natural, position: natural, token: natural },
   role: among('manual', 'lock', 'appointed', 'candidate', 'follower'),
-  disk: absentOr(among('ok', 'full', 'stalled')),
+  disk: among('ok', 'full', 'stalled'),
 });
 const request = tuple(natural, text, text, optional(text), anything);
 

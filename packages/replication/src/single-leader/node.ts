@@ -109,7 +109,7 @@ export class LocalNode {
   }
 
   /** A `'full'` disk still syncs deletes and votes. A `'stalled'` one, full or hung, syncs nothing. */
-  get disk(): NonNullable<Report['disk']> {
+  get disk(): Report['disk'] {
     if (this.log.isStalled || this.#isHung) return 'stalled';
     return this.log.isFull ? 'full' : 'ok';
   }

@@ -5,18 +5,22 @@ import { decodeNodeReport } from '../../src/chain/recovery.ts';
 
 const last = { epoch: 2, position: 9 };
 const disk = { last, commit: last, memberSince: 1, isFull: false };
-const RELEASED = { chain: 'c', epoch: 2, history: 'h', leased: true, position: 9, committed: 9 };
+const HEARTBEAT = {
+  chain: 'c',
+  epoch: 2,
+  history: 'h',
+  leased: true,
+  position: 9,
+  committed: 9,
+  disk,
+};
 const REPORT = {
   ...{ chain: 'c', epoch: 2, nodes: ['a'], isMember: true, isLeased: false, last },
   self: { id: 'a', replica: 'r', incarnation: 'i', leaseMs: 1 },
 };
 
-it('accepts a heartbeat of release 0.3.0', () => {
-  expect(decodeHeartbeat(RELEASED)).toEqual(RELEASED);
-});
-
 it.each([
-  ['heartbeat', decodeHeartbeat, { ...RELEASED, disk }],
+  ['heartbeat', decodeHeartbeat, HEARTBEAT],
   ['node report', decodeNodeReport, REPORT],
 ] as const)('the %s decoder rejects a field of another type', (_, decode, valid) => {
   expect(decode(valid)).toEqual(valid);

@@ -15,7 +15,6 @@ import {
   decodeRequest,
   decodeResponse,
   decodeResult,
-  LEGACY_PROTOCOL,
   PROTOCOL,
 } from '../../src/multi-leader/messages.ts';
 
@@ -72,10 +71,7 @@ it('a message with a field of the wrong type is rejected', () => {
     [decodeRequest, [PROTOCOL, '{}', header, 'write', write]],
     [(plain) => decodeResponse([plain, null]), header],
     [(plain) => decodeResult('pull', plain), [1, [origin]]],
-    [
-      decodeRequest,
-      [LEGACY_PROTOCOL, '{}', header.slice(0, 5), 'level', [{ writer: 1, stamp: 2 }]],
-    ],
+    [decodeRequest, [PROTOCOL, '{}', header, 'level', [{ writer: 1, stamp: 2 }]]],
     [(plain) => decodeResponse([null, plain]), ['why', 'shop']],
     [(plain) => decodeResult('vector', plain), [[origin], 1]],
     [(plain) => decodeResult('archive', plain), [origin]],

@@ -227,6 +227,7 @@ describe('a change of voters', () => {
     const report = (fields: Partial<Report>): Report => ({
       ...{ voters: [...'abc'], resumes: null, history: 'h', promised: 2, ready: true },
       ...{ voting: true, epoch: 1, position: 1, role: 'follower', token: 0, replicaId: 'any' },
+      disk: 'ok',
       ...fields,
     });
     const disks = [['b', 'added']] as const;
