@@ -1,4 +1,7 @@
 /** Mutants of the hosting of stores, which `runStores` must detect. */
+
+// @boundaries-ignore a mutant replaces a method that the package does not export
+import { ReadSet } from '../../../txn/src/distributed/read-set.ts';
 import { Catalog } from '../../src/stores/catalog.ts';
 import { TransactionGate } from '../../src/stores/layered/transaction-gate.ts';
 import { type StoreRecord, settled } from '../../src/stores/records.ts';
@@ -15,8 +18,16 @@ function replace<T, K extends keyof T>(target: T, method: K, mutant: (sound: T[K
   };
 }
 
-export const neverMarksShards: StoresBug = () =>
-  replace(TransactionGate.prototype, 'mark', () => async () => {});
+/** The gate protects coordinators of 0.4.0, which do not validate their intents. */
+export const neverMarksShards: StoresBug = () => {
+  const restores = [
+    replace(TransactionGate.prototype, 'mark', () => async () => {}),
+    replace(ReadSet.prototype, 'intentsToCheck', () => () => []),
+  ];
+  return () => {
+    for (const restore of restores) restore();
+  };
+};
 
 export const settlesBeforeCopying: StoresBug = () =>
   replace(
