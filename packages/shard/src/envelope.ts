@@ -38,7 +38,11 @@ export function isEnvelope(stored: Uint8Array): boolean {
   return startsWith(stored, MAGIC);
 }
 
-/** Returns `value` itself if it needs no envelope. */
+/**
+ * Returns `value` itself if it needs no envelope.
+ *
+ * @private
+ */
 export function encodeEnvelope({ value, version, attachments }: Envelope): Uint8Array {
   if (value && version === undefined && attachments.length === 0 && !isEnvelope(value))
     return value;
@@ -62,7 +66,11 @@ export function encodeEnvelope({ value, version, attachments }: Envelope): Uint8
   return writer.take();
 }
 
-/** @throws {KvError} `KV_CORRUPT` */
+/**
+ * @throws {KvError} `KV_CORRUPT`
+ *
+ * @private
+ */
 export function decodeEnvelope(stored: Uint8Array): Envelope {
   if (!isEnvelope(stored)) return { value: stored, attachments: NO_ATTACHMENTS };
   try {

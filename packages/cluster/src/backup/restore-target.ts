@@ -44,7 +44,7 @@ export async function storesBeingRestored(
 }
 
 /** One of the store's own keys, which clients cannot write and which are dropped with it. */
-function markOf({ id }: StoreInfo): string {
+export function markOf({ id }: Pick<StoreInfo, 'id'>): string {
   return `${AUTHORITIES}${id}/restoring`;
 }
 

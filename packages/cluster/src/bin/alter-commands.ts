@@ -17,6 +17,7 @@ interface AlterFlags {
   readonly dropIndex?: readonly string[];
   readonly changes?: boolean;
   readonly retention?: number;
+  readonly convert?: true;
 }
 
 export function addAlterCommands(stores: Command): void {
@@ -32,6 +33,7 @@ export function addAlterCommands(stores: Command): void {
     .option('--changes', 'keep a change feed for a day')
     .option('--no-changes', 'delete the change feed')
     .option('--retention <ms>', 'keep a change feed for this long', milliseconds)
+    .option('--convert', 'give a store of release 0.4.0 the current format')
     .action(action(alter));
   stores
     .command('cancel-alteration <store>')
@@ -74,6 +76,7 @@ function changesOf(flags: AlterFlags): StoreChanges {
     throw invalid('--index and --drop-index must name each index only once');
   }
   const changes: StoreChanges = {
+    convert: flags.convert,
     replicas,
     shards,
     splitAt: flags.hash ? null : flags.splitAt,

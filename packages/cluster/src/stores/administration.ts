@@ -106,7 +106,8 @@ export class Administration implements StoresHandle {
     argument('drop: the store', name, STORE_NAME);
     const signal = await this.#begin(checkOptions('drop', options, WAIT));
     const { id } = this.#record(name);
-    const edit = (store: StoreRecord | undefined) => (store?.id === id ? undefined : store);
+    const edit = (store: StoreRecord | undefined) =>
+      store?.id === id || store?.predecessor?.id === id ? undefined : store;
     await this.#host.catalog.updateStore(name, edit, signal);
   }
 

@@ -18,6 +18,7 @@ import {
   checkStoreRecord,
   FORMAT,
   type HostRecord,
+  idsOf,
   RAFT_STORE_FORMAT,
   type ShardRecord,
   type StoreRecord,
@@ -105,9 +106,9 @@ export class Catalog {
     signal: AbortSignal,
   ): Promise<void> {
     return this.#update(`store/${name}`, checkStoreRecord, edit, signal, (before, after) =>
-      before && before.id !== after?.id
-        ? [{ type: 'put', key: `dropped/${before.id}`, value: this.#encode({}) }]
-        : [],
+      idsOf(before)
+        .filter((id) => !idsOf(after).includes(id))
+        .map((id) => ({ type: 'put', key: `dropped/${id}`, value: this.#encode({}) })),
     );
   }
 
@@ -238,11 +239,10 @@ export class Catalog {
 
   #encode(record: object): string {
     const { group } = this.#parts.node.status().configuration;
-    return JSON.stringify({
-      format: 'config' in record ? RAFT_STORE_FORMAT : FORMAT,
-      group,
-      record,
-    });
+    // A member of 0.4.0 would ignore the seals of a conversion, and so must not host the store.
+    const { config, successor } = record as Partial<StoreRecord>;
+    const format = config || successor ? RAFT_STORE_FORMAT : FORMAT;
+    return JSON.stringify({ format, group, record });
   }
 
   /** Undefined for a record of the cluster from which this one was restored. */

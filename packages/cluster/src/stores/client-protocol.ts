@@ -35,8 +35,12 @@ export async function answerClient(
   if (kind === 'follow' && arrayOf(text).accepts(subject)) {
     await host.started(signal);
     const ids = subject as string[];
-    const records = ids.flatMap((id) => host.hosted(id)?.record ?? []).map(forClient);
-    const dropped = ids.filter((id) => host.catalog.dropped.has(id));
+    const hosted = ids.flatMap((id) => host.hosted(id) ?? []);
+    const successors = format < RAFT_STORE_FORMAT ? [] : hosted.map(({ latest }) => latest);
+    const records = [...new Set([...hosted, ...successors])].map(({ record }) => forClient(record));
+    // A conversion drops the data of the former id, but still serves it.
+    const converted = [...host.catalog.stores.values()].map(({ predecessor }) => predecessor?.id);
+    const dropped = ids.filter((id) => host.catalog.dropped.has(id) && !converted.includes(id));
     const { members, isAlive } = host.layout();
     return JSON.stringify({ records, dropped, up: members.filter(isAlive) });
   }

@@ -5,10 +5,11 @@
 import type { Timer } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
 import { auxiliary, Requests, type Transport, TransportError } from '@ds/transport';
+import { type Converted, followConversion } from '../raft-store/legacy/converted-access.ts';
 import { RaftStore } from '../raft-store/raft-store.ts';
 import { type AnyStore, openHandle } from './access.ts';
 import { decodeFollowed, decodeOpened } from './client-protocol.ts';
-import type { StoreRequest } from './definition.ts';
+import { isRaft, type StoreRequest } from './definition.ts';
 import { SharedStore } from './layered/open-store.ts';
 import type { Ports } from './layered/router.ts';
 import { CLIENT_CHANNEL, decodeText } from './lazy-stores.ts';
@@ -68,7 +69,9 @@ export class ClientStores {
     const kvs = store.shards.map(({ kv }) => kv);
     const access =
       store.raft ?? (await orAborted(store.shared.open(record, kvs, this.#parts), signal));
-    return openHandle(access, () => store.record, request, this.#parts.clock);
+    const mayConvert = isRaft(record.definition) && (!store.raft || record.predecessor);
+    const following = mayConvert ? followConversion(access, () => this.#converted(store)) : access;
+    return openHandle(following, () => this.#latest(store).record, request, this.#parts.clock);
   }
 
   async close(): Promise<void> {
@@ -117,6 +120,16 @@ export class ClientStores {
       if (!signal.aborted) this.#failures = failures + 1;
       throw error;
     }
+  }
+
+  /** `store` or, after its conversion, its successor. */
+  #latest(store: Connected): Connected {
+    return this.#stores.get(store.record.convertedTo ?? '') ?? store;
+  }
+
+  #converted(store: Connected): Converted | undefined {
+    const { raft, record } = this.#latest(store);
+    return raft && record.predecessor && { store: raft, predecessor: record.predecessor };
   }
 
   #connect(record: StoreRecord): Connected {
@@ -202,7 +215,9 @@ export class ClientStores {
       const connected = new Set(this.#parts.transport.peers());
       const isUp = (member: string): boolean => up.includes(member) && connected.has(member);
       for (const record of records) {
-        const store = this.#stores.get(record.id);
+        const isSuccessor = this.#stores.has(record.predecessor?.id ?? '');
+        const store =
+          this.#stores.get(record.id) ?? (isSuccessor ? this.#connect(record) : undefined);
         if (store) this.#adopt(store, record);
         store?.shards.forEach((shard) => void shard.refresh(isUp));
       }

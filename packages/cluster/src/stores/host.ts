@@ -37,6 +37,7 @@ import { Planner } from './planner.ts';
 import {
   canHostRaftStores,
   definitionsOf,
+  formerRecordOf,
   type HostRecord,
   isOfRemovedShard,
   RAFT_STORE_FORMAT,
@@ -107,7 +108,7 @@ export class StoreHost {
   async store(request: StoreRequest, signal: AbortSignal): Promise<AnyStore> {
     const hosted = await this.ready(request.name, request.definition, signal);
     const opened = await orAborted(hosted.open(), signal);
-    return openHandle(opened, () => hosted.record, request, this.parts.clock);
+    return openHandle(opened, () => hosted.latest.record, request, this.parts.clock);
   }
 
   /**
@@ -198,8 +199,12 @@ export class StoreHost {
     return hosted.raft ? undefined : (await orAborted(hosted.openLayered(), signal)).router;
   }
 
+  /** Without the replicas that a conversion is filling or has replaced. */
   localStatus(): ReplicaStatus[] {
-    return this.#replicas().map((replica) => replica.status());
+    const isListed = ({ record }: HostedStore): boolean =>
+      !record.convertedTo && this.catalog.stores.get(record.name)?.successor?.id !== record.id;
+    const listed = [...this.#stores.values()].filter(isListed);
+    return this.#replicas(listed).map((replica) => replica.status());
   }
 
   answerClient(request: string, signal: AbortSignal): Promise<string> {
@@ -280,7 +285,10 @@ export class StoreHost {
       this.parts.onProblem(rejection.message);
     }
     this.#reportedRejection = rejection?.message ?? '';
-    const records = rejection ? [] : [...catalog.stores.values()];
+    const { members } = this.parts.node.status();
+    const records = (rejection ? [] : [...catalog.stores.values()]).flatMap((record) =>
+      [record, record.successor, formerRecordOf(record, members)].filter((each) => !!each),
+    );
     for (const [id, { record }] of this.#stores) {
       if (records.some((each) => each.id === id)) continue;
       this.#stop(id, rejection?.message ?? `store '${record.name}' was dropped`);
@@ -316,10 +324,8 @@ export class StoreHost {
     this.#stopping.set(store, stopped);
   }
 
-  #replicas() {
-    return [...this.#stores.values()].flatMap(({ replicas }) =>
-      replicas.flatMap((one) => one ?? []),
-    );
+  #replicas(stores: readonly HostedStore[] = [...this.#stores.values()]) {
+    return stores.flatMap(({ replicas }) => replicas.flatMap((one) => one ?? []));
   }
 
   #flags(): number {

@@ -4,17 +4,32 @@
  * Other members are served only from a local replica, so a call is forwarded at most once. Clients
  * are served for every shard, so one with an outdated placement is slower but never wrong.
  *
- * A Raft store uses those routes only for watches. Its calls go through raft-store/.
+ * A Raft store uses those routes only for watches. Its calls go through raft-store/. Once a store of
+ * 0.4.0 is converted, its routes and servers stay, and lead to its successor.
  */
 import { createKv, type Guarantees, type Kv, KvError, type KvServer, serveKv } from '@ds/kv';
 import { HostedRaftStore } from '../raft-store/hosted-raft-store.ts';
+import { type Converted, followConversion } from '../raft-store/legacy/converted-access.ts';
+import { openOldShardView } from '../raft-store/legacy/old-shard-view.ts';
+import { waitingOutSeals } from '../raft-store/legacy/seal.ts';
 import type { StoreAccess } from './access.ts';
 import { type Duplex, duplex } from './channels.ts';
+import { isRaft } from './definition.ts';
 import { HostedReplica, type Hosting } from './hosted-replica.ts';
 import { type OpenStore, SharedStore } from './layered/open-store.ts';
 import { placementOf, type StoreRecord, serversOf } from './records.ts';
 import { channelOf, connectShard, delegate, type RemoteShard, routeShard } from './shard-route.ts';
 import { messageOf } from './waiting.ts';
+
+interface StoreHosting extends Hosting {
+  hosted(id: string): HostedStore | undefined;
+}
+
+/** How long the replicas of a converted store stay, for the calls that are about to meet their seals. */
+const CONVERTED_GRACE_MS = 2_000;
+/** How long a call waits for the switch. That of another process must end before its timeout. */
+const OWN_SEALED_MS = 15_000;
+const SERVED_SEALED_MS = 2_000;
 
 export class HostedStore {
   record: StoreRecord;
@@ -24,16 +39,19 @@ export class HostedStore {
   readonly routes: Kv[] = [];
   /** Defined for a Raft store. */
   readonly raft: HostedRaftStore | undefined;
-  readonly #hosting: Hosting;
+  readonly #hosting: StoreHosting;
   readonly #onReplicaClosed: () => void;
   readonly #shared = new SharedStore();
   readonly #servers: KvServer[] = [];
   readonly #connections: { readonly remote: RemoteShard; readonly channels: Duplex }[] = [];
   /** By shard: a former replica, whose channels the next one needs. */
   readonly #closing = new Map<number, { directory: string; closed: Promise<void> }>();
+  /** By shard, once the store is converted. */
+  readonly #oldShardViews: Kv[] = [];
+  #convertedMs: number | undefined;
   #isStopping = false;
 
-  constructor(hosting: Hosting, record: StoreRecord, onReplicaClosed: () => void) {
+  constructor(hosting: StoreHosting, record: StoreRecord, onReplicaClosed: () => void) {
     this.record = record;
     this.#hosting = hosting;
     this.#onReplicaClosed = onReplicaClosed;
@@ -46,7 +64,8 @@ export class HostedStore {
     for (let index = record.shards.length; index < this.replicas.length; index += 1) {
       this.#closeReplica(index);
     }
-    for (const [index, shard] of record.shards.entries()) {
+    const placed = this.#isInGracePeriod() ? [] : record.shards;
+    for (const [index, shard] of placed.entries()) {
       const since = placementOf(shard, self)?.since;
       if (this.replicas[index]?.since !== since) this.#closeReplica(index);
       if (since === undefined || this.#closing.has(index)) continue;
@@ -65,7 +84,15 @@ export class HostedStore {
 
   /** The store must be ready. */
   async open(): Promise<StoreAccess> {
-    return this.raft?.store ?? this.openLayered();
+    const access = this.raft?.store ?? (await this.openLayered());
+    const mayConvert = isRaft(this.record.definition) && (!this.raft || this.record.predecessor);
+    return mayConvert ? followConversion(access, () => this.#converted()) : access;
+  }
+
+  /** This store or, after its conversion, its successor. */
+  get latest(): HostedStore {
+    const { convertedTo } = this.record;
+    return (convertedTo !== undefined && this.#hosting.hosted(convertedTo)) || this;
   }
 
   openLayered(): Promise<OpenStore> {
@@ -101,6 +128,26 @@ export class HostedStore {
     }
     for (const index of this.replicas.keys()) this.#closeReplica(index);
     await Promise.all([...this.#closing.values()].map(({ closed }) => closed));
+  }
+
+  #converted(): Converted | undefined {
+    const { raft, record } = this.latest;
+    return raft && record.predecessor && { store: raft.store, predecessor: record.predecessor };
+  }
+
+  #isInGracePeriod(): boolean {
+    if (this.record.convertedTo === undefined) return false;
+    const nowMs = this.#hosting.parts.clock.monotonic();
+    this.#convertedMs ??= nowMs;
+    return nowMs < this.#convertedMs + CONVERTED_GRACE_MS;
+  }
+
+  #local(shard: number): Kv | undefined {
+    const converted = this.record.convertedTo !== undefined && this.#converted();
+    if (!converted) return this.replicas[shard]?.serving();
+    const { store, predecessor } = converted;
+    this.#oldShardViews[shard] ??= openOldShardView(store.clientView.kv, predecessor, shard);
+    return this.#oldShardViews[shard];
   }
 
   #closeReplica(index: number): void {
@@ -177,14 +224,18 @@ export class HostedStore {
     const record = (): StoreRecord => this.record;
     const remote = connectShard({ transport: channels.client, clock, random, record, shard });
     this.#connections.push({ remote, channels });
-    const local = (): Kv | undefined => this.replicas[shard]?.serving();
+    const local = (): Kv | undefined => this.#local(shard);
     const route = routeShard(local, remote.kv, clock, this.#shared.closed);
-    this.routes.push(route);
+    const maySeal = isRaft(this.record.definition) && this.raft === undefined;
+    const patient = (kv: Kv, waitMs: number): Kv =>
+      maySeal ? waitingOutSeals(kv, clock, this.#shared.closed, waitMs) : kv;
+    this.routes.push(patient(route, OWN_SEALED_MS));
     const { guarantees } = route;
     const refusal = unavailable(guarantees, () => this.#absenceOf(shard));
     const serve = (over: typeof transport, target: () => Kv | undefined): void => {
       const kv = delegate(guarantees, () => (!this.#isStopping && target()) || refusal);
-      this.#servers.push(serveKv(kv, { transport: over, name, clock, random }));
+      const served = patient(kv, SERVED_SEALED_MS);
+      this.#servers.push(serveKv(served, { transport: over, name, clock, random }));
     };
     serve(channels.server, local);
     if (clientTransport) serve(clientTransport, () => route);

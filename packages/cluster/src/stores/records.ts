@@ -68,6 +68,23 @@ export interface StoreRecord {
   readonly shrinksAtMs?: number | undefined;
   /** The highest epoch of any removed shard. */
   readonly removedEpoch?: number | undefined;
+  /** The Raft store that a conversion is filling (raft-store/legacy/conversion.ts). */
+  readonly successor?: StoreRecord | undefined;
+  /** The store of 0.4.0 from which this one was converted. */
+  readonly predecessor?: Predecessor | undefined;
+  /** Only in the result of `formerRecordOf`: the id of the store that serves its calls. */
+  readonly convertedTo?: string;
+}
+
+export interface Predecessor {
+  readonly id: string;
+  readonly definition: Definition;
+  readonly guarantees: Guarantees;
+  readonly routerId?: string | undefined;
+  /** Above the epochs that its shards had. */
+  readonly epoch: number;
+  /** By shard: a bookmark that has seen its seal. */
+  readonly bookmarks: readonly string[];
 }
 
 export interface HostRecord {
@@ -101,7 +118,30 @@ export function checkStoreRecord(plain: unknown): StoreRecord {
   if (!isValid) throw new TypeError('malformed store record');
   for (const config of [record.config, record.pending])
     if (config !== undefined) checkConfig(config);
+  if (record.successor !== undefined) checkStoreRecord(record.successor);
+  if (record.predecessor !== undefined) checkStoreRecord(formerRecordOf(record, [name]));
   return { ...record, definition };
+}
+
+/** The predecessor of a store, for the handles that have it open. Every member serves all its shards. */
+export function formerRecordOf(
+  { name, id: convertedTo, predecessor }: StoreRecord,
+  members: readonly string[],
+): StoreRecord | undefined {
+  if (predecessor === undefined) return undefined;
+  const { id, definition, guarantees, routerId, epoch, bookmarks } = predecessor;
+  const shards = bookmarks.map((_, shard) => {
+    const first = shard % members.length;
+    const servers = [...members.slice(first), ...members.slice(0, first)];
+    return { ...newShard(servers, epoch), replicas: [] };
+  });
+  const router = routerId !== undefined && { routerId };
+  return { name, id, definition, isReady: true, shards, guarantees, convertedTo, ...router };
+}
+
+/** The ids under which a store has data. */
+export function idsOf(store: StoreRecord | undefined): string[] {
+  return [store?.id, store?.successor?.id].filter((id) => id !== undefined);
 }
 
 export function randomId(random: () => number): string {

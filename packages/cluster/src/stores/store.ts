@@ -112,6 +112,11 @@ export interface StoreDefinition {
 
 /** What {@link StoresHandle.alter} changes. A field that is absent stays as it is. */
 export interface StoreChanges extends Pick<StoreDefinition, 'shards' | 'replicas' | 'changes'> {
+  /**
+   * [Converts](../../docs/altering.md#stores-of-040) a `'raft'` or `'single'` store of 0.4.0 to the
+   * current format. Every change but that of `replicas` implies it.
+   */
+  readonly convert?: true | undefined;
   /** New split keys, or `null` to hash the keys. */
   readonly splitAt?: readonly string[] | null | undefined;
   /** Adds or replaces indexes by name. `null` drops one. */
@@ -351,7 +356,7 @@ export interface AlterationInfo {
   /** The definition that the store will have. */
   readonly target: StoreDefinition;
   /** They follow in this order, as far as they are needed. */
-  readonly phase: 'starting' | 'replicating' | 'indexing' | 'copying' | 'cleaning';
+  readonly phase: 'starting' | 'replicating' | 'converting' | 'indexing' | 'copying' | 'cleaning';
   /** The keys that this phase has visited so far. */
   readonly keys: number;
   /** Why its last step failed. It is tried again until it succeeds, or is cancelled. */
@@ -372,7 +377,7 @@ export interface AlterOptions extends WaitOptions {
 export interface StoreInfo {
   /** The name under which the store was created. */
   readonly name: string;
-  /** Random. A store that is dropped and created again has another id. */
+  /** Random. A store that is converted, or dropped and created again, has another id. */
   readonly id: string;
   /** The stored definition, with its defaults filled in. */
   readonly definition: StoreDefinition;

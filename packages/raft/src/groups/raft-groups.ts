@@ -20,7 +20,10 @@ import {
 import type { Kv } from '@ds/kv';
 import type { KeyValueStore } from '@ds/storage';
 import type { NodeId, Transport } from '@ds/transport';
-import { openCoordinationMachine } from '../coordination/state-machine.ts';
+import {
+  type CoordinationMachine,
+  openCoordinationMachine,
+} from '../coordination/state-machine.ts';
 import { raftRules } from '../core/safety-rules.ts';
 import { RaftError } from '../errors.ts';
 import { createRaftKv } from '../kv/raft-kv.ts';
@@ -79,6 +82,8 @@ export interface RaftGroup extends AsyncDisposable {
   readonly kv: Kv;
   /** The Raft member, for membership changes and status. */
   readonly node: RaftNode;
+  /** The local state behind `kv`. Always given; optional only for mocks. */
+  readonly machine?: CoordinationMachine;
   /** Closes the `Kv`, the node and the storage engine. The data stays on disk. Idempotent. */
   close(): Promise<void>;
 }
@@ -268,7 +273,7 @@ export function createGroupsWith(
       throw error;
     }
     const close = (): Promise<void> => kv.close().finally(opened.close);
-    return { kv, node, close, [Symbol.asyncDispose]: close };
+    return { kv, node, machine, close, [Symbol.asyncDispose]: close };
   }
 
   async function register<Group extends { close(): Promise<void> }>(

@@ -30,6 +30,7 @@ const BACKFILL_ROWS = 400;
 const BACKFILL_BYTES = 2 ** 20;
 const MAX_REST_MS = 250;
 const CONTENDED_MS = 250;
+const NO_SHARD = -1;
 /** The spaces whose keys are placed, and so move. A shard derives the others from those. */
 const MOVED: readonly Span[] = [spanOf(SPACE.data), spanOf(SPACE.globalIndex)];
 
@@ -174,6 +175,11 @@ export class ShardWork {
       offset += changes.length;
     }
     return offset;
+  }
+
+  /** Stores the items of another store, for a conversion. */
+  fill(config: Config, items: readonly StoredItem[]): Promise<void> {
+    return this.#import(NO_SHARD, config, config.layout, items);
   }
 
   /** Deletes the keys that the shard does not own. */

@@ -40,7 +40,8 @@ export const CURRENT: Dialect = {
 };
 
 const DATA_END = spanOf(SPACE.data).upper;
-const VERSION = /^[1-9]\d{0,14}$/;
+/** A converted store keeps its versions, before which its router had put a shard's number. */
+const VERSION = /^(?:\d+:)?([1-9]\d{0,14})$/;
 const NO_CHECKS: readonly Check[] = [];
 
 export class PlainCalls {
@@ -153,7 +154,7 @@ export class PlainCalls {
     );
     for (const [position, { key, version }] of fence.entries()) {
       const current = found[position]!.item?.version ?? 0;
-      if (current === 0 || String(current) !== version) throw fenced(key, current);
+      if (current === 0 || current !== numberOf(version)) throw fenced(key, current);
     }
   }
 }
@@ -179,9 +180,12 @@ function levelOf({ consistency, fence }: ReadCall): Level {
 
 function checkOf(key: Key, condition: Condition): Check {
   if (typeof condition === 'string') return { key, type: condition, version: 0 };
-  // No key ever has version 0.
-  const version = VERSION.test(condition.version) ? Number(condition.version) : 0;
-  return { key, type: 'version', version };
+  return { key, type: 'version', version: numberOf(condition.version) };
+}
+
+/** No key ever has version 0. */
+function numberOf(version: Version): number {
+  return Number(VERSION.exec(version)?.[1] ?? 0);
 }
 
 function refusalOf({ check, version }: CommitResult, index: number): KvError {

@@ -50,6 +50,8 @@ export interface Config {
   readonly previous?: Layout | undefined;
   /** Whether shards may hold keys that they do not own, and keep all their changes for a move. */
   readonly isMoving: boolean;
+  /** Whether a conversion is filling the store, which then serves nobody. */
+  readonly isFilling?: boolean | undefined;
   /** New versions are above this, so that a moved key never gets a version again. */
   readonly minVersion: number;
   readonly indexes: readonly IndexConfig[];
@@ -95,6 +97,7 @@ const isConfig = record({
   layout: isLayout,
   previous: absentOr(isLayout),
   isMoving: flag,
+  isFilling: absentOr(flag),
   minVersion: natural,
   indexes: list(isIndex),
   lastIndexId: natural,

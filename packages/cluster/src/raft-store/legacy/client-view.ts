@@ -32,7 +32,7 @@ const DELETIONS = `${SPACE.data}${RESERVED_PREFIX}deletions`;
 /** An old client writes it before its first transaction. */
 const MARKER = `${RESERVED_PREFIX}on`;
 
-const LEGACY: Dialect = {
+export const LEGACY: Dialect = {
   isLegacy: true,
   mutationOf(write, key) {
     if (write.type !== 'put') return deletion(key);
@@ -93,6 +93,14 @@ export class ClientView {
       if (!(cause instanceof TxnError)) throw cause;
       throw new KvError('KV_UNAVAILABLE', `${cause.message}; the call had no effect`, { cause });
     }
+  }
+
+  /** For the id of a transaction that ran the old protocol. */
+  async resolveTransaction(
+    id: string,
+    signal: AbortSignal | undefined,
+  ): Promise<'committed' | 'aborted'> {
+    return (await this.#open()).resolve(id, { signal });
   }
 
   /** Removes what dead clients have left. Cost: a scan of the store, if one has run a transaction. */

@@ -46,8 +46,9 @@ export function importItems(
   { epoch, items }: Import,
 ): Outcome {
   const { config, shard } = state;
-  if (config?.epoch !== epoch || !config.isMoving) return STALE;
-  if (items.some(({ key }) => serves(config, shard, key))) return STALE;
+  if (config?.epoch !== epoch) return STALE;
+  const isArriving = config.isMoving && !items.some(({ key }) => serves(config, shard, key));
+  if (!isArriving && !config.isFilling) return STALE;
   for (const { key, stored } of items) {
     state.store(changes, key, stored.length === 0 ? undefined : decodeItem(stored));
   }

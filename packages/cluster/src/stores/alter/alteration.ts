@@ -1,5 +1,5 @@
 /** The record of an alteration, and the definition that it leads to. Pure. */
-import { checkOptions, type Fields, validator } from '@ds/internal';
+import { checkOptions, type Fields, oneOf, validator } from '@ds/internal';
 import { checkDefinition, type Definition } from '../definition.ts';
 import type { AlterationInfo, StoreChanges } from '../store.ts';
 
@@ -12,6 +12,8 @@ export interface Alteration {
   readonly target: Definition;
   /** The shards that existed before it. A cancel removes the others. */
   readonly formerShards: number;
+  /** Whether it begins by converting a store of 0.4.0. */
+  readonly converts?: boolean | undefined;
   /** The random token of the one driver that may change the record. */
   readonly driver?: string | undefined;
   readonly isCommitted?: boolean | undefined;
@@ -47,6 +49,7 @@ const CHANGES: Fields<StoreChanges> = {
     (value) => Object(value) === value && !Array.isArray(value),
   ),
   changes: anything,
+  convert: oneOf(true),
 };
 
 export function checkChanges(given: unknown): StoreChanges {

@@ -2,7 +2,7 @@
 import { invokeSafely } from '@ds/internal';
 import { ClusterError } from '../../errors.ts';
 import { quorumOf } from '../availability.ts';
-import type { Definition } from '../definition.ts';
+import { type Definition, isRaft } from '../definition.ts';
 import type { StoreHost } from '../host.ts';
 import { eligibleFor, type Layout, neverShrinks } from '../placement.ts';
 import { canHostRaftStores, randomId, type StoreRecord } from '../records.ts';
@@ -38,14 +38,17 @@ export async function alter(
     awaited = running?.id ?? (record.altered?.id === fresh ? fresh : undefined);
     if (awaited === fresh) return record;
     const target = targetOf(running?.former ?? former, changes);
-    if (running && !running.isCancelled && isEqual(running.target, target)) return record;
+    const isNeeded = changes.convert === true || changesShards({ former, target });
+    const converts = isNeeded && record.config === undefined;
+    const isRunning = running && isEqual(running.target, target) && (running.converts || !converts);
+    if (isRunning && !running.isCancelled) return record;
     if (running) {
       const remedy =
         running.isCancelled || running.isCommitted ? 'wait for it' : 'wait for it, or cancel it';
       throw unsafe(name, `another alteration is in progress; ${remedy}`);
     }
-    if (isEqual(former, target)) return record;
-    checkFeasible(record, target, host.layout());
+    if (isEqual(former, target) && !converts) return record;
+    checkFeasible(record, target, converts, host.layout());
     awaited = fresh;
     const formerShards = record.shards.length;
     const alteration: Alteration = {
@@ -53,6 +56,7 @@ export async function alter(
       former,
       target,
       formerShards,
+      converts,
       phase: 'starting',
       keys: 0,
     };
@@ -109,17 +113,20 @@ async function ended(
   return altered?.id === id ? altered : undefined;
 }
 
-function checkFeasible(record: StoreRecord, target: Definition, layout: Layout): void {
-  const { name, definition: former, config, shards, isReady } = record;
+function checkFeasible(
+  record: StoreRecord,
+  target: Definition,
+  converts: boolean,
+  layout: Layout,
+): void {
+  const { name, definition: former, shards, isReady } = record;
   if (!isReady) throw unsafe(name, 'it is still being created');
   const old = layout.members.filter((member) => !canHostRaftStores(layout.hosts.get(member)));
   if (old.length > 0) throw unsafe(name, `${old.join(', ')} must first run release 0.5.0 or later`);
-  if (changesShards({ former, target }) && config === undefined) {
-    const isRaft = former.topology === 'raft' || former.topology === 'single';
-    const cause = isRaft ? 'it has the format of 0.4.0' : `it is ${former.topology}`;
+  if (converts && !isRaft(former)) {
     throw unsafe(
       name,
-      `${cause}, so only its replicas can change; restore a backup of it into a new 'raft' store`,
+      `it is ${former.topology}, so only its replicas can change; restore a backup of it into a new 'raft' store`,
     );
   }
   if (target.replicas !== former.replicas) {

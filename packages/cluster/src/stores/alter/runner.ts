@@ -8,6 +8,7 @@
 import { eitherSignal } from '@ds/internal';
 import { type AlteredRecord, Driver } from '../../raft-store/alter/driver.ts';
 import { UnindexableError } from '../../raft-store/format/index-entries.ts';
+import { Conversion } from '../../raft-store/legacy/conversion.ts';
 import type { StoreHost } from '../host.ts';
 import { eligibleFor, type Layout, placeStore, wantedReplicas } from '../placement.ts';
 import {
@@ -24,6 +25,8 @@ import { type Alteration, type AlterationPhase, changesShards } from './alterati
 
 const RETRY_MS = 500;
 const REPORT_MS = 1_000;
+/** Clients ask for the records once a second, and only then leave the layered path. */
+const HANDLES_FOLLOW_MS = 1_500;
 /** How many earlier definitions `store` still accepts. */
 const MAX_FORMER_DEFINITIONS = 16;
 
@@ -122,7 +125,11 @@ class Run implements AlteredRecord {
   }
 
   async #carryOut(): Promise<void> {
-    const { isCommitted, isCancelled, formerShards, target } = this.current.alteration;
+    const { isCommitted, isCancelled, formerShards, target, converts } = this.current.alteration;
+    if (converts && this.current.config === undefined) return this.#convert();
+    if (this.#progress.phase === 'converting') {
+      await pause(this.#host.parts.clock, this.#signal, HANDLES_FOLLOW_MS);
+    }
     const store = this.#host.hosted(this.#store.id)?.raft?.store;
     const needsDriver = changesShards(this.#started);
     if (needsDriver && store === undefined) throw new Error('the planner has not opened the store');
@@ -135,6 +142,21 @@ class Run implements AlteredRecord {
     }
     await driver?.finish();
     await this.update((record, alteration) => this.#finished(record, alteration));
+  }
+
+  /** The switch gives the store another id, under which a new run does the rest. */
+  async #convert(): Promise<void> {
+    const { isCancelled, former, target } = this.#started;
+    const conversion = new Conversion({
+      host: this.#host,
+      record: this,
+      signal: this.#signal,
+      awaitLeader: (member, id, shard) => this.#awaitLeader(member, id, shard),
+    });
+    await conversion.undo();
+    if (isCancelled) return this.update((record, alteration) => this.#finished(record, alteration));
+    if (target.replicas !== former.replicas) await this.#awaitReplicas();
+    await conversion.run();
   }
 
   /** The planner moves them, because the record's definition already has the new number. */

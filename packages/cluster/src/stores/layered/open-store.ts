@@ -156,8 +156,10 @@ export class OpenStore implements StoreAccess {
 
   #lacks(feature: string): KvError {
     const { name, definition } = this.#record;
-    const cause = isRaft(definition) ? 'has the format of 0.4.0' : `is ${definition.topology}`;
-    const message = `store '${name}' ${cause}, which has no ${feature}; restore a backup of it into a new 'raft' store`;
+    const [cause, remedy] = isRaft(definition)
+      ? ['has the format of 0.4.0', `call stores.alter('${name}', { convert: true })`]
+      : [`is ${definition.topology}`, "restore a backup of it into a new 'raft' store"];
+    const message = `store '${name}' ${cause}, which has no ${feature}; ${remedy}`;
     return new KvError('KV_UNSUPPORTED', message);
   }
 

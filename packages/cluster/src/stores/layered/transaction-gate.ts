@@ -12,7 +12,7 @@
 import { type BatchOptions, type Kv, KvError, type Version, type Write } from '@ds/kv';
 import { RESERVED_PREFIX } from '@ds/kv/intents';
 
-const MARKER = new TextEncoder().encode(`${RESERVED_PREFIX}on`);
+export const MARKER: Uint8Array = new TextEncoder().encode(`${RESERVED_PREFIX}on`);
 const UNMARKED: Write = { type: 'check', key: MARKER, if: 'absent' };
 
 /** The failure of a blind write, which had no effect. Not a `KvError`, so a router passes it on. */

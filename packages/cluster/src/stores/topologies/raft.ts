@@ -8,6 +8,7 @@ import type { KvProblem } from '@ds/kv';
 import type { MemberChange } from '@ds/raft';
 import { createRaftGroups, type RaftGroup, type RaftGroups, raftKvGuarantees } from '@ds/raft/kv';
 import { forceNewReplica } from '@ds/raft/server';
+import { SealableReplica } from '../../raft-store/legacy/seal.ts';
 import { openLocalKv } from '../../raft-store/replica/local-kv.ts';
 import { ShardMachine } from '../../raft-store/replica/machine.ts';
 import { ShardServer } from '../../raft-store/replica/server.ts';
@@ -66,7 +67,11 @@ async function openGroup(
   const { isReady, config } = context.store();
   // Bootstrap is not recovery: once the shard exists, an empty replica waits to be added.
   const members = isReady && !context.shard().isNew ? [] : context.shard().members;
-  if (config === undefined) return groups.open(String(index), { members });
+  if (config === undefined) {
+    const { kv, node, machine, close } = await groups.open(String(index), { members });
+    const sealable = new SealableReplica(kv, machine!);
+    return { kv: sealable.kv, node, close: () => close().finally(() => sealable.close()) };
+  }
   const group = await groups.openMachine(String(index), {
     members,
     openMachine: (store) => ShardMachine.open(store, index),

@@ -1,0 +1,34 @@
+/** A simulated client that, like one of 0.4.0, names no format. So its stores are layered. */
+import type { Transport } from '@ds/transport';
+import type { ClusterClient } from '../../src/index.ts';
+import * as clientModule from '../../src/stores/client-stores.ts';
+import { CLIENT_CHANNEL } from '../../src/stores/lazy-stores.ts';
+import { RAFT_STORE_FORMAT } from '../../src/stores/records.ts';
+import { connectSimulated } from '../simulated-member.ts';
+import type { SimulatedCluster } from '../stores/simulated-cluster.ts';
+
+function withoutFormat<T>(message: T): T {
+  if (Array.isArray(message)) return message.map(withoutFormat) as T;
+  if (typeof message !== 'string') return message;
+  return message.replace(new RegExp(`,${RAFT_STORE_FORMAT}]$`), ']') as T;
+}
+
+class OldClientStores extends clientModule.ClientStores {
+  constructor(parts: clientModule.ClientStoresParts) {
+    const { transport } = parts;
+    const channel: Transport['channel'] = (name, decode) => {
+      const opened = transport.channel(name, decode);
+      if (!name.includes(CLIENT_CHANNEL)) return opened;
+      return { ...opened, send: (to, message) => opened.send(to, withoutFormat(message)) };
+    };
+    super({ ...parts, transport: { ...transport, channel } });
+  }
+}
+
+export function connectAsOldClient(cluster: SimulatedCluster, id: string): Promise<ClusterClient> {
+  const storesModule = { ...clientModule, ClientStores: OldClientStores };
+  cluster.world.addNode(id, (environment) =>
+    connectSimulated(environment, undefined, { storesModule }),
+  );
+  return cluster.member(id);
+}
