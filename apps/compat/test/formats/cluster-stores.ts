@@ -4,7 +4,7 @@ import { createReadStream, rmSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { type Cluster, openCluster, type Store, type StoreDefinition } from '@ds/cluster';
+import { type MemberHandle, openCluster, type Store, type StoreDefinition } from '@ds/cluster';
 import { backupStores, restoreStores } from '@ds/cluster/admin';
 import { KvError, scan } from '@ds/kv';
 import type { Transport } from '@ds/transport';
@@ -34,13 +34,13 @@ function union(a: Uint8Array, b: Uint8Array): Uint8Array {
   return bytes([...new Set(text(a) + text(b))].sort().join(''));
 }
 
-interface Members {
-  readonly all: readonly Cluster[];
-  readonly first: Cluster;
+export interface Members {
+  readonly all: readonly MemberHandle[];
+  readonly first: MemberHandle;
   close(): Promise<void>;
 }
 
-interface Layout {
+export interface Layout {
   readonly voters: readonly string[];
   readonly nonVoters?: readonly string[];
   /** @default the voters */
@@ -48,7 +48,7 @@ interface Layout {
   readonly wrap?: (transport: Transport) => Transport;
 }
 
-async function openMembers(directory: string, layout: Layout): Promise<Members> {
+export async function openMembers(directory: string, layout: Layout): Promise<Members> {
   const { voters, nonVoters = [], running = voters, wrap = (transport) => transport } = layout;
   const network = new MemoryNetwork();
   const transports = running.map((self) => network.join(self));
@@ -72,7 +72,7 @@ async function openMembers(directory: string, layout: Layout): Promise<Members> 
 }
 
 /** Repeats an idempotent call while replicas start or elect a leader. */
-async function whenServing<Result>(call: () => Promise<Result>): Promise<Result> {
+export async function whenServing<Result>(call: () => Promise<Result>): Promise<Result> {
   let result: Result | undefined;
   await waitUntil('a store to serve', async () => {
     try {
@@ -90,7 +90,7 @@ async function whenServing<Result>(call: () => Promise<Result>): Promise<Result>
 type Rows = Record<string, string[]>;
 type Contents = Record<string, { definition: StoreDefinition; rows: Rows }>;
 
-function openStore(member: Cluster, name: string): Promise<Store<'text'>> {
+function openStore(member: MemberHandle, name: string): Promise<Store<'text'>> {
   return whenServing(() => member.store(name, undefined, { encoding: 'text' }));
 }
 
@@ -102,7 +102,7 @@ async function rowsOf(store: Store<'text'>, consistency?: 'stale'): Promise<Rows
   return rows;
 }
 
-async function contentsOf(member: Cluster, consistency?: 'stale'): Promise<Contents> {
+async function contentsOf(member: MemberHandle, consistency?: 'stale'): Promise<Contents> {
   const contents: Contents = {};
   for (const { name, definition } of await member.stores.list()) {
     const store = await openStore(member, name);
@@ -132,7 +132,7 @@ function setBalances(store: Store<'text'>, ada: string, zoe: string): Promise<vo
   }, PATIENT);
 }
 
-async function fillStores(member: Cluster): Promise<void> {
+async function fillStores(member: MemberHandle): Promise<void> {
   await member.store('dropped', { topology: 'single' });
   await member.stores.drop('dropped');
   for (const [name, definition] of Object.entries(DEFINITIONS)) {
@@ -287,5 +287,34 @@ const backup: Format = {
     return records;
   },
 };
+
+/** The check of `golden`, after its Raft stores have been converted to the current format. */
+function converting(golden: Format, layout: Layout): Format {
+  return {
+    ...golden,
+    async check(directory, records, context) {
+      await withOpen(openMembers(directory, layout), async ({ first }) => {
+        // They have not reported the current release, and would hold the conversion back.
+        for (const name of layout.nonVoters ?? []) await first.remove(name);
+        for (const { name, id, definition } of await first.stores.list()) {
+          if (definition.topology !== 'raft' && definition.topology !== 'single') continue;
+          await waitUntil('every member to report its release', () =>
+            first.stores.alter(name, { convert: true }).then(
+              () => true,
+              (error) => (error.code === 'CLUSTER_UNSAFE_CHANGE' ? false : Promise.reject(error)),
+            ),
+          );
+          assert.notEqual((await first.stores.list()).find((each) => each.name === name)!.id, id);
+        }
+      });
+      await golden.check(directory, records, context);
+    },
+  };
+}
+
+export const CONVERTED_STORE_FORMATS: readonly Format[] = [
+  converting(crashed, { voters: ['a', 'b', 'c'] }),
+  converting(interrupted, LONE_VOTER),
+];
 
 export const CLUSTER_STORE_FORMATS: readonly Format[] = [crashed, interrupted, backup];

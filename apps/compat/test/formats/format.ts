@@ -64,7 +64,7 @@ export function defineFormat<Store extends Closeable, Records, Context = unknown
 }
 
 /** A held lock names a process on the writer's host; it has a golden of its own. */
-function isNotLock(path: string): boolean {
+export function isNotLock(path: string): boolean {
   return !/(^|[-.])lock$/i.test(basename(path));
 }
 

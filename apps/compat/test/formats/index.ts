@@ -23,3 +23,4 @@ export const LIBRARY_FORMATS: readonly Format[] = [
   ...VALUE_FORMATS,
   ...CRDT_FORMATS,
 ];
+export { RAFT_STORE_FORMATS } from './raft-store.ts';

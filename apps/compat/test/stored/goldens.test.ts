@@ -24,6 +24,8 @@ describe('Kv stores', () => testGoldens(formats.KV_FORMATS, () => undefined));
 
 describe('stores of a cluster', () => testGoldens(formats.CLUSTER_STORE_FORMATS, () => undefined));
 
+describe('Raft stores', () => testGoldens(formats.RAFT_STORE_FORMATS, () => undefined));
+
 describe('programs', () => {
   let project: string;
 

@@ -55,6 +55,10 @@ if (existsSync(join(checkout, 'packages/cluster/src/stores'))) {
   writeAll(formats.CLUSTER_STORE_FORMATS, async () => undefined);
 }
 
+if (existsSync(join(checkout, 'packages/cluster/src/raft-store'))) {
+  writeAll(formats.RAFT_STORE_FORMATS, async () => undefined);
+}
+
 writeAll(formats.PROGRAM_FORMATS, async () => ({
   server: join(checkout, 'apps/kv-store/dist/server.js'),
   dskv: join(checkout, 'apps/kv-store/dist/dskv.js'),

@@ -11,7 +11,8 @@
  */
 import { Bookmark, scan } from '@ds/kv';
 import { chaos, drawInteger, drawOne, seededRandom } from '@ds/sim';
-import type { ClusterClient, Store, StoreChanges, StoreDefinition } from '../../src/index.ts';
+import type { ValueOf } from '@ds/txn';
+import type { ClusterHandle, StoreChanges, StoreDefinition, StoreHandle } from '../../src/index.ts';
 import { OldShardCopy } from '../../src/raft-store/legacy/old-shard-copy.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';
 import { connectAsOldClient } from './old-client.ts';
@@ -48,7 +49,7 @@ export async function runConversion(seed: number): Promise<ConversionRun> {
     if (!holds) throw world.violated(invariant, JSON.stringify(detail), 'x');
   };
   const definition = DEFINITIONS[seed % DEFINITIONS.length]!;
-  const open = (via: ClusterClient) => via.store('s', definition, { encoding: 'json' });
+  const open = (via: ClusterHandle) => via.store('s', definition, { encoding: 'json' });
   const old = await cluster.run(open(await connectAsOldClient(cluster, 'o')));
   const client = await cluster.run(open(await cluster.connect('x')));
   // It is never crashed, so that its calls settle.
@@ -61,19 +62,23 @@ export async function runConversion(seed: number): Promise<ConversionRun> {
   const formerId = await cluster.run(idOf());
 
   let isWriting = true;
-  const repeat = async (name: string, work: (id: string) => Promise<unknown>): Promise<void> => {
+  const repeat = async (
+    name: string,
+    work: (id: string) => Promise<unknown>,
+    maxPauseMs = 500,
+  ): Promise<void> => {
     for (let serial = 0; isWriting; serial += 1) {
       await work(`${name}${serial}`).catch((error) => {
         if (!EXPECTED.test(error?.code)) throw error;
       });
-      await elapse(drawInteger(random, 5, 300));
+      await elapse(drawInteger(random, 5, maxPauseMs));
     }
   };
 
   const committed = new Set<string>();
   const failed = new Set<string>();
   const uncertain = new Map<string, string>();
-  const move = (store: Store<'json'>, id: string) => {
+  const move = (store: StoreHandle<ValueOf<'json'>, string>, id: string) => {
     const [from, to] = [drawOne(random, ACCOUNTS), drawOne(random, ACCOUNTS)];
     return store.transaction(async (tx) => {
       await tx.put(from, (await tx.get(from)) - 7);
@@ -129,7 +134,10 @@ export async function runConversion(seed: number): Promise<ConversionRun> {
 
   const watching = new AbortController();
   const copies = handles.map(() => new Set<string>());
-  const watch = async (store: Store<'json'>, copy: Set<string>): Promise<void> => {
+  const watch = async (
+    store: StoreHandle<ValueOf<'json'>, string>,
+    copy: Set<string>,
+  ): Promise<void> => {
     while (!watching.signal.aborted) {
       try {
         copy.clear();
@@ -188,7 +196,20 @@ export async function runConversion(seed: number): Promise<ConversionRun> {
       else if (world.node(victim).state === 'crashed') world.restart(victim);
     });
   };
+  // Members hear of the switch at different times, so each handle writes and all read.
+  let burstsLeft = 0;
+  const burst = (store: StoreHandle<ValueOf<'json'>, string>) => async (id: string) => {
+    for (let serial = 0; burstsLeft > 0; serial += 1) {
+      burstsLeft -= 1;
+      const key = `burst/${id}-${serial}`;
+      await store.put(key, 1);
+      puts.add(key);
+      const found = await Promise.all(handles.map((each) => each.get(key)));
+      check(!found.includes(undefined), 'a put is visible', key);
+    }
+  };
   using _ = beforeSeals(() => {
+    burstsLeft = 20;
     if (strikes-- > 0) world.after(drawInteger(random, 0, 40), strike);
   });
 
@@ -199,6 +220,7 @@ export async function runConversion(seed: number): Promise<ConversionRun> {
     repeat('q', putOnce),
     repeat('h', overwrite),
     repeat('', audit),
+    ...handles.map((store, at) => repeat(`b${at}-`, burst(store), 5)),
     dieRepeatedly(),
   ];
   const pace = { crashEveryMs: 2_500, partitionEveryMs: 4_000, pauseEveryMs: 5_000 };

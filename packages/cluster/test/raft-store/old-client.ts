@@ -1,6 +1,6 @@
 /** A simulated client that, like one of 0.4.0, names no format. So its stores are layered. */
 import type { Transport } from '@ds/transport';
-import type { ClusterClient } from '../../src/index.ts';
+import type { ClusterHandle } from '../../src/index.ts';
 import * as clientModule from '../../src/stores/client-stores.ts';
 import { CLIENT_CHANNEL } from '../../src/stores/lazy-stores.ts';
 import { RAFT_STORE_FORMAT } from '../../src/stores/records.ts';
@@ -25,7 +25,7 @@ class OldClientStores extends clientModule.ClientStores {
   }
 }
 
-export function connectAsOldClient(cluster: SimulatedCluster, id: string): Promise<ClusterClient> {
+export function connectAsOldClient(cluster: SimulatedCluster, id: string): Promise<ClusterHandle> {
   const storesModule = { ...clientModule, ClientStores: OldClientStores };
   cluster.world.addNode(id, (environment) =>
     connectSimulated(environment, undefined, { storesModule }),

@@ -6,7 +6,15 @@
  * Most of its transactions are then one conditional batch. The others write intents, which are
  * stored with a flag. A current coordinator that meets one runs the old protocol to resolve it.
  */
-import { createKv, type Entry, type Guarantees, type Kv, KvError, type Page } from '@ds/kv';
+import {
+  createKv,
+  type Entry,
+  type Guarantees,
+  type Kv,
+  type KvBackend,
+  KvError,
+  type Page,
+} from '@ds/kv';
 import { encodeStored, peekStored, RESERVED_PREFIX } from '@ds/kv/intents';
 import { type DistributedTransactions, openTransactions, TxnError } from '@ds/txn';
 import { CommittedReader, isReserved } from '../coordinator/committed-reader.ts';
@@ -18,6 +26,7 @@ import type { Call, Router } from '../coordinator/router.ts';
 import { NOTHING } from '../format/codec.ts';
 import type { Item } from '../format/items.ts';
 import { dataKey, type Key, SPACE, userKeyOf } from '../format/keys.ts';
+import { Turns } from './turns.ts';
 
 export interface ClientViewParts {
   readonly router: Router;
@@ -52,6 +61,9 @@ export function legacyValueOf(key: Key, { isLegacyIntent, value }: Item): Uint8A
 
 export class ClientView {
   readonly kv: Kv;
+  /** For this process's own use of the old protocol, which only cleans up and needs no turn. */
+  readonly #ownKv: Kv;
+  readonly #turns: Turns;
   readonly #router: Router;
   #transactions: Promise<DistributedTransactions> | undefined;
 
@@ -63,7 +75,8 @@ export class ClientView {
       LEGACY,
     );
     this.#router = router;
-    this.kv = createKv({
+    this.#turns = new Turns(router, committer);
+    const backend: KvBackend = {
       guarantees,
       get: (key, call) =>
         dataKey(key) === DELETIONS ? this.#deletions(key) : calls.get(key, call),
@@ -82,6 +95,11 @@ export class ClientView {
         }
       },
       close: async () => {},
+    };
+    this.#ownKv = createKv(backend);
+    this.kv = createKv({
+      ...backend,
+      write: (writes, call) => this.#turns.after(writes, backend.write(writes, call)),
     });
   }
 
@@ -112,13 +130,14 @@ export class ClientView {
   async close(): Promise<void> {
     // A failure to open was reported to its caller.
     await Promise.allSettled([this.#transactions?.then((opened) => opened.close())]);
-    await this.kv.close();
+    this.#turns.close();
+    await Promise.all([this.kv.close(), this.#ownKv.close()]);
   }
 
   #open(): Promise<DistributedTransactions> {
     const { clock, random } = this.#router;
     this.#transactions ??= openTransactions({
-      kv: this.kv,
+      kv: this.#ownKv,
       clock,
       random,
       asyncContext: false,
