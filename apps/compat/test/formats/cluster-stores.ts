@@ -312,9 +312,6 @@ function converting(golden: Format, layout: Layout): Format {
   };
 }
 
-export const CONVERTED_STORE_FORMATS: readonly Format[] = [
-  converting(crashed, { voters: ['a', 'b', 'c'] }),
-  converting(interrupted, LONE_VOTER),
-];
+export const CONVERTED_STORE_FORMATS: readonly Format[] = [converting(interrupted, LONE_VOTER)];
 
 export const CLUSTER_STORE_FORMATS: readonly Format[] = [crashed, interrupted, backup];

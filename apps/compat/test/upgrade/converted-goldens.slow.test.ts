@@ -1,4 +1,4 @@
-/** The stores that 0.4.0 has written, also those with the intents of dead coordinators. */
+/** Stores that 0.4.0 has written, with the intents of dead coordinators. */
 import { join } from 'node:path';
 import { test } from 'vitest';
 import { CONVERTED_STORE_FORMATS } from '../formats/cluster-stores.ts';

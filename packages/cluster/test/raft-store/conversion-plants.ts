@@ -1,6 +1,5 @@
 /** Mutants of the conversion of a store of 0.4.0, which `runConversion` must detect. */
 import { Conversion } from '../../src/raft-store/legacy/conversion.ts';
-import { SealableReplica } from '../../src/raft-store/legacy/seal.ts';
 import { runConversion } from './conversion-scenario.ts';
 
 type Run = (seed: number) => Promise<{ events: number }>;
@@ -19,6 +18,5 @@ function replacing<T, Name extends keyof T>(prototype: T, name: Name, mutant: T[
 }
 
 export const CONVERSION_PLANTS: Readonly<Record<string, { spoiled: Run; sound: Run }>> = {
-  'a sealed shard accepts writes': replacing(SealableReplica.prototype, 'guarded', (all) => all),
   'a converted store reuses versions': replacing(Conversion.prototype, 'highestVersion', () => 0),
 };

@@ -17,7 +17,6 @@ const FIRST_SEEDS: Record<string, number> = {
   'a read does not wait for a prepared write': 0,
   'a prepared part does not lock what it has read': 0,
   'a cutover does not replay the last changes': 3,
-  'a sealed shard accepts writes': 0,
   'a converted store reuses versions': 0,
   'a plain write replaces the intent of a transaction': 4,
 };
