@@ -16,6 +16,7 @@ import { type PlantedLogBug, plantedLogs } from './log/planted-logs.ts';
 import { findSharedLogBug, plantedSharedLogs } from './log/planted-shared-logs.ts';
 import { replay, runSchedule, type ScheduleRun, shrinkSchedule } from './schedules/run-schedule.ts';
 import type { Planted } from './schedules/simulated-member.ts';
+import { findHeartbeatsBug, plantedHeartbeats } from './simulation/planted-heartbeats.ts';
 
 export interface PlantedBug extends Planted {
   readonly name: string;
@@ -252,5 +253,6 @@ export async function run(options: PlantedOptions): Promise<{ bugs: Omit<Caught,
   }
   for (const bug of plantedLogs) bugs.push(await findLogBug(bug, options));
   for (const bug of plantedSharedLogs) bugs.push(await findSharedLogBug(bug, options));
+  for (const bug of plantedHeartbeats) bugs.push(await findHeartbeatsBug(bug, options));
   return { bugs };
 }

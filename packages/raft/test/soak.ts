@@ -1,12 +1,14 @@
 /**
  * Soak test: `npm run soak -- raft`. Each seed runs a full cluster simulation, a schedule, a
- * share of the log's disk faults, groups that share their syncs, batched proposals, and a cluster behind the `Kv` port.
+ * share of the log's disk faults, the groups' shared log, nodes with many groups, batched proposals,
+ * and a cluster behind the `Kv` port.
  */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { sweepLog } from './log/log-sweep.ts';
 import { runSharedLog } from './log/shared-log-scenario.ts';
 import { runSchedule } from './schedules/run-schedule.ts';
 import { runBatches } from './simulation/batch-scenario.ts';
+import { runGroups } from './simulation/groups-scenario.ts';
 import { runKv } from './simulation/kv-scenario.ts';
 import { deferralOf, runRaft } from './simulation/scenario.ts';
 
@@ -22,6 +24,7 @@ export function run(options: SoakOptions): Promise<SoakResult> {
     const others = {
       'log faults': points,
       'shared syncs': sharedSyncs,
+      'writes to groups': (await runGroups(seed)).acknowledged,
       batches: (await runBatches(seed)).batches,
       'Kv calls': (await runKv(seed)).length,
     };

@@ -110,3 +110,13 @@ it('a store is not placed on a minority of its replicas', () => {
   model.members.push('old', 'older');
   expect(placeStore(checkDefinition({ topology: 'raft' }), model)).toBeUndefined();
 });
+
+it.each([8, 64])('the preferred leaders of %i Raft shards are spread evenly', (shards) => {
+  const model = new Model();
+  for (const name of 'abc') model.join(name);
+  model.create('s', { topology: 'raft', shards });
+  model.converge();
+  const leaders = model.stores.get('s')!.shards.map(({ members }) => members[0]);
+  const counts = model.members.map((member) => leaders.filter((id) => id === member).length);
+  expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1);
+});

@@ -1,7 +1,7 @@
 /**
- * Many Raft groups in one process, each with a `Kv`. They share a transport and a timer, so that
- * their heartbeats travel in one frame per peer, and less often while they are idle. Each has its own
- * log and storage engine in `<directory>/<group>`, and the logs share their syncs (shared-log.ts).
+ * Many Raft groups in one process. Each has its own log and storage engine in `<directory>/<group>`.
+ * They share a write-ahead log (shared-log.ts), a timer (shared-ticks.ts), one frame per peer and turn
+ * (shared-transport.ts), and while idle one heartbeat per peer (node-heartbeats.ts).
  */
 import { type Clock, systemClock } from '@ds/clock';
 import {
@@ -49,7 +49,7 @@ export interface RaftGroupsOptions extends StoreLocation {
   readonly clusterId: string;
   /**
    * Must already have the addresses of all members. A group uses the channels `<group>/raft` and
-   * `<group>/raft-kv`. It stays open when the groups close.
+   * `<group>/raft-kv`, and the node `idle.<id>`. It stays open when the groups close.
    */
   readonly transport: Transport;
   /** Opens the storage engine of a group, for example `openLsmStore`. */
@@ -156,7 +156,7 @@ const GROUP_NAME = validator<string>(
 
 /**
  * Runs this node's members of [many Raft groups](../../docs/groups.md) over one transport, with a
- * shared timer and shared syncs.
+ * shared write-ahead log, timer and idle heartbeat.
  *
  * @example
  * ```ts

@@ -59,8 +59,8 @@ export interface RaftNodeOptions {
   /** Interval between heartbeats. Must be at most half of `electionTimeoutMs`. @default 50 */
   readonly heartbeatIntervalMs?: number;
   /**
-   * A longer heartbeat interval for followers that have committed the whole log; at most half of
-   * `electionTimeoutMs`. 0 disables it, as does `leaseReads`.
+   * A longer heartbeat interval for followers that have committed the whole log, or keep
+   * acknowledging appends; at most half of `electionTimeoutMs`. 0 disables it, as does `leaseReads`.
    * @default 0
    */
   readonly idleHeartbeatIntervalMs?: number;

@@ -23,6 +23,7 @@ import {
   type ForceNewClusterResult,
   forceNewCluster,
 } from '../driver/identity/force-new-cluster.ts';
+import { SharedLog } from '../groups/shared-log.ts';
 import { openRaftLog } from '../log/open-log.ts';
 import type { RaftLog } from '../log/raft-log.ts';
 import type { RaftNode, RaftNodeOptions } from '../node/node.ts';
@@ -136,6 +137,7 @@ export async function forceNewReplica(options: ReplicaOptions): Promise<ForceNew
   const { self, random } = options;
   // Throws if the log is missing, before opening the store would create files.
   options.fileSystem.list(logDirectoryOf(options));
+  await replaySharedLog(options);
   const { log, store, close } = await openStorage(options);
   try {
     // Only the applied index is read; no command is applied.
@@ -145,6 +147,26 @@ export async function forceNewReplica(options: ReplicaOptions): Promise<ForceNew
     return await forceNewCluster({ log, self, appliedIndex, ...(random && { random }) });
   } finally {
     await close();
+  }
+}
+
+/**
+ * If the replica is a group of `createRaftGroups` whose process crashed, its last entries are only in
+ * the node's shared log. Groups that are running hold that log's lock, and have already replayed it.
+ */
+async function replaySharedLog(options: ReplicaOptions): Promise<void> {
+  const { fileSystem, self, segmentBytes = 2 ** 20 } = options;
+  const [, clusterId, group] = /^(.+)\/([^/]+)$/.exec(options.clusterId) ?? [];
+  if (clusterId === undefined || !options.directory.endsWith(`/${group}`)) return;
+  const directory = options.directory.slice(0, -`/${group}`.length);
+  const shared = new SharedLog({ fileSystem, directory, clusterId, self, segmentBytes });
+  try {
+    await shared.recover();
+    if (shared.isStranded(group!)) await shared.detach(group!);
+  } catch (error) {
+    if (Object(error).code !== 'STORAGE_LOCKED') throw error;
+  } finally {
+    await shared.close();
   }
 }
 

@@ -2,15 +2,20 @@ import { ManualClock } from '@ds/clock/memory';
 import { textKv } from '@ds/kv';
 import { SimDisk } from '@ds/sim';
 import type { FileSystem } from '@ds/storage';
-import { MemoryStore } from '@ds/storage/memory';
+import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
+import type { Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { openRaftLog } from '../../src/index.ts';
 import { createRaftGroups, type RaftGroup } from '../../src/kv.ts';
+import { isSegmentName } from '../../src/log/log-names.ts';
+import { readWhole } from '../../src/log/log-recovery.ts';
+import { forceNewReplica } from '../../src/server.ts';
 
 const members = ['a', 'b', 'c'];
 
 /** Three nodes with a member of each named group, in virtual time. */
-async function start(names: string[], timeoutMs?: number) {
+async function start(names: string[], timeoutMs?: number, wrapFirst = (first: Transport) => first) {
   const clock = new ManualClock();
   const network = new MemoryNetwork({ clock });
   let seed = 1;
@@ -18,7 +23,9 @@ async function start(names: string[], timeoutMs?: number) {
     seed = (seed * 48_271) % 2_147_483_647;
     return seed / 2_147_483_647;
   };
-  const transports = members.map((id) => network.join(id));
+  const transports = members.map(
+    (id, i): Transport => (i === 0 ? wrapFirst(network.join(id)) : network.join(id)),
+  );
   const disks = members.map(() => new SimDisk({ random }));
   /** While `isOn`, the syncs of the shared log on node a fail. */
   const fault = { isOn: false };
@@ -65,6 +72,28 @@ function failingSharedSyncs(fileSystem: FileSystem, isFailing: () => boolean): F
     return file;
   };
   return fileSystem;
+}
+
+/** Like a node of release 0.4.0, which has no such channel. */
+function withoutNodeHeartbeats(transport: Transport): Transport {
+  const channel = transport.channel.bind(transport);
+  transport.channel = (name, decode) => channel(name.replace('idle.', 'none.'), decode);
+  return transport;
+}
+
+/** The logs below `directory`, as a killed process leaves them. */
+function copyOf(source: FileSystem, directory: string): FileSystem {
+  const copy = new MemoryFileSystem();
+  for (const name of source.list(directory)) {
+    const log = name.includes('.') ? `${directory}/${name}` : `${directory}/${name}/log`;
+    copy.mkdir(log);
+    for (const segment of source.list(log).filter(isSegmentName)) {
+      const file = copy.open(`${log}/${segment}`, { mode: 'create' });
+      file.write(0, readWhole(source, `${log}/${segment}`));
+      file.close();
+    }
+  }
+  return copy;
 }
 
 const leaderOf = (group: RaftGroup[]) => group.find(({ node }) => node.status().role === 'leader')!;
@@ -165,6 +194,45 @@ describe('createRaftGroups', () => {
     await run(Promise.allSettled(others.map((group) => group.close())));
     const { kv } = await run(hosts[0]!.open('w', { members }));
     expect((await run(textKv(kv).get('k')))?.value).toBe('kept');
+  });
+
+  it('writes no file of a group for a shared sync, and forceNewReplica finds the entries', async () => {
+    const { disks, groups, pass, run, putAll } = await start([...'wxyz']);
+    for (const value of '123') await putAll(value);
+    await pass(100);
+    const written: string[] = [];
+    disks[0]!.onCall(({ operation, path }) => {
+      if (operation === 'write') written.push(path);
+      return 'ok';
+    });
+    await run(Promise.all(groups.map((group) => group[0]!.kv.get('k'))));
+    await putAll('last');
+    await pass(100);
+    expect(written.filter((path) => path.includes('/shared.')).length).toBeGreaterThan(0);
+    const quiet = [...'wxyz'].findIndex((name) => !written.join().includes(`/groups/${name}/`));
+    expect(quiet).not.toBe(-1);
+
+    const { lastIndex } = groups[quiet]![0]!.node.status();
+    const fileSystem = copyOf(disks[0]!.fileSystem(), '/groups');
+    const replica = { fileSystem, self: 'a', clusterId: `test/${'wxyz'[quiet]}` };
+    const directory = `/groups/${'wxyz'[quiet]}`;
+    await forceNewReplica({ ...replica, directory, openStore: async () => new MemoryStore() });
+    const log = await openRaftLog({ ...replica, directory: `${directory}/log` });
+    onTestFinished(() => log.close());
+    expect(log.read(lastIndex, lastIndex, 1)[0]).toMatchObject({ kind: 'command' });
+  });
+
+  it('keeps the heartbeats of each group with a peer that ignores those of the node', async () => {
+    const { transports, hosts, pass } = await start(['x', 'y'], undefined, withoutNodeHeartbeats);
+    await pass(1_000);
+    const terms = () => Object.values(hosts[0]!.status()).map(({ term }) => term);
+    const before = terms();
+    await pass(2_500);
+    expect(terms()).toEqual(before);
+    for (const host of hosts) {
+      for (const { leader } of Object.values(host.status())) expect(leader).toBeDefined();
+    }
+    expect(transports[0]!.status().dropped.rejected).toBe(0);
   });
 
   it('tells the followers of an idle group about a commit on the next tick', async () => {

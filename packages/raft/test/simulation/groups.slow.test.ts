@@ -1,0 +1,19 @@
+import { simulation } from '@ds/sim/vitest';
+import { expect, it } from 'vitest';
+import { type GroupsRun, runGroups } from './groups-scenario.ts';
+import { findHeartbeatsBug, plantedHeartbeats } from './planted-heartbeats.ts';
+
+simulation(
+  'groups keep their writes through faults, quiesce, and notice lost members while idle',
+  {
+    seeds: 12,
+    evidence(runs: readonly GroupsRun[]) {
+      expect(runs.some(({ acknowledged, crashes }) => acknowledged > 10 && crashes > 0)).toBe(true);
+    },
+  },
+  (seed) => runGroups(seed),
+);
+
+it.each(plantedHeartbeats)('the scenario detects that $name', async (bug) => {
+  expect(await findHeartbeatsBug(bug, { firstSeed: 1, seeds: 40 })).toMatchObject({ caught: true });
+});
