@@ -7,7 +7,7 @@ import { FuzzyWord } from './fuzzy.ts';
 import type { Phrase, QueryNode } from './query.ts';
 import { unitsOf } from './subwords.ts';
 import { BIGRAM, bytesOfTerm, FIRST_WORD } from './terms.ts';
-import type { Tokenizer } from './words.ts';
+import { NOT_ASCII, type Tokenizer } from './words.ts';
 
 /** One occurrence of a query's word or phrase in a document. */
 export interface TextMatch {
@@ -42,6 +42,8 @@ interface Matcher {
 
 /** A character with the marks, halfwidth voicing marks and Hangul jamo that normalize with it. */
 const CLUSTER = /.(?:\p{M}|[\uff9e\uff9f\u1160-\u11ff])*/gsu;
+/** Keeps the cost linear in a long run of invisible characters. */
+const MAX_COMPOSED_LENGTH = 32;
 
 /** @param texts by field number, the items of the field */
 export function highlight(
@@ -116,15 +118,28 @@ function findRanges(analyzer: Analyzer, text: string, matchers: readonly Matcher
 /** Normalization changes lengths. Repeating it for each cluster shows where each one went. */
 function toOriginal(tokenizer: Tokenizer, text: string, ranges: readonly Range[]): Range[] {
   if (ranges.length === 0) return [];
+  const lengths = new Map<string, number>();
+  const lengthOf = (part: string): number => {
+    if (!lengths.has(part)) lengths.set(part, tokenizer.normalize(part).length);
+    return lengths.get(part)!;
+  };
   const starts: number[] = [];
   const ends: number[] = [];
-  const lengths = new Map<string, number>();
+  /** The clusters that made the last normalized characters. */
+  let previous = '';
   for (const { 0: cluster, index } of text.matchAll(CLUSTER)) {
-    const length = lengths.get(cluster) ?? tokenizer.normalize(cluster).length;
-    lengths.set(cluster, length);
-    for (let done = 0; done < length; done += 1) {
+    const end = index + cluster.length;
+    // Neighbours may compose, as the Korean letters ㅋ and ㅠ do, and the halves of the Thai vowel AM.
+    const mayCompose = NOT_ASCII.test(cluster) && previous.length <= MAX_COMPOSED_LENGTH;
+    const added = mayCompose
+      ? lengthOf(previous + cluster) - lengthOf(previous)
+      : lengthOf(cluster);
+    const composes = added < lengthOf(cluster);
+    if (composes) ends[ends.length - 1] = end;
+    previous = composes || added === 0 ? previous + cluster : cluster;
+    for (let done = 0; done < added; done += 1) {
       starts.push(index);
-      ends.push(index + cluster.length);
+      ends.push(end);
     }
   }
   return ranges.map(([start, end]) => [starts[start] ?? text.length, ends[end - 1] ?? text.length]);

@@ -174,6 +174,16 @@ it.each([
   expect(index.highlight(query, { body }).map(({ text }) => text)).toEqual(texts);
 });
 
+it('characters that compose with their neighbours do not shift a later highlight', async () => {
+  const index = await reopen({});
+  const unit = fc.constantFrom(...'ㅋㅠ가ㄳﾡￂท\u0e4dาe\u0301\u200d\u00adİΣ½ｶﾞ😀 ');
+  const property = fc.property(fc.string({ unit, maxLength: 20 }), (before) => {
+    const matches = index.highlight('word', { body: `${before} word ${before}` });
+    expect(matches).toMatchObject([{ start: before.length + 1, text: 'word' }]);
+  });
+  fc.assert(property, { numRuns: 300, examples: [['ㅋㅋㅠㅠ'], ['ท\u0e4dา']] });
+});
+
 it('a highlight names its field and item', async () => {
   const index = await reopen({ fields: { title: 1, tags: 1 } });
   expect(index.highlight('tags:b', { title: 'b', tags: ['a', 'a b'] })).toEqual([
