@@ -14,7 +14,7 @@ export { fnv1a, fnv1a64, fnv1a64Halves } from './hash/fnv1a.ts';
 export type { Key } from './hash/key.ts';
 export { murmur3 } from './hash/murmur3.ts';
 export { xxh32 } from './hash/xxh32.ts';
-export { xxh64, xxh64Halves } from './hash/xxh64.ts';
+export { IncrementalXxh64, xxh64, xxh64Halves } from './hash/xxh64.ts';
 export { HashRing, type HashRingOptions } from './hash-ring.ts';
 export { Jump, type JumpOptions } from './jump.ts';
 export { Ketama, type KetamaOptions } from './ketama.ts';

@@ -25,14 +25,63 @@ export function xxh64Halves(key: Key, seed = 0): Uint32Array {
   const bytes = bytesOf(key, seed);
   const length = byteLength;
   const striped = length >= 32 ? length & ~31 : 0;
-  if (striped > 0) hashStripes(bytes, striped, seed);
+  if (striped > 0) {
+    startLanes(seed);
+    hashStripes(bytes, 0, striped);
+  }
+  return finish(bytes, striped, length, length, seed);
+}
+
+/** {@link xxh64} with the seed 0, of bytes that arrive in parts. It keeps fewer than 32 of them. */
+export class IncrementalXxh64 {
+  readonly #state: Uint32Array;
+  /** The bytes after the last whole stripe. */
+  readonly #rest = new Uint8Array(32);
+  #length = 0;
+
+  constructor() {
+    startLanes(0);
+    this.#state = state.slice();
+  }
+
+  /** Appends bytes. */
+  update(bytes: Uint8Array): void {
+    if (!(bytes instanceof Uint8Array)) throw new TypeError('update: bytes must be a Uint8Array');
+    const kept = this.#length % 32;
+    this.#length += bytes.length;
+    this.#rest.set(bytes.subarray(0, 32 - kept), kept);
+    if (kept + bytes.length < 32) return;
+    const end = bytes.length - (this.#length % 32);
+    state.set(this.#state);
+    hashStripes(this.#rest, 0, 32);
+    hashStripes(bytes, 32 - kept, end);
+    this.#state.set(state);
+    this.#rest.set(bytes.subarray(end));
+  }
+
+  /** The hash of all bytes so far. */
+  digest(): bigint {
+    state.set(this.#state);
+    return toBigInt(finish(this.#rest, 0, this.#length % 32, this.#length, 0), HASH);
+  }
+}
+
+/** Mixes the lanes, and the bytes after the last stripe, of an input with `length` bytes. */
+function finish(
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  length: number,
+  seed: number,
+): Uint32Array {
+  if (length >= 32) mergeLanes();
   else {
     set(HASH, seed, 0);
     add(state, HASH, ...PRIME5);
   }
-  add(state, HASH, length, 0);
-  let at = striped;
-  for (; at + 8 <= length; at += 8) {
+  add(state, HASH, length >>> 0, Math.floor(length / 2 ** 32));
+  let at = start;
+  for (; at + 8 <= end; at += 8) {
     set(LANE, 0, 0);
     round(LANE, bytes, at);
     xor(state[LANE]!, state[LANE + 1]!);
@@ -40,7 +89,7 @@ export function xxh64Halves(key: Key, seed = 0): Uint32Array {
     multiply(state, HASH, ...PRIME1);
     add(state, HASH, ...PRIME4);
   }
-  if (at + 4 <= length) {
+  if (at + 4 <= end) {
     set(LANE, wordAt(bytes, at), 0);
     multiply(state, LANE, ...PRIME1);
     xor(state[LANE]!, state[LANE + 1]!);
@@ -49,7 +98,7 @@ export function xxh64Halves(key: Key, seed = 0): Uint32Array {
     add(state, HASH, ...PRIME3);
     at += 4;
   }
-  for (; at < length; at += 1) {
+  for (; at < end; at += 1) {
     set(LANE, bytes[at]!, 0);
     multiply(state, LANE, ...PRIME5);
     xor(state[LANE]!, state[LANE + 1]!);
@@ -64,7 +113,7 @@ export function xxh64Halves(key: Key, seed = 0): Uint32Array {
   return state;
 }
 
-function hashStripes(bytes: Uint8Array, end: number, seed: number): void {
+function startLanes(seed: number): void {
   for (const lane of LANES) set(lane, seed, 0);
   const [first, second, , last] = LANES;
   add(state, first, ...PRIME1);
@@ -73,9 +122,15 @@ function hashStripes(bytes: Uint8Array, end: number, seed: number): void {
   // Subtracts the first prime by adding its two's complement.
   add(state, last, ~PRIME1[0] >>> 0, ~PRIME1[1] >>> 0);
   add(state, last, 1, 0);
-  for (let at = 0; at < end; at += 32) {
+}
+
+function hashStripes(bytes: Uint8Array, start: number, end: number): void {
+  for (let at = start; at < end; at += 32) {
     for (let i = 0; i < 4; i += 1) round(LANES[i]!, bytes, at + 8 * i);
   }
+}
+
+function mergeLanes(): void {
   set(HASH, 0, 0);
   for (let i = 0; i < 4; i += 1) {
     set(LANE, state[LANES[i]!]!, state[LANES[i]! + 1]!);

@@ -7,6 +7,7 @@ import {
   fnv1a,
   fnv1a64,
   fnv1a64Halves,
+  IncrementalXxh64,
   murmur3,
   xxh32,
   xxh64,
@@ -132,4 +133,16 @@ describe('keys', () => {
       expect(() => hash('a', -1)).toThrow(RangeError);
     }
   });
+});
+
+it('xxh64 is the same for bytes that arrive in parts', () => {
+  const bytes = Uint8Array.from({ length: 200 }, (_, at) => at * 37);
+  for (const size of [1, 5, 31, 32, 33, 64, 77]) {
+    const hash = new IncrementalXxh64();
+    for (let at = 0; at < bytes.length; at += size) {
+      expect(hash.digest()).toBe(xxh64(bytes.subarray(0, at)));
+      hash.update(bytes.subarray(at, at + size));
+    }
+    expect(hash.digest()).toBe(xxh64(bytes));
+  }
 });

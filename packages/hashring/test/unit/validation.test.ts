@@ -80,6 +80,10 @@ sweepValidation(hashring, {
   fnv1a64Halves: hash,
   murmur3: hash,
   xxh32: hash,
+  IncrementalXxh64: {
+    args: () => [],
+    methods: { update: { args: () => [Uint8Array.of(1)] }, digest: { args: () => [] } },
+  },
   xxh64: hash,
   xxh64Halves: hash,
 });

@@ -42,6 +42,24 @@ it.each(CODECS)('a truncated .%s file never passes as complete', async (extensio
   }
 });
 
+it('damage to a Zstandard file with a checksum never yields other rows', async () => {
+  // Written by the zstd command.
+  const hex =
+    '28b52ffd0458f101006e0a313030300a313030370a313031340a313032310a313032380a31' +
+    '3033350a313034320a313034390a313035360a313036330a313037300a313037370a28f78152';
+  const file = Buffer.from(hex, 'hex');
+  const rows = Array.from({ length: 12 }, (_, at) => 1_000 + 7 * at);
+  const skippable = Buffer.from('5a2a4d1802000000ffff', 'hex');
+  expect(await read('a.csv.zst', Buffer.concat([file, skippable]))).toEqual(rows);
+  for (let at = 6; at < file.length; at += 1) {
+    const damaged = Buffer.from(file);
+    damaged[at]! ^= 1;
+    const result = await read('a.csv.zst', damaged).catch((error: Error) => error);
+    if (result instanceof Error) expect(result.message).toContain('compression is damaged');
+    else expect(result).toEqual(rows);
+  }
+});
+
 it.each([
   ['a.csv.bz2', '425a6839314159265359', /compressed with bzip2/],
   ['a.jsonl.xz', 'fd377a585a000004e6d6', /compressed with xz/],

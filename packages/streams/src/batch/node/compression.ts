@@ -2,11 +2,9 @@
 import { pipeline, Readable, type Transform } from 'node:stream';
 import { createGunzip, createGzip } from 'node:zlib';
 import { containerOf, InputError } from '@ds/internal/records';
+import { unzstd, ZstandardError } from './zstandard.ts';
 
 type Bytes = AsyncIterable<Uint8Array>;
-
-/** Four bytes of Zstandard may expand to 128 KiB, and each piece is decoded in one step. */
-const ZSTD_PIECE_BYTES = 2_048;
 
 /** Recognises gzip and Zstandard by their first bytes, whatever the file's name. */
 export async function* decompressed(bytes: Bytes): Bytes {
@@ -18,7 +16,7 @@ export async function* decompressed(bytes: Bytes): Bytes {
     yield* { [Symbol.asyncIterator]: () => chunks };
   })();
   const codec = containerOf(first.value)?.name;
-  yield* codec === 'gzip' ? gunzipped(all) : codec === 'zstd' ? unzstd(all) : all;
+  yield* codec === 'gzip' ? gunzipped(all) : codec === 'zstd' ? fromZstandard(all) : all;
 }
 
 export function gzipped(bytes: Bytes): Bytes {
@@ -46,22 +44,10 @@ async function* gunzipped(bytes: Bytes): Bytes {
   }
 }
 
-async function* unzstd(bytes: Bytes): Bytes {
-  const { Decompress } = await import('fzstd');
-  const output: Uint8Array[] = [];
-  const decoder = new Decompress((block) => void output.push(block));
-  const push = (piece: Uint8Array, isLast: boolean): Uint8Array[] => {
-    try {
-      decoder.push(piece, isLast);
-    } catch (error) {
-      throw corrupt('Zstandard', error);
-    }
-    return output.splice(0);
-  };
-  for await (const chunk of bytes) {
-    for (let at = 0; at < chunk.length; at += ZSTD_PIECE_BYTES) {
-      yield* push(chunk.subarray(at, at + ZSTD_PIECE_BYTES), false);
-    }
+async function* fromZstandard(bytes: Bytes): Bytes {
+  try {
+    yield* unzstd(bytes);
+  } catch (error) {
+    throw error instanceof ZstandardError ? corrupt('Zstandard', error) : error;
   }
-  yield* push(new Uint8Array(), true);
 }
