@@ -73,7 +73,9 @@ export class Ownership {
       this.isDeferring = true;
       this.#sample = { owner, atMs };
     } else {
-      const expected = (atMs - sample.atMs) / (STALL_LATENCIES * owner.commitMs);
+      // An owner may have crashed just after a stall of the journal raised its latency.
+      const stallMs = Math.min(STALL_LATENCIES * owner.commitMs, this.#maxWaitMs);
+      const expected = (atMs - sample.atMs) / stallMs;
       if (expected >= 1) {
         this.isDeferring = owner.commits - sample.owner.commits >= Math.floor(expected);
         this.#sample = { owner, atMs };
