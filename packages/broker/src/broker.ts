@@ -269,11 +269,12 @@ export class Broker<Tx = Transaction> implements AsyncDisposable {
   async #readCatalog(): Promise<void> {
     const after = this.#catalogVersion || undefined;
     const records = await this.#session.records({ stream: CATALOG, after });
-    const oldEntry = records.findLast(isOfEarlierRelease);
-    if (oldEntry) {
+    const oldEntryVersion = records.findLast(isOfEarlierRelease)?.version ?? 0;
+    this.#oldEntryVersion = Math.max(this.#oldEntryVersion, oldEntryVersion);
+    // Another process may have finished the upgrade since the last call.
+    if (this.#upgradeVersion < this.#oldEntryVersion) {
       const upgrade = await this.#session.last(UPGRADES);
       if (upgrade) this.#upgradeVersion = dataOf<Upgrade>(upgrade, 'upgrade').catalogVersion;
-      this.#oldEntryVersion = Math.max(this.#oldEntryVersion, oldEntry.version);
     }
     for (const record of records) {
       this.#catalog.set(record.id ?? '', record);
@@ -341,7 +342,9 @@ export class Broker<Tx = Transaction> implements AsyncDisposable {
     const records = [{ type: 'upgrade', data: { format: FORMAT, catalogVersion } }];
     await this.#session.append([{ stream: UPGRADES, records }]);
     this.#upgradeVersion = catalogVersion;
-    for (const name of names) await startArchiving(name, this.#queuePorts());
+    // An empty log needs the record too, for the workers that opened it before the upgrade.
+    const ports = { ...this.#queuePorts(), isUpgraded: () => false };
+    for (const name of names) await startArchiving(name, ports);
   }
 
   /** Gives access to a queue's streams without opening the queue. */

@@ -270,7 +270,9 @@ export class Backlog {
   }
 
   #countersAfter({ counters, isDeletion, replayFrom }: Changes): Counters {
-    if (isDeletion) return { ...counters, isArchiving: this.#startsArchiving };
+    if (isDeletion) {
+      return { ...counters, isArchiving: counters.isArchiving ?? this.#startsArchiving };
+    }
     // Earlier releases write no `replayFrom`, and copy the counters that they do not know.
     return replayFrom === undefined ? { ...counters, isArchiving: undefined } : counters;
   }

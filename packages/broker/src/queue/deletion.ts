@@ -21,7 +21,10 @@ export async function deleteQueue(log: QueueLog): Promise<void> {
     const ended = (await log.head(log.archive)) > 0 ? await log.endArchive() : undefined;
     const version = await log.head(log.stream);
     const last = await log.record({ stream: log.stream, reverse: true });
-    const { sequence = 0, token = 0, admitted = 0 } = last ? readChanges(last).counters : {};
+    const changes = last && readChanges(last);
+    const { sequence = 0, token = 0, admitted = 0 } = changes?.counters ?? {};
+    // An earlier release copies the flag without honouring it, and writes no `replayFrom`.
+    const isOfThisRelease = changes?.replayFrom !== undefined || changes?.isDeletion;
     // The newest records may be the lost ones. Each has issued fewer numbers than this.
     const lost = Math.max(0, version - (last?.version ?? 0)) * BATCH_SIZE;
     const counters = {
@@ -30,6 +33,7 @@ export async function deleteQueue(log: QueueLog): Promise<void> {
       admitted: Math.max(admitted, yielded),
       completed: 0,
       live: 0,
+      isArchiving: isOfThisRelease ? changes.counters.isArchiving : undefined,
     };
     const data: Changes = {
       format: 2,

@@ -85,6 +85,24 @@ it('a producer of an earlier release stops archiving until the upgrade is finish
   }
 });
 
+it.each(['empty', 'deleted', 'new'])(
+  'a process that started before the end of the upgrade archives in a queue that is %s',
+  async (kind) => {
+    const { journal, start, clock } = await setUp(RETAINED);
+    const records = [{ type: 'queue', id: 'queue/q', data: { format: 1, name: 'q' } }];
+    await journal.append([{ stream: 'ds-broker/catalog', records }]);
+    const running = await start();
+    const { broker: operator } = await start();
+    await operator.finishUpgrade();
+    if (kind === 'deleted') await operator.deleteQueue('q');
+    const queue = kind === 'new' ? await running.broker.queue('new', RETAINED) : running.queue;
+    await queue.addMany(jobs(3));
+    queue.work(() => 1);
+    await clock.run(100);
+    expect(await journal.head(`ds-completed/${queue.name}`)).toBe(3);
+  },
+);
+
 it('jobs that are too large for the append that completes them are archived later', async () => {
   const { start, clock, journal } = await setUp(RETAINED);
   const { queue } = await start();
