@@ -97,7 +97,7 @@ export async function openRaftReplica(context: ReplicaContext): Promise<Replica>
   });
   const { kv, node } = group;
   const preferred = new PreferredLeader(context);
-  let isForcing = false;
+  let forcing: Promise<void> | undefined;
   let wasForced = false;
 
   const isStale = (): boolean =>
@@ -145,7 +145,7 @@ export async function openRaftReplica(context: ReplicaContext): Promise<Replica>
       };
     },
     isDue(shard) {
-      if (isForcing) return false;
+      if (forcing !== undefined) return false;
       if (isStale()) return withoutMember(shard, self) !== shard;
       const { role, members: present, configuration } = node.status();
       const isExact = [present, configuration.voters].every((ids) =>
@@ -208,20 +208,23 @@ export async function openRaftReplica(context: ReplicaContext): Promise<Replica>
       };
       // Proves that the control plane answers, before anything changes.
       await context.updateShard((unchanged) => unchanged, signal);
-      isForcing = true;
-      try {
-        await group.close();
-        await forceNewReplica({
-          ...{ self, fileSystem: parts.fileSystem, random: parts.random },
-          clusterId: `${context.store().id}/${index}`,
-          directory: `${parent}/${index}`,
-          openStore: ({ directory }) => context.openEngine(directory),
-        });
-        // Last, so that after a crash the shard still lacks its quorum, and can be forced again.
-        await context.updateShard(alone, signal);
-      } finally {
-        wasForced = true;
-      }
+      // A repeated command must not open the files while the replica is being reopened.
+      forcing ??= (async () => {
+        try {
+          await group.close();
+          await forceNewReplica({
+            ...{ self, fileSystem: parts.fileSystem, random: parts.random },
+            clusterId: `${context.store().id}/${index}`,
+            directory: `${parent}/${index}`,
+            openStore: ({ directory }) => context.openEngine(directory),
+          });
+          // Last, so that after a crash the shard still lacks its quorum, and can be forced again.
+          await context.updateShard(alone, signal);
+        } finally {
+          wasForced = true;
+        }
+      })();
+      await forcing;
     },
     close: () => group.close().finally(() => release(context, groups)),
   };
