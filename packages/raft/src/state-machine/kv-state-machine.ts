@@ -519,7 +519,10 @@ function readRange(store: Reader, bounds: Bounds = {}): Iterable<Entry> {
 }
 
 function* withoutSpace(entries: Iterable<Entry>): Generator<Entry> {
-  for (const { key, value } of entries) yield { key: key.subarray(1), value };
+  for (const { key, value } of entries) {
+    // V8 keeps up to 64 bytes on the heap, and must move them off it for a view.
+    yield { key: key.length <= 64 ? key.slice(1) : key.subarray(1), value };
+  }
 }
 
 /**

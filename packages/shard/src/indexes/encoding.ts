@@ -32,6 +32,7 @@ const DATE = 0x50;
 const STRING = 0x60;
 const BYTES = 0x70;
 const MAX_BIGINT_BYTES = 255;
+const PLAIN = /^[ -~]*$/;
 
 const encoder = /* @__PURE__ */ new TextEncoder();
 const decoder = /* @__PURE__ */ new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
@@ -89,7 +90,8 @@ function writePart(out: ByteWriter, part: unknown): void {
     throw new TypeError(
       `a part of an index key must be null, a boolean, number, bigint, string, Date or Uint8Array, got ${show(part)}`,
     );
-  } else if (part.isWellFormed()) writeEscaped(out, STRING, encoder.encode(part));
+  } else if (PLAIN.test(part)) writePlain(out, part);
+  else if (part.isWellFormed()) writeEscaped(out, STRING, encoder.encode(part));
   else throw new TypeError('an index key must be well-formed Unicode, got a lone surrogate');
 }
 
@@ -150,6 +152,14 @@ function writeEscaped(out: ByteWriter, tag: number, bytes: Uint8Array): void {
     out.byte(byte);
     if (byte === 0) out.byte(0xff);
   }
+  out.byte(0);
+  out.byte(1);
+}
+
+/** The same for a string that needs neither UTF-8 nor escapes. */
+function writePlain(out: ByteWriter, text: string): void {
+  out.byte(STRING);
+  for (let at = 0; at < text.length; at += 1) out.byte(text.charCodeAt(at));
   out.byte(0);
   out.byte(1);
 }

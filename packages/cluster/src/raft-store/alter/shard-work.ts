@@ -1,7 +1,7 @@
 /**
  * The bulk work of an alteration: filling an index, and moving keys between shards. Every step is
- * small and idempotent. Between two steps of a pass is a rest as long as a step, so the store keeps
- * serving.
+ * small and idempotent. Between two steps of a pass is a rest of half a step's time, so the store
+ * keeps serving.
  *
  * The work has batchers of its own. A shard holds a new configuration back until its prepared parts
  * are resolved, and this process's resolves must not queue behind that, nor its writes behind imports.
@@ -12,21 +12,24 @@ import { KvError } from '@ds/kv';
 import { Batcher } from '../coordinator/batcher.ts';
 import { fetchChanges } from '../coordinator/change-feed.ts';
 import { ClaimHolder } from '../coordinator/claim-holder.ts';
+import type { Addition } from '../coordinator/global-entries.ts';
+import type { Row } from '../coordinator/item-reader.ts';
+import type { Plan } from '../coordinator/plan.ts';
 import { Rounds } from '../coordinator/rounds.ts';
 import type { Call } from '../coordinator/router.ts';
 import type { Config, IndexConfig, Layout } from '../format/config.ts';
 import { entriesOf, entryPrefix, recordPrefix } from '../format/index-entries.ts';
 import { encodeItem, type StoredItem } from '../format/items.ts';
 import { after, type Key, restOf, SPACE, type Span, spanOf } from '../format/keys.ts';
-import type { Operation, Outcome, Sweep } from '../format/operations.ts';
+import type { Check, Operation, Outcome, Sweep } from '../format/operations.ts';
 import { shardOf, shardSpansOf } from '../format/placement.ts';
 import type { RaftStore } from '../raft-store.ts';
 
 /** Reports a finished step: its number of keys, and where a new driver would resume. */
 export type Checkpoint = (keys: number, next: Key) => Promise<void>;
 
-const COPY_ROWS = 1_000;
-const BACKFILL_ROWS = 400;
+const COPY_ROWS = 5_000;
+const BACKFILL_ROWS = 2_500;
 const BACKFILL_BYTES = 2 ** 20;
 const MAX_REST_MS = 250;
 const CONTENDED_MS = 250;
@@ -82,25 +85,9 @@ export class ShardWork {
         const spans = (layout: Layout) => shardSpansOf(layout, span);
         const scan = { spans, limit: BACKFILL_ROWS, reverse: false, maxBytes: BACKFILL_BYTES };
         const { rows, mayContinue } = await reader.scan(scan, 'linearizable', this.#call());
-        const indexed = rows.filter(
-          ({ key, item }) => entriesOf([index], key, item.value).length > 0,
-        );
-        const plan = {
-          checks: indexed.map(({ key, item }) => ({
-            key,
-            type: 'version' as const,
-            version: item.version,
-          })),
-          writes: [],
-          backfill: {
-            index,
-            records: indexed.map(({ key, item }) => ({ key, value: item.value })),
-          },
-        };
-        if (
-          indexed.length > 0 &&
-          !(await committer.commit(plan, this.#call(), { claims })).isCommitted
-        ) {
+        const plan = backfillOf(index, rows);
+        const isEmpty = plan.checks.length === 0;
+        if (!isEmpty && !(await committer.commit(plan, this.#call(), { claims })).isCommitted) {
           const parts = committer.partsOf(plan);
           if (!claims.covers(parts)) await claims.acquire(plan, parts, this.#call());
           continue;
@@ -274,12 +261,23 @@ export class ShardWork {
 
   #rest(startMs: number): Promise<void> {
     const { clock } = this.#store.router;
-    return sleep(clock, Math.min(MAX_REST_MS, clock.monotonic() - startMs), this.#signal);
+    return sleep(clock, Math.min(MAX_REST_MS, (clock.monotonic() - startMs) / 2), this.#signal);
   }
 
   #call(): Call {
     return this.#store.router.begin(this.#signal);
   }
+}
+
+function backfillOf(index: IndexConfig, rows: readonly Row[]): Plan {
+  const checks: Check[] = [];
+  const backfill: Addition[] = [];
+  for (const { key, item } of rows) {
+    const entries = entriesOf([index], key, item.value);
+    if (entries.length > 0) checks.push({ key, type: 'version', version: item.version });
+    for (const entry of entries) backfill.push({ entry, record: key });
+  }
+  return { checks, writes: [], backfill };
 }
 
 function deposed(shard: number): KvError {

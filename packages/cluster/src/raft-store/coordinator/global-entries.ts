@@ -61,7 +61,7 @@ export async function withEntries(
   const covered = plan.writes.filter(({ key }) => isCovered(indexes, key));
   const formers = await Promise.all(covered.map(({ key }) => read(key)));
   const ownChecks = new Set<Check>();
-  const additions: Addition[] = [];
+  const additions: Addition[] = [...(plan.backfill ?? [])];
   /** By entry: the record that gives it up. */
   const removals = new Map<Key, Key>();
   for (const [position, { type, key, value }] of covered.entries()) {
@@ -74,11 +74,6 @@ export async function withEntries(
     const after = entriesOf(indexes, key, type === 'put' ? value : undefined);
     for (const entry of missingFrom(after, before)) removals.set(entry.key, key);
     for (const entry of missingFrom(before, after)) additions.push({ entry, record: key });
-  }
-  for (const { key, value } of plan.backfill?.records ?? []) {
-    for (const entry of entriesOf([plan.backfill!.index], key, value)) {
-      additions.push({ entry, record: key });
-    }
   }
 
   const writes = [...plan.writes];

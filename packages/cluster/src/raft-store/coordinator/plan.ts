@@ -1,6 +1,7 @@
 /** What a commit checks and writes, and its division into the parts that shards receive. */
 import { NOTHING } from '../format/codec.ts';
-import type { Config, IndexConfig } from '../format/config.ts';
+import type { Config } from '../format/config.ts';
+import type { IndexEntry } from '../format/index-entries.ts';
 import type { Key } from '../format/keys.ts';
 import {
   bytesOfCheck,
@@ -31,13 +32,8 @@ export interface Plan {
   /** For the work that a claim's holder may itself be waiting for. */
   readonly bypassesClaims?: boolean | undefined;
   readonly useReserve?: boolean | undefined;
-  /** Records whose entries are added to a new global index. `checks` has their versions. */
-  readonly backfill?:
-    | {
-        readonly index: IndexConfig;
-        readonly records: readonly { readonly key: Key; readonly value: Uint8Array }[];
-      }
-    | undefined;
+  /** The entries that are added to a new global index. `checks` has the versions of their records. */
+  readonly backfill?: readonly { readonly entry: IndexEntry; readonly record: Key }[] | undefined;
 }
 
 export interface PlannedPart {

@@ -3,6 +3,8 @@ import { ByteReader, ByteWriter, byteString } from '@ds/internal';
 import { type Key, MAX_KEY_BYTES } from './keys.ts';
 
 export const NOTHING: Uint8Array = new Uint8Array(0);
+/** V8 keeps an array of this size on the heap, and must move it off for a view or a native call. */
+export const ON_HEAP_BYTES = 64;
 const textEncoder = new TextEncoder();
 const textDecoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
@@ -74,5 +76,12 @@ export function utf8(text: string): Uint8Array {
 }
 
 export function textOf(bytes: Uint8Array): string {
-  return textDecoder.decode(bytes);
+  return bytes.length <= ON_HEAP_BYTES && isAscii(bytes)
+    ? byteString(bytes)
+    : textDecoder.decode(bytes);
+}
+
+function isAscii(bytes: Uint8Array): boolean {
+  for (let at = 0; at < bytes.length; at += 1) if (bytes[at]! > 0x7f) return false;
+  return true;
 }

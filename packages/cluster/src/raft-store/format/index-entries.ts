@@ -58,7 +58,9 @@ export function entriesOf(
 ): readonly IndexEntry[] {
   if (value === undefined || !isCovered(indexes, key)) return NO_ENTRIES;
   const document = parseDocument(value);
-  return indexes.flatMap((index) => entriesIn(index, key, document));
+  const entries: IndexEntry[] = [];
+  for (const index of indexes) entries.push(...entriesIn(index, key, document));
+  return entries;
 }
 
 /** The entries of a stored value. One that predates an index may be unindexable, and has none. */
@@ -69,14 +71,15 @@ export function storedEntriesOf(
 ): readonly IndexEntry[] {
   if (value === undefined || !isCovered(indexes, key)) return NO_ENTRIES;
   const document = parseDocument(value);
-  return indexes.flatMap((index) => {
+  const entries: IndexEntry[] = [];
+  for (const index of indexes) {
     try {
-      return entriesIn(index, key, document);
+      entries.push(...entriesIn(index, key, document));
     } catch (error) {
-      if (error instanceof UnindexableError) return [];
-      throw error;
+      if (!(error instanceof UnindexableError)) throw error;
     }
-  });
+  }
+  return entries;
 }
 
 /** The entries of `some` that `others` lacks. */
@@ -115,7 +118,9 @@ function entriesIn(index: IndexConfig, key: Key, document: unknown): IndexEntry[
     if (indexKeys.length * parts.length > MAX_ENTRIES_PER_INDEX) {
       reject(`its arrays give more than ${MAX_ENTRIES_PER_INDEX} entries`);
     }
-    indexKeys = indexKeys.flatMap((leading) => parts.map((part) => [...leading, part]));
+    const longer: IndexPart[][] = [];
+    for (const leading of indexKeys) for (const part of parts) longer.push([...leading, part]);
+    indexKeys = longer;
   }
   return indexKeys.map((parts) => {
     const encoded = encodeIndexKey(parts);
@@ -132,10 +137,14 @@ function entriesIn(index: IndexConfig, key: Key, document: unknown): IndexEntry[
 function partsAt(document: unknown, path: string): IndexPart[] {
   let values: unknown[] = [document];
   for (const name of path.split('.')) {
-    values = values.flatMap((value) => {
-      const hasField = typeof value === 'object' && value !== null && Object.hasOwn(value, name);
-      return hasField ? (value as Record<string, unknown>)[name] : [];
-    });
+    const fields: unknown[] = [];
+    for (const value of values) {
+      if (typeof value !== 'object' || value === null || !Object.hasOwn(value, name)) continue;
+      const field = (value as Record<string, unknown>)[name];
+      if (Array.isArray(field)) for (const element of field) fields.push(element);
+      else fields.push(field);
+    }
+    values = fields;
   }
   const parts = new Set<IndexPart>();
   for (const value of values) {

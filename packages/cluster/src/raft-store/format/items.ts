@@ -1,6 +1,6 @@
 /** The stored form of a value or index entry, and of a record in the change log. */
 import { ByteReader, pooledBytes, varintBytes, writeVarint } from '@ds/internal';
-import { type Decoder, type Encoder, NOTHING } from './codec.ts';
+import { type Decoder, type Encoder, NOTHING, ON_HEAP_BYTES } from './codec.ts';
 import type { Key } from './keys.ts';
 
 export interface Item {
@@ -23,16 +23,17 @@ export function encodeItem({ version, expiresAtMs, isLegacyIntent, value }: Item
   return bytes;
 }
 
-/** The value is a view of `bytes`. */
+/** The value may be a view of `bytes`. */
 export function decodeItem(bytes: Uint8Array): Item {
   const input = new ByteReader(bytes);
   const version = input.integer();
   const attributes = input.integer();
+  const start = bytes.length - input.remaining;
   return {
     version,
     expiresAtMs: Math.floor(attributes / 2),
     isLegacyIntent: attributes % 2 === 1,
-    value: input.bytes(input.remaining),
+    value: bytes.length <= ON_HEAP_BYTES ? bytes.slice(start) : bytes.subarray(start),
   };
 }
 

@@ -19,12 +19,19 @@ export interface ShardSpan extends Span {
 }
 
 const DATA = spanOf(SPACE.data);
+/** Of the encoding of index keys in `@ds/shard`. */
+const STRING_TAG = '\x60';
+const STRING_END = '\0\x01';
 
 /** The shard of a data key or of a global index entry. */
 export function shardOf(layout: Layout, key: Key): number {
   const { shards, splitAt } = layout;
   if (shards === 1) return 0;
   if (key[0] === SPACE.globalIndex) {
+    // A string, the usual first part, is hashed where it stands.
+    const end =
+      key[INDEX_PREFIX_BYTES] === STRING_TAG ? key.indexOf(STRING_END, INDEX_PREFIX_BYTES) : -1;
+    if (end >= 0) return jump(hash(key, INDEX_PREFIX_BYTES, end + STRING_END.length), shards);
     const [first] = decodeIndexKey(bytesOf(key, INDEX_PREFIX_BYTES)).parts;
     return shardOfFirstPart(layout, encodeLeadingParts(first ?? null));
   }

@@ -19,7 +19,7 @@ import { serves } from '../format/placement.ts';
 import { changeKey, type Row, type ShardState } from './shard-state.ts';
 import { unsettled } from './validation.ts';
 
-const SWEEP_KEYS = 500;
+const SWEEP_KEYS = 4_000;
 const SWEEP_BYTES = 2 ** 20;
 const DONE = outcome('ok');
 const STALE = outcome('stale');
@@ -77,7 +77,8 @@ export function sweep(state: ShardState, changes: Transaction, step: Sweep): Out
     for (const { key } of rows) changes.delete(bytesOf(key));
   } else {
     if (config.previous) return STALE;
-    for (const row of rows) if (!state.isOwnRow(row)) state.store(changes, row.key, undefined);
+    for (const row of rows)
+      if (!state.isOwnRow(row)) state.store(changes, row.key, undefined, row.item);
   }
   return outcome('ok', rows.length, 0, next);
 }

@@ -128,12 +128,18 @@ export class ShardState {
   /**
    * Changes an item without logging it, as a move does. Returns its encoding, which is empty after
    * a delete, or undefined if there was nothing to delete.
+   * @param known the stored item, if the caller has just read it
    */
-  store(changes: Transaction, key: Key, item: Item | undefined): Uint8Array | undefined {
+  store(
+    changes: Transaction,
+    key: Key,
+    item: Item | undefined,
+    known?: Item,
+  ): Uint8Array | undefined {
     const { counters } = this;
     const isIndexed = this.localIndexes.length > 0 && isCovered(this.localIndexes, key);
     const needsFormer = item === undefined || isIndexed || counters.mayExpire;
-    const former = needsFormer ? this.item(changes, key) : undefined;
+    const former = known ?? (needsFormer ? this.item(changes, key) : undefined);
     if (item === undefined && former === undefined) return undefined;
     if (isIndexed) this.#replaceEntries(changes, key, former, item);
     if (former?.expiresAtMs) changes.delete(expiryKey(former.expiresAtMs, key));
