@@ -7,6 +7,7 @@ import { type CaughtBug, hunt, type SoakOptions } from '@ds/sim';
 import type { FenceOptions, LockHandle, WaitOptions, WriteOptions } from '../src/index.ts';
 import { ClusterMember, type MemberParts } from '../src/member.ts';
 import { BACKUP_PLANTS } from './backup/plants.ts';
+import { OPERATIONS_PLANTS } from './operations/plants.ts';
 import { CONVERSION_PLANTS } from './raft-store/conversion-plants.ts';
 import { RAFT_STORE_PLANTS } from './raft-store/plants.ts';
 import { runJournal } from './simulation/journal-scenario.ts';
@@ -139,6 +140,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   ...BACKUP_PLANTS,
   ...RAFT_STORE_PLANTS,
   ...CONVERSION_PLANTS,
+  ...OPERATIONS_PLANTS,
   'a plain write replaces the intent of a transaction': plant(runStoresWith, neverMarksShards),
   'a move settles before its data is copied': plant(runStoresWith, settlesBeforeCopying),
 };

@@ -1,5 +1,10 @@
-/** `npm run soak -- cluster`: each seed runs four scenarios, and some those of stores and backups. */
+/**
+ * `npm run soak -- cluster`: each seed runs four scenarios of the cluster's own state, and some seeds
+ * the costlier ones of stores. `--scenario NAME` runs one of those for every seed.
+ */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
+import { runOperations } from './operations/scenario.ts';
+import { runRaftStore } from './raft-store/scenario.ts';
 import { runBackup } from './simulation/backup-scenario.ts';
 import { runJournal } from './simulation/journal-scenario.ts';
 import { runRecovery } from './simulation/recovery-scenario.ts';
@@ -7,17 +12,29 @@ import { runRing } from './simulation/ring-scenario.ts';
 import { runCluster } from './simulation/scenario.ts';
 import { runStores } from './stores/scenario.ts';
 
-/** A run of the stores takes as long as about 50 of the others. */
-const STORES_EVERY = 50;
-const BACKUP_EVERY = 100;
+/** By name: a scenario of stores, and one of how many seeds runs it. */
+const COSTLY: Readonly<Record<string, [run: (seed: number) => Promise<object>, every: number]>> = {
+  operations: [(seed) => runOperations(seed), 20],
+  'raft-store': [runRaftStore, 50],
+  stores: [runStores, 50],
+  backup: [runBackup, 100],
+};
 
-export function run(options: SoakOptions): Promise<SoakResult> {
-  return soak(options, async (seed) => ({
-    ...(seed % STORES_EVERY === 0 && (await runStores(seed / STORES_EVERY))),
-    ...(seed % BACKUP_EVERY === 0 && (await runBackup(seed / BACKUP_EVERY))),
-    ...(await runJournal(seed)),
-    ...(await runRecovery(seed)),
-    ...(await runRing(seed)),
-    ...(await runCluster(seed)),
-  }));
+export const scenarios: readonly string[] = Object.keys(COSTLY);
+
+export function run(options: SoakOptions, scenario?: string): Promise<SoakResult> {
+  if (scenario !== undefined) return soak(options, COSTLY[scenario]![0]);
+  return soak(options, async (seed) => {
+    const counts = {};
+    for (const [runCostly, every] of Object.values(COSTLY)) {
+      if (seed % every === 0) Object.assign(counts, await runCostly(seed / every));
+    }
+    return {
+      ...counts,
+      ...(await runJournal(seed)),
+      ...(await runRecovery(seed)),
+      ...(await runRing(seed)),
+      ...(await runCluster(seed)),
+    };
+  });
 }

@@ -18,6 +18,9 @@ const FIRST_SEEDS: Record<string, number> = {
   'a prepared part does not lock what it has read': 0,
   'a cutover does not replay the last changes': 3,
   'a converted store reuses versions': 0,
+  'a new global index gets no entries for existing records': 0,
+  'a member is removed without handing over its replicas': 1,
+  'a command waits for moves that are complete': 0,
   'a plain write replaces the intent of a transaction': 4,
 };
 

@@ -10,7 +10,11 @@ import { runStores, type StoresRun } from './scenario.ts';
 /** Replaces a method, and returns the function that restores it. */
 export type StoresBug = () => () => void;
 
-function replace<T, K extends keyof T>(target: T, method: K, mutant: (sound: T[K]) => T[K]) {
+export function replace<T, K extends keyof T>(
+  target: T,
+  method: K,
+  mutant: (sound: T[K]) => T[K],
+): () => void {
   const sound = target[method];
   target[method] = mutant(sound);
   return (): void => {

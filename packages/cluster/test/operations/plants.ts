@@ -1,0 +1,42 @@
+/**
+ * Mutants of the operator's commands, which `runOperations` must detect. Each runs the step that it
+ * affects, on the topology that its seeds are mapped to.
+ */
+import { ShardWork } from '../../src/raft-store/alter/shard-work.ts';
+import { Administration } from '../../src/stores/administration.ts';
+import { replace as replaceMethod, type StoresBug } from '../stores/plants.ts';
+import { DEFINITIONS, runOperations } from './scenario.ts';
+import { replace, type Step } from './steps.ts';
+
+type Run = (seed: number) => Promise<{ events: number }>;
+
+function plant(topology: string, step: Step, bug: StoresBug): { spoiled: Run; sound: Run } {
+  const offset = DEFINITIONS.findIndex((definition) => definition.topology === topology);
+  const sound: Run = (seed) => runOperations(seed * DEFINITIONS.length + offset, [step]);
+  const spoiled: Run = async (seed) => {
+    const restore = bug();
+    try {
+      return await sound(seed);
+    } finally {
+      restore();
+    }
+  };
+  return { spoiled, sound };
+}
+
+const addIndex: Step = async (site) => {
+  const indexes = { email: { fields: 'email', unique: true } };
+  await site.command('alter', { store: 's', changes: { indexes } });
+};
+
+export const OPERATIONS_PLANTS: Readonly<Record<string, { spoiled: Run; sound: Run }>> = {
+  'a new global index gets no entries for existing records': plant('raft', addIndex, () =>
+    replaceMethod(ShardWork.prototype, 'backfillGlobal', () => async () => {}),
+  ),
+  'a member is removed without handing over its replicas': plant('single', replace, () =>
+    replaceMethod(Administration.prototype, 'evacuate', () => async () => {}),
+  ),
+  'a command waits for moves that are complete': plant('single', replace, () =>
+    replaceMethod(Administration.prototype, 'settle', () => () => new Promise<void>(() => {})),
+  ),
+};

@@ -1,0 +1,18 @@
+import { simulation } from '@ds/sim/vitest';
+import { expect } from 'vitest';
+import { type OperationsRun, runOperations } from './scenario.ts';
+
+simulation(
+  'every command ends, and a store of any topology keeps its writes through the work of its operator',
+  { seeds: 11, maxFailures: 3, evidence: checkCoverage },
+  (seed) => runOperations(seed),
+);
+
+function checkCoverage(runs: readonly OperationsRun[]): void {
+  for (const field of ['commands', 'acknowledged', 'transfers', 'crashes'] as const) {
+    expect(
+      runs.reduce((sum, run) => sum + run[field], 0),
+      field,
+    ).toBeGreaterThan(0);
+  }
+}
