@@ -40,10 +40,11 @@ interface Matcher {
   readonly bigrams: { readonly endsWithPair: boolean } | undefined;
 }
 
-/** A character with the marks, halfwidth voicing marks and Hangul jamo that normalize with it. */
-const CLUSTER = /.(?:\p{M}|[\uff9e\uff9f\u1160-\u11ff])*/gsu;
-/** Keeps the cost linear in a long run of invisible characters. */
-const MAX_COMPOSED_LENGTH = 32;
+/**
+ * A character with the marks, halfwidth voicing marks and Hangul jamo that normalize with it, and
+ * with the invisible characters that may come between them.
+ */
+const CLUSTER = /.(?:\p{M}|\u200d|[\uff9e\uff9f\u1160-\u11ff\u00ad\u0640\u2060])*/gsu;
 
 /** @param texts by field number, the items of the field */
 export function highlight(
@@ -130,13 +131,11 @@ function toOriginal(tokenizer: Tokenizer, text: string, ranges: readonly Range[]
   for (const { 0: cluster, index } of text.matchAll(CLUSTER)) {
     const end = index + cluster.length;
     // Neighbours may compose, as the Korean letters ㅋ and ㅠ do, and the halves of the Thai vowel AM.
-    const mayCompose = NOT_ASCII.test(cluster) && previous.length <= MAX_COMPOSED_LENGTH;
-    const added = mayCompose
-      ? lengthOf(previous + cluster) - lengthOf(previous)
-      : lengthOf(cluster);
+    const before = NOT_ASCII.test(cluster) ? previous : '';
+    const added = lengthOf(before + cluster) - lengthOf(before);
     const composes = added < lengthOf(cluster);
     if (composes) ends[ends.length - 1] = end;
-    previous = composes || added === 0 ? previous + cluster : cluster;
+    previous = composes ? previous + cluster : cluster;
     for (let done = 0; done < added; done += 1) {
       starts.push(index);
       ends.push(end);

@@ -181,7 +181,10 @@ it('characters that compose with their neighbours do not shift a later highlight
     const matches = index.highlight('word', { body: `${before} word ${before}` });
     expect(matches).toMatchObject([{ start: before.length + 1, text: 'word' }]);
   });
-  fc.assert(property, { numRuns: 300, examples: [['ㅋㅋㅠㅠ'], ['ท\u0e4dา']] });
+  fc.assert(property, {
+    numRuns: 300,
+    examples: [['ㅋㅋㅠㅠ'], ['ท\u0e4dา'], ['e\u00adﾞ\u200d\u0301']],
+  });
 });
 
 it('a highlight names its field and item', async () => {
