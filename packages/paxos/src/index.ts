@@ -3,7 +3,7 @@ export { PaxosError, type PaxosErrorCode } from './errors.ts';
 export {
   type ForceNewInstallationOptions,
   forceNewInstallation,
-} from './member/identity-record.ts';
+} from './force-new-installation.ts';
 export type { PaxosStatus } from './member/member.ts';
 export {
   openPaxosKv,

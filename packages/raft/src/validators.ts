@@ -12,7 +12,8 @@ import {
 } from '@ds/internal';
 import type { FileSystem, KeyValueStore } from '@ds/storage';
 import { checkNodeId, type NodeId, type Transport } from '@ds/transport';
-import { isCount, type SessionTag } from './log/entry.ts';
+import { isCount } from './counts.ts';
+import type { SessionTag } from './log/entry.ts';
 
 export const nodeId: Validator<NodeId> = validator(
   'a node id (a string of 1 to 128 bytes)',

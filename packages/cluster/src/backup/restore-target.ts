@@ -9,7 +9,7 @@ import { type CoordinationCommand, encodeCommand } from '@ds/raft/coordination';
 import type { Cluster } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
 import { checkRequest } from '../stores/definition.ts';
-import { AUTHORITIES, storeHostOf } from '../stores/lazy-stores.ts';
+import { markOf, storeHostOf } from '../stores/lazy-stores.ts';
 import type { Store, StoreDefinition, StoreInfo } from '../stores/store.ts';
 import { bytesOfRecord, entryOfRecord, type StoreRecord } from './records.ts';
 
@@ -41,11 +41,6 @@ export async function storesBeingRestored(
 ): Promise<string[]> {
   const marks = await readMarks(cluster, stores, signal);
   return stores.filter((_, i) => marks[i] !== undefined).map(({ name }) => name);
-}
-
-/** One of the store's own keys, which clients cannot write and which are dropped with it. */
-export function markOf({ id }: Pick<StoreInfo, 'id'>): string {
-  return `${AUTHORITIES}${id}/restoring`;
 }
 
 /** For each store, the digest of the backup that is being restored into it, if any. */

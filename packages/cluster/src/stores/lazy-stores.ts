@@ -56,6 +56,11 @@ export const AUTHORITIES = 'sx/';
 /** The definitions and name-node records of object stores. */
 export const OBJECTS = 'so/';
 
+/** The key that marks a store during a restore. Clients cannot write it, and it goes with the store. */
+export function markOf({ id }: { readonly id: string }): string {
+  return `${AUTHORITIES}${id}/restoring`;
+}
+
 export const CLIENT_CHANNEL = 'cluster-store-records';
 
 export function decodeText(plain: unknown): string {

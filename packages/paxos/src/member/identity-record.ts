@@ -1,11 +1,8 @@
 /** The record that says whose data an engine holds. See docs/format.md. */
-import { callable, checkOptions } from '@ds/internal';
 import { among, checked, list, natural, optional, record, text, tuple } from '@ds/internal/calls';
 import type { KeyValueStore } from '@ds/storage';
 import type { NodeId } from '@ds/transport';
 import { PaxosError } from '../errors.ts';
-import { STORE } from '../options.ts';
-import { voteForLearnedValues } from '../registers/acceptors.ts';
 import { corrupt } from './records.ts';
 
 export type Kind = 'registers' | 'kv';
@@ -31,14 +28,6 @@ export interface IdentityRecord {
   readonly watermarks: Watermark[];
 }
 
-/** The options of {@link forceNewInstallation}. */
-export interface ForceNewInstallationOptions {
-  /** The engine of the member whose data is to survive. That member must be closed. */
-  readonly store: KeyValueStore;
-  /** Returns a number in [0, 1), for the new id. @default Math.random */
-  readonly random?: (() => number) | undefined;
-}
-
 export const IDENTITY_KEY: Uint8Array = /* @__PURE__ */ new TextEncoder().encode('\0ds.paxos');
 
 /** Two members on one engine would overwrite each other's votes. */
@@ -54,33 +43,6 @@ const RECORD = record({
   progress: natural,
   watermarks: list(tuple(natural, natural)),
 });
-
-/**
- * Makes one member's data the start of a new installation, after a majority of the disks is lost or
- * to change the members. Close the engine afterwards, and start every member on a copy of it.
- * Decisions that this member has not seen are lost.
- *
- * @returns the new installation id
- * @throws {PaxosError} `PAXOS_WRONG_STORE` if the engine is in use, or holds no member's data
- * @example
- * await forceNewInstallation({ store });
- * await store.close(); // then copy its directory to every member
- */
-export async function forceNewInstallation(options: ForceNewInstallationOptions): Promise<string> {
-  const fields = { ...STORE, random: callable };
-  const { store, random = Math.random } = checkOptions('forceNewInstallation', options, fields);
-  const stored = readIdentity(store);
-  if (!stored?.installation) {
-    throw wrongStore('has never been part of an installation', 'choose a member that has data');
-  }
-  if (stored.kind === 'registers') await voteForLearnedValues(store);
-  const installation = randomId(random).toString(36);
-  const seed = { ...newIdentity(stored.kind, null, [], random), installation };
-  await store.write([{ type: 'put', key: IDENTITY_KEY, value: encodeIdentity(seed) }], {
-    durable: true,
-  });
-  return installation;
-}
 
 /** The stored identity if it is this member's, or a new one for an empty engine. */
 export function claimIdentity(
@@ -117,7 +79,7 @@ export function randomId(random: () => number): number {
   return 1 + Math.floor(random() * 2 ** 24) * 2 ** 24 + Math.floor(random() * 2 ** 24);
 }
 
-function newIdentity(
+export function newIdentity(
   kind: Kind,
   self: NodeId | null,
   members: readonly NodeId[],
@@ -133,7 +95,7 @@ function newIdentity(
   };
 }
 
-function readIdentity(store: KeyValueStore): IdentityRecord | undefined {
+export function readIdentity(store: KeyValueStore): IdentityRecord | undefined {
   if (enginesInUse.has(store)) throw wrongStore('is in use by a member', 'close that member first');
   const bytes = store.get(IDENTITY_KEY);
   if (bytes === undefined) {
@@ -151,6 +113,6 @@ function readIdentity(store: KeyValueStore): IdentityRecord | undefined {
   throw wrongStore(`has format version ${format}, not 1`, 'upgrade @ds/paxos');
 }
 
-function wrongStore(fact: string, remedy: string): PaxosError {
+export function wrongStore(fact: string, remedy: string): PaxosError {
   return new PaxosError('PAXOS_WRONG_STORE', `the engine ${fact}; ${remedy}`);
 }

@@ -11,7 +11,8 @@
  * Servers before 0.4.0 reject a batch as malformed; see proposal-batcher.ts.
  */
 import { measurePlain, type NodeId } from '@ds/transport';
-import { isCount, type SessionTag } from '../log/entry.ts';
+import { isCount } from '../counts.ts';
+import type { SessionTag } from '../log/entry.ts';
 
 export interface ProposeRequest {
   readonly kind: 'propose';

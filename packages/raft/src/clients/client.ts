@@ -39,9 +39,9 @@ import {
   TransportError,
   type Unsubscribe,
 } from '@ds/transport';
+import { MAX_COUNT } from '../counts.ts';
 import { OperatorAlerts } from '../driver/monitoring/alerts.ts';
 import { messageOf, RaftError } from '../errors.ts';
-import { MAX_COUNT } from '../log/entry.ts';
 import type { RaftNode } from '../node/node.ts';
 import { clock as clockKind, nodeId, transport as transportKind, WAIT } from '../validators.ts';
 import {

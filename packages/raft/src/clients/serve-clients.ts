@@ -15,8 +15,8 @@ import {
 } from '@ds/internal';
 import { type NodeId, type RequestContext, Requests, type Transport } from '@ds/transport';
 import { MESSAGE_OVERHEAD_BYTES } from '../core/message.ts';
+import { MAX_COUNT } from '../counts.ts';
 import { messageOf, RaftError } from '../errors.ts';
-import { MAX_COUNT } from '../log/entry.ts';
 import type { RaftNode } from '../node/node.ts';
 import { clock as clockKind, transport as transportKind } from '../validators.ts';
 import {

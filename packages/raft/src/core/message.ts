@@ -11,13 +11,8 @@
  * a conflict with committed entries or an acknowledgement of entries never sent.
  */
 
-import {
-  type EntryKind,
-  isCount,
-  type LogEntry,
-  MAX_COUNT,
-  type SessionTag,
-} from '../log/entry.ts';
+import { isCount, MAX_COUNT } from '../counts.ts';
+import type { EntryKind, LogEntry, SessionTag } from '../log/entry.ts';
 import type { DurableWatermark } from '../log/raft-log.ts';
 import type { Configuration } from '../members/configuration.ts';
 import { decodeConfiguration, encodeConfiguration } from '../members/configuration-codec.ts';

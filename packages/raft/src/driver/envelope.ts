@@ -11,7 +11,7 @@ import {
   SENDER_FIELDS,
   type SenderIdentity,
 } from '../core/message.ts';
-import { isCount } from '../log/entry.ts';
+import { isCount } from '../counts.ts';
 import type { Configuration } from '../members/configuration.ts';
 import { decodeConfiguration, encodeConfiguration } from '../members/configuration-codec.ts';
 

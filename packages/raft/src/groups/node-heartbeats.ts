@@ -18,8 +18,8 @@
 import type { Clock, Timer } from '@ds/clock';
 import { crc32 } from '@ds/storage';
 import { type Channel, type NodeId, type Transport, TransportError } from '@ds/transport';
+import { isCount } from '../counts.ts';
 import type { RaftDriver } from '../driver/driver.ts';
-import { isCount } from '../log/entry.ts';
 
 export interface NodeHeartbeatsOptions {
   readonly transport: Transport;

@@ -12,7 +12,7 @@
  */
 import { checkNodeId, type NodeId } from '@ds/transport';
 import { readU64, writeU64 } from '../big-endian.ts';
-import { isCount } from '../log/entry.ts';
+import { isCount } from '../counts.ts';
 import {
   type Configuration,
   type FormerGroup,

@@ -15,7 +15,8 @@ import {
   required,
 } from '@ds/internal';
 import { MESSAGE_OVERHEAD_BYTES } from '../core/message.ts';
-import { ENTRY_OVERHEAD_BYTES, MAX_COUNT } from '../log/entry.ts';
+import { MAX_COUNT } from '../counts.ts';
+import { ENTRY_OVERHEAD_BYTES } from '../log/entry.ts';
 import type { RaftLog } from '../log/raft-log.ts';
 import { MAX_MEMBERS } from '../members/configuration.ts';
 import { MAX_CONFIGURATION_BYTES } from '../members/configuration-codec.ts';

@@ -7,7 +7,7 @@
  * ids are offset by a value derived from the group id, and another cluster's session is unknown
  * here.
  */
-import { MAX_COUNT } from '../log/entry.ts';
+import { MAX_COUNT } from '../counts.ts';
 
 /**
  * Random group ids are below this bound. `@ds/migrate` gives a converted cluster an id at or above

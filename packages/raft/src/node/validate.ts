@@ -16,7 +16,8 @@ import {
   unknownKey,
   validator,
 } from '@ds/internal';
-import { isCount, type SessionTag } from '../log/entry.ts';
+import { isCount } from '../counts.ts';
+import type { SessionTag } from '../log/entry.ts';
 import type { MemberChange } from '../members/configuration.ts';
 import { address, nodeId, TAG, WAIT } from '../validators.ts';
 import type { ProposeOptions, ReadOptions } from './node.ts';

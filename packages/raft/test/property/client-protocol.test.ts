@@ -10,7 +10,7 @@ import {
   PROPOSAL_OVERHEAD_BYTES,
 } from '../../src/clients/client-protocol.ts';
 import { MESSAGE_OVERHEAD_BYTES } from '../../src/core/message.ts';
-import { MAX_COUNT } from '../../src/log/entry.ts';
+import { MAX_COUNT } from '../../src/counts.ts';
 
 const RUNS = { seed: 1, numRuns: 100 };
 const count = fc.oneof(fc.nat(), fc.constant(MAX_COUNT));

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { isCount } from '../../src/counts.ts';
 import { decodeNodeMessage } from '../../src/groups/node-heartbeats.ts';
-import { isCount } from '../../src/log/entry.ts';
 
 it('a list of claims decodes field by field', () => {
   expect(decodeNodeMessage([2, 7, 'x', 5, 1, 9])).toEqual({

@@ -10,9 +10,9 @@ import { follow, type Journal, type JournalRecord } from '@ds/journal';
 import type { SagaEvent } from '../core/history.ts';
 import type { Definition } from '../definition/steps.ts';
 import { RETRY_MS } from '../driver/constants.ts';
-import { isConflict } from '../driver/history-store.ts';
 import { Sagas } from '../driver/sagas.ts';
 import { SagaError, type SagaErrorCode } from '../errors.ts';
+import { isConflict } from '../journal-conflict.ts';
 import type { ChoreographyDefinition, Service } from './choreography.ts';
 import { COMPLETED, EVENTS, Events, heardBy, UNDONE } from './events.ts';
 

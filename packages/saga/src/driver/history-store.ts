@@ -386,11 +386,6 @@ function missingRecord(id: string, after: number): JournalError {
   return new JournalError('JOURNAL_CORRUPT', message, { stream: streamOf(id) });
 }
 
-/** Whether another writer has appended to the stream. */
-export function isConflict(error: unknown): boolean {
-  return error instanceof JournalError && error.code === 'JOURNAL_CONFLICT';
-}
-
 function isRemoved(error: unknown): boolean {
   return error instanceof JournalError && error.code === 'JOURNAL_REMOVED';
 }

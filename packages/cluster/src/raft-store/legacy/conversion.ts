@@ -16,10 +16,10 @@
  * Invariant: the successor serves only after every old shard is sealed, and copied up to its seal.
  */
 import { eitherSignal, orAborted } from '@ds/internal';
-import { markOf } from '../../backup/restore-target.ts';
 import { changesShards } from '../../stores/alter/alteration.ts';
 import type { StoreHost } from '../../stores/host.ts';
 import type { HostedStore } from '../../stores/hosted-store.ts';
+import { markOf } from '../../stores/lazy-stores.ts';
 import {
   canHostRaftStores,
   hasSameMembers,
