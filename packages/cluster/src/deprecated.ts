@@ -1,10 +1,11 @@
 /** Former names of public exports, kept for compatibility. */
-import type { LockHandle } from './cluster.ts';
+
 import {
   type ForceNewClusterOptions,
   type ForceNewClusterResult,
   forceNewCluster,
-} from './force-new-cluster.ts';
+} from './backup/force-new-cluster.ts';
+import type { LockHandle } from './cluster.ts';
 
 /** @deprecated Use {@link LockHandle}. */
 export type Held = LockHandle;

@@ -1,3 +1,14 @@
+export {
+  type ForceNewClusterOptions,
+  type ForceNewClusterResult,
+  forceNewCluster,
+} from './backup/force-new-cluster.ts';
+export {
+  type RestoreClusterOptions,
+  type RestoreClusterResult,
+  restoreCluster,
+} from './backup/restore-cluster.ts';
+export { type ConnectClusterOptions, connectCluster } from './client/connect-cluster.ts';
 export type {
   AddMemberOptions,
   BatchOperation,
@@ -24,7 +35,6 @@ export type {
   WaitOptions,
   WriteOptions,
 } from './cluster.ts';
-export { type ConnectClusterOptions, connectCluster } from './connect-cluster.ts';
 export {
   type ContinueAloneOptions,
   type ContinuedAlone,
@@ -32,22 +42,12 @@ export {
   type Held,
 } from './deprecated.ts';
 export { ClusterError, type ClusterErrorCode, type ClusterErrorOptions } from './errors.ts';
-export {
-  type ForceNewClusterOptions,
-  type ForceNewClusterResult,
-  forceNewCluster,
-} from './force-new-cluster.ts';
-export type { ClusterTls } from './open-cluster.ts';
+export type { ClusterTls } from './member/open-cluster.ts';
 export {
   type OpenClusterOptions,
   type OpenClusterWithTransportOptions,
   openCluster,
-} from './open-cluster.ts';
-export {
-  type RestoreClusterOptions,
-  type RestoreClusterResult,
-  restoreCluster,
-} from './restore-cluster.ts';
+} from './member/open-cluster.ts';
 export type { SchemaIssue, SchemaResult, StandardSchema } from './stores/standard-schema.ts';
 export type {
   AlterationInfo,

@@ -4,9 +4,9 @@ import { type Clock, systemClock } from '@ds/clock';
 import { arrayOf, checkOptions, type Fields, name, object } from '@ds/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
+import { RemoteClient } from './client/remote-client.ts';
 import type { ClusterHandle, MemberHandle } from './cluster.ts';
-import { openMember } from './open-member.ts';
-import { RemoteClient } from './remote-client.ts';
+import { openMember } from './member/open-member.ts';
 import { LEASE_TTL } from './validators.ts';
 
 /** Options of {@link openMemoryCluster}. */

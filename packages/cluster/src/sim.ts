@@ -3,4 +3,4 @@ export {
   openSimulatedMember,
   type SimulatedEnvironment,
   type SimulatedMemberOptions,
-} from './simulated-member.ts';
+} from './member/simulated-member.ts';

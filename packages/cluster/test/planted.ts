@@ -5,7 +5,7 @@
 import { deadline } from '@ds/clock';
 import { type CaughtBug, hunt, type SoakOptions } from '@ds/sim';
 import type { FenceOptions, LockHandle, WaitOptions, WriteOptions } from '../src/index.ts';
-import { ClusterMember, type MemberParts } from '../src/member.ts';
+import { ClusterMember, type MemberParts } from '../src/member/member.ts';
 import { BACKUP_PLANTS } from './backup/plants.ts';
 import { OPERATIONS_PLANTS } from './operations/plants.ts';
 import { CONVERSION_PLANTS } from './raft-store/conversion-plants.ts';

@@ -1,10 +1,10 @@
 /** Members a, b and c of a simulated cluster, and its clients. */
 import type { NodeEnvironment, World } from '@ds/sim';
 import type { Transport } from '@ds/transport';
+import { RemoteClient, type RemoteClientOptions } from '../src/client/remote-client.ts';
 import type { ClusterHandle, MemberHandle } from '../src/index.ts';
-import type { ClusterMember } from '../src/member.ts';
-import { type OpenMemberOptions, openMember } from '../src/open-member.ts';
-import { RemoteClient, type RemoteClientOptions } from '../src/remote-client.ts';
+import type { ClusterMember } from '../src/member/member.ts';
+import { type OpenMemberOptions, openMember } from '../src/member/open-member.ts';
 
 export const MEMBERS: readonly string[] = ['a', 'b', 'c'];
 

@@ -2,4 +2,4 @@ export {
   type SharedTextOptions,
   type SharedTextRoom,
   sharedText,
-} from './codemirror/shared-text.ts';
+} from './editors/codemirror/shared-text.ts';

@@ -14,7 +14,7 @@
  * joined in different orders, and compared by encoding and by value.
  */
 import { argument, callable, checkOptions, integer, object, required, text } from '@ds/internal';
-import { decode, encode, type Lattice, type ReplicaId } from './crdt.ts';
+import { decode, encode, type Lattice, type ReplicaId } from './state-based/crdt.ts';
 import { lattice } from './validators.ts';
 
 /** The required functions of vitest, jest, or node:test with an `expect`. */

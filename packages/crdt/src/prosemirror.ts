@@ -1,5 +1,10 @@
 export type { Path } from './document/document-change.ts';
-export { type Block, type BlockDraft, type BlocksDraft, content } from './prosemirror/content.ts';
+export {
+  type Block,
+  type BlockDraft,
+  type BlocksDraft,
+  content,
+} from './editors/prosemirror/content.ts';
 export {
   blockAt,
   redo,
@@ -7,4 +12,4 @@ export {
   type SharedContentRoom,
   sharedContent,
   undo,
-} from './prosemirror/shared-content.ts';
+} from './editors/prosemirror/shared-content.ts';

@@ -1,8 +1,8 @@
 /** Argument validators for the state-based CRDTs, with fast paths for mutators. */
 import { argument, integer, type Validator, validator } from '@ds/internal';
-import type { Lattice, ReplicaId } from './crdt.ts';
-import type { Key } from './keys.ts';
-import type { Plain } from './plain.ts';
+import type { Key } from './encoding/keys.ts';
+import type { Plain } from './encoding/plain.ts';
+import type { Lattice, ReplicaId } from './state-based/crdt.ts';
 
 export const replicaId: Validator<ReplicaId> = /* @__PURE__ */ integer(0, 2 ** 32 - 1);
 

@@ -3,11 +3,12 @@
  * QuickCheck found, and other likely mistakes. The black-box checks must catch each one. `npm run
  * planted -- crdt` prints the table.
  */
-import { type Causal, causal, deltaOf, type StoreType } from '../src/causal.ts';
-import { CausalContext } from '../src/causal-context.ts';
-import { dotMap } from '../src/dot-map.ts';
-import { type Dots, dotSet } from '../src/dots.ts';
+
 import { gCounter, lwwRegister, orSet, type Text } from '../src/index.ts';
+import { type Causal, causal, deltaOf, type StoreType } from '../src/state-based/causal.ts';
+import { CausalContext } from '../src/state-based/causal-context.ts';
+import { dotMap } from '../src/state-based/dot-map.ts';
+import { type Dots, dotSet } from '../src/state-based/dots.ts';
 import type { Replicable, SyncMessage, VersionVector } from '../src/sync.ts';
 import { EventGraph } from '../src/text/event-graph.ts';
 import { type Subject, subjects } from './classic/subjects.ts';

@@ -5,11 +5,7 @@ export {
   checkList,
   checkNames,
   got,
-} from './assert.ts';
-export { backoffMs, jitterMs } from './backoff.ts';
-export { byteString, fromBase64, toBase64, toBase64Url } from './base64.ts';
-export { pooledBytes, pooledCopy } from './byte-pool.ts';
-export { ByteReader, ByteWriter, grow, varintBytes, writeVarint } from './bytes.ts';
+} from './arguments/assert.ts';
 export {
   argument,
   checkOptions,
@@ -20,60 +16,9 @@ export {
   show,
   unknownKey,
   type Validator,
-} from './check.ts';
-export { CodedError } from './coded-error.ts';
-export { checkConditions } from './conditions.ts';
-export { crc32 } from './crc32.ts';
-export { DeadlineTimer } from './deadline-timer.ts';
-export { decimalText, floorOf, parseDecimal, signedBigEndian } from './decimal.ts';
-export { type DiagnosticsChannel, diagnosticsChannel } from './diagnostics.ts';
-export { eitherSignal } from './either-signal.ts';
-export { parseExactJson } from './exact-json.ts';
-export { InFlightMap } from './in-flight-map.ts';
-export {
-  checkJson,
-  deepCopy,
-  deepFreeze,
-  exceedsJsonLength,
-  freshFrozenCopy,
-  frozenCopy,
-  isPlainObject,
-  isStrictJson,
-  jsonEqual,
-  jsonText,
-  lenientJsonText,
-} from './json.ts';
-export { explainSyntaxError, syntaxProblem } from './json-syntax.ts';
-export { KeyedQueue } from './keyed-queue.ts';
-export { concat, prefixEnd, showKey, successor } from './keys.ts';
-export { fitsDate, NanosecondDate, nanosecondsOf } from './nanosecond-date.ts';
-export { offAbort, onAbort, orAborted } from './on-abort.ts';
-export {
-  MAX_TRACE_CONTEXT_LENGTH,
-  type Operation,
-  type OperationObserver,
-  type OperationOutcome,
-  type RunningOperation,
-  runOperation,
-  startOperation,
-  type TraceContext,
-  traceContextOf,
-} from './operation.ts';
-export { pooledText } from './pooled-text.ts';
-export { checkOperation, rejectPromise, requireSync } from './promises.ts';
-export { RepeatedKeys } from './repeated-keys.ts';
-export { type Coverage, type RuleTest, registerRules, unsupported } from './rule-tests.ts';
-export { invokeSafely } from './safe-callback.ts';
-export { Semaphore } from './semaphore.ts';
-export { containerOf } from './signatures.ts';
-export { decodeTextFile } from './text-file.ts';
-export {
-  captureTraceScope,
-  isTracing,
-  runPolling,
-  runUntraced,
-  type TraceScope,
-} from './trace-scope.ts';
+} from './arguments/check.ts';
+export { checkConditions } from './arguments/conditions.ts';
+export { checkOperation, rejectPromise, requireSync } from './arguments/promises.ts';
 export {
   arrayOf,
   bytes,
@@ -91,8 +36,63 @@ export {
   text,
   validator,
   word,
-} from './validators.ts';
-export { Waiters } from './waiters.ts';
-export { copyWireData, measureWireData, WireDataError } from './wire-data.ts';
-export { WriteWindow } from './write-window.ts';
-export { xxh32 } from './xxh32.ts';
+} from './arguments/validators.ts';
+export { CodedError } from './coded-error.ts';
+export { backoffMs, jitterMs } from './concurrency/backoff.ts';
+export { DeadlineTimer } from './concurrency/deadline-timer.ts';
+export { eitherSignal } from './concurrency/either-signal.ts';
+export { InFlightMap } from './concurrency/in-flight-map.ts';
+export { KeyedQueue } from './concurrency/keyed-queue.ts';
+export { offAbort, onAbort, orAborted } from './concurrency/on-abort.ts';
+export { invokeSafely } from './concurrency/safe-callback.ts';
+export { Semaphore } from './concurrency/semaphore.ts';
+export { Waiters } from './concurrency/waiters.ts';
+export { WriteWindow } from './concurrency/write-window.ts';
+export { byteString, fromBase64, toBase64, toBase64Url } from './encoding/base64.ts';
+export { pooledBytes, pooledCopy } from './encoding/byte-pool.ts';
+export { ByteReader, ByteWriter, grow, varintBytes, writeVarint } from './encoding/bytes.ts';
+export { crc32 } from './encoding/crc32.ts';
+export { decimalText, floorOf, parseDecimal, signedBigEndian } from './encoding/decimal.ts';
+export { concat, prefixEnd, showKey, successor } from './encoding/keys.ts';
+export { fitsDate, NanosecondDate, nanosecondsOf } from './encoding/nanosecond-date.ts';
+export { pooledText } from './encoding/pooled-text.ts';
+export { copyWireData, measureWireData, WireDataError } from './encoding/wire-data.ts';
+export { xxh32 } from './encoding/xxh32.ts';
+export { RepeatedKeys } from './input-files/repeated-keys.ts';
+export { containerOf } from './input-files/signatures.ts';
+export { decodeTextFile } from './input-files/text-file.ts';
+export { parseExactJson } from './json/exact-json.ts';
+export {
+  checkJson,
+  deepCopy,
+  deepFreeze,
+  exceedsJsonLength,
+  freshFrozenCopy,
+  frozenCopy,
+  isPlainObject,
+  isStrictJson,
+  jsonEqual,
+  jsonText,
+  lenientJsonText,
+} from './json/json.ts';
+export { explainSyntaxError, syntaxProblem } from './json/json-syntax.ts';
+export { type DiagnosticsChannel, diagnosticsChannel } from './observability/diagnostics.ts';
+export {
+  MAX_TRACE_CONTEXT_LENGTH,
+  type Operation,
+  type OperationObserver,
+  type OperationOutcome,
+  type RunningOperation,
+  runOperation,
+  startOperation,
+  type TraceContext,
+  traceContextOf,
+} from './observability/operation.ts';
+export {
+  captureTraceScope,
+  isTracing,
+  runPolling,
+  runUntraced,
+  type TraceScope,
+} from './observability/trace-scope.ts';
+export { type Coverage, type RuleTest, registerRules, unsupported } from './rule-tests.ts';

@@ -1,6 +1,6 @@
 /** What the operator pages share: their token, response headers and request bodies. */
-import type { Validator } from './check.ts';
-import { validator } from './validators.ts';
+import type { Validator } from './arguments/check.ts';
+import { validator } from './arguments/validators.ts';
 
 export const MAX_BODY_BYTES: number = 2 ** 20;
 

@@ -2,7 +2,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { onTestFinished } from 'vitest';
-import type { Operation, OperationOutcome } from '../src/operation.ts';
+import type { Operation, OperationOutcome } from '../src/observability/operation.ts';
 
 export interface RecordedOperation {
   readonly facts: object;

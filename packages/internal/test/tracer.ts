@@ -2,7 +2,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { onTestFinished } from 'vitest';
-import type { Operation, OperationOutcome, TraceContext } from '../src/operation.ts';
+import type { Operation, OperationOutcome, TraceContext } from '../src/observability/operation.ts';
 
 export interface Span {
   readonly facts: Readonly<Record<string, unknown>>;

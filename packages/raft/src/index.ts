@@ -18,12 +18,12 @@ export {
   type StoreMachineOptions,
   type StoreMachineSnapshot,
 } from './deprecated.ts';
+export type { RaftDiagnostics } from './diagnostics.ts';
 export {
   type ForceNewClusterOptions,
   type ForceNewClusterResult,
   forceNewCluster,
 } from './driver/identity/force-new-cluster.ts';
-export type { RaftDiagnostics } from './driver/monitoring/diagnostics.ts';
 export {
   type ChangeRefusal,
   RaftError,

@@ -1,6 +1,6 @@
 /** Deprecated aliases of renamed exports. */
 import type { Trigger } from './choreography/choreography.ts';
-import type { SagaProgress } from './definition/mermaid.ts';
+import type { SagaProgress } from './mermaid.ts';
 import { NonRetryableError } from './non-retryable-error.ts';
 
 export {

@@ -8,7 +8,6 @@ export {
 export type { Ending, RecordedError, SagaEvent } from './core/history.ts';
 export type { State } from './core/index-entry.ts';
 export { type SagaOptions, saga } from './definition/builder.ts';
-export { type SagaProgress, type StepProgress, toMermaid } from './definition/mermaid.ts';
 export type {
   DecidedSaga,
   FallbackOptions,
@@ -47,4 +46,5 @@ export type {
 export type { NextTime } from './driver/schedule.ts';
 export type { StepSpan } from './driver/timeline.ts';
 export { SagaError, type SagaErrorCode, type SagaErrorOptions } from './errors.ts';
+export { type SagaProgress, type StepProgress, toMermaid } from './mermaid.ts';
 export { NonRetryableError } from './non-retryable-error.ts';

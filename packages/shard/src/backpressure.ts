@@ -9,7 +9,7 @@
 import { sleep } from '@ds/clock';
 import { eitherSignal } from '@ds/internal';
 import type { CheckedWrite, KvHealth } from '@ds/kv';
-import type { Router } from './router.ts';
+import type { Router } from './routing/router.ts';
 import type { Shard } from './shards.ts';
 
 /** Space is low below this part of the capacity, which is the shard's size plus its free space. */

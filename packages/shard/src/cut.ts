@@ -23,13 +23,13 @@ import {
   orAborted,
 } from '@ds/internal';
 import { type Entry, KvError, type KvSnapshot, type Page } from '@ds/kv';
-import { compare, toBytes } from './keys.ts';
-import { rangeIndex, rangesOf, rangesOfShard, type ShardMap } from './map.ts';
+import { compare, toBytes } from './format/keys.ts';
+import { rangeIndex, rangesOf, rangesOfShard, type ShardMap } from './format/map.ts';
 import type { Attempt } from './moves/attempt.ts';
 import type { Change } from './moves/batcher.ts';
 import { moverOf } from './moves/mover.ts';
-import { userEntry } from './reads.ts';
-import type { Router } from './router.ts';
+import { userEntry } from './routing/reads.ts';
+import type { Router } from './routing/router.ts';
 import type { Shard } from './shards.ts';
 
 /** What {@link CutOptions.snapshotOf} resolves to. */

@@ -18,9 +18,11 @@ export {
 } from './balancer/next-step.ts';
 export type { Cut, CutMethods, CutOptions, ShardSnapshot } from './cut.ts';
 export { ShardError, type ShardErrorCode } from './errors.ts';
-export type { IndexLag } from './global/global.ts';
-export type { IndexDefinition } from './indexes/definition.ts';
-export type { IndexKey, IndexPart } from './indexes/encoding.ts';
+export type { MapView } from './format/views.ts';
+export type { IndexDefinition } from './index-entries/definition.ts';
+export type { IndexKey, IndexPart } from './index-entries/encoding.ts';
+export type { IndexEntry, IndexPage, IndexQuery } from './index-entries/query.ts';
+export type { IndexLag } from './indexes/global/global.ts';
 export type {
   IndexBuildOptions,
   IndexCallOptions,
@@ -28,13 +30,12 @@ export type {
   IndexReport,
 } from './indexes/lifecycle.ts';
 export type { Index } from './indexes/methods.ts';
-export { type IndexedKv, type IndexedOptions, openIndexed } from './indexes/open-indexed.ts';
-export type { IndexEntry, IndexPage, IndexQuery } from './indexes/query.ts';
+export type { LostWrite } from './loss-detection/lost-writes.ts';
 export type { Boundary, MoveMethods, MoveSpan } from './moves/methods.ts';
 export type { AddShardOptions, MoveOptions, MoveProgress, PlanOptions } from './moves/mover.ts';
 export { openSharded, type ShardedKv } from './open.ts';
+export { type IndexedKv, type IndexedOptions, openIndexed } from './open-indexed.ts';
 export type { ShardedOptions } from './options.ts';
-export type { LostWrite } from './recovery/lost-writes.ts';
 export type { MoveMapOptions, RecoveryMethods } from './recovery/methods.ts';
 export { type RebuildOptions, rebuildMap } from './recovery/rebuild.ts';
 export {
@@ -43,4 +44,3 @@ export {
   type SpreadCounterOptions,
 } from './spread-counter.ts';
 export type { ShardedStatus, ShardHealth } from './status.ts';
-export type { MapView } from './views.ts';

@@ -2,25 +2,25 @@
 import { signal as abortSignal, checkOptions } from '@ds/internal';
 import { createKv, type Guarantees, type Input, type Kv } from '@ds/kv';
 import { type BalancerMethods, balancerMethods } from './balancer/methods.ts';
-import { coalescing } from './coalescing.ts';
 import { type CutMethods, cutMethods } from './cut.ts';
+import { toBytes } from './format/keys.ts';
+import { rangeIndex } from './format/map.ts';
+import { type MapView, mapView } from './format/views.ts';
 import { type IndexMethods, indexMethods } from './indexes/methods.ts';
-import { toBytes } from './keys.ts';
-import { rangeIndex } from './map.ts';
 import { type MoveMethods, moveMethods } from './moves/methods.ts';
 import { checkShardedOptions, type ShardedOptions } from './options.ts';
-import { withPinnedKeys } from './pinned.ts';
 import { committedChanges } from './plain-calls/committed-changes.ts';
 import { PlainCalls } from './plain-calls/plain-calls.ts';
-import { get } from './reads.ts';
 import { type RecoveryMethods, recoveryMethods } from './recovery/methods.ts';
-import { Router } from './router.ts';
-import { range } from './scan.ts';
+import { coalescing } from './routing/coalescing.ts';
+import { withPinnedKeys } from './routing/pinned.ts';
+import { get } from './routing/reads.ts';
+import { Router } from './routing/router.ts';
+import { range } from './routing/scan.ts';
+import { write } from './routing/writes.ts';
 import { shardedGuarantees } from './shards.ts';
 import { type FullStatus, health, isLossy, status } from './status.ts';
-import { type MapView, mapView } from './views.ts';
 import { watch } from './watch/watch.ts';
-import { write } from './writes.ts';
 
 /**
  * A router of a sharded store. When it learns a newer map, it publishes `{ name, epoch }` on the

@@ -18,8 +18,8 @@ import {
   word,
 } from '@ds/internal';
 import { expectGuarantees, type Input, type Kv } from '@ds/kv';
-import { checkDefinitions, type IndexDefinition } from './indexes/definition.ts';
-import { MAX_SLOTS } from './layout.ts';
+import { MAX_SLOTS } from './format/layout.ts';
+import { checkDefinitions, type IndexDefinition } from './index-entries/definition.ts';
 
 /** Options of {@link openSharded}. */
 export interface ShardedOptions {

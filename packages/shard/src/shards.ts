@@ -9,13 +9,13 @@ import {
   type Version,
   type Write,
 } from '@ds/kv';
-import { isEnvelope } from './envelope.ts';
 import { hasCode, ShardError } from './errors.ts';
-import { compare, prefixEnd, type Span, showKey } from './keys.ts';
-import { KEY_OVERHEAD_BYTES, systemKey } from './layout.ts';
-import type { ShardEntry, ShardMap } from './map.ts';
-import { decodeIdentity, encodeIdentity, IDENTITY_KEY } from './ownership.ts';
-import type { ShardState } from './recovery/monitor.ts';
+import { isEnvelope } from './format/envelope.ts';
+import { compare, prefixEnd, type Span, showKey } from './format/keys.ts';
+import { KEY_OVERHEAD_BYTES, systemKey } from './format/layout.ts';
+import type { ShardEntry, ShardMap } from './format/map.ts';
+import { decodeIdentity, encodeIdentity, IDENTITY_KEY } from './format/ownership.ts';
+import type { ShardState } from './routing/monitor.ts';
 
 /** A verified handle. */
 export interface Shard {

@@ -3,12 +3,12 @@ import { eitherSignal } from '@ds/internal';
 import { engineProblems, type KvHealth, type KvProblem } from '@ds/kv';
 import { headroomOf } from './backpressure.ts';
 import { hasCode, REBUILD_REMEDY, Refusal } from './errors.ts';
-import type { ShardEntry } from './map.ts';
-import { PARTIAL_TRANSACTIONS, showLosses } from './recovery/lost-writes.ts';
-import type { ShardState } from './recovery/monitor.ts';
-import { diagnose } from './recovery/replace.ts';
-import type { Router } from './router.ts';
-import { type PlanView, planView } from './views.ts';
+import type { ShardEntry } from './format/map.ts';
+import { type PlanView, planView } from './format/views.ts';
+import { PARTIAL_TRANSACTIONS, showLosses } from './loss-detection/lost-writes.ts';
+import { diagnose } from './moves/replace.ts';
+import type { ShardState } from './routing/monitor.ts';
+import type { Router } from './routing/router.ts';
 
 /**
  * - `'unknown'`: this router has not used the shard yet.

@@ -3,7 +3,7 @@
 import { basename, dirname } from 'node:path';
 import { runInspect } from '@ds/storage/node';
 import { DATA_NAME } from './file-names.ts';
-import { inspect } from './read/inspect.ts';
+import { inspect } from './inspect.ts';
 
 const USAGE = `usage: storage-btree inspect FILE [--entries]
 

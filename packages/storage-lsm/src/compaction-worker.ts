@@ -5,7 +5,7 @@
 import { parentPort } from 'node:worker_threads';
 import { nodeFileSystem } from '@ds/storage/node';
 import type { CompactionJob } from './compaction/compaction-job.ts';
-import { runJob } from './compaction/job-runner.ts';
+import { runJob } from './job-runner.ts';
 import { deflateCodec } from './node.ts';
 
 const fileSystem = nodeFileSystem();

@@ -1,5 +1,5 @@
 /** Deprecated aliases exported by `@ds/storage-lsm`. */
-import { type RunJobOptions, runJob } from './compaction/job-runner.ts';
+import { type RunJobOptions, runJob } from './job-runner.ts';
 import type { CompactionStatus } from './status.ts';
 
 /** @deprecated Use `runJob`. */

@@ -1,7 +1,6 @@
 export type { BlockCodec } from './block/block-codec.ts';
 export type { CompactionJob, JobShape } from './compaction/compaction-job.ts';
 export type { Compactor, CompactorEvent } from './compaction/compactor.ts';
-export { type RunJobOptions, runJob } from './compaction/job-runner.ts';
 export type {
   CompactRangeBounds,
   CompactRangeOptions,
@@ -9,6 +8,7 @@ export type {
 } from './compaction/manual-compaction.ts';
 export type { Written } from './compaction/table-output.ts';
 export { answerJob, type JobAnswerOptions, type MergeStatus } from './deprecated.ts';
+export { type RunJobOptions, runJob } from './job-runner.ts';
 export { type InspectOptions, inspect } from './maintenance/inspect.ts';
 export type { VerifyOptions, VerifyProgress, VerifyReport } from './maintenance/verification.ts';
 export { openLsmStore } from './open.ts';

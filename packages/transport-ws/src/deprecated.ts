@@ -3,13 +3,13 @@ import {
   type ClientListener,
   type ClientListenerStatus,
   openClientListener,
-} from './client-listener.ts';
+} from './listener/client-listener.ts';
 import type {
   ClientHandshakeInfo,
   ClientHandshakeSignal,
   ClientListenerOptions,
-} from './client-listener-options.ts';
-import type { UpgradeRequest } from './upgrade-request.ts';
+} from './listener/client-listener-options.ts';
+import type { UpgradeRequest } from './node/upgrade-request.ts';
 
 /** @deprecated Use {@link openClientListener}. */
 export const openClientDoor: typeof openClientListener = openClientListener;

@@ -1,6 +1,6 @@
 import { CodedError } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
-import type { RefusalReason } from './close-reason.ts';
+import type { RefusalReason } from './connection/close-reason.ts';
 
 /** Error codes, documented in docs/errors.md. */
 export type WebSocketTransportErrorCode =

@@ -25,11 +25,11 @@ import { type BackupStoresOptions, backupStores, MEMBER } from '../backup/backup
 import { failureFrame } from '../backup/format.ts';
 import { decodePieces } from '../backup/object-pieces.ts';
 import { MemberObjectsTarget } from '../backup/objects-target.ts';
-import { decodeRecords } from '../backup/records.ts';
 import { MemberRestoreTarget } from '../backup/restore-target.ts';
 import type { Cluster, MemberHandle } from '../cluster.ts';
-import { ClusterMetrics } from '../cluster-metrics.ts';
 import { ClusterError } from '../errors.ts';
+import { ClusterMetrics } from '../metrics/cluster-metrics.ts';
+import { decodeRecords } from '../stores/backup-source/records.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
 import { reportOf, whyNotReady } from './health.ts';
 import { OPERATIONS, type Operation, type Operations } from './operations.ts';

@@ -10,11 +10,11 @@
 import { sleep } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
 import { ClusterError } from '../errors.ts';
-import { type Diagnosis, describeDiagnoses } from '../stores/availability.ts';
-import type { StoreHost } from '../stores/host.ts';
+import { type Diagnosis, describeDiagnoses } from '../stores/control-plane/availability.ts';
+import { surveyOf } from '../stores/control-plane/status.ts';
+import type { StoreHost } from '../stores/host/host.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
-import { surveyOf } from '../stores/status.ts';
-import { within } from '../stores/waiting.ts';
+import { within } from '../waiting.ts';
 import type { Call, Progress } from './protocol.ts';
 
 /** What an operation depends on. */

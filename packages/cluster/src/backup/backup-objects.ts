@@ -9,9 +9,9 @@
  * Memory: the first piece of each object that is read ahead.
  */
 import type { ObjectContent, ObjectStore } from '@ds/objects';
-import type { StoreHost } from '../stores/host.ts';
-import type { HostedObjects } from '../stores/hosted-objects.ts';
-import { within } from '../stores/waiting.ts';
+import type { StoreHost } from '../stores/host/host.ts';
+import type { HostedObjects } from '../stores/host/hosted-objects.ts';
+import { within } from '../waiting.ts';
 import type { Section } from './format.ts';
 import { type ObjectPiece, PieceCounter } from './object-pieces.ts';
 

@@ -18,19 +18,19 @@ import type { Cut, ShardedKv } from '@ds/shard';
 import { streamState } from '../backup-format.ts';
 import type { Cluster, WaitOptions } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
-import type { StoreHost } from '../stores/host.ts';
+import { closable } from '../keys/watcher.ts';
+import { bytesOfRecord } from '../stores/backup-source/records.ts';
+import { StoreView } from '../stores/backup-source/store-view.ts';
+import { surveyOf } from '../stores/control-plane/status.ts';
+import type { StoreHost } from '../stores/host/host.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
 import { infoOf } from '../stores/records.ts';
-import { surveyOf } from '../stores/status.ts';
 import type { ShardInfo, StoreInfo } from '../stores/store.ts';
-import { within } from '../stores/waiting.ts';
-import { closable } from '../watcher.ts';
+import { within } from '../waiting.ts';
 import { objectStoreSections, staleObjectStoreSections } from './backup-objects.ts';
 import { type Section, writeSections } from './format.ts';
-import { bytesOfRecord } from './records.ts';
 import { storesBeingRestored } from './restore-target.ts';
 import { STALE_WARNING, staleCut } from './stale-cut.ts';
-import { StoreView } from './store-view.ts';
 
 /** Options of {@link backupStores}. */
 export interface BackupStoresOptions extends WaitOptions {

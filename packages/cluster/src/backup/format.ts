@@ -8,9 +8,14 @@
 import { createHash } from 'node:crypto';
 import { crc32, isPlainObject } from '@ds/internal';
 import { ClusterError } from '../errors.ts';
+import {
+  bytesOfRecord,
+  decodeRecords,
+  encodeRecords,
+  type StoreRecord,
+} from '../stores/backup-source/records.ts';
 import type { StoreDefinition } from '../stores/store.ts';
 import { decodePieces, encodePieces, type ObjectPiece, PieceCounter } from './object-pieces.ts';
-import { bytesOfRecord, decodeRecords, encodeRecords, type StoreRecord } from './records.ts';
 
 export interface Manifest {
   /** The name of the cluster. */

@@ -11,7 +11,7 @@ import type { Clock } from '@ds/clock';
 import { Waiters } from '@ds/internal';
 import type { ObjectStore, PutOptions } from '@ds/objects';
 import type { Cluster } from '../cluster.ts';
-import { checkObjectsRequest, type HostedObjects } from '../stores/hosted-objects.ts';
+import { checkObjectsRequest, type HostedObjects } from '../stores/host/hosted-objects.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
 import { completesObject, type ObjectPiece } from './object-pieces.ts';
 import { rejected } from './restore-target.ts';

@@ -27,6 +27,8 @@ import {
 import { isReservedKey } from '@ds/kv/intents';
 import type { Cluster, WaitOptions } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
+import { bytesOfRecord, type StoreRecord } from '../stores/backup-source/records.ts';
+import { hasTransactions } from '../stores/backup-source/store-view.ts';
 import { isRaft } from '../stores/definition.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
 import type { StoreDefinition, StoreInfo } from '../stores/store.ts';
@@ -34,10 +36,8 @@ import { MEMBER } from './backup-stores.ts';
 import { type Bytes, invalid } from './format.ts';
 import { completesObject, type ObjectPiece } from './object-pieces.ts';
 import { MemberObjectsTarget, type ObjectsTarget } from './objects-target.ts';
-import { bytesOfRecord, type StoreRecord } from './records.ts';
 import { ObjectsRestore, type RestoredObjectStore } from './restore-objects.ts';
 import { MemberRestoreTarget, type RestoreTarget, rejected } from './restore-target.ts';
-import { hasTransactions } from './store-view.ts';
 import { type BackupSummary, BYTES, type StoreStart, visitBackup } from './verify-backup.ts';
 
 /** Combines the concurrent values of a key. The first is the one that `get` returned. */

@@ -8,10 +8,10 @@ import { type Kv, KvError, scan, type Write } from '@ds/kv';
 import { type CoordinationCommand, encodeCommand } from '@ds/raft/coordination';
 import type { Cluster } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
+import { bytesOfRecord, entryOfRecord, type StoreRecord } from '../stores/backup-source/records.ts';
 import { checkRequest } from '../stores/definition.ts';
 import { markOf, storeHostOf } from '../stores/lazy-stores.ts';
 import type { Store, StoreDefinition, StoreInfo } from '../stores/store.ts';
-import { bytesOfRecord, entryOfRecord, type StoreRecord } from './records.ts';
 
 export interface StorePlan {
   readonly name: string;

@@ -8,11 +8,11 @@ import { byteString } from '@ds/internal';
 import { type Entry, KvError } from '@ds/kv';
 import { isReservedKey } from '@ds/kv/intents';
 import type { Cut } from '@ds/shard';
-import type { StoreHost } from '../stores/host.ts';
+import type { ReplicaReader } from '../stores/backup-source/replica-readers.ts';
+import type { StoreHost } from '../stores/host/host.ts';
 import { userKeyOf } from '../stores/layered/router.ts';
 import type { StoreRecord } from '../stores/records.ts';
 import type { StoreStatus } from '../stores/store.ts';
-import type { ReplicaReader } from './replica-readers.ts';
 
 export const STALE_WARNING =
   'it was read without a quorum, so recent writes may be missing, and a transaction may be incomplete';

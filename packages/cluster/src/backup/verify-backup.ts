@@ -1,5 +1,6 @@
 /** Reads a backup without restoring it. */
 import { argument, type Validator, validator } from '@ds/internal';
+import type { StoreRecord } from '../stores/backup-source/records.ts';
 import type { StoreDefinition } from '../stores/store.ts';
 import {
   type Bytes,
@@ -13,7 +14,6 @@ import {
   type StoreTrailer,
 } from './format.ts';
 import type { ObjectPiece } from './object-pieces.ts';
-import type { StoreRecord } from './records.ts';
 
 /** One store in a backup. */
 export interface BackedUpStore extends StoreTrailer {

@@ -14,8 +14,8 @@ import {
 } from '../admin/protocol.ts';
 import { encodePieces } from '../backup/object-pieces.ts';
 import type { ObjectsTarget } from '../backup/objects-target.ts';
-import { encodeRecords } from '../backup/records.ts';
 import type { RestoreTarget } from '../backup/restore-target.ts';
+import { encodeRecords } from '../stores/backup-source/records.ts';
 import { CommandError, invalid } from './failure.ts';
 
 export interface AdminClientOptions {

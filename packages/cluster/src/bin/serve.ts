@@ -9,7 +9,7 @@ import { Certificates } from '@ds/transport-ws';
 import { createAdminHandler } from '../admin/handler.ts';
 import { withCommands } from '../admin/health.ts';
 import type { Cluster } from '../cluster.ts';
-import { openCluster } from '../open-cluster.ts';
+import { openCluster } from '../member/open-cluster.ts';
 import { CommandError, invalid } from './failure.ts';
 import type { Settings } from './settings.ts';
 

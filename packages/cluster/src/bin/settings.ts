@@ -3,7 +3,7 @@ import { dirname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { explainSyntaxError, isPlainObject } from '@ds/internal';
 import { isAdminToken } from '../admin/handler.ts';
-import { listenAt, type OpenClusterOptions } from '../open-cluster.ts';
+import { listenAt, type OpenClusterOptions } from '../member/open-cluster.ts';
 import { invalid } from './failure.ts';
 import { readText, secretsOf } from './session.ts';
 

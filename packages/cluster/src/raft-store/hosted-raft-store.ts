@@ -5,7 +5,7 @@
 import type { Clock } from '@ds/clock';
 import type { CallChannel } from '@ds/internal/calls';
 import type { Transport } from '@ds/transport';
-import { isTransient, messageOf } from '../stores/waiting.ts';
+import { isTransient, messageOf } from '../waiting.ts';
 import { openChannel } from './coordinator/network.ts';
 import { utf8 } from './format/codec.ts';
 import type { Reply, WireCall, WireResult } from './format/messages.ts';

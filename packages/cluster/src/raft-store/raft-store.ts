@@ -13,7 +13,7 @@ import { createKv, type Guarantees, type Kv, KvError, type KvHealth } from '@ds/
 import { raftKvGuarantees } from '@ds/raft/kv';
 import { type Encoding, TxnError } from '@ds/txn';
 import { type BackendTransactions, runOnBackend } from '@ds/txn/backend';
-import type { StoreAccess } from '../stores/access.ts';
+import type { StoreAccess } from '../stores/client/access.ts';
 import { ChangeFeed } from './coordinator/change-feed.ts';
 import { CommittedReader } from './coordinator/committed-reader.ts';
 import { Committer } from './coordinator/committer.ts';

@@ -2,7 +2,7 @@
 import { argument, eitherSignal, type Validator, validator } from '@ds/internal';
 import type { ClusterClient } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
-import { type ServiceContext, serviceContexts } from '../service-context.ts';
+import { type ServiceContext, serviceContexts } from './service-context.ts';
 
 const CLUSTER: Validator<ClusterClient> = validator(
   'a member or client from openCluster, connectCluster or openMemoryCluster',

@@ -20,11 +20,11 @@ import {
 } from '@ds/cache/redis';
 import { sleep } from '@ds/clock';
 import { argument, eitherSignal, validator } from '@ds/internal';
-import type { LeaderCall } from '../leader-calls.ts';
-import type { ServiceContext } from '../service-context.ts';
+import { MAX_BYTES } from '../keys/values.ts';
 import { NAME } from '../validators.ts';
-import { MAX_BYTES } from '../values.ts';
 import { type CacheReply, type FoundValue, POLL_MS } from './cache-server.ts';
+import type { LeaderCall } from './leader-calls.ts';
+import type { ServiceContext } from './service-context.ts';
 
 interface Session {
   readonly epoch: string;

@@ -18,10 +18,10 @@ import {
   type RateLimiterOptions,
 } from '@ds/ratelimit';
 import type { ClusterClient, WaitOptions } from '../cluster.ts';
-import type { ServiceContext } from '../service-context.ts';
 import { NAME } from '../validators.ts';
 import { awaitLeader, contextOf } from './context.ts';
 import type { LimiterOperation } from './limiter-server.ts';
+import type { ServiceContext } from './service-context.ts';
 
 /** Options of {@link openRateLimiter}: the policy of a `RateLimiter`, and the handling of outages. */
 export interface SharedLimiterOptions extends Omit<RateLimiterOptions, 'clock'>, WaitOptions {

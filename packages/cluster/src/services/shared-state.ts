@@ -2,9 +2,9 @@
 import { Cache } from '@ds/cache';
 import { argument } from '@ds/internal';
 import { RaftError } from '@ds/raft';
-import { type LeaderCall, type LeaderServerParts, MIRROR } from '../leader-calls.ts';
 import { NAME } from '../validators.ts';
 import { CacheServer } from './cache-server.ts';
+import { type LeaderCall, type LeaderServerParts, MIRROR } from './leader-calls.ts';
 import { LimiterServer, type Send } from './limiter-server.ts';
 
 /** Beyond it, the least recently used cache is emptied. */

@@ -12,10 +12,10 @@ import type { LsmStoreOptions } from '@ds/storage-lsm';
 import { auxiliary, type Channel, Requests, type Transport } from '@ds/transport';
 import type { Cluster } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
-import type { StoreHost } from './host.ts';
+import type { StoreHost } from './host/host.ts';
 import type { MergeFunction, Stores, StoresHandle } from './store.ts';
 
-type HostModule = typeof import('./host.ts');
+type HostModule = typeof import('./host/host.ts');
 
 /** What a member is opened with, for its stores. */
 export interface StoreSettings {
@@ -132,7 +132,7 @@ export class LazyStores {
   }
 
   async module(): Promise<HostModule> {
-    return this.#parts.module ?? import('./host.ts');
+    return this.#parts.module ?? import('./host/host.ts');
   }
 
   async load(): Promise<StoreHost> {

@@ -12,7 +12,7 @@
 import { arrayOf, integer, name as nameKind, oneOf, text } from '@ds/internal';
 import type { Guarantees } from '@ds/kv';
 import { type Config, checkConfig } from '../raft-store/format/config.ts';
-import { type Alteration, type AlterationResult, alterationInfoOf } from './alter/alteration.ts';
+import { type Alteration, type AlterationResult, alterationInfoOf } from './alteration.ts';
 import { checkDefinition, type Definition, STORE_NAME } from './definition.ts';
 import type { StoreInfo } from './store.ts';
 

@@ -17,7 +17,7 @@ import { readSections } from '../../src/backup/format.ts';
 import { MemberObjectsTarget } from '../../src/backup/objects-target.ts';
 import { createProgram } from '../../src/bin/program.ts';
 import type { Cluster } from '../../src/index.ts';
-import { openMember } from '../../src/open-member.ts';
+import { openMember } from '../../src/member/open-member.ts';
 import { collect } from './contents.ts';
 
 const TOKEN = 't'.repeat(32);

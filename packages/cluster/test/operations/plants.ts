@@ -3,7 +3,7 @@
  * affects, on the topology that its seeds are mapped to.
  */
 import { ShardWork } from '../../src/raft-store/alter/shard-work.ts';
-import { Administration } from '../../src/stores/administration.ts';
+import { Administration } from '../../src/stores/control-plane/administration.ts';
 import { replace as replaceMethod, type StoresBug } from '../stores/plants.ts';
 import { DEFINITIONS, runOperations } from './scenario.ts';
 import { replace, type Step } from './steps.ts';

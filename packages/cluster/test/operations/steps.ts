@@ -5,7 +5,7 @@
 import { drawInteger, drawOne } from '@ds/sim';
 import { whyNotReady } from '../../src/admin/health.ts';
 import { backupStores } from '../../src/admin.ts';
-import { forceNewClusterOn } from '../../src/force-new-cluster.ts';
+import { forceNewClusterOn } from '../../src/backup/force-new-cluster.ts';
 import type { StoreChanges, StoreInfo } from '../../src/index.ts';
 import { checkDefinition, hasLeader } from '../../src/stores/definition.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';

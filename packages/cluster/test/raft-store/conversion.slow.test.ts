@@ -10,7 +10,7 @@ import type {
   StoreHandle,
   StoreInfo,
 } from '../../src/index.ts';
-import { LOCK, SEAL } from '../../src/raft-store/legacy/seal.ts';
+import { LOCK, SEAL } from '../../src/stores/conversion/seal.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { replicaFiles, SimulatedCluster } from '../stores/simulated-cluster.ts';
 import { type ConversionRun, runConversion } from './conversion-scenario.ts';

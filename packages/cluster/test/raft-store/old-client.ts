@@ -1,7 +1,7 @@
 /** A simulated client that, like one of 0.4.0, names no format. So its stores are layered. */
 import type { Transport } from '@ds/transport';
 import type { ClusterHandle } from '../../src/index.ts';
-import * as clientModule from '../../src/stores/client-stores.ts';
+import * as clientModule from '../../src/stores/client/client-stores.ts';
 import { CLIENT_CHANNEL } from '../../src/stores/lazy-stores.ts';
 import { RAFT_STORE_FORMAT } from '../../src/stores/records.ts';
 import { connectSimulated } from '../simulated-member.ts';

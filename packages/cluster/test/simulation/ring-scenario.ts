@@ -6,7 +6,7 @@
  */
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, World } from '@ds/sim';
 import type { Cluster } from '../../src/index.ts';
-import type { ClusterMember } from '../../src/member.ts';
+import type { ClusterMember } from '../../src/member/member.ts';
 import { endWorld, MEMBERS, openSimulated } from '../simulated-member.ts';
 
 const CHAOS_MS = 12_000;

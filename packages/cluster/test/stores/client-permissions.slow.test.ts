@@ -2,8 +2,8 @@ import { RaftClient } from '@ds/raft';
 import { type CoordinationCommand, encodeCommand } from '@ds/raft/coordination';
 import { expect, it } from 'vitest';
 import { MemberRestoreTarget, storesBeingRestored } from '../../src/backup/restore-target.ts';
+import { nameOf } from '../../src/keys/values.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
-import { nameOf } from '../../src/values.ts';
 import { apart, MEMBERS } from '../simulated-member.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { drawInteger, drawOne, seededRandom } from '@ds/sim';
 import { expect, it } from 'vitest';
-import { decodeCatalog, encodeCatalog } from '../../src/stores/catalog-file.ts';
+import { decodeCatalog, encodeCatalog } from '../../src/stores/control-plane/catalog-file.ts';
 import { checkDefinition, checkRequest } from '../../src/stores/definition.ts';
 import { checkHostRecord, checkStoreRecord, infoOf } from '../../src/stores/records.ts';
 

@@ -2,7 +2,7 @@
 import { deadline } from '@ds/clock';
 import { describe, expect, it } from 'vitest';
 import { backupStores, restoreStores, verifyBackup } from '../../src/admin.ts';
-import { forceNewClusterOn } from '../../src/force-new-cluster.ts';
+import { forceNewClusterOn } from '../../src/backup/force-new-cluster.ts';
 import type { Cluster, StoreDefinition } from '../../src/index.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { collect } from '../backup/contents.ts';

@@ -1,7 +1,11 @@
 import { drawInteger, drawOne, seededRandom } from '@ds/sim';
 import { expect, it } from 'vitest';
+import {
+  type Layout,
+  nextPlacement,
+  placeStore,
+} from '../../src/stores/control-plane/placement.ts';
 import { checkDefinition } from '../../src/stores/definition.ts';
-import { type Layout, nextPlacement, placeStore } from '../../src/stores/placement.ts';
 import {
   type HostRecord,
   leaversOf,

@@ -1,9 +1,9 @@
 /** A simulated cluster that hosts stores. */
 import { type NodeEnvironment, World, type WorldOptions } from '@ds/sim';
 import type { ClusterHandle, MemberHandle } from '../../src/index.ts';
-import type { OpenMemberOptions } from '../../src/open-member.ts';
-import * as clientModule from '../../src/stores/client-stores.ts';
-import * as hostModule from '../../src/stores/host.ts';
+import type { OpenMemberOptions } from '../../src/member/open-member.ts';
+import * as clientModule from '../../src/stores/client/client-stores.ts';
+import * as hostModule from '../../src/stores/host/host.ts';
 import { connectSimulated, endWorld, MEMBERS, openSimulated } from '../simulated-member.ts';
 
 const WITHIN_MS = 180_000;

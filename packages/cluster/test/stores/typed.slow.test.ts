@@ -3,7 +3,7 @@ import { scan, update } from '@ds/kv';
 import { afterAll, describe, expect, expectTypeOf, it } from 'vitest';
 import { z } from 'zod';
 import type { StandardSchema, StoreHandle } from '../../src/index.ts';
-import { serviceContexts } from '../../src/service-context.ts';
+import { serviceContexts } from '../../src/services/service-context.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 
 const cluster = new SimulatedCluster();

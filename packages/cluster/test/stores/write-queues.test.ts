@@ -1,9 +1,9 @@
 import { type BatchOptions, Bookmark, createKv, type Guarantees, KvError } from '@ds/kv';
 import { raftKvGuarantees } from '@ds/raft/kv';
 import { describe, expect, it } from 'vitest';
-import { KeyQueue } from '../../src/stores/key-queue.ts';
+import { KeyQueue } from '../../src/stores/layered/key-queue.ts';
 import { PutBatcher } from '../../src/stores/layered/put-batcher.ts';
-import { PutCoalescer } from '../../src/stores/put-coalescer.ts';
+import { PutCoalescer } from '../../src/stores/layered/put-coalescer.ts';
 
 /** A store that only writes, and records the keys of each batch. */
 function batching(limits: Partial<Guarantees> = {}) {

@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events';
 import { orAborted } from '@ds/internal';
 import { expect, it } from 'vitest';
-import { CallSignals } from '../../src/call-signals.ts';
+import { CallSignals } from '../../src/api/call-signals.ts';
 import { openManualCluster } from '../manual-cluster.ts';
 
 it.each([0, 1])('a call is aborted by either source, after another has ended (%i)', async (at) => {

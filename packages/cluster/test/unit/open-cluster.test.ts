@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { reservePorts } from '@ds/internal/reserve-ports';
 import { afterAll, expect, it } from 'vitest';
 import { type OpenClusterOptions, openCluster } from '../../src/index.ts';
-import { listenAt } from '../../src/open-cluster.ts';
+import { listenAt } from '../../src/member/open-cluster.ts';
 
 const data = mkdtempSync(join(tmpdir(), 'ds-cluster-'));
 afterAll(() => rmSync(data, { recursive: true, force: true }));

@@ -4,7 +4,7 @@ import { aggregate, projection } from '@ds/eventstore';
 import { saga } from '@ds/saga';
 import { describe, expect, it } from 'vitest';
 import type { Cluster, ClusterClient } from '../../src/index.ts';
-import { serviceContexts } from '../../src/service-context.ts';
+import { serviceContexts } from '../../src/services/service-context.ts';
 import * as sharedStateModule from '../../src/services/shared-state.ts';
 import {
   openCache,

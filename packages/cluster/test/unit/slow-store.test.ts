@@ -1,7 +1,7 @@
 import { ManualClock } from '@ds/clock/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it } from 'vitest';
-import { ClientStores, checkRequest } from '../../src/stores/client-stores.ts';
+import { ClientStores, checkRequest } from '../../src/stores/client/client-stores.ts';
 
 it('a store() call that no member answers is reported with its cause and remedy', async () => {
   const [clock, network] = [new ManualClock(), new MemoryNetwork()];

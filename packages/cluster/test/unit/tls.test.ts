@@ -12,7 +12,7 @@ import { ManualClock } from '@ds/clock/memory';
 import { Certificates } from '@ds/transport-ws';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createProgram } from '../../src/bin/program.ts';
-import { connectWithClock } from '../../src/connect-cluster.ts';
+import { connectWithClock } from '../../src/client/connect-cluster.ts';
 import { type Cluster, connectCluster, openCluster } from '../../src/index.ts';
 import { freeAddress } from '../free-address.ts';
 

@@ -6,7 +6,7 @@ import { sweepValidation } from '@ds/internal/sweep';
 import { afterAll } from 'vitest';
 import * as cluster from '../../src/index.ts';
 // `store()` imports this on first use, and compiling it must not count as a call that hangs.
-import '../../src/stores/host.ts';
+import '../../src/stores/host/host.ts';
 import { freeAddress } from '../free-address.ts';
 
 const data = mkdtempSync(join(tmpdir(), 'ds-cluster-'));

@@ -9,9 +9,9 @@
  * Invariants: every pruned event is the snapshot's last event or precedes it, and every later event
  * follows it. The snapshot can therefore serve as the root of the event graph.
  */
-import { ByteWriter } from '../bytes.ts';
+import { ByteWriter } from '../encoding/bytes.ts';
+import { writeString } from '../encoding/keys.ts';
 import { malformed } from '../errors.ts';
-import { writeString } from '../keys.ts';
 import { BEGINNING, EventGraph } from '../text/event-graph.ts';
 import type { CharacterRun, VersionVector } from '../text/update.ts';
 import type { Commits } from './commits.ts';

@@ -11,10 +11,10 @@
  *
  * Cost: O(log commits) per lookup; 8 bytes of index per commit.
  */
-import { ByteReader, ByteWriter } from '../bytes.ts';
+import { ByteReader, ByteWriter } from '../encoding/bytes.ts';
+import { readString } from '../encoding/keys.ts';
+import { writeValue } from '../encoding/plain.ts';
 import { malformed } from '../errors.ts';
-import { readString } from '../keys.ts';
-import { writeValue } from '../plain.ts';
 import { EventGraph, insert, isSame, type Version } from '../text/event-graph.ts';
 import { Int32Vector } from '../text/int32-vector.ts';
 import { type EventId, MAX_EVENTS, MAX_REPLICA, type VersionVector } from '../text/update.ts';

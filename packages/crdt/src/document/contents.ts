@@ -1,6 +1,6 @@
 /** The data model of a document. The schema determines which parts are exposed, and how. */
-import type { Key } from '../keys.ts';
-import type { Plain } from '../plain.ts';
+import type { Key } from '../encoding/keys.ts';
+import type { Plain } from '../encoding/plain.ts';
 import { fold } from './fold.ts';
 
 /** An operation that can be reverted. It is active unless its author has undone it. */

@@ -1,7 +1,7 @@
 /** The map and set fields. */
 import { argument, type Validator, validator } from '@ds/internal';
-import { compareKeys, type Key } from '../keys.ts';
-import { isWellFormed } from '../plain.ts';
+import { compareKeys, type Key } from '../encoding/keys.ts';
+import { isWellFormed } from '../encoding/plain.ts';
 import { type Container, type Entry, type Item, latest } from './contents.ts';
 import { readItem } from './list.ts';
 import { reuseIfEqual } from './registers.ts';

@@ -4,10 +4,10 @@
  * Invariant: an operation's validity depends only on its bytes, and its effect only on the events
  * that it references. All replicas therefore accept the same operations, with the same effect.
  */
-import { type ByteReader, ByteWriter } from '../bytes.ts';
+import { type ByteReader, ByteWriter } from '../encoding/bytes.ts';
+import { readKey, writeKey } from '../encoding/keys.ts';
+import { frozen, type Plain, readPlain, writeValue } from '../encoding/plain.ts';
 import { malformed } from '../errors.ts';
-import { readKey, writeKey } from '../keys.ts';
-import { frozen, type Plain, readPlain, writeValue } from '../plain.ts';
 import type { EventGraph, EventRange } from '../text/event-graph.ts';
 import { type EventId, MAX_EVENTS, MAX_REPLICA, readText, writeText } from '../text/update.ts';
 

@@ -9,7 +9,7 @@
  * Cost: O(n log n) in the known events.
  */
 import { argument } from '@ds/internal';
-import { ByteReader, ByteWriter } from '../bytes.ts';
+import { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 import { PRUNED_REMEDY, prunedError } from '../errors.ts';
 import { exceeds } from '../sync/version-vector.ts';
 import { stableCut } from '../text/causal-stability.ts';

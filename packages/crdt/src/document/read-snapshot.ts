@@ -1,7 +1,7 @@
 /** Decodes and validates an untrusted base snapshot, and builds a replica's state from it. */
-import { ByteReader } from '../bytes.ts';
+import { ByteReader } from '../encoding/bytes.ts';
+import { readString } from '../encoding/keys.ts';
 import { malformed } from '../errors.ts';
-import { readString } from '../keys.ts';
 import { EventGraph } from '../text/event-graph.ts';
 import { BEFORE } from '../text/span-tree.ts';
 import { type CharacterRun, MAX_EVENTS, MAX_REPLICA, type VersionVector } from '../text/update.ts';

@@ -1,7 +1,7 @@
 /** Register and counter fields. Each type resolves concurrent writes differently. */
 import { argument, type Validator, validator } from '@ds/internal';
-import type { Plain } from '../plain.ts';
-import { plainCopy } from '../plain.ts';
+import type { Plain } from '../encoding/plain.ts';
+import { plainCopy } from '../encoding/plain.ts';
 import { plain } from '../validators.ts';
 import { all, type Item, latest, type Write } from './contents.ts';
 import { fold } from './fold.ts';

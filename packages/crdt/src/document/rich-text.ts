@@ -11,8 +11,8 @@
  * Rich Text Editing", 2022.
  */
 import { argument, integer, oneOf, type Validator, validator } from '@ds/internal';
-import type { Plain } from '../plain.ts';
-import { plainCopy } from '../plain.ts';
+import type { Plain } from '../encoding/plain.ts';
+import { plainCopy } from '../encoding/plain.ts';
 import { plain } from '../validators.ts';
 import { all, type Container, type Gap, type Item, type Mark } from './contents.ts';
 import { NONE } from './operation.ts';

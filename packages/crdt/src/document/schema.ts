@@ -7,7 +7,7 @@
  * string field, is ignored on read.
  */
 import { argument, show, type Validator, validator } from '@ds/internal';
-import { isWellFormed } from '../plain.ts';
+import { isWellFormed } from '../encoding/plain.ts';
 import type { Item } from './contents.ts';
 import { lww } from './registers.ts';
 import type { State } from './state.ts';

@@ -1,5 +1,5 @@
 /** Saves and loads a document with its history. See docs/format.md for the layout. */
-import { ByteReader, ByteWriter } from '../bytes.ts';
+import { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 import { CrdtError, malformed } from '../errors.ts';
 import { readColumn, readSection, writeColumn, writeSection } from '../text/sections.ts';
 

@@ -8,8 +8,8 @@
  * Invariant: the state is a function of the set of events, regardless of arrival order. A
  * meaningless operation, such as moving a character, is a no-op on every replica.
  */
-import type { Key } from '../keys.ts';
-import type { Plain } from '../plain.ts';
+import type { Key } from '../encoding/keys.ts';
+import type { Plain } from '../encoding/plain.ts';
 import type { EventRange } from '../text/event-graph.ts';
 import { Int32Vector } from '../text/int32-vector.ts';
 import { RevertStates } from '../text/reverts.ts';

@@ -2,8 +2,8 @@
  * A local transaction. Each operation is applied immediately, so that the next one sees it, and is
  * encoded into the transaction's single commit.
  */
-import type { Key } from '../keys.ts';
-import type { Plain } from '../plain.ts';
+import type { Key } from '../encoding/keys.ts';
+import type { Plain } from '../encoding/plain.ts';
 import type { EventRange } from '../text/event-graph.ts';
 import { BEFORE } from '../text/span-tree.ts';
 import { MAX_EVENTS } from '../text/update.ts';

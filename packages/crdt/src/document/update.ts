@@ -10,7 +10,7 @@
  * Invariant: a commit that depends on one writer's events is never applied on top of the other's.
  */
 import { crc32, varintBytes } from '@ds/internal';
-import { ByteReader, ByteWriter, readWord, writeWord } from '../bytes.ts';
+import { ByteReader, ByteWriter, readWord, writeWord } from '../encoding/bytes.ts';
 import { type IdConflict, malformed, PRUNED_REMEDY, prunedError, replicaTaken } from '../errors.ts';
 import { exceeds } from '../sync/version-vector.ts';
 import { BEGINNING, EventGraph, isSame } from '../text/event-graph.ts';

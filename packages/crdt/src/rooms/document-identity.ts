@@ -6,8 +6,9 @@
  * the history, so every replica has it. A document that was never on a server has no identity, and
  * may join any room.
  */
-import { ByteReader } from '../bytes.ts';
+
 import { BASE } from '../document/commits.ts';
+import { ByteReader } from '../encoding/bytes.ts';
 import type { VersionVector } from '../text/update.ts';
 
 /** The server's replica id. */

@@ -13,8 +13,8 @@
  * that preceded the call survive a power failure.
  */
 import type { Clock } from '@ds/clock';
-import { ByteReader, ByteWriter } from '../bytes.ts';
 import type { Cooperative } from '../document/cooperative.ts';
+import { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 import { EventCounter } from '../sync/event-counter.ts';
 import { decodeVersion, encodeVersion, type VersionVector } from '../sync/version-vector.ts';
 import {

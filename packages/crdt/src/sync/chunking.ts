@@ -9,7 +9,7 @@
  * update. Per peer, only bytes that actually arrived are buffered, and at most `MAX_BYTES`.
  */
 import { crc32 } from '@ds/internal';
-import { ByteReader, ByteWriter } from '../bytes.ts';
+import { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 import { CrdtError, malformed } from '../errors.ts';
 import type { SyncChannel } from './replicator-options.ts';
 

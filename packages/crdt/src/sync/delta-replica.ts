@@ -21,10 +21,10 @@ import {
   type Validator,
   validator,
 } from '@ds/internal';
-import { ByteReader, ByteWriter } from '../bytes.ts';
-import type { Lattice, ReplicaId } from '../crdt.ts';
+import { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 import { malformed } from '../errors.ts';
 import { Listeners } from '../listeners.ts';
+import type { Lattice, ReplicaId } from '../state-based/crdt.ts';
 import {
   changeCount,
   decodeVersion,

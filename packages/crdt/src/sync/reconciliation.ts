@@ -14,9 +14,9 @@
  * Source: after A. Meyer, "Range-Based Set Reconciliation", 2022, with buckets instead of ranges.
  * The constants of `mix` are from C. Wellons, "Prospecting for hash functions", 2018.
  */
-import { ByteReader, ByteWriter, readWord, writeWord } from '../bytes.ts';
-import type { ReplicaId } from '../crdt.ts';
+import { ByteReader, ByteWriter, readWord, writeWord } from '../encoding/bytes.ts';
 import { malformed } from '../errors.ts';
+import type { ReplicaId } from '../state-based/crdt.ts';
 import { readVersion, type VersionVector, writeVersion } from './version-vector.ts';
 
 /** A digest of a node's version vector. */

@@ -1,8 +1,8 @@
 /** Version vectors, which count the known changes of each replica, and their encoding. */
 import { argument, bytes as bytesKind, integer, type Validator, validator } from '@ds/internal';
-import { ByteReader, ByteWriter } from '../bytes.ts';
-import type { ReplicaId } from '../crdt.ts';
+import { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 import { malformed } from '../errors.ts';
+import type { ReplicaId } from '../state-based/crdt.ts';
 
 /** A version vector: the number of known changes of each replica. */
 export type VersionVector = ReadonlyMap<ReplicaId, number>;

@@ -6,7 +6,7 @@
  * snapshot can serve as the root of the event graph. Character ids are unique.
  * Cost: O(log runs) per character lookup; 16 bytes per run of consecutive ids, plus the text.
  */
-import { ByteReader, ByteWriter } from '../bytes.ts';
+import { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 import { malformed } from '../errors.ts';
 import { Int32Vector } from './int32-vector.ts';
 import {

@@ -1,5 +1,5 @@
 /** Encodes the events that a peer lacks as an update (update.ts). */
-import { ByteWriter } from '../bytes.ts';
+import { ByteWriter } from '../encoding/bytes.ts';
 import { exceeds } from '../sync/version-vector.ts';
 import { endBefore, parentIds } from './event-ids.ts';
 import type { History } from './history.ts';

@@ -9,7 +9,7 @@
  *
  * Cost: O(1) to append; O(log runs) to seek, then O(1) per run.
  */
-import { ByteReader, ByteWriter } from '../bytes.ts';
+import { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 import { Int32Vector } from './int32-vector.ts';
 
 export type OperationKind = typeof INSERT | typeof DELETE | typeof BACKSPACE | typeof REVERT;

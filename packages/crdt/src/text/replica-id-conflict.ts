@@ -6,7 +6,7 @@
  * Cost: O(length) for an update that is already known; for a new one, O(1) per direct dependency.
  */
 import { crc32 } from '@ds/internal';
-import { ByteWriter } from '../bytes.ts';
+import { ByteWriter } from '../encoding/bytes.ts';
 import type { IdConflict } from '../errors.ts';
 import { endBefore, missingFor } from './event-ids.ts';
 import type { History } from './history.ts';

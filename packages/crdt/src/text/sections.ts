@@ -1,6 +1,6 @@
 /** The building blocks of saved data: checksummed sections that contain compressed columns. */
 import { crc32 } from '@ds/internal';
-import { ByteReader, type ByteWriter, readWord, writeWord } from '../bytes.ts';
+import { ByteReader, type ByteWriter, readWord, writeWord } from '../encoding/bytes.ts';
 import { malformed } from '../errors.ts';
 import { compress, decompress } from './compression.ts';
 import { MAX_EVENTS } from './update.ts';

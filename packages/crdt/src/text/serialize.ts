@@ -4,7 +4,7 @@
  * The current text comes first, so opening it costs only its decompression. The history is decoded
  * lazily. The checksums of both are verified on load, so corruption is reported then and not later.
  */
-import { ByteReader, ByteWriter } from '../bytes.ts';
+import { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 import { CrdtError, malformed } from '../errors.ts';
 import type { Version } from './event-graph.ts';
 import { History } from './history.ts';

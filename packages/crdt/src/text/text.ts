@@ -19,7 +19,7 @@ import {
   positive,
   text as textKind,
 } from '@ds/internal';
-import { ByteReader, ByteWriter } from '../bytes.ts';
+import { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 import { prunedError, replicaTaken } from '../errors.ts';
 import { Listeners } from '../listeners.ts';
 import { exceeds } from '../sync/version-vector.ts';

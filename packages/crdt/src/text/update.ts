@@ -6,7 +6,7 @@
  * continue there and omit the position, so a typed ASCII character takes one byte plus its id.
  */
 import { type Validator, validator } from '@ds/internal';
-import { type ByteReader, type ByteWriter, readWord, writeWord } from '../bytes.ts';
+import { type ByteReader, type ByteWriter, readWord, writeWord } from '../encoding/bytes.ts';
 import { CrdtError, malformed } from '../errors.ts';
 import {
   BACKSPACE,

@@ -1,8 +1,8 @@
 /** A causal context is a set of dots, regardless of insertion order. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { ByteReader, ByteWriter } from '../../src/bytes.ts';
-import { CausalContext } from '../../src/causal-context.ts';
+import { ByteReader, ByteWriter } from '../../src/encoding/bytes.ts';
+import { CausalContext } from '../../src/state-based/causal-context.ts';
 
 const dots = fc.array(fc.tuple(fc.nat(3), fc.integer({ min: 1, max: 14 })), { maxLength: 40 });
 

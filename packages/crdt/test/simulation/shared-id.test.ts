@@ -1,7 +1,7 @@
 /** Several writers with one replica id, under random orders of edits and partitions. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { ByteReader, ByteWriter } from '../../src/bytes.ts';
+import { ByteReader, ByteWriter } from '../../src/encoding/bytes.ts';
 import type { Text } from '../../src/index.ts';
 import type { Replicable } from '../../src/sync.ts';
 import { readSegment, type Segment, writeSegment } from '../../src/text/update.ts';

@@ -4,7 +4,7 @@
  * editable.
  */
 import { seededRandom } from '@ds/sim';
-import { ByteWriter } from '../../src/bytes.ts';
+import { ByteWriter } from '../../src/encoding/bytes.ts';
 import { CrdtError, Text } from '../../src/index.ts';
 import type { OperationKind } from '../../src/text/operation-log.ts';
 import { type EventId, writeSegment } from '../../src/text/update.ts';

@@ -4,7 +4,7 @@
  */
 import { seededRandom } from '@ds/sim';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { ByteWriter } from '../../src/bytes.ts';
+import { ByteWriter } from '../../src/encoding/bytes.ts';
 import { Text } from '../../src/index.ts';
 import { DELETE, INSERT, type OperationKind, REVERT } from '../../src/text/operation-log.ts';
 import { SpanTree } from '../../src/text/span-tree.ts';

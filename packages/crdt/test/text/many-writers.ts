@@ -1,5 +1,5 @@
 /** Builds a text to which many replicas have sequentially added one character each. */
-import { ByteWriter } from '../../src/bytes.ts';
+import { ByteWriter } from '../../src/encoding/bytes.ts';
 import { Text } from '../../src/index.ts';
 import { INSERT } from '../../src/text/operation-log.ts';
 import { writeSegment } from '../../src/text/update.ts';

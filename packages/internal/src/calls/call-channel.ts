@@ -15,8 +15,8 @@
  * call was sent, because only then can it have had an effect.
  * Cost: one promise and one map entry per call, and one timer in all.
  */
-import { DeadlineTimer, type TimerSource } from '../deadline-timer.ts';
-import { offAbort, onAbort } from '../on-abort.ts';
+import { DeadlineTimer, type TimerSource } from '../concurrency/deadline-timer.ts';
+import { offAbort, onAbort } from '../concurrency/on-abort.ts';
 import { type Session, Sessions } from './sessions.ts';
 import { list, natural, positive, type Shape, tagged, text } from './shapes.ts';
 

@@ -1,4 +1,4 @@
-import { copyWireData } from '../wire-data.ts';
+import { copyWireData } from '../encoding/wire-data.ts';
 
 interface Timer {
   cancel(): void;

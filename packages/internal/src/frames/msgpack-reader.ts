@@ -17,7 +17,7 @@
  *
  * Source: https://github.com/msgpack/msgpack/blob/master/spec.md
  */
-import { MAX_WIRE_DEPTH } from '../wire-data.ts';
+import { MAX_WIRE_DEPTH } from '../encoding/wire-data.ts';
 import type { Codec } from './codec.ts';
 import { ProtocolError } from './protocol-error.ts';
 

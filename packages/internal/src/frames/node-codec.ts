@@ -6,7 +6,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { Packr, RESET_BUFFER_MODE, REUSE_BUFFER_MODE } from 'msgpackr';
-import { pooledBytes, pooledCopy } from '../byte-pool.ts';
+import { pooledBytes, pooledCopy } from '../encoding/byte-pool.ts';
 import type { Codec, Packed } from './codec.ts';
 
 /** Up to this length, a loop is faster than creating a view to copy from. */

@@ -6,7 +6,7 @@
  * list the CRC-32 of each column chunk in the footer's key-value metadata.
  */
 import type { ColumnChunk, FileMetaData } from 'hyparquet';
-import { crc32 } from '../crc32.ts';
+import { crc32 } from '../encoding/crc32.ts';
 import { ParquetError } from './errors.ts';
 
 /** The values of `created_by` in our files. */

@@ -3,7 +3,7 @@
  * encoding, statistics, and a checksum of each column chunk. Every column is nullable.
  */
 import type { ByteWriter, ParquetWriter } from 'hyparquet-writer';
-import { crc32 } from '../crc32.ts';
+import { crc32 } from '../encoding/crc32.ts';
 import { CHECKSUMS_KEY, rangeOf, type Writer } from './chunks.ts';
 import { loadPeer } from './errors.ts';
 

@@ -14,7 +14,7 @@ import type {
   SchemaElement,
   SchemaTree,
 } from 'hyparquet';
-import { containerOf } from '../signatures.ts';
+import { containerOf } from '../input-files/signatures.ts';
 import { checkChunk, checksumsOf, type ReadStruct, rangeOf } from './chunks.ts';
 import { type Decompressors, withCodec } from './compression.ts';
 import { columnError, damaged, loadPeer, ParquetError } from './errors.ts';

@@ -4,8 +4,8 @@
  *
  * Invariant: a conversion is exact or throws, unless its name says "nearest".
  */
-import { decimalText, signedBigEndian } from '../decimal.ts';
-import { parseExactJson } from '../exact-json.ts';
+import { decimalText, signedBigEndian } from '../encoding/decimal.ts';
+import { parseExactJson } from '../json/exact-json.ts';
 import { ParquetError } from './errors.ts';
 import type { LeafType, SecondDigits } from './schema.ts';
 

@@ -1,5 +1,5 @@
 /** Decodes a file as UTF-8 or UTF-16. Invalid bytes are rejected, not replaced. */
-import { containerOf } from '../signatures.ts';
+import { containerOf } from '../input-files/signatures.ts';
 import { InputError } from './input-error.ts';
 
 type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be';

@@ -1,5 +1,5 @@
 /** Reads CSV, TSV and JSON files as people save them. A package that uses this depends on csv-parse. */
-export { containerOf, SIGNATURE_BYTES } from '../signatures.ts';
+export { containerOf, SIGNATURE_BYTES } from '../input-files/signatures.ts';
 export { DecodedText } from './decode.ts';
 export { isSameName } from './dialect.ts';
 export { InputError } from './input-error.ts';

@@ -4,7 +4,7 @@
  * This file only finds the boundaries of records and fields; `JSON.parse` validates them.
  * Invariant: numbers keep their source text, because a double would round a 19-digit id.
  */
-import { syntaxProblem } from '../json-syntax.ts';
+import { syntaxProblem } from '../json/json-syntax.ts';
 import { InputError } from './input-error.ts';
 import type { DataRecord, Field } from './records.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ByteReader, ByteWriter, varintBytes } from '../../src/bytes.ts';
+import { ByteReader, ByteWriter, varintBytes } from '../../src/encoding/bytes.ts';
 
 describe('a varint', () => {
   it('is encoded as LEB128', () => {

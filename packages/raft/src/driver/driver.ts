@@ -17,6 +17,7 @@ import { RaftCore } from '../core/core.ts';
 import type { RaftEvent, Ready } from '../core/events.ts';
 import type { RaftMessage } from '../core/message.ts';
 import type { Rules } from '../core/safety-rules.ts';
+import { diagnostics } from '../diagnostics.ts';
 import {
   contradicted,
   diskFullError,
@@ -41,7 +42,6 @@ import { PeerIdentity } from './identity/peer-identity.ts';
 import { detectRollback, type LocalLog } from './identity/rollback-detection.ts';
 import { type Finding, OperatorAlerts } from './monitoring/alerts.ts';
 import { ChangeEmitter } from './monitoring/change-emitter.ts';
-import { diagnostics } from './monitoring/diagnostics.ts';
 import { HealthMonitor } from './monitoring/health-monitor.ts';
 import { SuspendDetector } from './monitoring/suspend-detector.ts';
 import { changeMembers } from './requests/member-change.ts';

@@ -36,10 +36,10 @@ import {
   type ReplicaOptions,
   type StoreLocation,
 } from '../server/replica.ts';
+import { SharedLogUsers } from '../shared-log/shared-log-users.ts';
 import type { StateMachine } from '../state-machine/state-machine.ts';
 import { clock as clockKind, fileSystem, nodeId, transport } from '../validators.ts';
 import { NodeHeartbeats } from './node-heartbeats.ts';
-import { SharedLogUsers } from './shared-log-users.ts';
 import { sharedTicks, sharedTimeouts } from './shared-ticks.ts';
 import { shareTransport } from './shared-transport.ts';
 

@@ -8,7 +8,7 @@
 import { isResourceExhausted } from '@ds/storage';
 import type { RaftCore } from '../core/core.ts';
 import type { RaftEvent } from '../core/events.ts';
-import { diagnostics } from '../driver/monitoring/diagnostics.ts';
+import { diagnostics } from '../diagnostics.ts';
 import { entryBytes, type LogEntry } from '../log/entry.ts';
 import type { ResolvedOptions } from '../node/options.ts';
 

@@ -1,8 +1,8 @@
 /** Planted bugs (mutants) of the groups' shared log, which its scenario must catch. */
 import { AssertionError } from 'node:assert';
-import { SharedLog } from '../../src/groups/shared-log.ts';
-import type { SharedSegment } from '../../src/groups/shared-segment.ts';
 import { RaftError } from '../../src/index.ts';
+import { SharedLog } from '../../src/shared-log/shared-log.ts';
+import type { SharedSegment } from '../../src/shared-log/shared-segment.ts';
 import { runSharedLog } from './shared-log-scenario.ts';
 
 export interface PlantedSharedLog {

@@ -8,9 +8,9 @@
  */
 import assert from 'node:assert/strict';
 import { drawInteger, drawOne, SimDisk, seededRandom } from '@ds/sim';
-import { SharedLog } from '../../src/groups/shared-log.ts';
 import { openRaftLog, type RaftLog } from '../../src/index.ts';
 import { initialConfiguration } from '../../src/members/configuration.ts';
+import { SharedLog } from '../../src/shared-log/shared-log.ts';
 
 const GROUPS = ['x', 'y', 'z'];
 const BROKEN_GROUP = 'z';

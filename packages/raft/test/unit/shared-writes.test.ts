@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { ByteWriter } from '@ds/internal';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { decodeWrites, encodeWrites } from '../../src/groups/shared-writes.ts';
+import { decodeWrites, encodeWrites } from '../../src/shared-log/shared-writes.ts';
 
 const golden = new Uint8Array(
   readFileSync(new URL('../golden/shared-log-entry-1', import.meta.url)),

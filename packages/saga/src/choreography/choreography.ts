@@ -15,6 +15,7 @@ import {
   required,
   validator,
 } from '@ds/internal';
+import { Attempt } from '../attempt.ts';
 import {
   duration,
   IS_SAGA,
@@ -26,7 +27,6 @@ import {
 } from '../definition/builder.ts';
 import type { ReversibleStepOptions, Typed, With } from '../definition/saga.ts';
 import type { Definition, SagaIdentity, Sequence } from '../definition/steps.ts';
-import { Attempt } from '../driver/attempt.ts';
 import { NonRetryableError } from '../non-retryable-error.ts';
 import { type Events, heardBy, STARTED } from './events.ts';
 

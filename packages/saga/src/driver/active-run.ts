@@ -28,6 +28,7 @@
 import type { Clock, Timer } from '@ds/clock';
 import { requireSync } from '@ds/internal';
 import type { StreamWrite } from '@ds/journal';
+import { Attempt, type AttemptListener } from '../attempt.ts';
 import type { Action, Effect } from '../core/actions.ts';
 import {
   decideOnFailure,
@@ -40,12 +41,11 @@ import { recordable, type SagaEvent } from '../core/history.ts';
 import { type IndexState, indexStateOf, isSameIndexState } from '../core/index-entry.ts';
 import { advance, contextOf } from '../core/internal-transitions.ts';
 import { neverStarted, type RunCore } from '../core/run-core.ts';
+import { hasEventSubscribers, publishEvents, startAttempt } from '../diagnostics.ts';
 import { isConflict } from '../journal-conflict.ts';
 import { NonRetryableError } from '../non-retryable-error.ts';
-import { Attempt, type AttemptListener } from './attempt.ts';
 import { MAX_TIMER_MS } from './constants.ts';
 import type { Deadlines } from './deadlines.ts';
-import { hasEventSubscribers, publishEvents, startAttempt } from './diagnostics.ts';
 import { type HistoryStore, isTransient, streamOf } from './history-store.ts';
 import { checkResultSize, JournalIndex } from './journal-index.ts';
 import type { Ownership } from './membership.ts';

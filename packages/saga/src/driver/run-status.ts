@@ -5,8 +5,8 @@ import type { Ending, RecordedError, SagaEvent } from '../core/history.ts';
 import { indexStateOf, type State } from '../core/index-entry.ts';
 import { RunCore } from '../core/run-core.ts';
 import { sagaKind } from '../definition/builder.ts';
-import type { StepProgress } from '../definition/mermaid.ts';
 import type { Definition } from '../definition/steps.ts';
+import type { StepProgress } from '../mermaid.ts';
 
 /** The current status of a saga. */
 export interface RunStatus {

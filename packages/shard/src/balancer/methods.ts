@@ -14,11 +14,11 @@ import {
 import { scan } from '@ds/kv';
 import { roomOf } from '../backpressure.ts';
 import { loadFailed, stepTaken } from '../diagnostics.ts';
-import { decodeEnvelope } from '../envelope.ts';
-import { compare } from '../keys.ts';
-import { rangesOf, type ShardEntry } from '../map.ts';
+import { decodeEnvelope } from '../format/envelope.ts';
+import { compare } from '../format/keys.ts';
+import { rangesOf, type ShardEntry } from '../format/map.ts';
 import { type MoveOptions, moverOf } from '../moves/mover.ts';
-import type { Router } from '../router.ts';
+import type { Router } from '../routing/router.ts';
 import {
   applyStep,
   type BalancedMap,

@@ -17,7 +17,7 @@ import {
   oneOf,
   validator,
 } from '@ds/internal';
-import { compare } from '../keys.ts';
+import { compare } from '../format/keys.ts';
 
 /** The weight of an indivisible key, or of the keys from this one to the next sample. */
 export interface Sample {

@@ -10,9 +10,9 @@
  */
 import type { Clock } from '@ds/clock';
 import { type Kv, scan } from '@ds/kv';
-import { decodeDocument, encodeDocument, isCount } from '../document.ts';
-import { concat, toBytes, toText } from '../keys.ts';
-import { systemKey } from '../layout.ts';
+import { decodeDocument, encodeDocument, isCount } from '../format/document.ts';
+import { concat, toBytes, toText } from '../format/keys.ts';
+import { systemKey } from '../format/layout.ts';
 import { type Loads, type Sample, WINDOW_MS } from './next-step.ts';
 
 const MINUTE_MS = 60_000;

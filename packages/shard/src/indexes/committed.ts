@@ -6,12 +6,12 @@
  * value. Index functions receive only the user's values, never an intent or a reserved key.
  */
 import { type Committed, isReservedKey, peekStored, readThrough } from '@ds/kv/intents';
-import type { StoredRecord } from '../envelope.ts';
 import { hasCode } from '../errors.ts';
-import { toHex } from '../keys.ts';
-import { get } from '../reads.ts';
-import type { RoutedCall, Router } from '../router.ts';
-import { type IndexDefinition, indexKeysOf } from './definition.ts';
+import type { StoredRecord } from '../format/envelope.ts';
+import { toHex } from '../format/keys.ts';
+import { type IndexDefinition, indexKeysOf } from '../index-entries/definition.ts';
+import { get } from '../routing/reads.ts';
+import type { RoutedCall, Router } from '../routing/router.ts';
 import { withRecord } from './records.ts';
 
 export interface StoredIndexKey {

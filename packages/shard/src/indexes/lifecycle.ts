@@ -8,16 +8,16 @@
  */
 import type { Bookmark, Consistency } from '@ds/kv';
 import { indexChanged } from '../diagnostics.ts';
-import type { Attachment, StoredRecord } from '../envelope.ts';
 import { hasCode, ShardError } from '../errors.ts';
-import { compare } from '../keys.ts';
-import type { ShardMap } from '../map.ts';
+import type { Attachment, StoredRecord } from '../format/envelope.ts';
+import { compare } from '../format/keys.ts';
+import type { ShardMap } from '../format/map.ts';
+import { definitionOf, type ListedIndex, notReady } from '../index-entries/definition.ts';
+import type { IndexPage, Interval } from '../index-entries/query.ts';
 import { moverOf } from '../moves/mover.ts';
-import { send } from '../reads.ts';
-import { Rerouted, type Route, type Router } from '../router.ts';
-import { replaceRecord, unchanged } from '../writes.ts';
-import { definitionOf, type ListedIndex, notReady } from './definition.ts';
-import type { IndexPage, Interval } from './query.ts';
+import { send } from '../routing/reads.ts';
+import { Rerouted, type Route, type Router } from '../routing/router.ts';
+import { replaceRecord, unchanged } from '../routing/writes.ts';
 import { recordPages, settled, withRecord } from './records.ts';
 
 const CHECKPOINT_RECORDS = 1024;

@@ -4,24 +4,24 @@
  */
 import { type Fence, KvError, MAX_PAGE_BYTES } from '@ds/kv';
 import type { Committed } from '@ds/kv/intents';
-import { type Attachment, decodeRecord, type StoredRecord } from '../envelope.ts';
 import { ShardError } from '../errors.ts';
-import { compare, concat, EMPTY, showKey, startsWith, successor, toHex } from '../keys.ts';
-import { read } from '../reads.ts';
-import type { Route, RoutedCall, Router } from '../router.ts';
-import type { Shard } from '../shards.ts';
-import { readCommitted, storedIndexKeys } from './committed.ts';
-import { assertReady, definitionOf, type ListedIndex } from './definition.ts';
-import type { IndexCallOptions, IndexDriver, IndexReadOptions, IndexReport } from './lifecycle.ts';
+import { type Attachment, decodeRecord, type StoredRecord } from '../format/envelope.ts';
+import { compare, concat, EMPTY, showKey, startsWith, successor, toHex } from '../format/keys.ts';
+import { assertReady, definitionOf, type ListedIndex } from '../index-entries/definition.ts';
 import {
   encodeCursor,
   type IndexEntry,
   type IndexPage,
   type Interval,
   planQuery,
-} from './query.ts';
+} from '../index-entries/query.ts';
+import { stampPrefix } from '../index-entries/removals.ts';
+import { read } from '../routing/reads.ts';
+import type { Route, RoutedCall, Router } from '../routing/router.ts';
+import type { Shard } from '../shards.ts';
+import { readCommitted, storedIndexKeys } from './committed.ts';
+import type { IndexCallOptions, IndexDriver, IndexReadOptions, IndexReport } from './lifecycle.ts';
 import { PAGE_RECORDS, recordPages, settled, withRecord } from './records.ts';
-import { stampPrefix } from './removals.ts';
 import { entryPrefix, gather, type Hit } from './scatter.ts';
 import { checkUniqueWrite, duplicates } from './unique.ts';
 

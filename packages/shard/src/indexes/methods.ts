@@ -11,9 +11,10 @@ import {
 import { Bookmark, KvError } from '@ds/kv';
 import type { TransactionHooks } from '@ds/kv/intents';
 import { hasCode, ShardError } from '../errors.ts';
-import { GlobalIndexes, type IndexLag } from '../global/global.ts';
-import type { Router } from '../router.ts';
-import { definitionOf, type ListedIndex, notReady } from './definition.ts';
+import { definitionOf, type ListedIndex, notReady } from '../index-entries/definition.ts';
+import { type IndexPage, type IndexQuery, planQuery } from '../index-entries/query.ts';
+import type { Router } from '../routing/router.ts';
+import { GlobalIndexes, type IndexLag } from './global/global.ts';
 import {
   build,
   type Drivers,
@@ -25,7 +26,6 @@ import {
   listed,
 } from './lifecycle.ts';
 import { LocalIndexes } from './local.ts';
-import { type IndexPage, type IndexQuery, planQuery } from './query.ts';
 import { transactionHooks } from './transaction-hooks.ts';
 
 /**

@@ -1,10 +1,11 @@
 /** Access to stored records and their attachments, for builds, queries and verification. */
-import { decodeRecord, type StoredRecord } from '../envelope.ts';
+
 import { hasCode } from '../errors.ts';
-import { successor } from '../keys.ts';
-import { DATA_START } from '../layout.ts';
-import { read, readRecord } from '../reads.ts';
-import type { Route, RoutedCall, Router } from '../router.ts';
+import { decodeRecord, type StoredRecord } from '../format/envelope.ts';
+import { successor } from '../format/keys.ts';
+import { DATA_START } from '../format/layout.ts';
+import { read, readRecord } from '../routing/reads.ts';
+import type { Route, RoutedCall, Router } from '../routing/router.ts';
 import type { Shard } from '../shards.ts';
 
 /** Also the number of concurrent calls that a build, query or verification makes. */

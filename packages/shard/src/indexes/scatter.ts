@@ -5,7 +5,7 @@
  * ignored: they are copies for a move, or await its cleanup. So every span of the key space is read
  * from exactly one owner, and only the spans whose owner has changed are read again.
  */
-import { corrupt } from '../envelope.ts';
+import { corrupt } from '../format/envelope.ts';
 import {
   compare,
   compareEnds,
@@ -14,15 +14,15 @@ import {
   intersect,
   type Span,
   successor,
-} from '../keys.ts';
-import { DATA_START, systemKey } from '../layout.ts';
-import { rangeAt, rangeIndex } from '../map.ts';
-import { read } from '../reads.ts';
-import { Rerouted, type Route, type RoutedCall, type Router } from '../router.ts';
+} from '../format/keys.ts';
+import { DATA_START, systemKey } from '../format/layout.ts';
+import { rangeAt, rangeIndex } from '../format/map.ts';
+import { assertReady, type ListedIndex } from '../index-entries/definition.ts';
+import { decodeIndexKey, encodeLeadingParts, type IndexPart } from '../index-entries/encoding.ts';
+import type { Interval } from '../index-entries/query.ts';
+import { read } from '../routing/reads.ts';
+import { Rerouted, type Route, type RoutedCall, type Router } from '../routing/router.ts';
 import type { Shard } from '../shards.ts';
-import { assertReady, type ListedIndex } from './definition.ts';
-import { decodeIndexKey, encodeLeadingParts, type IndexPart } from './encoding.ts';
-import type { Interval } from './query.ts';
 import { settled } from './records.ts';
 
 const MAX_READ_ENTRIES = 10_000;

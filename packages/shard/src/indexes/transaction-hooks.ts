@@ -1,14 +1,14 @@
 /** What a router offers to `@ds/txn`: pinned keys, and the raw entries of its local indexes. */
 import { KvError } from '@ds/kv';
 import type { IndexedAs, IndexScan, TransactionHooks } from '@ds/kv/intents';
-import { compare, concat, contains, successor } from '../keys.ts';
-import { pinnedPrefixes } from '../pinned.ts';
-import type { Router } from '../router.ts';
+import { compare, concat, contains, successor } from '../format/keys.ts';
+import { definitionOf, indexKeysOf, type ListedIndex } from '../index-entries/definition.ts';
+import { decodeIndexKey, type IndexPart } from '../index-entries/encoding.ts';
+import { type IndexQuery, planQuery } from '../index-entries/query.ts';
+import { readStamps } from '../index-entries/removals.ts';
+import { pinnedPrefixes } from '../routing/pinned.ts';
+import type { Router } from '../routing/router.ts';
 import { storedIndexKeys } from './committed.ts';
-import { definitionOf, indexKeysOf, type ListedIndex } from './definition.ts';
-import { decodeIndexKey, type IndexPart } from './encoding.ts';
-import { type IndexQuery, planQuery } from './query.ts';
-import { readStamps } from './removals.ts';
 import { gather } from './scatter.ts';
 import { addedKeys } from './unique.ts';
 

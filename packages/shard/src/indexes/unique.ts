@@ -9,11 +9,15 @@
 import { sleep } from '@ds/clock';
 import { KvError } from '@ds/kv';
 import { peekStored } from '@ds/kv/intents';
-import { compare, showKey, successor, toHex } from '../keys.ts';
-import type { RecordChange, RoutedCall, Router } from '../router.ts';
+import { compare, showKey, successor, toHex } from '../format/keys.ts';
+import {
+  definitionOf,
+  type IndexDefinition,
+  type ListedIndex,
+} from '../index-entries/definition.ts';
+import { planQuery } from '../index-entries/query.ts';
+import type { RecordChange, RoutedCall, Router } from '../routing/router.ts';
 import { readCommitted, storedIndexKeys } from './committed.ts';
-import { definitionOf, type IndexDefinition, type ListedIndex } from './definition.ts';
-import { planQuery } from './query.ts';
 import { PAGE_RECORDS } from './records.ts';
 import { gather, type Hit } from './scatter.ts';
 

@@ -2,13 +2,13 @@
 import { argument } from '@ds/internal';
 import type { Kv, Version } from '@ds/kv';
 import { ShardError } from '../errors.ts';
-import { successor } from '../keys.ts';
-import { DATA_START } from '../layout.ts';
-import type { ShardEntry } from '../map.ts';
+import { successor } from '../format/keys.ts';
+import { DATA_START } from '../format/layout.ts';
+import type { ShardEntry } from '../format/map.ts';
+import { decodeIdentity, encodeIdentity, IDENTITY_KEY } from '../format/ownership.ts';
+import { lockKey } from '../loss-detection/evidence.ts';
 import { anyKv } from '../options.ts';
-import { decodeIdentity, encodeIdentity, IDENTITY_KEY } from '../ownership.ts';
-import { lockKey } from '../recovery/evidence.ts';
-import type { Router } from '../router.ts';
+import type { Router } from '../routing/router.ts';
 import { checkGuarantees, checkUnused, hasIdentity } from '../shards.ts';
 import type { Attempt } from './attempt.ts';
 

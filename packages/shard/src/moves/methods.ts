@@ -12,12 +12,12 @@ import {
   validator,
 } from '@ds/internal';
 import type { Input } from '@ds/kv';
-import { compareEnds, type Span, toBytes } from '../keys.ts';
-import type { Layout } from '../layout.ts';
+import { compareEnds, type Span, toBytes } from '../format/keys.ts';
+import type { Layout } from '../format/layout.ts';
 import { anyInput, anyKv, shardId } from '../options.ts';
-import { recover } from '../recovery/replace.ts';
-import type { Router } from '../router.ts';
+import type { Router } from '../routing/router.ts';
 import { type AddShardOptions, type MoveOptions, moverOf, type PlanOptions } from './mover.ts';
+import { recover } from './replace.ts';
 
 /** Keys by range, where an absent bound is open; the first and last slot by hash. */
 export type MoveSpan =

@@ -7,11 +7,11 @@ import { backoffMs, eitherSignal, invokeSafely, startOperation } from '@ds/inter
 import { type Kv, KvError } from '@ds/kv';
 import { attemptsFailed, pieceMoves, piecesMoved, plansTaken } from '../diagnostics.ts';
 import { hasCode, Refusal, ShardError } from '../errors.ts';
-import { compare, compareEnds, type Span, showKey, successor } from '../keys.ts';
-import type { Move, ShardMap } from '../map.ts';
-import { witnessKey } from '../recovery/evidence.ts';
-import { hasSetAside } from '../recovery/lost-writes.ts';
-import type { Router } from '../router.ts';
+import { compare, compareEnds, type Span, showKey, successor } from '../format/keys.ts';
+import type { Move, ShardMap } from '../format/map.ts';
+import { witnessKey } from '../loss-detection/evidence.ts';
+import { hasSetAside } from '../loss-detection/lost-writes.ts';
+import type { Router } from '../routing/router.ts';
 import { checkBoundary, hasLossyFailover, lossyTarget } from '../shards.ts';
 import { Attempt, isTimeout, Superseded } from './attempt.ts';
 import { enroll, openHandle } from './enroll.ts';

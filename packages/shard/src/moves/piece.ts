@@ -11,11 +11,16 @@
  * Memory: one piece. A partition larger than that is streamed, and compared with the target's copy.
  */
 import type { Entry, Version } from '@ds/kv';
-import { type Attachment, decodeEnvelope, decodeRecord, encodeEnvelope } from '../envelope.ts';
-import { compare, compareEnds, type Span } from '../keys.ts';
-import type { MapRange } from '../map.ts';
-import { ownershipKey } from '../ownership.ts';
-import { encodeCounter, SEAL_KEY } from '../recovery/evidence.ts';
+import {
+  type Attachment,
+  decodeEnvelope,
+  decodeRecord,
+  encodeEnvelope,
+} from '../format/envelope.ts';
+import { compare, compareEnds, type Span } from '../format/keys.ts';
+import type { MapRange } from '../format/map.ts';
+import { ownershipKey } from '../format/ownership.ts';
+import { encodeCounter, SEAL_KEY } from '../loss-detection/evidence.ts';
 import type { Shard } from '../shards.ts';
 import { type Attempt, removal } from './attempt.ts';
 import type { Change } from './batcher.ts';

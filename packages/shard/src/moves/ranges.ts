@@ -1,6 +1,13 @@
 /** Pure queries and edits of the map's ranges. */
-import { compare, intersect, type Span } from '../keys.ts';
-import { type MapRange, type Move, rangeAt, rangeIndex, rangesOf, type ShardMap } from '../map.ts';
+import { compare, intersect, type Span } from '../format/keys.ts';
+import {
+  type MapRange,
+  type Move,
+  rangeAt,
+  rangeIndex,
+  rangesOf,
+  type ShardMap,
+} from '../format/map.ts';
 
 /** The first span of `move` that lies in one range and is not yet on its target. */
 export function nextSpan(map: ShardMap, move: Move): Span | undefined {

@@ -4,10 +4,10 @@
  */
 import type { Kv, KvHealth } from '@ds/kv';
 import { headroomOf, roomOf } from '../backpressure.ts';
-import { decodeEnvelope } from '../envelope.ts';
 import { hasCode, Refusal } from '../errors.ts';
-import { compare, contains, EMPTY, intersect, type Span } from '../keys.ts';
-import { type Move, rangesOf } from '../map.ts';
+import { decodeEnvelope } from '../format/envelope.ts';
+import { compare, contains, EMPTY, intersect, type Span } from '../format/keys.ts';
+import { type Move, rangesOf } from '../format/map.ts';
 import { hasLossyFailover, lossyTarget } from '../shards.ts';
 import { type Attempt, isTimeout } from './attempt.ts';
 

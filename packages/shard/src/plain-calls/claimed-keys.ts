@@ -11,9 +11,9 @@ import { deadline, sleep } from '@ds/clock';
 import { byteString, eitherSignal } from '@ds/internal';
 import { type CheckedWrite, KvError } from '@ds/kv';
 import { type Claim, Claims, LockNames, RESERVED_PREFIX } from '@ds/kv/intents';
+import { showKey, toBytes } from '../format/keys.ts';
 import { localIndexKeys } from '../indexes/transaction-hooks.ts';
-import { showKey, toBytes } from '../keys.ts';
-import type { Router } from '../router.ts';
+import type { Router } from '../routing/router.ts';
 import type { IntentResolver } from './intent-resolver.ts';
 
 const QUEUE = /* @__PURE__ */ toBytes('the key', `${RESERVED_PREFIX}queue`);

@@ -9,7 +9,7 @@ import { sleep } from '@ds/clock';
 import { byteString, eitherSignal } from '@ds/internal';
 import type { Change } from '@ds/kv';
 import { isReservedKey, peekStored } from '@ds/kv/intents';
-import type { Router } from '../router.ts';
+import type { Router } from '../routing/router.ts';
 import { retry } from '../watch/watch.ts';
 import { mayBeInternal, type PlainCalls } from './plain-calls.ts';
 

@@ -17,9 +17,9 @@ import {
   recordKey,
 } from '@ds/kv/intents';
 import { hasCode } from '../errors.ts';
-import { showKey, toBytes } from '../keys.ts';
-import type { Calls } from '../pinned.ts';
-import type { Router } from '../router.ts';
+import { showKey, toBytes } from '../format/keys.ts';
+import type { Calls } from '../routing/pinned.ts';
+import type { Router } from '../routing/router.ts';
 
 export const TOMBSTONE: Uint8Array = /* @__PURE__ */ encodeStored({ type: 'tombstone' });
 const DELETIONS = /* @__PURE__ */ toBytes('the key', `${RESERVED_PREFIX}deletions`);

@@ -34,11 +34,11 @@ import {
   readThrough,
 } from '@ds/kv/intents';
 import { hasCode } from '../errors.ts';
-import { showKey, successor } from '../keys.ts';
-import type { Calls } from '../pinned.ts';
-import { failed } from '../reads.ts';
-import type { Router } from '../router.ts';
-import { holds, MetTransaction } from '../writes.ts';
+import { showKey, successor } from '../format/keys.ts';
+import type { Calls } from '../routing/pinned.ts';
+import { failed } from '../routing/reads.ts';
+import type { Router } from '../routing/router.ts';
+import { holds, MetTransaction } from '../routing/writes.ts';
 import { ClaimedKeys } from './claimed-keys.ts';
 import { IntentResolver, TOMBSTONE } from './intent-resolver.ts';
 

@@ -2,15 +2,15 @@
 import { argument, checkOptions, eitherSignal, flag, signal, text, validator } from '@ds/internal';
 import { expectGuarantees, type Kv } from '@ds/kv';
 import { hasCode, ShardError } from '../errors.ts';
-import { identityOf, MAP_ID, type MapLocation } from '../map-store.ts';
+import { clearLostWrites, type LostWrite, lostWrites } from '../loss-detection/lost-writes.ts';
 import { openNewHandle } from '../moves/enroll.ts';
 import { MOVE_OPTIONS } from '../moves/methods.ts';
 import { type AddShardOptions, checkActive, moverOf, type PlanOptions } from '../moves/mover.ts';
+import { replaceShard } from '../moves/replace.ts';
 import { anyKv, shardId } from '../options.ts';
-import type { Router } from '../router.ts';
+import { identityOf, MAP_ID, type MapLocation } from '../routing/map-store.ts';
+import type { Router } from '../routing/router.ts';
 import { hasLossyFailover, lossyTarget } from '../shards.ts';
-import { clearLostWrites, type LostWrite, lostWrites } from './lost-writes.ts';
-import { replaceShard } from './replace.ts';
 
 /** Options of {@link RecoveryMethods.moveMap}. */
 export interface MoveMapOptions extends PlanOptions {

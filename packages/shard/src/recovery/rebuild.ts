@@ -10,20 +10,26 @@
  */
 import { argument, flag, object } from '@ds/internal';
 import { expectGuarantees, type Kv, scan, type Version } from '@ds/kv';
-import { checkLayout, initialMap } from '../create.ts';
 import { hasCode, ShardError } from '../errors.ts';
-import { compare, fromHex, intersect, type Span, subtract, toText } from '../keys.ts';
-import { DATA_START, Layout } from '../layout.ts';
-import { encodeMap, type Loss, mapKey, rangesOfShard, type ShardMap } from '../map.ts';
-import { identityOf, MapStore } from '../map-store.ts';
+import { compare, fromHex, intersect, type Span, subtract, toText } from '../format/keys.ts';
+import { DATA_START, Layout } from '../format/layout.ts';
+import { encodeMap, type Loss, mapKey, rangesOfShard, type ShardMap } from '../format/map.ts';
+import type { Identity, Ownership } from '../format/ownership.ts';
+import {
+  counterOf,
+  readEvidence,
+  readLock,
+  readOwnership,
+  witnessKey,
+} from '../loss-detection/evidence.ts';
+import { missingLossCopies, readLossCopies } from '../loss-detection/loss-copies.ts';
+import { PARTIAL_TRANSACTIONS, showLosses, withLosses } from '../loss-detection/lost-writes.ts';
 import { moverOf } from '../moves/mover.ts';
 import { checkShardedOptions, type Settings, type ShardedOptions } from '../options.ts';
-import type { Identity, Ownership } from '../ownership.ts';
-import { Router } from '../router.ts';
+import { checkLayout, initialMap } from '../routing/create.ts';
+import { identityOf, MapStore } from '../routing/map-store.ts';
+import { Router } from '../routing/router.ts';
 import { checkUnused, claimShard, putControl, writeControl } from '../shards.ts';
-import { counterOf, readEvidence, readLock, readOwnership, witnessKey } from './evidence.ts';
-import { missingLossCopies, readLossCopies } from './loss-copies.ts';
-import { PARTIAL_TRANSACTIONS, showLosses, withLosses } from './lost-writes.ts';
 
 /** Routers may have seen epochs and ids that reached no shard. */
 const MARGIN = 2 ** 24;

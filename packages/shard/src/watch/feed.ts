@@ -10,8 +10,8 @@
 import { sleep } from '@ds/clock';
 import { eitherSignal, offAbort, onAbort } from '@ds/internal';
 import { type KeyChange, KvError, scan } from '@ds/kv';
-import { isDocument } from '../document.ts';
-import { decodeRecord } from '../envelope.ts';
+import { isDocument } from '../format/document.ts';
+import { decodeRecord } from '../format/envelope.ts';
 import {
   compare,
   concat,
@@ -21,10 +21,10 @@ import {
   type Span,
   startsWith,
   toHex,
-} from '../keys.ts';
-import { DATA_START, slotOf, slotStart } from '../layout.ts';
-import { decodeMap, mapKey, rangeIndex, rangesOf, type ShardMap } from '../map.ts';
-import type { Router } from '../router.ts';
+} from '../format/keys.ts';
+import { DATA_START, slotOf, slotStart } from '../format/layout.ts';
+import { decodeMap, mapKey, rangeIndex, rangesOf, type ShardMap } from '../format/map.ts';
+import type { Router } from '../routing/router.ts';
 
 /** A placement key that may have changed. */
 export interface Hint {

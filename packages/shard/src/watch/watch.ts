@@ -11,10 +11,10 @@
 import { sleep } from '@ds/clock';
 import type { Change, KeyChange, PageRequest, Version } from '@ds/kv';
 import { hasCode } from '../errors.ts';
-import { fromHex, prefixEnd, successor, toHex } from '../keys.ts';
-import { readRecord } from '../reads.ts';
-import type { Router } from '../router.ts';
-import { range } from '../scan.ts';
+import { fromHex, prefixEnd, successor, toHex } from '../format/keys.ts';
+import { readRecord } from '../routing/reads.ts';
+import type { Router } from '../routing/router.ts';
+import { range } from '../routing/scan.ts';
 import { Feed, type Hint } from './feed.ts';
 
 const CONCURRENT_READS = 64;

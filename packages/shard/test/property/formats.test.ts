@@ -3,11 +3,10 @@ import { type Kv, openKv } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { decodeEnvelope, encodeEnvelope } from '../../src/envelope.ts';
-import { openSharded } from '../../src/index.ts';
-import { compare, fromHex, startsWith, toHex, toText } from '../../src/keys.ts';
-import { DATA_START, Layout } from '../../src/layout.ts';
-import { decodeMap, encodeMap, mapKey } from '../../src/map.ts';
+import { decodeEnvelope, encodeEnvelope } from '../../src/format/envelope.ts';
+import { compare, fromHex, startsWith, toHex, toText } from '../../src/format/keys.ts';
+import { DATA_START, Layout } from '../../src/format/layout.ts';
+import { decodeMap, encodeMap, mapKey } from '../../src/format/map.ts';
 import {
   decodeIdentity,
   decodeOwnership,
@@ -15,7 +14,8 @@ import {
   encodeOwnership,
   IDENTITY_KEY,
   ownershipKey,
-} from '../../src/ownership.ts';
+} from '../../src/format/ownership.ts';
+import { openSharded } from '../../src/index.ts';
 
 const node = (): Promise<Kv> => openKv({ store: new MemoryStore() });
 const bytes = fc.uint8Array({ maxLength: 20 });

@@ -1,8 +1,12 @@
 /** The index key encoding and the query planner, against a direct comparison of the typed values. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { decodeIndexKey, encodeIndexKey, type IndexPart } from '../../src/indexes/encoding.ts';
-import { encodeCursor, planQuery } from '../../src/indexes/query.ts';
+import {
+  decodeIndexKey,
+  encodeIndexKey,
+  type IndexPart,
+} from '../../src/index-entries/encoding.ts';
+import { encodeCursor, planQuery } from '../../src/index-entries/query.ts';
 
 const runs = { seed: 38, numRuns: 400 };
 const edgeBytes = fc.array(fc.constantFrom(0, 1, 0x10, 0xfe, 0xff), { maxLength: 3 });

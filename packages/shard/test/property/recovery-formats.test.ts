@@ -3,11 +3,11 @@ import { openKv } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { contains, fromHex, type Span, subtract, toBytes, toHex } from '../../src/keys.ts';
-import { decodeForward, encodeForward } from '../../src/map-store.ts';
-import { decodeCounter, encodeCounter } from '../../src/recovery/evidence.ts';
-import { missingLossCopies, readLossCopies } from '../../src/recovery/loss-copies.ts';
-import { decodeSetAside, setAside, withLosses } from '../../src/recovery/lost-writes.ts';
+import { contains, fromHex, type Span, subtract, toBytes, toHex } from '../../src/format/keys.ts';
+import { decodeCounter, encodeCounter } from '../../src/loss-detection/evidence.ts';
+import { missingLossCopies, readLossCopies } from '../../src/loss-detection/loss-copies.ts';
+import { decodeSetAside, setAside, withLosses } from '../../src/loss-detection/lost-writes.ts';
+import { decodeForward, encodeForward } from '../../src/routing/map-store.ts';
 
 const golden: Record<'counter' | 'forward' | 'setAside', string> = JSON.parse(
   readFileSync(new URL('../golden/recovery-v1.json', import.meta.url), 'utf8'),

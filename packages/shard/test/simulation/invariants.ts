@@ -1,13 +1,13 @@
 /** Invariants that are checked on the contents of the stores, bypassing the routers. */
 import type { Entry } from '@ds/kv';
-import { decodeEnvelope } from '../../src/envelope.ts';
-import { isLive } from '../../src/global/indexer.ts';
+import { decodeEnvelope } from '../../src/format/envelope.ts';
+import { compare, contains, intersect, startsWith, toBytes } from '../../src/format/keys.ts';
+import { DATA_START, systemKey } from '../../src/format/layout.ts';
+import { decodeMap, mapKey, rangesOf, type ShardMap } from '../../src/format/map.ts';
+import { decodeOwnership, IDENTITY_KEY, ownershipKey } from '../../src/format/ownership.ts';
 import type { ShardedKv } from '../../src/index.ts';
-import { compare, contains, intersect, startsWith, toBytes } from '../../src/keys.ts';
-import { DATA_START, systemKey } from '../../src/layout.ts';
-import { decodeMap, mapKey, rangesOf, type ShardMap } from '../../src/map.ts';
-import { decodeOwnership, IDENTITY_KEY, ownershipKey } from '../../src/ownership.ts';
-import { SEAL_KEY, WATERMARK_KEY } from '../../src/recovery/evidence.ts';
+import { isLive } from '../../src/indexes/global/indexer.ts';
+import { SEAL_KEY, WATERMARK_KEY } from '../../src/loss-detection/evidence.ts';
 import { type Cluster, colorOf, NAME } from './cluster.ts';
 import { type Store, text } from './store.ts';
 

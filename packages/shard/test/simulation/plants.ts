@@ -1,7 +1,7 @@
 /** Planted bugs of the router and the mover. */
 import { Bookmark, type Kv, type Write } from '@ds/kv';
-import { Indexer } from '../../src/global/indexer.ts';
-import { startsWith } from '../../src/keys.ts';
+import { startsWith } from '../../src/format/keys.ts';
+import { Indexer } from '../../src/indexes/global/indexer.ts';
 import { Attempt } from '../../src/moves/attempt.ts';
 import { PieceMove } from '../../src/moves/piece.ts';
 import { type Mutants, type Plant, replacing } from '../mutants.ts';

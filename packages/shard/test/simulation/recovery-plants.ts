@@ -1,7 +1,7 @@
 /** Planted bugs of recovery, which the operator scenario of apps/topologies must catch. */
 import { Attempt } from '../../src/moves/attempt.ts';
 import { Mover } from '../../src/moves/mover.ts';
-import { Monitor } from '../../src/recovery/monitor.ts';
+import { Monitor } from '../../src/routing/monitor.ts';
 import { type Plant, replacing } from '../mutants.ts';
 
 const skipped = () => async (): Promise<void> => {};

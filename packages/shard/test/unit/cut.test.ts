@@ -1,8 +1,8 @@
 import type { Kv } from '@ds/kv';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Cutter } from '../../src/cut.ts';
+import { toText } from '../../src/format/keys.ts';
 import type { Cut, CutOptions } from '../../src/index.ts';
-import { toText } from '../../src/keys.ts';
 import { replacing } from '../mutants.ts';
 import { type Cluster, cluster, dump, fastClock, intercept, keyOf } from './move-cluster.ts';
 

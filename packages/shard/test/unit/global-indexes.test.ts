@@ -1,9 +1,9 @@
 import { type Kv, KvError, openKv, textKv } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { decodeMarker, encodeMarker } from '../../src/global/marker.ts';
+import { fromHex, toHex, toText } from '../../src/format/keys.ts';
 import { type IndexQuery, openSharded, type ShardedKv } from '../../src/index.ts';
-import { fromHex, toHex, toText } from '../../src/keys.ts';
+import { decodeMarker, encodeMarker } from '../../src/indexes/global/marker.ts';
 import golden from '../golden/marker-v1.json' with { type: 'json' };
 
 const node = (): Promise<Kv> => openKv({ store: new MemoryStore() });

@@ -3,9 +3,9 @@ import { type Kv, openKv, scan } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { coalescing } from '../../src/coalescing.ts';
+import { toText } from '../../src/format/keys.ts';
 import { openSharded, type ShardedOptions, SpreadCounter } from '../../src/index.ts';
-import { toText } from '../../src/keys.ts';
+import { coalescing } from '../../src/routing/coalescing.ts';
 
 /** A router by hash over two shards whose reads are counted, and can be held back once served. */
 async function setUp(options: Partial<ShardedOptions> = {}) {

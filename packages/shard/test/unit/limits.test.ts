@@ -1,10 +1,10 @@
 import { type Guarantees, type Kv, openKv } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
-import { encodeEnvelope } from '../../src/envelope.ts';
+import { encodeEnvelope } from '../../src/format/envelope.ts';
+import { toText } from '../../src/format/keys.ts';
+import { systemKey } from '../../src/format/layout.ts';
 import { openIndexed, openSharded } from '../../src/index.ts';
-import { toText } from '../../src/keys.ts';
-import { systemKey } from '../../src/layout.ts';
 
 const TOO_LARGE = { code: 'KV_TOO_LARGE' };
 

@@ -2,8 +2,8 @@
 import type { Clock } from '@ds/clock';
 import { type Kv, KvError, openKv, textKv } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
+import { toText } from '../../src/format/keys.ts';
 import { openSharded, type ShardedKv, type ShardedOptions } from '../../src/index.ts';
-import { toText } from '../../src/keys.ts';
 import { fastClock } from './move-cluster.ts';
 
 export type Backup = readonly { key: Uint8Array; value: Uint8Array }[];

@@ -3,9 +3,9 @@ import type { Clock } from '@ds/clock';
 import { type Kv, openKv, scan } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect } from 'vitest';
+import { toText } from '../../src/format/keys.ts';
+import { DATA_START, systemKey } from '../../src/format/layout.ts';
 import { openSharded, type ShardedKv, type ShardedOptions } from '../../src/index.ts';
-import { toText } from '../../src/keys.ts';
-import { DATA_START, systemKey } from '../../src/layout.ts';
 
 export const node = (): Promise<Kv> => openKv({ store: new MemoryStore() });
 export const keyOf = (i: number): string => `k${String(i).padStart(4, '0')}`;

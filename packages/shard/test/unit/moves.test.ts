@@ -1,7 +1,7 @@
 import { Bookmark, KvError, type Write } from '@ds/kv';
 import { describe, expect, it } from 'vitest';
+import { toText } from '../../src/format/keys.ts';
 import { type MoveProgress, openSharded, type ShardedKv } from '../../src/index.ts';
-import { toText } from '../../src/keys.ts';
 import { cluster, dump, fastClock, intercept, keyOf, layoutOf, node } from './move-cluster.ts';
 
 describe('moves', () => {

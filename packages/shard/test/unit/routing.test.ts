@@ -3,16 +3,16 @@ import { Bookmark, connectKv, type Kv, KvError, openKv, scan, serveKv } from '@d
 import { MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it } from 'vitest';
-import { decodeRecord, encodeEnvelope } from '../../src/envelope.ts';
-import { openSharded, type ShardedOptions } from '../../src/index.ts';
-import { toBytes, toText } from '../../src/keys.ts';
-import { decodeMap, encodeMap, mapKey, type ShardMap } from '../../src/map.ts';
+import { decodeRecord, encodeEnvelope } from '../../src/format/envelope.ts';
+import { toBytes, toText } from '../../src/format/keys.ts';
+import { decodeMap, encodeMap, mapKey, type ShardMap } from '../../src/format/map.ts';
 import {
   decodeOwnership,
   encodeOwnership,
   type Ownership,
   ownershipKey,
-} from '../../src/ownership.ts';
+} from '../../src/format/ownership.ts';
+import { openSharded, type ShardedOptions } from '../../src/index.ts';
 
 const node = (): Promise<Kv> => openKv({ store: new MemoryStore() });
 const keysOf = async (kv: Kv) => (await kv.range()).entries.map(({ key }) => toText(key));

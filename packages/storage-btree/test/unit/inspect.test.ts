@@ -2,7 +2,7 @@
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 import { openBtreeStore } from '../../src/index.ts';
-import { inspect } from '../../src/read/inspect.ts';
+import { inspect } from '../../src/inspect.ts';
 import { text } from '../text.ts';
 import { TINY } from '../tiny.ts';
 

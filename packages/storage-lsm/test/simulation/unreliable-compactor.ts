@@ -8,7 +8,7 @@ import { drawInteger, drawOne } from '@ds/sim';
 import type { File, FileSystem } from '@ds/storage';
 import type { CompactionJob } from '../../src/compaction/compaction-job.ts';
 import type { Compactor, CompactorEvent } from '../../src/compaction/compactor.ts';
-import { runJob } from '../../src/compaction/job-runner.ts';
+import { runJob } from '../../src/job-runner.ts';
 import { deflateCodec } from '../../src/node.ts';
 
 /** Job timeout in microtasks. A prompt job reports within it. */

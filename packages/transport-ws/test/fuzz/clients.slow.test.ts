@@ -6,8 +6,12 @@ import {
   readHello,
   readToken,
   readWelcome,
-} from '../../src/client-handshake.ts';
-import { CLOSE_CODES, ProtocolError, type RefusalReason } from '../../src/close-reason.ts';
+} from '../../src/authentication/client-handshake.ts';
+import {
+  CLOSE_CODES,
+  ProtocolError,
+  type RefusalReason,
+} from '../../src/connection/close-reason.ts';
 import { type ClientListener, openClientListener } from '../../src/index.ts';
 import { attacker } from '../support/attacker.ts';
 import { conversation, judge, refusals } from '../support/bystanders.ts';

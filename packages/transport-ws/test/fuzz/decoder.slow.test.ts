@@ -5,7 +5,7 @@ import { FrameReader } from '@ds/internal/frames';
 import { measurePlain } from '@ds/transport';
 import { Unpackr } from 'msgpackr';
 import { describe, expect, it } from 'vitest';
-import { ProtocolError } from '../../src/close-reason.ts';
+import { ProtocolError } from '../../src/connection/close-reason.ts';
 import { codecs } from '../support/codecs.ts';
 import { HostileFrames } from '../support/hostile-frames.ts';
 

@@ -3,7 +3,7 @@
  * messages.
  */
 import { describe, expect, it } from 'vitest';
-import { CLOSE_CODES } from '../../src/close-reason.ts';
+import { CLOSE_CODES } from '../../src/connection/close-reason.ts';
 import type { RefusalReason, WebSocketTransport } from '../../src/index.ts';
 import { attacker } from '../support/attacker.ts';
 import { conversation, judge, refusals } from '../support/bystanders.ts';

@@ -1,7 +1,7 @@
 /** No client can impersonate another. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { mayUseName } from '../../src/client-handshake.ts';
+import { mayUseName } from '../../src/authentication/client-handshake.ts';
 
 // A small alphabet, so that one identity is often a prefix of another.
 const letters = fc.constantFrom('a', 'b', 'é');

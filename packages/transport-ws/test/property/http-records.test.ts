@@ -1,8 +1,8 @@
 /** The byte stream of the HTTP carriers. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { ProtocolError } from '../../src/close-reason.ts';
-import { MAX_BODY_BYTES, RecordQueue, RecordReader } from '../../src/http-records.ts';
+import { ProtocolError } from '../../src/connection/close-reason.ts';
+import { MAX_BODY_BYTES, RecordQueue, RecordReader } from '../../src/connection/http-records.ts';
 
 const RUNS = { seed: 54, numRuns: 50 };
 

@@ -6,11 +6,11 @@ import { ManualClock } from '@ds/clock/memory';
 import type { PeerEvent } from '@ds/transport';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { RefusalReason } from '../../src/close-reason.ts';
-import type { Authenticated } from '../../src/handshake.ts';
-import { resolveOptions } from '../../src/options.ts';
-import type { PeerConnection } from '../../src/peer-connection.ts';
-import { Peering } from '../../src/peering.ts';
+import type { Authenticated } from '../../src/authentication/handshake.ts';
+import type { RefusalReason } from '../../src/connection/close-reason.ts';
+import { resolveOptions } from '../../src/peers/options.ts';
+import type { PeerConnection } from '../../src/peers/peer-connection.ts';
+import { Peering } from '../../src/peers/peering.ts';
 import { FakeNetwork } from '../support/fake-network.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 

@@ -1,7 +1,7 @@
 /** A scripted node that performs the handshake step by step and then sends arbitrary frames. */
 import { randomBytes } from 'node:crypto';
 import { WebSocket } from 'ws';
-import { DialerHandshake, NO_SESSION } from '../../src/handshake.ts';
+import { DialerHandshake, NO_SESSION } from '../../src/authentication/handshake.ts';
 import { KEY } from './cluster.ts';
 
 export interface AttackerOptions {

@@ -4,7 +4,7 @@ import { FrameReader } from '@ds/internal/frames';
 import { nodeCodec } from '@ds/internal/node-codec';
 import type { Transport } from '@ds/transport';
 import { expect } from 'vitest';
-import { ProtocolError } from '../../src/close-reason.ts';
+import { ProtocolError } from '../../src/connection/close-reason.ts';
 import type { RefusalReason } from '../../src/index.ts';
 import { until } from './cluster.ts';
 

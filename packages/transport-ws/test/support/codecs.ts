@@ -2,7 +2,7 @@
 
 import type { Codec } from '@ds/internal/frames';
 import { nodeCodec } from '@ds/internal/node-codec';
-import { browserCodec } from '../../src/browser-codec.ts';
+import { browserCodec } from '../../src/client/browser-codec.ts';
 
 export const codecs: readonly (readonly [host: string, codec: Codec])[] = [
   ['node', nodeCodec],

@@ -2,9 +2,9 @@
  * A network that a test steps manually. Frames and close events wait in one queue per direction,
  * which makes rare interleavings reproducible.
  */
-import type { FrameSocket, SocketEvents } from '../../src/frame-socket.ts';
-import type { Listening } from '../../src/server-socket.ts';
-import type { Network } from '../../src/socket.ts';
+import type { FrameSocket, SocketEvents } from '../../src/connection/frame-socket.ts';
+import type { Listening } from '../../src/node/server-socket.ts';
+import type { Network } from '../../src/node/socket.ts';
 
 type Ending = Parameters<SocketEvents['closed']>[0];
 

@@ -4,7 +4,7 @@ import {
   writeHello,
   writeToken,
   writeWelcome,
-} from '../../src/client-handshake.ts';
+} from '../../src/authentication/client-handshake.ts';
 import { seededRandom } from './seeded-random.ts';
 
 export class HostileHandshakes {

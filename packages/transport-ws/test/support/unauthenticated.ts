@@ -1,5 +1,5 @@
 /** A scripted client that opens a WebSocket and sends arbitrary frames. */
-import { writeHello, writeToken } from '../../src/client-handshake.ts';
+import { writeHello, writeToken } from '../../src/authentication/client-handshake.ts';
 import { Attacker } from './attacker.ts';
 import { tokenOf } from './clients.ts';
 

@@ -1,6 +1,6 @@
 /** Admission and rejection at the client listener, without effect on other clients. */
 import { afterEach, describe, expect, it } from 'vitest';
-import { writeHello, writeToken } from '../../src/client-handshake.ts';
+import { writeHello, writeToken } from '../../src/authentication/client-handshake.ts';
 import type { ClientListener, ClientListenerOptions, RefusalReason } from '../../src/index.ts';
 import { attacker } from '../support/attacker.ts';
 import { openClient, openListener, tokenOf } from '../support/clients.ts';

@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 import { systemClock } from '@ds/clock';
 import { Requests, type TransportError } from '@ds/transport';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { notConnected } from '../../src/connection-errors.ts';
+import { notConnected } from '../../src/connection/connection-errors.ts';
 import type { WebSocketTransportError } from '../../src/index.ts';
 import { openClient, openListener } from '../support/clients.ts';
 import { closedAddress, open as openNode, until } from '../support/cluster.ts';

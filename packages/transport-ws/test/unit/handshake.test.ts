@@ -1,14 +1,14 @@
 /** The handshake admits only holders of the key, and resists replay and reflection. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { ProtocolError } from '../../src/close-reason.ts';
 import {
   type Authenticated,
   DialerHandshake,
   ListenerHandshake,
   MAX_HANDSHAKE_FRAME_BYTES,
   NO_SESSION,
-} from '../../src/handshake.ts';
+} from '../../src/authentication/handshake.ts';
+import { ProtocolError } from '../../src/connection/close-reason.ts';
 
 const KEY = Buffer.alloc(32, 1);
 let drawn = 0;

@@ -2,7 +2,7 @@
 import { ManualClock } from '@ds/clock/memory';
 import { nodeCodec } from '@ds/internal/node-codec';
 import { describe, expect, it } from 'vitest';
-import { Link } from '../../src/link.ts';
+import { Link } from '../../src/connection/link.ts';
 import { FakeSocket } from '../support/fake-network.ts';
 
 /**

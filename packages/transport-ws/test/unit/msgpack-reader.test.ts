@@ -4,7 +4,7 @@ import type { Codec } from '@ds/internal/frames';
 import { MsgpackReader } from '@ds/internal/frames';
 import { nodeCodec } from '@ds/internal/node-codec';
 import { describe, expect, it } from 'vitest';
-import { ProtocolError } from '../../src/close-reason.ts';
+import { ProtocolError } from '../../src/connection/close-reason.ts';
 import { codecs } from '../support/codecs.ts';
 
 function read(hex: string, codec: Codec = nodeCodec): unknown {

@@ -9,7 +9,7 @@ import type {
   ClientListener,
   ClientListenerOptions,
 } from '../../src/index.ts';
-import { readUpgradeRequest } from '../../src/upgrade-request.ts';
+import { readUpgradeRequest } from '../../src/node/upgrade-request.ts';
 import { openClient, openListener } from '../support/clients.ts';
 import { open as openNode, until } from '../support/cluster.ts';
 import { steadyClock } from '../support/steady-clock.ts';

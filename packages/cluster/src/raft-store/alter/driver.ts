@@ -16,7 +16,7 @@
  *
  * Invariant: no key is served by two shards. Step 7 starts only after every shard has done step 6.
  */
-import type { Alteration, AlterationPhase } from '../../stores/alter/alteration.ts';
+import type { Alteration, AlterationPhase } from '../../stores/alteration.ts';
 import type { StoreRecord } from '../../stores/records.ts';
 import type { Config, Layout } from '../format/config.ts';
 import type { RaftStore } from '../raft-store.ts';

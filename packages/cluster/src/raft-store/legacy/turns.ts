@@ -14,7 +14,7 @@
 import type { Timer } from '@ds/clock';
 import { type CheckedWrite, KvError, type Version } from '@ds/kv';
 import { RESERVED_PREFIX } from '@ds/kv/intents';
-import { within } from '../../stores/waiting.ts';
+import { within } from '../../waiting.ts';
 import { ClaimHolder } from '../coordinator/claim-holder.ts';
 import { isReserved } from '../coordinator/committed-reader.ts';
 import type { Committer } from '../coordinator/committer.ts';

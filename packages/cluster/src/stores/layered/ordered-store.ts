@@ -26,10 +26,10 @@ import {
 } from '@ds/kv';
 import { encodeStored, isReservedKey, peekStored, readThrough } from '@ds/kv/intents';
 import { type DistributedTransactions, type Encoding, openTransactions, TxnError } from '@ds/txn';
-import { PutCoalescer } from '../put-coalescer.ts';
+import { codeOf, isTransient, messageOf, pause } from '../../waiting.ts';
 import type { StoreLostWrite } from '../store.ts';
-import { codeOf, isTransient, messageOf, pause } from '../waiting.ts';
 import { PutBatcher } from './put-batcher.ts';
+import { PutCoalescer } from './put-coalescer.ts';
 import type { Ports } from './router.ts';
 import { GateClosed, type TransactionGate } from './transaction-gate.ts';
 import { YieldRequests } from './yield-requests.ts';

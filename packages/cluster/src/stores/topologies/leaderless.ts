@@ -2,7 +2,7 @@
 import { orAborted } from '@ds/internal';
 import { openLeaderless } from '@ds/replication';
 import { isMoving, serversOf } from '../records.ts';
-import { isCoordinator, type Replica, type ReplicaContext } from '../replica.ts';
+import { isCoordinator, type Replica, type ReplicaContext } from './replica.ts';
 
 export async function openLeaderlessReplica(context: ReplicaContext): Promise<Replica> {
   const { self, common } = context;

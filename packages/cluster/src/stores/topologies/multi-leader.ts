@@ -7,7 +7,7 @@
  */
 import { openMultiLeader } from '@ds/replication';
 import { isMoving, type ShardRecord } from '../records.ts';
-import type { Replica, ReplicaContext } from '../replica.ts';
+import type { Replica, ReplicaContext } from './replica.ts';
 
 export async function openMultiLeaderReplica(context: ReplicaContext): Promise<Replica> {
   const { self, common, isAlive } = context;

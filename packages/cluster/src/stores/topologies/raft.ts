@@ -8,13 +8,13 @@ import type { KvProblem } from '@ds/kv';
 import type { MemberChange } from '@ds/raft';
 import { createRaftGroups, type RaftGroup, type RaftGroups, raftKvGuarantees } from '@ds/raft/kv';
 import { forceNewReplica } from '@ds/raft/server';
-import { SealableReplica } from '../../raft-store/legacy/seal.ts';
 import { openLocalKv } from '../../raft-store/replica/local-kv.ts';
 import { ShardMachine } from '../../raft-store/replica/machine.ts';
 import { ShardServer } from '../../raft-store/replica/server.ts';
-import { withPrefix } from '../channels.ts';
+import { SealableReplica } from '../conversion/seal.ts';
 import { hasSameMembers, isMoving, placementOf, proposed, type ShardRecord } from '../records.ts';
-import { PreferredLeader, type Replica, type ReplicaContext } from '../replica.ts';
+import { withPrefix } from './channels.ts';
+import { PreferredLeader, type Replica, type ReplicaContext } from './replica.ts';
 
 /** A transfer pauses writes until its target has the whole log. */
 const MAX_TRANSFER_LAG = 2_000;

@@ -1,9 +1,9 @@
 /** A shard with a single leader, which a lock of the control plane nominates. */
 import { openSingleLeader } from '@ds/replication';
-import { STORE_LOCKS } from '../../values.ts';
+import { STORE_LOCKS } from '../../keys/values.ts';
+import { codeOf, messageOf, pause, until, within } from '../../waiting.ts';
 import { hasSameMembers, isMoving } from '../records.ts';
-import { changesOf, PreferredLeader, type Replica, type ReplicaContext } from '../replica.ts';
-import { codeOf, messageOf, pause, until, within } from '../waiting.ts';
+import { changesOf, PreferredLeader, type Replica, type ReplicaContext } from './replica.ts';
 
 const CAMPAIGN_PAUSE_MS = 100;
 /** A handover holds back writes until its target has the whole log. */

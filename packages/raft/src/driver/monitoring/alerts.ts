@@ -6,8 +6,8 @@
  * the console.
  */
 import type { KvProblem } from '@ds/kv';
+import { diagnostics } from '../../diagnostics.ts';
 import { messageOf } from '../../errors.ts';
-import { diagnostics } from './diagnostics.ts';
 
 export interface OperatorAlertsOptions {
   readonly self: string;

@@ -3,9 +3,9 @@
  */
 import { Listeners, type Unsubscribe } from '@ds/transport';
 import type { RaftCore } from '../../core/core.ts';
+import { diagnostics } from '../../diagnostics.ts';
 import type { Configuration } from '../../members/configuration.ts';
 import type { RaftRole, RaftStatus } from '../../node/node.ts';
-import { diagnostics } from './diagnostics.ts';
 
 interface Seen {
   readonly role: RaftRole;

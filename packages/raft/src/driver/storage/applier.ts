@@ -8,11 +8,11 @@
  */
 import { sleep } from '@ds/clock';
 import type { Apply, RaftEvent } from '../../core/events.ts';
+import { diagnostics } from '../../diagnostics.ts';
 import type { LogEntry } from '../../log/entry.ts';
 import type { LogPosition } from '../../log/raft-log.ts';
 import type { ResolvedOptions } from '../../node/options.ts';
 import type { ApplyResult } from '../../state-machine/state-machine.ts';
-import { diagnostics } from '../monitoring/diagnostics.ts';
 import type { DiskFullRetry } from './disk-full.ts';
 import { recoverMachine } from './recovery.ts';
 

@@ -8,8 +8,8 @@
 import type { Clock } from '@ds/clock';
 import { isResourceExhausted } from '@ds/storage';
 import type { RaftEvent, SequencedWrite } from '../../core/events.ts';
+import { diagnostics } from '../../diagnostics.ts';
 import type { RaftLog } from '../../log/raft-log.ts';
-import { diagnostics } from '../monitoring/diagnostics.ts';
 import type { DiskFullRetry } from './disk-full.ts';
 
 export interface LogSyncOptions {

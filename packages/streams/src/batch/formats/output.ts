@@ -8,9 +8,9 @@ import { INFINITE_TICKS, ParquetEncoder, type WrittenType } from '@ds/internal/p
 import { isMarkedAsData, isRepeatedHeader } from '@ds/internal/records';
 import { StreamsError } from '../../errors.ts';
 import type { ColumnType, ColumnTypes, Format } from '../dataset.ts';
-import { gzipped } from '../node/compression.ts';
 import { linesOf } from '../segments.ts';
 import { INFINITE_MS } from './columns.ts';
+import { gzipped } from './compression.ts';
 import { COMPRESSED, formatOf } from './input.ts';
 import { translated } from './parquet.ts';
 

@@ -11,8 +11,8 @@ import {
   type TableRow,
 } from '@ds/internal/records';
 import type { InputOptions } from '../dataset.ts';
-import { decompressed } from '../node/compression.ts';
 import { converter, emptyRow, indexOfColumn } from './columns.ts';
+import { decompressed } from './compression.ts';
 import type { FileSplit } from './input.ts';
 import { type ObjectVersion, type ReadObject, streamObject } from './objects.ts';
 

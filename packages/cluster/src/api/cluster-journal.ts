@@ -1,0 +1,61 @@
+/** Opens the replicated journal for members and clients, and maps Raft errors to journal errors. */
+import { checkOptions, renameOptions } from '@ds/internal';
+import { JournalError } from '@ds/journal';
+import {
+  type ConnectReplicatedJournalOptions,
+  connectReplicatedJournal,
+  openReplicatedJournal,
+  type ReplicatedJournalOptions,
+} from '@ds/journal/machine';
+import { RaftError } from '@ds/raft';
+import type { ClusterJournal, FenceOptions } from '../cluster.ts';
+import { MAX_BYTES } from '../keys/values.ts';
+import { FENCE, FENCE_NAMES, RENAMED_OPTIONS } from './cluster-api.ts';
+
+type Propose = ReplicatedJournalOptions<FenceOptions>['propose'];
+type MemberParts = Omit<ReplicatedJournalOptions<FenceOptions>, 'conditions'>;
+type ClientParts = Omit<ConnectReplicatedJournalOptions<FenceOptions>, 'conditions'>;
+
+export function openMemberJournal({ propose, readIndex, ...parts }: MemberParts): ClusterJournal {
+  return openReplicatedJournal<FenceOptions>({
+    ...parts,
+    conditions: FENCE_NAMES,
+    propose: checked(propose),
+    readIndex: (options) => readIndex(options).catch(explain),
+  });
+}
+
+export function openClientJournal({ propose, query, ...parts }: ClientParts): ClusterJournal {
+  return connectReplicatedJournal<FenceOptions>({
+    ...parts,
+    conditions: FENCE_NAMES,
+    propose: checked(propose),
+    query: (question, options) => query(question, options).catch(explain),
+  });
+}
+
+function checked(propose: Propose): Propose {
+  return async (command, { signal, ...fence }) => {
+    const given = checkOptions('append', renameOptions('append', fence, RENAMED_OPTIONS), FENCE);
+    if (command.length > MAX_BYTES) {
+      const size = `${command.length} bytes exceed the limit of ${MAX_BYTES}`;
+      throw new RangeError(
+        `append: the batch is too large: ${size}; split it into several appends`,
+      );
+    }
+    return propose(command, { signal, ...given }).catch(explain);
+  };
+}
+
+/** Translates Raft errors, so that journal users such as sagas know when to retry. */
+function explain(cause: unknown): never {
+  if (!(cause instanceof RaftError)) throw cause;
+  const { code, message: why } = cause;
+  const outcome =
+    code === 'RAFT_REFUSED'
+      ? 'nothing was changed'
+      : 'the outcome is unknown: read before retrying';
+  throw new JournalError('JOURNAL_FAILED', `replication failed: ${why}; ${outcome}`, {
+    cause,
+  });
+}

@@ -1,0 +1,434 @@
+/**
+ * Opens a member with the default stack: local files, an LSM tree, and between members either
+ * WebSockets or the caller's transport.
+ */
+
+import { systemClock } from '@ds/clock';
+import {
+  argument,
+  arrayOf,
+  checkOptions,
+  type Fields,
+  name,
+  object,
+  recordOf,
+  required,
+  syncFunction,
+  type Validator,
+  validator,
+  word,
+} from '@ds/internal';
+import { nodeFileSystem } from '@ds/storage/node';
+import type { Transport } from '@ds/transport';
+import { MemoryNetwork } from '@ds/transport/memory';
+import { Certificates, openWebSocketTransport } from '@ds/transport-ws';
+import type { Cluster, MemberHandle } from '../cluster.ts';
+import { warn } from '../errors.ts';
+import { ReleaseGate } from '../membership/release-gate.ts';
+import type { MergeFunction } from '../stores/store.ts';
+import { LEASE_TTL } from '../validators.ts';
+import { listenForClients } from './client-listener.ts';
+import { type OpenMemberOptions, openMember } from './open-member.ts';
+import { readFile } from './read-file.ts';
+import { removeTree } from './remove-tree.ts';
+
+/**
+ * Each field is the path of a PEM file, or PEM text. The certificate authenticates the listening
+ * side; the dialing side authenticates with the cluster key or a client token.
+ */
+export interface ClusterTls {
+  /** This member's certificate. It must name the host of this member's address. */
+  readonly cert: string;
+  /** The certificate's private key. */
+  readonly key: string;
+  /** The CA that signed the members' certificates. @default Node's trust store */
+  readonly ca?: string | undefined;
+}
+
+/** Options of {@link openCluster} for members that connect over WebSockets. */
+export interface OpenClusterOptions {
+  /** The cluster name, the same on every member. */
+  readonly name: string;
+  /** This member's data directory, created if absent. */
+  readonly directory: string;
+  /** This member's name; required if there are several members. @default 'a' */
+  readonly self?: string | undefined;
+  /**
+   * All members and their advertised addresses, such as `{ a: 'ws://10.0.0.1:7100' }` (`wss://`
+   * with `tls`), the same on every member. The names determine the membership only while the
+   * directory is empty. @default a single member without a network
+   */
+  readonly members?: Readonly<Record<string, string>> | undefined;
+  /**
+   * The secret shared by all members: at least 16 random bytes or 32 random characters. Required
+   * with `members`.
+   */
+  readonly key?: Uint8Array | string | undefined;
+  /**
+   * The secret that clients pass to `connectCluster`, of 32 to 4,096 characters. It must differ
+   * from `key` and be the same on every member. Pass several during rotation. Each member accepts
+   * up to 1,000 client connections.
+   *
+   * @default clients are not accepted
+   */
+  readonly token?: string | readonly string[] | undefined;
+  /**
+   * Encrypts member and client traffic: this member's certificate, its private key, and the CA.
+   * Each is a PEM file or PEM text. Files may be replaced while the member runs. @default no TLS
+   */
+  readonly tls?: ClusterTls | undefined;
+  /**
+   * The address to bind. @default the port of this member's address, on all interfaces (or only on
+   * loopback, for a loopback address)
+   */
+  readonly listen?:
+    | {
+        /**
+         * The interface to bind.
+         *
+         * @default `0.0.0.0`, or `::` for an IPv6 address; only loopback for a loopback address
+         */
+        readonly host?: string;
+        /** The port for members and clients. */
+        readonly port: number;
+      }
+    | undefined;
+  /**
+   * Lease TTL: how long this process keeps its locks if it dies or is partitioned. An integer from
+   * 1,000 to 300,000. Clocks may drift by one second per `leaseMs`, which is 20% at the default.
+   *
+   * @default 5000
+   */
+  readonly leaseMs?: number | undefined;
+  /**
+   * Those of `members` that hold the data of stores without voting, the same on every member. Like
+   * `members`, it decides only how a member with an empty directory joins. They join by themselves,
+   * and the cluster bootstraps without them.
+   *
+   * @default none
+   */
+  readonly nonVoters?: readonly string[] | undefined;
+  /**
+   * This member's failure domain. The replicas of a shard spread over as many zones as possible,
+   * even at the cost of an uneven load.
+   *
+   * @default its own
+   */
+  readonly zone?: string | undefined;
+  /**
+   * The functions that a store's `conflicts: { merge: name }` may name. A member that lacks a
+   * store's function gets no replica of it, and uses it through the others.
+   *
+   * @default none
+   */
+  readonly merges?: Readonly<Record<string, MergeFunction>> | undefined;
+  /** Receives a message for each condition that needs an operator. @default console.warn */
+  readonly onProblem?: ((problem: string) => void) | undefined;
+}
+
+/**
+ * The options of `openCluster` for members that communicate over the caller's transport. `key`,
+ * `token`, `tls` and `listen` are a `TypeError` here.
+ */
+export interface OpenClusterWithTransportOptions
+  extends Pick<
+    OpenClusterOptions,
+    'name' | 'directory' | 'leaseMs' | 'nonVoters' | 'zone' | 'merges' | 'onProblem'
+  > {
+  /**
+   * Connects the members, and must authenticate them: every peer is trusted. It serves one cluster
+   * at a time. The caller closes it, after the cluster.
+   */
+  readonly transport: Transport;
+  /**
+   * The node ids of all members, the same on every member. They determine the membership only while
+   * the directory is empty. They must include `transport.self`.
+   */
+  readonly members: readonly string[];
+  /** Must equal `transport.self`. @default transport.self */
+  readonly self?: string | undefined;
+}
+
+type AnyOptions = Omit<OpenClusterOptions, 'members'> & {
+  readonly transport?: Transport | undefined;
+  /** Its type depends on `transport`. */
+  readonly members?: unknown;
+};
+
+/** The fields of `openMember` that depend on the network. */
+type MemberNetwork = Pick<
+  OpenMemberOptions,
+  'self' | 'members' | 'address' | 'transport' | 'clientTransport' | 'closeNetwork'
+> & {
+  /** Completes the handshakes of clients, once the member serves them. */
+  readonly admitClients?: () => void;
+};
+
+const KEY = validator<Uint8Array | string>(
+  'a secret of 16 random bytes or 32 random characters, the same on every member',
+  (value) =>
+    (value instanceof Uint8Array && value.length >= 16) ||
+    (typeof value === 'string' && value.length >= 32),
+  'object',
+);
+
+export const TOKEN: Validator<string> = validator(
+  "a secret of 32 to 4,096 random characters that differs from the members' key",
+  (value) => typeof value === 'string' && value.length >= 32 && value.length <= 4_096,
+  'string',
+);
+
+const NODE_IDS = validator<readonly string[]>(
+  "an array of all members' node ids, such as ['a', 'b', 'c']",
+  arrayOf(name).accepts,
+);
+
+const FIELDS: Fields<AnyOptions> = {
+  name: required(name),
+  directory: required(name),
+  self: name,
+  members: validator(
+    'an object of addresses, or with transport an array of node ids',
+    (value) => typeof value === 'object' && value !== null,
+  ),
+  transport: object<Transport>('an open Transport', 'channel', 'peers', 'onPeer', 'status'),
+  key: KEY,
+  token: validator(
+    'a secret of 32 random characters, or an array of such secrets',
+    (value) => [value].flat().every((one) => TOKEN.accepts(one)) && [value].flat().length > 0,
+  ),
+  tls: validator('{ cert, key, ca }, each a string: a PEM file or PEM text', (value) =>
+    isTls(value, ['cert', 'key']),
+  ),
+  listen: validator(
+    '{ host, port } with a numeric port',
+    (value) => typeof (value as { port?: unknown })?.port === 'number',
+  ),
+  leaseMs: LEASE_TTL,
+  nonVoters: arrayOf(name),
+  zone: word(64),
+  merges: recordOf(syncFunction),
+  onProblem: validator('a function', (value) => typeof value === 'function'),
+};
+
+/** Whether `value` has every field in `names`, and no other except `ca`. */
+export function isTls(value: unknown, names: readonly string[]): boolean {
+  if (typeof value !== 'object' || value === null) return false;
+  const given = Object.entries(value).filter(([, pem]) => pem !== undefined);
+  return (
+    names.every((name) => given.some(([known]) => known === name)) &&
+    given.every(([name, pem]) => typeof pem === 'string' && ['ca', ...names].includes(name))
+  );
+}
+
+/**
+ * Opens the local member. A new cluster bootstraps when all members are up; an existing one needs a
+ * majority. Calls wait until then.
+ *
+ * @example
+ * ```ts
+ * const members = { a: 'ws://10.0.0.1:7100', b: 'ws://10.0.0.2:7100', c: 'ws://10.0.0.3:7100' };
+ * const cluster = await openCluster({ name: 'shop', directory: 'data', self: 'a', key, members });
+ * const config = await cluster.store('config', { topology: 'raft' }, { encoding: 'json' });
+ * ```
+ */
+export function openCluster(
+  options: OpenClusterOptions | OpenClusterWithTransportOptions,
+): Promise<MemberHandle>;
+/** The signature that `ReturnType` and mocking libraries see. A call matches the first. */
+export function openCluster(
+  options: OpenClusterOptions | OpenClusterWithTransportOptions,
+): Promise<Cluster>;
+export async function openCluster(
+  options: OpenClusterOptions | OpenClusterWithTransportOptions,
+): Promise<MemberHandle> {
+  const given = checkOptions<AnyOptions>('openCluster', options, FIELDS);
+  const { transport, directory, leaseMs, onProblem, nonVoters, zone, merges } = given;
+  if (nonVoters) checkNonVoters(nonVoters, given.members);
+  const { admitClients, ...network } = transport
+    ? borrowNetwork(transport, given)
+    : await openOwnNetwork(given);
+  const gate = new ReleaseGate(network.transport, onProblem);
+  const member = await openMember({
+    ...network,
+    transport: gate.gated,
+    gate,
+    ...{ name: given.name, directory, leaseMs, onProblem, nonVoters, zone, merges, removeTree },
+    fileSystem: nodeFileSystem(),
+    clock: systemClock,
+    drainsOnClose: true,
+  });
+  admitClients?.();
+  return member;
+}
+
+function checkNonVoters(nonVoters: readonly string[], members: unknown): void {
+  const names: unknown[] = Array.isArray(members) ? members : Object.keys(members ?? {});
+  const hasVoter = names.length === 0 || names.some((id) => !nonVoters.includes(id as string));
+  if (hasVoter && nonVoters.every((id) => names.includes(id))) return;
+  const wanted = `nonVoters must be some of the members [${names.join(', ')}], but not all`;
+  throw new RangeError(`openCluster: ${wanted}, got [${nonVoters.join(', ')}]`);
+}
+
+/** Why each WebSocket option conflicts with `transport`, and the remedy. */
+const WEBSOCKET_OPTIONS = {
+  key: 'pass the key to the transport instead',
+  tls: 'configure encryption on the transport instead',
+  listen: 'the cluster opens no port, so omit it',
+  token: 'clients connect only to members that use the built-in WebSockets',
+} as const;
+
+function borrowNetwork(transport: Transport, given: AnyOptions): MemberNetwork {
+  for (const [option, remedy] of Object.entries(WEBSOCKET_OPTIONS)) {
+    if (!(option in given)) continue;
+    throw new TypeError(`openCluster: ${option} cannot be combined with transport: ${remedy}`);
+  }
+  const { self = transport.self } = given;
+  if (self !== transport.self) {
+    const wanted = `self must be the transport's node id, '${transport.self}'`;
+    throw new TypeError(`openCluster: ${wanted}, got '${self}': omit self`);
+  }
+  // No default: hosts that omit `members` would each bootstrap a separate cluster.
+  const members = argument('openCluster: with transport, members', given.members, NODE_IDS);
+  if (!members.includes(self)) {
+    const wanted = `members must include the transport's node id, '${self}'`;
+    throw new TypeError(`openCluster: ${wanted}, got [${members.join(', ')}]`);
+  }
+  return { self, members: [...members], transport, closeNetwork: async () => {} };
+}
+
+async function openOwnNetwork(given: AnyOptions): Promise<MemberNetwork> {
+  if (Array.isArray(given.members)) {
+    const advice = "pass a transport, or addresses such as { a: 'ws://10.0.0.1:7100' }";
+    throw new TypeError(`openCluster: members is an array, which has no addresses: ${advice}`);
+  }
+  const members = argument('openCluster: members', given.members ?? {}, recordOf(name));
+  const names = Object.keys(members);
+  if (given.members && names.length === 0) {
+    throw new RangeError(
+      'openCluster: members is empty: list all members, or omit it for a single node',
+    );
+  }
+  // No default with several members: hosts that omit `self` would all share one identity.
+  const { self = names.length > 1 ? undefined : 'a' } = given;
+  if (self === undefined || (names.length > 0 && !names.includes(self))) {
+    const got = self === undefined ? 'undefined' : `'${self}'`;
+    throw new TypeError(`openCluster: self must be one of ${names.join(', ')}, got ${got}`);
+  }
+  checkAddresses('openCluster', members);
+  checkEncryption(members, given.tls);
+  return {
+    ...(await openTransports(given, self, members)),
+    self,
+    members: names.length > 0 ? names : [self],
+    address: members[self],
+  };
+}
+
+/** @throws {TypeError} if an address is not a WebSocket URL or is shared by two members */
+export function checkAddresses(who: string, members: Readonly<Record<string, string>>): void {
+  const known = new Map<string, string>();
+  for (const [member, address] of Object.entries(members)) {
+    // Check the scheme first: `localhost:7100` also parses as a URL.
+    if (!/^wss?:[/][/]/i.test(address) || !URL.canParse(address)) {
+      const wanted = `the address of '${member}' must be a URL like ws://10.0.0.1:7100`;
+      const isNats = /^(nats|tls):[/][/]/i.test(address);
+      const advice = isNats ? ": members use NATS through openCluster's option transport" : '';
+      throw new TypeError(`${who}: ${wanted}, got '${address}'${advice}`);
+    }
+    const { href } = new URL(address);
+    const other = known.get(href);
+    if (other !== undefined) {
+      const both = `'${other}' and '${member}' have the same address, '${address}'`;
+      throw new TypeError(`${who}: ${both}: addresses must be unique`);
+    }
+    known.set(href, member);
+  }
+}
+
+function checkEncryption(
+  members: Readonly<Record<string, string>>,
+  tls: ClusterTls | undefined,
+): void {
+  const isEncrypted = tls !== undefined;
+  const addresses = Object.values(members);
+  const other = addresses.find((address) => /^wss:/i.test(address) !== isEncrypted);
+  if (isEncrypted && (other !== undefined || addresses.length === 0)) {
+    const got = other === undefined ? 'got no members' : `got '${other}'`;
+    throw new TypeError(
+      `openCluster: with tls, all addresses in members must begin with wss://, ${got}`,
+    );
+  }
+  if (other === undefined) return;
+  throw new TypeError(
+    `openCluster: '${other}' requires tls: { cert, key, ca }; see docs/operations.md`,
+  );
+}
+
+async function openTransports(
+  { key, token, tls, listen, onProblem }: AnyOptions,
+  self: string,
+  members: Readonly<Record<string, string>>,
+): Promise<Omit<MemberNetwork, 'self' | 'members' | 'address'>> {
+  const address = members[self];
+  if (address === undefined) {
+    if (token !== undefined) {
+      throw new TypeError('openCluster: token requires an address: list this member in members');
+    }
+    // Hosts whose member list failed to load would each bootstrap a separate cluster.
+    if (key !== undefined || listen !== undefined) {
+      const advice = 'list all members, or omit both options for a single node';
+      throw new TypeError(`openCluster: key and listen require members: ${advice}`);
+    }
+    return { transport: new MemoryNetwork().join(self) };
+  }
+  if (key === undefined) {
+    throw new TypeError('openCluster: members requires a key, the same on every member');
+  }
+  const tokens = token === undefined ? [] : [token].flat();
+  if (tokens.some((one) => one === key)) {
+    throw new TypeError('openCluster: token must differ from key');
+  }
+  const reporting = onProblem && {
+    onProblem: (problem: Error) => onProblem(problem.message),
+  };
+  const certificates =
+    tls &&
+    new Certificates({
+      tls,
+      readFile,
+      host: new URL(address).hostname.replace(/[[\]]/g, ''),
+      onProblem: onProblem ?? warn,
+    });
+  const transport = await openWebSocketTransport({
+    self,
+    peers: members,
+    key: typeof key === 'string' ? new TextEncoder().encode(key) : key,
+    listen: {
+      ...(listen ?? listenAt(address)),
+      ...(certificates && { tls: () => certificates.pem }),
+    },
+    ...(certificates && { tls: () => certificates.pem }),
+    ...reporting,
+  });
+  if (tokens.length === 0) return { transport };
+  let admitClients = (): void => {};
+  const ready = new Promise<void>((resolve) => (admitClients = resolve));
+  const listening = { ...reporting, ready, clock: systemClock };
+  const clientTransport = await listenForClients(transport, tokens, listening);
+  const closeNetwork = async (): Promise<void> => {
+    await clientTransport.close();
+    await transport.close();
+  };
+  return { transport, clientTransport, closeNetwork, admitClients };
+}
+
+/** Binds only to loopback for a loopback address, otherwise to all interfaces of its family. */
+export function listenAt(address: string): { readonly host: string; readonly port: number } {
+  const { hostname, port, protocol } = new URL(address);
+  const isLocal =
+    hostname === 'localhost' || /^127(\.\d+){3}$/.test(hostname) || hostname === '[::1]';
+  const wildcard = hostname.startsWith('[') ? '::' : '0.0.0.0';
+  const host = isLocal ? hostname.replace(/[[\]]/g, '') : wildcard;
+  return { host, port: Number(port) || (protocol === 'wss:' ? 443 : 80) };
+}

@@ -1,0 +1,144 @@
+/**
+ * Carries the calls of shared caches and rate limiters to the leader, which keeps their state in
+ * memory. A client asks a member, and a follower forwards.
+ *
+ * This is the only code for them that every member loads. The rest is imported at the first call.
+ *
+ *     call: [service, ...arguments]
+ */
+import { type Clock, deadline, sleep } from '@ds/clock';
+import { RaftError, type RaftNode } from '@ds/raft';
+import { Requests, type Transport, TransportError } from '@ds/transport';
+import type { SharedState } from './shared-state.ts';
+
+export type LeaderCall = readonly unknown[];
+
+export interface LeaderCaller {
+  /** Retries only while the call has had no effect. */
+  ask(call: LeaderCall, timeoutMs: number, signal?: AbortSignal): Promise<unknown>;
+  close(): void;
+}
+
+interface Ports {
+  readonly transport: Transport;
+  readonly clock: Clock;
+  readonly random: () => number;
+}
+
+export interface LeaderServerParts extends Ports {
+  readonly node: RaftNode;
+  readonly clientTransport: Transport | undefined;
+  /** For simulations, which cannot wait for an import. */
+  readonly sharedStateModule?: typeof import('./shared-state.ts') | undefined;
+}
+
+/** The service with which a leader copies state to its followers. */
+export const MIRROR = 'mirror';
+
+const RETRY_MS = 50;
+/** The caller's own timeout cancels a forwarded call earlier. */
+const FORWARD_MS = 60_000;
+/** Each open cache of each process keeps one call waiting. */
+const MAX_CALLS = 65_536;
+
+export class LeaderServer implements LeaderCaller {
+  readonly #parts: LeaderServerParts;
+  readonly #members: Requests<LeaderCall, unknown>;
+  readonly #clients: Requests<LeaderCall, unknown> | undefined;
+  #state: Promise<SharedState> | undefined;
+  #isClosed = false;
+
+  constructor(parts: LeaderServerParts) {
+    const { transport, clientTransport, clock } = parts;
+    this.#parts = parts;
+    // The start time distinguishes this member's requests from those before its restart.
+    const random = (): number => (Math.abs(clock.now()) % 2 ** 44) / 2 ** 44;
+    this.#members = openRequests({ transport, clock, random });
+    this.#members.serve((_from, call, { signal }) => this.#answer(call, signal));
+    this.#clients = clientTransport && openRequests({ transport: clientTransport, clock, random });
+    this.#clients?.serve((_from, call, { signal }) => this.#route(call, signal));
+  }
+
+  ask(call: LeaderCall, timeoutMs: number, signal?: AbortSignal): Promise<unknown> {
+    return retrying(this.#parts.clock, timeoutMs, signal, (limit) => this.#route(call, limit));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#members.close();
+    this.#clients?.close();
+    // A failed import was reported to its callers.
+    void Promise.allSettled([this.#state?.then((state) => state.close())]);
+  }
+
+  async #route(call: LeaderCall, signal: AbortSignal): Promise<unknown> {
+    const { self, leader } = this.#parts.node.status();
+    if (leader === undefined) throw new RaftError('RAFT_NOT_LEADER', `'${self}' knows no leader`);
+    if (leader === self) return this.#answer(call, signal);
+    return this.#members.request(leader, call, { timeoutMs: FORWARD_MS, signal });
+  }
+
+  async #answer(call: LeaderCall, signal: AbortSignal): Promise<unknown> {
+    if (this.#isClosed) throw new RaftError('RAFT_NOT_LEADER', 'this member is closed');
+    const send = (to: string, copy: LeaderCall): Promise<unknown> =>
+      this.#members.request(to, [MIRROR, ...copy], { timeoutMs: FORWARD_MS });
+    const { sharedStateModule } = this.#parts;
+    this.#state ??= Promise.resolve(sharedStateModule ?? import('./shared-state.ts')).then(
+      ({ SharedState }) => new SharedState(this.#parts, send),
+    );
+    return (await this.#state).answer(call, signal);
+  }
+}
+
+/** @param servers the members, starting with the leader if it is known */
+export function connectToLeader(ports: Ports, servers: () => readonly string[]): LeaderCaller {
+  const requests = openRequests(ports);
+  return {
+    ask(call, timeoutMs, signal) {
+      let attempts = 0;
+      return retrying(ports.clock, timeoutMs, signal, async (limit) => {
+        const peers = [...ports.transport.peers()];
+        const connected = servers().filter((member) => peers.includes(member));
+        const member = connected[attempts++ % connected.length];
+        if (member === undefined) throw new RaftError('RAFT_NOT_LEADER', 'no member is connected');
+        return requests.request(member, call, { timeoutMs, signal: limit });
+      });
+    },
+    close: () => requests.close(),
+  };
+}
+
+async function retrying(
+  clock: Clock,
+  timeoutMs: number,
+  signal: AbortSignal | undefined,
+  attempt: (signal: AbortSignal) => Promise<unknown>,
+): Promise<unknown> {
+  using limit = deadline(clock, timeoutMs, signal);
+  for (; ; await sleep(clock, RETRY_MS, limit.signal)) {
+    try {
+      return await attempt(limit.signal);
+    } catch (error) {
+      const code =
+        error instanceof TransportError ? (error.remoteCode ?? error.code) : Object(error).code;
+      if (code !== 'RAFT_NOT_LEADER' && code !== 'REQUEST_UNREACHABLE') throw error;
+    }
+  }
+}
+
+function openRequests({ transport, clock, random }: Ports): Requests<LeaderCall, unknown> {
+  return new Requests<LeaderCall, unknown>({
+    transport,
+    clock,
+    random,
+    name: 'cluster-shared/1',
+    maxPending: MAX_CALLS,
+    maxServing: MAX_CALLS,
+    decodeRequest(plain) {
+      if (Array.isArray(plain)) return plain;
+      throw new TypeError('malformed call to the leader');
+    },
+    // Each service validates its own responses.
+    decodeResponse: (plain) => plain,
+  });
+}

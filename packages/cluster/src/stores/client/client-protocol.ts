@@ -1,0 +1,99 @@
+/**
+ * How a client learns the records of stores from a member. Messages are JSON text.
+ *
+ *     ['open', name, definition or null, format]  ->  { record } or { error: [code, message] }
+ *     ['follow', [id, ...], null, format]         ->  { records, dropped: [id, ...], up: [member, ...] }
+ *
+ * `format` is the latest that the client can use. A client of 0.4.0 sends none.
+ */
+import { arrayOf, text } from '@ds/internal';
+import { ClusterError, type ClusterErrorCode } from '../../errors.ts';
+import { checkRequest } from '../definition.ts';
+import type { StoreHost } from '../host/host.ts';
+import {
+  checkStoreRecord,
+  FORMAT,
+  newShard,
+  RAFT_STORE_FORMAT,
+  type StoreRecord,
+} from '../records.ts';
+
+/** The other failures concern one member, so the client asks the next. */
+const FINAL: readonly string[] = ['CLUSTER_STORE_NOT_FOUND', 'CLUSTER_STORE_CONFLICT'];
+
+export async function answerClient(
+  host: StoreHost,
+  request: string,
+  signal: AbortSignal,
+): Promise<string> {
+  const [kind, subject, definition, declared] = JSON.parse(request) as unknown[];
+  const format = typeof declared === 'number' ? declared : FORMAT;
+  const forClient = (record: StoreRecord): StoreRecord =>
+    record.config && format < RAFT_STORE_FORMAT
+      ? asOneShard(record, host.layout().members)
+      : record;
+  if (kind === 'follow' && arrayOf(text).accepts(subject)) {
+    await host.started(signal);
+    const ids = subject as string[];
+    const hosted = ids.flatMap((id) => host.hosted(id) ?? []);
+    const successors = format < RAFT_STORE_FORMAT ? [] : hosted.map(({ latest }) => latest);
+    const records = [...new Set([...hosted, ...successors])].map(({ record }) => forClient(record));
+    // A conversion drops the data of the former id, but still serves it.
+    const converted = [...host.catalog.stores.values()].map(({ predecessor }) => predecessor?.id);
+    const dropped = ids.filter((id) => host.catalog.dropped.has(id) && !converted.includes(id));
+    const { members, isAlive } = host.layout();
+    return JSON.stringify({ records, dropped, up: members.filter(isAlive) });
+  }
+  if (kind !== 'open') throw new TypeError('malformed request about a store');
+  try {
+    const given = checkRequest(subject, definition ?? undefined, {});
+    const { record } = await host.ready(given.name, given.definition, signal, format);
+    return JSON.stringify({ record: forClient(record) });
+  } catch (error) {
+    if (error instanceof RangeError) return JSON.stringify({ error: [error.name, error.message] });
+    if (!(error instanceof ClusterError && FINAL.includes(error.code))) throw error;
+    return JSON.stringify({ error: [error.code, error.message] });
+  }
+}
+
+/** A Raft store for a client of 0.4.0, which every member serves (raft-store/legacy/client-view.ts). */
+function asOneShard(
+  { name, id, definition, isReady, guarantees }: StoreRecord,
+  members: readonly string[],
+): StoreRecord {
+  const { topology, replicas, engine } = definition;
+  const shards = [newShard(members)];
+  return {
+    name,
+    id,
+    definition: { topology, replicas, shards: 1, engine },
+    isReady,
+    shards,
+    guarantees: guarantees!,
+  };
+}
+
+/** Throws the member's final error. */
+export function decodeOpened(response: string): StoreRecord {
+  const { record, error } = Object(JSON.parse(response));
+  if (!Array.isArray(error)) return checkStoreRecord(record);
+  const [code, message] = error.map(String) as [string, string];
+  throw FINAL.includes(code)
+    ? new ClusterError(code as ClusterErrorCode, message)
+    : new RangeError(message);
+}
+
+export interface Followed {
+  readonly records: readonly StoreRecord[];
+  readonly dropped: readonly string[];
+  /** The members that are hosting stores. */
+  readonly up: readonly string[];
+}
+
+export function decodeFollowed(response: string): Followed {
+  const { records, dropped, up } = Object(JSON.parse(response));
+  if (!Array.isArray(records) || !arrayOf(arrayOf(text)).accepts([dropped, up])) {
+    throw new TypeError('malformed records of stores');
+  }
+  return { records: records.map(checkStoreRecord), dropped, up };
+}

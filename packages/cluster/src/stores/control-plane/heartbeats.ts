@@ -1,0 +1,84 @@
+/**
+ * Tells which members are hosting stores right now. A connection does not show that: the member may
+ * run an earlier release, or have rejected its disk. A heartbeat also makes its receiver load the
+ * code for stores.
+ *
+ * Liveness only chooses where new replicas go and who plans. No guarantee depends on it.
+ */
+import type { HostParts } from '../lazy-stores.ts';
+
+/** The bits of a heartbeat. */
+export const KNOWS_LEADER = 1;
+export const CAN_LEAD = 2;
+/** The bits from this one on count the object stores that the member serves. */
+export const OBJECT_STORES_SHIFT = 8;
+
+const INTERVAL_MS = 500;
+const SILENT_MS = 3_000;
+const LOST_MS = 15_000;
+
+export class Heartbeats {
+  readonly #parts: HostParts;
+  readonly #ownFlags: () => number;
+  readonly #heard = new Map<string, { atMs: number; flags: number; isConnected: boolean }>();
+  readonly #subscriptions: readonly (() => void)[];
+  readonly #startedMs: number;
+  #sentMs = Number.NEGATIVE_INFINITY;
+
+  constructor(parts: HostParts, ownFlags: () => number) {
+    const { heartbeats, transport, clock } = parts;
+    this.#parts = parts;
+    this.#ownFlags = ownFlags;
+    this.#startedMs = clock.monotonic();
+    this.#subscriptions = [
+      heartbeats.onMessage((from, flags) => {
+        const isNew = !this.isAlive(from);
+        this.#heard.set(from, { atMs: clock.monotonic(), flags, isConnected: true });
+        // A node that has not joined, as on an empty volume, must not pass for its predecessor.
+        if (isNew && parts.node.status().members.includes(from)) heartbeats.send(from, ownFlags());
+      }),
+      transport.onPeer(({ kind, peer }) => {
+        const heard = this.#heard.get(peer);
+        if (heard && kind === 'down') heard.isConnected = false;
+      }),
+    ];
+  }
+
+  tick(): void {
+    if (this.#parts.clock.monotonic() - this.#sentMs >= INTERVAL_MS) this.send();
+  }
+
+  send(): void {
+    const { node, heartbeats, transport, clock } = this.#parts;
+    if (heartbeats.isClosed()) return;
+    this.#sentMs = clock.monotonic();
+    const flags = this.#ownFlags();
+    const { members } = node.status();
+    for (const peer of transport.peers()) if (members.includes(peer)) heartbeats.send(peer, flags);
+  }
+
+  readonly isAlive = (member: string): boolean =>
+    member === this.#parts.node.self ||
+    (this.#heard.get(member)?.isConnected === true && this.#silentMs(member) < SILENT_MS);
+
+  readonly isLost = (member: string): boolean =>
+    member !== this.#parts.node.self && this.#silentMs(member) >= LOST_MS;
+
+  has(member: string, flag: number): boolean {
+    return (this.flagsOf(member) & flag) !== 0;
+  }
+
+  /** 0 for a member that is not alive. */
+  flagsOf(member: string): number {
+    if (!this.isAlive(member)) return 0;
+    return member === this.#parts.node.self ? this.#ownFlags() : this.#heard.get(member)!.flags;
+  }
+
+  close(): void {
+    for (const unsubscribe of this.#subscriptions) unsubscribe();
+  }
+
+  #silentMs(member: string): number {
+    return this.#parts.clock.monotonic() - (this.#heard.get(member)?.atMs ?? this.#startedMs);
+  }
+}

@@ -1,0 +1,285 @@
+/**
+ * Decides which members hold each shard. Pure: records and liveness in, records out.
+ *
+ * In order of priority, a step
+ * 1. replaces members that were removed or are draining, and new ones that failed during their copy;
+ * 2. adds or removes replicas, to reach the definition's number;
+ * 3. moves a replica to spread a shard over more zones, or to even out the load;
+ * 4. changes a preferred leader, to even out the leaders.
+ *
+ * A member that is merely down keeps its replicas: only an operator knows that it will not return.
+ *
+ * Steps 3 and 4 terminate, because each lowers, in lexicographic order, the sums of squares of a
+ * shard's replicas per zone, a store's replicas per member, all replicas per member, and the leaders
+ * per member.
+ */
+import { type Definition, hasLeader, mergeOf } from '../definition.ts';
+import {
+  canHostRaftStores,
+  type HostRecord,
+  isMoving,
+  leaversOf,
+  newShard,
+  placementOf,
+  proposed,
+  retired,
+  type ShardRecord,
+  type StoreRecord,
+  withLeader,
+} from '../records.ts';
+
+export interface Layout {
+  /** The members of the control plane, voting or not. */
+  readonly members: readonly string[];
+  readonly hosts: ReadonlyMap<string, HostRecord>;
+  readonly stores: ReadonlyMap<string, StoreRecord>;
+  isAlive(member: string): boolean;
+  /** Whether a member has been down for longer than a restart takes. */
+  isLost(member: string): boolean;
+}
+
+type Placeable = Pick<StoreRecord, 'definition' | 'config'>;
+
+/** Copies compete with calls for the disks and the network. */
+const MAX_MOVES = 4;
+
+/** The members that may receive replicas of a store, whether or not they are up. */
+export function eligibleFor(
+  { definition, config }: Placeable,
+  { members, hosts }: Layout,
+): string[] {
+  const merge = mergeOf(definition);
+  return members.filter((member) => {
+    const host = hosts.get(member);
+    if (config && !canHostRaftStores(host)) return false;
+    return host?.state === 'active' && (merge === undefined || host.merges.includes(merge));
+  });
+}
+
+/** A leaderless store gains replicas as the cluster grows, but gives none up without a successor. */
+export function neverShrinks({ topology }: Definition): boolean {
+  return topology === 'leaderless';
+}
+
+export function wantedReplicas({ replicas }: Definition, members: number): number {
+  return replicas === 'all' ? members : Math.min(replicas, members);
+}
+
+/** The shards of a new store, or undefined while less than a majority of their replicas could start. */
+export function placeStore(
+  definition: Definition,
+  layout: Layout,
+  { config, shards = [] }: Partial<StoreRecord> = {},
+): ShardRecord[] | undefined {
+  const staying = layout.members.filter(
+    (member) => (layout.hosts.get(member)?.state ?? 'active') === 'active',
+  );
+  const wanted = wantedReplicas(definition, staying.length);
+  const candidates = eligibleFor({ definition, config }, layout).filter(layout.isAlive);
+  // A store on all members needs no more of them to start than one with three replicas.
+  const copies = definition.replicas === 'all' ? Math.min(wanted, 3) : wanted;
+  if (candidates.length * 2 <= copies) return undefined;
+  const load = new Load(layout, shards);
+  return Array.from({ length: definition.shards }, () => {
+    const members: string[] = [];
+    // Members that are down complete a leaderless shard, and copy the data when they start.
+    for (const pool of neverShrinks(definition) ? [candidates, staying] : [candidates]) {
+      while (members.length < wanted) {
+        const next = load.best(pool, members);
+        if (next === undefined) break;
+        members.push(next);
+      }
+    }
+    const [leader] = members.filter(layout.isAlive).sort((a, b) => load.leads(a) - load.leads(b));
+    const shard = withLeader(newShard(members), leader!);
+    load.count(shard, definition, 1, true);
+    return shard;
+  });
+}
+
+/** Returns `store` itself if no step is due. */
+export function nextPlacement(store: StoreRecord, layout: Layout): StoreRecord {
+  if (!store.isReady) return store;
+  const { definition } = store;
+  const load = new Load(layout, store.shards);
+  // A move without a majority of its sources waits for an operator, and must not block the others.
+  const isActive = (shard: ShardRecord): boolean =>
+    isMoving(shard) && shard.settled.filter(layout.isAlive).length * 2 > shard.settled.length;
+  let moves = [...layout.stores.values()].flatMap(({ shards }) => shards).filter(isActive).length;
+  const shards = store.shards.map((before) => {
+    if (before.isNew) return before;
+    const step = new Step(store, before, layout, load);
+    const after = step.next(moves < MAX_MOVES);
+    if (isActive(after) && !isActive(before)) moves += 1;
+    load.count(before, definition, -1, true);
+    load.count(after, definition, 1, true);
+    return after;
+  });
+  return shards.every((shard, i) => shard === store.shards[i]) ? store : { ...store, shards };
+}
+
+class Step {
+  readonly #definition: Definition;
+  readonly #shard: ShardRecord;
+  readonly #layout: Layout;
+  readonly #load: Load;
+  /** A member that still has a former replica must retire that first. */
+  readonly #candidates: readonly string[];
+
+  constructor(store: Placeable, shard: ShardRecord, layout: Layout, load: Load) {
+    this.#definition = store.definition;
+    this.#shard = shard;
+    this.#layout = layout;
+    this.#load = load;
+    this.#candidates = eligibleFor(store, layout).filter(
+      (member) => layout.isAlive(member) && placementOf(shard, member) === undefined,
+    );
+  }
+
+  next(mayMove: boolean): ShardRecord {
+    const shard = this.#shard;
+    const layout = this.#layout;
+    if (isMoving(shard)) return this.#propose(this.#replaced()) ?? shard;
+    const removed = leaversOf(shard).filter((member) => !layout.members.includes(member));
+    if (removed.length > 0) return removed.reduce(retired, shard);
+    if (!mayMove) return shard;
+    const required = this.#propose(this.#shrunk(this.#grown(this.#replaced())));
+    if (required) return required;
+    if (leaversOf(shard).some(layout.isAlive) || !shard.members.every(layout.isAlive)) return shard;
+    return this.#propose(this.#rebalanced()) ?? this.#withBalancedLeader();
+  }
+
+  #propose(members: readonly string[]): ShardRecord | undefined {
+    const before = this.#shard.members;
+    const isSame = members.length === before.length && members.every((m, i) => m === before[i]);
+    return isSame ? undefined : proposed(this.#shard, members);
+  }
+
+  /** Step 1. */
+  #replaced(): readonly string[] {
+    const layout = this.#layout;
+    const { settled } = this.#shard;
+    let { members } = this.#shard;
+    for (const member of this.#shard.members) {
+      const state = layout.members.includes(member)
+        ? (layout.hosts.get(member)?.state ?? 'active')
+        : 'leaving';
+      const hasFailed = !settled.includes(member) && (layout.isLost(member) || state !== 'active');
+      if (state === 'active' && !hasFailed) continue;
+      const others = members.filter((other) => other !== member);
+      // Cancelling a move returns the replica to a member that still has it.
+      const former = hasFailed ? settled.filter((each) => layout.members.includes(each)) : [];
+      const successor =
+        this.#load.best(this.#candidates, members, others) ??
+        this.#load.best(former, members, others);
+      const fewest = neverShrinks(this.#definition) ? settled.length : 1;
+      const mayShrink = others.length >= fewest;
+      const isOptional = hasFailed || state === 'leaving' || this.#definition.replicas === 'all';
+      if (successor) members = members.map((each) => (each === member ? successor : each));
+      else if (mayShrink && isOptional) members = others;
+    }
+    return members;
+  }
+
+  /** Step 2. */
+  #grown(given: readonly string[]): readonly string[] {
+    const members = [...given];
+    while (members.length < wantedReplicas(this.#definition, this.#layout.members.length)) {
+      const next = this.#load.best(this.#candidates, members);
+      if (next === undefined) break;
+      members.push(next);
+    }
+    return members;
+  }
+
+  /** Step 2, after an alteration. One replica goes at a time: one that is down, or else the costliest. */
+  #shrunk(members: readonly string[]): readonly string[] {
+    const { replicas } = this.#definition;
+    if (replicas === 'all' || members.length <= replicas || neverShrinks(this.#definition))
+      return members;
+    const costOf = (member: string): number[] => [
+      Number(!this.#layout.isAlive(member)),
+      Number(member !== members[0]),
+      ...this.#load.cost(
+        member,
+        members.filter((other) => other !== member),
+      ),
+    ];
+    const leaver = members.reduce((a, b) => (compareCosts(costOf(b), costOf(a)) >= 0 ? b : a));
+    return members.filter((member) => member !== leaver);
+  }
+
+  /** Step 3. Followers are tried first, because moving a leader interrupts calls. */
+  #rebalanced(): readonly string[] {
+    const { members, isPinned } = this.#shard;
+    const load = this.#load;
+    let best: { readonly gain: readonly number[]; readonly members: string[] } | undefined;
+    for (const from of members.slice(isPinned ? 1 : 0).reverse()) {
+      const others = members.filter((other) => other !== from);
+      const to = load.best(this.#candidates, members, others);
+      if (to === undefined) break;
+      // `from` counts this replica already.
+      const saved = load.cost(from, others).map((cost, i) => (i === 0 ? cost : cost - 1));
+      const gain = load.cost(to, others).map((cost, i) => saved[i]! - cost);
+      if (compareCosts(gain, best?.gain ?? [0, 0, 0]) <= 0) continue;
+      best = { gain, members: members.map((member) => (member === from ? to : member)) };
+    }
+    return best?.members ?? members;
+  }
+
+  /** Step 4. */
+  #withBalancedLeader(): ShardRecord {
+    const shard = this.#shard;
+    if (shard.isPinned || !hasLeader(this.#definition)) return shard;
+    const leads = (member: string): number => this.#load.leads(member);
+    const idlest = shard.members.reduce((a, b) => (leads(b) < leads(a) ? b : a));
+    return leads(shard.members[0]!) - leads(idlest) >= 2 ? withLeader(shard, idlest) : shard;
+  }
+}
+
+/** The replicas and preferred leaders per member, in all stores and in the one being placed. */
+class Load {
+  readonly #hosts: Layout['hosts'];
+  readonly #inStore = new Map<string, number>();
+  readonly #total = new Map<string, number>();
+  readonly #leads = new Map<string, number>();
+
+  constructor({ hosts, stores }: Layout, own: readonly ShardRecord[]) {
+    this.#hosts = hosts;
+    for (const { shards, definition } of stores.values()) {
+      for (const shard of shards) this.count(shard, definition, 1, false);
+    }
+    for (const member of own.flatMap(({ members }) => members)) add(this.#inStore, member, 1);
+  }
+
+  count({ members }: ShardRecord, definition: Definition, sign: number, isOwn: boolean): void {
+    for (const member of members) add(this.#total, member, sign);
+    for (const member of isOwn ? members : []) add(this.#inStore, member, sign);
+    if (hasLeader(definition)) add(this.#leads, members[0]!, sign);
+  }
+
+  leads(member: string): number {
+    return this.#leads.get(member) ?? 0;
+  }
+
+  /** The cost of a replica on `member` beside `others`. A member without a zone forms its own. */
+  cost(member: string, others: readonly string[]): number[] {
+    const zone = this.#hosts.get(member)?.zone;
+    const inZone = others.filter((other) => zone && this.#hosts.get(other)?.zone === zone).length;
+    return [inZone, this.#inStore.get(member) ?? 0, this.#total.get(member) ?? 0];
+  }
+
+  best(pool: readonly string[], taken: readonly string[], others = taken): string | undefined {
+    return pool
+      .filter((member) => !taken.includes(member))
+      .sort((a, b) => compareCosts(this.cost(a, others), this.cost(b, others)))[0];
+  }
+}
+
+function add(counts: Map<string, number>, member: string, amount: number): void {
+  counts.set(member, (counts.get(member) ?? 0) + amount);
+}
+
+function compareCosts(a: readonly number[], b: readonly number[]): number {
+  return a.map((cost, i) => cost - b[i]!).find((difference) => difference !== 0) ?? 0;
+}

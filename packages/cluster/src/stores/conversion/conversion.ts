@@ -1,0 +1,220 @@
+/**
+ * Converts a Raft store of 0.4.0 while it serves. It is the first step of an alteration, and runs on
+ * the planner.
+ *
+ * 1. Take over each old shard, and resolve the intents of dead coordinators.
+ * 2. Start the successor: a Raft store with another id, on the same members, that nobody can open.
+ * 3. Copy every key with its version, and then the changes until little is left.
+ * 4. Seal the old shards (seal.ts), and copy their last changes. Calls wait from here on.
+ * 5. Start the successor's versions above all old ones.
+ * 6. Switch, by one write of the record. The old shards' data is then deleted, and their calls are
+ *    served from the successor (old-shard-view.ts).
+ *
+ * Until step 6 the old shards have all the data. So a cancel only lifts the seals, and after any
+ * failure the next attempt also drops the successor, which fences the imports of the one before.
+ *
+ * Invariant: the successor serves only after every old shard is sealed, and copied up to its seal.
+ */
+import { eitherSignal, orAborted } from '@ds/internal';
+import { initialConfig } from '../../raft-store/alter/configuration.ts';
+import type { AlteredRecord } from '../../raft-store/alter/driver.ts';
+import { ShardWork } from '../../raft-store/alter/shard-work.ts';
+import type { Config } from '../../raft-store/format/config.ts';
+import type { StoredItem } from '../../raft-store/format/items.ts';
+import { pause } from '../../waiting.ts';
+import { changesShards } from '../alteration.ts';
+import type { StoreHost } from '../host/host.ts';
+import type { HostedStore } from '../host/hosted-store.ts';
+import { markOf } from '../lazy-stores.ts';
+import {
+  canHostRaftStores,
+  hasSameMembers,
+  newShard,
+  randomId,
+  type StoreRecord,
+} from '../records.ts';
+import { oldShardOf } from './old-layout.ts';
+import { OldShardCopy } from './old-shard-copy.ts';
+
+export interface ConversionParts {
+  readonly host: StoreHost;
+  readonly record: AlteredRecord;
+  readonly signal: AbortSignal;
+  awaitLeader(member: string, id: string, shard: number): Promise<void>;
+}
+
+/** After a round that is shorter than this, the pause is short too. */
+const CAUGHT_UP_MS = 250;
+/** If writes outrun the copy, the seals hold them back. */
+const MAX_ROUNDS = 8;
+const MAX_REST_MS = 250;
+
+export class Conversion {
+  readonly #parts: ConversionParts;
+  readonly #ended = new AbortController();
+  readonly #signal: AbortSignal;
+  readonly #old: HostedStore;
+  readonly #copies: readonly OldShardCopy[];
+  readonly #config: Config;
+  #work: ShardWork | undefined;
+
+  constructor(parts: ConversionParts) {
+    const { id, definition, shards } = parts.record.current;
+    const old = parts.host.hosted(id);
+    if (old === undefined) throw new Error('the planner has not opened the store');
+    this.#parts = parts;
+    this.#signal = eitherSignal(parts.signal, this.#ended.signal);
+    this.#old = old;
+    this.#config = { ...initialConfig(definition), isFilling: true };
+    const importItems = (items: readonly StoredItem[]) => this.#work!.fill(this.#config, items);
+    this.#copies = shards.map(
+      (_, shard) =>
+        new OldShardCopy({
+          kv: old.routes[shard]!,
+          layout: oldShardOf(definition, shard),
+          clock: parts.host.parts.clock,
+          signal: this.#signal,
+          importItems,
+        }),
+    );
+  }
+
+  /** Lifts the seals and drops the successor. Without one, no shard is sealed. */
+  async undo(): Promise<void> {
+    const { record } = this.#parts;
+    if (record.current.successor === undefined) return;
+    await this.#takeOver();
+    await record.update((store) => ({ ...store, successor: undefined }));
+  }
+
+  async run(): Promise<void> {
+    const { record } = this.#parts;
+    try {
+      await this.#takeOver();
+      await record.report('converting');
+      this.#checkReady();
+      const { ordered } = await orAborted(this.#old.openLayered(), this.#signal);
+      await ordered!.recover(this.#signal);
+      await this.#startSuccessor();
+      await this.#copy();
+      // Marks every shard, which the seals rely on.
+      await ordered!.transactions('bytes');
+      this.#checkPlacement(record.current);
+      await Promise.all(this.#copies.map((copy) => copy.seal()));
+      const minVersion = this.highestVersion(this.#copies);
+      const config = { ...this.#config, epoch: 2, isFilling: undefined, minVersion };
+      await this.#configure(config);
+      await record.update((store) => this.#switched(store, config));
+    } finally {
+      this.#ended.abort();
+    }
+  }
+
+  highestVersion(copies: readonly OldShardCopy[]): number {
+    return Math.max(...copies.map(({ lockVersion }) => lockVersion));
+  }
+
+  /** A shard without a quorum must not keep the others sealed. */
+  async #takeOver(): Promise<void> {
+    const confirm = (): Promise<void> => this.#parts.record.update((store) => store);
+    const results = await Promise.allSettled(this.#copies.map((copy) => copy.takeOver(confirm)));
+    for (const result of results) if (result.status === 'rejected') throw result.reason;
+  }
+
+  #checkReady(): void {
+    const { host, record } = this.#parts;
+    const { current } = record;
+    // The mark belongs to the store's id.
+    if (host.parts.machine.lookup(markOf(current)) !== undefined) {
+      throw new Error('a restore into the store is unfinished; finish it first');
+    }
+    const members = new Set(current.shards.flatMap((shard) => shard.members));
+    const down = [...members].filter((member) => !host.heartbeats.isAlive(member));
+    if (down.length > 0) {
+      throw new Error(
+        `the new shards cannot start without ${down.join(', ')}; start or remove those`,
+      );
+    }
+  }
+
+  async #startSuccessor(): Promise<void> {
+    const { host, record, awaitLeader } = this.#parts;
+    const { name, definition, guarantees, shards } = record.current;
+    const successor: StoreRecord = {
+      name,
+      id: randomId(host.parts.random),
+      definition,
+      isReady: false,
+      shards: shards.map(({ members }) => newShard(members)),
+      guarantees: guarantees!,
+      config: this.#config,
+    };
+    await record.update((store) => ({ ...store, successor }));
+    await Promise.all(
+      successor.shards.map(({ members }, shard) => awaitLeader(members[0]!, successor.id, shard)),
+    );
+    await record.update((store) => ({ ...store, successor: { ...successor, isReady: true } }));
+    this.#work = new ShardWork(host.hosted(successor.id)!.raft!.store, this.#signal);
+    await this.#configure(this.#config);
+  }
+
+  async #configure(config: Config): Promise<void> {
+    await Promise.all(this.#copies.map((_, shard) => this.#work!.configure(shard, config)));
+  }
+
+  async #copy(): Promise<void> {
+    const { host, record } = this.#parts;
+    const { clock } = host.parts;
+    await Promise.all(this.#copies.map((copy) => copy.startFollowing()));
+    while (this.#copies.some(({ hasMorePages }) => hasMorePages)) {
+      const startMs = clock.monotonic();
+      const counts = await Promise.all(this.#copies.map((copy) => copy.step()));
+      await record.report(
+        'converting',
+        counts.reduce((sum, count) => sum + count),
+      );
+      this.#checkPlacement(record.current);
+      // Rests as long as it has worked, so that the store keeps serving.
+      await pause(clock, this.#signal, Math.min(MAX_REST_MS, clock.monotonic() - startMs));
+    }
+    for (let round = 0; round < MAX_ROUNDS; round += 1) {
+      const startMs = clock.monotonic();
+      await Promise.all(this.#copies.map((copy) => copy.catchUp()));
+      if (clock.monotonic() - startMs < CAUGHT_UP_MS) return;
+    }
+  }
+
+  /** Only the old shards move. A drain that has seen them leave must not be undone by the switch. */
+  #checkPlacement({ shards, successor }: StoreRecord): void {
+    const isSame = shards.every(({ members }, shard) =>
+      hasSameMembers(members, successor!.shards[shard]!.members),
+    );
+    if (!isSame) throw new Error('a replica has moved during the conversion; copying again');
+  }
+
+  #switched(store: StoreRecord, config: Config): StoreRecord {
+    const { id, definition, guarantees, routerId, shards, successor, alteration } = store;
+    this.#checkPlacement(store);
+    const { members, hosts } = this.#parts.host.layout();
+    const old = members.filter((member) => !canHostRaftStores(hosts.get(member)));
+    if (old.length > 0) throw new Error(`${old.join(', ')} must first run release 0.5.0 or later`);
+    return {
+      ...successor!,
+      shards: successor!.shards.map((shard, index) => {
+        const { members, isPinned = false } = shards[index]!;
+        return { ...shard, members, isPinned };
+      }),
+      config,
+      alteration: { ...alteration!, isCommitted: !changesShards(alteration!) },
+      formerDefinitions: store.formerDefinitions,
+      predecessor: {
+        id,
+        definition,
+        guarantees: guarantees!,
+        routerId,
+        epoch: 1 + Math.max(...shards.map(({ epoch }) => epoch)),
+        bookmarks: this.#copies.map(({ bookmark }) => bookmark.toString()),
+      },
+    };
+  }
+}

@@ -1,0 +1,141 @@
+/**
+ * Translates between the shards of a store of 0.4.0 and the `ClientView` of the store that replaces
+ * it. With several shards, a router (`@ds/shard`, docs/format.md) has stored these:
+ *
+ *     in a shard                        in the view
+ *     a placement key                   the user's key
+ *     00 10, shard number, rest         \0txn/@<shard number>/<rest>, as transactions name it
+ *     the marker of transactions        itself, once for all shards
+ *     any other system key              \0txn/shard/<shard>/<system key>
+ */
+import { byteString, concat, prefixEnd } from '@ds/internal';
+import type { PageRequest } from '@ds/kv';
+import { RESERVED_PREFIX } from '@ds/kv/intents';
+import {
+  DATA_START,
+  decodeEnvelope,
+  encodeEnvelope,
+  Layout,
+  slotOf,
+  slotStart,
+  systemKey,
+} from '@ds/shard/stored';
+import { compareBytes } from '@ds/storage';
+import { layoutOf } from '../../raft-store/alter/configuration.ts';
+import { NOTHING, utf8 } from '../../raft-store/format/codec.ts';
+import type { Layout as NewLayout } from '../../raft-store/format/config.ts';
+import { dataKey } from '../../raft-store/format/keys.ts';
+import { shardOf } from '../../raft-store/format/placement.ts';
+import { type Definition, partitionKeyOf } from '../definition.ts';
+import { MARKER } from '../layered/transaction-gate.ts';
+import { isKey } from './seal.ts';
+
+export type Bounds = Pick<PageRequest, 'gte' | 'lt'>;
+
+/** The keys of the view that a range or a watch of a shard covers. */
+export interface Section extends Bounds {
+  /** The shard's own name of a key within the bounds, or undefined if it is of another shard. */
+  storedKeyOf(key: Uint8Array): Uint8Array | undefined;
+}
+
+export interface OldShard {
+  keyOf(stored: Uint8Array): Uint8Array;
+  valueOf(storedKey: Uint8Array, stored: Uint8Array): Uint8Array;
+  storedValueOf(storedKey: Uint8Array, value: Uint8Array): Uint8Array;
+  isSystemKey(stored: Uint8Array): boolean;
+  /** The bounds must be among the system keys, among the pinned keys, or among the others. */
+  sectionOf(stored: Bounds): Section;
+}
+
+const STORED_PINNED = systemKey('pinned');
+const PINNED = utf8(`${RESERVED_PREFIX}@`);
+const SYSTEM = `${RESERVED_PREFIX}shard/`;
+
+const UNROUTED: OldShard = {
+  keyOf: (stored) => stored,
+  valueOf: (_, stored) => stored,
+  storedValueOf: (_, value) => value,
+  isSystemKey: () => false,
+  sectionOf: ({ gte, lt }) => ({ gte, lt, storedKeyOf: (key) => key }),
+};
+
+export function oldShardOf(definition: Definition, shard: number): OldShard {
+  return definition.shards === 1 ? UNROUTED : new RoutedShard(definition, shard);
+}
+
+class RoutedShard implements OldShard {
+  readonly #shard: number;
+  readonly #layout: Layout;
+  /** By range, both formats assign a key to the same shard. */
+  readonly #ranges: NewLayout | undefined;
+  readonly #systemPrefix: Uint8Array;
+
+  constructor(definition: Definition, shard: number) {
+    const { splitAt, shards, partitionDelimiter } = definition;
+    this.#shard = shard;
+    this.#layout = new Layout({
+      by: splitAt ? 'range' : 'hash',
+      slots: splitAt ? 1 : shards,
+      partitionKey: partitionKeyOf(partitionDelimiter),
+    });
+    this.#ranges = splitAt && layoutOf(definition, 1, []);
+    this.#systemPrefix = utf8(`${SYSTEM}${shard}/`);
+  }
+
+  keyOf(stored: Uint8Array): Uint8Array {
+    if (!this.isSystemKey(stored)) return this.#layout.userKey(stored);
+    if (isKey(stored, MARKER)) return stored;
+    return startsWith(stored, STORED_PINNED)
+      ? concat(PINNED, stored.subarray(STORED_PINNED.length))
+      : concat(this.#systemPrefix, stored);
+  }
+
+  /** Keys never moved and had no indexes, so an envelope only escapes a value. */
+  valueOf(storedKey: Uint8Array, stored: Uint8Array): Uint8Array {
+    return this.isSystemKey(storedKey) ? stored : decodeEnvelope(stored).value!;
+  }
+
+  storedValueOf(storedKey: Uint8Array, value: Uint8Array): Uint8Array {
+    return this.isSystemKey(storedKey) ? value : encodeEnvelope({ value, attachments: [] });
+  }
+
+  isSystemKey(stored: Uint8Array): boolean {
+    return stored.length > 0 && compareBytes(stored, DATA_START) < 0;
+  }
+
+  sectionOf(bounds: Bounds): Section {
+    if (startsWith(bounds.gte, STORED_PINNED)) return renamed(bounds, STORED_PINNED, PINNED);
+    if (this.isSystemKey(bounds.gte)) return renamed(bounds, NOTHING, this.#systemPrefix);
+    const storedKeyOf = (key: Uint8Array): Uint8Array | undefined => this.#placed(key);
+    if (this.#ranges === undefined) {
+      return { ...renamed(bounds, slotStart(this.#shard), NOTHING), storedKeyOf };
+    }
+    const unplaced = (bound: Uint8Array): Uint8Array => this.#layout.userKey(bound);
+    return { gte: unplaced(bounds.gte), lt: bounds.lt && unplaced(bounds.lt), storedKeyOf };
+  }
+
+  #placed(key: Uint8Array): Uint8Array | undefined {
+    const isSystem =
+      key[0] === 0 &&
+      (isKey(key, MARKER) || startsWith(key, PINNED) || byteString(key).startsWith(SYSTEM));
+    if (isSystem) return undefined;
+    const placed = this.#layout.place(key);
+    const owner = this.#ranges ? shardOf(this.#ranges, dataKey(key)) : slotOf(placed);
+    return owner === this.#shard ? placed : undefined;
+  }
+}
+
+/** The part of `bounds` under the prefix `from`, with `to` in its place. */
+function renamed({ gte, lt }: Bounds, from: Uint8Array, to: Uint8Array): Section {
+  const rename = (bound: Uint8Array | undefined): Uint8Array | undefined => {
+    if (bound && startsWith(bound, from)) return concat(to, bound.subarray(from.length));
+    return bound && compareBytes(bound, from) < 0 ? to : prefixEnd(to);
+  };
+  const storedKeyOf = (key: Uint8Array): Uint8Array => concat(from, key.subarray(to.length));
+  const lower = rename(gte);
+  return { gte: lower ?? to, lt: lower ? rename(lt) : to, storedKeyOf };
+}
+
+function startsWith(key: Uint8Array, prefix: Uint8Array): boolean {
+  return compareBytes(key.subarray(0, prefix.length), prefix) === 0;
+}

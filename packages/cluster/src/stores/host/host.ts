@@ -1,0 +1,479 @@
+/**
+ * Hosts the stores of one member. On every tick, and whenever the catalog changes, it makes the
+ * local replicas match the catalog.
+ *
+ * Before it opens anything, it gives the other members a moment to reveal a foreign disk. Without a
+ * quorum it then continues from its copy of the catalog.
+ *
+ * Invariant: the control plane is on the path of no read or write of a store.
+ */
+import type { Timer } from '@ds/clock';
+import { eitherSignal, orAborted } from '@ds/internal';
+import type { RaftGroups } from '@ds/raft/kv';
+import type { ShardedKv } from '@ds/shard';
+import type { KeyValueStore } from '@ds/storage';
+import { ClusterError } from '../../errors.ts';
+import { initialConfig } from '../../raft-store/alter/configuration.ts';
+import { messageOf, pause, until, within } from '../../waiting.ts';
+import { ReplicaReaders } from '../backup-source/replica-readers.ts';
+import { type AnyStore, openHandle } from '../client/access.ts';
+import { answerClient } from '../client/client-protocol.ts';
+import { Administration } from '../control-plane/administration.ts';
+import { Catalog } from '../control-plane/catalog.ts';
+import {
+  CAN_LEAD,
+  Heartbeats,
+  KNOWS_LEADER,
+  OBJECT_STORES_SHIFT,
+} from '../control-plane/heartbeats.ts';
+import { MoveProgress } from '../control-plane/move-progress.ts';
+import { type Layout, placeStore } from '../control-plane/placement.ts';
+import { Planner } from '../control-plane/planner.ts';
+import {
+  checkSameDefinition,
+  type Definition,
+  isRaft,
+  mergeOf,
+  type StoreRequest,
+} from '../definition.ts';
+import type { HostParts } from '../lazy-stores.ts';
+import {
+  canHostRaftStores,
+  definitionsOf,
+  formerRecordOf,
+  type HostRecord,
+  isOfRemovedShard,
+  RAFT_STORE_FORMAT,
+  randomId,
+} from '../records.ts';
+import type { ReplicaStatus } from '../store.ts';
+import type { Replica } from '../topologies/replica.ts';
+import { HostedObjects } from './hosted-objects.ts';
+import { HostedStore } from './hosted-store.ts';
+import { MemberCalls } from './member-calls.ts';
+import { sweep } from './replica-directories.ts';
+
+export { checkRequest } from '../definition.ts';
+export { checkObjectsRequest } from './hosted-objects.ts';
+
+const TICK_MS = 200;
+/** While a store is being created, for which a caller waits. */
+const FAST_TICK_MS = 40;
+/** How long a call waits for a quorum before it trusts the local copy of the catalog. */
+const CONFIRM_MS = 2_000;
+/** How long a placement waits for connected members to register. Earlier releases never do. */
+const REGISTER_MS = 3_000;
+const ALERT_MS = 10_000;
+/** How long `close` waits for handovers, and then for the calls of other processes. */
+const STOP_MS = 1_000;
+
+export class StoreHost {
+  readonly parts: HostParts;
+  readonly catalog: Catalog;
+  readonly heartbeats: Heartbeats;
+  readonly raftGroups: Map<string, RaftGroups> = new Map();
+  readonly engines: Map<string, KeyValueStore> = new Map();
+  readonly calls: MemberCalls;
+  readonly moves: MoveProgress;
+  readonly readers: ReplicaReaders;
+  readonly objects: HostedObjects;
+  readonly planner: Planner = new Planner(this);
+  readonly administration: Administration = new Administration(this);
+  readonly #closing = new AbortController();
+  readonly closed: AbortSignal = this.#closing.signal;
+  /** The unused directories that `sweep` kept. */
+  setAside: readonly string[] = [];
+  /** By store id. */
+  readonly #stores = new Map<string, HostedStore>();
+  readonly #stopping = new Map<HostedStore, Promise<void>>();
+  #isStarted = false;
+  #isResigning = false;
+  #isFull = false;
+  #isSweepDue = true;
+  sweeping: Promise<void> | undefined;
+  #registering: Promise<void> | undefined;
+  #reportedRejection = '';
+  #reportedFailure = '';
+  #timer: Timer | undefined;
+
+  constructor(parts: HostParts) {
+    this.parts = parts;
+    this.catalog = new Catalog(parts, this.closed, () => {
+      this.#isSweepDue = true;
+      this.#tick();
+    });
+    this.heartbeats = new Heartbeats(parts, () => this.#flags());
+    this.moves = new MoveProgress(parts.clock);
+    this.calls = new MemberCalls(this);
+    this.readers = new ReplicaReaders({ ...parts, localReplica: this.localReplica.bind(this) });
+    this.objects = new HostedObjects(this);
+    void this.#start();
+  }
+
+  async store(request: StoreRequest, signal: AbortSignal): Promise<AnyStore> {
+    const hosted = await this.ready(request.name, request.definition, signal);
+    const opened = await orAborted(hosted.open(), signal);
+    return openHandle(opened, () => hosted.latest.record, request, this.parts.clock);
+  }
+
+  /**
+   * Creates the store if there is a definition, and waits until it accepts calls.
+   * @param format the latest that the caller can use itself
+   */
+  async ready(
+    name: string,
+    definition: Definition | undefined,
+    caller: AbortSignal,
+    format: number = RAFT_STORE_FORMAT,
+  ): Promise<HostedStore> {
+    const { catalog, parts } = this;
+    const { clock } = parts;
+    const signal = eitherSignal(caller, this.closed);
+    await this.started(signal);
+    const hasLeader = (): boolean => parts.node.status().leader !== undefined;
+    const trySync = () => within(clock, CONFIRM_MS, signal, (limit) => catalog.sync(limit));
+    let isCurrent = hasLeader() && (await trySync());
+    let obstacle = 'a majority of the voters is not reachable';
+    const alert = clock.setTimer(ALERT_MS, () => {
+      const waited = `store('${name}') has waited for ${ALERT_MS / 1_000} seconds: ${obstacle}`;
+      parts.onProblem(`${waited}. Run \`ds-cluster status\` for the remedy`);
+    });
+    try {
+      for (; ; await pause(clock, signal)) {
+        this.#checkAccepted();
+        const record = catalog.stores.get(name);
+        if (record && definition) {
+          // An old client cannot name indexes or a feed.
+          const { indexes, changes } = record.definition;
+          const named =
+            format < RAFT_STORE_FORMAT ? { ...definition, indexes, changes } : definition;
+          checkSameDefinition(name, definitionsOf(record), named as Definition);
+        }
+        const hosted = record && this.#stores.get(record.id);
+        if (record?.isReady && hosted?.replicas.every((each) => each?.hasStarted ?? true)) {
+          return hosted;
+        }
+        if (record) {
+          const cause = this.planner.obstacles.get(record.id) ?? 'see stores.status()';
+          obstacle = `its replicas have not all started (${cause})`;
+        } else if (!isCurrent) isCurrent = await trySync();
+        else if (definition) obstacle = await this.#create(name, definition, format, signal);
+        else throw catalog.notFound(name);
+      }
+    } finally {
+      alert.cancel();
+    }
+  }
+
+  /** Resolves when the replicas may open. Rejects if this member is not accepted by its cluster. */
+  async started(signal: AbortSignal): Promise<void> {
+    await until(this.parts.clock, signal, () => this.#isStarted);
+    this.#checkAccepted();
+  }
+
+  /** Waits until every connected member is known as a host, as far as it can be one. */
+  async awaitHosts(signal: AbortSignal): Promise<void> {
+    const { node, transport, clock } = this.parts;
+    const isKnown = (member: string): boolean =>
+      !node.status().members.includes(member) ||
+      (this.catalog.hosts.has(member) && this.heartbeats.isAlive(member));
+    await within(clock, REGISTER_MS, signal, (limit) =>
+      until(clock, limit, () => [node.self, ...transport.peers()].every(isKnown)),
+    );
+  }
+
+  layout(): Layout {
+    const { hosts, stores } = this.catalog;
+    const { isAlive, isLost } = this.heartbeats;
+    const members = [...this.parts.node.status().members].sort();
+    return { members, hosts, stores, isAlive, isLost };
+  }
+
+  hosted(id: string): HostedStore | undefined {
+    return this.#stores.get(id);
+  }
+
+  /** By id, because this member may not know yet that the name belongs to a new store. */
+  localReplica(id: string, shard: number): Replica | undefined {
+    return this.#stores.get(id)?.replicas[shard]?.replica;
+  }
+
+  /** Undefined for a store with one shard, and for a Raft store, which has its own router. */
+  async router(store: string, signal: AbortSignal): Promise<ShardedKv | undefined> {
+    const hosted = await this.ready(store, undefined, signal);
+    return hosted.raft ? undefined : (await orAborted(hosted.openLayered(), signal)).router;
+  }
+
+  /** Without the replicas that a conversion is filling or has replaced. */
+  localStatus(): ReplicaStatus[] {
+    const isListed = ({ record }: HostedStore): boolean =>
+      !record.convertedTo && this.catalog.stores.get(record.name)?.successor?.id !== record.id;
+    const listed = [...this.#stores.values()].filter(isListed);
+    return this.#replicas(listed).map((replica) => replica.status());
+  }
+
+  answerClient(request: string, signal: AbortSignal): Promise<string> {
+    return answerClient(this, request, signal);
+  }
+
+  /** Gives up the leadership of every shard. Resolves with the failures. */
+  async resign(signal: AbortSignal): Promise<unknown[]> {
+    this.#isResigning = true;
+    this.heartbeats.send();
+    const handovers = this.#replicas().map(({ replica }) => replica?.handOver?.(signal));
+    const results = await Promise.allSettled(handovers);
+    return results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []));
+  }
+
+  async close(): Promise<void> {
+    const { clock } = this.parts;
+    const stores = [...this.#stores.values()];
+    for (const store of stores) store.stopServing();
+    await within(clock, STOP_MS, undefined, (limit) =>
+      until(clock, limit, () => !stores.some((store) => store.isBusy)),
+    );
+    // After a failed handover, the other replicas elect a leader as after a crash.
+    await within(clock, STOP_MS, undefined, (limit) => this.resign(limit));
+    this.#closing.abort(
+      new ClusterError('CLUSTER_CLOSED', 'the cluster was closed in this process'),
+    );
+    this.#timer?.cancel();
+    this.heartbeats.close();
+    this.calls.close();
+    this.readers.close();
+    for (const id of [...this.#stores.keys()]) this.#stop(id, 'the cluster is closed');
+    await Promise.all([...this.#stopping.values(), this.sweeping]);
+    await this.objects.close();
+    await this.catalog.close();
+  }
+
+  async #start(): Promise<void> {
+    const { catalog, closed } = this;
+    const { clock } = this.parts;
+    if (this.parts.diskChecked) await this.parts.diskChecked;
+    // A failure of the node is reported by `#rejection` and by the member's own alerts.
+    const confirming = catalog.sync(closed).catch(() => {});
+    await Promise.race([
+      confirming,
+      within(clock, CONFIRM_MS, closed, (limit) =>
+        until(clock, limit, () => catalog.isConfirmed || this.#rejection() !== undefined),
+      ).catch(() => {}),
+    ]);
+    this.#isStarted = true;
+    const repeat = (): void => {
+      if (closed.aborted) return;
+      const isCreating = [...catalog.stores.values()].some(({ isReady }) => !isReady);
+      this.#timer = clock.setTimer(isCreating ? FAST_TICK_MS : TICK_MS, repeat);
+      void catalog.refresh();
+      this.#tick();
+    };
+    repeat();
+  }
+
+  /** A failure, as of the disk, must not end the process. The next tick tries again. */
+  #tick(): void {
+    if (!this.#isStarted || this.closed.aborted) return;
+    try {
+      this.#reconcile();
+      this.#reportedFailure = '';
+    } catch (error) {
+      const problem = `the stores were not reconciled: ${messageOf(error)}`;
+      if (problem !== this.#reportedFailure) this.parts.onProblem(problem);
+      this.#reportedFailure = problem;
+    }
+  }
+
+  #reconcile(): void {
+    const { catalog } = this;
+    const rejection = this.#foreignDisk();
+    if (rejection && rejection.message !== this.#reportedRejection) {
+      this.parts.onProblem(rejection.message);
+    }
+    this.#reportedRejection = rejection?.message ?? '';
+    const { members } = this.parts.node.status();
+    const records = (rejection ? [] : [...catalog.stores.values()]).flatMap((record) =>
+      [record, record.successor, formerRecordOf(record, members)].filter((each) => !!each),
+    );
+    for (const [id, { record }] of this.#stores) {
+      if (records.some((each) => each.id === id)) continue;
+      this.#stop(id, rejection?.message ?? `store '${record.name}' was dropped`);
+    }
+    if (rejection) return;
+    const onReplicaClosed = (): void => {
+      this.#isSweepDue = true;
+    };
+    for (const record of records) {
+      if ([...this.#stopping.keys()].some((each) => each.record.id === record.id)) continue;
+      const store = this.#stores.get(record.id) ?? new HostedStore(this, record, onReplicaClosed);
+      this.#stores.set(record.id, store);
+      store.tick(record);
+    }
+    this.#isFull = this.#replicas().some(({ replica }) =>
+      replica?.state().problems.some(({ kind, node }) => kind === 'disk-full' && !node),
+    );
+    this.objects.tick();
+    this.heartbeats.tick();
+    this.moves.tick(catalog.stores, () => this.localStatus());
+    this.#register();
+    this.#sweep();
+    this.planner.tick();
+  }
+
+  #stop(id: string, why: string): void {
+    const store = this.#stores.get(id)!;
+    this.#stores.delete(id);
+    const stopped = store.close(why).finally(() => {
+      this.#stopping.delete(store);
+      this.#isSweepDue = true;
+    });
+    this.#stopping.set(store, stopped);
+  }
+
+  #replicas(stores: readonly HostedStore[] = [...this.#stores.values()]) {
+    return stores.flatMap(({ replicas }) => replicas.flatMap((one) => one ?? []));
+  }
+
+  #flags(): number {
+    const knowsLeader = this.catalog.isConfirmed && this.parts.node.status().leader !== undefined;
+    const canLead = !this.#isResigning && !this.#isFull;
+    const objectStores = this.objects.served << OBJECT_STORES_SHIFT;
+    return (knowsLeader ? KNOWS_LEADER : 0) | (canLead ? CAN_LEAD : 0) | objectStores;
+  }
+
+  /** Publishes this member's zone and merge functions. */
+  #register(): void {
+    const { node, zone, merges, onProblem } = this.parts;
+    const { self } = node;
+    const describe = (known: HostRecord | undefined): HostRecord | undefined => {
+      if (!node.status().members.includes(self)) return known;
+      const { state = 'active' } = known ?? {};
+      const record = {
+        name: self,
+        ...(zone && { zone }),
+        merges: [...merges.keys()].sort(),
+        state,
+        format: RAFT_STORE_FORMAT,
+      };
+      return JSON.stringify(record) === JSON.stringify(known) ? known : record;
+    };
+    const known = this.catalog.hosts.get(self);
+    if (this.#registering || !this.catalog.isConfirmed || describe(known) === known) return;
+    this.#registering = this.catalog.updateHost(self, describe, this.closed).then(
+      () => {
+        this.#registering = undefined;
+      },
+      (error) => {
+        // Transient failures are retried inside, so this one is final.
+        if (!this.closed.aborted) onProblem(`this member hosts no new store: ${messageOf(error)}`);
+      },
+    );
+  }
+
+  #sweep(): void {
+    // An outdated catalog would not list every replica that is in use.
+    if (!this.#isSweepDue || this.sweeping || !this.catalog.isConfirmed) return;
+    // A Raft group that opens may restore the files of its neighbours from their shared log.
+    if (this.#replicas().some(({ hasStarted }) => !hasStarted)) return;
+    this.#isSweepDue = false;
+    const isInUse = (directory: string): boolean =>
+      [...this.#stores.values(), ...this.#stopping.keys()].some((each) => each.isUsing(directory));
+    const isRemoved = (id: string, shard: number, since: number): boolean =>
+      [...this.catalog.stores.values()].some(
+        (store) => store.id === id && isOfRemovedShard(store, shard, since),
+      );
+    this.sweeping = sweep(this.parts, this.catalog.dropped, isInUse, isRemoved)
+      .then(
+        (kept) => {
+          this.setAside = kept;
+        },
+        (error) => this.parts.onProblem(`unused replicas were not deleted: ${messageOf(error)}`),
+      )
+      .finally(() => {
+        this.sweeping = undefined;
+      });
+  }
+
+  /** Returns what the creation waits for. */
+  async #create(
+    name: string,
+    definition: Definition,
+    format: number,
+    signal: AbortSignal,
+  ): Promise<string> {
+    await this.awaitHosts(signal);
+    const layout = this.layout();
+    const merge = mergeOf(definition);
+    const hosts = [...layout.hosts.values()];
+    if (merge !== undefined && !hosts.some(({ merges }) => merges.includes(merge))) {
+      throw new RangeError(
+        `store: no member has the merge function '${merge}'; pass it in the merges of openCluster`,
+      );
+    }
+    // The cluster's version: the new format is used once every member has reported that it has it.
+    const old = hosts.filter(
+      (host) => !canHostRaftStores(host) && layout.members.includes(host.name),
+    );
+    const isRaftStore = isRaft(definition) && format >= RAFT_STORE_FORMAT && old.length === 0;
+    if (!isRaftStore && (definition.indexes || definition.changes)) {
+      const names = old.map((host) => host.name).join(', ');
+      throw new RangeError(
+        `store: indexes and changes need release 0.5.0 on every member; upgrade ${names}`,
+      );
+    }
+    const kind = isRaftStore ? { config: initialConfig(definition) } : {};
+    // A bootstrap needs all its members, and one that is full or shutting down would hold it up.
+    const isAble = (member: string): boolean => this.heartbeats.has(member, CAN_LEAD);
+    const shards =
+      placeStore(definition, { ...layout, isAlive: isAble }, kind) ??
+      placeStore(definition, layout, kind);
+    if (shards === undefined) {
+      const needs = merge === undefined ? '' : `, and have the merge function '${merge}'`;
+      return `too few of ${layout.members.join(', ')} can host it. A member must be up, run release 0.4.0 or later, not be draining${needs}`;
+    }
+    const fresh = {
+      name,
+      id: randomId(this.parts.random),
+      definition,
+      isReady: false,
+      shards,
+      ...kind,
+    };
+    await this.catalog.updateStore(name, (existing) => existing ?? fresh, signal);
+    return 'its replicas have not started';
+  }
+
+  #checkAccepted(): void {
+    const rejection = this.#rejection();
+    if (rejection) throw rejection;
+  }
+
+  #rejection(): ClusterError | undefined {
+    return this.#foreignDisk() ?? this.#wrongKey();
+  }
+
+  #foreignDisk(): ClusterError | undefined {
+    const { self, leader, configuration, problems = [] } = this.parts.node.status();
+    const foreign = problems.filter(({ kind }) => kind === 'foreign-peer');
+    const others = configuration.voters.filter((voter) => voter !== self);
+    const outvoting = foreign.filter(({ node }) => others.includes(node ?? ''));
+    const isOutvoted = leader === undefined && outvoting.length * 2 > configuration.voters.length;
+    const problem = isOutvoted
+      ? outvoting[0]
+      : problems.find(({ kind }) => kind === 'foreign-disk');
+    if (problem === undefined) return this.catalog.foreignCopy;
+    const message = `the directory of '${self}' belongs to another installation than the other members (${problem.message}); restart it on its own disk. Its stores stay closed`;
+    return new ClusterError('CLUSTER_FOREIGN_DISK', message);
+  }
+
+  /** One refusal could also mean that the peer has the wrong key. */
+  #wrongKey(): ClusterError | undefined {
+    const { node, transport, members } = this.parts;
+    const known = node.status().members;
+    const peers = (known.length > 0 ? known : members).filter((member) => member !== node.self);
+    const causes = peers.map((peer) => transport.problemWith?.(peer));
+    const isRefused = causes.every((cause) => Object(cause).reason === 'wrong-key');
+    if (peers.length === 0 || !isRefused) return undefined;
+    const message = `no other member accepts '${node.self}': ${causes[0]!.message}; give every member the same key`;
+    return new ClusterError('CLUSTER_NOT_CONNECTED', message, { cause: causes[0] });
+  }
+}

@@ -1,0 +1,62 @@
+/** The blocks of a `content()` field, as layout.ts reads them from the sequence. */
+import type { Item, Mark } from '../../document/contents.ts';
+import type { Span } from '../../document/rich-text.ts';
+import type { Plain } from '../../encoding/plain.ts';
+import { type Address, MOVE_MARK, type Run } from './sequence.ts';
+
+export interface BlockData {
+  readonly type: string;
+  readonly attrs: { readonly [name: string]: Plain };
+}
+
+/** A block. A leaf has a `line`, and a container has `children`. */
+export interface Entry {
+  readonly record: Item | undefined;
+  readonly data: BlockData;
+  readonly parent: Entry | undefined;
+  readonly children: Entry[];
+  line: Line | undefined;
+  /** Increases when the block's text or children change. */
+  revision: number;
+}
+
+/** The characters of a leaf block. Concurrent edits may have deleted either delimiter. */
+export interface Line {
+  readonly entry: Entry;
+  readonly open: Address | undefined;
+  close: Address | undefined;
+  /** Delimiters before the line that have no effect. */
+  readonly strays: Address[];
+  runs: Run[];
+  spans: Span[];
+  /** The next block is inserted after this address. */
+  after: Address;
+  /** The slot that the line was moved to. */
+  readonly slot: Plain | undefined;
+  /** Whether both delimiters exist, with exactly the line's text between them. */
+  isContiguous: boolean;
+  /** Of a contiguous line, the marks that may cover it, or characters directly before it. */
+  marks: Mark[];
+}
+
+export const NO_DATA: BlockData = Object.freeze({ type: '', attrs: Object.freeze({}) });
+
+/** Returns the lines of a block and its descendants. */
+export function linesOf({ line, children }: Entry): Line[] {
+  return line ? [line] : children.flatMap(linesOf);
+}
+
+export function entryOf(
+  record: Item | undefined,
+  data: BlockData,
+  parent: Entry | undefined,
+): Entry {
+  return { record, data, parent, children: [], line: undefined, revision: 0 };
+}
+
+/** Removes the move mark from a new span, and returns its value. */
+export function takeSlot({ marks }: Span): Plain | undefined {
+  const slot = marks[MOVE_MARK];
+  if (slot !== undefined) delete (marks as Record<string, Plain>)[MOVE_MARK];
+  return slot;
+}

@@ -1,0 +1,238 @@
+/**
+ * The document field for ProseMirror content. It is stored as one sequence (sequence.ts), and is
+ * read and edited as a tree of blocks.
+ */
+import { argument, object } from '@ds/internal';
+import type { Schema } from 'prosemirror-model';
+import { derivedTexts } from '../../document/anchor.ts';
+import type { Item } from '../../document/contents.ts';
+import type { ListDraft } from '../../document/list.ts';
+import { type MapDraft, map } from '../../document/map.ts';
+import { lww, reuseIfEqual } from '../../document/registers.ts';
+import {
+  type MarkExpansion,
+  type RichTextDraft,
+  richText,
+  type Span,
+} from '../../document/rich-text.ts';
+import type { Field, Type } from '../../document/schema.ts';
+import type { State } from '../../document/state.ts';
+import { strict } from '../../document/strict-draft.ts';
+import type { Transaction } from '../../document/transaction.ts';
+import { tree } from '../../document/tree.ts';
+import type { Plain } from '../../encoding/plain.ts';
+import { blockAnchors } from './anchors.ts';
+import type { Entry } from './block-tree.ts';
+import { Blocks } from './blocks-draft.ts';
+import { type ContentFields, Layout } from './layout.ts';
+import { appendSpan, NODE_MARK } from './sequence.ts';
+import { SequenceWriter } from './sequence-writer.ts';
+
+/** A block as read from `document.value`. */
+export interface Block {
+  /** The name of the node type in the ProseMirror schema. */
+  readonly type: string;
+  /** The attributes that differ from their defaults. */
+  readonly attrs: { readonly [name: string]: Plain };
+  /** The inline content of a text block. Empty for other blocks. */
+  readonly text: readonly Span[];
+  /** The nested blocks of a container. Empty for a leaf. */
+  readonly children: readonly Block[];
+}
+
+/** The draft of a {@link Block} inside `change`. */
+export interface BlockDraft {
+  /** The name of the node type in the ProseMirror schema. */
+  type: string;
+  /** The attributes that differ from their defaults. */
+  readonly attrs: MapDraft<Plain, Plain>;
+  /** The inline content of a text block. */
+  readonly text: RichTextDraft<string>;
+  /** The nested blocks of a container. */
+  readonly children: BlocksDraft;
+}
+
+/** The assignable form of a block. Omitted fields keep their values. */
+export interface GivenBlock {
+  readonly type?: string;
+  readonly attrs?: { readonly [name: string]: Plain };
+  readonly text?: string;
+  readonly children?: readonly GivenBlock[];
+}
+
+/** The draft of a {@link content} field, or of a container's children: a list of blocks. */
+export interface BlocksDraft extends ListDraft<Block, BlockDraft, GivenBlock> {}
+
+/**
+ * Creates the document field for a ProseMirror or TipTap schema, as in `{ body: content(schema) }`.
+ */
+export function content(
+  schema: Schema,
+): Type<readonly Block[], BlocksDraft, readonly GivenBlock[]> {
+  argument('content: the schema', schema, object<Schema>('a Schema', 'nodeFromJSON'));
+  const marks: Record<string, MarkExpansion> = { [NODE_MARK]: 'none' };
+  for (const [name, { spec }] of Object.entries(schema.marks)) {
+    marks[name] = spec.inclusive === false ? 'none' : 'expand';
+  }
+  const attrs = map(lww<Plain>(null));
+  const blocks = tree({ type: '', attrs, text: unread(richText(marks)) });
+  const expansions = new Map(Object.entries(marks));
+  const textType = Object.values(schema.nodes).find((each) => each.isTextblock)?.name ?? '';
+  return {
+    bind(name, depth) {
+      const fields = {
+        name,
+        tree: blocks.bind(name, depth),
+        records: blocks.bind(`${name}// blocks`, depth),
+        attrs: attrs.bind(`${name}// attrs`, depth),
+      };
+      return new ContentField(fields, expansions, textType);
+    },
+  };
+}
+
+const UNREAD: readonly never[] = Object.freeze([]);
+
+/**
+ * Omits a text from its item's cached value. The text of a tree leaf may hold most of a document,
+ * and the layout reads only the part that changed.
+ */
+function unread(type: Type<unknown, unknown, unknown>): Type<unknown, unknown, unknown> {
+  return {
+    bind(name, depth) {
+      const field = type.bind(name, depth);
+      return {
+        // An assignment passes its spans as `before`, to find out whether they are unchanged.
+        read: (state, item, before) =>
+          before === undefined || before === UNREAD ? UNREAD : field.read(state, item, before),
+        draft: (transaction, item) => field.draft(transaction, item),
+        assign: (transaction, item, value) => field.assign(transaction, item, value),
+      };
+    },
+  };
+}
+
+/** The content fields that have been read, by owner and name. */
+const opened: WeakMap<Item, Map<string, Content>> = new WeakMap();
+
+/** Returns the content field `name` of an item whose value has been read, if it is one. */
+export function contentOf(owner: Item, name: string): Content | undefined {
+  return opened.get(owner)?.get(name);
+}
+
+class ContentField implements Field {
+  readonly #fields: ContentFields;
+  readonly #expansions: ReadonlyMap<string, MarkExpansion>;
+  readonly #textType: string;
+
+  constructor(
+    fields: ContentFields,
+    expansions: ReadonlyMap<string, MarkExpansion>,
+    textType: string,
+  ) {
+    this.#fields = fields;
+    this.#expansions = expansions;
+    this.#textType = textType;
+  }
+
+  read(state: State, item: Item): unknown {
+    return this.#open(state, item).value;
+  }
+
+  draft(transaction: Transaction, item: Item): unknown {
+    const blocks = this.#blocks(transaction, item);
+    return blocks ? strict(blocks) : this.#fields.tree.draft(transaction, item);
+  }
+
+  assign(transaction: Transaction, item: Item, value: unknown): void {
+    const blocks = this.#blocks(transaction, item);
+    if (blocks) Blocks.assign(blocks, value);
+    else this.#fields.tree.assign(transaction, item, value);
+  }
+
+  /** Returns undefined while the stored tree is the content, and can be edited directly. */
+  #blocks(transaction: Transaction, item: Item): Blocks | undefined {
+    const layout = this.#open(transaction.state, item).layout.update();
+    if (layout.isTree) return undefined;
+    const writer = new SequenceWriter(layout, transaction);
+    return new Blocks({ writer, expansions: this.#expansions });
+  }
+
+  #open(state: State, item: Item): Content {
+    let found = contentOf(item, this.#fields.name);
+    if (found === undefined) {
+      const layout = new Layout(state, item, this.#fields);
+      found = new Content(layout, this.#expansions, this.#textType);
+      derivedTexts
+        .set(state, derivedTexts.get(state) ?? [])
+        .get(state)
+        ?.push(blockAnchors(layout));
+      opened.set(item, (opened.get(item) ?? new Map()).set(this.#fields.name, found));
+    }
+    return found;
+  }
+}
+
+const NOTHING: readonly never[] = Object.freeze([]);
+
+/** One content field of one item. Blocks that did not change keep their object identity. */
+export class Content {
+  readonly layout: Layout;
+  readonly #expansions: ReadonlyMap<string, MarkExpansion>;
+  /** The type of a block that has no record. */
+  readonly #textType: string;
+  readonly #current: WeakMap<Entry, { revision: number; block: Block }> = new WeakMap();
+  readonly #previous: WeakMap<Item, Block> = new WeakMap();
+  readonly #texts: WeakMap<object, readonly Span[]> = new WeakMap();
+  #value: readonly Block[] = NOTHING;
+
+  constructor(layout: Layout, expansions: ReadonlyMap<string, MarkExpansion>, textType: string) {
+    this.layout = layout;
+    this.#expansions = expansions;
+    this.#textType = textType;
+  }
+
+  get value(): readonly Block[] {
+    const blocks = this.layout.update().root.children.map((each) => this.blockOf(each));
+    return (this.#value = reuseIfEqual(this.#value, blocks));
+  }
+
+  blockOf(entry: Entry): Block {
+    const { record, data, line, revision } = entry;
+    const known = this.#current.get(entry);
+    if (known?.revision === revision) return known.block;
+    const old = record && this.#previous.get(record);
+    const [type, attrs] = [record ? data.type : this.#textType, data.attrs];
+    const text = line ? this.#textOf(line.spans) : NOTHING;
+    const inner = entry.children.map((each) => this.blockOf(each));
+    const children = reuseIfEqual(old?.children, inner);
+    const isSame =
+      old?.type === type && old.attrs === attrs && old.text === text && old.children === children;
+    const block = isSame ? old : Object.freeze({ type, attrs, text, children });
+    this.#current.set(entry, { revision, block });
+    if (record) {
+      this.#previous.set(record, block);
+      this.layout.state.show(block, record);
+    }
+    return block;
+  }
+
+  /** Keeps the marks that the schema knows. Of overlapping marks of one type, keeps the last. */
+  #textOf(stored: readonly Span[]): readonly Span[] {
+    const known = this.#texts.get(stored);
+    if (known) return known;
+    const spans: Span[] = [];
+    for (const span of stored) {
+      const marks: Record<string, Plain> = {};
+      for (const name of this.#expansions.keys()) {
+        const keys = Object.keys(span.marks).filter((key) => `${key} `.startsWith(`${name} `));
+        const key = keys.sort().at(-1);
+        if (key !== undefined) marks[name] = span.marks[key] as Plain;
+      }
+      appendSpan(spans, { text: span.text, marks: Object.freeze(marks) });
+    }
+    const text = Object.freeze(spans.map((span) => Object.freeze(span)));
+    this.#texts.set(stored, text);
+    return text;
+  }
+}

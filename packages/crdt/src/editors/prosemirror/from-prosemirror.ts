@@ -1,0 +1,236 @@
+/**
+ * Writes an editor change to the sequence. Only tokens that the change inserted or deleted, and
+ * block properties that it changed, are written (token-matching.ts).
+ *
+ * Cost: linear in the blocks that a change spans, and in the number of their ancestors' children.
+ * A change other than typing or Enter also takes one parse of the field.
+ */
+import type { Node } from 'prosemirror-model';
+import type { Transaction } from 'prosemirror-state';
+import type { Item } from '../../document/contents.ts';
+import type { MapDraft } from '../../document/map.ts';
+import type { Plain } from '../../encoding/plain.ts';
+import type { Line } from './block-tree.ts';
+import { changedBlocks } from './changed-blocks.ts';
+import { charactersOf, givenAttributes, writeMarks } from './inline-content.ts';
+import { type Address, CLOSE, isEqual, OPEN } from './sequence.ts';
+import type { SequenceWriter } from './sequence-writer.ts';
+import type { Shown } from './to-prosemirror.ts';
+import {
+  type FlatBlock,
+  flatten,
+  match,
+  type Retained,
+  retainedBy,
+  type Token,
+} from './token-matching.ts';
+
+/**
+ * Writes the change from `shown` to `doc`. `changes` are the transactions between them, if known.
+ */
+export function writeChange(
+  writer: SequenceWriter,
+  shown: Shown,
+  doc: Node,
+  changes: readonly Transaction[],
+): void {
+  if (changes.length === 1 && writeTyping(writer, shown, changes[0] as Transaction)) return;
+  new BlockWriter(writer, false).write(shown, doc, retainedBy(changes));
+}
+
+/**
+ * Writes `doc` again if it is rendered differently. That happens when the change exposed a block
+ * whose rendering was adjusted to the schema, so the adjustments are now stored.
+ */
+export function writeAdjustments(writer: SequenceWriter, shown: Shown, doc: Node): void {
+  new BlockWriter(writer, true).write(shown, doc, []);
+}
+
+/** Returns the rendered blocks that enclose a position, starting with the root. */
+export function pathAt(root: Shown, position: number): Shown[] {
+  const $at = root.node.resolve(position);
+  const path = [root];
+  for (let depth = 0; depth < Math.max(1, $at.depth); depth += 1) {
+    const child = path[depth]?.children[$at.index(depth)];
+    if (child) path.push(child);
+  }
+  return path;
+}
+
+/** The fast path for one insertion or deletion within a text block. */
+function writeTyping(writer: SequenceWriter, shown: Shown, change: Transaction): boolean {
+  const ranges: number[] = [];
+  change.mapping.maps[0]?.forEach((from, to, _, end) => void ranges.push(from, to, end));
+  const [from = 0, to = 0, end = 0] = ranges;
+  if (change.steps.length !== 1 || ranges.length !== 3 || (to > from && end > from)) return false;
+  const [$old, $now] = [shown.node.resolve(from), change.doc.resolve(from)];
+  const leaf = pathAt(shown, from).at(-1);
+  const line = leaf?.node === $old.parent ? leaf.entry?.line : undefined;
+  if (!line?.entry.record || !$old.parent.isTextblock || to > $old.end() || end > $now.end()) {
+    return false;
+  }
+  const offset = $old.parentOffset;
+  const text = charactersOf($now.parent.content).slice(offset, offset + end - from);
+  writer.replaceText(line, offset, offset + to - from, text);
+  writer.layout.updateLine(line);
+  const updated = writer.layout.entries.get(line.entry.record)?.line;
+  if (updated && text !== '') writeMarks(writer, updated, $now.parent);
+  return true;
+}
+
+class BlockWriter {
+  readonly #writer: SequenceWriter;
+  /** Whether blocks are compared with their stored form instead of their rendered form. */
+  readonly #isAdjusting: boolean;
+  readonly #addresses: Map<Token, Address | undefined> = new Map();
+  readonly #records: Map<FlatBlock, Item> = new Map();
+  readonly #erased: Address[] = [];
+
+  constructor(writer: SequenceWriter, isAdjusting: boolean) {
+    this.#writer = writer;
+    this.#isAdjusting = isAdjusting;
+  }
+
+  write(shown: Shown, doc: Node, retained: readonly Retained[]): void {
+    const writer = this.#writer;
+    const { layout, transaction } = writer;
+    if (!shown.node.sameMarkup(doc)) {
+      const attrs = layout.fields.attrs.draft(transaction, layout.owner) as MapDraft<Plain, Plain>;
+      writeAttributes(attrs, shown.node, doc);
+    }
+    // A top node with inline content is itself the only leaf.
+    const {
+      old,
+      now,
+      previous: lineBefore,
+    } = doc.inlineContent
+      ? {
+          old: flatten([shown.node], [shown], -1),
+          now: flatten([doc], undefined, -1),
+          previous: undefined,
+        }
+      : changedBlocks(shown, doc, retained);
+    match(old, now, retained);
+    for (const block of old) this.#locate(block);
+    this.#insert(now, lineBefore?.after ?? layout.start);
+    this.#erase(old);
+    let previous: FlatBlock | undefined;
+    for (const block of now) {
+      this.#describe(block, previous);
+      previous = block;
+    }
+    const texts = now.filter(({ node, twin, tokens }) => {
+      return node.isTextblock && (node !== twin?.node || tokens.some((each) => !each.twin));
+    });
+    const { entries } = layout.update();
+    for (const block of texts) {
+      const line = entries.get(this.#records.get(block) as Item)?.line;
+      if (line) writeMarks(writer, line, block.node);
+    }
+  }
+
+  /** Finds the addresses of an old block's tokens. A placeholder has none. */
+  #locate({ shown, tokens }: FlatBlock): void {
+    const line = shown?.entry?.line;
+    if (line === undefined) return;
+    const open = line.entry.record && line.open;
+    if (tokens.length === 0 || !open) this.#erased.push(...line.strays, ...defined(line.open));
+    if (tokens.length === 0) {
+      // An empty container, shown with placeholder children, is replaced by those children.
+      this.#erased.push(...defined(line.close));
+      return;
+    }
+    const addresses = [open, ...this.#writer.charactersOf(line), line.close];
+    for (const [nth, token] of tokens.entries()) this.#addresses.set(token, addresses[nth]);
+  }
+
+  #insert(now: readonly FlatBlock[], start: Address): void {
+    const writer = this.#writer;
+    let after = start;
+    for (const block of now) {
+      const { tokens, twin } = block;
+      const record = twin?.shown?.entry?.record;
+      if (tokens.length === 0) {
+        this.#records.set(block, (!this.#isAdjusting && record) || writer.createRecord());
+        continue;
+      }
+      if (record) this.#records.set(block, record);
+      if (block.isMoved && twin && record) {
+        after = writer.move(
+          twin.tokens.map((each) => this.#addresses.get(each) as Address),
+          after,
+        );
+        continue;
+      }
+      let text = '';
+      for (const token of tokens) {
+        const address = token.twin && !block.isMoved ? this.#addresses.get(token.twin) : undefined;
+        if (address) {
+          writer.insert(after, text);
+          text = '';
+          const line = token.twin?.block.shown?.entry?.line as Line;
+          after = token.character === CLOSE ? line.after : address;
+        } else if (token.character === OPEN) {
+          const made = writer.open(after);
+          this.#records.set(block, made.record);
+          after = made.open;
+        } else text += token.character;
+      }
+      after = writer.insert(after, text);
+    }
+  }
+
+  #erase(old: readonly FlatBlock[]): void {
+    for (const { tokens, twin, shown, isMoved } of old) {
+      const { line, record } = shown?.entry ?? {};
+      if (line === undefined || tokens.length === 0) continue;
+      if (record && (!twin || isMoved)) this.#erased.push(...line.strays);
+      if (!twin) this.#writer.removeRecord(record);
+      for (const token of tokens) {
+        // A block without a record cannot be moved, so it was copied.
+        if (!token.twin || (isMoved && !record))
+          this.#erased.push(...defined(this.#addresses.get(token)));
+      }
+    }
+    this.#writer.erase(this.#erased);
+  }
+
+  /** Writes the type, attributes and parent of a block, where they changed. */
+  #describe(block: FlatBlock, previous: FlatBlock | undefined): void {
+    const writer = this.#writer;
+    const { node, twin, parent } = block;
+    const record = this.#records.get(block) as Item;
+    const entry = twin?.shown?.entry?.record === record ? twin.shown.entry : undefined;
+    const old = entry && twin?.node;
+    const oldType = this.#isAdjusting ? entry?.data.type : old?.type.name;
+    if (oldType !== node.type.name) writer.draftOf(record).type = node.type.name;
+    if (!old?.sameMarkup(node)) writeAttributes(writer.draftOf(record).attrs, old, node);
+    // A container around the whole change keeps its record.
+    let above = parent && (this.#records.get(parent) ?? parent.twin?.shown?.entry?.record);
+    const keepsParent = (each: FlatBlock): boolean =>
+      !this.#isAdjusting &&
+      each.twin !== undefined &&
+      each.twin.parent === each.parent?.twin &&
+      (each.parent === undefined || each.twin.parent?.shown?.entry?.record === above);
+    if (entry && keepsParent(block)) return;
+    // A new sibling stays in a container that this schema does not know, and so does not render.
+    const sibling = previous?.parent === parent && previous?.twin?.shown?.entry;
+    if (!entry && previous && sibling && keepsParent(previous)) {
+      const hidden = sibling.parent;
+      if (hidden?.record && !node.type.schema.nodes[hidden.data.type]) above = hidden.record;
+    }
+    if (entry ? entry.parent?.record !== above : above) writer.setParent(record, above);
+  }
+}
+
+function writeAttributes(draft: MapDraft<Plain, Plain>, old: Node | undefined, node: Node): void {
+  const [had, has] = [old ? givenAttributes(old) : {}, givenAttributes(node)];
+  for (const name of Object.keys(had)) if (!(name in has)) draft.delete(name);
+  for (const [name, value] of Object.entries(has)) {
+    if (!isEqual(had[name], value)) draft.set(name, value);
+  }
+}
+
+function defined(address: Address | undefined): Address[] {
+  return address ? [address] : [];
+}

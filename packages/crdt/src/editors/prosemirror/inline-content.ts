@@ -1,0 +1,198 @@
+/**
+ * Converts between the spans of a line and ProseMirror's inline nodes and marks.
+ *
+ * Invariant: each stored character takes exactly one editor position. A node that the schema does
+ * not know or allow is rendered as U+FFFC, and stays in the document until that is deleted.
+ */
+import {
+  type Attrs,
+  Fragment,
+  Mark,
+  type Node,
+  type NodeType,
+  type Schema,
+} from 'prosemirror-model';
+import type { Span } from '../../document/rich-text.ts';
+import { isRecord } from '../../document/schema.ts';
+import { type Plain, plainCopy } from '../../encoding/plain.ts';
+import type { Line } from './block-tree.ts';
+import {
+  BLOCK_MARKS,
+  INLINE_CLOSE,
+  INLINE_OPEN,
+  isEqual,
+  LEAF,
+  NODE_MARK,
+  withoutReserved,
+} from './sequence.ts';
+import type { NamedMark, SequenceWriter } from './sequence-writer.ts';
+
+type Attributes = { readonly [name: string]: Plain };
+
+/** Returns the attributes that a type defines, with defaults for missing values. */
+export function attributesFor(
+  type: { spec: NodeType['spec'] | Mark['type']['spec'] },
+  stored: unknown,
+): Attrs {
+  const given = (isRecord(stored) ? stored : {}) as Attributes;
+  return Object.fromEntries(
+    Object.entries(type.spec.attrs ?? {}).map(([name, spec]) => {
+      const usual = 'default' in spec ? spec.default : null;
+      return [name, Object.hasOwn(given, name) ? given[name] : usual];
+    }),
+  );
+}
+
+/** Returns the attributes that differ from their defaults, and the marks of a block. */
+export function givenAttributes({ type, attrs, marks, isBlock }: Node): Record<string, Plain> {
+  const given: Record<string, Plain> = {};
+  for (const [name, value] of Object.entries(attrs)) {
+    const spec = type.spec.attrs?.[name];
+    const usual = spec && 'default' in spec ? spec.default : null;
+    if (value !== undefined && !isEqual(value, usual)) given[name] = plainCopy(value);
+  }
+  if (isBlock && marks.length > 0) {
+    given[BLOCK_MARKS] = Object.fromEntries(
+      marks.map(stored).map(({ name, value }) => [name, value]),
+    );
+  }
+  return given;
+}
+
+/** Returns the stored marks that the schema knows and `parent` allows. */
+export function marksFor(parent: NodeType, marks: unknown): readonly Mark[] {
+  let set = Mark.none;
+  for (const [name, value] of Object.entries(isRecord(marks) ? (marks as Attributes) : {}).sort(
+    byName,
+  )) {
+    const mark = markOf(parent.schema, name, value);
+    if (mark && parent.allowsMarkType(mark.type)) set = mark.addToSet(set);
+  }
+  return set;
+}
+
+function byName([a]: readonly [string, Plain], [b]: readonly [string, Plain]): number {
+  return a < b ? -1 : 1;
+}
+
+function markOf({ marks }: Schema, name: string, value: Plain | undefined): Mark | undefined {
+  const type = marks[name] ?? marks[name.slice(0, name.indexOf(' {'))];
+  return type?.create(attributesFor(type, value));
+}
+
+/** Marks of a type that does not exclude itself may overlap, so each value has its own name. */
+function stored({ type, attrs }: Mark): NamedMark {
+  const defined = Object.entries(attrs).filter(([, value]) => value !== undefined);
+  const value = defined.length === 0 ? true : plainCopy(Object.fromEntries(defined));
+  const overlaps = value !== true && !type.excludes(type);
+  const name = overlaps ? `${type.name} ${JSON.stringify(value)}` : type.name;
+  return { name, value, expansion: type.spec.inclusive === false ? 'none' : 'expand' };
+}
+
+function inlineTypeOf(
+  schema: Schema,
+  { marks }: Span,
+): { type: NodeType; attrs: Attrs } | undefined {
+  const [name, attrs] = Array.isArray(marks[NODE_MARK]) ? marks[NODE_MARK] : [];
+  const type = typeof name === 'string' ? schema.nodes[name] : undefined;
+  // An inline node, such as a footnote, may contain blocks.
+  return type && !type.isText ? { type, attrs: attributesFor(type, attrs) } : undefined;
+}
+
+/** Text, an inline leaf, or an inline node with its content. */
+interface Part {
+  readonly span: Span;
+  readonly inner?: Part[];
+}
+
+/** Renders the content of a text block. */
+export function inlineContent(parent: NodeType, spans: readonly Span[]): Fragment {
+  const parts: Part[] = [];
+  const opens: number[] = [];
+  for (const { text, marks } of spans) {
+    for (const each of text.split(/([\uFFFC\uFDD3\uFDD4])/)) {
+      const open = each === INLINE_CLOSE ? opens.pop() : undefined;
+      if (each === INLINE_OPEN) opens.push(parts.length);
+      if (open !== undefined) {
+        const [first, ...inner] = parts.splice(open);
+        parts.push({ span: (first as Part).span, inner });
+      } else if (each !== '') parts.push({ span: { text: each, marks } });
+    }
+  }
+  return Fragment.fromArray(nodesOf(parent, parts));
+}
+
+function nodesOf(parent: NodeType, parts: readonly Part[]): Node[] {
+  const { schema } = parent;
+  let match = parent.contentMatch;
+  return parts.flatMap(({ span, inner }) => {
+    const marks = marksFor(parent, span.marks);
+    const found = inner || span.text === LEAF ? inlineTypeOf(schema, span) : undefined;
+    const next = found && found.type.isLeaf === !inner ? match.matchType(found.type) : null;
+    if (found && next) {
+      const content = Fragment.fromArray(nodesOf(found.type, inner ?? []));
+      if (found.type.validContent(content)) {
+        match = next;
+        return [found.type.create(found.attrs, content, marks)];
+      }
+    }
+    const text = schema.text(span.text.replace(/[\uFDD3\uFDD4]/, LEAF), marks);
+    match = match.matchType(text.type) ?? match;
+    return inner ? [text, ...nodesOf(parent, inner), text] : [text];
+  });
+}
+
+/** Returns the stored characters for inline content. */
+export function charactersOf(content: Fragment): string {
+  let text = '';
+  content.forEach((node) => {
+    if (node.isText) text += withoutReserved(node.text as string);
+    else text += node.isLeaf ? LEAF : INLINE_OPEN + charactersOf(node.content) + INLINE_CLOSE;
+  });
+  return text;
+}
+
+/** Writes the marks and inline nodes in which a line differs from the text block `block`. */
+export function writeMarks(writer: SequenceWriter, line: Line, block: Node): void {
+  const { schema } = block.type;
+  const edits: { from: number; to: number; mark: NamedMark }[] = [];
+  const latest = new Map<string, (typeof edits)[number]>();
+  const edit = (from: number, to: number, mark: NamedMark): void => {
+    const last = latest.get(mark.name);
+    if (last?.to === from && mark.name !== NODE_MARK && isEqual(last.mark.value, mark.value)) {
+      last.to = to;
+      return;
+    }
+    const made = { from, to, mark };
+    edits.push(made);
+    latest.set(mark.name, made);
+  };
+  const compare = (span: Span, node: Node, parent: NodeType, from: number, to: number): void => {
+    const shown = marksFor(parent, span.marks);
+    const added = node.marks.filter((mark) => !mark.isInSet(shown)).map(stored);
+    for (const [name, value] of Object.entries(span.marks)) {
+      const mark = markOf(schema, name, value);
+      if (!mark || !parent.allowsMarkType(mark.type) || mark.isInSet(node.marks)) continue;
+      // A mark that another one hides is kept, unless the marks here were changed.
+      if (Mark.sameSet(shown, node.marks) || added.some((each) => each.name === name)) continue;
+      edit(from, to, { ...stored(mark), name, value: null });
+    }
+    for (const mark of added) edit(from, to, mark);
+    const old = node.isText ? undefined : inlineTypeOf(schema, span);
+    if (node.isText || (old && node.hasMarkup(old.type, old.attrs, node.marks))) return;
+    const value = [node.type.name, givenAttributes(node)];
+    edit(from, to, { name: NODE_MARK, value, expansion: 'none' });
+  };
+  let [nth, start] = [0, 0];
+  block.descendants((node, position, parent) => {
+    const end = position + (node.isText ? node.nodeSize : 1);
+    for (let span = line.spans[nth]; span && start < end; span = line.spans[nth]) {
+      const stop = start + span.text.length;
+      const [from, to] = [Math.max(start, position), Math.min(stop, end)];
+      if (from < to) compare(span, node, (parent ?? block).type, from, to);
+      if (stop > end) break;
+      [nth, start] = [nth + 1, stop];
+    }
+  });
+  for (const { from, to, mark } of edits) writer.mark(line, from, to, mark);
+}

@@ -1,0 +1,201 @@
+/** The edits of the sequence (sequence.ts) that the editor binding and the draft are built from. */
+import type { Gap, Item } from '../../document/contents.ts';
+import type { ListField } from '../../document/list.ts';
+import { NONE } from '../../document/operation.ts';
+import type { MarkExpansion } from '../../document/rich-text.ts';
+import type { State } from '../../document/state.ts';
+import type { Transaction } from '../../document/transaction.ts';
+import type { Plain } from '../../encoding/plain.ts';
+import type { Line } from './block-tree.ts';
+import type { BlockDraft } from './content.ts';
+import type { Layout } from './layout.ts';
+import {
+  type Address,
+  AFTER_KEY,
+  addressAt,
+  deletedKey,
+  FIRST,
+  idOf,
+  indexOf,
+  LAST,
+  MOVE_MARK,
+  OPEN,
+  PARENT_KEY,
+  recordsKey,
+  SLOT,
+  type Strand,
+  textIn,
+} from './sequence.ts';
+
+/** The indexes [`start`, `end`) of a strand. */
+interface Range {
+  readonly strand: Strand;
+  readonly start: number;
+  end: number;
+}
+
+export class SequenceWriter {
+  readonly layout: Layout;
+  readonly transaction: Transaction;
+  readonly #state: State;
+
+  constructor(layout: Layout, transaction: Transaction) {
+    this.layout = layout;
+    this.transaction = transaction;
+    this.#state = layout.state;
+  }
+
+  /** Inserts text after a visible character, and returns the address of its last character. */
+  insert(after: Address, text: string): Address {
+    if (text === '') return after;
+    const isBehind = after.element === LAST;
+    const strand = isBehind ? { item: after.strand.item, key: AFTER_KEY } : after.strand;
+    const index = isBehind ? 0 : indexOf(this.#state, after) + 1;
+    this.transaction.type(strand.item, strand.key, index, text);
+    return { strand, element: this.#state.commits.graph.length - 1 };
+  }
+
+  erase(addresses: readonly Address[]): void {
+    const stored = addresses.filter(({ element }) => element !== FIRST && element !== LAST);
+    for (const { strand, element } of addresses) {
+      const isImplicit = element === FIRST || element === LAST;
+      if (isImplicit) this.transaction.write(strand.item, deletedKey(element), true);
+    }
+    this.#eraseRanges(this.#rangesOf(stored));
+  }
+
+  /** Creates the record of a block. */
+  createRecord(): Item {
+    const { owner, fields } = this.layout;
+    const key = recordsKey(fields);
+    return this.transaction.insert(owner, key, this.#state.container(owner, key)?.length ?? 0);
+  }
+
+  /** Removes the record of a deleted leaf. A tree item stays, because it holds strands. */
+  removeRecord(record: Item | undefined): void {
+    const isRecord = record?.place?.list.key === recordsKey(this.layout.fields);
+    if (record && isRecord) this.transaction.remove(record);
+  }
+
+  /** Starts a leaf block. */
+  open(after: Address): { readonly record: Item; readonly open: Address } {
+    const record = this.createRecord();
+    return { record, open: this.insert(after, OPEN) };
+  }
+
+  draftOf(record: Item): BlockDraft {
+    const items = (this.layout.fields.tree as ListField).items();
+    return items.draft(this.transaction, record) as BlockDraft;
+  }
+
+  setParent(record: Item, parent: Item | undefined): void {
+    this.transaction.write(record, PARENT_KEY, parent ? idOf(this.#state, parent.id) : '');
+  }
+
+  /**
+   * Moves the characters of a line, with anything that is concurrently inserted between them.
+   * Returns the address after which the next block goes.
+   */
+  move(addresses: readonly Address[], after: Address): Address {
+    const state = this.#state;
+    const ends = this.#rangesOf(addresses).map(({ strand, start, end }) => {
+      return [addressAt(state, strand, start), addressAt(state, strand, end - 1)] as const;
+    });
+    let slot = after;
+    for (const [nth, [first, last]] of ends.entries()) {
+      slot = this.insert(slot, SLOT);
+      const from = { element: first.element === FIRST ? NONE : first.element, isBefore: true };
+      // A range that ends within the line must include text that is typed at its end.
+      const to = this.#gapAfter(last, nth < ends.length - 1);
+      const { item, key } = first.strand;
+      const value = idOf(state, slot.element);
+      this.transaction.mark(item, key, { name: MOVE_MARK, value, from, to });
+    }
+    return slot;
+  }
+
+  /** Returns the address of each character of a line's text. */
+  charactersOf({ runs }: Line): Address[] {
+    const state = this.#state;
+    const addresses: Address[] = [];
+    for (const run of runs) {
+      const { strand, length } = run;
+      const head = textIn(state, strand)?.head as number;
+      for (const { start, end } of state.elements.rangesAt(head, indexOf(state, run), length)) {
+        for (let element = start; element < end; element += 1) addresses.push({ strand, element });
+      }
+    }
+    return addresses;
+  }
+
+  /** Replaces the offsets [`from`, `to`) of a line that has an opening delimiter. */
+  replaceText(line: Line, from: number, to: number, text: string): void {
+    const [before] = from === 0 ? [] : this.#rangesIn(line, from - 1, from);
+    const after = before ? addressAt(this.#state, before.strand, before.start) : line.open;
+    this.#eraseRanges(this.#rangesIn(line, from, to));
+    this.insert(after as Address, text);
+  }
+
+  /** Marks the offsets [`from`, `to`) of a line. The value null removes the mark. */
+  mark(line: Line, from: number, to: number, mark: NamedMark): void {
+    const state = this.#state;
+    const { name, value, expansion } = mark;
+    for (const { strand, start, end } of this.#rangesIn(line, from, to)) {
+      // Text typed next to a range that was unlinked must not be linked.
+      const isWide = expansion === 'none' && value === null;
+      const { element } = addressAt(state, strand, isWide ? start - 1 : start);
+      this.transaction.mark(strand.item, strand.key, {
+        name,
+        value,
+        from: { element: element === FIRST ? NONE : element, isBefore: !isWide },
+        to: this.#gapAfter(addressAt(state, strand, end - 1), expansion === 'expand' || isWide),
+      });
+    }
+  }
+
+  #gapAfter({ strand, element }: Address, expands: boolean): Gap {
+    if (element === LAST) return { element: NONE, isBefore: true };
+    if (!expands && element !== FIRST) return { element, isBefore: false };
+    const left = element === FIRST ? textIn(this.#state, strand)?.head : element;
+    const next = left === undefined ? NONE : this.#state.elements.after(left);
+    return { element: next < 0 ? NONE : next, isBefore: true };
+  }
+
+  #eraseRanges(ranges: Range[]): void {
+    for (const { strand, start, end } of ranges.sort((a, b) => b.start - a.start)) {
+      this.transaction.erase(strand.item, strand.key, start, end - start);
+    }
+  }
+
+  #rangesIn({ runs }: Line, from: number, to: number): Range[] {
+    const ranges: Range[] = [];
+    let offset = 0;
+    for (const run of runs) {
+      const [start, end] = [Math.max(from - offset, 0), Math.min(to - offset, run.length)];
+      offset += run.length;
+      if (start >= end) continue;
+      const index = indexOf(this.#state, run);
+      ranges.push({ strand: run.strand, start: index + start, end: index + end });
+    }
+    return ranges;
+  }
+
+  #rangesOf(addresses: readonly Address[]): Range[] {
+    const ranges: Range[] = [];
+    for (const address of addresses) {
+      const { strand } = address;
+      const index = indexOf(this.#state, address);
+      const last = ranges.at(-1);
+      const isSame = last?.strand.item === strand.item && last.strand.key === strand.key;
+      if (isSame && last.end === index) last.end += 1;
+      else ranges.push({ strand, start: index, end: index + 1 });
+    }
+    return ranges;
+  }
+}
+
+export interface NamedMark {
+  readonly name: string;
+  readonly value: Plain;
+  readonly expansion: MarkExpansion;
+}

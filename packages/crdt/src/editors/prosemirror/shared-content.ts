@@ -1,0 +1,179 @@
+/**
+ * The plugin and commands that bind ProseMirror, and thus TipTap, to a `content()` field. Editor
+ * transactions become document changes, and remote changes and undos become editor transactions.
+ */
+import { argument, checkOptions, type Fields, object, oneOf } from '@ds/internal';
+import { type Command, Plugin, PluginKey, type Transaction } from 'prosemirror-state';
+import type { DecorationSet, EditorView } from 'prosemirror-view';
+import { aPath } from '../../document/anchor.ts';
+import { type Document, partsOf } from '../../document/document.ts';
+import type { Path } from '../../document/document-change.ts';
+import type { UndoScope } from '../../document/field-scope.ts';
+import type { DocumentSchema } from '../../document/options.ts';
+import type { CursorRoom } from '../remote-cursors.ts';
+import { Binding, causes, type Grouping, type Rendering } from './binding.ts';
+import { BoundContent } from './bound-content.ts';
+import type { Block } from './content.ts';
+import { NOBODY } from './remote-cursors.ts';
+
+/** A room from `joinRoom` of `@ds/crdt/rooms` whose `presence` includes `cursor: ''`. */
+export type SharedContentRoom = CursorRoom;
+
+/** The options of {@link sharedContent}. */
+export interface SharedContentOptions {
+  /**
+   * Publishes the local cursor and shows remote cursors, labelled with the presence fields `name`
+   * and `colour` (a CSS colour).
+   */
+  readonly room?: SharedContentRoom;
+  /** Whether undo reverts only changes of this field, or any local change. @default 'field' */
+  readonly undoScope?: UndoScope;
+}
+
+const FIELDS: Fields<SharedContentOptions> = {
+  room: object<SharedContentRoom>('a Room from joinRoom', 'onStatus', 'setPresence'),
+  undoScope: oneOf('field', 'document'),
+};
+/** A pause of this length starts a new undo step. */
+const UNDO_GROUP_MS = 700;
+
+interface PluginState extends Grouping {
+  readonly others: DecorationSet;
+  /** Set if the last transaction that was not appended came from the document. */
+  readonly rendering?: Rendering | undefined;
+  /** The time and end position of the last typing. The time is 0 after a standalone undo step. */
+  readonly typed: { readonly ms: number; readonly at: number };
+}
+
+type AnyDocument = Document<DocumentSchema>;
+
+const key = new PluginKey<PluginState>('shared content');
+const bindings: WeakMap<EditorView, Binding> = new WeakMap();
+
+/**
+ * Returns the plugin that binds an editor to the `content(schema)` field at `path`, such as
+ * `['body']`. It includes undo of local changes, so omit `history()`.
+ *
+ * @example
+ * ```ts
+ * const document = new Document({ replica: 1, schema: { body: content(editorSchema) } });
+ * const plugins = [sharedContent(document, ['body'], { room })];
+ * new EditorView(parent, { state: EditorState.create({ schema: editorSchema, plugins }) });
+ * ```
+ */
+export function sharedContent<S extends DocumentSchema>(
+  document: Document<S>,
+  path: Path,
+  options: SharedContentOptions = {},
+): Plugin {
+  argument('sharedContent: the document', document, object<Document<S>>('a Document', 'change'));
+  argument('sharedContent: the path', path, aPath);
+  const { room, undoScope } = checkOptions('sharedContent', options, FIELDS);
+  const field = new BoundContent(document as unknown as AnyDocument, path, undoScope);
+  return new Plugin<PluginState>({
+    key,
+    state: {
+      init: () => ({ others: NOBODY, typed: { ms: 0, at: 0 }, joins: false }),
+      apply(change, state) {
+        const remote = change.getMeta(key);
+        if (change.docChanged && !remote) causes.set(change.doc, change);
+        const others = remote?.others ?? state.others.map(change.mapping, change.doc);
+        const isAppended = change.getMeta('appendedTransaction') !== undefined;
+        const rendering = isAppended ? state.rendering : remote;
+        return { others, rendering, ...groupOf(change, state) };
+      },
+    },
+    filterTransaction(change, state) {
+      if (!change.docChanged || change.getMeta(key) !== undefined) return true;
+      // Another plugin reacts to a remote edit, which would make every viewer an author.
+      if (key.getState(state)?.rendering?.isDispatching) return false;
+      // Block edits while the item is removed: other replicas may have pruned it. Undoing the
+      // removal unblocks them.
+      return field.content !== undefined;
+    },
+    props: {
+      decorations: (state) => key.getState(state)?.others,
+      handleKeyDown(view, event) {
+        const { ctrlKey, metaKey, altKey, shiftKey } = event;
+        if (!(ctrlKey || metaKey) || altKey) return false;
+        const letter = letterOf(event);
+        if (letter === 'z') return (shiftKey ? redo : undo)(view.state, view.dispatch, view);
+        return letter === 'y' && redo(view.state, view.dispatch, view);
+      },
+      handleDOMEvents: {
+        // Handles undo and redo from the browser's menu.
+        beforeinput(view, event) {
+          const command = { historyUndo: undo, historyRedo: redo }[event.inputType];
+          if (command === undefined) return false;
+          event.preventDefault();
+          return command(view.state, view.dispatch, view);
+        },
+      },
+    },
+    view(view) {
+      const binding = new Binding(view, key, field, room);
+      bindings.set(view, binding);
+      return {
+        update: (_, before) => binding.update(before),
+        destroy: () => binding.destroy(),
+      };
+    },
+  });
+}
+
+/** The Latin letter of a shortcut. Other scripts report it only as the key's code. */
+function letterOf({ key: pressed, keyCode, code }: KeyboardEvent): string {
+  if (/^[a-z]$/i.test(pressed)) return pressed.toLowerCase();
+  // This precedes the test for punctuation, because Shift+Z is a tilde in Arabic layouts.
+  if (keyCode >= 65 && keyCode <= 90) return String.fromCharCode(keyCode).toLowerCase();
+  return /^[ -~]$/.test(pressed) ? pressed : code.replace(/^Key/, '').toLowerCase();
+}
+
+/** Undoes the last local change and preserves the changes of others. */
+export const undo: Command = (_state, dispatch, view) => revert('undo', dispatch, view);
+
+/** Redoes the last undone change. */
+export const redo: Command = (_state, dispatch, view) => revert('redo', dispatch, view);
+
+function revert(what: 'undo' | 'redo', dispatch: unknown, view: EditorView | undefined): boolean {
+  const binding = view && bindings.get(view);
+  if (binding === undefined) return false;
+  const { document, undoable } = binding.field;
+  const can = partsOf(document).canRevert(what, undoable);
+  if (dispatch !== undefined && can) binding.revert(() => partsOf(document).revert(what, undoable));
+  // Always report the command as handled, or the browser would run its native undo.
+  return dispatch !== undefined || can;
+}
+
+/**
+ * Returns the block at an editor position, as read from `document.value`. Undefined for a
+ * placeholder block that has not been written to.
+ */
+export function blockAt(view: EditorView, position: number): Block | undefined {
+  return bindings.get(view)?.blockAt(position);
+}
+
+/**
+ * Merges continuous typing into one undo step. A new line, attribute change or paste is its own.
+ */
+function groupOf(change: Transaction, state: PluginState): Omit<PluginState, 'others'> {
+  const { typed } = state;
+  // An appended transaction belongs to the undo step of the one that caused it.
+  const isAppended = change.getMeta('appendedTransaction') !== undefined;
+  if (!change.docChanged || isAppended || change.getMeta('addToHistory') === false) {
+    const at = change.mapping.map(typed.at);
+    return { joins: isAppended && state.joins, typed: { ...typed, at } };
+  }
+  const { doc, before } = change;
+  const isAlone =
+    doc.childCount !== before.childCount ||
+    doc.content.size === before.content.size ||
+    change.getMeta('uiEvent') !== undefined;
+  let [start, end, at] = [-1, -1, -1];
+  change.mapping.maps[0]?.forEach((from, to, _, newTo) => {
+    [start, end, at] = [from, to, newTo];
+  });
+  const continues = start === typed.at || end === typed.at;
+  const joins = !isAlone && continues && change.time - typed.ms < UNDO_GROUP_MS;
+  return { joins, typed: { ms: isAlone ? 0 : change.time, at } };
+}

@@ -1,0 +1,64 @@
+/**
+ * The worker side of a {@link Compactor}: runs a job and reports its events, independently of the
+ * transport.
+ */
+import type { FileSystem } from '@ds/storage';
+import type { BlockCodec } from './block/block-codec.ts';
+import { type CompactionJob, runCompactionJob } from './compaction/compaction-job.ts';
+import type { CompactorEvent } from './compaction/compactor.ts';
+import { SAFE_DECISIONS } from './safety-rules.ts';
+import { TableSet } from './table/table-set.ts';
+
+/** Bytes read between progress reports. Large, because a worker does not block the main thread. */
+const SLICE_BYTES = 4 * 1024 * 1024;
+
+/** The options of {@link runJob}. */
+export interface RunJobOptions {
+  /** Must expose the store's directory under the same path as the store's own file system. */
+  readonly fileSystem: FileSystem;
+  /** Codecs for reading and writing compressed tables. @default none */
+  readonly codecs?: readonly BlockCodec[];
+  /** Bytes to read before reporting progress and yielding. @default 4194304 (4 MiB) */
+  readonly sliceBytes?: number;
+  /** Delivers progress and the outcome to the compactor's listener. */
+  report(event: CompactorEvent): void;
+  /** Called after each slice; return `false` to cancel the job. @default never cancels */
+  goesOn?(): boolean;
+}
+
+/** Runs a job, reporting its progress and outcome. Resolves afterwards and never rejects. */
+export async function runJob(job: CompactionJob, options: RunJobOptions): Promise<void> {
+  const { fileSystem, codecs = [], sliceBytes = SLICE_BYTES, report, goesOn } = options;
+  const tables = new TableSet({
+    fileSystem,
+    directory: job.directory,
+    storeId: job.shape.storeId,
+    maxOpenTables: job.inputs.length + job.below.length + 1,
+    blockCacheBytes: 0,
+    blockBytes: job.shape.blockBytes,
+    compression: undefined,
+    codecs,
+    decisions: SAFE_DECISIONS,
+  });
+  try {
+    const written = await runCompactionJob(job, {
+      fileSystem,
+      tables,
+      decisions: SAFE_DECISIONS,
+      sliceBytes,
+      codecs,
+      fileOf: (facts) => ({ facts, versions: 0, open: undefined }),
+      onSlice: async (entriesRead) => {
+        report({ type: 'progress', job: job.id, entriesRead });
+        return goesOn?.() ?? true;
+      },
+    });
+    if (written === undefined) report({ type: 'failed', job: job.id, reason: 'cancelled' });
+    else report({ type: 'done', job: job.id, ...written });
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error);
+    report({ type: 'failed', job: job.id, reason });
+  } finally {
+    tables.closeAll();
+  }
+}

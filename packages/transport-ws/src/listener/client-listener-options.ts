@@ -1,0 +1,182 @@
+/** Options of the client listener, with defaults and validation. */
+
+import { type Clock, systemClock } from '@ds/clock';
+import {
+  arrayOf,
+  callable,
+  checkOptions,
+  type Fields,
+  object,
+  oneOf,
+  renameOptions,
+  required,
+  signal,
+  text,
+} from '@ds/internal';
+import { checkNodeId, type HandlerErrorListener, type NodeId } from '@ds/transport';
+import type { ProblemListener } from '../connection/connection-errors.ts';
+import { COMMON_FIELDS, checkFrameLimits, limit, RENAMED_OPTIONS } from '../connection/limits.ts';
+import { type ListenOn, type ResolvedListenOn, resolveListenOn } from '../node/listen-options.ts';
+import type { UpgradeRequest } from '../node/upgrade-request.ts';
+
+/** The result of a successful authentication. */
+export interface ClientIdentity {
+  /**
+   * The identity: 1 to 100 bytes without `/`. The client's name must be this identity, optionally
+   * followed by `/` and a suffix that distinguishes its tabs: `alice`, `alice/3f9a`.
+   */
+  readonly id: string;
+  /**
+   * Closes the connection when aborted, for example on token revocation or session expiry. The
+   * client then reconnects and is authenticated again. @default no expiry
+   */
+  readonly until?: AbortSignal | undefined;
+}
+
+/** The context passed to `authenticate` with the token. */
+export interface ClientHandshakeInfo extends UpgradeRequest {
+  /** Aborts when the client disconnects or the handshake times out. */
+  readonly signal: AbortSignal;
+}
+
+/** A {@link ClientHandshakeInfo} that is itself an `AbortSignal`, which aborts with its `signal`. */
+export interface ClientHandshakeSignal extends ClientHandshakeInfo, AbortSignal {}
+
+/** Options of {@link openClientListener}. */
+export interface ClientListenerOptions {
+  /** This node's id. A cluster member uses its id in the cluster. */
+  readonly self: NodeId;
+  /**
+   * Where to listen: `{ server, path }` to share an HTTP server, or `{ host, port }` for a
+   * dedicated port.
+   */
+  readonly listen: ListenOn;
+  /**
+   * Returns the client's identity, or undefined to reject it. Compare secrets in constant time. The
+   * token is empty if the client sent none. The client is rejected if this outlasts
+   * `handshakeTimeoutMs`.
+   */
+  readonly authenticate: (
+    token: string,
+    opening: ClientHandshakeSignal,
+  ) => ClientIdentity | undefined | Promise<ClientIdentity | undefined>;
+  /**
+   * Other origins whose cookies `authenticate` may see, such as `https://notes.example`. Needed if
+   * another server serves the page, or a proxy rewrites `Host`. @default same origin only
+   */
+  readonly origins?: readonly string[];
+  /**
+   * The carriers that clients may use besides WebSockets, at the same URL. With an empty array the
+   * listener answers no plain HTTP request. @default ['sse', 'polling']
+   */
+  readonly fallbacks?: readonly ('sse' | 'polling')[];
+  /** Drives heartbeats and timeouts. @default systemClock */
+  readonly clock?: Clock;
+  /** Idle time after which a heartbeat is sent. @default 5_000 */
+  readonly heartbeatIntervalMs?: number;
+  /** @deprecated Use `heartbeatIntervalMs`. */
+  readonly heartbeatMs?: number;
+  /**
+   * A connection is dropped after this long without incoming data. Must be at least twice
+   * `heartbeatIntervalMs`.
+   *
+   * @default 15_000
+   */
+  readonly deadAfterMs?: number;
+  /** Timeout for the HTTP upgrade, and again for the handshake. @default 5_000 */
+  readonly handshakeTimeoutMs?: number;
+  /** Maximum message size by `measurePlain`. Use the same value on both sides. @default 1 MiB */
+  readonly maxMessageBytes?: number;
+  /** Maximum incoming frame size. @default maxMessageBytes + 66, and at least 128 KiB */
+  readonly maxFrameBytes?: number;
+  /**
+   * Send queue limit per client; beyond it `send` returns `saturated`.
+   * @default 2 MiB, or maxMessageBytes if larger
+   */
+  readonly maxQueuedBytes?: number;
+  /** Maximum number of authenticated connections. @default 1_000 */
+  readonly maxClients?: number;
+  /** Maximum number of authenticated connections per identity. @default 16 */
+  readonly maxPerIdentity?: number;
+  /** Maximum number of unauthenticated WebSockets, and again of fallbacks. @default 64 */
+  readonly maxHandshakes?: number;
+  /** Receives errors thrown by handlers and `authenticate`. @default an unhandled rejection */
+  readonly onHandlerError?: HandlerErrorListener;
+  /** Receives an error when a client is rejected, once per reason. @default console.warn */
+  readonly onProblem?: ProblemListener;
+  /** Aborts opening, which then rejects with `signal.reason`. */
+  readonly signal?: AbortSignal;
+}
+
+const FIELDS: Fields<Omit<ClientListenerOptions, 'heartbeatMs'>> = {
+  ...COMMON_FIELDS,
+  self: required(text),
+  listen: required(object('{ server, path } or { host, port }')),
+  authenticate: required(callable),
+  origins: arrayOf(text),
+  fallbacks: arrayOf(oneOf('sse', 'polling')),
+  maxClients: limit,
+  maxPerIdentity: limit,
+  maxHandshakes: limit,
+  signal,
+};
+
+export interface ResolvedClientListenerOptions
+  extends Omit<
+    Required<ClientListenerOptions>,
+    'listen' | 'heartbeatMs' | 'onHandlerError' | 'onProblem' | 'signal'
+  > {
+  readonly listen: ResolvedListenOn;
+  readonly onHandlerError: HandlerErrorListener | undefined;
+  readonly onProblem: ProblemListener | undefined;
+}
+
+/** @throws {TypeError | RangeError} naming the invalid option. */
+export function resolveClientListenerOptions(
+  options: ClientListenerOptions,
+): ResolvedClientListenerOptions {
+  const renamed = renameOptions('openClientListener', options, RENAMED_OPTIONS);
+  return resolve(checkOptions('openClientListener', renamed, FIELDS));
+}
+
+function resolve({
+  self,
+  listen,
+  authenticate,
+  origins = [],
+  fallbacks = ['sse', 'polling'],
+  clock = systemClock,
+  heartbeatIntervalMs = 5_000,
+  deadAfterMs = 15_000,
+  handshakeTimeoutMs = 5_000,
+  maxMessageBytes = 2 ** 20,
+  maxFrameBytes,
+  maxQueuedBytes = Math.max(2 * 2 ** 20, maxMessageBytes),
+  maxClients = 1_000,
+  maxPerIdentity = 16,
+  maxHandshakes = 64,
+  onHandlerError,
+  onProblem,
+}: ClientListenerOptions): ResolvedClientListenerOptions {
+  checkNodeId(self);
+  const frames = {
+    heartbeatIntervalMs,
+    deadAfterMs,
+    maxMessageBytes,
+    maxFrameBytes,
+    maxQueuedBytes,
+  };
+  const counts = { handshakeTimeoutMs, maxClients, maxPerIdentity, maxHandshakes };
+  return {
+    self,
+    listen: resolveListenOn(listen),
+    authenticate,
+    origins,
+    fallbacks,
+    clock,
+    ...checkFrameLimits(frames),
+    ...counts,
+    onHandlerError,
+    onProblem,
+  };
+}

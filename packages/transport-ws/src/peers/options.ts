@@ -1,0 +1,219 @@
+/** Options of the node-to-node transport, with defaults and validation. */
+
+import { type Clock, systemClock } from '@ds/clock';
+import {
+  callable,
+  checkOptions,
+  type Fields,
+  object,
+  renameOptions,
+  required,
+  signal,
+  text,
+  type Validator,
+  validator,
+} from '@ds/internal';
+import { Backoff, type BackoffOptions } from '@ds/resilience';
+import { checkNodeId, type HandlerErrorListener, type NodeId } from '@ds/transport';
+import type { DialTls } from '../authentication/tls-options.ts';
+import type { ProblemListener } from '../connection/connection-errors.ts';
+import {
+  addresses,
+  COMMON_FIELDS,
+  checkFrameLimits,
+  checkPeer,
+  limit,
+  pem,
+  RENAMED_OPTIONS,
+} from '../connection/limits.ts';
+import { type ListenOn, type ResolvedListenOn, resolveListenOn } from '../node/listen-options.ts';
+
+/** Options of {@link openWebSocketTransport}. */
+export interface WebSocketTransportOptions {
+  /** This node's id, 1 to 128 bytes, as other nodes list it in `peers`. */
+  readonly self: NodeId;
+  /**
+   * Where to listen: `{ host, port, tls }`, or `{ server, path }` to share an HTTP or HTTPS server.
+   * Without it the node only dials.
+   */
+  readonly listen?: ListenOn;
+  /**
+   * The nodes to stay connected to: node id to `ws://` or `wss://` URL. An entry for `self` is
+   * ignored, so all nodes can share one list. `setPeer` and `removePeer` change it at runtime.
+   * @default none
+   */
+  readonly peers?: Readonly<Record<NodeId, string>>;
+  /**
+   * The cluster's shared secret: at least 16 random bytes. Decode a secret from the environment
+   * with `Buffer.from(text, 'hex')`.
+   */
+  readonly key: Uint8Array;
+  /**
+   * Decides which authenticated nodes may connect. They need not be in `peers`, because a joining
+   * node is not listed anywhere yet. @default all
+   */
+  readonly accept?: (id: NodeId) => boolean;
+  /**
+   * CA certificates in PEM to trust for `wss://`, such as a self-signed certificate.
+   * @default Node's trust store
+   */
+  readonly ca?: string | Uint8Array;
+  /**
+   * Alternative to `ca` for mutual TLS. Returns the trusted CAs and the client certificate. It is
+   * called on every dial, so certificates can be rotated at runtime. @default `ca` alone
+   */
+  readonly tls?: () => DialTls;
+  /** Drives heartbeats and timeouts. @default systemClock */
+  readonly clock?: Clock;
+  /**
+   * Returns a number in [0, 1) for reconnect jitter. Nonces always come from a cryptographic
+   * source.
+   *
+   * @default Math.random
+   */
+  readonly random?: () => number;
+  /** Idle time after which a heartbeat is sent. @default 500 */
+  readonly heartbeatIntervalMs?: number;
+  /** @deprecated Use `heartbeatIntervalMs`. */
+  readonly heartbeatMs?: number;
+  /**
+   * A connection is dropped after this long without incoming data. Must be at least twice
+   * `heartbeatIntervalMs`.
+   *
+   * @default 3_000
+   */
+  readonly deadAfterMs?: number;
+  /** Timeout for the HTTP upgrade, and again for the handshake. @default 5_000 */
+  readonly handshakeTimeoutMs?: number;
+  /** Maximum message size by `measurePlain`. Use the same value on both sides. @default 1 MiB */
+  readonly maxMessageBytes?: number;
+  /** Maximum incoming frame size. @default maxMessageBytes + 66, and at least 128 KiB */
+  readonly maxFrameBytes?: number;
+  /**
+   * Send queue limit per peer; beyond it `send` returns `saturated`.
+   * @default 8 MiB, or maxMessageBytes if larger
+   */
+  readonly maxQueuedBytes?: number;
+  /** Maximum number of authenticated inbound connections. @default 256 */
+  readonly maxConnections?: number;
+  /** Maximum number of unauthenticated inbound connections. @default 64 */
+  readonly maxHandshakes?: number;
+  /** Reconnect backoff. @default 50 ms growing to 2_000 ms, full jitter */
+  readonly backoff?: Omit<BackoffOptions, 'random'>;
+  /** Receives errors thrown by handlers. @default an unhandled rejection */
+  readonly onHandlerError?: HandlerErrorListener;
+  /**
+   * Receives connection and decoding errors, once per peer and reason until that peer has been
+   * connected again.
+   * @default console.warn
+   */
+  readonly onProblem?: ProblemListener;
+  /** Aborts opening, which then rejects with `signal.reason`. */
+  readonly signal?: AbortSignal;
+}
+
+const key: Validator<Uint8Array> = validator(
+  'a Uint8Array of 16 bytes or more, the same on every node',
+  (value) => value instanceof Uint8Array && value.length >= 16,
+  'object',
+);
+
+const FIELDS: Fields<Omit<WebSocketTransportOptions, 'heartbeatMs'>> = {
+  ...COMMON_FIELDS,
+  self: required(text),
+  listen: object('{ host, port } or { server, path }'),
+  peers: addresses,
+  key: required(key),
+  accept: callable,
+  ca: pem,
+  tls: callable,
+  random: callable,
+  maxConnections: limit,
+  maxHandshakes: limit,
+  backoff: object('an object of backoff options'),
+  signal,
+};
+
+/** Validated options with defaults applied. */
+export interface ResolvedOptions {
+  readonly self: NodeId;
+  readonly listen: ResolvedListenOn | undefined;
+  readonly peers: ReadonlyMap<NodeId, string>;
+  readonly key: Uint8Array;
+  readonly accept: (id: NodeId) => boolean;
+  readonly tls: () => DialTls;
+  readonly clock: Clock;
+  readonly heartbeatIntervalMs: number;
+  readonly deadAfterMs: number;
+  readonly handshakeTimeoutMs: number;
+  readonly maxMessageBytes: number;
+  readonly maxFrameBytes: number;
+  readonly maxQueuedBytes: number;
+  readonly maxConnections: number;
+  readonly maxHandshakes: number;
+  readonly newBackoff: () => Backoff;
+  readonly onHandlerError: HandlerErrorListener | undefined;
+  readonly onProblem: ProblemListener | undefined;
+}
+
+/** @throws {TypeError | RangeError} naming the invalid option. */
+export function resolveOptions(options: WebSocketTransportOptions): ResolvedOptions {
+  const renamed = renameOptions('openWebSocketTransport', options, RENAMED_OPTIONS);
+  return resolve(checkOptions('openWebSocketTransport', renamed, FIELDS));
+}
+
+function resolve({
+  self,
+  listen,
+  peers = {},
+  key,
+  accept = () => true,
+  ca,
+  tls,
+  clock = systemClock,
+  random = Math.random,
+  heartbeatIntervalMs = 500,
+  deadAfterMs = 3_000,
+  handshakeTimeoutMs = 5_000,
+  maxMessageBytes = 2 ** 20,
+  maxFrameBytes,
+  maxQueuedBytes = Math.max(8 * 2 ** 20, maxMessageBytes),
+  maxConnections = 256,
+  maxHandshakes = 64,
+  backoff = { initialMs: 50, maxMs: 2_000 },
+  onHandlerError,
+  onProblem,
+}: WebSocketTransportOptions): ResolvedOptions {
+  checkNodeId(self);
+  if (ca && tls)
+    throw new TypeError(
+      'openWebSocketTransport: ca and tls are mutually exclusive; return ca from tls',
+    );
+  const counts = { handshakeTimeoutMs, maxConnections, maxHandshakes };
+  const frames = {
+    heartbeatIntervalMs,
+    deadAfterMs,
+    maxMessageBytes,
+    maxFrameBytes,
+    maxQueuedBytes,
+  };
+  const limits = checkFrameLimits(frames);
+  const others = new Map(Object.entries(peers).filter(([id]) => id !== self));
+  for (const [id, url] of others) checkPeer(id, url);
+  const newBackoff = (): Backoff => new Backoff({ ...backoff, random });
+  newBackoff();
+  return {
+    self,
+    listen: listen && resolveListenOn(listen),
+    peers: others,
+    key: Uint8Array.from(key),
+    accept,
+    tls: tls ?? (() => (ca === undefined ? {} : { ca })),
+    clock,
+    ...limits,
+    ...counts,
+    newBackoff,
+    onHandlerError,
+    onProblem,
+  };
+}
