@@ -32,12 +32,26 @@ describe('a comparison', () => {
     );
     expect(rows).toEqual([
       {
-        ...{ name: 'rate', unit: 'items/s', ours: 30, peer: 10, peerName: 'them' },
-        ...{ ratio: 3, spread: [1.5, 100], target: 'ratio >= 2', met: true },
+        name: 'rate',
+        unit: 'items/s',
+        ours: 30,
+        peer: 10,
+        peerName: 'them',
+        ratio: 3,
+        spread: [1.5, 100],
+        target: 'ratio >= 2',
+        met: true,
       },
       {
-        ...{ name: 'cost', unit: 'us', ours: 4, peer: 8, peerName: 'them' },
-        ...{ ratio: 2, spread: [2, 2], target: 'ours <= 3', met: false },
+        name: 'cost',
+        unit: 'us',
+        ours: 4,
+        peer: 8,
+        peerName: 'them',
+        ratio: 2,
+        spread: [2, 2],
+        target: 'ours <= 3',
+        met: false,
       },
     ]);
   });

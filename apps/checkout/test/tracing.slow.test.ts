@@ -59,8 +59,12 @@ function treeOf(spans: readonly Span[], parent?: Span, indent = ''): string[] {
 it('an order is one trace through a retry, a killed coordinator and compensation', async () => {
   const { url: otlp, spans, bodies } = await startCollector();
   const order = {
-    ...{ id: 'order-of-ada', customer: 'Ada Lovelace', item: 'marmalade' },
-    ...{ quantity: 1, cents: 640, day: '2030-01-31' },
+    id: 'order-of-ada',
+    customer: 'Ada Lovelace',
+    item: 'marmalade',
+    quantity: 1,
+    cents: 640,
+    day: '2030-01-31',
   };
   const [orders, goods, money] = await Promise.all([
     start('orders', 'orders', '0', otlp),

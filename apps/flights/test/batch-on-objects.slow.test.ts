@@ -21,8 +21,13 @@ it('tasks run near their chunks, and the output is one object', async ({ onTestF
   for (const id of workers) {
     const transport = network.join(id);
     const objects = await openReplicatedObjects({
-      ...{ kv, transport, view, replicas: 2, chunkBytes: 1_700 },
-      ...{ directory: 'chunks', fileSystem: new MemoryFileSystem() },
+      kv,
+      transport,
+      view,
+      replicas: 2,
+      chunkBytes: 1_700,
+      directory: 'chunks',
+      fileSystem: new MemoryFileSystem(),
     });
     const server = await serveBatch({ transport, objects, job, scratch: new MemoryStore() });
     onTestFinished(async () => {
@@ -34,8 +39,13 @@ it('tasks run near their chunks, and the output is one object', async ({ onTestF
   await objects.put('flights/2001.jsonl', '{"origin":"SFO"}\n{"origin":"ORD"}\n'.repeat(300));
 
   const { localTasks } = await runDataset({
-    ...{ job, objects, transport, workers, splitBytes: 1_700 },
-    ...{ inputs: { flights: 'flights/' }, output: 'counts.csv' },
+    job,
+    objects,
+    transport,
+    workers,
+    splitBytes: 1_700,
+    inputs: { flights: 'flights/' },
+    output: 'counts.csv',
   });
   expect(localTasks).toBeGreaterThanOrEqual(2);
   expect(await (await objects.get('counts.csv'))?.text()).toBe(

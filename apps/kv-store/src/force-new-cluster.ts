@@ -25,7 +25,10 @@ export async function runForceNewCluster({
   const lock = fileSystem.lock(`${data}/lock`);
   try {
     return await forceNewReplica({
-      ...{ fileSystem, directory: data, self: id, clusterId: cluster },
+      fileSystem,
+      directory: data,
+      self: id,
+      clusterId: cluster,
       logDirectoryName: LOG_DIRECTORY,
       openStore: (location) => openEngine(location, { engine }),
     });

@@ -55,7 +55,12 @@ export async function openKvNode(options: OpenKvNodeOptions): Promise<KvNode> {
   const { members, address, segmentBytes, quotaBytes } = options;
   rejectOldFormat(fileSystem, directory);
   const { node, machine, store, log } = await openReplica({
-    ...{ self, clusterId, fileSystem, directory, segmentBytes, random },
+    self,
+    clusterId,
+    fileSystem,
+    directory,
+    segmentBytes,
+    random,
     logDirectoryName: LOG_DIRECTORY,
     openStore: (location) => openEngine(location, options.store),
     openMachine: (store) =>

@@ -41,7 +41,8 @@ export class Sampler {
       faults: faults
         .filter(({ endMs }) => endMs > nowMs - TIMELINE_MS)
         .map(({ kind, node, startMs, endMs }) => ({
-          ...{ kind, node },
+          kind,
+          node,
           fromMs: Math.min(nowMs - startMs, TIMELINE_MS),
           toMs: Math.max(nowMs - endMs, 0),
         })),

@@ -51,15 +51,21 @@ TIME is a date or time such as 2026-12-24 or 2026-12-24T18:00Z.`;
 const text = { type: 'string' } as const;
 const flag = { type: 'boolean' } as const;
 const OPTIONS = {
-  ...{ limit: text, since: text, partition: text, to: text, schema: text },
-  ...{
-    state: text,
-    port: text,
-    host: text,
-    'allow-host': { ...text, multiple: true } as const,
-    yes: flag,
-  },
-  ...{ follow: flag, all: flag, json: flag, help: { ...flag, short: 'h' } },
+  limit: text,
+  since: text,
+  partition: text,
+  to: text,
+  schema: text,
+
+  state: text,
+  port: text,
+  host: text,
+  'allow-host': { ...text, multiple: true } as const,
+  yes: flag,
+  follow: flag,
+  all: flag,
+  json: flag,
+  help: { ...flag, short: 'h' },
 };
 
 run().catch((error: unknown) => {

@@ -30,15 +30,17 @@ export async function openSimulated(
 ): Promise<MemberHandle> {
   const { self, clock, transport, fileSystem, random } = environment;
   const all: OpenMemberOptions = {
-    ...{ name: 'simulated', self, members: MEMBERS, directory: 'data' },
-    ...{
-      transport,
-      clientTransport: apart(transport),
-      fileSystem,
-      clock,
-      random,
-      onProblem: quiet,
-    },
+    name: 'simulated',
+    self,
+    members: MEMBERS,
+    directory: 'data',
+
+    transport,
+    clientTransport: apart(transport),
+    fileSystem,
+    clock,
+    random,
+    onProblem: quiet,
     // Small files: a disk of the simulation is copied at each crash.
     log: { segmentBytes: 16_384 },
     store: { memtableBytes: 16_384, logPreallocateBytes: 4_096 },

@@ -31,9 +31,18 @@ a journal (requires --node NAME and --key FILE). streams, read and export need n
 const text = { type: 'string' } as const;
 const flag = { type: 'boolean' } as const;
 const OPTIONS = {
-  ...{ stream: text, category: text, after: text, since: text, reverse: flag, limit: text },
-  ...{ node: text, key: text, schema: text, help: flag },
-  ...{ 'with-keys': flag, 'journal-only': flag },
+  stream: text,
+  category: text,
+  after: text,
+  since: text,
+  reverse: flag,
+  limit: text,
+  node: text,
+  key: text,
+  schema: text,
+  help: flag,
+  'with-keys': flag,
+  'journal-only': flag,
 };
 
 const COMMANDS = new Set(['streams', 'read', 'follow', 'export', 'import', 'migrate']);

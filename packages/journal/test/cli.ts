@@ -37,7 +37,9 @@ export function useCli({ withPg = false }: { readonly withPg?: boolean } = {}): 
         process.execPath,
         [join(folder, 'bin.mjs'), ...args],
         {
-          ...{ cwd: folder, input, maxBuffer: 2 ** 26 },
+          cwd: folder,
+          input,
+          maxBuffer: 2 ** 26,
           // Omits NODE_PATH, which would expose the packages of other projects.
           env: { PATH: process.env.PATH },
           ...options,

@@ -163,8 +163,15 @@ export class CircuitBreaker {
       throw new RangeError(`CircuitBreaker: ${message}`);
     }
     this.#options = {
-      ...{ failureRate, windowMs, minimumCalls, trials, openMs, maxOpenMs },
-      ...{ isFailure, onChange, clock },
+      failureRate,
+      windowMs,
+      minimumCalls,
+      trials,
+      openMs,
+      maxOpenMs,
+      isFailure,
+      onChange,
+      clock,
     };
     this.#rate = new FailureRate(windowMs);
     this.#zeroMs = clock.monotonic();

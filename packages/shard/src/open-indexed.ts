@@ -60,7 +60,14 @@ export async function openIndexed(kv: Kv, options: IndexedOptions): Promise<Inde
   } = await openSharded(sharded);
   return {
     guarantees: Object.freeze({ ...guarantees, atomic: 'store' }),
-    ...{ get, range, put, delete: remove, batch, watch, close, index },
+    get,
+    range,
+    put,
+    delete: remove,
+    batch,
+    watch,
+    close,
+    index,
     ...(transactionHooks && { transactionHooks }),
     [Symbol.asyncDispose]: close,
   };

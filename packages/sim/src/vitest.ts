@@ -33,7 +33,10 @@ const HOUR_MS = 3_600_000;
 
 const { seeds: count, firstSeed, maxFailures, shrinkRuns } = EXPLORE;
 const SIMULATION: Fields<SimulationOptions<unknown>> = {
-  ...{ seeds: count, firstSeed, maxFailures, shrinkRuns },
+  seeds: count,
+  firstSeed,
+  maxFailures,
+  shrinkRuns,
   onRun: callable,
   artifacts: name,
   timeoutMs: positive,

@@ -210,7 +210,10 @@ export class ReadOnlyLsmStore implements KeyValueStore {
     const { fileSystem, directory, storeId, decisions } = this.#options;
     return verifyFiles(
       {
-        ...{ fileSystem, directory, storeId, decisions },
+        fileSystem,
+        directory,
+        storeId,
+        decisions,
         manifestNumbers: [manifestNumber],
         tables: this.#tables,
         levels: version.levels,

@@ -316,7 +316,12 @@ export class LsmStore implements KeyValueStore {
     const letLogsGo = log.hold();
     try {
       const source = {
-        ...{ fileSystem, directory, storeId, decisions, tables, letLogsGo },
+        fileSystem,
+        directory,
+        storeId,
+        decisions,
+        tables,
+        letLogsGo,
         levels: version.levels,
         manifestNumbers: versions.manifestNumbers,
         logs: log.segments.map(({ path, number, offset }) => ({ path, number, offset })),

@@ -32,8 +32,15 @@ const text = { type: 'string' } as const;
 const flag = { type: 'boolean' } as const;
 const list = { type: 'string', multiple: true } as const;
 const OPTIONS = {
-  ...{ input: list, output: text, column: list, export: text, threads: text, partitions: text },
-  ...{ 'memory-bytes': text, 'split-bytes': text, help: flag },
+  input: list,
+  output: text,
+  column: list,
+  export: text,
+  threads: text,
+  partitions: text,
+  'memory-bytes': text,
+  'split-bytes': text,
+  help: flag,
 } as const;
 const PROGRESS_EVERY_MS = process.stderr.isTTY ? 100 : 5_000;
 const CLEAR_LINE = process.stderr.isTTY ? '\r\x1b[K' : '';
@@ -83,7 +90,10 @@ async function main(): Promise<void> {
     (inputs[name] ??= []).push(key);
   }
   const options = {
-    ...{ job, objects, inputs, exportName: values.export },
+    job,
+    objects,
+    inputs,
+    exportName: values.export,
     threads: numberOf('--threads', values.threads),
     partitions: numberOf('--partitions', values.partitions),
     memoryBytes: numberOf('--memory-bytes', values['memory-bytes']),

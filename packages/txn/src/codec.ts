@@ -50,7 +50,12 @@ const indexKey = validator(
   (value) => typeof value !== 'function' && typeof value !== 'symbol',
 );
 const QUERY_FIELDS = {
-  ...{ eq: indexKey, prefix: indexKey, gt: indexKey, gte: indexKey, lt: indexKey, lte: indexKey },
+  eq: indexKey,
+  prefix: indexKey,
+  gt: indexKey,
+  gte: indexKey,
+  lt: indexKey,
+  lte: indexKey,
   limit: integer(0),
   reverse: flag,
 };

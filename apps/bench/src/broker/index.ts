@@ -27,8 +27,15 @@ async function backlogRows({ folder, settings, progress }: RunContext): Promise<
     const [ours, peer] = [large[field] / 2 ** 20, small[field] / 2 ** 20];
     const ratio = peer / ours;
     return {
-      ...{ name: `${name} of ${jobs(large)}`, unit: 'MiB', ours, peer, peerName: jobs(small) },
-      ...{ ratio, spread: [ratio, ratio], target, met: target && isMet(target, { ours, ratio }) },
+      name: `${name} of ${jobs(large)}`,
+      unit: 'MiB',
+      ours,
+      peer,
+      peerName: jobs(small),
+      ratio,
+      spread: [ratio, ratio],
+      target,
+      met: target && isMet(target, { ours, ratio }),
     };
   };
   return [row(HEAP, 'heapBytes', 'ratio >= 1'), row('buffers with a backlog', 'bufferBytes', null)];

@@ -32,8 +32,11 @@ function measures(topology: Topology): Measure[] {
     { ...rate, name: `${topology}: ${ONE}`, target: 'ratio >= 1' },
     { ...rate, name: `${topology}: ${FIRST_SECOND}`, target: 'ratio >= 0.8' },
     {
-      ...{ name: `${topology}: ${SERVER_CPU}`, unit: 'us', better: 'lower' },
-      ...{ against: 'floor', target: 'ratio >= 0.125' },
+      name: `${topology}: ${SERVER_CPU}`,
+      unit: 'us',
+      better: 'lower',
+      against: 'floor',
+      target: 'ratio >= 0.125',
     },
   ];
 }

@@ -52,7 +52,9 @@ const transport = await openWebSocketTransport({
   key: new TextEncoder().encode(settings.secret),
 });
 const host = createRaftGroups({
-  ...{ ...disk, ...timing, transport },
+  ...disk,
+  ...timing,
+  transport,
   clusterId: 'bench',
   openStore: openLsmStore,
 });
@@ -66,7 +68,10 @@ process.send!('ready');
 
 async function openSeparate(group: string): Promise<{ kv: Kv; node: RaftNode }> {
   const { node, machine } = await openReplica({
-    ...{ ...disk, self, clusterId: group, directory: join(disk.directory, group) },
+    ...disk,
+    self,
+    clusterId: group,
+    directory: join(disk.directory, group),
     openStore: openLsmStore,
     openMachine: (store) => openCoordinationMachine({ store }),
     raft: { ...timing, members, transport, channelName: group },

@@ -24,8 +24,13 @@ export async function openReplica(
   });
   const store = await openLsmStore({ fileSystem: nodeFileSystem(), directory: join(folder, self) });
   const kv = await openSingleLeader({
-    ...{ cluster: 'bench', transport, store, timeoutMs: 60_000 },
-    ...{ replicas: ['n1', 'n2'], leader: 'n1', mode: 'synchronous' },
+    cluster: 'bench',
+    transport,
+    store,
+    timeoutMs: 60_000,
+    replicas: ['n1', 'n2'],
+    leader: 'n1',
+    mode: 'synchronous',
   });
   while (self === 'n1' && kv.status().role !== 'leader') await setTimeout(20);
   const close = async (): Promise<void> => {

@@ -62,8 +62,12 @@ export async function startEmbedded(programs: string): Promise<Subject> {
   const servers = new Servers('replication');
   const [n1, n2] = (await freePorts(2)) as [number, number];
   const settings: NodeSettings = {
-    ...{ self: 'n2', folder: servers.folder, secret: randomUUID() },
-    ...{ peerPorts: { n1, n2 }, port: undefined, megabytes: 0 },
+    self: 'n2',
+    folder: servers.folder,
+    secret: randomUUID(),
+    peerPorts: { n1, n2 },
+    port: undefined,
+    megabytes: 0,
   };
   servers.start([[process.execPath, join(programs, 'node.js'), JSON.stringify(settings)]]);
   const { kv, close } = await openReplica({ ...settings, self: 'n1' });

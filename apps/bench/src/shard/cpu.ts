@@ -37,7 +37,9 @@ async function compare(
   serverUs?: () => number,
 ): Promise<Row[]> {
   const routed = await openSharded({
-    ...{ name: 'bench', map: direct, shards: { a: direct } },
+    name: 'bench',
+    map: direct,
+    shards: { a: direct },
     splitAt: NAMES.filter((_, i) => i > 0 && i % (KEYS / 16) === 0),
   });
   await fill(direct, KEYS, VALUE);

@@ -11,7 +11,9 @@ const [keys, pieceKib] = [setting('keys'), setting('piece-kib')];
 
 await withShards(fileURLToPath(new URL('.', import.meta.url)), 2, async ([a, b]) => {
   const kv = await openSharded({
-    ...{ name: 'bench', map: a!, shards: { a: a!, b: b! } },
+    name: 'bench',
+    map: a!,
+    shards: { a: a!, b: b! },
     // All keys sort before the boundary, so the second shard starts empty.
     splitAt: ['z'],
     pieceBytes: pieceKib * 1024,

@@ -41,8 +41,15 @@ servers.start(
     const dir = join(servers.folder, `${i}`);
     mkdirSync(dir);
     const settings = {
-      ...{ bind: HOST, port: ports[i], dir, save: '', appendonly: 'yes', appendfsync: 'always' },
-      ...{ 'cluster-enabled': 'yes', 'cluster-port': ports[2 + i], 'cluster-announce-ip': HOST },
+      bind: HOST,
+      port: ports[i],
+      dir,
+      save: '',
+      appendonly: 'yes',
+      appendfsync: 'always',
+      'cluster-enabled': 'yes',
+      'cluster-port': ports[2 + i],
+      'cluster-announce-ip': HOST,
     };
     return ['redis-server', ...Object.entries(settings).flatMap(([k, v]) => [`--${k}`, `${v}`])];
   }),

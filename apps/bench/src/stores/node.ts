@@ -22,7 +22,10 @@ const listener = await openClientListener({
   authenticate: (given) => (given === token ? { id: 'bench' } : undefined),
 });
 const groups = createRaftGroups({
-  ...{ clusterId: 'bench', transport, fileSystem, openStore: openLsmStore },
+  clusterId: 'bench',
+  transport,
+  fileSystem,
+  openStore: openLsmStore,
   directory: `${directory}-groups`,
 });
 const pairs = new Map<string, { store: Kv; byHand: Kv }>();

@@ -13,8 +13,11 @@ await run({ name, version: ownVersion(name), configuration }, async (url, self, 
   const transport = await openNatsTransport({ self, cluster: 'bench', key, servers: [url] });
   const channel = transport.channel('one-way', bytes);
   const requests = new Requests({
-    ...{ transport, clock: systemClock, name: 'echo' },
-    ...{ decodeRequest: bytes, decodeResponse: bytes },
+    transport,
+    clock: systemClock,
+    name: 'echo',
+    decodeRequest: bytes,
+    decodeResponse: bytes,
   });
   requests.serve((_from, request) => request);
   let resume: (() => void) | undefined;

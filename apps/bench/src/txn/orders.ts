@@ -24,8 +24,11 @@ export async function measureOrders(): Promise<Record<string, number>> {
   const network = new MemoryNetwork();
   const hosts = MEMBERS.map((member) =>
     createRaftGroups({
-      ...{ clusterId: 'orders', transport: network.join(member), openStore: openLsmStore },
-      ...{ fileSystem: nodeFileSystem(), directory: join(folder, member) },
+      clusterId: 'orders',
+      transport: network.join(member),
+      openStore: openLsmStore,
+      fileSystem: nodeFileSystem(),
+      directory: join(folder, member),
     }),
   );
   const open = async (group: string) =>

@@ -171,9 +171,22 @@ async function server(t: Transcript): Promise<void> {
   t.write('key', SECRET);
   t.write('tokens', `admin ${SECRET}\n`);
   t.write('node.json', {
-    ...{ id: 'n1', data: 'server', http: ANY_PORT, listen: ANY_PORT, binary: ANY_PORT, peers: {} },
-    ...{ keyFile: 'key', tokenFile: 'tokens', cluster: 'compat', join: false, leaseReads: true },
-    ...{ electionTimeoutMs: 100, snapshotEntries: 1000, quotaMb: 10, engine: 'btree', log: 'json' },
+    id: 'n1',
+    data: 'server',
+    http: ANY_PORT,
+    listen: ANY_PORT,
+    binary: ANY_PORT,
+    peers: {},
+    keyFile: 'key',
+    tokenFile: 'tokens',
+    cluster: 'compat',
+    join: false,
+    leaseReads: true,
+    electionTimeoutMs: 100,
+    snapshotEntries: 1000,
+    quotaMb: 10,
+    engine: 'btree',
+    log: 'json',
   });
   const node = await startNode(t, '--config node.json --begin');
   t.variables.TAKEN = new URL(node.url).host;

@@ -58,9 +58,15 @@ class Site {
     if (!this.disks.has(id)) this.disks.set(id, new MemoryStore({ clock: this.clock }));
     const transport = this.#network.join(id);
     const kv = await open({
-      ...{ cluster: 'shop', view: { epoch: 1, nodes: NODES }, conflicts: this.#conflicts },
-      ...{ transport, store: this.disks.get(id)!, clock: this.clock, random: this.#random },
-      ...{ timeoutMs: 400, antiEntropyIntervalMs: 300 },
+      cluster: 'shop',
+      view: { epoch: 1, nodes: NODES },
+      conflicts: this.#conflicts,
+      transport,
+      store: this.disks.get(id)!,
+      clock: this.clock,
+      random: this.#random,
+      timeoutMs: 400,
+      antiEntropyIntervalMs: 300,
     });
     this.running.set(id, { kv, transport });
   }

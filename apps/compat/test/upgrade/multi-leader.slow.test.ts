@@ -66,7 +66,11 @@ test.each([
   async function start(id: string, api: Api): Promise<void> {
     const transport = network.join(id);
     const kv = await api.openMultiLeader({
-      ...{ cluster: 'shop', transport, store: stores.get(id)!, neighbors: NAMES, maxLogBytes },
+      cluster: 'shop',
+      transport,
+      store: stores.get(id)!,
+      neighbors: NAMES,
+      maxLogBytes,
       installationId: 'production',
     });
     running.set(id, { kv, transport, load: write(id, kv) });

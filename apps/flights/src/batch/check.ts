@@ -114,7 +114,13 @@ async function onWorkers(exportName: string, output: string, signal: AbortSignal
     await Promise.all(workers.map(({ message }) => message));
     await using transport = await openWebSocketTransport({ self: 'coordinator', peers, key });
     const { recomputed, retries } = await runDataset({
-      ...{ job: JOB, exportName, inputs: INPUTS, output, transport, workers: WORKERS, signal },
+      job: JOB,
+      exportName,
+      inputs: INPUTS,
+      output,
+      transport,
+      workers: WORKERS,
+      signal,
       // By then, the worker holds output that later tasks need.
       onProgress: ({ tasksDone }) => tasksDone >= 8 && workers[1]!.child.kill('SIGKILL'),
     });

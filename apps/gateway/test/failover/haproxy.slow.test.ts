@@ -130,8 +130,12 @@ describe.skipIf(!existsSync(HAPROXY))('behind HAProxy', () => {
   it('the passive gateway takes over when the active one is killed', async ({ annotate }) => {
     const member = `ws://127.0.0.1:${(await freePorts(1))[0]}`;
     const cluster = await openCluster({
-      ...{ name: 'edge', directory: join(directory, 'cluster'), self: 'a', members: { a: member } },
-      ...{ key: `another ${SECRET}`, token: SECRET },
+      name: 'edge',
+      directory: join(directory, 'cluster'),
+      self: 'a',
+      members: { a: member },
+      key: `another ${SECRET}`,
+      token: SECRET,
     });
     onTestFinished(() => cluster.close());
     const { gateways, statuses, ask } = await deploy(

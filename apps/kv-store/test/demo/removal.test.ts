@@ -9,7 +9,11 @@ it('a node that exits before its removal is confirmed does not fail the demo', a
   const directory = mkdtempSync(join(tmpdir(), 'ds-kv-removal-'));
   const failures: string[] = [];
   const cluster = new Cluster({
-    ...{ directory, size: 4, keyFile: 'unused', events: new EventLog(() => 0), elapsedMs: () => 0 },
+    directory,
+    size: 4,
+    keyFile: 'unused',
+    events: new EventLog(() => 0),
+    elapsedMs: () => 0,
     serverFile: join(import.meta.dirname, 'programs/leaving-server.mjs'),
     onFailure: ({ message }) => failures.push(message),
   });

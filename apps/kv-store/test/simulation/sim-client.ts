@@ -67,7 +67,10 @@ export class SimClient {
     const { environment, servers } = this.#options;
     const { transport, clock, random } = environment;
     return new BinaryClient({
-      ...{ transport, clock, random, timeoutMs },
+      transport,
+      clock,
+      random,
+      timeoutMs,
       nodes: servers,
       attemptTimeoutMs: this.#attemptMs,
       backoff: { maxMs: 100 },

@@ -21,10 +21,20 @@ export const gossip: Scenario = (stage) => {
     nodes,
     async ({ self, transport, clock, random }) => {
       const member = await openGossip({
-        ...{ cluster: 'lab', seeds: ['a', 'b'], transport, clock, random },
-        ...{ probeIntervalMs: 700, probeTimeoutMs: 250, suspicionMultiplier: 2, indirectProbes: 2 },
-        ...{ gossipIntervalMs: 300, fanout: 2, retransmitMultiplier: 2 },
-        ...{ syncIntervalMs: 6_000, reconnectIntervalMs: 1_500 },
+        cluster: 'lab',
+        seeds: ['a', 'b'],
+        transport,
+        clock,
+        random,
+        probeIntervalMs: 700,
+        probeTimeoutMs: 250,
+        suspicionMultiplier: 2,
+        indirectProbes: 2,
+        gossipIntervalMs: 300,
+        fanout: 2,
+        retransmitMultiplier: 2,
+        syncIntervalMs: 6_000,
+        reconnectIntervalMs: 1_500,
       });
       member.onChange(({ member: { id, state, incarnation }, previous }) => {
         const rumor = `${id} ${state} ${incarnation}`;

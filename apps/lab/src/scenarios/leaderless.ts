@@ -26,9 +26,15 @@ interface Replica {
 async function openReplica(environment: NodeEnvironment, stage: Stage): Promise<Replica> {
   const { self, transport, clock, random } = environment;
   const kv = await openLeaderless({
-    ...{ cluster: 'lab', view: { epoch: 1, nodes: stage.info.nodes }, conflicts: 'last-wins' },
-    ...{ transport, clock, random, store: await openStore(environment) },
-    ...{ timeoutMs: 1_500, antiEntropyIntervalMs: 4_000 },
+    cluster: 'lab',
+    view: { epoch: 1, nodes: stage.info.nodes },
+    conflicts: 'last-wins',
+    transport,
+    clock,
+    random,
+    store: await openStore(environment),
+    timeoutMs: 1_500,
+    antiEntropyIntervalMs: 4_000,
   });
   let before = kv.status();
   const narrate = (): void => {
@@ -72,7 +78,11 @@ export const leaderless: Scenario = (stage) => {
     },
   );
   const workload = new Workload(stage, {
-    ...{ nodes, keys: KEYS, firstMs: 1_000, intervalMs: 350, writeShare: 0.55 },
+    nodes,
+    keys: KEYS,
+    firstMs: 1_000,
+    intervalMs: 350,
+    writeShare: 0.55,
     kvOf: (id) => replicas(id)?.kv,
   });
   const stateOf = (id: string): string | undefined => replicas(id)?.copies()?.join(' ');

@@ -35,7 +35,12 @@ async function openMember(
 ): Promise<Member> {
   const timing = { electionTimeoutMs: 600, heartbeatIntervalMs: 250 };
   const replica = await openReplica({
-    ...{ self, clusterId: 'lab', fileSystem, directory: 'raft', segmentBytes: 16_384, random },
+    self,
+    clusterId: 'lab',
+    fileSystem,
+    directory: 'raft',
+    segmentBytes: 16_384,
+    random,
     openStore: (location) => openStore({ fileSystem }, location.directory),
     openMachine: (store) => openCoordinationMachine({ store }),
     raft: { transport, members, clock, onProblem, ...timing },

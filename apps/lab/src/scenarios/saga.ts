@@ -26,7 +26,10 @@ type Answer = 'ok' | 'refused' | 'already done';
 
 function channelOf({ transport, clock, random }: NodeEnvironment): Requests<Command, Answer> {
   return new Requests({
-    ...{ transport, clock, random, name: 'services' },
+    transport,
+    clock,
+    random,
+    name: 'services',
     decodeRequest: (plain) => plain as Command,
     decodeResponse: (plain) => plain as Answer,
   });

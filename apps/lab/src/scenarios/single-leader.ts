@@ -23,7 +23,10 @@ interface Replica {
 
 function monitorChannel({ transport, clock, random }: NodeEnvironment): Requests<Command, Report> {
   return new Requests({
-    ...{ transport, clock, random, name: 'monitor' },
+    transport,
+    clock,
+    random,
+    name: 'monitor',
     decodeRequest: (plain) => plain as Command,
     decodeResponse: (plain) => plain as Report,
   });
@@ -32,8 +35,14 @@ function monitorChannel({ transport, clock, random }: NodeEnvironment): Requests
 async function openReplica(environment: NodeEnvironment): Promise<Replica> {
   const { transport, clock, random } = environment;
   const kv = await openSingleLeader({
-    ...{ cluster: 'lab', replicas: REPLICAS, leader: 'a', timeoutMs: 1_600 },
-    ...{ transport, clock, random, store: await openStore(environment) },
+    cluster: 'lab',
+    replicas: REPLICAS,
+    leader: 'a',
+    timeoutMs: 1_600,
+    transport,
+    clock,
+    random,
+    store: await openStore(environment),
   });
   monitorChannel(environment).serve(async (_from, command) => {
     if (command === 'promote') await unlessFault(kv.promote());
@@ -128,7 +137,11 @@ export const singleLeader: Scenario = (stage) => {
     ({ belief }) => ({ role: 'watching', detail: belief }),
   );
   const workload = new Workload(stage, {
-    ...{ nodes: REPLICAS, keys: ['x'], firstMs: 900, intervalMs: 450, writeShare: 0.65 },
+    nodes: REPLICAS,
+    keys: ['x'],
+    firstMs: 900,
+    intervalMs: 450,
+    writeShare: 0.65,
     kvOf: (id) => replicas(id)?.kv,
   });
   const stateOf = (id: string): string | undefined => {

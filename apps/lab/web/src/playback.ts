@@ -63,7 +63,10 @@ export function usePlayback(
     setWantsPlay(plays);
   };
   return {
-    ...{ atMs, isPlaying, speed, setSpeed },
+    atMs,
+    isPlaying,
+    speed,
+    setSpeed,
     toggle: () => moveTo(atMs < endMs ? Math.floor(atMs) : info.startMs, !isPlaying),
     seek: (toMs) => moveTo(toMs, false),
     playFrom: (toMs) => moveTo(toMs, mayAutoplay()),

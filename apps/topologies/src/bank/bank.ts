@@ -20,8 +20,14 @@ const MAX_AMOUNT = 40;
 
 export class Bank {
   readonly ledger: Ledger = {
-    ...{ committed: 0, aborted: 0, unknown: 0, acrossShards: 0, audits: 0 },
-    ...{ wrongTotals: [], errors: [], statement: [] },
+    committed: 0,
+    aborted: 0,
+    unknown: 0,
+    acrossShards: 0,
+    audits: 0,
+    wrongTotals: [],
+    errors: [],
+    statement: [],
   };
   readonly #supervisor: Supervisor;
   readonly #pauseMs: number;

@@ -54,7 +54,9 @@ export async function campaign(
 
 function openGroup({ self, view, transport, disk }: NodeContext) {
   return openReplica({
-    ...{ self, clusterId: 'coordination', fileSystem: disk.fileSystem },
+    self,
+    clusterId: 'coordination',
+    fileSystem: disk.fileSystem,
     directory: `${disk.directory}-raft`,
     openStore: openLsmStore,
     openMachine: (store) => openCoordinationMachine({ store }),

@@ -45,7 +45,10 @@ export function faultyTransport(inner: Transport, faults: () => LinkFaults): Fau
   }
 
   return {
-    ...{ self, maxMessageBytes, received, channel },
+    self,
+    maxMessageBytes,
+    received,
+    channel,
     peers: () => inner.peers(),
     onPeer: (listener) => inner.onPeer(listener),
     flush: () => inner.flush?.(),

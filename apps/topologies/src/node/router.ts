@@ -27,7 +27,11 @@ export async function openRouter(
   const shard = (id: string): Shard => opened[SHARDS.indexOf(id)]!;
   const kv = await untilAvailable(() =>
     openSharded({
-      ...{ name: 'carts', map, by: 'hash', slots: SLOTS, ...MOVES },
+      name: 'carts',
+      map,
+      by: 'hash',
+      slots: SLOTS,
+      ...MOVES,
       shards: Object.fromEntries(INITIAL_SHARDS.map((id) => [id, shard(id).kv])),
       connect: async (id) => shard(id).kv,
     }),

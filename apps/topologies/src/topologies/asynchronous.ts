@@ -14,7 +14,9 @@ export const asynchronous: Topology = {
     const { self, view, transport, disk } = context;
     const store = await openLsmStore(disk);
     const kv = await openSingleLeader({
-      ...{ cluster: 'carts', transport, store },
+      cluster: 'carts',
+      transport,
+      store,
       replicas: view.nodes,
       mode: 'asynchronous',
     });

@@ -14,7 +14,9 @@ export const chain: Topology = {
     const { view, transport, disk } = context;
     const store = await openLsmStore(disk);
     const kv = await openChain({
-      ...{ cluster: 'carts', transport, store },
+      cluster: 'carts',
+      transport,
+      store,
       authority: await openAuthority(context),
       nodes: view.nodes,
       leaseMs: LEASE_MS,

@@ -12,7 +12,11 @@ export const lastWriteWins: Topology = {
   async open({ view, transport, disk, isAlive }) {
     const store = await openLsmStore(disk);
     const kv = await openLeaderless({
-      ...{ cluster: 'carts', view, transport, store, isAlive },
+      cluster: 'carts',
+      view,
+      transport,
+      store,
+      isAlive,
       replicas: 3,
       conflicts: 'last-wins',
       antiEntropyIntervalMs: 2_000,

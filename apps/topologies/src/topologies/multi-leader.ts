@@ -12,7 +12,9 @@ export const multiLeader: Topology = {
   async open({ self, view, transport, disk }) {
     const store = await openLsmStore(disk);
     const kv = await openMultiLeader({
-      ...{ cluster: 'carts', transport, store },
+      cluster: 'carts',
+      transport,
+      store,
       // A link works both ways, so an added node joins by listing the others.
       neighbors: allToAll([...new Set([...view.nodes, self])], self),
       conflicts: 'siblings',

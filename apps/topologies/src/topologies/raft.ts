@@ -13,7 +13,9 @@ export const raft: Topology = {
 
   async open({ self, view, transport, disk }) {
     const { node, machine } = await openReplica({
-      ...{ self, clusterId: 'carts', ...disk },
+      self,
+      clusterId: 'carts',
+      ...disk,
       openStore: openLsmStore,
       openMachine: (store) => openCoordinationMachine({ store }),
       raft: { transport, members: view.nodes.includes(self) ? view.nodes : [] },

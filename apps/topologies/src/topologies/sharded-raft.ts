@@ -16,7 +16,9 @@ export const shardedRaft: Topology = {
   async open(context) {
     const { self, view, transport, disk } = context;
     const groups = createRaftGroups({
-      ...{ clusterId: 'carts', transport, ...disk },
+      clusterId: 'carts',
+      transport,
+      ...disk,
       openStore: openLsmStore,
     });
     return openRouter(context, async (name) => {

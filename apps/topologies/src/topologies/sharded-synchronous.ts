@@ -21,7 +21,11 @@ export const shardedSynchronous: Topology = {
       }
       const store = await openLsmStore({ ...disk, directory: `${disk.directory}-${name}` });
       const kv = await openSingleLeader({
-        ...{ cluster: name, name: `log-${name}`, transport, store, replicas },
+        cluster: name,
+        name: `log-${name}`,
+        transport,
+        store,
+        replicas,
         leader: replicas[0]!,
         mode: 'synchronous',
       });

@@ -21,7 +21,10 @@ export interface Reply {
 const [self, directory, addresses, key] = process.argv.slice(2) as [string, string, string, string];
 const members = JSON.parse(addresses) as Record<string, string>;
 const cluster = await openCluster({
-  ...{ name: 'failover', self, members, key },
+  name: 'failover',
+  self,
+  members,
+  key,
   directory: join(directory, 'cluster'),
 });
 const db = await openSingleLeader({

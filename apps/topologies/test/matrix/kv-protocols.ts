@@ -116,7 +116,10 @@ const raft = kvProtocol('Raft', async () => {
   return async ({ transport, disk, onProblem }) => {
     const { self } = transport;
     const { node, machine } = await openReplica({
-      ...{ self, clusterId: cluster, ...disk.location, openStore: disk.openStore },
+      self,
+      clusterId: cluster,
+      ...disk.location,
+      openStore: disk.openStore,
       async openMachine(store) {
         const opened = await openCoordinationMachine({ store });
         // Replaying the log would hide an engine that came back empty.

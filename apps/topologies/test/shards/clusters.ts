@@ -73,8 +73,14 @@ export const raft: Kind = (environment) => {
   const hosts = NODES.map((id) =>
     environment.own(
       createRaftGroups({
-        ...{ clusterId: 'test', transport: network.join(id), clock, random, timeoutMs },
-        ...{ fileSystem: new MemoryFileSystem(), directory: '/groups', onProblem: () => {} },
+        clusterId: 'test',
+        transport: network.join(id),
+        clock,
+        random,
+        timeoutMs,
+        fileSystem: new MemoryFileSystem(),
+        directory: '/groups',
+        onProblem: () => {},
         openStore: async () => new MemoryStore(),
       }),
     ),
@@ -94,8 +100,14 @@ export const singleLeader: Kind = (environment) => async (cluster) => {
     NODES.map(async (id) =>
       environment.own(
         await openSingleLeader({
-          ...{ cluster, transport: network.join(id), store: new MemoryStore(), replicas: NODES },
-          ...{ clock, random, timeoutMs, leader: cluster === 'left' ? 'a' : 'b' },
+          cluster,
+          transport: network.join(id),
+          store: new MemoryStore(),
+          replicas: NODES,
+          clock,
+          random,
+          timeoutMs,
+          leader: cluster === 'left' ? 'a' : 'b',
         }),
       ),
     ),
@@ -125,9 +137,17 @@ export const leaderless: Kind = (environment) => async (cluster) => {
     NODES.map(async (id) =>
       environment.own(
         await openLeaderless({
-          ...{ cluster, transport: network.join(id), store: new MemoryStore(), clock, random },
-          ...{ view: { epoch: 1, nodes: NODES }, conflicts: 'siblings', timeoutMs },
-          ...{ replicas: 3, readQuorum: 2, writeQuorum: 2 },
+          cluster,
+          transport: network.join(id),
+          store: new MemoryStore(),
+          clock,
+          random,
+          view: { epoch: 1, nodes: NODES },
+          conflicts: 'siblings',
+          timeoutMs,
+          replicas: 3,
+          readQuorum: 2,
+          writeQuorum: 2,
         }),
       ),
     ),
@@ -157,7 +177,11 @@ export async function openCluster(kind: Kind): Promise<ShardedCluster> {
   const router = async (i: number) =>
     environment.own(
       await openSharded({
-        ...{ name: 'test', map: map.handles[i]!, splitAt: ['m'], clock, random },
+        name: 'test',
+        map: map.handles[i]!,
+        splitAt: ['m'],
+        clock,
+        random,
         shards: { left: left.handles[i]!, right: right.handles[i]! },
       }),
     );

@@ -62,8 +62,12 @@ describe('single-leader shards', () => {
 describe('leaderless shards', () => {
   conformance(
     {
-      ...{ reads: ['quorum', 'stale'], acks: ['quorum', 'all', 'one'] },
-      ...{ atomic: 'key', conflicts: 'siblings', conditions: false, watch: false },
+      reads: ['quorum', 'stale'],
+      acks: ['quorum', 'all', 'one'],
+      atomic: 'key',
+      conflicts: 'siblings',
+      conditions: false,
+      watch: false,
       ...limits(1_022, 122_878, 1),
     },
     () => openCluster(leaderless),

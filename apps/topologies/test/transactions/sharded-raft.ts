@@ -18,12 +18,23 @@ const TIMEOUT_MS = 400;
 async function openRouter(environment: NodeEnvironment): Promise<ShardedKv> {
   const { transport, fileSystem, clock, random } = environment;
   const groups = createRaftGroups({
-    ...{ clusterId: 'txn', transport, fileSystem, directory: 'groups', clock, random },
-    ...{ heartbeatIntervalMs: 25, electionTimeoutMs: 100, timeoutMs: 150, segmentBytes: 16_384 },
+    clusterId: 'txn',
+    transport,
+    fileSystem,
+    directory: 'groups',
+    clock,
+    random,
+    heartbeatIntervalMs: 25,
+    electionTimeoutMs: 100,
+    timeoutMs: 150,
+    segmentBytes: 16_384,
     openStore: ({ fileSystem, directory }) =>
       openLsmStore({
-        ...{ fileSystem, directory, memtableBytes: 65_536 },
-        ...{ logPreallocateBytes: 0, logBufferBytes: 4096 },
+        fileSystem,
+        directory,
+        memtableBytes: 65_536,
+        logPreallocateBytes: 0,
+        logBufferBytes: 4096,
       }),
     onProblem: () => {},
   });
@@ -31,8 +42,13 @@ async function openRouter(environment: NodeEnvironment): Promise<ShardedKv> {
   const right = (await groups.open('right', { members: NODES })).kv;
   return persist(environment, () =>
     openSharded({
-      ...{ name: 'txn', map: left, shards: { left, right }, splitAt: ['m'] },
-      ...{ clock, random, timeoutMs: 300 },
+      name: 'txn',
+      map: left,
+      shards: { left, right },
+      splitAt: ['m'],
+      clock,
+      random,
+      timeoutMs: 300,
     }),
   );
 }
@@ -40,7 +56,8 @@ async function openRouter(environment: NodeEnvironment): Promise<ShardedKv> {
 export async function runShardedRaft(seed: number): Promise<Readonly<Record<string, number>>> {
   const random = seededRandom(seed, 'configuration');
   const world = new World({
-    ...{ seed, maxEvents: 500_000 },
+    seed,
+    maxEvents: 500_000,
     network: { delay: { minMs: 0.2, meanMs: 0.5, maxMs: 3 } },
   });
   const counts = { moves: 0, interruptedMoves: 0 };
@@ -65,7 +82,9 @@ export async function runShardedRaft(seed: number): Promise<Readonly<Record<stri
 
   try {
     const run = await runCoordinators(world, {
-      ...{ stepMs: 3, timeoutMs: TIMEOUT_MS, transactions: 10 },
+      stepMs: 3,
+      timeoutMs: TIMEOUT_MS,
+      transactions: 10,
       faultShare: drawOne(random, [0.03, 0.06]),
       async connect(environment) {
         const kv = await openRouter(environment);

@@ -4,8 +4,13 @@ import { findBankViolations, type Ledger } from '../../src/bank/ledger.ts';
 
 describe("the bank's verdict", () => {
   const ledger = (debits: number, change: Partial<Ledger> = {}): Ledger => ({
-    ...{ committed: 5, aborted: 3, unknown: 2, acrossShards: 4, audits: 3 },
-    ...{ wrongTotals: [], errors: [] },
+    committed: 5,
+    aborted: 3,
+    unknown: 2,
+    acrossShards: 4,
+    audits: 3,
+    wrongTotals: [],
+    errors: [],
     statement: [{ name: 'account/0', shard: 's1', balance: 800, debits }],
     ...change,
   });

@@ -162,7 +162,12 @@ export class ClusterCache<V> implements AsyncDisposable {
     const memory = this.#memory;
     const forget = (scope: Scope): void => this.#forget(scope);
     this.#directory = new Directory({
-      ...{ self, ownership, rules, leaseMs, maxClockDrift, maxTrackedKeys },
+      self,
+      ownership,
+      rules,
+      leaseMs,
+      maxClockDrift,
+      maxTrackedKeys,
       // Measured on a fast clock, a view takes longer to reach the other nodes.
       viewLagMs: viewLagMs * (1 + maxClockDrift),
       home: {
@@ -173,15 +178,33 @@ export class ClusterCache<V> implements AsyncDisposable {
       firstId: draw(),
     });
     this.#exchange = new Requests({
-      ...{ transport, clock, name, random, decodeRequest, decodeResponse },
+      transport,
+      clock,
+      name,
+      random,
+      decodeRequest,
+      decodeResponse,
     });
     this.#owner = new DirectoryDriver({
-      ...{ directory: this.#directory, exchange: this.#exchange, clock, forget },
+      directory: this.#directory,
+      exchange: this.#exchange,
+      clock,
+      forget,
       offered: (key) => this.#takeOffer(key),
       repeatMs: leaseMs / RENEWALS,
     });
     this.#fetcher = new RemoteFetcher({
-      ...{ cache, memory, leases, rules, clock, self, life, own, leaseMs, ttlMs, missingTtlMs },
+      cache,
+      memory,
+      leases,
+      rules,
+      clock,
+      self,
+      life,
+      own,
+      leaseMs,
+      ttlMs,
+      missingTtlMs,
       loadTimeoutMs,
       ownerOf: (key) => this.#observeView()?.ownerOf(key).node,
       request: (to, body, how) => this.#request(to, body, how),
@@ -294,7 +317,12 @@ export class ClusterCache<V> implements AsyncDisposable {
     const { trackedKeys, recalls } = this.#directory.status();
     const { loads, alone } = this.#fetcher.counts;
     return {
-      ...{ entries, removals, loads, trackedKeys, hits: this.#hits, misses: this.#misses },
+      entries,
+      removals,
+      loads,
+      trackedKeys,
+      hits: this.#hits,
+      misses: this.#misses,
       loadsAlone: alone,
       silentOwners: this.#fetcher.silent(),
       pendingDeletions: recalls,

@@ -63,8 +63,16 @@ const { maxEntries, maxWeight, weigh, ttlMs, ttlJitter } = CACHE_FIELDS;
 const { missingTtlMs, loadTimeoutMs, policy, clock, random } = CACHE_FIELDS;
 
 export const CLUSTER_FIELDS: Fields<ClusterCacheOptions<never>> = {
-  ...{ maxEntries, maxWeight, weigh, ttlMs, ttlJitter },
-  ...{ missingTtlMs, loadTimeoutMs, policy, clock, random },
+  maxEntries,
+  maxWeight,
+  weigh,
+  ttlMs,
+  ttlJitter,
+  missingTtlMs,
+  loadTimeoutMs,
+  policy,
+  clock,
+  random,
   transport: required(object<Transport>('a Transport', 'channel', 'onPeer')),
   view: required(callable),
   name,

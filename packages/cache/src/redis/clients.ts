@@ -85,8 +85,11 @@ function ioRedisDriver(client: IoRedis): Driver {
   const primaries = async (scope: Scope): Promise<IoRedis[]> => {
     if (!isCluster) return [client];
     const cluster = client.duplicate([], {
-      ...{ lazyConnect: true, clusterRetryStrategy: () => null, enableReadyCheck: false },
-      ...{ slotsRefreshTimeout: scope.timeoutMs, shardedSubscribers: false },
+      lazyConnect: true,
+      clusterRetryStrategy: () => null,
+      enableReadyCheck: false,
+      slotsRefreshTimeout: scope.timeoutMs,
+      shardedSubscribers: false,
       redisOptions: { ...client.options?.redisOptions, enableReadyCheck: false },
     });
     let problem: unknown;
@@ -110,18 +113,32 @@ function ioRedisDriver(client: IoRedis): Driver {
 function ioRedisConnection(template: IoRedis, scope: Scope): Connection {
   const db = template.condition?.select;
   const redis = template.duplicate({
-    ...{ lazyConnect: true, keyPrefix: '', enableReadyCheck: false, monitor: false },
-    ...{ enableAutoPipelining: true, autoPipeliningIgnoredCommands: [] },
+    lazyConnect: true,
+    keyPrefix: '',
+    enableReadyCheck: false,
+    monitor: false,
+    enableAutoPipelining: true,
+    autoPipeliningIgnoredCommands: [],
     ...(db !== undefined && { db }),
     // Do not wait for an unresponsive server to acknowledge a disconnect.
-    ...{ connectTimeout: scope.timeoutMs, disconnectTimeout: 1 },
-    ...{ commandTimeout: undefined, socketTimeout: undefined },
+    connectTimeout: scope.timeoutMs,
+    disconnectTimeout: 1,
+    commandTimeout: undefined,
+    socketTimeout: undefined,
     // Never retry: a resent command could reach a different server.
-    ...{ retryStrategy: () => null, sentinelRetryStrategy: () => null, reconnectOnError: null },
-    ...{ enableOfflineQueue: false, autoResendUnfulfilledCommands: false, autoResubscribe: false },
+    retryStrategy: () => null,
+    sentinelRetryStrategy: () => null,
+    reconnectOnError: null,
+    enableOfflineQueue: false,
+    autoResendUnfulfilledCommands: false,
+    autoResubscribe: false,
     // A deposed primary accepts writes until Sentinel reconfigures it, so follow its announcements.
-    ...{ role: 'master', readOnly: false, failoverDetector: true },
-    ...{ protocol: 2, replyMapping: 'legacy', maintNotifications: 'disabled' },
+    role: 'master',
+    readOnly: false,
+    failoverDetector: true,
+    protocol: 2,
+    replyMapping: 'legacy',
+    maintNotifications: 'disabled',
   });
   let problem: Error | undefined;
   redis.on('error', (error: Error) => {
@@ -173,12 +190,20 @@ function nodeRedisDriver(client: NodeRedis): Driver {
 
 function nodeRedisConnection(template: NodeRedis, scope: Scope): Connection {
   const redis = template.duplicate({
-    ...{ RESP: 2, keyPrefix: undefined, readonly: false, maintNotifications: 'disabled' },
-    ...{ clientSideCache: undefined, emitInvalidate: false, pingInterval: undefined },
-    ...{ commandOptions: { timeout: undefined }, commandsQueueMaxLength: undefined },
+    RESP: 2,
+    keyPrefix: undefined,
+    readonly: false,
+    maintNotifications: 'disabled',
+    clientSideCache: undefined,
+    emitInvalidate: false,
+    pingInterval: undefined,
+    commandOptions: { timeout: undefined },
+    commandsQueueMaxLength: undefined,
     socket: {
       ...template.options?.socket,
-      ...{ reconnectStrategy: false, connectTimeout: scope.timeoutMs, socketTimeout: undefined },
+      reconnectStrategy: false,
+      connectTimeout: scope.timeoutMs,
+      socketTimeout: undefined,
     },
   });
   redis.on('error', (error: Error) => scope.lose(error));

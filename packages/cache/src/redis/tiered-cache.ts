@@ -110,7 +110,13 @@ interface Held {
 const { maxEntries, maxWeight, weigh, loadTimeoutMs, policy, clock, random } = CACHE_FIELDS;
 
 const FIELDS: Fields<TieredCacheOptions<never>> = {
-  ...{ maxEntries, maxWeight, weigh, loadTimeoutMs, policy, clock, random },
+  maxEntries,
+  maxWeight,
+  weigh,
+  loadTimeoutMs,
+  policy,
+  clock,
+  random,
   tier: required(
     object<Tier>('a Tier', 'get', 'take', 'fill', 'release', 'delete', 'clear', 'onChange'),
   ),
@@ -184,12 +190,10 @@ export class TieredCache<V> implements Disposable {
     if (staleWhileRevalidateMs > 0) {
       this.#require('claimRefresh', 'staleWhileRevalidateMs');
       this.#refreshes = new Cache({
-        ...{
-          maxEntries: MAX_REFRESHES,
-          ttlMs: POLL_MS,
-          clock: this.#clock,
-          policy: 'lru' as const,
-        },
+        maxEntries: MAX_REFRESHES,
+        ttlMs: POLL_MS,
+        clock: this.#clock,
+        policy: 'lru' as const,
         ...(given.loadTimeoutMs !== undefined && { loadTimeoutMs: given.loadTimeoutMs }),
       });
     }

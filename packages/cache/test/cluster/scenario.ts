@@ -137,8 +137,15 @@ export async function runCluster(
   const open = (environment: NodeEnvironment): Client => {
     const { self, clock, transport, random } = environment;
     const cache = create({
-      ...{ transport, clock, random, leaseMs: LEASE_MS, viewLagMs: VIEW_LAG_MS },
-      ...{ maxClockDrift, maxTrackedKeys, maxEntries, loadTimeoutMs: 2_000 },
+      transport,
+      clock,
+      random,
+      leaseMs: LEASE_MS,
+      viewLagMs: VIEW_LAG_MS,
+      maxClockDrift,
+      maxTrackedKeys,
+      maxEntries,
+      loadTimeoutMs: 2_000,
       view: () => views.at(self),
     });
     const client = new Client({ world, oracle, counts, cache, environment });
@@ -155,7 +162,10 @@ export async function runCluster(
   const weather = { ...faults.chaos, ...(sleeps && { clockEveryMs: Number.POSITIVE_INFINITY }) };
   const storm = chaos(world, {
     ...weather,
-    ...{ nodes: NODES, maxDown: 2, partitionMs: 3 * LEASE_MS, maxDriftPpm },
+    nodes: NODES,
+    maxDown: 2,
+    partitionMs: 3 * LEASE_MS,
+    maxDriftPpm,
   });
   if (sleeps) putToSleep(world, counts);
   if (chance() < 0.5 || always === 'changes') changeViews(world, views);

@@ -5,10 +5,22 @@ import { Cache } from '../../src/index.ts';
 
 const view = { epoch: 1, nodes: ['a'], ownerOf: () => ({ node: 'a' }) };
 const options = (): object => ({
-  ...{ transport: new MemoryNetwork().join('a'), view: () => view, name: 'users' },
-  ...{ maxEntries: 3, maxWeight: 10, weigh: () => 1, ttlMs: 5, ttlJitter: 0.1, missingTtlMs: 1 },
-  ...{ loadTimeoutMs: 50, policy: 'lru', random: () => 0.5 },
-  ...{ leaseMs: 20, viewLagMs: 0, maxClockDrift: 0.01, maxTrackedKeys: 5 },
+  transport: new MemoryNetwork().join('a'),
+  view: () => view,
+  name: 'users',
+  maxEntries: 3,
+  maxWeight: 10,
+  weigh: () => 1,
+  ttlMs: 5,
+  ttlJitter: 0.1,
+  missingTtlMs: 1,
+  loadTimeoutMs: 50,
+  policy: 'lru',
+  random: () => 0.5,
+  leaseMs: 20,
+  viewLagMs: 0,
+  maxClockDrift: 0.01,
+  maxTrackedKeys: 5,
 });
 const limits = { timeoutMs: 100 };
 
@@ -32,7 +44,9 @@ sweepValidation(cluster, {
       {
         cache: new Cache<string, number>({ maxEntries: 3 }),
         transport: new MemoryNetwork().join('a'),
-        ...{ name: 'users', heartbeatIntervalMs: 50, random: () => 0.5 },
+        name: 'users',
+        heartbeatIntervalMs: 50,
+        random: () => 0.5,
       },
     ],
     anyKey: ['0.cache', '0.transport'],

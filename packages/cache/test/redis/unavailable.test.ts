@@ -7,8 +7,16 @@ import { byHand, settled } from '../unit/by-hand.ts';
 
 const away = (): Promise<never> => Promise.reject(new CacheError('CACHE_TIER_AWAY', 'away'));
 const tier: Tier = {
-  ...{ maxStaleMs: 1_000, problem: new Error('away'), onChange: () => {}, close: () => {} },
-  ...{ get: away, take: away, fill: away, release: away, delete: away, clear: away },
+  maxStaleMs: 1_000,
+  problem: new Error('away'),
+  onChange: () => {},
+  close: () => {},
+  get: away,
+  take: away,
+  fill: away,
+  release: away,
+  delete: away,
+  clear: away,
 };
 
 it('during an outage, a value still gains the tags of its loader and of later callers', async () => {

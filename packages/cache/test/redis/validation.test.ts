@@ -30,7 +30,11 @@ sweepValidation(redis, {
   RedisTier: {
     args: () => [
       {
-        ...{ redis: client, prefix: 'users', maxStaleMs: 50, timeoutMs: 50, claimMs: 50 },
+        redis: client,
+        prefix: 'users',
+        maxStaleMs: 50,
+        timeoutMs: 50,
+        claimMs: 50,
         random: () => 0.5,
       },
     ],
@@ -40,8 +44,15 @@ sweepValidation(redis, {
   TieredCache: {
     args: () => [
       {
-        ...{ tier, maxEntries: 3, maxWeight: 10, weigh: () => 1, ttlMs: 5 },
-        ...{ loadTimeoutMs: 50, policy: 'lru', staleWhileRevalidateMs: 5, random: () => 0.5 },
+        tier,
+        maxEntries: 3,
+        maxWeight: 10,
+        weigh: () => 1,
+        ttlMs: 5,
+        loadTimeoutMs: 50,
+        policy: 'lru',
+        staleWhileRevalidateMs: 5,
+        random: () => 0.5,
       },
     ],
     anyKey: ['0.tier'],

@@ -122,7 +122,9 @@ describe('loading', () => {
       expect(await Promise.all([before, other])).toEqual(['old', 'as ever']);
       expect(await after[0]).toBe('new');
       expect(Object.fromEntries((await after[1]) as Map<string, unknown>)).toEqual({
-        ...{ a: 'new', b: 'as ever', c: 'new' },
+        a: 'new',
+        b: 'as ever',
+        c: 'new',
       });
       expect([cache.get('a'), cache.get('b'), cache.status().loads]).toEqual(['new', 'as ever', 4]);
     }

@@ -2,17 +2,24 @@ import { sweepValidation } from '@ds/internal/sweep';
 import * as cache from '../../src/index.ts';
 
 const options = (): object => ({
-  ...{ maxEntries: 3, maxWeight: 10, weigh: () => 1, ttlMs: 5, sliding: true, ttlJitter: 0.1 },
-  ...{ staleWhileRevalidateMs: 1, staleIfErrorMs: 1, earlyRefresh: 1, missingTtlMs: 1 },
-  ...{
-    refreshAheadMs: 1,
-    freeze: true,
-    finishAbandonedLoads: true,
-    loadTimeoutMs: 50,
-    policy: 'lru',
-    onRemove: () => {},
-    random: () => 0.5,
-  },
+  maxEntries: 3,
+  maxWeight: 10,
+  weigh: () => 1,
+  ttlMs: 5,
+  sliding: true,
+  ttlJitter: 0.1,
+  staleWhileRevalidateMs: 1,
+  staleIfErrorMs: 1,
+  earlyRefresh: 1,
+  missingTtlMs: 1,
+
+  refreshAheadMs: 1,
+  freeze: true,
+  finishAbandonedLoads: true,
+  loadTimeoutMs: 50,
+  policy: 'lru',
+  onRemove: () => {},
+  random: () => 0.5,
 });
 const key = { args: () => ['a'] };
 

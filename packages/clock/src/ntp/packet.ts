@@ -17,8 +17,16 @@ import { ClockError } from '../errors.ts';
 
 const PACKET_BYTES = 48;
 const AT = {
-  ...{ flags: 0, stratum: 1, precision: 3, rootDelay: 4, rootDispersion: 8, referenceId: 12 },
-  ...{ reference: 16, origin: 24, receive: 32, transmit: 40 },
+  flags: 0,
+  stratum: 1,
+  precision: 3,
+  rootDelay: 4,
+  rootDispersion: 8,
+  referenceId: 12,
+  reference: 16,
+  origin: 24,
+  receive: 32,
+  transmit: 40,
 } as const;
 
 const VERSION = 4;

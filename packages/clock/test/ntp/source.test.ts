@@ -18,7 +18,11 @@ function setUp(request: NtpRequest, options: Partial<NtpSourceOptions> = {}, wal
   const clock = new ManualClock({ wallMs });
   const asked: string[] = [];
   const source = ntpSource({
-    ...{ servers: ['a'], samples: 1, maxDriftPpm: 0, clock, ...options },
+    servers: ['a'],
+    samples: 1,
+    maxDriftPpm: 0,
+    clock,
+    ...options,
     request: (server, ...rest) => {
       asked.push(server);
       return request(server, ...rest);

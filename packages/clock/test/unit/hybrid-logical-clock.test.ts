@@ -46,7 +46,9 @@ describe('a hybrid logical clock', () => {
     expect(clock.now()).toEqual({ wallMs: 28_810_000, logical: 1 });
     expect(clock.receive({ wallMs: 10_100, logical: 0 }).logical).toBe(2);
     expect(clock.status()).toMatchObject({
-      ...{ aheadMs: 28_800_000, forwardJumps: 1, backwardJumps: 1 },
+      aheadMs: 28_800_000,
+      forwardJumps: 1,
+      backwardJumps: 1,
     });
     wall.setWall(28_810_001);
     expect(clock.now()).toEqual({ wallMs: 28_810_001, logical: 0 });

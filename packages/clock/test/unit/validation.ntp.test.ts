@@ -9,8 +9,13 @@ const { signal } = new AbortController();
 const options = (): ntp.NtpSourceOptions => ({
   servers: ['a'],
   request: async (_server, packet) => ntp.answerNtpRequest(packet, bounded()),
-  ...{ maxFalsetickers: 0, samples: 1, spacingMs: 1, timeoutMs: 1, maxDriftPpm: 1 },
-  ...{ clock: clock(), random: () => 0.5 },
+  maxFalsetickers: 0,
+  samples: 1,
+  spacingMs: 1,
+  timeoutMs: 1,
+  maxDriftPpm: 1,
+  clock: clock(),
+  random: () => 0.5,
 });
 
 sweepValidation(ntp, {

@@ -85,8 +85,11 @@ sweepValidation(clocks, {
   HybridLogicalClock: {
     args: () => [
       {
-        ...{ clock: clock(), maxOffsetMs: 500, refuseForwardJumps: true },
-        ...{ startAboveMs: 900, upperBoundMs: 9_000 },
+        clock: clock(),
+        maxOffsetMs: 500,
+        refuseForwardJumps: true,
+        startAboveMs: 900,
+        upperBoundMs: 9_000,
       },
     ],
     methods: {

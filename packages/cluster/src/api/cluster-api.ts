@@ -169,7 +169,9 @@ export abstract class ClusterApi implements ClusterHandle {
     };
     serviceContexts.set(this, this.#services);
     this.#acquirer = new LockAcquirer({
-      ...{ self, clock, random },
+      self,
+      clock,
+      random,
       execute: client.propose,
       lease: () => this.#heldLease(),
       due: (turn, signal) => this.due(turn, signal),

@@ -108,7 +108,11 @@ export async function restoreClusterOn(
 function soleVoter(self: string, random: () => number): Configuration {
   const id = 1 + Math.floor(random() * (2 ** 30 - 1));
   return {
-    ...{ voters: [self], outgoing: [], learners: [], learnersNext: [], votersNext: [] },
+    voters: [self],
+    outgoing: [],
+    learners: [],
+    learnersNext: [],
+    votersNext: [],
     autoLeave: false,
     group: id,
     places: { [self]: { disk: id, address: '', maxMessageBytes: 0 } },
@@ -128,7 +132,9 @@ async function appendDeletions(
 ): Promise<void> {
   for (let at = 0; at < keys.length; at += DELETIONS_PER_WRITE) {
     const entries = keys.slice(at, at + DELETIONS_PER_WRITE).map((key, i) => ({
-      ...{ index: base.index + 1 + at + i, term: base.term, kind: 'command' as const },
+      index: base.index + 1 + at + i,
+      term: base.term,
+      kind: 'command' as const,
       command: encodeCommand({ kind: 'delete', key }),
     }));
     log.write({ entries });

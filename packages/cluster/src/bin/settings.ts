@@ -147,7 +147,13 @@ async function settingsOf(given: Given): Promise<Settings> {
   const http = { host, port: port + HTTP_OFFSET };
   const merges = given.merges && (await importModule('merges', given.merges as string));
   const member = {
-    ...{ name, directory, self, members, zone, nonVoters, listen },
+    name,
+    directory,
+    self,
+    members,
+    zone,
+    nonVoters,
+    listen,
     key: keys[0],
     token: tokens.length > 0 ? tokens : undefined,
     tls: (tlsCert ?? tlsKey ?? tlsCa) ? { cert: tlsCert, key: tlsKey, ca: tlsCa } : undefined,

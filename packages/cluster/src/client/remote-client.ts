@@ -112,8 +112,11 @@ export class RemoteClient extends ClusterApi {
   protected openStore(request: StoreRequest, signal: AbortSignal): Promise<AnyStore> {
     const { ClientStores } = this.#storesModule!;
     this.#stores ??= new ClientStores({
-      ...{ transport: this.#transport, clock: this.#clock, random: this.#random },
-      ...{ servers: () => this.#servers, onProblem: this.#onProblem },
+      transport: this.#transport,
+      clock: this.#clock,
+      random: this.#random,
+      servers: () => this.#servers,
+      onProblem: this.#onProblem,
     });
     return this.#stores.store(request, signal);
   }
@@ -218,7 +221,10 @@ export class RemoteClient extends ClusterApi {
       return createKv({ guarantees, ...calls, close: async () => {} });
     }
     const kv = createRemoteKv({
-      ...{ transport, guarantees, clock: this.#clock, random: this.#random },
+      transport,
+      guarantees,
+      clock: this.#clock,
+      random: this.#random,
       servers: () => this.#servers,
     });
     const window = this.#kvWindow;

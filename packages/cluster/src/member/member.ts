@@ -113,7 +113,9 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
         query: (query) => readServer.answer(query),
         authorize: (command) => authorizeClient(machine, command),
       },
-      ...{ transport, clock, random },
+      transport,
+      clock,
+      random,
       ...(onProblem && { onProblem }),
     });
     super({ self: node.self, client, clock, random, leaseMs, onProblem });
@@ -132,7 +134,14 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
       if (leader !== undefined) client.setLeader(leader);
     });
     this.#lazyStores = new LazyStores({
-      ...{ ...parts.stores, node, machine, client, transport, clientTransport, clock, random },
+      ...parts.stores,
+      node,
+      machine,
+      client,
+      transport,
+      clientTransport,
+      clock,
+      random,
       lock: (lock, work, options) => this.lockUnchecked(lock, work, options),
       onProblem: (problem) => invokeSafely('cluster', onProblem ?? warn, problem),
     });
@@ -290,7 +299,8 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
   protected openJournal(clock: Clock): ClusterJournal {
     const { node, machine } = this.#parts;
     return openMemberJournal({
-      ...{ machine, clock },
+      machine,
+      clock,
       propose: (command, options) => this.apply(command, options),
       readIndex: async ({ signal }) =>
         this.whileOpen(signal, (signal) => node.readIndex({ signal })),

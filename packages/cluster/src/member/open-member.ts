@@ -76,14 +76,22 @@ export async function openMember(
   let admits: ((member: string) => boolean) | undefined;
   try {
     const replica = await openReplica({
-      ...{ self, clusterId: name, fileSystem, directory, random, ...options.log },
+      self,
+      clusterId: name,
+      fileSystem,
+      directory,
+      random,
+      ...options.log,
       openStore: (location) => openLsmStore({ ...options.store, ...location }),
       openMachine: (store) =>
         openCoordinationMachine({ store, apply: applyJournal, secondAllowance: TTL_ALLOWANCE }),
       raft: {
         mayJoin: (member) => admits?.(member) ?? false,
         deferredAppendIntervalMs: DEFERRED_APPEND_INTERVAL_MS,
-        ...{ followerApplyIntervalMs: FOLLOWER_APPLY_INTERVAL_MS, ...raft, members: voters, clock },
+        followerApplyIntervalMs: FOLLOWER_APPLY_INTERVAL_MS,
+        ...raft,
+        members: voters,
+        clock,
         ...(address === undefined
           ? { transport: withoutSetPeer(transport) }
           : { transport, address }),
@@ -104,27 +112,30 @@ export async function openMember(
       await closeNetwork();
     };
     return new Member({
-      ...{
-        node,
-        machine,
-        storeBytes: () => store.status().bytes,
-        transport,
-        clientTransport,
-        clock,
-        random,
-        leaseMs,
-        drainsOnClose: options.drainsOnClose,
-        onProblem,
-        closeResources,
-        nonVoters,
-      },
+      node,
+      machine,
+      storeBytes: () => store.status().bytes,
+      transport,
+      clientTransport,
+      clock,
+      random,
+      leaseMs,
+      drainsOnClose: options.drainsOnClose,
+      onProblem,
+      closeResources,
+      nonVoters,
       gate: options.gate,
       sharedStateModule: options.sharedStateModule,
       stores: {
-        ...{ name, members, fileSystem, removeTree, zone },
+        name,
+        members,
+        fileSystem,
+        removeTree,
+        zone,
         directory: `${fileSystem.resolve(directory)}/stores`,
         merges: new Map(Object.entries(merges)),
-        ...{ lsm: options.store, segmentBytes: options.log?.segmentBytes },
+        lsm: options.store,
+        segmentBytes: options.log?.segmentBytes,
         module: options.storesModule,
         diskChecked,
       },

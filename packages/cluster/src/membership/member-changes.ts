@@ -72,7 +72,9 @@ export class MemberChanges {
         get done(): boolean {
           return signal.aborted;
         },
-        ...{ uncertain: false, resolve, reject },
+        uncertain: false,
+        resolve,
+        reject,
       };
       this.#router.route(
         call,

@@ -183,7 +183,10 @@ export function checkDefinition(plain: unknown): Definition {
   demand(indexes.length <= MAX_INDEXES, `a store has at most ${MAX_INDEXES} indexes`);
   const policy = typeof conflicts === 'object' ? { merge: conflicts.merge } : conflicts;
   return {
-    ...{ topology, replicas, shards, engine },
+    topology,
+    replicas,
+    shards,
+    engine,
     ...(splitAt && { splitAt: [...splitAt] }),
     ...(partitionDelimiter !== undefined && { partitionDelimiter }),
     ...(topology === 'single-leader' && { mode: mode ?? 'semi-synchronous' }),

@@ -116,8 +116,12 @@ export class LazyStores {
       clientTransport &&
       new Requests({
         // It only serves, and so needs no random ids.
-        ...{ transport: clientTransport, clock, random: () => 0, name: CLIENT_CHANNEL },
-        ...{ decodeRequest: auxiliary(decodeText), decodeResponse: decodeText },
+        transport: clientTransport,
+        clock,
+        random: () => 0,
+        name: CLIENT_CHANNEL,
+        decodeRequest: auxiliary(decodeText),
+        decodeResponse: decodeText,
       });
     this.#clients?.serve(async (_from, request, { signal }) =>
       (await this.load()).answerClient(request, signal),

@@ -269,7 +269,10 @@ export function infoOf({
 }: StoreRecord): StoreInfo {
   const state = shards.some(isMoving) ? 'moving' : 'ready';
   return {
-    ...{ name, id, definition: checkDefinition(definition), state: isReady ? state : 'creating' },
+    name,
+    id,
+    definition: checkDefinition(definition),
+    state: isReady ? state : 'creating',
     shards: shards.map((each, shard) => ({
       shard,
       members: [...each.members],

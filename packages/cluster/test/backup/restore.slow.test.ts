@@ -150,7 +150,9 @@ describe('a restore', () => {
     const restore = (name: string, topology: StoreDefinition['topology'], more = {}) =>
       cluster.run(
         restoreStores(a, {
-          ...{ read: () => backup, rename: { carts: name }, definitions: { carts: { topology } } },
+          read: () => backup,
+          rename: { carts: name },
+          definitions: { carts: { topology } },
           ...more,
         }),
       );

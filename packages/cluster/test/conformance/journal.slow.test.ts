@@ -35,8 +35,15 @@ class Subject {
     const transport = this.#network.join(self);
     const clientTransport = this.#clientNetwork.join(self);
     const member = await openMember({
-      ...{ name: 'tested', self, members: NAMES, directory: 'data', clock: systemClock },
-      ...{ transport, clientTransport, fileSystem: disk.fileSystem(), onProblem: () => {} },
+      name: 'tested',
+      self,
+      members: NAMES,
+      directory: 'data',
+      clock: systemClock,
+      transport,
+      clientTransport,
+      fileSystem: disk.fileSystem(),
+      onProblem: () => {},
       // An election takes most of the time of a test.
       raft: { electionTimeoutMs: 150, heartbeatIntervalMs: 30 },
       closeNetwork: async () => {
@@ -76,7 +83,9 @@ class Subject {
 }
 
 const { uncovered } = journalConformance<Subject, never>({
-  ...{ describe, it, expect },
+  describe,
+  it,
+  expect,
   create: () => new Subject().open(),
   reopen: (subject) => subject.reopen(),
   crash: (subject) => subject.crash(),
@@ -117,7 +126,9 @@ class ClientSubject {
 
 describe('of a client', () => {
   journalConformance<ClientSubject, never>({
-    ...{ describe, it, expect },
+    describe,
+    it,
+    expect,
     create: () => new ClientSubject().open(),
     reopen: (subject) => subject.reopen(),
     crash: (subject) => subject.crash(),

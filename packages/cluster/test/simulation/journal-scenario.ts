@@ -113,8 +113,12 @@ class Life {
       return {
         appends: this.#answers.length - conflicts,
         fenced: all.filter(({ stream }) => stream === 'fenced').length,
-        ...{ repeated: this.#repeated, conflicts, removed: this.#removed },
-        ...{ crashes, partitions, events },
+        repeated: this.#repeated,
+        conflicts,
+        removed: this.#removed,
+        crashes,
+        partitions,
+        events,
       };
     } catch (error) {
       // Report the first violation.

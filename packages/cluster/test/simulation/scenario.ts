@@ -92,7 +92,10 @@ class Life {
         runs: this.#writes.length,
         holders: this.#tokens.size,
         lateWrites: this.#lateWrites,
-        ...{ crashes, pauses: paused, partitions, movedAfterLeaseMs },
+        crashes,
+        pauses: paused,
+        partitions,
+        movedAfterLeaseMs,
         events: world.counts().events,
       };
     } catch (error) {

@@ -17,8 +17,15 @@ function starter(
   return async (self) => {
     if (!disks.has(self)) disks.set(self, new MemoryFileSystem());
     const member = await openMember({
-      ...{ name: 'test', self, members, zone: self[0], directory: 'data', clock },
-      ...{ transport: network.join(self), fileSystem: disks.get(self)!, onProblem },
+      name: 'test',
+      self,
+      members,
+      zone: self[0],
+      directory: 'data',
+      clock,
+      transport: network.join(self),
+      fileSystem: disks.get(self)!,
+      onProblem,
     });
     onTestFinished(() => member.close());
     return member;

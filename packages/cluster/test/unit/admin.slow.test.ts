@@ -27,7 +27,8 @@ async function serve(options: admin.AdminHandlerOptions) {
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const post = (operation: string, secret: string, body = '{}'): Promise<Response> =>
     fetch(`${url}/admin/v1/${operation}`, {
-      ...{ method: 'POST', body },
+      method: 'POST',
+      body,
       headers: { authorization: `Bearer ${secret}` },
     });
   return { handler, url, post };

@@ -30,7 +30,10 @@ describe('the settings of a member', () => {
     });
     expect(settings).toEqual({
       member: {
-        ...{ name: 'shop', self: 'b', directory: join(directory, 'data'), key: secret('k') },
+        name: 'shop',
+        self: 'b',
+        directory: join(directory, 'data'),
+        key: secret('k'),
         members: { a: 'ws://a.example:7100', b: 'ws://b.example:7200' },
         nonVoters: ['b'],
       },

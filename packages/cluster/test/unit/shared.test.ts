@@ -20,7 +20,11 @@ async function openMember(environment: NodeEnvironment): Promise<Member> {
     cluster,
     cache: new ClusterCache({ ...common, maxEntries: 100, view: () => cluster.ring() }),
     limiter: new DistributedLimiter({
-      ...{ ...common, limit: 30, windowMs: 3_600_000, leaseMs: 2_000, whenUnavailable: 'deny' },
+      ...common,
+      limit: 30,
+      windowMs: 3_600_000,
+      leaseMs: 2_000,
+      whenUnavailable: 'deny',
       ownerOf: (key) => cluster.ring()?.ownerOf(key),
     }),
   };

@@ -8,7 +8,9 @@ it('a store() call that no member answers is reported with its cause and remedy'
   const [silent, transport] = [network.join('a'), network.join('client')];
   const problems: string[] = [];
   const stores = new ClientStores({
-    ...{ transport, clock, random: () => 0.5 },
+    transport,
+    clock,
+    random: () => 0.5,
     servers: () => ['a'],
     onProblem: (problem) => void problems.push(problem),
   });

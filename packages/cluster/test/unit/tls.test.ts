@@ -88,7 +88,11 @@ describe('an unusable configuration is rejected with a remedy:', () => {
   const address = 'wss://127.0.0.1:7100';
   const open = (tls: object | undefined, given = address) =>
     openCluster({
-      ...{ name: 'shop', self: 'a', key: KEY, directory: at('refused'), members: { a: given } },
+      name: 'shop',
+      self: 'a',
+      key: KEY,
+      directory: at('refused'),
+      members: { a: given },
       tls: tls as never,
     });
   const files = { ...tlsOf('a') };

@@ -12,12 +12,19 @@ it('an undecodable value crashes no reader and is returned as bytes', async () =
   const memberNetwork = new MemoryNetwork();
   const clientNetwork = new MemoryNetwork();
   const member = await openMember({
-    ...{ name: 'one', self: 'a', members: ['a'], clock: systemClock },
-    ...{ transport: memberNetwork.join('a'), clientTransport: clientNetwork.join('a') },
-    ...{ fileSystem: new MemoryFileSystem(), directory: 'data' },
+    name: 'one',
+    self: 'a',
+    members: ['a'],
+    clock: systemClock,
+    transport: memberNetwork.join('a'),
+    clientTransport: clientNetwork.join('a'),
+    fileSystem: new MemoryFileSystem(),
+    directory: 'data',
   });
   const client = new RemoteClient({
-    ...{ servers: ['a'], transport: clientNetwork.join('client/1'), clock: systemClock },
+    servers: ['a'],
+    transport: clientNetwork.join('client/1'),
+    clock: systemClock,
     onProblem: () => {},
   });
   const stranger = new RaftClient({ servers: ['a'], transport: clientNetwork.join('client/2') });

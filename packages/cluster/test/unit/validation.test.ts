@@ -21,8 +21,13 @@ let opened = 0;
 const token = 'a token of more than 32 characters';
 const members = { a: await freeAddress() };
 const served = await cluster.openCluster({
-  ...{ name: 'served', self: 'a', directory: join(data, 'served'), onProblem: () => {} },
-  ...{ members, token, key: 'a secret of more than 32 characters' },
+  name: 'served',
+  self: 'a',
+  directory: join(data, 'served'),
+  onProblem: () => {},
+  members,
+  token,
+  key: 'a secret of more than 32 characters',
 });
 afterAll(() => served.close());
 

@@ -81,7 +81,11 @@ export class Stranger {
     }
     const hasRanges = kind === 2 || kind === ERASE || kind === REVERT;
     return {
-      ...{ kind, event: 0, key, parent, ranges: hasRanges ? ranges : [] },
+      kind,
+      event: 0,
+      key,
+      parent,
+      ranges: hasRanges ? ranges : [],
       item: isAddressed ? this.#event() : NONE,
       isBefore: parent !== NONE && this.#random() < 0.5,
       target: [ENTER, 6, 8, MARK].includes(kind) ? this.#event() : NONE,

@@ -280,7 +280,10 @@ class Person {
     const last = visible[at + count - 1] as string;
     const isLoose = name === 'link' && value === null;
     this.#do({
-      ...{ do: 'mark', field, name, value },
+      do: 'mark',
+      field,
+      name,
+      value,
       from: isLoose
         ? { id: visible[at - 1] ?? '', side: 'behind' }
         : { id: visible[at] as string, side: 'before' },

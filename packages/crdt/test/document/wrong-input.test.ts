@@ -2,7 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { counter, Document, list, lww, map, richText } from '../../src/document.ts';
 
 const schema = {
-  ...{ todos: list({ title: '' }), settings: { size: 12 }, cart: map(''), votes: counter() },
+  todos: list({ title: '' }),
+  settings: { size: 12 },
+  cart: map(''),
+  votes: counter(),
   look: lww({}),
   note: richText({ bold: 'expand' }),
 };

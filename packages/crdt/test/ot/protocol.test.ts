@@ -29,7 +29,12 @@ function setUp(options: Partial<OtServerOptions> = {}, maxMessageBytes = 2 ** 20
   const errors: unknown[] = [];
   const serve = () => serveOt({ transport, journal, onError: (e) => errors.push(e), ...options });
   const rig = {
-    ...{ clock, network, journal, transport, errors, server: serve() },
+    clock,
+    network,
+    journal,
+    transport,
+    errors,
+    server: serve(),
     async open<V = string, O = TextOperation>(
       name: string,
       more: Partial<OtDocumentOptions<V, O>> = {},

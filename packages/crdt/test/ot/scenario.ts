@@ -58,8 +58,14 @@ export async function runOt(seed: number, setup: OtSetup = {}): Promise<OtRun> {
   };
   const openClient = async ({ transport, clock, random }: NodeEnvironment): Promise<void> => {
     const document = await openOtDocument({
-      ...{ transport, clock, random, id: 'notes', server: SERVER, type: clientType },
-      ...{ heartbeatIntervalMs: 150, timeoutMs: 2 * SETTLE_MS },
+      transport,
+      clock,
+      random,
+      id: 'notes',
+      server: SERVER,
+      type: clientType,
+      heartbeatIntervalMs: 150,
+      timeoutMs: 2 * SETTLE_MS,
     });
     documents.push(document);
     const type = (): void => {
@@ -79,8 +85,14 @@ export async function runOt(seed: number, setup: OtSetup = {}): Promise<OtRun> {
     const clients = ['a', 'b', 'c', 'd'].slice(0, 2 + (seed % 3));
     for (const id of clients) world.addNode(id, openClient);
     const storm = chaos(world, {
-      ...{ nodes: [SERVER], maxDown: 1, durationMs: CHAOS_MS, crashEveryMs: 400, downMs: 60 },
-      ...{ pauseEveryMs: 1_500, pauseMs: 100, partitionEveryMs: Number.POSITIVE_INFINITY },
+      nodes: [SERVER],
+      maxDown: 1,
+      durationMs: CHAOS_MS,
+      crashEveryMs: 400,
+      downMs: 60,
+      pauseEveryMs: 1_500,
+      pauseMs: 100,
+      partitionEveryMs: Number.POSITIVE_INFINITY,
     });
     const random = world.fork('partitions');
     for (let step = 0; step < 8; step += 1) {

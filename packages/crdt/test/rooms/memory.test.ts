@@ -220,7 +220,8 @@ describe('the memory of a server', () => {
           };
         },
       },
-      ...{ clock: testServer.clock, access: () => 'write' },
+      clock: testServer.clock,
+      access: () => 'write',
       store: {
         get: (key) => store.get(key),
         range: (bounds) => store.range(bounds),

@@ -88,7 +88,9 @@ describe('a room', () => {
     await other.rooms.close();
     other.clock.advance(1);
     const rooms = new Rooms({
-      ...{ transport: other.network.join('server2'), store, clock: other.clock },
+      transport: other.network.join('server2'),
+      store,
+      clock: other.clock,
       access: () => 'write',
     });
     const ben = other.page('a');

@@ -54,7 +54,10 @@ export async function runRooms(seed: number, store: Store = (disk) => disk): Pro
     copies += 1;
     const document = new Document({ replica: copies, schema, pruning });
     const room = joinRoom(document, {
-      ...{ name: 'room', transport: near(transport), clock, exchangeMs: EXCHANGE_MS },
+      name: 'room',
+      transport: near(transport),
+      clock,
+      exchangeMs: EXCHANGE_MS,
       presence: { name: self },
     });
     pages.set(self, { document, room });
@@ -100,7 +103,10 @@ export async function runRooms(seed: number, store: Store = (disk) => disk): Pro
     const means = Object.entries(faults.chaos).map(([name, ms]) => [name, ms / FAULT_RATE_FACTOR]);
     const storm = chaos(world, {
       ...Object.fromEntries(means),
-      ...{ nodes, maxDown: nodes.length, durationMs: CHAOS_MS, downMs: 100 },
+      nodes,
+      maxDown: nodes.length,
+      durationMs: CHAOS_MS,
+      downMs: 100,
     });
     await world.runFor(CHAOS_MS);
     storm.stop();

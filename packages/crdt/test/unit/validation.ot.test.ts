@@ -22,8 +22,15 @@ function clientOptions(): ot.OtDocumentOptions {
   const network = new MemoryNetwork();
   ot.serveOt({ transport: network.join('server'), journal: new MemoryJournal() });
   return {
-    ...{ transport: network.join('a'), id: 'a', server: 'server', type: ot.textType, signal },
-    ...{ heartbeatIntervalMs: 1_000, timeoutMs: 8_000, clock: hurriedClock(), random: Math.random },
+    transport: network.join('a'),
+    id: 'a',
+    server: 'server',
+    type: ot.textType,
+    signal,
+    heartbeatIntervalMs: 1_000,
+    timeoutMs: 8_000,
+    clock: hurriedClock(),
+    random: Math.random,
   };
 }
 
@@ -32,8 +39,12 @@ sweepValidation(ot, {
   serveOt: {
     args: () => [
       {
-        ...{ transport: new MemoryNetwork().join('a'), journal: new MemoryJournal() },
-        ...{ type: ot.textType, access: () => 'write', maxSessionsPerPeer: 1, onError: () => {} },
+        transport: new MemoryNetwork().join('a'),
+        journal: new MemoryJournal(),
+        type: ot.textType,
+        access: () => 'write',
+        maxSessionsPerPeer: 1,
+        onError: () => {},
       },
     ],
     anyKey: ['0.type'],
@@ -45,7 +56,10 @@ sweepValidation(ot, {
     methods: {
       submit: { args: () => [['a']] },
       flush: { args: () => [{ signal }] },
-      ...{ onChange: listener, onProblem: listener, status: none, close: none },
+      onChange: listener,
+      onProblem: listener,
+      status: none,
+      close: none,
     },
     close: (document: ot.OtDocument) => document.close(),
   },

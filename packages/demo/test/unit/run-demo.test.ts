@@ -36,7 +36,9 @@ it('passes the parsed options to the demo and uses its exit code', async () => {
   const options = { headless: true, json: false, port: 0, count: 12, name: 'x', loud: false };
   const out = expect.stringContaining(JSON.stringify(options));
   expect(await run(['--headless', '--count', '12', '--name', 'x'])).toEqual({
-    ...{ code: 7, out, error: '' },
+    code: 7,
+    out,
+    error: '',
   });
 });
 

@@ -231,7 +231,8 @@ it('names are measured in stored bytes, so that none is rejected later', async (
   const named = projection(longest, { of: all, initialValue: 0, project });
   const problems: unknown[] = [];
   const events = await openEventStore({
-    ...{ store: new MemoryStore(), projections: [named] },
+    store: new MemoryStore(),
+    projections: [named],
     onProblem: (problem) => problems.push(problem),
   });
   const id = 'ü'.repeat(64);

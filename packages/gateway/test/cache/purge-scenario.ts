@@ -40,7 +40,11 @@ export async function runPurges(
   function start({ transport, clock, random }: NodeEnvironment) {
     const trusted: Trusted = new Map();
     const options: PurgeLogOptions = {
-      ...{ transport, clock, random, capacity: 3, gateways: () => NAMES },
+      transport,
+      clock,
+      random,
+      capacity: 3,
+      gateways: () => NAMES,
       apply({ value }) {
         applied += 1;
         trusted.delete(value);

@@ -64,8 +64,10 @@ const texts = validator<readonly (string | null)[]>(
 const STATE_FIELDS = {
   checkpoint: { consumer: required(shortWord), position: required(count), category: categoryName },
   watermarks: {
-    ...{ category: categoryName, position: count },
-    ...{ removed: required(count), forgotten: required(count) },
+    category: categoryName,
+    position: count,
+    removed: required(count),
+    forgotten: required(count),
   },
   entry: { key: required(base64), value: required(base64) },
   row: { table: required(shortWord), values: required(texts) },

@@ -125,7 +125,11 @@ function decodeRecord(reader: ByteReader): JournalRecord {
     decoder.decode(reader.prefixed()),
   );
   return {
-    ...{ position, stream, version, type, recordedAt },
+    position,
+    stream,
+    version,
+    type,
+    recordedAt,
     data: data.length > 0 ? data[0] : reader.prefixed().slice(),
     metadata: metadata === 0 ? undefined : metadata,
     id: id === 0 ? undefined : id,

@@ -19,7 +19,9 @@ const KINDS = {
 
 describe.each(Object.entries(KINDS))('%s', (_, open) => {
   journalConformance<Subject, never>({
-    ...{ describe, it, expect },
+    describe,
+    it,
+    expect,
     create() {
       const member = new OneMember();
       const journal: Journal<never> = open(member);

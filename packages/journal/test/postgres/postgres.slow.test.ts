@@ -41,7 +41,11 @@ describeWithPostgres('in PostgreSQL', () => {
   }
 
   const { uncovered } = journalConformance<Subject, pg.PoolClient>({
-    ...{ describe, it, expect, create, steps: 150 },
+    describe,
+    it,
+    expect,
+    create,
+    steps: 150,
     awaitsWith: true,
     ownNumbers: {
       add: async (client, name, amount) => {
@@ -348,7 +352,9 @@ describeWithPostgres('in PostgreSQL', () => {
     const place = `postgres://postgres@${encodeURIComponent(server.folder)}/postgres`;
     const run = (args: readonly string[], input?: string): string =>
       execFileSync(process.execPath, [join(folder, 'bin.mjs'), ...args], {
-        ...{ cwd: source('.'), encoding: 'utf8', input },
+        cwd: source('.'),
+        encoding: 'utf8',
+        input,
       });
     run(['import', place], lines.join('\n'));
     expect(run(['streams', place, '--reverse'])).toMatch(/^a {2}3000 /);

@@ -20,7 +20,9 @@ export function newPool(host: string, max = 20): pg.Pool {
 export async function openSubject(host: string, schema: string): Promise<Subject> {
   const pool = newPool(host);
   const subject: Subject = {
-    ...{ pool, schema, journal: await openPostgresJournal<pg.PoolClient>({ pool, schema }) },
+    pool,
+    schema,
+    journal: await openPostgresJournal<pg.PoolClient>({ pool, schema }),
     async close() {
       await subject.journal.close();
       await pool.end();

@@ -31,7 +31,10 @@ async function overSockets(): Promise<[near: Transport, far: Transport]> {
 for (const [name, connect] of Object.entries({ inMemory, overSockets })) {
   describe(`a journal in another process, ${name}`, () => {
     journalConformance<Subject, never>({
-      ...{ describe, it, expect, steps: 200 },
+      describe,
+      it,
+      expect,
+      steps: 200,
       async create() {
         const [near, far] = await connect();
         const served = await openJournal({ store: new MemoryStore() });
@@ -95,8 +98,11 @@ it('the readers of a peer are limited, regardless of their ids, and end when it 
   });
   using _ = serveJournal({ journal: counting, transport: network.join('near') });
   const requests = new Requests<unknown, unknown>({
-    ...{ transport: network.join('hostile'), clock: systemClock, name: 'journal' },
-    ...{ decodeRequest: (plain) => plain, decodeResponse: (plain) => plain },
+    transport: network.join('hostile'),
+    clock: systemClock,
+    name: 'journal',
+    decodeRequest: (plain) => plain,
+    decodeResponse: (plain) => plain,
   });
   const read = (id: number) =>
     requests.request('near', ['read', id, { follow: true }, 1], { timeoutMs: 60_000, wait: true });

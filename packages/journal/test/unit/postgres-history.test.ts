@@ -5,7 +5,11 @@ import { continuation, History, isInGap, type Observed } from '../../src/postgre
 const SEEN = { position: 10, recordedAt: 500 };
 const INTACT: Observed = {
   ...SEEN,
-  ...{ run: 'a', isStandby: false, nowMs: 900, askedAt: 500, epoch: { run: 'a', gaps: [] } },
+  run: 'a',
+  isStandby: false,
+  nowMs: 900,
+  askedAt: 500,
+  epoch: { run: 'a', gaps: [] },
 };
 
 it.each<[string, Partial<Observed>, number]>([

@@ -161,7 +161,11 @@ class Client {
     this.#timeoutMs = timeoutMs;
     this.#maxMessageBytes = messageBytesOf(who, transport);
     this.failover = new Failover({
-      ...{ transport, name, clock, random, timeoutMs },
+      transport,
+      name,
+      clock,
+      random,
+      timeoutMs,
       servers: typeof given === 'function' ? given : () => first,
       verify: (server, welcome) => this.#verify(server, welcome),
     });
@@ -304,7 +308,9 @@ class Client {
     const id = randomId(this.#random);
     const waitMs = Math.ceil(Math.min(MAX_POLL_MS, this.#timeoutMs / 6));
     const poll = (page: number): RemoteCall<{ server: NodeId; found: WatchPage | undefined }> => ({
-      ...{ isWrite: false, signal, bookmark: undefined },
+      isWrite: false,
+      signal,
+      bookmark: undefined,
       request: () => [POLL, id, page, prefix, this.#maxMessageBytes, waitMs],
       decode: (body, server) => ({ server, found: decodeChanges(body) }),
     });
@@ -327,7 +333,9 @@ class Client {
       throw error;
     } finally {
       const unwatch: RemoteCall<void> = {
-        ...{ isWrite: false, signal: undefined, bookmark: undefined },
+        isWrite: false,
+        signal: undefined,
+        bookmark: undefined,
         request: () => [UNWATCH, id],
         decode: () => {},
       };

@@ -97,10 +97,14 @@ export class Failover {
       framesName === undefined
         ? undefined
         : new CallChannel({
-            ...{ transport, clock, random, name: framesName },
+            transport,
+            clock,
+            random,
+            name: framesName,
             ...FRAME_FORMAT,
             client: {
-              ...{ maxPending: MAX_PENDING, tickMs: 100 },
+              maxPending: MAX_PENDING,
+              tickMs: 100,
               errorOf: ({ code, message }) => new TransportError(code, message),
             },
           });
@@ -129,7 +133,9 @@ export class Failover {
   /** A server of 0.3.0 reports nothing. */
   health(signal: AbortSignal | undefined): Promise<KvHealth> {
     const call: RemoteCall<KvHealth> = {
-      ...{ isWrite: false, signal, bookmark: undefined },
+      isWrite: false,
+      signal,
+      bookmark: undefined,
       request: () => [HEALTH],
       decode: decodeHealth,
     };
@@ -293,7 +299,9 @@ export class Failover {
     const messageBytes = messageBytesOf('connectKv', this.#options.transport);
     return resolveReferences(body, (id, offset) => {
       const piece: RemoteCall<unknown> = {
-        ...{ isWrite: false, signal, bookmark: undefined },
+        isWrite: false,
+        signal,
+        bookmark: undefined,
         request: () => [PIECE, id, offset, messageBytes],
         decode: (bytes) => bytes,
       };
@@ -307,7 +315,9 @@ export class Failover {
     if (known !== undefined) return known;
     const { timeoutMs, servers, verify } = this.#options;
     const call: RemoteCall<Welcome> = {
-      ...{ isWrite: false, signal: undefined, bookmark: undefined },
+      isWrite: false,
+      signal: undefined,
+      bookmark: undefined,
       request: () => [HELLO, PROTOCOL_VERSION, this.#client],
       decode: decodeWelcome,
     };

@@ -251,8 +251,15 @@ export function decodeWelcome(plain: unknown): Welcome {
   const [reads, acks, atomic, conflicts, conditions, watch, ...limits] = fields;
   const [maxKeyBytes, maxBatchBytes, maxBatchWrites] = limits;
   const guarantees = {
-    ...{ reads, acks, atomic, conflicts, conditions, watch },
-    ...{ maxKeyBytes, maxBatchBytes, maxBatchWrites },
+    reads,
+    acks,
+    atomic,
+    conflicts,
+    conditions,
+    watch,
+    maxKeyBytes,
+    maxBatchBytes,
+    maxBatchWrites,
     ...(isExtended && flagsOf(Object(all[3]))),
   };
   const hasFrames = all[4] === true && positive(Number(session));

@@ -155,7 +155,10 @@ class Server implements KvServer {
     this.#large = new LargeEntries(clock, instance);
     this.#watches = new ServedWatches(kv, clock, instance);
     this.#requests = openRequests({
-      ...{ transport, name, clock, random },
+      transport,
+      name,
+      clock,
+      random,
       // `MAX_CALLS` is enforced after deduplication, so that a rejected write stays rejected.
       maxServing: Number.MAX_SAFE_INTEGER,
     });
@@ -165,7 +168,10 @@ class Server implements KvServer {
       framesName === undefined
         ? undefined
         : new CallChannel({
-            ...{ transport, clock, random, name: framesName },
+            transport,
+            clock,
+            random,
+            name: framesName,
             ...FRAME_FORMAT,
             server: {
               serve: (from, [id, request]) =>

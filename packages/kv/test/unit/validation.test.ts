@@ -140,7 +140,10 @@ sweepValidation(etcd, {
     args: () => [
       {
         endpoints: [`http://127.0.0.1:${(gateway.address() as AddressInfo).port}`],
-        ...{ prefix: 'a/', timeoutMs: 10_000, maxTxnOps: 128, maxRequestBytes: 1_000_000 },
+        prefix: 'a/',
+        timeoutMs: 10_000,
+        maxTxnOps: 128,
+        maxRequestBytes: 1_000_000,
       },
     ],
     close: (kv: exported.Kv) => kv.close(),

@@ -14,8 +14,14 @@ const MARKER = 'private-marker';
 async function publishMarker(sdk: Sdk): Promise<void> {
   const error = new Error(MARKER, { cause: MARKER });
   const facts = {
-    ...{ key: new TextEncoder().encode(MARKER), keys: [MARKER], value: MARKER, error },
-    ...{ stream: MARKER, sagaId: MARKER, problem: error, member: { metadata: MARKER } },
+    key: new TextEncoder().encode(MARKER),
+    keys: [MARKER],
+    value: MARKER,
+    error,
+    stream: MARKER,
+    sagaId: MARKER,
+    problem: error,
+    member: { metadata: MARKER },
   };
   await sdk.inSpan(async () => {
     for (const name of Object.keys(EVENTS))

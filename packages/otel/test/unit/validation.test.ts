@@ -6,8 +6,11 @@ sweepValidation(otel, {
   instrument: {
     args: () => [
       {
-        ...{ includeKeys: true, includeErrorMessages: true, includeBaggage: true },
-        ...{ requireParentSpan: false, clock: Object.create(systemClock) },
+        includeKeys: true,
+        includeErrorMessages: true,
+        includeBaggage: true,
+        requireParentSpan: false,
+        clock: Object.create(systemClock),
       },
     ],
     close: (telemetry: otel.Telemetry) => telemetry.close(),

@@ -86,7 +86,10 @@ export function newIdentity(
   random: () => number,
 ): IdentityRecord {
   return {
-    ...{ format: 1, kind, self, members },
+    format: 1,
+    kind,
+    self,
+    members,
     disk: randomId(random).toString(36),
     installation: null,
     standing: 'intact',

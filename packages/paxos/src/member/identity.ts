@@ -49,8 +49,15 @@ export interface Hello extends Pick<IdentityRecord, 'members' | 'disk' | 'instal
 }
 
 const HELLO = record({
-  ...{ protocol: among(1), members: list(text), disk: text, installation: optional(text) },
-  ...{ boot: positive, echo: natural, isIntact: flag, isFull: flag, progress: natural },
+  protocol: among(1),
+  members: list(text),
+  disk: text,
+  installation: optional(text),
+  boot: positive,
+  echo: natural,
+  isIntact: flag,
+  isFull: flag,
+  progress: natural,
   watermark: tuple(natural, natural),
 });
 
@@ -168,7 +175,11 @@ export class Identity {
     const { members, disk, installation, standing, watermarks } = this.#record;
     for (const to of receivers.filter((id) => this.#others.includes(id))) {
       this.#options.send(to, {
-        ...{ protocol: 1, members, disk, installation, boot: this.#options.boot },
+        protocol: 1,
+        members,
+        disk,
+        installation,
+        boot: this.#options.boot,
         echo: this.#boots.get(to) ?? 0,
         isIntact: standing === 'intact',
         isFull: this.#options.disk.space.isFull,

@@ -93,7 +93,8 @@ export class Member<Message extends { readonly type: string }> {
     this.#waiters = new Waiters(clock);
     const record = claimIdentity(store, { kind: protocol.kind, self, members, random });
     this.disk = new Disk({
-      ...{ store, clock },
+      store,
+      clock,
       onChange: () => {
         this.identity.greet();
         this.#changed();
@@ -101,7 +102,10 @@ export class Member<Message extends { readonly type: string }> {
       onFailure: (error) => this.fail(error),
     });
     this.identity = new Identity({
-      ...{ self, record, disk: this.disk, boot: randomId(random) },
+      self,
+      record,
+      disk: this.disk,
+      boot: randomId(random),
       send: (to, hello) => this.#hellos?.isClosed() === false && this.#hellos.send(to, hello),
       onChange: () => this.#changed(),
     });

@@ -25,7 +25,11 @@ export class Calls {
     const { transport, clock, random } = member;
     this.#member = member;
     this.#channel = new CallChannel<Call, Result>({
-      ...{ transport, clock, random, name: `${member.name}/calls`, measure: measurePlain },
+      transport,
+      clock,
+      random,
+      name: `${member.name}/calls`,
+      measure: measurePlain,
       decode: callDecoder(tuple(positive, natural, REQUEST), tuple(positive, RESPONSE)),
       identity: { protocol: 1, cluster: member.name },
       client: {

@@ -45,7 +45,11 @@ export class Replica {
     const catchUp = new CatchUp(member, log, calls, timing.electionTimeoutMs);
     const queue = new CommandQueue(member, log);
     const election = new BullyElection({
-      ...{ transport, members, clock, ...timing, name: `${member.name}/bully` },
+      transport,
+      members,
+      clock,
+      ...timing,
+      name: `${member.name}/bully`,
       canLead: () => this.#canLead(),
     });
     const isNominated = (): boolean => election.leader === self;

@@ -10,9 +10,15 @@ for (const [role, self, ...others] of [
 ] as const) {
   kvConformance({ describe, it }, `Multi-Paxos, on the ${role}`, {
     guarantees: {
-      ...{ reads: ['linearizable', 'session', 'stale'], acks: ['quorum'], atomic: 'store' },
-      ...{ conflicts: 'none', conditions: true, watch: true },
-      ...{ maxKeyBytes: 1024, maxBatchBytes: 998_520, maxBatchWrites: 1000 },
+      reads: ['linearizable', 'session', 'stale'],
+      acks: ['quorum'],
+      atomic: 'store',
+      conflicts: 'none',
+      conditions: true,
+      watch: true,
+      maxKeyBytes: 1024,
+      maxBatchBytes: 998_520,
+      maxBatchWrites: 1000,
     },
     async open() {
       // The suite's own code continues within the nodes' events, where it may use the host.

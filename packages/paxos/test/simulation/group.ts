@@ -72,9 +72,17 @@ export class Group<Handle extends { status(): PaxosStatus }> {
     const [rare, often] = [durationMs / 2, durationMs / 4];
     const nemesis = chaos(world, {
       maxDown: this.members.length,
-      ...{ crashEveryMs: rare, blackoutEveryMs: 2 * durationMs, downMs: often / 4 },
-      ...{ partitionEveryMs: often, partitionMs: often, pauseEveryMs: rare, pauseMs: often },
-      ...{ clogEveryMs: often, slowDiskEveryMs: rare, spellMs: often / 2, clockEveryMs: rare },
+      crashEveryMs: rare,
+      blackoutEveryMs: 2 * durationMs,
+      downMs: often / 4,
+      partitionEveryMs: often,
+      partitionMs: often,
+      pauseEveryMs: rare,
+      pauseMs: often,
+      clogEveryMs: often,
+      slowDiskEveryMs: rare,
+      spellMs: often / 2,
+      clockEveryMs: rare,
     });
     // Always the same member, so that a majority of the disks stays intact.
     const unlucky = drawOne(random, this.members);

@@ -66,7 +66,9 @@ export class Specification {
   tap(transport: Transport, name: string): Transport {
     const { self, maxMessageBytes } = transport;
     return {
-      ...{ self, maxMessageBytes, onPeer: (listener) => transport.onPeer(listener) },
+      self,
+      maxMessageBytes,
+      onPeer: (listener) => transport.onPeer(listener),
       channel: (opened, decode) => {
         const channel = transport.channel(opened, decode);
         if (opened !== name) return channel;

@@ -182,7 +182,11 @@ class RaftBackend {
     this.#ownClient = client
       ? undefined
       : new RaftClient({
-          ...{ servers: [node.self], member: node, transport, clock, random },
+          servers: [node.self],
+          member: node,
+          transport,
+          clock,
+          random,
           channelName: CHANNEL,
           timeoutMs: Math.min(2_000, timeoutMs / 2),
           // Callers learn of an outage from their timeouts.

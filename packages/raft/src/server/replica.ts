@@ -117,7 +117,10 @@ export async function openReplicaWith<Machine extends StateMachine, Node extends
     const node = await openNode({
       ...options.raft,
       ...(random && { random }),
-      ...{ self, clusterId, log, machine },
+      self,
+      clusterId,
+      log,
+      machine,
     });
     return { node, machine, log, store };
   } catch (error) {
@@ -182,7 +185,10 @@ async function openStorage(options: ReplicaOptions): Promise<Storage> {
   argument('openStore: the result', store, storeKind);
   try {
     const log = await openRaftLog({
-      ...{ fileSystem, directory: logDirectoryOf(options), self, clusterId },
+      fileSystem,
+      directory: logDirectoryOf(options),
+      self,
+      clusterId,
       ...(segmentBytes !== undefined && { segmentBytes }),
     });
     const close = async (): Promise<void> => {

@@ -20,16 +20,16 @@ async function openGroup(first: 'leader' | 'follower', namespace: string) {
       const transport = network.join(self);
       const machine = await openCoordinationMachine({ store: new MemoryStore() });
       const node = await openRaftNode({
-        ...{
-          self,
-          members: MEMBERS,
-          clusterId: 'kv',
-          transport,
-          machine,
-          clock,
-          log: new MemoryRaftLog(),
-        },
-        ...{ electionTimeoutMs: 250, heartbeatIntervalMs: 25, onProblem: () => {} },
+        self,
+        members: MEMBERS,
+        clusterId: 'kv',
+        transport,
+        machine,
+        clock,
+        log: new MemoryRaftLog(),
+        electionTimeoutMs: 250,
+        heartbeatIntervalMs: 25,
+        onProblem: () => {},
       });
       const kv = createRaftKv({ node, machine, transport, clock, namespace, timeoutMs: 1_500 });
       return { self, node, kv };

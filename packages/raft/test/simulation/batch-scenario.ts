@@ -42,9 +42,14 @@ export async function runBatches(seed: number): Promise<{ proposals: number; bat
 
   async function runClient({ self, transport, clock, random }: NodeEnvironment): Promise<void> {
     const client = new RaftClient({
-      ...{ servers: MEMBERS, clock, random, timeoutMs: 200, onProblem: () => {} },
+      servers: MEMBERS,
+      clock,
+      random,
+      timeoutMs: 200,
+      onProblem: () => {},
       transport: {
-        ...{ self, maxMessageBytes: CLIENT_MESSAGE_BYTES },
+        self,
+        maxMessageBytes: CLIENT_MESSAGE_BYTES,
         channel(name, decode) {
           return transport.channel(name, (plain) => {
             const body = (plain as unknown[])[2];
@@ -104,10 +109,18 @@ async function openMember(environment: NodeEnvironment, disk: StoreDisk) {
   const log = await openRaftLog({ fileSystem, directory: 'raft', segmentBytes: 8192, ...identity });
   const machine = await openKvStateMachine({ store: await disk.open(clock, random), apply });
   const node = await openRaftNode({
-    ...{ ...identity, ...ports, log, machine, members: MEMBERS, onProblem: () => {} },
-    ...{ electionTimeoutMs: 100, heartbeatIntervalMs: 20, followerApplyIntervalMs: 10 },
+    ...identity,
+    ...ports,
+    log,
+    machine,
+    members: MEMBERS,
+    onProblem: () => {},
+    electionTimeoutMs: 100,
+    heartbeatIntervalMs: 20,
+    followerApplyIntervalMs: 10,
     deferredAppendIntervalMs: 10,
-    ...{ snapshotEveryEntries: 40, compactionTailEntries: 3 },
+    snapshotEveryEntries: 40,
+    compactionTailEntries: 3,
   });
   serveClients({ node, ...ports, query: (query) => query });
   return node;

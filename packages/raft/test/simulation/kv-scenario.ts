@@ -43,7 +43,10 @@ export async function runKv(seed: number): Promise<string[]> {
       world.addNode(`client${first}`, (environment) => {
         const { self, transport, clock, random } = environment;
         const kv = createRemoteKv({
-          ...{ transport, clock, random, timeoutMs: 500 },
+          transport,
+          clock,
+          random,
+          timeoutMs: 500,
           servers: [...MEMBERS.slice(first), ...MEMBERS.slice(0, first)],
           guarantees: raftKvGuarantees(transport.maxMessageBytes, NAMESPACE),
         });
@@ -90,9 +93,16 @@ async function openMember(environment: NodeEnvironment, disk: StoreDisk) {
   const log = await openRaftLog({ fileSystem, directory: 'raft', segmentBytes: 8192, ...identity });
   const machine = await openCoordinationMachine({ store: await disk.open(clock, random) });
   const node = await openRaftNode({
-    ...{ ...identity, ...ports, log, machine, members: MEMBERS, onProblem: () => {} },
-    ...{ electionTimeoutMs: 100, heartbeatIntervalMs: 20 },
-    ...{ snapshotEveryEntries: 20, compactionTailEntries: 3 },
+    ...identity,
+    ...ports,
+    log,
+    machine,
+    members: MEMBERS,
+    onProblem: () => {},
+    electionTimeoutMs: 100,
+    heartbeatIntervalMs: 20,
+    snapshotEveryEntries: 20,
+    compactionTailEntries: 3,
   });
   serveKv(createRaftKv({ node, machine, ...ports, namespace: NAMESPACE, timeoutMs: 200 }), ports);
   return node;

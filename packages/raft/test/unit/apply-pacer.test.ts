@@ -19,9 +19,17 @@ async function start() {
         apply: (_, command) => command,
       });
       const node = await openRaftNode({
-        ...{ self, members, clusterId: 'test', transport: network.join(self), clock, machine },
-        ...{ log: new MemoryRaftLog(), random: () => (i + 1) / 4, onProblem: () => {} },
-        ...{ electionTimeoutMs: 4_000, heartbeatIntervalMs: 2_000 },
+        self,
+        members,
+        clusterId: 'test',
+        transport: network.join(self),
+        clock,
+        machine,
+        log: new MemoryRaftLog(),
+        random: () => (i + 1) / 4,
+        onProblem: () => {},
+        electionTimeoutMs: 4_000,
+        heartbeatIntervalMs: 2_000,
         followerApplyIntervalMs: INTERVAL_MS,
       });
       return { node, machine };

@@ -151,7 +151,9 @@ describe('a client', () => {
     const network = new MemoryNetwork({ clock });
     let rejected = 0;
     const earlier = new Requests<unknown[], unknown>({
-      ...{ transport: network.join('a'), clock, name: 'raft-client' },
+      transport: network.join('a'),
+      clock,
+      name: 'raft-client',
       decodeResponse: (plain) => plain,
       decodeRequest(plain) {
         if ((plain as [number, number])[1] < 3) return plain as unknown[];
@@ -214,7 +216,9 @@ describe('a client', () => {
     const leader = service.leader();
     const proxied: string[] = [];
     serveClients({
-      ...{ node: service.nodes.get(leader)!, transport: network.join('proxy'), clock },
+      node: service.nodes.get(leader)!,
+      transport: network.join('proxy'),
+      clock,
       query: (query) => query,
       authorize: (command) => void proxied.push(text(command)),
     });

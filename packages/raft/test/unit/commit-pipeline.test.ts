@@ -35,7 +35,13 @@ async function member(
   });
   const transport = Object.assign(network.join(self), { flush: () => note('sends') });
   return openRaftNode({
-    ...{ self, members: MEMBERS, clusterId: 'test', transport, clock, log, machine },
+    self,
+    members: MEMBERS,
+    clusterId: 'test',
+    transport,
+    clock,
+    log,
+    machine,
     electionPriority: self === 'a' ? 1 : 0,
   });
 }

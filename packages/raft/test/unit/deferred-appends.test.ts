@@ -26,9 +26,17 @@ async function start(options: Partial<RaftNodeOptions> = {}, voters = 3) {
         apply: (_, command) => command,
       });
       const node = await openRaftNode({
-        ...{ self, members, clusterId: 'test', transport: network.join(self), clock, machine },
-        ...{ log, random: () => (i + 1) / (voters + 1), onProblem: () => {} },
-        ...{ electionTimeoutMs: 4_000, heartbeatIntervalMs: 2_000 },
+        self,
+        members,
+        clusterId: 'test',
+        transport: network.join(self),
+        clock,
+        machine,
+        log,
+        random: () => (i + 1) / (voters + 1),
+        onProblem: () => {},
+        electionTimeoutMs: 4_000,
+        heartbeatIntervalMs: 2_000,
         deferredAppendIntervalMs: INTERVAL_MS,
         ...options,
       });

@@ -39,7 +39,11 @@ async function lifetimeMs(intervalMs: number, isWrapped = false): Promise<number
   const machine = await openCoordinationMachine({ store: new MemoryStore() });
   if (isWrapped) Object.assign(machine, { opened: undefined });
   await using node = await openRaftNode({
-    ...{ self: 'a', members: ['a'], clusterId: 'test', clock, machine },
+    self: 'a',
+    members: ['a'],
+    clusterId: 'test',
+    clock,
+    machine,
     transport: new MemoryNetwork({ clock }).join('a'),
     log: new MemoryRaftLog(),
   });
@@ -114,7 +118,11 @@ it('a lease takes only its own keys with it on a store that ignores `prefix`', a
   const clock = new ManualClock();
   const machine = await openCoordinationMachine({ store: new EarlierStore() });
   await using node = await openRaftNode({
-    ...{ self: 'a', members: ['a'], clusterId: 'test', clock, machine },
+    self: 'a',
+    members: ['a'],
+    clusterId: 'test',
+    clock,
+    machine,
     transport: new MemoryNetwork({ clock }).join('a'),
     log: new MemoryRaftLog(),
   });
@@ -142,7 +150,12 @@ it('deprecated exports, options and status fields still work', async () => {
   const clock = new ManualClock();
   const transport = new MemoryNetwork({ clock }).join('a');
   await using member = await openRaftNode({
-    ...{ self: 'a', members: ['a', 'b'], clusterId: 'test', clock, transport, foundAlone: true },
+    self: 'a',
+    members: ['a', 'b'],
+    clusterId: 'test',
+    clock,
+    transport,
+    foundAlone: true,
     log: new MemoryRaftLog(),
     machine: await openStoreMachine({ store: new MemoryStore(), apply: (_, command) => command }),
   });

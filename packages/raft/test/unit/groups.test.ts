@@ -31,7 +31,11 @@ async function start(names: string[], timeoutMs?: number, wrapFirst = (first: Tr
   const fault = { isOn: false };
   const createHost = (i: number) =>
     createRaftGroups({
-      ...{ clusterId: 'test', transport: transports[i]!, clock, random, onProblem: () => {} },
+      clusterId: 'test',
+      transport: transports[i]!,
+      clock,
+      random,
+      onProblem: () => {},
       fileSystem: failingSharedSyncs(disks[i]!.fileSystem(), () => i === 0 && fault.isOn),
       directory: '/groups',
       timeoutMs,

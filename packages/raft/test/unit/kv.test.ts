@@ -11,8 +11,15 @@ async function open(members = ['a'], timeoutMs = 60_000) {
   const transport = new MemoryNetwork().join('a');
   const machine = await openCoordinationMachine({ store: new MemoryStore() });
   const node = await openRaftNode({
-    ...{ self: 'a', members, clusterId: 'kv', transport, machine, log: new MemoryRaftLog() },
-    ...{ electionTimeoutMs: 20, heartbeatIntervalMs: 5, onProblem: () => {} },
+    self: 'a',
+    members,
+    clusterId: 'kv',
+    transport,
+    machine,
+    log: new MemoryRaftLog(),
+    electionTimeoutMs: 20,
+    heartbeatIntervalMs: 5,
+    onProblem: () => {},
   });
   const kv = createRaftKv({ node, machine, transport, namespace: 'm', timeoutMs });
   onTestFinished(() => kv.close().then(() => node.close()));

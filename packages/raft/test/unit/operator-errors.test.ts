@@ -83,8 +83,10 @@ it.each([
 ])('it does so also when it was restarted meanwhile, and %s', async (_, commands) => {
   const hosts = new Hosts();
   const [kept, own] = [1, 2].map(() => ({
-    ...{ log: new MemoryRaftLog(), store: new MemoryStore() },
-    ...{ snapshotEveryEntries: 10, compactionTailEntries: 0 },
+    log: new MemoryRaftLog(),
+    store: new MemoryStore(),
+    snapshotEveryEntries: 10,
+    compactionTailEntries: 0,
   }));
   const first = await hosts.open('a', ['a'], kept);
   await hosts.leader(first);

@@ -62,7 +62,9 @@ it('a replica that fails to open releases its log and store', async () => {
   const store = new MemoryStore();
   const close = vi.spyOn(store, 'close');
   const opening = openReplica({
-    ...{ ...identity, directory: '/a', openStore: async () => store },
+    ...identity,
+    directory: '/a',
+    openStore: async () => store,
     openMachine: () => Promise.reject(new Error('no state machine')),
     raft: { members: ['a'], transport: new MemoryNetwork().join('a') },
   });

@@ -154,7 +154,10 @@ sweepValidation(coordination, {
 });
 
 const replica = (): server.ReplicaOptions => ({
-  ...{ self: 'a', clusterId: 'validation', fileSystem: new MemoryFileSystem(), directory: '/a' },
+  self: 'a',
+  clusterId: 'validation',
+  fileSystem: new MemoryFileSystem(),
+  directory: '/a',
   openStore: async () => new MemoryStore(),
 });
 const opening = (): server.OpenReplicaOptions<raft.StateMachine> => ({
@@ -194,8 +197,11 @@ sweepValidation(kv, {
   createRaftGroups: {
     args: () => [
       {
-        ...{ clusterId: 'app', transport: transport(), clock: new ManualClock() },
-        ...{ fileSystem: new MemoryFileSystem(), directory: '/groups' },
+        clusterId: 'app',
+        transport: transport(),
+        clock: new ManualClock(),
+        fileSystem: new MemoryFileSystem(),
+        directory: '/groups',
         openStore: async () => new MemoryStore(),
       },
     ],

@@ -144,7 +144,11 @@ class Group {
     const { limit, windowMs, burst, newOwner } = this.#story.rule;
     const limiter = new DistributedLimiter(
       {
-        ...{ limit, windowMs, burst, newOwner, random },
+        limit,
+        windowMs,
+        burst,
+        newOwner,
+        random,
         leaseMs: LEASE_MS,
         timeoutMs: 400,
         transport: tap(transport, this.wire),

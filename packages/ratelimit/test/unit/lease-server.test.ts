@@ -12,8 +12,13 @@ function owner() {
   const clock = new ManualClock();
   const buckets = new RateLimiter({ limit: 10, per: 'hour', clock });
   const lender = new LeaseServer({
-    ...{ buckets, burst: 10, refillPerMs: 10 / 3_600_000, leaseMs: 500 },
-    ...{ startsEmpty: false, firstLease: 100, rules: leaseRules },
+    buckets,
+    burst: 10,
+    refillPerMs: 10 / 3_600_000,
+    leaseMs: 500,
+    startsEmpty: false,
+    firstLease: 100,
+    rules: leaseRules,
   });
   const wish = (need: number, epoch = 1) => {
     const asked = { key: KEY, epoch, serial: 1, need, waiting: need, want: need };

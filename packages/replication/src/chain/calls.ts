@@ -51,7 +51,12 @@ export class Calls {
     const { transport, cluster, clock, random, timeoutMs, name } = node.settings;
     this.#node = node;
     this.#forwarding = new Forwarding({
-      ...{ transport, cluster, clock, random, timeoutMs, name },
+      transport,
+      cluster,
+      clock,
+      random,
+      timeoutMs,
+      name,
       serve: {
         get: (key, call) => this.get(key, call, false),
         range: (page, call) => this.range(page, call, false),
@@ -59,8 +64,12 @@ export class Calls {
       },
     });
     this.#queries = new Requests({
-      ...{ transport, clock, random, name: `${name}/tail` },
-      ...{ decodeRequest: decodeCount, decodeResponse: decodeCount },
+      transport,
+      clock,
+      random,
+      name: `${name}/tail`,
+      decodeRequest: decodeCount,
+      decodeResponse: decodeCount,
     });
     this.#queries.serve((_, epoch) => {
       if (epoch === node.view?.epoch && node.isLeased && node.isCommitting()) {

@@ -103,7 +103,12 @@ export class ChainNode {
       },
     });
     this.#shipping = new Shipping({
-      ...{ log, transport, cluster, clock, random, name },
+      log,
+      transport,
+      cluster,
+      clock,
+      random,
+      name,
       accepts: (from, epoch) => this.accepts(from, epoch),
       epoch: () => this.view?.epoch ?? 0,
       followsCommit: false,
@@ -351,11 +356,16 @@ export class ChainNode {
     const isHolder = view?.members[indexOf(view, this.self.id)]?.replica === this.self.replica;
     this.heartbeats.send({
       history: log.history ?? '',
-      ...{ chain, epoch: view?.epoch ?? 0, leased: this.isLeased },
-      ...{ position: isHolder ? log.last.position : 0, committed: isHolder ? log.committed : 0 },
+      chain,
+      epoch: view?.epoch ?? 0,
+      leased: this.isLeased,
+      position: isHolder ? log.last.position : 0,
+      committed: isHolder ? log.committed : 0,
       disk: {
-        ...{ last: log.last, commit: log.idAt(log.committed) },
-        ...{ memberSince: this.#memberSince, isFull: log.isFull },
+        last: log.last,
+        commit: log.idAt(log.committed),
+        memberSince: this.#memberSince,
+        isFull: log.isFull,
       },
     });
   }

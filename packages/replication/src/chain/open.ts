@@ -35,7 +35,12 @@ export async function openChain(options: ChainOptions): Promise<Chain> {
   checkMessageSize(transport);
   let node!: ChainNode;
   const log = await openReplicaLog({
-    ...{ store, cluster, kind: 'chain', clock, random, maxLogBytes },
+    store,
+    cluster,
+    kind: 'chain',
+    clock,
+    random,
+    maxLogBytes,
     isUnacknowledged: (epoch) => node.isUnacknowledged(epoch),
   });
   let recovery: Recovery;
@@ -57,7 +62,10 @@ export async function openChain(options: ChainOptions): Promise<Chain> {
       causalReads: true,
       consistentPrefix: true,
       acks: ['all'],
-      ...{ atomic: 'store', conflicts: 'none', conditions: true, watch: true },
+      atomic: 'store',
+      conflicts: 'none',
+      conditions: true,
+      watch: true,
       ...limitsOf(transport, log),
     },
     get: (key, call) => calls.get(key, call),

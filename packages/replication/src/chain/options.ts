@@ -123,7 +123,14 @@ export function settingsOf(options: ChainOptions): Settings {
     throw new KvError('KV_UNSUPPORTED', message);
   }
   return {
-    ...{ cluster, transport, store, authority, random, leaseMs, failureTimeoutMs, minNodes },
+    cluster,
+    transport,
+    store,
+    authority,
+    random,
+    leaseMs,
+    failureTimeoutMs,
+    minNodes,
     self: transport.self,
     nodes: [...nodes],
     viewKey: options.viewKey ?? `ds.chain/${cluster}`,

@@ -65,8 +65,12 @@ export class Recovery {
     const { transport, clock, random, name } = node.settings;
     this.#node = node;
     this.#requests = new Requests({
-      ...{ transport, clock, random, name: `${name}/recovery` },
-      ...{ decodeRequest: decodeCount, decodeResponse: decodeNodeReport },
+      transport,
+      clock,
+      random,
+      name: `${name}/recovery`,
+      decodeRequest: decodeCount,
+      decodeResponse: decodeNodeReport,
     });
     this.#requests.serve(() => this.#report());
   }
@@ -168,7 +172,11 @@ export class Recovery {
     const { view, log, authority, index, isLeased, self, knownNodes, knownEpoch } = this.#node;
     const hasCopy = log.ready && !log.isDisposable && !log.failure;
     return {
-      ...{ chain: authority.chain ?? '', self, epoch: knownEpoch, nodes: knownNodes, isLeased },
+      chain: authority.chain ?? '',
+      self,
+      epoch: knownEpoch,
+      nodes: knownNodes,
+      isLeased,
       isMember: index >= 0 && view?.epoch === knownEpoch,
       last: hasCopy ? log.last : { epoch: 0, position: 0 },
     };

@@ -46,9 +46,21 @@ export function emptyMetadata(): Omit<
   'configuration' | 'node' | 'replicaId' | 'membership'
 > {
   return {
-    ...{ generation: 0, fenced: 0, cleaned: '', stamp: 0, peers: [] },
-    ...{ rebuilding: false, lostData: false, completeThrough: 0, joining: '', loss: '' },
-    ...{ keys: 0, tombstones: 0, hints: 0, hintBytes: 0, setAside: 0 },
+    generation: 0,
+    fenced: 0,
+    cleaned: '',
+    stamp: 0,
+    peers: [],
+    rebuilding: false,
+    lostData: false,
+    completeThrough: 0,
+    joining: '',
+    loss: '',
+    keys: 0,
+    tombstones: 0,
+    hints: 0,
+    hintBytes: 0,
+    setAside: 0,
   };
 }
 

@@ -75,8 +75,12 @@ export class Forwarding {
     this.#options = options;
     this.#waiters = new Waiters(clock);
     this.#channel = new CallChannel({
-      ...{ transport, clock, random, name: `${name}/forward` },
-      ...{ decode: decodeForwarding, measure: measurePlain },
+      transport,
+      clock,
+      random,
+      name: `${name}/forward`,
+      decode: decodeForwarding,
+      measure: measurePlain,
       identity: { protocol: FORWARDING_PROTOCOL, cluster },
       client: { maxPending: MAX_CALLS, tickMs: Math.min(100, timeoutMs / 4), errorOf },
       server: { serve: (from, call) => this.#serve(from, call), substitute },

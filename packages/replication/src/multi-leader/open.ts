@@ -172,7 +172,9 @@ async function start(settings: Settings, release: () => void): Promise<MultiLead
   const storeId = `multi-leader:${settings.cluster}`;
   const marksOf = (bookmark: Bookmark | undefined): Mark[] =>
     [...(bookmark?.positions(storeId) ?? [])].map(([source, at]) => ({
-      ...{ source, writer: at.position, stamp: at.epoch },
+      source,
+      writer: at.position,
+      stamp: at.epoch,
     }));
 
   /** Replaces the writes in a bookmark with later ones that imply them, so it stays small. */
@@ -201,10 +203,17 @@ async function start(settings: Settings, release: () => void): Promise<MultiLead
   const backend: KvBackend = {
     namespace: settings.cluster,
     guarantees: {
-      ...{ reads: ['session', 'stale'], acks: ['one'], atomic: 'key' },
-      ...{ causalReads: true, consistentPrefix: true },
-      ...{ conflicts: replica.resolution.kind, conditions: false, watch: true },
-      ...{ maxKeyBytes: MAX_KEY_BYTES, maxBatchBytes: settings.batchBytes, maxBatchWrites: 1 },
+      reads: ['session', 'stale'],
+      acks: ['one'],
+      atomic: 'key',
+      causalReads: true,
+      consistentPrefix: true,
+      conflicts: replica.resolution.kind,
+      conditions: false,
+      watch: true,
+      maxKeyBytes: MAX_KEY_BYTES,
+      maxBatchBytes: settings.batchBytes,
+      maxBatchWrites: 1,
     },
     get(given, call) {
       const key = tableKey(DATA, given);
@@ -304,14 +313,18 @@ async function start(settings: Settings, release: () => void): Promise<MultiLead
       if (replica.failure) state = 'failed';
       if (replica.closing.signal.aborted) state = 'closed';
       return {
-        ...{ state, neighbors: linked.map(neighborStatus), gone: [...replica.gone] },
-        ...{ keys, writers, archivedWriters: replica.vector.size - writers, logBytes },
-        ...{
-          snapshots: links.snapshots,
-          error,
-          installationId,
-          problems: problemsOf(replica, peers),
-        },
+        state,
+        neighbors: linked.map(neighborStatus),
+        gone: [...replica.gone],
+        keys,
+        writers,
+        archivedWriters: replica.vector.size - writers,
+        logBytes,
+
+        snapshots: links.snapshots,
+        error,
+        installationId,
+        problems: problemsOf(replica, peers),
       };
     },
   });

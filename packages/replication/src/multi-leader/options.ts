@@ -126,7 +126,13 @@ export function settingsOf(options: MultiLeaderOptions): Settings {
   const batchBytes = Math.floor(roomBytes / 8);
   const kind = typeof conflicts === 'string' ? conflicts : 'merge';
   return {
-    ...{ cluster, transport, store, conflicts, timeoutMs, random, batchBytes },
+    cluster,
+    transport,
+    store,
+    conflicts,
+    timeoutMs,
+    random,
+    batchBytes,
     self: transport.self,
     installationId: options.installationId,
     neighbors: [...options.neighbors],

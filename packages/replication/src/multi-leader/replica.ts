@@ -104,8 +104,15 @@ export class Replica {
       floor = [],
       ...stored
     }: StoredMetadata = readMetadata(settings) ?? {
-      ...{ configuration, node: self, replica: this.#randomId() },
-      ...{ logStart: 0, logEnd: 0, logBytes: 0, keys: 0, left: false, installing: null },
+      configuration,
+      node: self,
+      replica: this.#randomId(),
+      logStart: 0,
+      logEnd: 0,
+      logBytes: 0,
+      keys: 0,
+      left: false,
+      installing: null,
     };
     this.metadata = { ...stored, installationId: stored.installationId ?? settings.installationId };
     this.#migration = rowsOf(vector, floor);

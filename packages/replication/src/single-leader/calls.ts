@@ -34,7 +34,12 @@ export class Calls {
     const { transport, cluster, clock, random, timeoutMs, name } = node.settings;
     this.#node = node;
     this.forwarding = new Forwarding({
-      ...{ transport, cluster, clock, random, timeoutMs, name },
+      transport,
+      cluster,
+      clock,
+      random,
+      timeoutMs,
+      name,
       serve: this.backend(false),
       // The caller may read its write next, so its node learns of the commit without delay.
       onWritten: (from) => node.leadership?.feeds.get(from)?.wake(),

@@ -103,8 +103,14 @@ const voters: Shape = (value) => {
 const CONFIGURATION = { voters, resumes: optional(text), disks: absentOr(list(tuple(text, text))) };
 const report = record({
   ...CONFIGURATION,
-  ...{ replicaId: text, history: optional(text), promised: natural, ready: flag, voting: flag },
-  ...{ epoch: natural, position: natural, token: natural },
+  replicaId: text,
+  history: optional(text),
+  promised: natural,
+  ready: flag,
+  voting: flag,
+  epoch: natural,
+  position: natural,
+  token: natural,
   role: among('manual', 'lock', 'appointed', 'candidate', 'follower'),
   disk: among('ok', 'full', 'stalled'),
 });

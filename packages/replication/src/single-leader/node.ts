@@ -206,8 +206,12 @@ export class LocalNode {
       log.last.position,
     ];
     return {
-      ...{ ...this.configuration, promised, voting, ready: log.ready },
-      ...{ epoch, position },
+      ...this.configuration,
+      promised,
+      voting,
+      ready: log.ready,
+      epoch,
+      position,
       replicaId: log.replicaId,
       history: log.history ?? null,
       role: leadership?.promotion ?? (this.isCampaigning ? 'candidate' : 'follower'),

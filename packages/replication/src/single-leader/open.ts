@@ -72,7 +72,12 @@ export async function openSingleLeader(options: SingleLeaderOptions): Promise<Si
   }
   const follower = new Follower(node);
   const shipping = new Shipping({
-    ...{ log, transport, cluster, clock, random, name },
+    log,
+    transport,
+    cluster,
+    clock,
+    random,
+    name,
     heartbeatIntervalMs: tickMs,
     timeoutMs: settings.silenceMs,
     accepts: (from, epoch) => follower.accepts(from, epoch),
@@ -148,7 +153,10 @@ export async function openSingleLeader(options: SingleLeaderOptions): Promise<Si
     causalReads: true,
     consistentPrefix: true,
     acks: isAsynchronous ? ['one'] : ['quorum', 'all'],
-    ...{ atomic: 'store', conflicts: 'none', conditions: true, watch: true },
+    atomic: 'store',
+    conflicts: 'none',
+    conditions: true,
+    watch: true,
     ...limits,
     ...(isAsynchronous && { lossyFailover: true }),
   };
@@ -228,7 +236,9 @@ function statusOf(node: LocalNode, shipping: Shipping): SingleLeaderStatus {
   if (leadership || node.isCampaigning) role = leadership?.isServing ? 'leader' : 'candidate';
   const feeds = [...(leadership?.feeds.values() ?? [])];
   return {
-    ...{ role, leader, replicas },
+    role,
+    leader,
+    replicas,
     installationId: log.history,
     epoch: node.promised,
     position: log.last.position,

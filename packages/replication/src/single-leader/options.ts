@@ -59,7 +59,13 @@ export function settingsOf(options: SingleLeaderOptions): Settings {
     throw new RangeError(`leader must be one of the replicas [${replicas}], got '${leader}'`);
   }
   return {
-    ...{ cluster, transport, store, replicas, leader, timeoutMs, random },
+    cluster,
+    transport,
+    store,
+    replicas,
+    leader,
+    timeoutMs,
+    random,
     self: transport.self,
     quorums: new Quorums(mode, writeQuorum),
     maxLogBytes: options.maxLogBytes ?? 64 * 2 ** 20,

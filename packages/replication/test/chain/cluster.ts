@@ -8,9 +8,15 @@ export const AUTHORITY = 'authority';
 export const LEASE_MS = 200;
 const WITHIN_MS = 20_000;
 const AUTHORITY_GUARANTEES: Guarantees = {
-  ...{ reads: ['linearizable', 'session', 'stale'], acks: ['quorum', 'all', 'one'] },
-  ...{ atomic: 'store', conflicts: 'none' },
-  ...{ conditions: true, watch: true, maxKeyBytes: 512, maxBatchBytes: 8192, maxBatchWrites: 1 },
+  reads: ['linearizable', 'session', 'stale'],
+  acks: ['quorum', 'all', 'one'],
+  atomic: 'store',
+  conflicts: 'none',
+  conditions: true,
+  watch: true,
+  maxKeyBytes: 512,
+  maxBatchBytes: 8192,
+  maxBatchWrites: 1,
 };
 
 export class SimulatedChain {
@@ -47,12 +53,23 @@ export class SimulatedChain {
     this.world.addNode(id, (environment) => {
       const { transport, clock, random } = environment;
       const authority = createRemoteKv({
-        ...{ transport, clock, random, timeoutMs: LEASE_MS },
-        ...{ servers: [AUTHORITY], guarantees: AUTHORITY_GUARANTEES },
+        transport,
+        clock,
+        random,
+        timeoutMs: LEASE_MS,
+        servers: [AUTHORITY],
+        guarantees: AUTHORITY_GUARANTEES,
       });
       return openChain({
-        ...{ cluster: 'simulated', transport, clock, random, authority, nodes: this.#nodes },
-        ...{ store: this.#store(environment, this.#syncMs), leaseMs: LEASE_MS, timeoutMs: 2_000 },
+        cluster: 'simulated',
+        transport,
+        clock,
+        random,
+        authority,
+        nodes: this.#nodes,
+        store: this.#store(environment, this.#syncMs),
+        leaseMs: LEASE_MS,
+        timeoutMs: 2_000,
         ...this.#options(id),
       });
     });

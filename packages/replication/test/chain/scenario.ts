@@ -44,7 +44,9 @@ export async function runChain(seed: number): Promise<ChainRun> {
   };
   const world = new World({ seed, network, maxEvents: 500_000 });
   const options = {
-    ...{ maxClockDrift: MAX_DRIFT, timeoutMs: 600, leaseMs: drawOne(random, [300, 500]) },
+    maxClockDrift: MAX_DRIFT,
+    timeoutMs: 600,
+    leaseMs: drawOne(random, [300, 500]),
     // A timeout below the lease removes nodes that still serve reads.
     failureTimeoutMs: drawOne(random, [240, 400]),
     maxLogBytes: drawOne(random, [1_024, 2 ** 20]),
@@ -58,9 +60,13 @@ export async function runChain(seed: number): Promise<ChainRun> {
     await world.runFor(drawOne(random, [0, 200, 200]));
     const nemesis = chaos(world, {
       ...faults.chaos,
-      ...{ crashEveryMs: drawOne(random, [700, 2_000, 8_000]), downMs: drawOne(random, [30, 500]) },
-      ...{ partitionEveryMs: drawOne(random, [1_000, 3_000]), partitionMs: 700 },
-      ...{ crashInDiskCall: 0, durationMs: CHAOS_MS, maxDriftPpm },
+      crashEveryMs: drawOne(random, [700, 2_000, 8_000]),
+      downMs: drawOne(random, [30, 500]),
+      partitionEveryMs: drawOne(random, [1_000, 3_000]),
+      partitionMs: 700,
+      crashInDiskCall: 0,
+      durationMs: CHAOS_MS,
+      maxDriftPpm,
     });
     const pace = world.fork('pace');
     const endMs = world.now + CHAOS_MS;
@@ -90,7 +96,10 @@ export async function runChain(seed: number): Promise<ChainRun> {
     nemesis.stop();
     world.heal();
     world.configureNetwork({
-      ...{ delay: { kind: 'constant', ms: 1 }, loss: 0, duplicate: 0, reorder: 0 },
+      delay: { kind: 'constant', ms: 1 },
+      loss: 0,
+      duplicate: 0,
+      reorder: 0,
       bytesPerMs: Number.POSITIVE_INFINITY,
     });
     // Calls in progress finish.
@@ -108,7 +117,11 @@ export async function runChain(seed: number): Promise<ChainRun> {
     const { events, crashes, partitions } = world.counts();
     const statuses = ids.map((id) => cluster.node(id).status());
     return {
-      ...{ events, crashes, partitions, ...counts, ...clients.counts },
+      events,
+      crashes,
+      partitions,
+      ...counts,
+      ...clients.counts,
       reorderedChains: Number(`${statuses[0]!.nodes}` !== `${ids}`),
       dirtyReads: statuses.reduce((sum, { dirtyReads }) => sum + dirtyReads, 0),
     };

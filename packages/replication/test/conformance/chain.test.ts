@@ -8,8 +8,13 @@ kvConformance({ describe, it }, 'chain', {
   guarantees: {
     reads: ['linearizable', 'session', 'stale'],
     acks: ['all'],
-    ...{ atomic: 'store', conflicts: 'none', conditions: true, watch: true },
-    ...{ maxKeyBytes: 1024, maxBatchBytes: 524_288, maxBatchWrites: 1000 },
+    atomic: 'store',
+    conflicts: 'none',
+    conditions: true,
+    watch: true,
+    maxKeyBytes: 1024,
+    maxBatchBytes: 524_288,
+    maxBatchWrites: 1000,
   },
   async open() {
     // The suite's own code continues within the nodes' events, where it may use the host.

@@ -11,8 +11,13 @@ for (const conflicts of ['siblings', 'merge', 'last-wins'] as const) {
     guarantees: {
       reads: ['quorum', 'stale'],
       acks: ['quorum', 'all', 'one'],
-      ...{ atomic: 'key', conflicts, conditions: false, watch: false },
-      ...{ maxKeyBytes: 1024, maxBatchBytes: 122_880, maxBatchWrites: 1 },
+      atomic: 'key',
+      conflicts,
+      conditions: false,
+      watch: false,
+      maxKeyBytes: 1024,
+      maxBatchBytes: 122_880,
+      maxBatchWrites: 1,
     },
     merge: { a: 'x', b: 'y', merged: 'x,y' },
     async open() {

@@ -15,9 +15,15 @@ const CASES = [
 for (const [conflicts, layout] of CASES) {
   kvConformance({ describe, it }, `multi-leader, ${conflicts}, ${layout.name}`, {
     guarantees: {
-      ...{ reads: ['session', 'stale'], acks: ['one'] },
-      ...{ atomic: 'key', conflicts, conditions: false, watch: true },
-      ...{ maxKeyBytes: 1024, maxBatchBytes: 131_072, maxBatchWrites: 1 },
+      reads: ['session', 'stale'],
+      acks: ['one'],
+      atomic: 'key',
+      conflicts,
+      conditions: false,
+      watch: true,
+      maxKeyBytes: 1024,
+      maxBatchBytes: 131_072,
+      maxBatchWrites: 1,
     },
     merge: { a: 'x', b: 'y', merged: 'x,y' },
     async open() {

@@ -16,8 +16,13 @@ for (const [mode, leader] of SUBJECTS) {
     guarantees: {
       reads: isAsynchronous ? ['session', 'stale'] : ['linearizable', 'session', 'stale'],
       acks: isAsynchronous ? ['one'] : ['quorum', 'all'],
-      ...{ atomic: 'store', conflicts: 'none', conditions: true, watch: true },
-      ...{ maxKeyBytes: 1024, maxBatchBytes: 524_288, maxBatchWrites: 1000 },
+      atomic: 'store',
+      conflicts: 'none',
+      conditions: true,
+      watch: true,
+      maxKeyBytes: 1024,
+      maxBatchBytes: 524_288,
+      maxBatchWrites: 1000,
     },
     async open() {
       const cluster = new LeaderCluster('abc', { mode, leader });

@@ -35,7 +35,8 @@ export async function runMultiLeader(seed: number): Promise<MultiLeaderRun> {
   try {
     const options = {
       conflicts: conflicts === 'merge' ? UNION : conflicts,
-      ...{ timeoutMs: 1_000, maxLogBytes: drawOne(random, [200, 1_000, 2 ** 20]) },
+      timeoutMs: 1_000,
+      maxLogBytes: drawOne(random, [200, 1_000, 2 ** 20]),
       ...(home && { home }),
     };
     const cluster = new SimulatedLeaders(world, {
@@ -54,9 +55,12 @@ export async function runMultiLeader(seed: number): Promise<MultiLeaderRun> {
 
     const nemesis = chaos(world, {
       ...faults.chaos,
-      ...{ crashEveryMs: drawOne(random, [300, 1_000, 4_000]), downMs: 300 },
-      ...{ partitionEveryMs: drawOne(random, [700, 1_500, 4_000]), partitionMs: 700 },
-      ...{ crashInDiskCall: 0, durationMs: CHAOS_MS },
+      crashEveryMs: drawOne(random, [300, 1_000, 4_000]),
+      downMs: 300,
+      partitionEveryMs: drawOne(random, [700, 1_500, 4_000]),
+      partitionMs: 700,
+      crashInDiskCall: 0,
+      durationMs: CHAOS_MS,
     });
     const pace = world.fork('pace');
     const endMs = world.now + CHAOS_MS;
@@ -71,8 +75,11 @@ export async function runMultiLeader(seed: number): Promise<MultiLeaderRun> {
     await world.runFor(CHAOS_MS);
     nemesis.stop();
     world.configureNetwork({
-      ...{ delay: { kind: 'constant', ms: 1 }, bytesPerMs: Number.POSITIVE_INFINITY },
-      ...{ loss: 0, duplicate: 0, reorder: 0 },
+      delay: { kind: 'constant', ms: 1 },
+      bytesPerMs: Number.POSITIVE_INFINITY,
+      loss: 0,
+      duplicate: 0,
+      reorder: 0,
     });
     if (workload.failure !== undefined) throw workload.failure;
 

@@ -15,7 +15,12 @@ const HEARTBEAT = {
   disk,
 };
 const REPORT = {
-  ...{ chain: 'c', epoch: 2, nodes: ['a'], isMember: true, isLeased: false, last },
+  chain: 'c',
+  epoch: 2,
+  nodes: ['a'],
+  isMember: true,
+  isLeased: false,
+  last,
   self: { id: 'a', replica: 'r', incarnation: 'i', leaseMs: 1 },
 };
 

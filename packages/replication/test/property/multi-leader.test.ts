@@ -20,7 +20,10 @@ import {
 
 const natural = fc.maxSafeNat();
 const change = fc.record({
-  ...{ writer: natural, replica: natural, sequence: natural, stamp: natural },
+  writer: natural,
+  replica: natural,
+  sequence: natural,
+  stamp: natural,
   key: fc.uint8Array({ minLength: 1 }).map((key) => tableKey(DATA, key)),
   replaces: fc.array(fc.record({ writer: natural, stamp: natural }), { maxLength: 3 }),
   value: fc.option(fc.uint8Array(), { nil: undefined }),

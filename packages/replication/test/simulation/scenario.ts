@@ -57,9 +57,12 @@ export async function runLeaderless(
 
     const nemesis = chaos(world, {
       ...faults.chaos,
-      ...{ crashEveryMs: drawOne(random, [400, 1_000, 4_000]), downMs: 300 },
-      ...{ partitionEveryMs: drawOne(random, [700, 1_500, 4_000]), partitionMs: 500 },
-      ...{ crashInDiskCall: 0, durationMs: CHAOS_MS },
+      crashEveryMs: drawOne(random, [400, 1_000, 4_000]),
+      downMs: 300,
+      partitionEveryMs: drawOne(random, [700, 1_500, 4_000]),
+      partitionMs: 500,
+      crashInDiskCall: 0,
+      durationMs: CHAOS_MS,
     });
     const pace = world.fork('pace');
     const endMs = world.now + CHAOS_MS;
@@ -117,7 +120,10 @@ function drawOptions(random: Random, conflicts: Conflicts) {
     [1, 3],
   ] as const);
   return {
-    ...{ replicas: 3, readQuorum, writeQuorum, timeoutMs: 400 },
+    replicas: 3,
+    readQuorum,
+    writeQuorum,
+    timeoutMs: 400,
     conflicts: conflicts === 'merge' ? UNION : conflicts,
     antiEntropyIntervalMs: drawOne(random, [300, 1_000]),
     maxHintBytes: drawOne(random, [0, 100, 100_000, 100_000]),

@@ -99,8 +99,11 @@ export class Workload {
     const id = type === 'put' ? ++this.#lastId : undefined;
     const replaces = isCausal && (context?.ids ?? (type === 'put' && []));
     const write: WriteRecord = {
-      ...{ id, replaces: replaces || 'visible', outcome: 'possible' },
-      ...{ start: this.#tick(), end: Number.POSITIVE_INFINITY },
+      id,
+      replaces: replaces || 'visible',
+      outcome: 'possible',
+      start: this.#tick(),
+      end: Number.POSITIVE_INFINITY,
     };
     this.#writes.get(key)!.push(write);
     const options = { ack, ...(isCausal && context && { replaces: context.version }) } as const;

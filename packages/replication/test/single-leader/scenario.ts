@@ -45,9 +45,12 @@ export async function runSingleLeader(seed: number): Promise<SingleLeaderRun> {
 
     const nemesis = chaos(world, {
       ...faults.chaos,
-      ...{ crashEveryMs: drawOne(random, [400, 1_500, 6_000]), downMs: 200 },
-      ...{ partitionEveryMs: drawOne(random, [700, 2_000, 6_000]), partitionMs: 400 },
-      ...{ maxDown: drawOne(random, [1, 1, deployment.ids.length]), durationMs: CHAOS_MS },
+      crashEveryMs: drawOne(random, [400, 1_500, 6_000]),
+      downMs: 200,
+      partitionEveryMs: drawOne(random, [700, 2_000, 6_000]),
+      partitionMs: 400,
+      maxDown: drawOne(random, [1, 1, deployment.ids.length]),
+      durationMs: CHAOS_MS,
       crashInDiskCall: deployment.settings.engines ? 0.3 : 0,
     });
     const endMs = world.now + CHAOS_MS;
@@ -76,7 +79,10 @@ export async function runSingleLeader(seed: number): Promise<SingleLeaderRun> {
     const listed = await checkLostWrites(deployment, workload, final, operator.unlistedBefore);
     const { events, crashes, partitions } = world.counts();
     return {
-      ...{ events, crashes, partitions, listedLostWrites: listed },
+      events,
+      crashes,
+      partitions,
+      listedLostWrites: listed,
       undecidedHistories: Number(!isDecided),
       ...workload.counts,
       ...workload.ledger.unprotected,
@@ -94,7 +100,10 @@ export function drawDeployment(seed: number): DeploymentOptions {
   const voters = drawOne(random, mode === 'synchronous' ? [2, 3] : [2, 3, 3, 3, 4]);
   const nodes = NODES.slice(0, voters + drawOne(random, [0, 1]));
   return {
-    ...{ mode, nodes, replicas: nodes.slice(0, voters), timeoutMs: 400 },
+    mode,
+    nodes,
+    replicas: nodes.slice(0, voters),
+    timeoutMs: 400,
     ...(random() < 0.5 && { leader: 'n1' }),
     ...(mode === 'semi-synchronous' && voters === 4 && random() < 0.5 && { writeQuorum: 2 }),
     // A small log makes a follower that was away take a snapshot.

@@ -81,8 +81,11 @@ export class Workload {
       return { type: 'put', value: String(id), ...common };
     });
     const record: WriteRecord = {
-      ...{ id, changes: new Map(writes.map(({ key, type }) => [key, type])) },
-      ...{ start: this.tick(), end: Number.POSITIVE_INFINITY, outcome: 'uncertain' },
+      id,
+      changes: new Map(writes.map(({ key, type }) => [key, type])),
+      start: this.tick(),
+      end: Number.POSITIVE_INFINITY,
+      outcome: 'uncertain',
       after: session && stateOf(session),
     };
     this.ledger.writes.push(record);

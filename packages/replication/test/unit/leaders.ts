@@ -48,8 +48,13 @@ export class Leaders {
     };
     try {
       const kv = await openMultiLeader({
-        ...{ cluster: 'test', transport, clock, random, timeoutMs: 1000 },
-        ...{ store: this.stores.get(id)!, neighbors: [...neighbors] },
+        cluster: 'test',
+        transport,
+        clock,
+        random,
+        timeoutMs: 1000,
+        store: this.stores.get(id)!,
+        neighbors: [...neighbors],
         ...this.#options,
         ...overrides,
       });

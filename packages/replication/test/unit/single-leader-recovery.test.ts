@@ -225,8 +225,17 @@ describe('a change of voters', () => {
   it('voids the promises of an earlier disk of the added voter', () => {
     const quorums = new Quorums('semi-synchronous', undefined);
     const report = (fields: Partial<Report>): Report => ({
-      ...{ voters: [...'abc'], resumes: null, history: 'h', promised: 2, ready: true },
-      ...{ voting: true, epoch: 1, position: 1, role: 'follower', token: 0, replicaId: 'any' },
+      voters: [...'abc'],
+      resumes: null,
+      history: 'h',
+      promised: 2,
+      ready: true,
+      voting: true,
+      epoch: 1,
+      position: 1,
+      role: 'follower',
+      token: 0,
+      replicaId: 'any',
       disk: 'ok',
       ...fields,
     });

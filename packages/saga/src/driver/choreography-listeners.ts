@@ -126,7 +126,10 @@ export class Listeners<Tx> {
     while (!signal.aborted) {
       try {
         await follow(journal, {
-          ...{ name: `${EVENTS}/${title}/${service}`, category: EVENTS, handle, signal },
+          name: `${EVENTS}/${title}/${service}`,
+          category: EVENTS,
+          handle,
+          signal,
         });
       } catch (error) {
         if (signal.aborted) return;

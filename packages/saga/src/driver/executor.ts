@@ -77,7 +77,10 @@ export class SagaExecutor<Tx> {
     const newName = (): Promise<string> => this.#newName();
     const ownership: Ownership = shared
       ? new Membership({
-          ...{ ...shared, clock, newName, onError },
+          ...shared,
+          clock,
+          newName,
+          onError,
           isNeeded: (name) => this.#ownsSagas(name),
           onChange: () => {
             // A worker that has a new name unloads the sagas it owned under the old one.
@@ -89,12 +92,19 @@ export class SagaExecutor<Tx> {
       : new SoleOwnership(histories, newName);
     this.#ownership = ownership;
     this.#deps = {
-      ...{ histories, index, clock, random, ownership, deadlines: new Deadlines(clock) },
+      histories,
+      index,
+      clock,
+      random,
+      ownership,
+      deadlines: new Deadlines(clock),
       reserve: (run) => this.#admit(run) && ownership.holdsLease(),
     };
     this.#retention = new Retention({ ...options, owners: () => ownership.names });
     this.#scanner = new DueSagaScanner({
-      ...{ index, clock, onError },
+      index,
+      clock,
+      onError,
       owners: () => ownership.scanned,
       freeSlots: () => maxRunning - this.#admitted.size,
       isWorkedOn: (id) => {

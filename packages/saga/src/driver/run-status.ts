@@ -45,7 +45,13 @@ export function statusOf(core: RunCore): RunStatus {
     saga: definition.name,
     version: definition.version,
     state: indexStateOf(core).state,
-    ...{ direction, ending, cause, round, startedAtMs, input, results },
+    direction,
+    ending,
+    cause,
+    round,
+    startedAtMs,
+    input,
+    results,
     steps: progressOf(core),
     parked: core.next().flatMap((each) => {
       return each.do === 'ask' ? [{ step: each.step, error: each.error }] : [];

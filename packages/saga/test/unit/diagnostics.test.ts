@@ -264,7 +264,9 @@ describe('the stored context', () => {
     tracer('p'.repeat(900));
     const store = new MemoryStore({ maxValueBytes: 8_000 });
     const echo = choreography<string>('echo', { timeoutMs: 60_000 }).service('reply', {
-      ...{ on: 'started', emits: 'replied', compensate: null },
+      on: 'started',
+      emits: 'replied',
+      compensate: null,
       run: ({ input }) => input.length,
     });
     const place = new Fixture({ sagas: [echo] });

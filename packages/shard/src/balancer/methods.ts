@@ -144,7 +144,10 @@ export function balancerMethods(router: Router): BalancerMethods {
   const mover = moverOf(router);
   const { name, storeId } = router.map;
   const sampler = new LoadSampler({
-    ...{ store: () => router.mapKv, storeId, clock, signal: router.signal },
+    store: () => router.mapKv,
+    storeId,
+    clock,
+    signal: router.signal,
     random: router.options.random,
     onError: (error) => loadFailed.publish({ name, error }),
   });
@@ -211,8 +214,13 @@ export function balancerMethods(router: Router): BalancerMethods {
   async function relieve({ from, to, bytes, reason }: Shed, options: MoveOptions): Promise<Step[]> {
     const moves = await mover.shed(from, to, bytes, options);
     return moves.map(({ start, end }) => ({
-      ...{ type: 'move', goal: 'size', shard: from, to, reason },
-      ...{ start: bound(start), end: end && bound(end) },
+      type: 'move',
+      goal: 'size',
+      shard: from,
+      to,
+      reason,
+      start: bound(start),
+      end: end && bound(end),
     }));
   }
 

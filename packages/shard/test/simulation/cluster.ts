@@ -48,8 +48,13 @@ export class Cluster {
           const shards = Object.fromEntries(INITIAL_SHARDS.map((shard) => [shard, link(shard)]));
           try {
             return await openSharded({
-              ...{ name: NAME, clock, random, timeoutMs: TIMEOUT_MS, shards },
-              ...{ watermarkIntervalMs: 100, ...options },
+              name: NAME,
+              clock,
+              random,
+              timeoutMs: TIMEOUT_MS,
+              shards,
+              watermarkIntervalMs: 100,
+              ...options,
               map: shards[mapIn] ?? link(mapIn),
               connect: async (shard) => link(shard),
               ...(hasIndexes && {

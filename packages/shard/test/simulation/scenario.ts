@@ -121,8 +121,12 @@ export async function runSharded(seed: number): Promise<Run> {
     if (cluster.configuration.hasIndexes) await checkIndexes(cluster, kv, entries);
     checkNoGarbage(cluster);
     return {
-      ...{ events: world.counts().events, epochs: currentMap(cluster).epoch, ...counts },
-      ...{ ...network.counts, ...operator.counts, ...clients.counts },
+      events: world.counts().events,
+      epochs: currentMap(cluster).epoch,
+      ...counts,
+      ...network.counts,
+      ...operator.counts,
+      ...clients.counts,
     };
   } finally {
     await cluster.close();

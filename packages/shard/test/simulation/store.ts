@@ -16,9 +16,15 @@ import {
 } from '@ds/kv';
 
 export const GUARANTEES: Guarantees = {
-  ...{ reads: ['linearizable', 'session', 'stale'], acks: ['quorum', 'all'] },
-  ...{ atomic: 'store', conflicts: 'none', conditions: true, watch: true },
-  ...{ maxKeyBytes: 1024, maxBatchBytes: 2 ** 20, maxBatchWrites: 1000 },
+  reads: ['linearizable', 'session', 'stale'],
+  acks: ['quorum', 'all'],
+  atomic: 'store',
+  conflicts: 'none',
+  conditions: true,
+  watch: true,
+  maxKeyBytes: 1024,
+  maxBatchBytes: 2 ** 20,
+  maxBatchWrites: 1000,
 };
 const MAX_LAG_WRITES = 12;
 

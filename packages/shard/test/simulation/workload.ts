@@ -55,7 +55,8 @@ export class Clients {
     const bounds = {
       ...(random() < 0.7 && { gte: key }),
       ...(random() < 0.3 && { lte: drawOne(random, KEYS) }),
-      ...{ limit: drawOne(random, [2, 5, 100]), reverse: random() < 0.3 },
+      limit: drawOne(random, [2, 5, 100]),
+      reverse: random() < 0.3,
     };
     const wrote = (written: string) => (next: Version) => {
       counts.writes += 1;

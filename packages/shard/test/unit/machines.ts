@@ -90,7 +90,10 @@ export async function shop(
   let skippedMs = 0;
   const clock: Clock = { ...base, monotonic: () => base.monotonic() + skippedMs };
   const options: ShardedOptions = {
-    ...{ name: 'shop', clock, map: machines[mapIn].kv, splitAt: ['m'] },
+    name: 'shop',
+    clock,
+    map: machines[mapIn].kv,
+    splitAt: ['m'],
     shards: { a: machines.a.kv, b: machines.b.kv },
     connect: async (id, address) => machines[(address ?? id) as 'a'].kv,
     ...more,

@@ -169,7 +169,9 @@ it('a sampler whose clock is a day ahead deletes no reports, and its own expire'
   let stepMs = 0;
   const samplerOn = (now: () => number) =>
     new LoadSampler({
-      ...{ store: () => store, storeId: 's', random: seededRandom(stepMs++, 'sampler') },
+      store: () => store,
+      storeId: 's',
+      random: seededRandom(stepMs++, 'sampler'),
       clock: {
         now,
         monotonic: () => clock.monotonic(),

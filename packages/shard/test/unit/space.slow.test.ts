@@ -55,8 +55,13 @@ it('writers that outrun the balancer are slowed, and none fails while there is r
       openKv({ store: new MemoryStore({ maxBytes }), clock, random });
     const shards = { a: await store(200_000), b: await store(200_000), c: await store(200_000) };
     const kv = await openSharded({
-      ...{ name: 'shop', map: await store(2 ** 20), shards, clock, random },
-      ...{ maxMoveBytesPerSecond: 1000, pieceBytes: 5000 },
+      name: 'shop',
+      map: await store(2 ** 20),
+      shards,
+      clock,
+      random,
+      maxMoveBytesPerSecond: 1000,
+      pieceBytes: 5000,
     });
     kv.startBalancer({ minBytes: 10_000, sizeMaxAgeMs: 1000 });
     for (let i = 1000; i < 1400; i += 1) {

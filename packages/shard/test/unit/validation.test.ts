@@ -53,10 +53,19 @@ sweepValidation(exported, {
   openSharded: {
     args: async () => [
       {
-        ...{ name: 'shop', map: await node(), shards: { a: await node(), b: await node() } },
-        ...{ by: 'range', splitAt: ['m'], partitionKey: (key: Uint8Array) => key, connect: node },
-        ...{ pieceBytes: 1000, maxMoveBytesPerSecond: 1e9, timeoutMs: 10_000 },
-        ...{ clock: Object.create(systemClock), watermarkIntervalMs: 500, random: Math.random },
+        name: 'shop',
+        map: await node(),
+        shards: { a: await node(), b: await node() },
+        by: 'range',
+        splitAt: ['m'],
+        partitionKey: (key: Uint8Array) => key,
+        connect: node,
+        pieceBytes: 1000,
+        maxMoveBytesPerSecond: 1e9,
+        timeoutMs: 10_000,
+        clock: Object.create(systemClock),
+        watermarkIntervalMs: 500,
+        random: Math.random,
       },
     ],
     anyKey: ['0.map', '0.shards', '0.shards.a', '0.shards.b', '0.clock'],

@@ -34,7 +34,9 @@ const engine = (): engines.Engine => ({
   actions: { nothing: { afterSnapshot: true, run: () => {} } },
 });
 const soaking = () => ({
-  ...{ firstSeed: 1, seeds: 1, progress: () => {} },
+  firstSeed: 1,
+  seeds: 1,
+  progress: () => {},
   signal: AbortSignal.timeout(100),
 });
 const bug = () => ({ planted: engine(), sound: engine() });
@@ -78,8 +80,14 @@ sweepValidation(engines, {
   runEndurance: {
     args: () => [
       {
-        ...{ seed: 1, fileSystem: new MemoryFileSystem(), directory: 'd', signal },
-        ...{ lives: 1, keys: 10, operations: 100, watched: { nothing: () => 0 } },
+        seed: 1,
+        fileSystem: new MemoryFileSystem(),
+        directory: 'd',
+        signal,
+        lives: 1,
+        keys: 10,
+        operations: 100,
+        watched: { nothing: () => 0 },
         open: async (fileSystem: FileSystem) => new WholeFileStore(fileSystem, 'd').open(),
       },
     ],
@@ -103,8 +111,13 @@ sweepValidation(killLoop, {
 });
 
 const inThreads = (timeoutMs: number) => ({
-  ...{ scenario: 'data:text/javascript,export const scenario = () => {}', workers: 1, seeds: 1 },
-  ...{ firstSeed: 1, maxRunMs: 1_000, shrinkRuns: 0, onRun: () => {} },
+  scenario: 'data:text/javascript,export const scenario = () => {}',
+  workers: 1,
+  seeds: 1,
+  firstSeed: 1,
+  maxRunMs: 1_000,
+  shrinkRuns: 0,
+  onRun: () => {},
   signal: AbortSignal.timeout(timeoutMs),
 });
 sweepValidation<typeof workers>(await import(inJavaScript), {

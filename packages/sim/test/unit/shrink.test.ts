@@ -120,7 +120,11 @@ describe('shrinking', () => {
         });
       }
       chaos(world, {
-        ...{ nodes: ['a', 'b', 'c'], pauseEveryMs: 40, pauseMs: 30, crashEveryMs: 50, downMs: 20 },
+        nodes: ['a', 'b', 'c'],
+        pauseEveryMs: 40,
+        pauseMs: 30,
+        crashEveryMs: 50,
+        downMs: 20,
       });
       world.always('in step', () => {
         const [a = 0, b = 0] = [counted.get('a'), counted.get('b')];

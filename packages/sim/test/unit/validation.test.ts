@@ -49,7 +49,9 @@ const exploring = {
   patientArgs: () => [exploration],
 };
 const soaking = (timeoutMs = 100) => ({
-  ...{ firstSeed: 1, seeds: 2, progress: () => {} },
+  firstSeed: 1,
+  seeds: 2,
+  progress: () => {},
   signal: AbortSignal.timeout(timeoutMs),
 });
 /** Calls a function with a valid world, so that only the other arguments are mutated. */
@@ -108,8 +110,14 @@ sweepValidation(sim, {
   SimDisk: {
     args: () => [
       {
-        ...{ random: random(), defer: (_: number, fire: () => void) => fire(), allow: () => true },
-        ...{ onCrash: () => {}, failSync: 0, failCall: 0, staleTail: 0, capacityBytes: 1_000 },
+        random: random(),
+        defer: (_: number, fire: () => void) => fire(),
+        allow: () => true,
+        onCrash: () => {},
+        failSync: 0,
+        failCall: 0,
+        staleTail: 0,
+        capacityBytes: 1_000,
       },
     ],
     methods: { configure: { args: () => [{ failSync: 0.5 }] }, crash: none, status: none },
@@ -149,7 +157,9 @@ sweepValidation(sim, {
   drawOne: { args: () => [random(), nodes] },
   seededRandom: { args: () => [7, 'name'] },
   mustProgress: inWorld((each, options) => sim.mustProgress(each, options), {
-    ...{ progress: { done: () => Math.random() + Date.now() }, by: 1e-9, withinMs: 5 },
+    progress: { done: () => Math.random() + Date.now() },
+    by: 1e-9,
+    withinMs: 5,
     without: ['a'],
   }),
   bridge: { args: () => [nodes, 'a', ['b']] },
@@ -179,10 +189,19 @@ sweepValidation(sim, {
   World: {
     args: () => [
       {
-        ...{ seed: 7, schedule: new Schedule<sim.World>(), trace: true, maxTraceEvents: 100 },
-        ...{ wallMs: 5, maxEventsPerInstant: 100, maxEvents: 100, maxVirtualMs: 1_000 },
-        ...{ allowNondeterminism: true, checkLeaks: true, onNodeError: () => {} },
-        ...{ network: { loss: 0.1 }, disk: { failCall: 0.1 } },
+        seed: 7,
+        schedule: new Schedule<sim.World>(),
+        trace: true,
+        maxTraceEvents: 100,
+        wallMs: 5,
+        maxEventsPerInstant: 100,
+        maxEvents: 100,
+        maxVirtualMs: 1_000,
+        allowNondeterminism: true,
+        checkLeaks: true,
+        onNodeError: () => {},
+        network: { loss: 0.1 },
+        disk: { failCall: 0.1 },
       },
     ],
     close: (made: sim.World) => made.close(),

@@ -26,8 +26,12 @@ async function run(
   const disk = new SimDisk({ random: seededRandom(seed * 65_536 + callIndex) });
   const open = (): Promise<BtreeStore> =>
     openBtreeStore({
-      ...{ fileSystem: disk.fileSystem(), directory: 'd' },
-      ...{ pageBytes: 1024, cacheBytes: 65_536, bufferBytes: 65_536, extentBytes: 65_536 },
+      fileSystem: disk.fileSystem(),
+      directory: 'd',
+      pageBytes: 1024,
+      cacheBytes: 65_536,
+      bufferBytes: 65_536,
+      extentBytes: 65_536,
     });
   const store = await open();
   await store.write([{ type: 'put', key: text('before'), value: VALUE }], { durable: true });

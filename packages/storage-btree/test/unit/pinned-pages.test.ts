@@ -40,8 +40,11 @@ interface Opened {
 
 async function open(Kind: typeof Pager): Promise<Opened> {
   const options = {
-    ...{ directory: 'd', fileSystem: new MemoryFileSystem() },
-    ...{ pageBytes: PAGE_BYTES, extentBytes: 0, logPreallocateBytes: 0 },
+    directory: 'd',
+    fileSystem: new MemoryFileSystem(),
+    pageBytes: PAGE_BYTES,
+    extentBytes: 0,
+    logPreallocateBytes: 0,
   };
   const store = await openBtreeStore(options);
   const numbers = Array.from({ length: ENTRIES }, (_, n) => n);

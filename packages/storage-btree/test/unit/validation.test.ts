@@ -10,8 +10,12 @@ const batch = [
 ];
 const bounds = { gte: key, lt: new Uint8Array([9]), reverse: true, limit: 2 };
 const options = (): object => ({
-  ...{ directory: 'd', fileSystem: new MemoryFileSystem(), pageBytes: 1_024 },
-  ...{ maxValueBytes: 1_000, cacheBytes: 65_536, bufferBytes: 4_096 },
+  directory: 'd',
+  fileSystem: new MemoryFileSystem(),
+  pageBytes: 1_024,
+  maxValueBytes: 1_000,
+  cacheBytes: 65_536,
+  bufferBytes: 4_096,
 });
 
 sweepValidation(btree, {

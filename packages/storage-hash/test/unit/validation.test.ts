@@ -14,8 +14,12 @@ sweepValidation(hash, {
   openHashStore: {
     args: () => [
       {
-        ...{ directory: 'd', fileSystem: new MemoryFileSystem(), maxKeyBytes: 100 },
-        ...{ maxValueBytes: 1_000, fileBytes: 4_096, maxDeadRatio: 0.5 },
+        directory: 'd',
+        fileSystem: new MemoryFileSystem(),
+        maxKeyBytes: 100,
+        maxValueBytes: 1_000,
+        fileBytes: 4_096,
+        maxDeadRatio: 0.5,
       },
     ],
     close: (store: hash.HashStore) => store.close(),

@@ -8,8 +8,12 @@ sweepValidation(level, {
     args: () => [
       new MemoryStore(),
       {
-        ...{ sync: true, exists: () => true, permanence: false },
-        ...{ clock: Object.create(systemClock), keyEncoding: 'utf8', valueEncoding: 'json' },
+        sync: true,
+        exists: () => true,
+        permanence: false,
+        clock: Object.create(systemClock),
+        keyEncoding: 'utf8',
+        valueEncoding: 'json',
       },
     ],
     anyKey: ['1'],

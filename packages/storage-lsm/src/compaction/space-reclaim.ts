@@ -68,7 +68,11 @@ export async function trimTable(
     nothingBelow: () => false,
   });
   const output = new TableOutput({
-    ...{ fileSystem, directory, sliceBytes, newFileNumber, onSlice },
+    fileSystem,
+    directory,
+    sliceBytes,
+    newFileNumber,
+    onSlice,
     shape: options,
     tableBytes: Number.POSITIVE_INFINITY,
     retention: {

@@ -60,7 +60,11 @@ export function* inspect({
     if (file.kind === 'log') yield* described(inspectLog(context, file.number));
   }
   const tables = new TableSet({
-    ...{ fileSystem, directory, codecs, compression: undefined, decisions: SAFE_DECISIONS },
+    fileSystem,
+    directory,
+    codecs,
+    compression: undefined,
+    decisions: SAFE_DECISIONS,
     maxOpenTables: 1,
     blockCacheBytes: 0,
     blockBytes: 4096,

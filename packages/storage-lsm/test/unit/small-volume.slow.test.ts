@@ -88,7 +88,9 @@ it.each([8, 16, 64])(
 it.each([1, 2, 3, 4, 5, 6])('trimming level 0 changes no read (seed %d)', async (seed) => {
   const random = seededRandom(seed);
   const options = {
-    ...{ levelZeroTrigger: 100, levelZeroSlowdown: 100, levelZeroStop: 100 },
+    levelZeroTrigger: 100,
+    levelZeroSlowdown: 100,
+    levelZeroStop: 100,
     directory: 'd',
     fileSystem: new MemoryFileSystem({ maxBytes: MIB }),
   };

@@ -43,14 +43,14 @@ it('a range tombstone that starts at a table boundary goes entirely into the nex
     advance: () => cursor.next(),
   });
   const tables = new TableSet({
-    ...{
-      fileSystem,
-      directory: 'd',
-      maxOpenTables: 4,
-      blockCacheBytes: 0,
-      blockBytes: 256,
-    },
-    ...{ compression: undefined, codecs: [], decisions: SAFE_DECISIONS },
+    fileSystem,
+    directory: 'd',
+    maxOpenTables: 4,
+    blockCacheBytes: 0,
+    blockBytes: 256,
+    compression: undefined,
+    codecs: [],
+    decisions: SAFE_DECISIONS,
   });
   const found = written?.tables.map((facts) => {
     const table = tables.openOnce(facts);

@@ -9,8 +9,13 @@ import { text, toText } from '../text.ts';
 
 /** The defaults, scaled down about a thousand times. */
 const SMALL = {
-  ...{ directory: 'd', memtableBytes: 8192, tableBytes: 4096, levelOneBytes: 131_072 },
-  ...{ blockBytes: 1024, logPreallocateBytes: 1024, mergeSliceBytes: 4096 },
+  directory: 'd',
+  memtableBytes: 8192,
+  tableBytes: 4096,
+  levelOneBytes: 131_072,
+  blockBytes: 1024,
+  logPreallocateBytes: 1024,
+  mergeSliceBytes: 4096,
 };
 
 type Strategy = 'leveled' | 'tiered';

@@ -14,8 +14,12 @@ sweepValidation(lsm, {
   openLsmStore: {
     args: () => [
       {
-        ...{ directory: 'd', fileSystem: new MemoryFileSystem(), maxKeyBytes: 100 },
-        ...{ maxValueBytes: 1_000, memtableBytes: 4_096, levelZeroTrigger: 2 },
+        directory: 'd',
+        fileSystem: new MemoryFileSystem(),
+        maxKeyBytes: 100,
+        maxValueBytes: 1_000,
+        memtableBytes: 4_096,
+        levelZeroTrigger: 2,
       },
     ],
     close: (store: lsm.LsmStore) => store.close(),

@@ -70,9 +70,18 @@ const directory = { args: () => ['.'] };
 const transfer = { args: () => ['a', 0, new Uint8Array(4)] };
 const size = { args: () => ['a', 4] };
 const fileBorders = {
-  ...{ resolve: path, remove: path, mkdir: directory, list: directory, syncDirectory: directory },
-  ...{ rename: paths, link: paths, lock: { args: () => ['LOCK'] } },
-  ...{ read: transfer, write: transfer, truncate: size, preallocate: size },
+  resolve: path,
+  remove: path,
+  mkdir: directory,
+  list: directory,
+  syncDirectory: directory,
+  rename: paths,
+  link: paths,
+  lock: { args: () => ['LOCK'] },
+  read: transfer,
+  write: transfer,
+  truncate: size,
+  preallocate: size,
   open: { args: () => ['b', { mode: 'write' }] },
 };
 
@@ -121,7 +130,9 @@ sweepValidation(memory, {
   MemoryStore: {
     args: () => [
       {
-        ...{ maxKeyBytes: 10, maxValueBytes: 10, maxBytes: 100 },
+        maxKeyBytes: 10,
+        maxValueBytes: 10,
+        maxBytes: 100,
         clock: Object.create(systemClock),
       },
     ],

@@ -209,7 +209,10 @@ export class Coordinator {
     return {
       rowsRead: sum(outputs.map(({ rowsRead }) => rowsRead)),
       rowsWritten: sum(byStage.at(-1)!.map(({ rowsWritten }) => rowsWritten)),
-      ...{ tasks: outputs.length, localTasks, retries, recomputed },
+      tasks: outputs.length,
+      localTasks,
+      retries,
+      recomputed,
       spills: sum(outputs.map(({ spills }) => spills)),
       scratchBytes: sum(outputs.map(({ bytes }) => bytes)),
       warnings: [...new Set(outputs.flatMap(({ warnings }) => warnings))].slice(0, MAX_WARNINGS),

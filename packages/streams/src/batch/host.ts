@@ -106,7 +106,9 @@ export function newSessionId(random: () => number): string {
 export function localPool(host: Host, id: string): Pool {
   const stop = new AbortController();
   const session: Session = {
-    ...{ worker: 'local', id, slots: host.slots },
+    worker: 'local',
+    id,
+    slots: host.slots,
     run: (task, onRows) => host.run(task, stop.signal, onRows, async () => []),
     read: async (segment) => host.read(segment),
   };

@@ -76,13 +76,23 @@ const PAIR = validator(
 const CODE = validator('a code', (it) => typeof it === 'string' && /^STREAMS_[A-Z_]+$/.test(it));
 const TASK = shape({
   ...LOCATION,
-  ...{ exportName: name, fingerprint: count, fileChecksum: orNull(count), stage: count },
-  ...{ partition: count, partitions: integer(1, MAX_PARTITIONS), memoryBytes: integer(1) },
+  exportName: name,
+  fingerprint: count,
+  fileChecksum: orNull(count),
+  stage: count,
+  partition: count,
+  partitions: integer(1, MAX_PARTITIONS),
+  memoryBytes: integer(1),
   split: orNull(
     arrayOf(
       shape({
-        ...{ key: name, size: count, version: text, format: FORMAT },
-        ...{ start: count, end: count, rowGroups: orNull(PAIR) },
+        key: name,
+        size: count,
+        version: text,
+        format: FORMAT,
+        start: count,
+        end: count,
+        rowGroups: orNull(PAIR),
       }),
     ),
   ),
@@ -108,12 +118,18 @@ export const decodeResponse: (plain: unknown) => Response = decoder({
   blocks: shape({ blocks: arrayOf(bytes) }),
   done: shape({
     runs: arrayOf(shape({ partition: count, first: count, count })),
-    ...{ digest: count, rowsRead: count, rowsWritten: count, bytes: count, spills: count },
+    digest: count,
+    rowsRead: count,
+    rowsWritten: count,
+    bytes: count,
+    spills: count,
     warnings: arrayOf(text),
   }),
   failed: shape({
     code: orNull(CODE),
-    ...{ message: text, stack: orNull(text), lostSession: orNull(name) },
+    message: text,
+    stack: orNull(text),
+    lostSession: orNull(name),
   }),
 });
 

@@ -104,7 +104,9 @@ export class RemotePool implements Pool {
       }
     };
     const session: Session = {
-      ...{ worker, id, slots },
+      worker,
+      id,
+      slots,
       run: (task, onRows) => poll(call, task, onRows),
       read: (segment) =>
         call({ kind: 'read', segment }).then(

@@ -265,8 +265,14 @@ export class Scheduler {
     // The tasks of a sort share all runs, in which each finds its range of keys.
     const read = stage.source.kind === 'sort' ? 0 : task.index;
     return {
-      ...{ worker: session.worker, session: session.id, attempt },
-      ...{ exportName, fingerprint: plan.fingerprint, stage: task.stage, partitions, memoryBytes },
+      worker: session.worker,
+      session: session.id,
+      attempt,
+      exportName,
+      fingerprint: plan.fingerprint,
+      stage: task.stage,
+      partitions,
+      memoryBytes,
       fileChecksum: plan.fileChecksum,
       partition: task.index,
       split: task.placed?.split ?? null,

@@ -64,18 +64,34 @@ export async function simulateBatch(seed: number): Promise<Record<string, number
   let result: BatchResult | Error | undefined;
   world.addNode('coordinator', ({ transport, clock, random }) => {
     void runDataset({
-      ...{ job, objects, transport, clock, random, workers: WORKERS, output: 'out.jsonl' },
+      job,
+      objects,
+      transport,
+      clock,
+      random,
+      workers: WORKERS,
+      output: 'out.jsonl',
       inputs: { sales: 'sales.jsonl', shops: 'shops.jsonl' },
-      ...{ partitions: 3, splitBytes: 160, timeoutMs: TIMEOUT_MS, maxAttempts: 1_000 },
+      partitions: 3,
+      splitBytes: 160,
+      timeoutMs: TIMEOUT_MS,
+      maxAttempts: 1_000,
       memoryBytes: strategy === 'broadcast' ? 4_096 : 1_024,
     })
       .catch((error: Error) => error)
       .then((outcome) => (result = outcome));
   });
   const nemesis = chaos(world, {
-    ...{ nodes: WORKERS, maxDown: 2, crashInDiskCall: 0, durationMs: 600 },
-    ...{ crashEveryMs: 80, downMs: 60, partitionEveryMs: 200, partitionMs: 150 },
-    ...{ pauseEveryMs: 300, pauseMs: 100 },
+    nodes: WORKERS,
+    maxDown: 2,
+    crashInDiskCall: 0,
+    durationMs: 600,
+    crashEveryMs: 80,
+    downMs: 60,
+    partitionEveryMs: 200,
+    partitionMs: 150,
+    pauseEveryMs: 300,
+    pauseMs: 100,
   });
   const isSettled = (): boolean => result !== undefined;
   await world.reaches(isSettled, { withinMs: 600 });

@@ -11,14 +11,16 @@ const stores = () => ({
   scratch: new MemoryStore(),
 });
 const run = () => ({
-  ...{
-    job: Object.create(job),
-    inputs: { in: 'in.jsonl' },
-    exportName: 'default',
-    threads: 0,
-    ...stores(),
-  },
-  ...{ partitions: 1, memoryBytes: 2_000, splitBytes: 100, maxAttempts: 1, onProgress: same },
+  job: Object.create(job),
+  inputs: { in: 'in.jsonl' },
+  exportName: 'default',
+  threads: 0,
+  ...stores(),
+  partitions: 1,
+  memoryBytes: 2_000,
+  splitBytes: 100,
+  maxAttempts: 1,
+  onProgress: same,
 });
 
 sweepValidation(exported, {

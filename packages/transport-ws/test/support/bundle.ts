@@ -19,8 +19,13 @@ export async function bundle(main: string): Promise<Bundle> {
     root: fileURLToPath(new URL('../..', import.meta.url)),
     configFile: false,
     customLogger: {
-      ...{ info() {}, clearScreen() {}, hasErrorLogged: () => false, hasWarned: false },
-      ...{ warn, warnOnce: warn, error: warn },
+      info() {},
+      clearScreen() {},
+      hasErrorLogged: () => false,
+      hasWarned: false,
+      warn,
+      warnOnce: warn,
+      error: warn,
     },
     plugins: [
       {

@@ -78,7 +78,10 @@ describe('a node', () => {
     fails = true;
     const nodes = { a: `${url}/listener` };
     const client = openClientTransport({
-      ...{ self: 'alice', nodes, token: tokenOf('alice'), ca: CERTIFICATE },
+      self: 'alice',
+      nodes,
+      token: tokenOf('alice'),
+      ca: CERTIFICATE,
     });
     closers.push(() => client.close());
     await until(() => [...client.peers()].length === 1, 'the client');

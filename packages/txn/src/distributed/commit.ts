@@ -322,7 +322,10 @@ export class Commit {
   #intentStep(key: Key, after: Value): Step {
     const { value: before, version } = this.#reads.cells.get(key)!;
     const intent: Intent = {
-      ...{ type: 'intent', id: this.#name!.id, before, after },
+      type: 'intent',
+      id: this.#name!.id,
+      before,
+      after,
       ...(this.#anchor && { anchor: this.#anchor }),
       ...(this.#leavesTombstones &&
         version !== undefined &&

@@ -16,7 +16,10 @@ const envelope = fc.oneof(
     .map(([id, before, after]): Stored => ({ type: 'intent', id, before, after })),
   fc.tuple(id, value, value, fc.uint8Array({ minLength: 1 }), fc.nat(2)).map(
     ([id, before, after, anchor, kind]): Stored => ({
-      ...{ type: 'intent', id, before, after },
+      type: 'intent',
+      id,
+      before,
+      after,
       ...(kind > 0 && { anchor }),
       ...(kind < 2 && { leavesTombstone: true }),
     }),

@@ -81,7 +81,9 @@ export class Ledger {
     for (const [level, modes] of promises) {
       if (!this.attempts.some((each) => each !== final && modes.includes(each.mode))) continue;
       const history = this.attempts.map(({ mode, start, end, outcome, operations }) => ({
-        ...{ start, outcome, ...(end !== undefined && { end }) },
+        start,
+        outcome,
+        ...(end !== undefined && { end }),
         operations: operations.flatMap((operation): Operation[] => {
           if (operation.type === 'append') return [operation];
           if (outcome !== 'committed' || !modes.includes(mode)) return [];

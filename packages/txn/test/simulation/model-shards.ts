@@ -21,9 +21,15 @@ import { type Released, runCoordinators } from './coordinators.ts';
 import type { Run } from './one-store.ts';
 
 const GUARANTEES: Guarantees = {
-  ...{ reads: ['linearizable'], acks: ['quorum'], atomic: 'shard', conflicts: 'none' },
-  ...{ conditions: true, watch: false },
-  ...{ maxKeyBytes: 1024, maxBatchBytes: 2 ** 20, maxBatchWrites: 1000 },
+  reads: ['linearizable'],
+  acks: ['quorum'],
+  atomic: 'shard',
+  conflicts: 'none',
+  conditions: true,
+  watch: false,
+  maxKeyBytes: 1024,
+  maxBatchBytes: 2 ** 20,
+  maxBatchWrites: 1000,
 };
 /** What the store tells about its shards: nothing, the shard of a key, or also its pinned keys. */
 const HINTS = ['none', 'shards', 'pinned', 'pinned'] as const;
@@ -35,7 +41,8 @@ export const LAYOUTS: readonly (readonly string[])[] = [['h', 'q'], ['e', 'l', '
 const text = (key: Input): string => (typeof key === 'string' ? key : String.fromCharCode(...key));
 const copy = (entry: Entry): Entry => ({
   ...entry,
-  ...{ key: entry.key.slice(), value: entry.value.slice() },
+  key: entry.key.slice(),
+  value: entry.value.slice(),
 });
 
 export class ModelShards {
@@ -200,7 +207,10 @@ export async function runModelShards(seed: number, released?: Released): Promise
   };
   try {
     const run = await runCoordinators(world, {
-      ...{ stepMs: 1, timeoutMs: 120, transactions: 40, released },
+      stepMs: 1,
+      timeoutMs: 120,
+      transactions: 40,
+      released,
       faultShare: drawOne(random, [0, 0.02, 0.05]),
       connect: async (environment) => shards.connect(environment, hints),
       startFaults() {

@@ -37,15 +37,31 @@ export type Engine = (fileSystem: FileSystem) => Promise<KeyValueStore>;
 export const ENGINES: Readonly<Record<'lsm' | 'btree', Engine>> = {
   lsm: (fileSystem) =>
     openLsmStore({
-      ...{ fileSystem, directory: 'db', maxKeyBytes: 64, logPreallocateBytes: 512 },
-      ...{ memtableBytes: 1024, maxImmutableMemtables: 1, tableBytes: 2048, blockBytes: 256 },
-      ...{ levelOneBytes: 3072, levelZeroTrigger: 2, levelZeroSlowdown: 3, levelZeroStop: 4 },
-      ...{ blockCacheBytes: 16_384, logBufferBytes: 4096 },
+      fileSystem,
+      directory: 'db',
+      maxKeyBytes: 64,
+      logPreallocateBytes: 512,
+      memtableBytes: 1024,
+      maxImmutableMemtables: 1,
+      tableBytes: 2048,
+      blockBytes: 256,
+      levelOneBytes: 3072,
+      levelZeroTrigger: 2,
+      levelZeroSlowdown: 3,
+      levelZeroStop: 4,
+      blockCacheBytes: 16_384,
+      logBufferBytes: 4096,
     }),
   btree: (fileSystem) =>
     openBtreeStore({
-      ...{ fileSystem, directory: 'db', pageBytes: 512, cacheBytes: 8192, extentBytes: 1024 },
-      ...{ bufferBytes: 1024, logPreallocateBytes: 512, logBufferBytes: 4096 },
+      fileSystem,
+      directory: 'db',
+      pageBytes: 512,
+      cacheBytes: 8192,
+      extentBytes: 1024,
+      bufferBytes: 1024,
+      logPreallocateBytes: 512,
+      logBufferBytes: 4096,
     }),
 };
 

@@ -114,7 +114,13 @@ export async function openApplication(
     await pool.end();
   };
   const application = {
-    ...{ journal, pool, session, losses, stopped, write, read },
+    journal,
+    pool,
+    session,
+    losses,
+    stopped,
+    write,
+    read,
     readModel: async () => [...(await events.model(noted)).entries()].map(({ key }) => key),
     close: () => (closing ??= close()),
   };

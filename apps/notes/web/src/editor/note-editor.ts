@@ -43,7 +43,9 @@ export class NoteEditor {
       state: EditorState.create({ schema: nodes, plugins }),
       nodeViews: { line: (node, view, position) => new LineView(node, view, position) },
       attributes: ({ doc }) => ({
-        ...{ 'aria-label': 'The note', role: 'textbox', 'aria-multiline': 'true' },
+        'aria-label': 'The note',
+        role: 'textbox',
+        'aria-multiline': 'true',
         class: `${isBlank(doc.child(0)) ? 'untitled' : ''} ${isUnwritten(doc) ? 'unwritten' : ''}`,
       }),
       clipboardTextSerializer: toPlainText,

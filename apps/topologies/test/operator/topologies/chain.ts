@@ -16,9 +16,15 @@ const VIEW_KEY = 'view';
 const LEASE_MS = 300;
 const SETTLE_MS = 1500;
 const GUARANTEES: Guarantees = {
-  ...{ reads: ['linearizable', 'session', 'stale'], acks: ['quorum', 'all', 'one'] },
-  ...{ atomic: 'store', conflicts: 'none', conditions: true, watch: true },
-  ...{ maxKeyBytes: 512, maxBatchBytes: 8192, maxBatchWrites: 1 },
+  reads: ['linearizable', 'session', 'stale'],
+  acks: ['quorum', 'all', 'one'],
+  atomic: 'store',
+  conflicts: 'none',
+  conditions: true,
+  watch: true,
+  maxKeyBytes: 512,
+  maxBatchBytes: 8192,
+  maxBatchWrites: 1,
 };
 
 const common = { toleratedDisks: 1, toleratedFullDisks: 1, settleMs: SETTLE_MS, deploy };
@@ -61,13 +67,26 @@ function deploy(site: Site): Deployment {
     site.add(id, async (environment) => {
       const { transport, clock, random } = environment;
       const authority = createRemoteKv({
-        ...{ transport, clock, random, timeoutMs: LEASE_MS },
-        ...{ servers: [AUTHORITY], guarantees: GUARANTEES },
+        transport,
+        clock,
+        random,
+        timeoutMs: LEASE_MS,
+        servers: [AUTHORITY],
+        guarantees: GUARANTEES,
       });
       return openChain({
-        ...{ cluster: 'shop', transport, clock, random, authority, nodes: MEMBERS },
-        ...{ store: await site.openEngine(environment), viewKey: VIEW_KEY, maxLogBytes },
-        ...{ leaseMs: LEASE_MS, failureTimeoutMs: 400, timeoutMs: 1000 },
+        cluster: 'shop',
+        transport,
+        clock,
+        random,
+        authority,
+        nodes: MEMBERS,
+        store: await site.openEngine(environment),
+        viewKey: VIEW_KEY,
+        maxLogBytes,
+        leaseMs: LEASE_MS,
+        failureTimeoutMs: 400,
+        timeoutMs: 1000,
       });
     });
   }

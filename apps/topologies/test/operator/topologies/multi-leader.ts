@@ -70,8 +70,15 @@ export const topology: Topology = {
     for (const id of NODES) {
       site.add(id, async ({ transport, fileSystem, clock, random }) =>
         openMultiLeader({
-          ...{ cluster: 'shop', installationId: site.name, neighbors: layout(NODES, id) },
-          ...{ conflicts, maxLogBytes, timeoutMs: 800, transport, clock, random },
+          cluster: 'shop',
+          installationId: site.name,
+          neighbors: layout(NODES, id),
+          conflicts,
+          maxLogBytes,
+          timeoutMs: 800,
+          transport,
+          clock,
+          random,
           store: await site.openEngine({ fileSystem }),
         }),
       );

@@ -71,14 +71,12 @@ class Cluster implements Deployment {
     for (const self of NODES) {
       site.add<Member>(self, async ({ transport, fileSystem, clock, random }) => {
         const replica = {
-          ...{
-            fileSystem,
-            directory: 'raft',
-            self,
-            clusterId: 'shop',
-            segmentBytes: 65_536,
-            random,
-          },
+          fileSystem,
+          directory: 'raft',
+          self,
+          clusterId: 'shop',
+          segmentBytes: 65_536,
+          random,
           openStore: ({ directory }: { directory: string }) =>
             site.openEngine({ fileSystem }, directory),
         };

@@ -17,9 +17,15 @@ import type { Deployment, Topology } from '../topology.ts';
 const TIMEOUT_MS = 600;
 const ACCEPT = { acceptDataLoss: true };
 const GUARANTEES: Guarantees = {
-  ...{ reads: ['linearizable', 'session', 'stale'], acks: ['quorum', 'all', 'one'] },
-  ...{ atomic: 'store', conflicts: 'none', conditions: true, watch: true },
-  ...{ maxKeyBytes: 256, maxBatchBytes: 8192, maxBatchWrites: 16 },
+  reads: ['linearizable', 'session', 'stale'],
+  acks: ['quorum', 'all', 'one'],
+  atomic: 'store',
+  conflicts: 'none',
+  conditions: true,
+  watch: true,
+  maxKeyBytes: 256,
+  maxBatchBytes: 8192,
+  maxBatchWrites: 16,
 };
 
 interface Machine {
@@ -65,14 +71,25 @@ function deploy(site: Site, mapIn: 'm' | 'a'): Deployment {
       own && id === self
         ? own
         : createRemoteKv({
-            ...{ transport, clock, random, name: `kv-${id}`, servers: [id] },
-            ...{ guarantees: GUARANTEES, timeoutMs: TIMEOUT_MS / 6 },
+            transport,
+            clock,
+            random,
+            name: `kv-${id}`,
+            servers: [id],
+            guarantees: GUARANTEES,
+            timeoutMs: TIMEOUT_MS / 6,
           });
     const stores = Object.fromEntries(servers.map((id) => [id, client(id)]));
     const machine: Machine = {
       options: {
-        ...{ name: 'shop', map: stores[mapIn]!, shards: { a: stores.a!, b: stores.b! } },
-        ...{ splitAt: ['m'], clock, random, timeoutMs: TIMEOUT_MS, watermarkIntervalMs: 0 },
+        name: 'shop',
+        map: stores[mapIn]!,
+        shards: { a: stores.a!, b: stores.b! },
+        splitAt: ['m'],
+        clock,
+        random,
+        timeoutMs: TIMEOUT_MS,
+        watermarkIntervalMs: 0,
       },
     };
     void (async () => {

@@ -35,8 +35,14 @@ export const topology: Topology = {
       site.add(id, async (environment) => {
         const { transport, clock, random } = environment;
         return openSingleLeader({
-          ...{ cluster: 'shop', transport, clock, random, replicas: VOTERS },
-          ...{ store: await site.openEngine(environment), maxLogBytes, timeoutMs: 600 },
+          cluster: 'shop',
+          transport,
+          clock,
+          random,
+          replicas: VOTERS,
+          store: await site.openEngine(environment),
+          maxLogBytes,
+          timeoutMs: 600,
         });
       });
     for (const id of VOTERS) add(id);

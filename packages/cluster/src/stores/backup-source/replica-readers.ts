@@ -100,7 +100,11 @@ export class ReplicaReaders {
     const { transport, clock, random } = options;
     this.#options = options;
     this.#requests = new Requests<Request, Response>({
-      ...{ transport, clock, random, decodeRequest, decodeResponse },
+      transport,
+      clock,
+      random,
+      decodeRequest,
+      decodeResponse,
       name: 'cluster-backup/1',
     });
     this.#requests.serve((_from, request, { signal }) => this.#answer(request, signal));
@@ -272,8 +276,12 @@ const REQUEST_FIELDS: Readonly<Record<Request['type'], Fields<object>>> = {
     bookmark: text,
   },
   read: {
-    ...{ page: required(integer(1)), offset: required(integer(0)) },
-    ...{ gt: bytes, gte: bytes, lt: bytes, lte: bytes },
+    page: required(integer(1)),
+    offset: required(integer(0)),
+    gt: bytes,
+    gte: bytes,
+    lt: bytes,
+    lte: bytes,
   },
   renew: {},
   close: {},

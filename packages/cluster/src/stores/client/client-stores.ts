@@ -55,8 +55,12 @@ export class ClientStores {
     const { transport, clock, random } = parts;
     this.#parts = parts;
     this.#requests = new Requests({
-      ...{ transport, clock, random, name: CLIENT_CHANNEL },
-      ...{ decodeRequest: auxiliary(decodeText), decodeResponse: decodeText },
+      transport,
+      clock,
+      random,
+      name: CLIENT_CHANNEL,
+      decodeRequest: auxiliary(decodeText),
+      decodeResponse: decodeText,
     });
   }
 

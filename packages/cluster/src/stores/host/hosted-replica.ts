@@ -138,8 +138,11 @@ export class HostedReplica {
       this.replica?.state() ?? {};
     const engine = this.#hosting.engines.get(`${this.directory}/store`)?.status();
     return {
-      ...{ store: this.#store.name, shard: this.#index, member: this.#context.self },
-      ...{ role, isServing: this.serving() !== undefined },
+      store: this.#store.name,
+      shard: this.#index,
+      member: this.#context.self,
+      role,
+      isServing: this.serving() !== undefined,
       problems: this.#stepError === NO_SOURCE.message ? [...problems, NO_SOURCE] : problems,
       bytes: engine?.state === 'open' ? engine.bytes : 0,
       error: this.#stepError,
@@ -274,7 +277,11 @@ export class HostedReplica {
     const name = `${id}.${index}/r`;
     const cluster = definition.shards > 1 ? `${this.#store.name}/${index}` : this.#store.name;
     return {
-      ...{ parts, raftGroups, index, self: transport.self, isAlive: heartbeats.isAlive },
+      parts,
+      raftGroups,
+      index,
+      self: transport.self,
+      isAlive: heartbeats.isAlive,
       parent: parentOf(parts, this.#store, this.since),
       common: { cluster, name, transport, clock, random },
       store: () => this.#store,

@@ -253,7 +253,11 @@ function unavailable(guarantees: Guarantees, why: () => string): Kv {
   const error = (): KvError => new KvError('KV_UNAVAILABLE', `${why()}; see stores.status()`);
   const reject = (): Promise<never> => Promise.reject(error());
   return createKv({
-    ...{ guarantees, get: reject, range: reject, write: reject, health: reject },
+    guarantees,
+    get: reject,
+    range: reject,
+    write: reject,
+    health: reject,
     watch: () => ({ [Symbol.asyncIterator]: () => ({ next: reject }) }),
     close: async () => {},
   });

@@ -37,8 +37,12 @@ export class MemberCalls {
     const { transport, clock, random } = host.parts;
     this.#host = host;
     this.#requests = new Requests({
-      ...{ transport, clock, random, name: 'cluster-stores' },
-      ...{ decodeRequest: decodeText, decodeResponse: decodeText },
+      transport,
+      clock,
+      random,
+      name: 'cluster-stores',
+      decodeRequest: decodeText,
+      decodeResponse: decodeText,
     });
     this.#requests.serve(async (_from, text, { signal }) =>
       JSON.stringify(await this.#answer(JSON.parse(text), signal)),

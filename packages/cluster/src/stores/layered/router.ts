@@ -26,7 +26,10 @@ export function isOrdered({ reads, conditions }: Guarantees): boolean {
 function open(record: StoreRecord, shards: readonly Kv[], map: Kv, ports: Ports) {
   const { splitAt, partitionDelimiter } = record.definition;
   return openSharded({
-    ...{ name: record.name, map, clock: ports.clock, random: ports.random },
+    name: record.name,
+    map,
+    clock: ports.clock,
+    random: ports.random,
     shards: Object.fromEntries(shards.entries()),
     installationId: record.routerId,
     partitionKey: partitionKeyOf(partitionDelimiter),

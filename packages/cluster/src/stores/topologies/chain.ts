@@ -34,7 +34,8 @@ export async function openChainReplica(context: ReplicaContext): Promise<Replica
       const shard = context.shard();
       const hasFailed = store.status().state === 'failed';
       return {
-        ...{ role, problems },
+        role,
+        problems,
         canServe: !hasFailed && (chain.includes(self) || shard.settled.includes(self)),
         isComplete: !hasFailed && role !== 'joining' && role !== 'removed',
         needsReopening: hasFailed || minNodesOf(shard) !== minNodes,

@@ -9,7 +9,9 @@ export async function openLeaderlessReplica(context: ReplicaContext): Promise<Re
   const conflicts = context.conflicts();
   const { settled, settledEpoch } = context.shard();
   const kv = await openLeaderless({
-    ...{ ...common, conflicts, store: await context.openEngine() },
+    ...common,
+    conflicts,
+    store: await context.openEngine(),
     view: { epoch: settledEpoch, nodes: settled },
     // The definition's number, so that the limits of a value do not depend on the cluster's size.
     replicas: context.store().definition.replicas as number,

@@ -29,7 +29,12 @@ function groupsOf(context: ReplicaContext): RaftGroups {
   const groups =
     raftGroups.get(parent) ??
     createRaftGroups({
-      ...{ clusterId: id, directory: parent, fileSystem, clock, random, segmentBytes },
+      clusterId: id,
+      directory: parent,
+      fileSystem,
+      clock,
+      random,
+      segmentBytes,
       transport: withPrefix(parts.transport, `${id}.`),
       openStore: ({ directory }) => openEngine(directory),
       onProblem: (problem, shard) => parts.onProblem(`store '${name}', shard ${shard}: ${problem}`),
@@ -213,7 +218,9 @@ export async function openRaftReplica(context: ReplicaContext): Promise<Replica>
         try {
           await group.close();
           await forceNewReplica({
-            ...{ self, fileSystem: parts.fileSystem, random: parts.random },
+            self,
+            fileSystem: parts.fileSystem,
+            random: parts.random,
             clusterId: `${context.store().id}/${index}`,
             directory: `${parent}/${index}`,
             openStore: ({ directory }) => context.openEngine(directory),

@@ -48,8 +48,12 @@ export interface Rendering {
 type UnfilteredState = EditorState & { applyInner(change: Transaction): EditorState };
 
 const REMOVED: Entry = {
-  ...{ record: undefined, data: NO_DATA, parent: undefined },
-  ...{ children: [], line: undefined, revision: 0 },
+  record: undefined,
+  data: NO_DATA,
+  parent: undefined,
+  children: [],
+  line: undefined,
+  revision: 0,
 };
 
 export class Binding {

@@ -19,7 +19,9 @@ export function drawn(doc: Node, cursors: readonly Cursor[]): DecorationSet {
   const decorations = cursors.flatMap(({ id, name, colour, anchor, head }) => {
     const [from, to] = [Math.min(anchor, head), Math.max(anchor, head)];
     const cursor = Decoration.widget(head, ({ dom }) => flag(dom.ownerDocument, name, colour), {
-      ...{ key: `${id} ${name} ${colour}`, side: 1, ignoreSelection: true },
+      key: `${id} ${name} ${colour}`,
+      side: 1,
+      ignoreSelection: true,
     });
     const style = `--other: ${colour}; background: color-mix(in srgb, ${colour} 25%, transparent)`;
     const selection = { class: 'ProseMirror-otherSelection', style };
