@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { cycleFaults } from '../rules/cycles.ts';
 import { type Layer, layerViolations, type Member } from '../rules/layers.ts';
 import { members, ROOT } from '../rules/repository.ts';
 import { sourcesUnder } from '../rules/sources.ts';
@@ -12,6 +13,27 @@ describe('imports follow the layers in', () => {
     const sources = sourcesUnder(ROOT, join(member.folder, 'src'));
     expect(sources.length).toBeGreaterThan(0);
     expect(sources.flatMap((source) => layerViolations(source, member, all))).toEqual([]);
+    if (member.layer !== 'app') expect(cycleFaults(sources)).toEqual([]);
+  });
+});
+
+describe('an import cycle', () => {
+  const faults = (files: Record<string, string>): string[] =>
+    cycleFaults(Object.entries(files).map(([file, text]) => ({ file, text })));
+
+  it('is detected between files', () => {
+    const files = { 'a.ts': `import './b.ts';`, 'b.ts': `export * from './a.ts';` };
+    expect(faults(files)).toEqual(['import cycle: a.ts -> b.ts -> a.ts']);
+  });
+
+  it('is detected between folders whose files form none', () => {
+    const files = { 'a/x.ts': `import '../b/y.ts';`, 'b/z.ts': `import '../a/w.ts';` };
+    expect(faults(files)).toEqual(['import cycle: a -> b -> a']);
+  });
+
+  it('may consist of types', () => {
+    const files = { 'a.ts': `import './b.ts';`, 'b.ts': `import type { A } from './a.ts';` };
+    expect(faults(files)).toEqual([]);
   });
 });
 
