@@ -22,7 +22,7 @@ const ALLOWED = [
   // IndexedDB persistence of documents.
   /^packages\/crdt\/src\/browser\/indexed-db\.ts$/,
   // The socket file of a transport.
-  /^packages\/transport-\w+\/src\/([\w-]+-)?socket\.ts$/,
+  /^packages\/transport-\w+\/src\/(\w+\/)?([\w-]+-)?socket\.ts$/,
   // The HTTP and gRPC clients of etcd.
   /^packages\/kv\/src\/etcd\/(gateway|grpc)\.ts$/,
   // The HTTP client of S3.
@@ -39,13 +39,13 @@ const ALLOWED = [
   // The asynchronous context of saga steps, loaded in the same way.
   /^packages\/saga\/src\/driver\/async-context\.ts$/,
   // The same for the scope of a trace.
-  /^packages\/internal\/src\/trace-scope\.ts$/,
+  /^packages\/internal\/src\/observability\/trace-scope\.ts$/,
   // Base64, which uses `Buffer` where the host has it, with the same results.
-  /^packages\/internal\/src\/base64\.ts$/,
+  /^packages\/internal\/src\/encoding\/base64\.ts$/,
   // A subclass of `Date`, which is always given its time.
-  /^packages\/internal\/src\/nanosecond-date\.ts$/,
+  /^packages\/internal\/src\/encoding\/nanosecond-date\.ts$/,
   // The function of Node that keeps a pool of bytes from being transferred.
-  /^packages\/internal\/src\/byte-pool\.ts$/,
+  /^packages\/internal\/src\/encoding\/byte-pool\.ts$/,
   // The same for nested transactions, and the claimed stores that both module formats share.
   /^packages\/txn\/src\/(nesting|local\/open)\.ts$/,
   // The write locks of stores, which both module formats share too.
@@ -55,7 +55,9 @@ const ALLOWED = [
   // The migration tool's access to the host: directory walks, and the lock of old releases.
   /^packages\/migrate\/src\/(node-host|old-lock)\.ts$/,
   // Deleting the directory of a replica, which the file system port cannot do.
-  /^packages\/cluster\/src\/remove-tree\.ts$/,
+  /^packages\/cluster\/src\/member\/remove-tree\.ts$/,
+  // The gzip streams of a batch job, which are deterministic.
+  /^packages\/streams\/src\/batch\/formats\/compression\.ts$/,
   // The threads, local files and job file of a batch job.
   /^packages\/streams\/src\/(batch-worker|batch\/node\/[\w-]+)\.ts$/,
   // The gateway, which assembles servers and clients of HTTP, TCP and DNS.
