@@ -528,6 +528,11 @@ export class RaftDriver {
 
   // --- Shutdown --------------------------------------------------------------------------------
 
+  /** For a failure of storage that this member shares with others. */
+  fail(cause: unknown): void {
+    this.#fail(cause);
+  }
+
   #fail(cause: unknown, finding: Finding = { kind: 'engine-failed' }): void {
     if (this.#state !== 'open') return;
     this.#failure = cause;

@@ -189,7 +189,17 @@ export function createGroupsWith(
   const timeouts = sharedTimeouts(clock, ticks, heartbeatIntervalMs);
   const transportOf = shareTransport(options.transport);
   const { directory, clusterId } = options;
-  const sharedLog = new SharedLogUsers({ fileSystem, directory, clusterId, self, segmentBytes });
+  const sharedLog = new SharedLogUsers({
+    fileSystem,
+    directory,
+    clusterId,
+    self,
+    segmentBytes,
+    // An idle group would never notice, and no group can reopen until it has closed.
+    onFailure(cause) {
+      for (const node of nodes.values()) RaftNodeHandle.driverOf(node).fail(cause);
+    },
+  });
   const idleHeartbeatIntervalMs = electionTimeoutMs * 0.4;
   const idleTicks = Math.floor(idleHeartbeatIntervalMs / heartbeatIntervalMs);
   const heartbeats = new Heartbeats({
@@ -203,7 +213,7 @@ export function createGroupsWith(
   });
   /** Includes the groups that are opening or closing. */
   const groups = new Map<string, Promise<{ close(): Promise<void> }>>();
-  const nodes = new Map<string, RaftNode>();
+  const nodes = new Map<string, RaftNodeHandle>();
   let closing: Promise<void> | undefined;
 
   async function openMachineGroup<Machine extends StateMachine>(
@@ -256,7 +266,9 @@ export function createGroupsWith(
           nodes.delete(group);
         }));
     nodes.set(group, node);
-    heartbeats.add(group, RaftNodeHandle.driverOf(node));
+    const driver = RaftNodeHandle.driverOf(node);
+    heartbeats.add(group, driver);
+    if (log.failure) driver.fail(log.failure.cause);
     return { node, machine, close, [Symbol.asyncDispose]: close };
   }
 

@@ -44,6 +44,8 @@ export interface SharedLogOptions extends GroupsLocation {
   readonly clusterId: string;
   readonly self: string;
   readonly segmentBytes: number;
+  /** Called when the shared log itself has failed. */
+  readonly onFailure?: (cause: unknown) => void;
 }
 
 interface Waiter {
@@ -239,6 +241,7 @@ export class SharedLog implements SegmentHost {
         for (const request of detachRequests) await this.#detach(request);
       } catch (cause) {
         this.#failure ??= { cause };
+        this.#options.onFailure?.(cause);
         for (const { reject } of [...requests, ...detachRequests]) reject(cause);
       }
       this.#usualRequests += (requests.length - this.#usualRequests) / 8;

@@ -182,6 +182,19 @@ describe('createRaftGroups', () => {
     expect((await run(textKv(kv).get('k')))?.value).toBe('kept');
   });
 
+  it('stops idle groups too when the shared log fails, so that their owner reopens all', async () => {
+    const { hosts, groups, pass, putAll, fault } = await start([...'vwxyz']);
+    await putAll('kept');
+    await pass(2_500);
+    fault.isOn = true;
+    const puts = groups.slice(1).map((group) => leaderOf(group).kv.put('other', 'v'));
+    void Promise.allSettled(puts);
+    await pass(200);
+    fault.isOn = false;
+    const states = Object.values(hosts[0]!.status()).map(({ state }) => state);
+    expect(states).toEqual(groups.map(() => 'failed'));
+  });
+
   it('recovers from a failed sync of the shared log once all groups have closed', async () => {
     const { hosts, groups, pass, run, putAll, fault } = await start([...'wxyz']);
     await putAll('kept');
