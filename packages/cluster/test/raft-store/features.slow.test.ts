@@ -148,6 +148,46 @@ it('keys expire without being read, and a put replaces or removes the TTL', asyn
   });
 });
 
+describe('a feed that starts after a commit across shards', () => {
+  const keys = numbered(12);
+
+  /** The second batch defers its resolutions. Resolves with the position before both. */
+  async function commitTwice(store: StoreHandle<ValueOf<'json'>>): Promise<string> {
+    const feed = store.changes({ from: 'now' })[Symbol.asyncIterator]();
+    const { position } = (await feed.next()).value;
+    await feed.return!();
+    for (const value of [1, 2]) await store.batch(keys.map((key) => ({ type: 'put', key, value })));
+    return position;
+  }
+
+  it('has its changes before it reports that it is current', async () => {
+    await using test = await start({ changes: true });
+    const { store, run } = test;
+    const values = new Map<string, unknown>();
+    await run(async () => {
+      const after = await commitTwice(store);
+      for await (const change of store.changes({ after, reportCurrent: true })) {
+        if (change.type !== 'put') break;
+        values.set(change.key, change.value);
+      }
+    });
+    expect(values).toEqual(new Map(keys.map((key) => [key, 2])));
+  });
+
+  it("lacks its changes with from: 'now'", async () => {
+    await using test = await start({ changes: true });
+    const { store, run } = test;
+    await run(async () => {
+      await commitTwice(store);
+      const feed = store.changes({ from: 'now' })[Symbol.asyncIterator]();
+      await feed.next();
+      await store.put(keys[0]!, 3);
+      expect((await feed.next()).value).toMatchObject({ key: keys[0], value: 3 });
+      await feed.return!();
+    });
+  });
+});
+
 it.each(['raft', 'chain'] as const)(
   'concurrent increments of a %s store return distinct sums',
   async (topology) => {

@@ -61,17 +61,22 @@ interface Position {
 const POSITION_VERSION = 1;
 const POLL_MS = 1_000;
 const LISTING_ROWS = 1_000;
+/** An offset for which no log has changes. */
+const PAST_THE_END = Number.MAX_SAFE_INTEGER;
 
+/** @param awaitsResolutions whether the log's end must follow every acknowledged transaction */
 export async function fetchChanges(
   router: Router,
   shard: number,
   offset: number,
   waitMs: number,
+  awaitsResolutions = false,
 ): Promise<ChangePage> {
   const body = encode((out) => {
     out.integer(offset);
     out.integer(waitMs);
     out.integer(router.network.maxBytes);
+    out.byte(Number(awaitsResolutions));
   }, undefined);
   const { link } = router.route(shard);
   return decode(readChangePage, await link.request('changes', body, router.begin().deadlineMs));
@@ -121,7 +126,11 @@ export class ChangeFeed {
       await orAborted(router.describe(0), this.#signal);
       const { layout, feed } = router.config;
       if (feed === undefined) throw this.#isOff();
-      const shards = Array.from({ length: layout.shards }, (_, shard) => router.describe(shard));
+      const shards = Array.from({ length: layout.shards }, async (_, shard) => {
+        // A listing would wait for the same transactions.
+        if (startsNow) await fetchChanges(router, shard, PAST_THE_END, 0, true);
+        return router.describe(shard);
+      });
       const described = await orAborted(Promise.all(shards), this.#signal);
       const agree = described.every(
         ({ config }) => config?.layout.epoch === layout.epoch && config.feed?.epoch === feed.epoch,
@@ -180,8 +189,10 @@ export class ChangeFeed {
     let offset = this.#position.offsets[shard]!;
     let firstEnd: number | undefined;
     for (;;) {
-      const waitMs = this.#isCatchingUp && firstEnd === undefined ? 0 : POLL_MS;
-      const fetch = () => orAborted(fetchChanges(this.#router, shard, offset, waitMs), stop);
+      const needsEnd = this.#isCatchingUp && firstEnd === undefined;
+      const waitMs = needsEnd ? 0 : POLL_MS;
+      const fetch = () =>
+        orAborted(fetchChanges(this.#router, shard, offset, waitMs, needsEnd), stop);
       const { logStart, logEnd, feedEpoch, changes } = await this.#patiently(fetch);
       if (feedEpoch === 0) throw this.#isOff();
       const isKept = feedEpoch === this.#position.feedEpoch && offset >= logStart;

@@ -334,10 +334,21 @@ export class ShardServer {
     const offset = input.integer();
     const waitMs = Math.min(input.integer(), POLL_MS);
     const maxBytes = Math.min(input.integer(), this.#maxBytes);
+    const awaitsResolutions = input.byte() === 1;
     await this.confirm();
+    if (awaitsResolutions) await this.#resolutions();
     await this.until(waitMs, () => machine.state.counters.logEnd !== offset);
     while (!machine.isSettled) await this.settled();
     return encode((out) => writeChangePage(out, machine, offset, maxBytes), undefined);
+  }
+
+  /** Waits for the writes that are prepared now, which may be acknowledged but not yet logged. */
+  async #resolutions(): Promise<void> {
+    const { machine } = this;
+    const prepared = [...machine.state.locks.prepared.values()];
+    const writers = prepared.filter(({ commit }) => commit.writes.length > 0);
+    if (await this.until(POLL_MS, () => !isAnyPrepared(machine, writers))) return;
+    throw new Refusal('redirect', 'a transaction is waiting for another shard');
   }
 
   /** Resolves when the operations that this leader has admitted so far are applied, or have failed. */
