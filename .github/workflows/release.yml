@@ -1,5 +1,5 @@
 # While changesets are pending, this keeps a pull request open that turns them into a version. Once
-# that is merged, it publishes the version. It needs the secret NPM_TOKEN.
+# that is merged, it publishes the version. It needs npm's trusted publishing, or the secret NPM_TOKEN.
 name: Release
 
 on:
@@ -22,13 +22,15 @@ jobs:
     permissions:
       contents: write
       pull-requests: write
+      id-token: write
     steps:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
       - uses: actions/setup-node@v4
         with:
-          node-version: "20"
+          # Trusted publishing needs npm 11.5.1 or later.
+          node-version: "24"
       - run: npx --yes "$(node -p "require('./package.json').packageManager")" install --frozen-lockfile
       - uses: changesets/action@v1
         with:
