@@ -249,7 +249,7 @@ describeWithPostgres('on PostgreSQL', () => {
     const slow = move(second, 'slow', () => new Promise<void>((resolve) => (finishSlow = resolve)));
     await vi.waitUntil(() => finishSlow, PATIENT);
 
-    failing.cutAfter = /\.state FOR UPDATE|INSERT INTO "journal"\.followers/;
+    failing.cutAfter = /LIMIT 1\) s FOR UPDATE|INSERT INTO "journal"\.followers/;
     const unconditional = first.journal.append([{ stream: 'cut', records: [{ type: 'noted' }] }]);
     const abandoned = Promise.allSettled([
       ...[unconditional, move(first, 'contended')],

@@ -22,6 +22,7 @@ import {
 } from './history.ts';
 import { payloadFor } from './notifications.ts';
 import type { PreparedRow, PreparedRows } from './prepared-rows.ts';
+import { pageOf, stateRow, storeStreamEnds, streamRow } from './row-versions.ts';
 
 /** The locked end of the journal. New records follow `position`, and have its timestamp. */
 export interface End extends Point {
@@ -58,10 +59,13 @@ export async function lockEnd(
   // The second statement reads the time and the records after the lock has been granted.
   const result = await client.query(
     `SELECT set_config('idle_in_transaction_session_timeout', '${MAX_IDLE_MS}', true)
-     FROM ${schema}.state FOR UPDATE;
-     SELECT ${observation(schema, seen.position)} AS found FROM ${schema}.state s`,
+     FROM ${stateRow(schema, 'format')} s FOR UPDATE;
+     SELECT ${observation(schema, seen.position)} AS found, ctid::text AS address
+     FROM ${stateRow(schema, '*, tableoid, ctid')} s`,
   );
-  const found = JSON.parse(lastRows<{ found: string }>(result)[0]!.found) as Observed;
+  const row = lastRows<{ found: string; address: string }>(result)[0]!;
+  const found = JSON.parse(row.found) as Observed;
+  history.statePage = pageOf(row.address);
   history.compare(seen, found);
   const lineage = isNewRun(found) ? await readLineage(client, `${schema}.state`) : null;
   const { position, epoch } = continuation(found, lineage);
@@ -72,7 +76,8 @@ export async function lockEnd(
     recordedAt: nowMs,
     found,
     update: (last) =>
-      `UPDATE ${schema}.state SET position = ${last}, recorded_at = ${nowMs}${gap ?? ''}`,
+      `UPDATE ${schema}.state SET position = ${last}, recorded_at = ${nowMs}${gap ?? ''}
+       WHERE ctid = ${stateRow(schema, 'ctid')}`,
   };
 }
 
@@ -116,8 +121,8 @@ export async function readStreams(
       WHERE stream = n.stream AND id = n.id OFFSET 0) r`;
   const { rows } = await client.query(
     `SELECT w.place, t.first, t.version, t.position
-     FROM unnest(${names}::text[]) WITH ORDINALITY AS w (stream, place), LATERAL (
-       SELECT * FROM ${schema}.streams WHERE stream = w.stream OFFSET 0) t
+     FROM unnest(${names}::text[]) WITH ORDINALITY AS w (stream, place),
+       LATERAL ${streamRow(schema, 'w.stream')} t
      ${ids.some(({ id }) => id !== undefined) ? duplicates : ''}
      ORDER BY first NULLS LAST`,
   );
@@ -167,7 +172,8 @@ export async function appendAll(
     };
   }
   const times = planner.rows.map(() => end.recordedAt);
-  await insertRows(client, schema, staged, planner, times, end.update(planner.position));
+  const updateEnd = end.update(planner.position);
+  await insertRows(client, schema, staged, planner, times, updateEnd, history.statePage);
   return {
     results,
     committed() {
@@ -188,6 +194,7 @@ export async function insertRows(
   { rows, streams }: AppendPlanner,
   times: readonly number[],
   updateEnd: string,
+  statePage = 0,
 ): Promise<void> {
   // The planned numbers line up with the staged arrays, and are 0 for what is not written. A join
   // would be quadratic, because the planner cannot estimate these arrays.
@@ -204,6 +211,9 @@ export async function insertRows(
   );
   const ofStreams = (field: 'first' | 'version' | 'position'): string =>
     integers(states.map((state) => state?.[field] ?? 0));
+  const ends = `SELECT * FROM unnest(${names}::text[], ${ofStreams('first')},
+    ${ofStreams('version')}, ${ofStreams('position')}) AS n (stream, first, version, position)
+    WHERE version > 0`;
   await client.query(
     `WITH added AS (
        INSERT INTO ${schema}.records
@@ -213,14 +223,7 @@ export async function insertRows(
          ${records.bytes}::bytea[], ${records.metadata}::json[], ${records.id}::text[],
          ${ofRows('time')}) AS n (position)
        WHERE position > 0
-     ), grown AS (
-       INSERT INTO ${schema}.streams (stream, first, version, position)
-       SELECT * FROM unnest(${names}::text[], ${ofStreams('first')}, ${ofStreams('version')},
-         ${ofStreams('position')}) AS n (stream, first, version, position)
-       WHERE version > 0
-       ON CONFLICT (stream) DO UPDATE
-       SET version = excluded.version, position = excluded.position
-     ), ended AS (${updateEnd})
+     ), ended AS (${updateEnd}), ${storeStreamEnds(schema, ends, statePage)}
      SELECT pg_notify('${unquoted(schema)}', '${payloadFor(changed)}')`,
   );
 }

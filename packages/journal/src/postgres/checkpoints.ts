@@ -4,6 +4,7 @@ import { checkpointConflict, lostCursor } from '../errors.ts';
 import type { CheckpointUpdate } from '../journal.ts';
 import type { PostgresClient } from './client.ts';
 import { type History, isInGap, type Observed, observation } from './history.ts';
+import { stateRow } from './row-versions.ts';
 
 /** Moves a checkpoint within an open transaction. The row stays locked until it ends. */
 export async function moveCheckpoint(
@@ -15,7 +16,7 @@ export async function moveCheckpoint(
 ): Promise<void> {
   const { seen } = history;
   const state = await client.query(
-    `SELECT ${observation(schema, seen.position)} AS found FROM ${schema}.state s`,
+    `SELECT ${observation(schema, seen.position)} AS found FROM ${stateRow(schema)} s`,
   );
   const observed = JSON.parse((state.rows[0] as { found: string }).found) as Observed;
   history.compare(seen, observed);

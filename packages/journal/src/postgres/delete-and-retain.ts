@@ -10,6 +10,7 @@ import { categoryOf } from '../validate.ts';
 import { lockEnd } from './append.ts';
 import { type PostgresClient, unquoted } from './client.ts';
 import type { History, Point } from './history.ts';
+import { stateRow, streamRow } from './row-versions.ts';
 
 /** @returns the point of the tombstone, unless the stream does not exist */
 export async function deleteStream(
@@ -86,6 +87,9 @@ export async function retain(
   const isByVersion = Math.min(maxRecords, maxBytes, maxAgeMs) === unlimited;
   const { stream, category } = await lockStream(client, name);
   await lockCheckpoints(client, schema);
+  // Skips the rows of earlier removals, which stay in the index while any transaction is open.
+  const watermark = streamRow(schema, stream, 'removed');
+  const isRetained = `stream = ${stream} AND type <> '${DELETED}' AND version > ${watermark}`;
   const scanned = `AND version <= coalesce((SELECT min(version) FROM ${schema}.records
     WHERE stream = ${stream} AND type <> '${DELETED}' AND version >= ${fromVersion}), ${unlimited})`;
   const { rows } = await client.query(
@@ -93,7 +97,7 @@ export async function retain(
      FROM (
        SELECT version, position, recorded_at,
          row_number() OVER w AS place, sum(size) OVER w AS total
-       FROM ${schema}.records WHERE stream = ${stream} AND type <> '${DELETED}'
+       FROM ${schema}.records WHERE ${isRetained}
          ${isByVersion ? scanned : ''}
        WINDOW w AS (ORDER BY version DESC)
      ) AS sized
@@ -103,10 +107,10 @@ export async function retain(
        AND position <= ALL (
          SELECT position FROM ${schema}.followers WHERE category IS NULL OR category = ${category}
        ))
-     SELECT position, count, (SELECT removed FROM ${schema}.streams WHERE stream = ${stream}),
+     SELECT position, count, ${watermark} AS removed,
        greatest(version, least(${fromVersion}, coalesce((
          SELECT min(r.version) FROM ${schema}.records r
-         WHERE r.stream = ${stream} AND r.type <> '${DELETED}' AND r.version > coalesce(old.version, 0)
+         WHERE r.stream = ${stream} AND r.type <> '${DELETED}' AND r.version > coalesce(old.version, ${watermark})
        ), 1)) - 1) AS version
      FROM old`,
   );
@@ -118,18 +122,21 @@ export async function retain(
   // Keeps the tombstones of earlier streams with this name.
   await client.query(
     `DELETE FROM ${schema}.records
-     WHERE stream = ${stream} AND version <= ${Number(version)} AND type <> '${DELETED}'`,
+     WHERE stream = ${stream} AND type <> '${DELETED}'
+       AND version > ${Number(removed)} AND version <= ${Number(version)}`,
   );
   await lockEnd(client, schema, history);
   history.assertIntact();
   await client.query(
-    `WITH kept AS (UPDATE ${schema}.streams SET removed = ${Number(version)} WHERE stream = ${stream}),
+    `WITH kept AS (UPDATE ${schema}.streams SET removed = ${Number(version)}
+       WHERE ctid = ${streamRow(schema, stream, 'ctid')}),
      noted AS (
        INSERT INTO ${schema}.categories AS c (category, removed)
        SELECT ${category}, ${Number(position)} WHERE ${category} IS NOT NULL
        ON CONFLICT (category) DO UPDATE SET removed = greatest(c.removed, excluded.removed)
      )
-     UPDATE ${schema}.state SET removed = greatest(removed, ${Number(position)})`,
+     UPDATE ${schema}.state SET removed = greatest(removed, ${Number(position)})
+     WHERE ctid = ${stateRow(schema, 'ctid')}`,
   );
   return Number(count);
 }

@@ -20,6 +20,7 @@ import type { Database } from './connection.ts';
 import type { History } from './history.ts';
 import { payloadFor } from './notifications.ts';
 import type { PreparedRow, PreparedRows } from './prepared-rows.ts';
+import { isBloated, pageOf, stateRow, storeStreamEnds, streamRow } from './row-versions.ts';
 
 /** Its positions count from the journal's end. */
 export interface DirectPlan {
@@ -59,22 +60,30 @@ export async function appendDirect(
   const column = (name: keyof PreparedRow): unknown[] => rows.map(({ row }) => row[name] ?? null);
   // An array parameter would have every quote escaped and unescaped. JSON text has no line break.
   const jsonLines = rows.map(({ row }) => row.data ?? '').join('\n');
+  const ends = `SELECT stream, base + first, version, base + place
+    FROM ended, unnest($10::text[], $11::bigint[], $12::bigint[], $13::bigint[])
+      AS n (stream, first, version, place)`;
+  // A range of addresses still matches after retention has updated the row. If the row has moved to
+  // an earlier page, nothing is written, and the transaction that follows finds it.
+  const { statePage } = history;
+  const isNearEnd = isBloated(statePage) ? `AND ctid > '(${statePage},0)'` : '';
   // Scalar subqueries use the indexes even if the tables have no statistics yet.
-  const [ended] = await commitStatement<Readonly<Record<'base' | 'recorded_at', string>>>(
+  const [ended] = await commitStatement<
+    Readonly<Record<'base' | 'recorded_at' | 'address', string>>
+  >(
     database,
     `WITH ended AS (
        UPDATE ${schema}.state SET position = position + $15::bigint, recorded_at =
          greatest(recorded_at, floor(extract(epoch FROM clock_timestamp()) * 1000)::bigint)
-       WHERE position = (SELECT position FROM ${schema}.state)
+       WHERE position = ${stateRow(schema, 'position')} ${isNearEnd}
          AND ${runOf('state')} = $17 AND position >= $18
          AND NOT EXISTS (
            SELECT FROM unnest($10::text[], $14::bigint[]) AS e (stream, version)
-           WHERE e.version <> coalesce(
-             (SELECT t.version FROM ${schema}.streams t WHERE t.stream = e.stream), 0))
+           WHERE e.version <> coalesce(${streamRow(schema, 'e.stream', 'version')}, 0))
          AND NOT EXISTS (
            SELECT FROM unnest($2::text[], $9::text[]) AS n (stream, id)
            WHERE (SELECT true FROM ${schema}.records r WHERE r.stream = n.stream AND r.id = n.id))
-       RETURNING position - $15::bigint AS base, recorded_at
+       RETURNING position - $15::bigint AS base, recorded_at, ctid::text AS address
      ), added AS (
        INSERT INTO ${schema}.records
          (position, stream, version, category, type, data, bytes, metadata, id, recorded_at)
@@ -83,15 +92,8 @@ export async function appendDirect(
          $5::text[], string_to_array($6, chr(10), '')::json[],
          $7::bytea[], $8::json[], $9::text[])
          AS n (place, stream, version, category, type, data, bytes, metadata, id)
-     ), grown AS (
-       INSERT INTO ${schema}.streams (stream, first, version, position)
-       SELECT stream, base + first, version, base + place
-       FROM ended, unnest($10::text[], $11::bigint[], $12::bigint[], $13::bigint[])
-         AS n (stream, first, version, place)
-       ON CONFLICT (stream) DO UPDATE
-       SET version = excluded.version, position = excluded.position
-     )
-     SELECT base, recorded_at, pg_notify('${unquoted(schema)}', $16), ${SETTINGS} FROM ended`,
+     ), ${storeStreamEnds(schema, ends, statePage)}
+     SELECT base, recorded_at, address, pg_notify('${unquoted(schema)}', $16), ${SETTINGS} FROM ended`,
     [
       ...[planned('position'), planned('stream'), planned('version'), planned('category')],
       ...[column('type'), jsonLines, column('bytes'), column('metadata'), column('id')],
@@ -100,6 +102,7 @@ export async function appendDirect(
     ],
   );
   if (ended === undefined) return undefined;
+  history.statePage = pageOf(ended.address);
   const base = Number(ended.base);
   history.advance({ position: base + rows.length, recordedAt: Number(ended.recorded_at) });
   return results.map((result) => ({ ...result, position: base + result.position }));
@@ -121,9 +124,8 @@ export async function findConflicts(
   // A duplicate id may be an earlier attempt of the same append, which is not a conflict.
   const found = await query<{ readonly version: string }>(
     database,
-    `SELECT coalesce((SELECT t.version FROM ${schema}.streams t WHERE t.stream = w.stream), 0)
-       AS version
-     FROM unnest($1::text[]) WITH ORDINALITY AS w (stream, place), ${schema}.state
+    `SELECT coalesce(${streamRow(schema, 'w.stream', 'version')}, 0) AS version
+     FROM unnest($1::text[]) WITH ORDINALITY AS w (stream, place), ${stateRow(schema)} state
      WHERE ${runOf('state')} = $4 AND state.position >= $5
        AND NOT EXISTS (
          SELECT FROM unnest($2::text[], $3::text[]) AS n (stream, id)

@@ -112,6 +112,8 @@ export class History {
   seen: Point = { position: 0, recordedAt: 0 };
   /** The run of the server on which this handle last held the append lock, with its gap in place. */
   verifiedRun: string | undefined;
+  /** The page on which this handle last locked the row of `state`; see row-versions.ts. */
+  statePage = 0;
   readonly #onLost: (error: JournalError) => void;
   #lost: JournalError | undefined;
   #compared: Observed | undefined;

@@ -58,6 +58,7 @@ import { fitsOutbox, Outbox } from './outbox.ts';
 import { type PoolSemaphore, semaphoreOf } from './pool-semaphore.ts';
 import { type PreparedRows, prepareRows } from './prepared-rows.ts';
 import { PageReader } from './reader.ts';
+import { stateRow, streamRow } from './row-versions.ts';
 import { readSnapshot, type SnapshotSource } from './snapshot.ts';
 import { StreamWatcher } from './stream-watcher.ts';
 import { migrateTables, openTables } from './tables.ts';
@@ -252,7 +253,7 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
   async head(stream: string): Promise<number> {
     argument('head: the stream', stream, streamName);
     this.#checkOpen();
-    const version = `SELECT version FROM ${this.#schema}.streams WHERE stream = $1`;
+    const version = streamRow(this.#schema, '(SELECT $1::text)', 'version');
     if (!this.#outbox.feeds(stream)) return this.#number(version, stream);
     const pending = this.#outbox.hasRows('$1');
     const head = await this.#number(`CASE WHEN ${pending} THEN -1 ELSE (${version}) END`, stream);
@@ -359,7 +360,7 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
   async #number(subquery: string, ...values: string[]): Promise<number> {
     const { rows } = await readSnapshot<{ number: string | null }>(this.#source, {
       text: (found) =>
-        `SELECT (${subquery}) AS number, ${found} AS found FROM ${this.#schema}.state s`,
+        `SELECT (${subquery}) AS number, ${found} AS found FROM ${stateRow(this.#schema)} s`,
       values,
     });
     return Number(rows[0]!.number ?? 0);

@@ -13,6 +13,7 @@ import { query } from './client.ts';
 import { isInGap, type Observed } from './history.ts';
 import type { Notifications } from './notifications.ts';
 import type { Outbox } from './outbox.ts';
+import { stateRow, streamRow } from './row-versions.ts';
 import { readSnapshot, type SnapshotSource } from './snapshot.ts';
 import type { StreamWatcher } from './stream-watcher.ts';
 
@@ -100,9 +101,9 @@ export class PageReader {
          r.position, r.stream, r.version, r.type,
          r.data::text AS data, encode(r.bytes, 'hex') AS hex, r.metadata::text AS metadata, r.id,
          r.recorded_at, CASE WHEN coalesce(r.place, 1) = 1 THEN ${observed} END AS found
-       FROM ${schema}.state s
+       FROM ${stateRow(schema)} s
        LEFT JOIN ${schema}.categories c ON c.category = $2
-       LEFT JOIN ${schema}.streams t ON t.stream = $1
+       LEFT JOIN ${streamRow(schema, '(SELECT $1::text)')} t ON true
        LEFT JOIN (
          SELECT *, row_number() OVER w AS place, sum(size) OVER w AS total FROM (
            SELECT * FROM ${schema}.records

@@ -7,6 +7,7 @@ import { query } from './client.ts';
 import type { Database } from './connection.ts';
 import { bucketOf, type Notifications } from './notifications.ts';
 import type { Outbox } from './outbox.ts';
+import { streamRow } from './row-versions.ts';
 
 /** A stream as its reader last saw it. */
 export interface SeenStream {
@@ -95,7 +96,7 @@ export class StreamWatcher {
         `SELECT seen.place
          FROM unnest($1::text[], $2::bigint[], $3::bigint[])
            WITH ORDINALITY AS seen (stream, first, version, place)
-         LEFT JOIN ${this.#schema}.streams t ON t.stream = seen.stream
+         LEFT JOIN LATERAL ${streamRow(this.#schema, 'seen.stream')} t ON true
          WHERE t.first IS DISTINCT FROM seen.first OR coalesce(t.version, 0) <> seen.version
            ${isFed ? `OR ${this.#outbox.hasRows('seen.stream')}` : ''}`,
         [column('stream'), column('first'), column('version')],

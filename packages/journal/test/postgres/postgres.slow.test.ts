@@ -136,9 +136,9 @@ describeWithPostgres('in PostgreSQL', () => {
   it('the same test fails if positions are assigned before the commit', async () => {
     const takeEarly = (text: string): string =>
       text
-        .replace('.state FOR UPDATE', '.state')
+        .replace('LIMIT 1) s FOR UPDATE', 'LIMIT 1) s')
         .replace(
-          /'position', s.position(.*FROM ("\w+")\.state s)$/s,
+          /'position', s.position(.*FROM ("\w+")\.state ORDER BY format DESC LIMIT 1\) s)$/s,
           (_, rest, schema) => `'position', nextval('${schema}.taken') * 100${rest}`,
         )
         // Without timestamps, the disorder is not taken for a lost history.

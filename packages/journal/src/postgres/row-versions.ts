@@ -1,0 +1,60 @@
+/**
+ * SQL for the rows that every append updates: the row of `state`, and a stream's row in `streams`.
+ *
+ * While any transaction of the database is open, PostgreSQL keeps each version of these rows. A
+ * sequential scan, a lookup by key and the check of `ON CONFLICT` all start at the oldest, so an
+ * append would cost more with every commit since that transaction began.
+ *
+ * A B-tree orders equal keys by their address in the table, and a table that cannot be pruned grows
+ * at its end. A backward index scan therefore reaches the visible version within about a page. An
+ * update then names that version by its address (`ctid`). Only the cost depends on this order: a
+ * snapshot sees one version of a row, whichever plan finds it.
+ */
+
+/** A page holds about 50 versions of the row of `state`. Pruning keeps that row on its page. */
+const BLOATED_PAGES = 8;
+
+/** A subquery for the row of `state`. */
+export function stateRow(schema: string, columns = '*, tableoid'): string {
+  return `(SELECT ${columns} FROM ${schema}.state ORDER BY format DESC LIMIT 1)`;
+}
+
+/**
+ * A subquery for a stream's row. With `=` instead of a range, the planner would drop the order.
+ * @param name an expression. Wrap a parameter in a subquery: for a known name in a table with few
+ *   streams, the planner prefers a bitmap scan, which visits every version.
+ */
+export function streamRow(schema: string, name: string, columns = '*'): string {
+  return `(SELECT ${columns} FROM ${schema}.streams h
+    WHERE h.stream >= ${name} AND h.stream <= ${name} ORDER BY h.stream DESC LIMIT 1)`;
+}
+
+/** The page number in the text of a `ctid`, such as `(12,3)`. */
+export function pageOf(address: string): number {
+  return Number.parseInt(address.slice(1), 10);
+}
+
+/**
+ * Whether versions have accumulated. Until then, appends use statements that are cheaper to plan.
+ * @param statePage the page that holds the row of `state`
+ */
+export function isBloated(statePage: number): boolean {
+  return statePage >= BLOATED_PAGES;
+}
+
+/**
+ * The last `WITH` queries of an append, which store the new ends of its streams.
+ * @param ends a query for the columns `stream`, `first`, `version` and `position`
+ */
+export function storeStreamEnds(schema: string, ends: string, statePage: number): string {
+  const upsert = (rows: string): string => `upserted AS (
+    INSERT INTO ${schema}.streams (stream, first, version, position) ${rows}
+    ON CONFLICT (stream) DO UPDATE SET version = excluded.version, position = excluded.position)`;
+  if (!isBloated(statePage)) return upsert(ends);
+  // The upsert covers new streams, and a row that retention has moved since the snapshot.
+  return `ends (stream, first, version, position) AS (${ends}),
+    updated AS (
+      UPDATE ${schema}.streams t SET version = e.version, position = e.position FROM ends e
+      WHERE t.ctid = ${streamRow(schema, 'e.stream', 'ctid')} RETURNING t.stream
+    ), ${upsert('SELECT * FROM ends WHERE stream NOT IN (SELECT stream FROM updated)')}`;
+}
