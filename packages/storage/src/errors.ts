@@ -73,10 +73,10 @@ export function inPreallocatedSpace<T>(path: string, change: () => T): T {
     return change();
   } catch (cause) {
     if (!isResourceExhausted(cause)) throw cause;
-    throw new StorageError('STORAGE_IO', `${path}: write failed within preallocated space`, {
-      path,
-      cause,
-    });
+    const problem = `${path}: write failed within preallocated space (${(cause as Error).message})`;
+    const remedy =
+      'free space or raise the limit, and then reopen the store or restart the process';
+    throw new StorageError('STORAGE_IO', `${problem}; ${remedy}`, { path, cause });
   }
 }
 
