@@ -278,6 +278,57 @@ describe('contention', () => {
     for (const key of hot) expect((await run(local.get(key)))?.value).toBe(commits);
   });
 
+  it('a global index is built while its records keep expiring', async () => {
+    await using test = await start();
+    const { a, store, run, elapse } = test;
+    let isBuilt = false;
+    let writes = 0;
+    // Sessions, of which one expires during any step of the build. No claim holds back an expiry.
+    const churn = async (): Promise<void> => {
+      while (!isBuilt && writes < 1_200) {
+        writes += 1;
+        const key = `session/${(writes * 7_919) % 10_007}`;
+        await store.put(key, { tag: writes % 11 }, { ttlMs: 100 });
+      }
+    };
+    await run(async () => {
+      await Promise.all(numbered(20).map((key) => store.put(key, { tag: 0 })));
+      const writers = Array.from({ length: 4 }, churn);
+      await elapse(150);
+      await a.stores.alter('s', { indexes: { tag: { fields: 'tag', scope: 'global' } } });
+      isBuilt = true;
+      await Promise.all(writers);
+      await elapse(2_000);
+      const { entries } = await store.query('tag');
+      expect(entries.map(({ key }) => key).sort()).toEqual(numbered(20));
+    });
+    expect(writes).toBeLessThan(1_200);
+  });
+
+  it('a unique index is built while its keys pass from one record to another', async () => {
+    await using test = await start();
+    const { a, store, run } = test;
+    let isBuilt = false;
+    const swap = async (pair: number): Promise<void> => {
+      for (let turn = 0; !isBuilt; turn += 1) {
+        await store.batch(
+          [0, 1].map((side) => ({
+            type: 'put',
+            key: `k${side}/${pair}`,
+            value: { email: `${pair}-${(turn + side) % 2}` },
+          })),
+        );
+      }
+    };
+    await run(async () => {
+      const writers = Array.from({ length: 6 }, (_, pair) => swap(pair));
+      await a.stores.alter('s', { indexes: { email: EMAIL } }).finally(() => (isBuilt = true));
+      await Promise.all(writers);
+      const { entries } = await store.query('email');
+      expect(entries.map(({ key }) => key).sort()).toEqual(await keysOf(store));
+    });
+  });
+
   it('a backup that waits for a shard holds back no write to the others', async () => {
     await using test = await start({ topology: 'single', shards: 2, splitAt: ['m'] });
     const { cluster, a, store, run } = test;

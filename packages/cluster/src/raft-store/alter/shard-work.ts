@@ -19,7 +19,7 @@ import { Rounds } from '../coordinator/rounds.ts';
 import type { Call } from '../coordinator/router.ts';
 import type { Config, IndexConfig, Layout } from '../format/config.ts';
 import { entriesOf, entryPrefix, recordPrefix } from '../format/index-entries.ts';
-import { encodeItem, type StoredItem } from '../format/items.ts';
+import { encodeItem, type Item, type StoredItem } from '../format/items.ts';
 import { after, type Key, restOf, SPACE, type Span, spanOf } from '../format/keys.ts';
 import type { Check, Operation, Outcome, Sweep } from '../format/operations.ts';
 import { shardOf, shardSpansOf } from '../format/placement.ts';
@@ -30,6 +30,7 @@ export type Checkpoint = (keys: number, next: Key) => Promise<void>;
 
 const COPY_ROWS = 5_000;
 const BACKFILL_ROWS = 2_500;
+const BACKFILL_SPLITS = 8;
 const BACKFILL_BYTES = 2 ** 20;
 const MAX_REST_MS = 250;
 const CONTENDED_MS = 250;
@@ -74,32 +75,20 @@ export class ShardWork {
     return this.#sweep(shard, step, restOf(spanOf(recordPrefix(index)), from), done);
   }
 
-  /** A step is a transaction, which writes the entries if their records are unchanged. */
+  /** A record that is created meanwhile gets its entries from its writer. */
   async backfillGlobal(index: IndexConfig, from: Key, done: Checkpoint): Promise<void> {
-    const { router, reader, committer } = this.#store;
-    const claims = new ClaimHolder(router);
+    const { router, reader } = this.#store;
     let span = restOf(spanOf(recordPrefix(index)), from);
-    try {
-      for (let isLast = false; !isLast; ) {
-        const startMs = router.clock.monotonic();
-        const spans = (layout: Layout) => shardSpansOf(layout, span);
-        const scan = { spans, limit: BACKFILL_ROWS, reverse: false, maxBytes: BACKFILL_BYTES };
-        const { rows, mayContinue } = await reader.scan(scan, 'linearizable', this.#call());
-        const plan = backfillOf(index, rows);
-        const isEmpty = plan.checks.length === 0;
-        if (!isEmpty && !(await committer.commit(plan, this.#call(), { claims })).isCommitted) {
-          const parts = committer.partsOf(plan);
-          if (!claims.covers(parts)) await claims.acquire(plan, parts, this.#call());
-          continue;
-        }
-        claims.release();
-        isLast = !mayContinue;
-        if (rows.length > 0) span = restOf(span, after(rows.at(-1)!.key));
-        await done(rows.length, span.lower);
-        if (!isLast) await this.#rest(startMs);
-      }
-    } finally {
-      claims.release();
+    for (let isLast = false; !isLast; ) {
+      const startMs = router.clock.monotonic();
+      const spans = (layout: Layout) => shardSpansOf(layout, span);
+      const scan = { spans, limit: BACKFILL_ROWS, reverse: false, maxBytes: BACKFILL_BYTES };
+      const { rows, mayContinue } = await reader.scan(scan, 'linearizable', this.#call());
+      await this.#indexRows(index, rows);
+      isLast = !mayContinue;
+      if (rows.length > 0) span = restOf(span, after(rows.at(-1)!.key));
+      await done(rows.length, span.lower);
+      if (!isLast) await this.#rest(startMs);
     }
   }
 
@@ -186,6 +175,60 @@ export class ShardWork {
         const gap = { lower, upper: kept[position]?.lower ?? space.upper };
         await this.#sweep(shard, { task: 'drop-entries', argument: 0, epoch }, gap, done);
       }
+    }
+  }
+
+  /**
+   * Writes the entries in one transaction, if no record has changed or is contended. Otherwise it
+   * splits the rows, until the busy ones are alone. Repeating the whole step could starve, because
+   * no claim holds back an expiry, and claiming it would hold back the writers of all its rows.
+   */
+  async #indexRows(index: IndexConfig, rows: readonly Row[]): Promise<void> {
+    if (rows.length === 1) return this.#indexRow(index, rows[0]!);
+    const plan = { ...backfillOf(index, rows), avoidsQueues: true };
+    if (plan.checks.length === 0) return;
+    const result = await this.#store.committer.commit(plan, this.#call()).catch(duplicateOrThrow);
+    const isDuplicate = result instanceof KvError;
+    if (!isDuplicate && result.isCommitted) return;
+    const size = Math.ceil(rows.length / BACKFILL_SPLITS);
+    const pieces = Array.from({ length: Math.ceil(rows.length / size) }, (_, piece) =>
+      rows.slice(piece * size, (piece + 1) * size),
+    );
+    if (isDuplicate) {
+      // The first duplicate that is confirmed ends the build.
+      for (const piece of pieces) await this.#indexRows(index, piece);
+      return;
+    }
+    const running = pieces.map((piece) => this.#indexRows(index, piece));
+    // A piece that outlived a failure could write entries after the cleanup of a cancelled index.
+    await Promise.allSettled(running);
+    await Promise.all(running);
+  }
+
+  /**
+   * Waits for its turn like any writer of the record. A duplicate counts only if the record is
+   * unchanged afterwards: it may have given up its index key since it was read.
+   */
+  async #indexRow(index: IndexConfig, row: Row): Promise<void> {
+    const { router, reader, committer } = this.#store;
+    const claims = new ClaimHolder(router);
+    try {
+      for (let item: Item | undefined = row.item; item !== undefined; ) {
+        const version: number = item.version;
+        const plan = backfillOf(index, [{ ...row, item }]);
+        if (plan.checks.length === 0) return;
+        const result = await committer
+          .commit(plan, this.#call(), { claims })
+          .catch(duplicateOrThrow);
+        const isDuplicate = result instanceof KvError;
+        if (!isDuplicate && result.isCommitted) return;
+        const parts = committer.partsOf(plan);
+        if (!isDuplicate && !claims.covers(parts)) await claims.acquire(plan, parts, this.#call());
+        item = (await reader.get(row.key, 'linearizable', this.#call())).item;
+        if (isDuplicate && item?.version === version) throw result;
+      }
+    } finally {
+      claims.release();
     }
   }
 
@@ -278,6 +321,11 @@ function backfillOf(index: IndexConfig, rows: readonly Row[]): Plan {
     for (const entry of entries) backfill.push({ entry, record: key });
   }
   return { checks, writes: [], backfill };
+}
+
+function duplicateOrThrow(error: unknown): KvError {
+  if (error instanceof KvError && error.code === 'KV_DUPLICATE') return error;
+  throw error;
 }
 
 function deposed(shard: number): KvError {

@@ -116,6 +116,7 @@ export class Committer {
           needsEntries = true;
           await router.describe(decision.part.shard, false);
         } else if (plan.bypassesClaims || status === 'aborted') await router.backOff(round, call);
+        else if (plan.avoidsQueues) return UNKNOWN_CONFLICT;
         else {
           claims ??= new ClaimHolder(router);
           const isHeld = claims.covers(parts);

@@ -31,6 +31,8 @@ export interface Plan {
   readonly isLegacy?: boolean | undefined;
   /** For the work that a claim's holder may itself be waiting for. */
   readonly bypassesClaims?: boolean | undefined;
+  /** Contention counts as a conflict, so the plan never waits for a claim. */
+  readonly avoidsQueues?: boolean | undefined;
   readonly useReserve?: boolean | undefined;
   /** The entries that are added to a new global index. `checks` has the versions of their records. */
   readonly backfill?: readonly { readonly entry: IndexEntry; readonly record: Key }[] | undefined;
