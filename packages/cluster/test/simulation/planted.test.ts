@@ -12,11 +12,11 @@ const OPTIONS = {
 /** Bugs that no seed in the common range exposes, or whose runs take seconds. */
 const FIRST_SEEDS: Record<string, number> = {
   'close keeps its locks until the lease expires': 50,
-  'recovery does not fence a part that has yet to arrive': 10,
-  'recovery commits when the first part is prepared': 1,
+  'recovery does not fence a part that has yet to arrive': 53,
+  'recovery commits when the first part is prepared': 20,
   'a read does not wait for a prepared write': 0,
   'a prepared part does not lock what it has read': 0,
-  'a cutover does not replay the last changes': 3,
+  'a cutover does not replay the last changes': 4,
   'a converted store reuses versions': 0,
   'a new global index gets no entries for existing records': 0,
   'a member is removed without handing over its replicas': 1,
