@@ -178,8 +178,7 @@ export interface Dataset<Row = unknown> {
   ): Dataset<Row>;
   /** Pairs rows with equal keys. The hash joins keep `right` in memory. */
   join<Right, Kind extends JoinKind = 'inner'>(
-    // Without the later methods, so that it still accepts what 0.4.0 declared.
-    right: Omit<Dataset<Right>, 'distinct' | 'limit' | 'union'>,
+    right: Dataset<Right>,
     options: DatasetJoinOptions<Row, Right, Kind>,
   ): Dataset<JoinedRow<Row, Right, Kind>>;
   /** These rows, and then those of `other`. Like SQL's `UNION ALL`, it keeps duplicates. */
