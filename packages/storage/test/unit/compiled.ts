@@ -4,7 +4,7 @@
  */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import ts from 'typescript';
 
@@ -35,7 +35,8 @@ export function compile(): Compiled {
 /** Puts the modules of a package into `directory`, without their types. */
 function strip(member: string, directory: string): void {
   const sources = join(PACKAGES, member, 'src');
-  for (const name of readdirSync(sources).filter((file) => file.endsWith('.ts'))) {
+  const names = readdirSync(sources, { recursive: true, encoding: 'utf8' });
+  for (const name of names.filter((file) => file.endsWith('.ts'))) {
     const { outputText } = ts.transpileModule(readFileSync(join(sources, name), 'utf8'), {
       compilerOptions: {
         target: ts.ScriptTarget.ES2023,
@@ -44,6 +45,7 @@ function strip(member: string, directory: string): void {
         rewriteRelativeImportExtensions: true,
       },
     });
+    mkdirSync(dirname(join(directory, name)), { recursive: true });
     writeFileSync(join(directory, name.replace(/\.ts$/, '.js')), outputText);
   }
 }
