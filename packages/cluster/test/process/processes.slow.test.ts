@@ -1,5 +1,5 @@
 /**
- * Runs the README's first program in three processes with real sockets and disks, and kills the
+ * Runs a job on the README's cluster of three processes, with real sockets and disks, and kills the
  * job's holder with SIGKILL while a client observes.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -22,19 +22,29 @@ const data = mkdtempSync(join(tmpdir(), 'ds-cluster-'));
 const members: Record<string, string> = {};
 const running = new Map<string, ChildProcess>();
 
+const IMPORTS = `
+import { setTimeout as wait } from 'node:timers/promises';
+import { openCluster } from '@ds/cluster';
+`;
+const JOB = `
+await cluster.lead('cron', async (held) => {
+  for (;;) {
+    await cluster.put('last-run', { by: self, at: Date.now() }, { fence: held });
+    await wait(100, undefined, { signal: held.signal });
+  }
+});
+`;
+
 beforeAll(async () => {
   let source = /```ts no-run\n(.*?)```/s.exec(readFileSync(README, 'utf8'))![1]!;
   for (const [i, name] of ['a', 'b', 'c'].entries()) {
     members[name] = await freeAddress();
     source = source.replace(`ws://10.0.0.${i + 1}:7100`, members[name]);
   }
-  const changes = { '60_000': '100', '{ name:': `{ token: '${token}', onProblem() {}, name:` };
-  for (const [from, to] of Object.entries(changes)) {
-    expect(source).toContain(from);
-    source = source.replace(from, to);
-  }
+  expect(source).toContain('{ name:');
+  source = source.replace('{ name:', `{ token: '${token}', onProblem() {}, name:`);
   mkdirSync(OUT, { recursive: true });
-  writeFileSync(join(OUT, 'cron.ts'), source);
+  writeFileSync(join(OUT, 'cron.ts'), IMPORTS + source + JOB);
   await build(program({ cron: join(OUT, 'cron.ts') }, OUT));
 }, 120_000);
 
