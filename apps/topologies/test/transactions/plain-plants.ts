@@ -25,7 +25,7 @@ const UNCHECKED_INTENTS = 'a coordinator does not notice that a put has overwrit
 const ROLLED_BACK = 'a plain caller rolls back a committed intent';
 const SILENT_DELETE = 'a plain delete is not announced';
 const IGNORED_CLAIMS = 'plain writes ignore claims';
-const NO_PAUSE = 'a disturbed validation pauses nobody';
+const NO_PAUSE = 'a disturbed validation pauses no writer';
 const WIDE_CLAIM = 'the retry of a query claims all keys';
 const NO_LOCK_NAMES = 'claims of one unique key do not queue';
 

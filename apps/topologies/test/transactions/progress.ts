@@ -1,4 +1,4 @@
-/** Who waits for whom in a sharded store, and how much work contention costs. */
+/** Which calls block each other in a sharded store, and how much work contention costs. */
 import assert from 'node:assert/strict';
 import { sleep } from '@ds/clock';
 import type { DistributedTransaction } from '@ds/txn';

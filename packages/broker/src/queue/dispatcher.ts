@@ -6,7 +6,7 @@
  * `Ownership` leaves short jobs to one process, and
  * `Follower` reports the records of other processes. A process that only adds jobs appends to the
  * inbox and builds no backlog, and one that only reads writes nothing. Without workers, an
- * `Excerpt` stands in for a large backlog.
+ * `Excerpt` replaces a large backlog.
  */
 import { type Clock, sleep } from '@ds/clock';
 import { backoffMs, DeadlineTimer, runUntraced } from '@ds/internal';

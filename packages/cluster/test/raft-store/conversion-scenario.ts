@@ -196,7 +196,7 @@ export async function runConversion(seed: number): Promise<ConversionRun> {
       else if (world.node(victim).state === 'crashed') world.restart(victim);
     });
   };
-  // Members hear of the switch at different times, so each handle writes and all read.
+  // Members are notified of the switch at different times, so each handle writes and all read.
   let burstsLeft = 0;
   const burst = (store: StoreHandle<ValueOf<'json'>, string>) => async (id: string) => {
     for (let serial = 0; burstsLeft > 0; serial += 1) {

@@ -39,7 +39,7 @@ export function chooseDeferred(raft: RaftState): void {
 }
 
 /**
- * Defers nobody until the next commit, once per `quorumChoiceIntervalMs`. The intervals are aligned to
+ * Defers no follower until the next commit, once per `quorumChoiceIntervalMs`. The intervals are aligned to
  * the clock, so the busy groups of a node choose from the same responses, and agree. Their entries
  * then share one frame and one follower's sync.
  */

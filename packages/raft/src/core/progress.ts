@@ -34,7 +34,7 @@ export class Progress {
   heartbeatWatermarks: readonly DurableWatermark[] | undefined;
   /** `matchIndex` when a periodic heartbeat was last due. */
   tickMatchIndex = 0;
-  /** Until when the node's heartbeat stands in for the group's; see quiescence.ts. */
+  /** Until when the node's heartbeat replaces the group's; see quiescence.ts. */
   quiescentUntilMs: number = Number.NEGATIVE_INFINITY;
   /** Whether a quorum can do without this follower, and when its next append is then due. */
   isDeferred = false;

@@ -1,5 +1,5 @@
 /**
- * Quiescence: an idle group sends no messages, because one heartbeat per pair of nodes stands in for
+ * Quiescence: an idle group sends no messages, because one heartbeat per pair of nodes replaces
  * those of all their idle groups (groups/node-heartbeats.ts). It makes a claim for each group: "I lead
  * this term, and the log is committed up to its end, this index". A follower that agrees treats the
  * claim as a heartbeat, and the leader treats the agreement as its response.
@@ -50,7 +50,7 @@ export function receiveAgreement(
   if (untilMs > raft.nowMs) progress.lastContactMs = raft.nowMs;
 }
 
-/** Whether the node's heartbeat stands in for this group's. */
+/** Whether the node's heartbeat replaces this group's. */
 export function isQuiescent(raft: RaftState, progress: Progress): boolean {
   return raft.nowMs < progress.quiescentUntilMs && isIdle(raft, progress);
 }

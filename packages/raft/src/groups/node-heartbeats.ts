@@ -28,7 +28,7 @@ export interface NodeHeartbeatsOptions {
   readonly random: () => number;
   /** The delay until the next heartbeat. */
   readonly intervalMs: number;
-  /** How long a response stands in for those of the groups. */
+  /** How long a response counts as a response of each group. */
   readonly validMs: number;
 }
 

@@ -26,7 +26,7 @@ export class ClaimedKeys {
   #living: readonly Claim[] = [];
   /** By id of a claim: its beat, and when this router first saw that. */
   #heartbeats = new Map<string, { beat: number; sinceMs: number }>();
-  /** When the last poll ended, or the first write began: one write starves nobody. */
+  /** When the last poll ended, or the first write began: one write cannot starve a transaction. */
   #polledMs: number | undefined;
   #isPolling = false;
 

@@ -39,7 +39,7 @@ export interface Shared extends Protocol {
 
 const MAX_TRIES = 4;
 /**
- * Whom a disturbed validation pauses before it is repeated, in order. Writers of this process stop
+ * The writers that are paused before each retry of a failed validation. Those of this process stop
  * immediately, those of others once they notice, and those of 0.4.0 only for a claim of their keys.
  */
 const PAUSES = [

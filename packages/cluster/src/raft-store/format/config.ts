@@ -50,7 +50,7 @@ export interface Config {
   readonly previous?: Layout | undefined;
   /** Whether shards may hold keys that they do not own, and keep all their changes for a move. */
   readonly isMoving: boolean;
-  /** Whether a conversion is filling the store, which then serves nobody. */
+  /** Whether a conversion is filling the store, which then serves no calls. */
   readonly isFilling?: boolean | undefined;
   /** New versions are above this, so that a moved key never gets a version again. */
   readonly minVersion: number;

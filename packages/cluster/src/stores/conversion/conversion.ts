@@ -3,7 +3,7 @@
  * the planner.
  *
  * 1. Take over each old shard, and resolve the intents of dead coordinators.
- * 2. Start the successor: a Raft store with another id, on the same members, that nobody can open.
+ * 2. Start the successor: a Raft store with another id, on the same members, that users cannot open.
  * 3. Copy every key with its version, and then the changes until little is left.
  * 4. Seal the old shards (seal.ts), and copy their last changes. Calls wait from here on.
  * 5. Start the successor's versions above all old ones.

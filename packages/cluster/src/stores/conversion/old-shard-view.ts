@@ -100,7 +100,7 @@ export function openOldShardView(view: Kv, predecessor: Predecessor, shard: numb
 
   async function* watch(prefix: Uint8Array, signal: AbortSignal): AsyncGenerator<Change> {
     if (old.isSystemKey(prefix)) {
-      // A router watches its map, which assigns the same keys for ever.
+      // A router watches its map, which never changes.
       yield { type: 'current' };
       await orAborted(new Promise(() => {}), signal);
     }
