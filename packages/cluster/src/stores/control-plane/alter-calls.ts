@@ -15,7 +15,7 @@ import { canHostRaftStores, randomId, type StoreRecord } from '../records.ts';
 import type { AlterOptions, StoreChanges } from '../store.ts';
 import { cancelled } from './alter-runner.ts';
 import { quorumOf } from './availability.ts';
-import { eligibleFor, type Layout, neverShrinks } from './placement.ts';
+import { eligibleFor, type Layout } from './placement.ts';
 
 const unsafe = (name: string, why: string): ClusterError =>
   new ClusterError('CLUSTER_UNSAFE_CHANGE', `store '${name}' was not altered, because ${why}`);
@@ -82,7 +82,7 @@ export async function cancelAlteration(
     awaited ??= alteration?.id;
     if (alteration === undefined || alteration.isCancelled || alteration.id !== awaited)
       return record;
-    if (alteration.isCommitted || neverShrinks(record.definition)) {
+    if (alteration.isCommitted) {
       const message = `the alteration of '${name}' is past its commit point; let it finish, and then alter the store again`;
       throw new ClusterError('CLUSTER_UNSAFE_CHANGE', message);
     }
@@ -130,6 +130,13 @@ function checkFeasible(
     );
   }
   if (target.replicas !== former.replicas) {
+    // Its engines record the replication factor and the quorums, and do not open with others.
+    if (former.topology === 'leaderless') {
+      throw unsafe(
+        name,
+        'a leaderless store cannot change its replicas; restore a backup of it into a new store',
+      );
+    }
     const available = eligibleFor(record, layout).filter(layout.isAlive).length;
     const grows =
       target.replicas !== 'all' &&
@@ -138,15 +145,6 @@ function checkFeasible(
       throw unsafe(
         name,
         `${target.replicas} replicas need as many members, and ${available} are up and not draining; add members first`,
-      );
-    }
-    if (
-      neverShrinks(former) &&
-      shards.some(({ members }) => members.length > Number(target.replicas))
-    ) {
-      throw unsafe(
-        name,
-        'a leaderless store cannot lower its replicas; restore a backup of it into a new store',
       );
     }
   }

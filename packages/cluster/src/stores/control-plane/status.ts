@@ -7,7 +7,7 @@ import { infoOf, isMoving, type StoreRecord } from '../records.ts';
 import type { MemberStatus, ReplicaStatus, StoresStatus } from '../store.ts';
 import { type Diagnosis, describeDiagnoses, diagnose } from './availability.ts';
 import { shardKey } from './move-progress.ts';
-import { type Layout, neverShrinks, wantedReplicas } from './placement.ts';
+import { type Layout, wantedReplicas } from './placement.ts';
 
 export interface Survey {
   readonly status: StoresStatus;
@@ -117,8 +117,7 @@ function problemsOf(
 ): string[] {
   const problems: string[] = [];
   if (alteration?.obstacle !== undefined) {
-    const mayCancel =
-      !alteration.isCommitted && !alteration.isCancelled && !neverShrinks(definition);
+    const mayCancel = !alteration.isCommitted && !alteration.isCancelled;
     const cancel = mayCancel
       ? `, or \`ds-cluster stores cancel-alteration ${name}\` undoes it`
       : '';
