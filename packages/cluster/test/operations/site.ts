@@ -15,7 +15,8 @@ const MAX_REPEATS = 3;
 /** These stay until an operator has looked at the data. */
 const HARMLESS = /is set aside|lost-writes/;
 /** How a command may fail while something is down. */
-const EXPLAINED = /^(CLUSTER_(STALLED|UNSAFE_CHANGE)|(KV|TXN|TRANSPORT|RAFT)_[A-Z_]+)$/;
+const EXPLAINED =
+  /^(CLUSTER_(STALLED|UNSAFE_CHANGE)|REQUEST_(INTERRUPTED|UNREACHABLE)|(KV|TXN|TRANSPORT|RAFT)_[A-Z_]+)$/;
 const INTERRUPT = new Error('the operator has pressed Ctrl-C');
 
 export type Ending = 'done' | 'refused' | 'failed';
