@@ -3,6 +3,6 @@ export const PROGRAMS: Readonly<Record<string, string>> = {
   server: 'src/server.ts',
   dskv: 'src/dskv.ts',
   demo: 'src/demo/main.ts',
-  client: 'src/client.ts',
-  'binary-client': 'src/binary/client.ts',
+  client: 'src/client/http-client.ts',
+  'binary-client': 'src/client/binary-client.ts',
 };

@@ -5,10 +5,10 @@
  */
 import { systemClock } from '@ds/clock';
 import { UsageError } from './errors.ts';
-import { runForceNewCluster } from './force-new-cluster.ts';
-import { explainFailure } from './server-failure.ts';
-import { parseServerOptions, SERVER_USAGE } from './server-options.ts';
-import { type RunningServer, startServer } from './start-server.ts';
+import { runForceNewCluster } from './server/force-new-cluster.ts';
+import { explainFailure } from './server/server-failure.ts';
+import { parseServerOptions, SERVER_USAGE } from './server/server-options.ts';
+import { type RunningServer, startServer } from './server/start-server.ts';
 
 const FAILURE_CHECK_MS = 500;
 /** Forces an exit if a graceful shutdown hangs. */

@@ -2,10 +2,10 @@
 import { stallFreeClock as clock } from '@ds/internal/stall-free-clock';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
-import { type HttpServer, type HttpServerOptions, openHttpServer } from '../src/http.ts';
-import { IsolatingTransport } from '../src/isolating-transport.ts';
-import type { KvNode } from '../src/kv-node.ts';
-import { type OpenKvNodeOptions, openKvNode } from '../src/open-kv-node.ts';
+import { type HttpServer, type HttpServerOptions, openHttpServer } from '../src/http/listener.ts';
+import type { KvNode } from '../src/node/kv-node.ts';
+import { type OpenKvNodeOptions, openKvNode } from '../src/node/open-kv-node.ts';
+import { IsolatingTransport } from '../src/server/isolating-transport.ts';
 
 export interface ClusterNode {
   readonly id: string;

@@ -19,7 +19,7 @@
  */
 import type { SessionTag } from '@ds/raft';
 import { isKvErrorCode, KvError } from '../errors.ts';
-import type { ScanPage, Versioned } from '../scan.ts';
+import type { ScanPage, Versioned } from '../formats/scan.ts';
 
 export const BINARY_CHANNEL = 'kv-client';
 

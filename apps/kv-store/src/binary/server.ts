@@ -1,6 +1,6 @@
 /**
  * Serves the binary protocol over any transport, with the same data operations, limits and errors
- * as http-handler.ts.
+ * as http/routes.ts.
  *
  * Invariants: a command is fully decoded before it is proposed, so no malformed command enters the
  * log from here. Bad input fails only its own request. Cost: one promise and one message per
@@ -10,8 +10,8 @@ import type { Clock } from '@ds/clock';
 import { decodeCommand } from '@ds/raft/coordination';
 import { Requests, type Transport } from '@ds/transport';
 import { KvError } from '../errors.ts';
-import type { KvNode } from '../kv-node.ts';
-import type { ReadOptions } from '../kv-node-options.ts';
+import type { KvNode } from '../node/kv-node.ts';
+import type { ReadOptions } from '../node/kv-node-options.ts';
 import {
   BINARY_CHANNEL,
   type BinaryRequest,

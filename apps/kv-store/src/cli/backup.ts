@@ -10,10 +10,10 @@ import { realpath, rename, rm, stat } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import { eitherSignal } from '@ds/internal';
 import { printable } from '@ds/internal/terminal';
-import { readBackup } from '../backup-format.ts';
-import type { KvClient, KvEntry, KvOperation } from '../client.ts';
+import type { KvClient, KvEntry, KvOperation } from '../client/http-client.ts';
 import { KvError } from '../errors.ts';
-import { entryFromJson } from '../json-codec.ts';
+import { readBackup } from '../formats/backup-format.ts';
+import { entryFromJson } from '../formats/json-codec.ts';
 import { InputError } from './exit-codes.ts';
 import { printLine } from './output.ts';
 

@@ -20,9 +20,9 @@ import {
   readRecords,
 } from '@ds/internal/records';
 import { escapeControls } from '@ds/internal/terminal';
-import type { KvClient } from '../client.ts';
+import type { KvClient } from '../client/http-client.ts';
 import { KvError } from '../errors.ts';
-import { entryFromJson } from '../json-codec.ts';
+import { entryFromJson } from '../formats/json-codec.ts';
 import { CheckpointFile, Watermark } from './checkpoint.ts';
 import { InputError } from './exit-codes.ts';
 import { Progress } from './progress.ts';

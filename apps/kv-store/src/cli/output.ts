@@ -1,9 +1,9 @@
 /** Prints entries and status tables to standard output, with backpressure. */
 
 import { escapeControls, printable, printableJson } from '@ds/internal/terminal';
-import type { KvEntry, NodeStatus } from '../client.ts';
+import type { KvEntry, NodeStatus } from '../client/http-client.ts';
 import { KvError } from '../errors.ts';
-import { entryToJson } from '../json-codec.ts';
+import { entryToJson } from '../formats/json-codec.ts';
 import { OutputError } from './exit-codes.ts';
 
 export type EntryForm = 'text' | 'keys' | 'json';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { KvClient, type WriteCallOptions } from '../client.ts';
+import { KvClient, type WriteCallOptions } from '../client/http-client.ts';
 import { KvError } from '../errors.ts';
 import { type RestoreOptions, runBackup, runRestore } from './backup.ts';
 import { EXIT_CODES } from './exit-codes.ts';

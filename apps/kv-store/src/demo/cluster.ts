@@ -10,7 +10,7 @@
  */
 import { rmSync } from 'node:fs';
 import { DemoError, freePorts } from '@ds/demo';
-import { KvClient, KvError } from '../client.ts';
+import { KvClient, KvError } from '../client/http-client.ts';
 import type { EventLog } from './event-log.ts';
 import { createMember, type Member, type MemberOptions } from './member.ts';
 import { readNodeList, writeNodeList } from './node-list.ts';

@@ -1,7 +1,7 @@
 /**
  * The demo's wrapper around the public `KvClient`. The demo has no privileged access to the nodes.
  */
-import { KvClient } from '../client.ts';
+import { KvClient } from '../client/http-client.ts';
 import type { SourceRecord } from './data-set.ts';
 import type { BatchWriter } from './importer.ts';
 

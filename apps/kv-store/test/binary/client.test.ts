@@ -5,11 +5,11 @@ import { Requests } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { type ClientTransport, openClientListener, openClientTransport } from '@ds/transport-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { BinaryClient } from '../../src/binary/client.ts';
 import { BINARY_CHANNEL, decodeRequest, decodeResponse } from '../../src/binary/protocol.ts';
 import { serveBinaryClients } from '../../src/binary/server.ts';
-import { encodeBatch } from '../../src/commands.ts';
+import { BinaryClient } from '../../src/client/binary-client.ts';
 import { KvError } from '../../src/errors.ts';
+import { encodeBatch } from '../../src/formats/commands.ts';
 import { Cluster } from '../cluster.ts';
 
 const SECRET = 'a secret of the importer';

@@ -2,8 +2,8 @@ import { systemClock } from '@ds/clock';
 import { Requests } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it } from 'vitest';
-import { BinaryClient } from '../../src/binary/client.ts';
 import { BINARY_CHANNEL } from '../../src/binary/protocol.ts';
+import { BinaryClient } from '../../src/client/binary-client.ts';
 
 const asIs = (plain: unknown): unknown => plain;
 const undecodable = (): never => {

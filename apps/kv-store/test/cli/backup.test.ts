@@ -14,9 +14,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { readBackup, writeBackup } from '../../src/backup-format.ts';
 import { runBackup, runRestore } from '../../src/cli/backup.ts';
-import { KvClient } from '../../src/client.ts';
+import { KvClient } from '../../src/client/http-client.ts';
+import { readBackup, writeBackup } from '../../src/formats/backup-format.ts';
 import { Cluster } from '../cluster.ts';
 import { ask } from '../http/ask.ts';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { InputError } from '../../src/cli/exit-codes.ts';
 import { type ImportOptions, runImport } from '../../src/cli/import.ts';
-import { KvClient } from '../../src/client.ts';
+import { KvClient } from '../../src/client/http-client.ts';
 import { Cluster } from '../cluster.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'ds-kv-import-'));

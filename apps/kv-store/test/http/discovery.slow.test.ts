@@ -5,12 +5,12 @@ import { reservePorts } from '@ds/internal/reserve-ports';
 import { Failover } from '@ds/raft';
 import { openClientTransport } from '@ds/transport-ws';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { BinaryClient, openBinaryClient } from '../../src/binary/client.ts';
-import { KvClient } from '../../src/client.ts';
-import { EndpointDiscovery } from '../../src/endpoint-discovery.ts';
-import { mayDial } from '../../src/member-directory.ts';
-import { parseServerOptions } from '../../src/server-options.ts';
-import { type RunningServer, startServer } from '../../src/start-server.ts';
+import { BinaryClient, openBinaryClient } from '../../src/client/binary-client.ts';
+import { KvClient } from '../../src/client/http-client.ts';
+import { EndpointDiscovery } from '../../src/client/http-discovery.ts';
+import { mayDial } from '../../src/formats/member-directory.ts';
+import { parseServerOptions } from '../../src/server/server-options.ts';
+import { type RunningServer, startServer } from '../../src/server/start-server.ts';
 
 const token = 'a-secret-of-sufficient-length';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { KvClient } from '../../src/client.ts';
+import { KvClient } from '../../src/client/http-client.ts';
 import { Cluster } from '../cluster.ts';
 import { ask, askUntilServed } from './ask.ts';
 

@@ -1,6 +1,6 @@
 /** The HTTP interface's contract, run against each storage engine. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { EngineOptions } from '../../src/open-engine.ts';
+import type { EngineOptions } from '../../src/node/open-engine.ts';
 import { Cluster } from '../cluster.ts';
 import { type Answer, ask } from './ask.ts';
 

@@ -1,7 +1,7 @@
 /** Watches, leases, the quota, leadership transfer and removal on a running cluster. */
 import { setTimeout as wait } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { KvClient } from '../../src/client.ts';
+import { KvClient } from '../../src/client/http-client.ts';
 import { Cluster, type ClusterNode } from '../cluster.ts';
 import { ask } from './ask.ts';
 import { WatchView } from './watch-view.ts';

@@ -2,7 +2,7 @@
 import { type IncomingMessage, request } from 'node:http';
 import { ClientTokens } from '@ds/transport-ws';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { parseTokenFile } from '../../src/token-file.ts';
+import { parseTokenFile } from '../../src/server/token-file.ts';
 import { Cluster } from '../cluster.ts';
 import { ask } from './ask.ts';
 

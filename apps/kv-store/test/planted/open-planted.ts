@@ -5,9 +5,9 @@ import { type CoordinationMachine, openCoordinationMachine } from '@ds/raft/coor
 import { type Rules, raftRules } from '../../../../packages/raft/src/core/safety-rules.ts';
 // @boundaries-ignore a seam that raft keeps for planted bugs, and does not publish
 import { openWithRules } from '../../../../packages/raft/src/node/open-node.ts';
-import { KvNode } from '../../src/kv-node.ts';
-import { openEngine } from '../../src/open-engine.ts';
-import type { OpenKvNodeOptions } from '../../src/open-kv-node.ts';
+import { KvNode } from '../../src/node/kv-node.ts';
+import { openEngine } from '../../src/node/open-engine.ts';
+import type { OpenKvNodeOptions } from '../../src/node/open-kv-node.ts';
 
 export interface Exchanged {
   readonly rules?: Partial<Rules>;

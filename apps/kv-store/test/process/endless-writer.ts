@@ -3,7 +3,7 @@
  * that sees two different numbers has read an inconsistent state.
  */
 import { nodeFileSystem } from '@ds/storage/node';
-import { openEngine } from '../../src/open-engine.ts';
+import { openEngine } from '../../src/node/open-engine.ts';
 
 const [engine, directory] = process.argv.slice(2) as ['lsm' | 'btree', string];
 const place = { directory, fileSystem: nodeFileSystem() };

@@ -4,7 +4,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { reservePorts } from '@ds/internal/reserve-ports';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { KvClient } from '../../src/client.ts';
+import { KvClient } from '../../src/client/http-client.ts';
 import { ask, askUntilServed } from '../http/ask.ts';
 import { dskv, Program } from './programs.ts';
 import { ThreeServers } from './three-servers.ts';

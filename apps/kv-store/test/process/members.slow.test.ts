@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { reservePorts } from '@ds/internal/reserve-ports';
 import { openClientTransport } from '@ds/transport-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openBinaryClient } from '../../src/binary/client.ts';
-import { KvClient } from '../../src/client.ts';
+import { openBinaryClient } from '../../src/client/binary-client.ts';
+import { KvClient } from '../../src/client/http-client.ts';
 import { dskv, Program } from './programs.ts';
 import { ThreeServers } from './three-servers.ts';
 

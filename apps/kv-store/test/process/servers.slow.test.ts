@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { nodeFileSystem } from '@ds/storage/node';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { KvClient } from '../../src/client.ts';
+import { KvClient } from '../../src/client/http-client.ts';
 import { ask } from '../http/ask.ts';
 import { Program } from './programs.ts';
 import { ThreeServers } from './three-servers.ts';

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { reservePorts } from '@ds/internal/reserve-ports';
-import { KvClient } from '../../src/client.ts';
+import { KvClient } from '../../src/client/http-client.ts';
 import { buildPrograms, type Ended, Program, removePrograms } from './programs.ts';
 
 export class ThreeServers implements AsyncDisposable {

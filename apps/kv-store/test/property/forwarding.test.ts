@@ -8,7 +8,7 @@ import {
   failureOf,
   tagOf,
   writeRequest,
-} from '../../src/forwarding.ts';
+} from '../../src/node/forwarding.ts';
 
 const anything = fc.anything({ withBigInt: true, withTypedArray: true, withNullPrototype: true });
 const nearly = fc.tuple(fc.constantFrom(0, 1, 2), anything, anything, anything, anything);

@@ -6,8 +6,8 @@ import {
   entryFromJson,
   entryToJson,
   operationToJson,
-} from '../../src/json-codec.ts';
-import { percentDecode, percentEncode } from '../../src/percent-encoding.ts';
+} from '../../src/formats/json-codec.ts';
+import { percentDecode, percentEncode } from '../../src/formats/percent-encoding.ts';
 
 const bytes = fc.oneof(
   fc.uint8Array({ maxLength: 40 }),

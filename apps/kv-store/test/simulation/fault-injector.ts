@@ -2,7 +2,7 @@
 import type { RaftStatus } from '@ds/raft';
 import type { NodeHandle, Random, World } from '@ds/sim';
 import { KvError } from '../../src/errors.ts';
-import type { KvNode } from '../../src/kv-node.ts';
+import type { KvNode } from '../../src/node/kv-node.ts';
 import type { Operator } from './operator.ts';
 import { FAULT_KINDS, type FaultKind, type Swarm } from './swarm.ts';
 

@@ -7,8 +7,8 @@
  */
 import { encodeCommand } from '@ds/raft/coordination';
 import { SimulationError, World } from '@ds/sim';
-import { type OpenKvNodeOptions, openKvNode } from '../../src/open-kv-node.ts';
-import { readAnswer } from '../../src/write-result.ts';
+import { readAnswer } from '../../src/formats/write-result.ts';
+import { type OpenKvNodeOptions, openKvNode } from '../../src/node/open-kv-node.ts';
 import { FaultInjector, type ServerHandle } from './fault-injector.ts';
 import { Operator } from './operator.ts';
 import type { OpenNode } from './run-store.ts';

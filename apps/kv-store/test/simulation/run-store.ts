@@ -21,8 +21,8 @@ import {
   type WorldCounts,
 } from '@ds/sim';
 import { serveBinaryClients } from '../../src/binary/server.ts';
-import type { KvNode } from '../../src/kv-node.ts';
-import { type OpenKvNodeOptions, openKvNode } from '../../src/open-kv-node.ts';
+import type { KvNode } from '../../src/node/kv-node.ts';
+import { type OpenKvNodeOptions, openKvNode } from '../../src/node/open-kv-node.ts';
 import { FaultInjector, type ServerHandle } from './fault-injector.ts';
 import { Operator } from './operator.ts';
 import { SimClient } from './sim-client.ts';

@@ -1,7 +1,7 @@
 /** A sequential client that uses the production binary client and records a history. */
 import { sleep } from '@ds/clock';
 import type { History, NodeEnvironment, VersionedInput, VersionedOutput } from '@ds/sim';
-import { BinaryClient, type Condition, KvError } from '../../src/binary/client.ts';
+import { BinaryClient, type Condition, KvError } from '../../src/client/binary-client.ts';
 
 export interface SimClientOptions {
   readonly environment: NodeEnvironment;

@@ -3,8 +3,8 @@
  * fault kinds are absent (Groce et al., "Swarm testing", 2012).
  */
 import type { ClockFaults, Random, WorldOptions } from '@ds/sim';
-import type { EngineOptions } from '../../src/open-engine.ts';
-import type { OpenKvNodeOptions } from '../../src/open-kv-node.ts';
+import type { EngineOptions } from '../../src/node/open-engine.ts';
+import type { OpenKvNodeOptions } from '../../src/node/open-kv-node.ts';
 
 export interface Swarm {
   /** The number of initial members. */

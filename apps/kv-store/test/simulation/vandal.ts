@@ -7,7 +7,7 @@ import { encodeCommand, MAX_KEY_BYTES } from '@ds/raft/coordination';
 import type { NodeEnvironment } from '@ds/sim';
 import { Requests } from '@ds/transport';
 import { BINARY_CHANNEL, type BinaryResponse, decodeResponse } from '../../src/binary/protocol.ts';
-import { encodeBatch } from '../../src/commands.ts';
+import { encodeBatch } from '../../src/formats/commands.ts';
 
 const own = Buffer.from('vandal');
 const put = encodeBatch([{ type: 'put', key: own, value: own }]);

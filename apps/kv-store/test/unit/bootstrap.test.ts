@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { initialMembersOf } from '../../src/bootstrap.ts';
+import { initialMembersOf } from '../../src/server/bootstrap.ts';
 
 const data = mkdtempSync(join(tmpdir(), 'ds-kv-founders-'));
 afterAll(() => rmSync(data, { recursive: true }));

@@ -8,10 +8,10 @@ import { type ConnectionOptions, connect } from 'node:tls';
 import { systemClock } from '@ds/clock';
 import { ManualClock } from '@ds/clock/memory';
 import { afterAll, expect, it } from 'vitest';
-import { Certificate } from '../../src/certificate.ts';
-import { KvClient } from '../../src/client.ts';
-import { listen } from '../../src/http.ts';
-import { NodeLog } from '../../src/node-log.ts';
+import { KvClient } from '../../src/client/http-client.ts';
+import { listen } from '../../src/http/listener.ts';
+import { Certificate } from '../../src/server/certificate.ts';
+import { NodeLog } from '../../src/server/node-log.ts';
 import { Authority } from '../certificates.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'ds-kv-tls-'));

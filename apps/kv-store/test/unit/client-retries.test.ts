@@ -1,7 +1,7 @@
 import { systemClock } from '@ds/clock';
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
-import { ClientRetries } from '../../src/client-retries.ts';
+import { ClientRetries } from '../../src/client/retries.ts';
 import { KvError } from '../../src/errors.ts';
 
 it("a timeout reports a live node's error, not that the last node tried was down", async () => {

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { expect, it, vi } from 'vitest';
-import { ConnectionTokens } from '../../src/connection-tokens.ts';
+import { ConnectionTokens } from '../../src/http/connection-tokens.ts';
 
 function setUp() {
   const revocation = new AbortController();

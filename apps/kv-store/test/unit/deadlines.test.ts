@@ -1,6 +1,6 @@
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
-import { Deadlines } from '../../src/deadlines.ts';
+import { Deadlines } from '../../src/node/deadlines.ts';
 
 it('each operation ends at its own deadline, and one timer serves them all', async () => {
   const clock = new ManualClock();

@@ -1,7 +1,7 @@
 import { transportConformance } from '@ds/transport/conformance';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it } from 'vitest';
-import { IsolatingTransport } from '../../src/isolating-transport.ts';
+import { IsolatingTransport } from '../../src/server/isolating-transport.ts';
 
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 

@@ -1,6 +1,6 @@
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
-import { LatencyWindow } from '../../src/latency-window.ts';
+import { LatencyWindow } from '../../src/node/latency-window.ts';
 
 it('percentiles are at most 9% too high and never too low', () => {
   const window = new LatencyWindow(new ManualClock());

@@ -4,7 +4,7 @@ import { ManualClock } from '@ds/clock/memory';
 import { type Configuration, type MemberChange, RaftError, type RaftStatus } from '@ds/raft';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it } from 'vitest';
-import { MemberChanges } from '../../src/member-changes.ts';
+import { MemberChanges } from '../../src/node/member-changes.ts';
 
 const voter = (id: string): MemberChange => ({ type: 'voter', id });
 const remove = (id: string): MemberChange => ({ type: 'remove', id });

@@ -1,7 +1,7 @@
 /** Slow clients cannot lock out others. */
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
-import { MemoryBudget } from '../../src/memory-budget.ts';
+import { MemoryBudget } from '../../src/http/memory-budget.ts';
 
 class Connection {
   isCut = false;

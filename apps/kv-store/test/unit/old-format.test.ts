@@ -2,7 +2,7 @@ import { ManualClock } from '@ds/clock/memory';
 import { SimDisk, seededRandom } from '@ds/sim';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, test } from 'vitest';
-import { openKvNode } from '../../src/open-kv-node.ts';
+import { openKvNode } from '../../src/node/open-kv-node.ts';
 
 test('a data directory of release 0.1.0 is refused untouched, naming ds-migrate', async () => {
   const fileSystem = new SimDisk({ random: seededRandom(1) }).fileSystem();

@@ -1,6 +1,6 @@
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
-import { type EngineName, openEngine } from '../../src/open-engine.ts';
+import { type EngineName, openEngine } from '../../src/node/open-engine.ts';
 
 it.each<[EngineName, EngineName]>([
   ['lsm', 'btree'],

@@ -4,8 +4,8 @@ import { openCoordinationMachine } from '@ds/raft/coordination';
 import { StorageError } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
-import { encodeBatch } from '../../src/commands.ts';
-import { Quota } from '../../src/quota.ts';
+import { encodeBatch } from '../../src/formats/commands.ts';
+import { Quota } from '../../src/node/quota.ts';
 
 it('a write that is reapplied after resource exhaustion counts once', async () => {
   const store = new MemoryStore();

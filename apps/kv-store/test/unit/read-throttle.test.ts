@@ -1,7 +1,7 @@
 /** Large reads are spread over ticks; small ones are not delayed. */
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
-import { ReadThrottle } from '../../src/read-throttle.ts';
+import { ReadThrottle } from '../../src/node/read-throttle.ts';
 
 const MIB = 2 ** 20;
 

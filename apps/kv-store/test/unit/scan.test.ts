@@ -1,8 +1,8 @@
 import { openCoordinationMachine } from '@ds/raft/coordination';
 import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
-import { encodeBatch } from '../../src/commands.ts';
-import { MAX_PAGE_BYTES, readPage } from '../../src/scan.ts';
+import { encodeBatch } from '../../src/formats/commands.ts';
+import { MAX_PAGE_BYTES, readPage } from '../../src/formats/scan.ts';
 
 async function storeOf(entries: Record<string, Uint8Array>) {
   const machine = await openCoordinationMachine({ store: new MemoryStore() });

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { UsageError } from '../../src/errors.ts';
-import { parseServerOptions, SERVER_USAGE } from '../../src/server-options.ts';
+import { parseServerOptions, SERVER_USAGE } from '../../src/server/server-options.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'ds-kv-options-'));
 afterAll(() => rmSync(directory, { recursive: true }));

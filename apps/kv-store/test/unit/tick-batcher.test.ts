@@ -2,7 +2,7 @@
 import { ManualClock } from '@ds/clock/memory';
 import { Tracer } from '@ds/internal/tracer';
 import { expect, it } from 'vitest';
-import { TickBatcher } from '../../src/tick-batcher.ts';
+import { TickBatcher } from '../../src/node/tick-batcher.ts';
 
 it('a lone request starts immediately', () => {
   const batch = new TickBatcher(new ManualClock());

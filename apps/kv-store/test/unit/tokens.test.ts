@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ClientTokens } from '@ds/transport-ws';
 import { afterAll, expect, it } from 'vitest';
-import { watchTokens } from '../../src/start-server.ts';
-import { parseTokenFile } from '../../src/token-file.ts';
+import { watchTokens } from '../../src/server/start-server.ts';
+import { parseTokenFile } from '../../src/server/token-file.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'ds-kv-tokens-'));
 afterAll(() => rmSync(directory, { recursive: true }));

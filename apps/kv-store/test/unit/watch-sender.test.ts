@@ -7,8 +7,8 @@ import { ManualClock } from '@ds/clock/memory';
 import type { CoordinationEvent } from '@ds/raft/coordination';
 import { expect, it } from 'vitest';
 import { KvError } from '../../src/errors.ts';
-import type { KvNode } from '../../src/kv-node.ts';
-import { WatchSender } from '../../src/watch-sender.ts';
+import { WatchSender } from '../../src/http/watch-sender.ts';
+import type { KvNode } from '../../src/node/kv-node.ts';
 
 const MIB = 2 ** 20;
 const KEY = Buffer.from('key');

@@ -1,0 +1,113 @@
+/**
+ * Messages that forward writes from a follower to the leader on the channel `kv`.
+ *
+ * A command is sent in its log encoding, so the leader need not re-encode it. `NOT_LEADER` is the
+ * only response that the follower retries, because it guarantees that nothing was appended.
+ * Requests and responses are short arrays tagged by their first element.
+ *
+ * Decoding validates every field: a peer may run another version or be hostile.
+ */
+import type { SessionTag } from '@ds/raft';
+import { isKvErrorCode, KvError, type KvErrorCode } from '../errors.ts';
+
+export const WRITE = 1;
+export const REGISTER = 2;
+
+/** A command with an optional {@link SessionTag}, or a session registration. */
+export type ForwardRequest =
+  | readonly [kind: typeof WRITE, command: Uint8Array]
+  | readonly [
+      kind: typeof WRITE,
+      command: Uint8Array,
+      session: number,
+      sequence: number,
+      acknowledged: number,
+    ]
+  | readonly [kind: typeof REGISTER];
+
+export const DONE = 0;
+export const NOT_LEADER = 1;
+export const FAILED = 2;
+
+/** The encoded result, a session id, or a failure. */
+export type ForwardResponse =
+  | readonly [kind: typeof DONE, result: Uint8Array | number]
+  | readonly [kind: typeof NOT_LEADER]
+  | ForwardFailure;
+
+export type ForwardFailure = readonly [
+  kind: typeof FAILED,
+  code: KvErrorCode,
+  retryAfterMs: number | null,
+];
+
+export function writeRequest(command: Uint8Array, tag: SessionTag | undefined): ForwardRequest {
+  if (tag === undefined) return [WRITE, command];
+  return [WRITE, command, tag.session, tag.sequence, tag.acknowledged];
+}
+
+/** Extracts the tag that was passed to {@link writeRequest}. */
+export function tagOf(request: ForwardRequest): SessionTag | undefined {
+  if (request.length !== 5) return undefined;
+  const [, , session, sequence, acknowledged] = request;
+  return { session, sequence, acknowledged };
+}
+
+/** The largest number that the Raft log can encode. */
+const MAX_TAG_NUMBER = 2 ** 49;
+
+/** @throws {KvError} `KV_BAD_REQUEST` if a number is out of range. */
+export function checkTag({ session, sequence, acknowledged }: SessionTag): void {
+  if (Math.max(session, sequence, acknowledged) <= MAX_TAG_NUMBER) return;
+  throw new KvError('KV_BAD_REQUEST', 'session and sequence numbers must be at most 2 ** 49');
+}
+
+export function failure({ code, retryAfterMs }: KvError): ForwardFailure {
+  return [FAILED, code, retryAfterMs ?? null];
+}
+
+/** Reconstructs the error that was passed to {@link failure}. */
+export function failureOf([, code, retryAfterMs]: ForwardFailure): KvError {
+  return new KvError(code, `the leader returned ${code}`, {
+    retryAfterMs: retryAfterMs ?? undefined,
+  });
+}
+
+/** @throws {TypeError} if the request is malformed. */
+export function decodeRequest(plain: unknown): ForwardRequest {
+  if (!Array.isArray(plain)) throw new TypeError('malformed request');
+  const [kind, command, session, sequence, acknowledged] = plain;
+  if (kind === REGISTER && plain.length === 1) return [REGISTER];
+  if (kind !== WRITE || !(command instanceof Uint8Array)) throw new TypeError('malformed request');
+  if (plain.length === 2) return [WRITE, command];
+  if (plain.length !== 5) throw new TypeError('malformed request');
+  return [WRITE, command, integer(session), integer(sequence), integer(acknowledged)];
+}
+
+/** @throws {TypeError} if the response is malformed. */
+export function decodeResponse(plain: unknown): ForwardResponse {
+  if (!Array.isArray(plain)) throw new TypeError('malformed response');
+  const [kind, second, third] = plain;
+  if (kind === DONE && plain.length === 2) {
+    return [DONE, second instanceof Uint8Array ? second : integer(second)];
+  }
+  if (kind === NOT_LEADER && plain.length === 1) return [NOT_LEADER];
+  if (kind === FAILED && plain.length === 3 && isKvErrorCode(second)) {
+    return [FAILED, second, third === null ? null : integer(third)];
+  }
+  throw new TypeError('malformed response');
+}
+
+function integer(value: unknown): number {
+  if (!Number.isSafeInteger(value) || (value as number) < 0)
+    throw new TypeError('expected a non-negative integer');
+  return value as number;
+}
+
+export function isBytes(result: unknown): result is Uint8Array {
+  return result instanceof Uint8Array;
+}
+
+export function isNumber(result: unknown): result is number {
+  return typeof result === 'number';
+}

@@ -1,0 +1,359 @@
+/** Parses and validates the server's flags and config file. Flags take precedence. */
+
+import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { decodeTextFile, explainSyntaxError } from '@ds/internal';
+import { ClientTokens } from '@ds/transport-ws';
+import { UsageError } from '../errors.ts';
+import type { EngineName } from '../node/open-engine.ts';
+import type { CertificateFiles } from './certificate.ts';
+import type { LogFormat } from './node-log.ts';
+import { parseTokenFile } from './token-file.ts';
+
+export const SERVER_USAGE = `Runs one node of the key-value store.
+
+Usage: node server.js --id NAME --data DIR --http HOST:PORT [options]
+
+  --id NAME             this node's name in the cluster
+  --data DIR            data directory; created if absent, locked by one process at a time
+  --http HOST:PORT      listener for HTTP clients
+  --listen HOST:PORT    listener for other nodes (required with --peer)
+  --key-file FILE       the secret shared by all nodes, at least 16 bytes (required with --listen)
+  --bootstrap           create a cluster with this node as its only member; rejected if data exists
+  --join                join the cluster of --peer, once 'dskv add-node NAME' has added this node
+  --peer NAME=URL       another node, such as n2=ws://10.0.0.2:7201. With --join, one member is
+                        enough; without it, list all other initial members of a new cluster
+  --address URL         the address advertised to other nodes, if it differs from --listen
+  --force-new-cluster   after the permanent loss of a majority: make this node the only member,
+                        then exit. May lose acknowledged writes. Restart the node without the flag
+  --binary HOST:PORT    listener for WebSocket clients (requires --token-file)
+  --token-file FILE     require a token from all clients: one NAME SECRET per line, each secret at
+                        least 16 bytes. Without it, any client of --http has full access
+  --cert FILE           enable TLS for clients and nodes: this node's PEM certificate, valid for
+                        the host names and addresses in its URLs
+  --cert-key FILE       the private key of --cert
+  --ca FILE             the CA of the nodes' certificates; peers must be signed by it and use
+                        wss://. These three files and the token file are reloaded when they change
+  --cluster NAME        the cluster name, the same on all nodes; default ds-kv
+  --election-timeout MS time without a leader before an election starts; default 500
+  --lease-reads         serve reads under a leader lease; set on all nodes; see docs/operations.md
+  --snapshot-entries N  compact the log after this many entries; default 100000
+  --quota MB            limit on the size of keys and values, above which puts are rejected.
+                        The same on all nodes, and at most a third of the disk; default no limit
+  --engine lsm|btree    storage engine, fixed when a directory is first used; default lsm
+  --log text|json       format of the log on standard error; default text
+  --config FILE         options as JSON: { "id", "data", "http", "listen", "peers": { NAME: URL },
+                        "address", "keyFile", "binary", "tokenFile", "cert", "certKey", "ca",
+                        "cluster", "join", "electionTimeoutMs", "leaseReads", "snapshotEntries",
+                        "quotaMb", "engine", "log" }
+  --supervised          read commands (isolate, rejoin) from standard input, and stop at its end
+  --help                show this text
+
+Create a cluster and add a second node:
+
+  head -c 32 /dev/urandom | base64 > key
+  node server.js --id n1 --data data/n1 --http 127.0.0.1:7101 --listen 127.0.0.1:7201 \\
+    --key-file key --bootstrap
+  node server.js --id n2 --data data/n2 --http 127.0.0.1:7102 --listen 127.0.0.1:7202 \\
+    --key-file key --join --peer n1=ws://127.0.0.1:7201
+  node dskv.js add-node n2
+
+SIGTERM or Ctrl-C stops a node gracefully. Exit codes: 0 stopped, 1 internal error, 2 invalid
+options, 3 port in use, 4 data directory in use, 5 disk full or failed, 6 data corrupt, or from
+another node, cluster or version.
+`;
+
+export interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+export interface ServerOptions {
+  readonly id: string;
+  readonly data: string;
+  readonly http: Address;
+  readonly listen: Address | undefined;
+  /** The advertised address, if it differs from `listen`. */
+  readonly address: string | undefined;
+  readonly peers: Readonly<Record<string, string>>;
+  readonly key: { readonly file: string; readonly bytes: Uint8Array } | undefined;
+  readonly binary: Address | undefined;
+  readonly tokens: { readonly file: string; readonly known: ClientTokens } | undefined;
+  readonly certificate: CertificateFiles | undefined;
+  readonly cluster: string;
+  readonly electionTimeoutMs: number;
+  readonly join: boolean;
+  readonly bootstrap: boolean;
+  readonly forceNewCluster: boolean;
+  readonly leaseReads: boolean;
+  readonly snapshotEntries: number;
+  readonly quotaBytes: number | undefined;
+  readonly engine: EngineName;
+  readonly log: LogFormat;
+  readonly supervised: boolean;
+}
+
+/**
+ * Returns `undefined` for `--help`.
+ * @throws {UsageError}
+ */
+export function parseServerOptions(args: readonly string[]): ServerOptions | undefined {
+  const flags = readFlags(args);
+  if (flags.help === true) return undefined;
+  const file = flags.config === undefined ? {} : readConfig(flags.config);
+  const id = text('id', flags.id ?? file.id);
+  const peers = readPeers(flags.peer, file.peers);
+  const listen = flags.listen ?? file.listen;
+  const keyFile = flags['key-file'] ?? file.keyFile;
+  const join = yes('join', flags.join ?? file.join);
+  const hasPeers = Object.keys(peers).length > 0;
+  if (peers[id] !== undefined)
+    throw new UsageError(`--peer must name other nodes, but '${id}' is this node`);
+  if (join && !hasPeers)
+    throw new UsageError('--peer is required with --join: name an existing member');
+  const bootstrap = flags.bootstrap ?? flags.begin ?? false;
+  if (bootstrap && hasPeers)
+    throw new UsageError(
+      '--bootstrap cannot be combined with --peer: nodes that list each other bootstrap automatically',
+    );
+  if (hasPeers && listen === undefined) throw new UsageError('--listen is required with --peer');
+  if (listen !== undefined && keyFile === undefined)
+    throw new UsageError('--key-file is required with --listen');
+  const binary = flags.binary ?? file.binary;
+  const tokenFile = flags['token-file'] ?? file.tokenFile;
+  if (binary !== undefined && tokenFile === undefined)
+    throw new UsageError('--token-file is required with --binary');
+  const certificate = readCertificate(flags, file);
+  const plain = Object.entries(peers).find(([, url]) => url.startsWith('ws:'));
+  if (certificate && plain)
+    throw new UsageError(`with --cert, --peer must use wss://, got ${plain[1]}`);
+  return {
+    id,
+    data: resolve(text('data', flags.data ?? file.data)),
+    http: address('http', flags.http ?? file.http),
+    ...readListen(listen, flags.address ?? file.address),
+    peers,
+    key: keyFile === undefined ? undefined : readKey(text('keyFile', keyFile)),
+    binary: binary === undefined ? undefined : address('binary', binary),
+    tokens: tokenFile === undefined ? undefined : readTokens(text('tokenFile', tokenFile)),
+    certificate,
+    cluster: text('cluster', flags.cluster ?? file.cluster ?? 'ds-kv'),
+    electionTimeoutMs: number(
+      'the election timeout in ms',
+      flags['election-timeout'] ?? file.electionTimeoutMs ?? 500,
+      { least: 10, most: 60_000 },
+    ),
+    join,
+    bootstrap,
+    forceNewCluster: flags['force-new-cluster'] ?? flags['continue-alone'] ?? false,
+    leaseReads: yes('leaseReads', flags['lease-reads'] ?? file.leaseReads),
+    snapshotEntries: number(
+      'the number of entries between snapshots',
+      flags['snapshot-entries'] ?? file.snapshotEntries ?? 100_000,
+      { least: 100, most: 100_000_000 },
+    ),
+    quotaBytes: readQuota(flags.quota ?? file.quotaMb),
+    engine: oneOf('the engine', ['lsm', 'btree'], flags.engine ?? file.engine ?? 'lsm'),
+    log: oneOf('the log format', ['text', 'json'], flags.log ?? file.log ?? 'text'),
+    supervised: flags.supervised ?? false,
+  };
+}
+
+const FLAGS = {
+  id: { type: 'string' },
+  data: { type: 'string' },
+  http: { type: 'string' },
+  listen: { type: 'string' },
+  address: { type: 'string' },
+  peer: { type: 'string', multiple: true },
+  'key-file': { type: 'string' },
+  binary: { type: 'string' },
+  'token-file': { type: 'string' },
+  cert: { type: 'string' },
+  'cert-key': { type: 'string' },
+  ca: { type: 'string' },
+  cluster: { type: 'string' },
+  'election-timeout': { type: 'string' },
+  join: { type: 'boolean' },
+  bootstrap: { type: 'boolean' },
+  'force-new-cluster': { type: 'boolean' },
+  // Deprecated names of the two flags above, hidden from the help.
+  begin: { type: 'boolean' },
+  'continue-alone': { type: 'boolean' },
+  'lease-reads': { type: 'boolean' },
+  'snapshot-entries': { type: 'string' },
+  quota: { type: 'string' },
+  engine: { type: 'string' },
+  log: { type: 'string' },
+  config: { type: 'string' },
+  supervised: { type: 'boolean' },
+  help: { type: 'boolean', short: 'h' },
+} as const;
+
+type Flags = ReturnType<typeof parseArgs<{ options: typeof FLAGS }>>['values'];
+
+const CONFIG_FIELDS = [
+  'id',
+  'data',
+  'http',
+  'listen',
+  'address',
+  'peers',
+  'keyFile',
+  'binary',
+  'tokenFile',
+  'cert',
+  'certKey',
+  'ca',
+  'cluster',
+  'electionTimeoutMs',
+  'join',
+  'leaseReads',
+  'snapshotEntries',
+  'quotaMb',
+  'engine',
+  'log',
+];
+
+function readFlags(args: readonly string[]): Flags {
+  try {
+    return parseArgs({ args: [...args], options: FLAGS }).values;
+  } catch (error) {
+    throw new UsageError((error as Error).message);
+  }
+}
+
+function readConfig(path: string): Readonly<Record<string, unknown>> {
+  const json = parseJson(path);
+  if (typeof json !== 'object' || json === null || Array.isArray(json)) {
+    throw new UsageError(`${path} must contain one JSON object`);
+  }
+  for (const name of Object.keys(json)) {
+    if (!CONFIG_FIELDS.includes(name))
+      throw new UsageError(`${path} has an unknown field '${name}'`);
+  }
+  return json as Record<string, unknown>;
+}
+
+function parseJson(path: string): unknown {
+  const text = readText(path, decodeTextFile);
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    throw new UsageError(`${path} ${explainSyntaxError(text, error as Error)}`);
+  }
+}
+
+function readText(path: string, decode: (bytes: Buffer) => string = String): string {
+  try {
+    return decode(readFileSync(path));
+  } catch (error) {
+    throw new UsageError(`${path} cannot be read: ${(error as Error).message}`);
+  }
+}
+
+function readKey(file: string): ServerOptions['key'] {
+  const bytes = Buffer.from(readText(file).trim(), 'utf8');
+  if (bytes.length < 16) {
+    throw new UsageError(`${file} must contain a key of at least 16 bytes, got ${bytes.length}`);
+  }
+  return { file, bytes };
+}
+
+/** The peer listener's bind address and advertised address. */
+function readListen(listen: unknown, url: unknown): Pick<ServerOptions, 'listen' | 'address'> {
+  if (url !== undefined) checkNodeUrl('--address', text('address', url));
+  if (listen === undefined) return { listen: undefined, address: undefined };
+  const parsed = address('listen', listen);
+  if (url === undefined && WILDCARD_HOSTS.has(parsed.host)) {
+    const text = `--listen ${listen} is a wildcard address, which other nodes cannot dial`;
+    throw new UsageError(`${text}: advertise one with --address ws://HOST:PORT`);
+  }
+  return { listen: parsed, address: url as string | undefined };
+}
+
+const WILDCARD_HOSTS: ReadonlySet<string> = new Set(['0.0.0.0', '::', '0', '::0']);
+
+function readPeers(flags: readonly string[] | undefined, file: unknown): Record<string, string> {
+  const peers: Record<string, string> = {};
+  for (const [id, url] of Object.entries((file as Record<string, unknown> | undefined) ?? {})) {
+    peers[id] = text(`peers.${id}`, url);
+  }
+  for (const flag of flags ?? []) {
+    const equals = flag.indexOf('=');
+    if (equals < 1) throw new UsageError(`--peer must be NAME=URL, got '${flag}'`);
+    peers[flag.slice(0, equals)] = flag.slice(equals + 1);
+  }
+  for (const [id, url] of Object.entries(peers)) checkNodeUrl(`the address of '${id}'`, url);
+  return peers;
+}
+
+function checkNodeUrl(what: string, url: string): void {
+  if (/^wss?:\/\//.test(url) && URL.canParse(url)) return;
+  throw new UsageError(`${what} must be a ws:// or wss:// URL, got '${url}'`);
+}
+
+function text(name: string, value: unknown): string {
+  if (typeof value === 'string' && value !== '') return value;
+  throw new UsageError(
+    value === undefined ? `--${name} is required` : `${name} must be a non-empty string`,
+  );
+}
+
+function address(name: string, value: unknown): Address {
+  const match = /^(?:\[([^\]]+)\]|([^:[\]]+)):(\d{1,5})$/.exec(text(name, value));
+  const port = Number(match?.[3]);
+  if (!match || port > 65_535) throw new UsageError(`--${name} must be HOST:PORT, got '${value}'`);
+  return { host: (match[1] ?? match[2])!, port };
+}
+
+function oneOf<Name extends string>(what: string, names: readonly Name[], value: unknown): Name {
+  const name = names.find((known) => known === value);
+  if (name !== undefined) return name;
+  throw new UsageError(`${what} must be ${names.join(' or ')}, got '${value}'`);
+}
+
+function readTokens(file: string): ServerOptions['tokens'] {
+  try {
+    return { file, known: new ClientTokens(parseTokenFile(readText(file, decodeTextFile))) };
+  } catch (error) {
+    if (error instanceof RangeError) throw new UsageError(`${file}: ${error.message}`);
+    throw error;
+  }
+}
+
+function readCertificate(
+  flags: Flags,
+  file: Readonly<Record<string, unknown>>,
+): CertificateFiles | undefined {
+  const [cert, key, ca] = [
+    flags.cert ?? file.cert,
+    flags['cert-key'] ?? file.certKey,
+    flags.ca ?? file.ca,
+  ];
+  if (cert === undefined && key === undefined && ca === undefined) return undefined;
+  if (cert === undefined || key === undefined || ca === undefined)
+    throw new UsageError('--cert, --cert-key and --ca must be given together');
+  return { cert: text('cert', cert), key: text('certKey', key), ca: text('ca', ca) };
+}
+
+function readQuota(megabytes: unknown): number | undefined {
+  if (megabytes === undefined) return undefined;
+  return 1e6 * number('the quota in MB', megabytes, { least: 1, most: 1e9 });
+}
+
+function yes(name: string, value: unknown): boolean {
+  if (value === undefined || typeof value === 'boolean') return value ?? false;
+  throw new UsageError(`${name} must be true or false`);
+}
+
+function number(
+  what: string,
+  value: unknown,
+  { least, most }: { readonly least: number; readonly most: number },
+): number {
+  const number = Number(value);
+  if (Number.isFinite(number) && number >= least && number <= most) return number;
+  throw new UsageError(`${what} must be ${least} to ${most}, got '${value}'`);
+}
