@@ -1,12 +1,13 @@
-import { type Kv, KvError, textKv, update } from '@ds/kv';
+import { connectKv, type Kv, KvError, serveKv, textKv, update } from '@ds/kv';
 import { asStored, encodeStored } from '@ds/kv/intents';
 import { simulation } from '@ds/sim/vitest';
+import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it } from 'vitest';
 import { findIndexBug } from './index-plants.ts';
 import { abandon, evasivePlainToken, overwrittenIntent, runPlainCalls } from './plain-calls.ts';
 import { PLAIN_MUTANTS } from './plain-plants.ts';
 import { longReader, type Report, steadyPlainWriter, uniqueClaims } from './progress.ts';
-import { Scene } from './scene.ts';
+import { type Process, Scene } from './scene.ts';
 
 simulation(
   'plain writes and transactions are serializable together, and plain reads see committed values',
@@ -39,7 +40,50 @@ it.each(Object.keys(PLAIN_MUTANTS.plants))('a planted bug is caught: %s', async 
   expect(await findIndexBug(PLAIN_MUTANTS, name, options)).toMatchObject({ caught: true });
 });
 
+function connectTo({ router, clock, random }: Process): Promise<Kv> {
+  const network = new MemoryNetwork({ clock });
+  serveKv(router, { transport: network.join('router'), clock, random });
+  return connectKv({ transport: network.join('client'), servers: ['router'], clock, random });
+}
+
 describe('beside the intents of a dead coordinator', () => {
+  it.each([
+    { step: 4, value: 'old', keys: ['a'] },
+    { step: 5, value: 'new', keys: ['a', 'x'] },
+  ])('a client of a served router sees the committed value $value', async (expected) => {
+    await using scene = new Scene(1);
+    const survivor = await abandon(scene, expected.step);
+    await scene.run(async () => {
+      const kv = textKv(await connectTo(survivor));
+      expect((await kv.get('a'))?.value).toBe(expected.value);
+      expect((await kv.range()).entries.map(({ key }) => key)).toEqual(expected.keys);
+      for await (const change of kv.watch('a')) {
+        expect(change).toMatchObject({ type: 'put', key: 'a', value: expected.value });
+        break;
+      }
+      const creating = kv.put('x', 'mine', { if: 'absent' });
+      if (expected.keys.includes('x')) await expect(creating).rejects.toThrow(KvError);
+      else await creating;
+    });
+  });
+
+  it.each([false, true])('a remote coordinator finishes them; wrapped: %s', async (isWrapped) => {
+    await using scene = new Scene(1);
+    const survivor = await abandon(scene, 5);
+    await scene.run(async () => {
+      const remote = await connectTo(survivor);
+      const wrapper: Kv = {
+        ...remote,
+        get: (key, options) => remote.get(key, { signal: options?.signal }),
+        batch: (writes, options) => remote.batch(writes, { signal: options?.signal }),
+      };
+      const db = await survivor.transactions(isWrapped ? wrapper : remote);
+      await db.run(async (tx) => tx.put('x', `${await tx.get('a')}er`));
+      expect((await survivor.kv.get('x'))?.value).toBe('newer');
+      expect(await db.run((tx) => tx.get('x'))).toBe('newer');
+    });
+  });
+
   it.each([
     { step: 4, values: ['old', undefined] },
     { step: 5, values: ['new', 'new'] },

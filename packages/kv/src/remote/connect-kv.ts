@@ -15,6 +15,7 @@ import { checkNodeId, type NodeId, TransportError } from '@ds/transport';
 import type { CheckedWrite, KvBackend, PageRequest, ReadCall, WriteCall } from '../backend.ts';
 import { createKv } from '../create-kv.ts';
 import { KvError } from '../errors.ts';
+import { isAsStored } from '../intents/as-stored.ts';
 import type { Change, Entry, Guarantees, Kv, Version } from '../kv.ts';
 import { checkGuarantees } from '../validate.ts';
 import { Failover, type RemoteCall } from './failover.ts';
@@ -33,8 +34,8 @@ import {
   POLL,
   RANGE,
   RESERVE_WRITE,
-  type Request,
   UNWATCH,
+  type UnwrappedRequest,
   type WatchPage,
   type Welcome,
   WRITE,
@@ -147,6 +148,8 @@ class Client {
   readonly #timeoutMs: number;
   readonly #maxMessageBytes: number;
   #guarantees: Guarantees | undefined;
+  /** Whether every call must see intents; see `#isPlain`. */
+  #showsIntents = false;
 
   constructor(who: string, options: ClientOptions) {
     const { transport, name = DEFAULT_CHANNEL, clock = systemClock, servers: given } = options;
@@ -180,7 +183,8 @@ class Client {
       range: (page, call) => this.#range(page, call),
       write: (writes, call) => this.#write(writes, call),
       ...(this.#guarantees.watch && {
-        watch: (prefix: Uint8Array, signal: AbortSignal) => this.#watch(prefix, signal),
+        watch: (prefix: Uint8Array, signal: AbortSignal, isMarked = false) =>
+          this.#watch(prefix, signal, this.#isPlain(isMarked, prefix)),
       }),
       health: (signal) => this.failover.health(signal),
       close: async () => this.failover.close(),
@@ -217,10 +221,21 @@ class Client {
     }
   }
 
+  /**
+   * A coordinator of transactions marks its calls, but a wrapper may drop the mark, and a router on
+   * top of this client sets none. Both read a key that starts with a zero byte before any other, so
+   * after an unmarked call with such a key, no call is plain.
+   */
+  #isPlain(isMarked: boolean, key: Uint8Array): boolean {
+    if (isMarked) return false;
+    this.#showsIntents ||= key[0] === 0;
+    return !this.#showsIntents;
+  }
+
   #get(key: Uint8Array, call: ReadCall): Promise<Entry | undefined> {
     const { consistency, signal, bookmark } = call;
     const text = bookmark?.toString() ?? null;
-    const request = (_session: string, _sequence: number, welcome?: Welcome): Request => [
+    const request = (_session: string, _sequence: number, welcome?: Welcome): UnwrappedRequest => [
       GET,
       consistency,
       encodeFences(call.fence, welcome?.hasPackedFences),
@@ -233,6 +248,7 @@ class Client {
       signal,
       bookmark,
       sentBookmark: text,
+      isPlain: this.#isPlain(isAsStored(call), key),
       request,
       decode: decodeFound,
     });
@@ -242,7 +258,7 @@ class Client {
     const { consistency, signal, bookmark } = call;
     const { gte, lt = null, limit, reverse } = page;
     const common = [consistency, encodeFences(call.fence), bookmark?.toString() ?? null] as const;
-    const request = (): Request => [
+    const request = (): UnwrappedRequest => [
       RANGE,
       ...common,
       this.#maxMessageBytes,
@@ -256,6 +272,7 @@ class Client {
       signal,
       bookmark,
       sentBookmark: common[2],
+      isPlain: this.#isPlain(isAsStored(call), gte),
       request,
       decode: decodePage,
     });
@@ -265,7 +282,7 @@ class Client {
     const { ack, signal, bookmark } = call;
     const text = bookmark?.toString() ?? null;
     const encoded = writes.map(encodeWrite);
-    const request = (session: string, sequence: number, welcome?: Welcome): Request => {
+    const request = (session: string, sequence: number, welcome?: Welcome): UnwrappedRequest => {
       const kind = call.useReserve && welcome?.isExtended ? RESERVE_WRITE : WRITE;
       const fences = encodeFences(call.fence, welcome?.hasPackedFences);
       return [kind, ack, fences, text, session, sequence, encoded];
@@ -275,18 +292,19 @@ class Client {
       signal,
       bookmark,
       sentBookmark: text,
+      isPlain: this.#isPlain(isAsStored(call), writes[0]!.key),
       request,
       decode: decodeVersion,
     });
   }
 
   /** Restarts on another server, with a `reset`, for as long as the caller keeps watching. */
-  async *#watch(prefix: Uint8Array, signal: AbortSignal): AsyncGenerator<Change> {
+  async *#watch(prefix: Uint8Array, signal: AbortSignal, isPlain: boolean): AsyncGenerator<Change> {
     let needsReset = false;
     for (let round = 0; ; round += 1) {
       let isFirst = true;
       try {
-        for await (const change of this.#watchOneServer(prefix, signal)) {
+        for await (const change of this.#watchOneServer(prefix, signal, isPlain)) {
           if (isFirst && needsReset) yield { type: 'reset' };
           isFirst = false;
           needsReset = true;
@@ -304,13 +322,18 @@ class Client {
   }
 
   /** Ends or throws when the server has lost the watch. */
-  async *#watchOneServer(prefix: Uint8Array, signal: AbortSignal): AsyncGenerator<Change> {
+  async *#watchOneServer(
+    prefix: Uint8Array,
+    signal: AbortSignal,
+    isPlain: boolean,
+  ): AsyncGenerator<Change> {
     const id = randomId(this.#random);
     const waitMs = Math.ceil(Math.min(MAX_POLL_MS, this.#timeoutMs / 6));
     const poll = (page: number): RemoteCall<{ server: NodeId; found: WatchPage | undefined }> => ({
       isWrite: false,
       signal,
       bookmark: undefined,
+      isPlain,
       request: () => [POLL, id, page, prefix, this.#maxMessageBytes, waitMs],
       decode: (body, server) => ({ server, found: decodeChanges(body) }),
     });

@@ -33,9 +33,11 @@ import {
   HEALTH,
   HELLO,
   PIECE,
+  PLAIN,
   PROTOCOL_VERSION,
   type Request,
   type Response,
+  type UnwrappedRequest,
   type Welcome,
 } from './protocol.ts';
 
@@ -56,8 +58,10 @@ export interface RemoteCall<T> {
   readonly bookmark: Bookmark | undefined;
   /** The text of `bookmark` in the request. Set for reads and writes, which may be framed. */
   readonly sentBookmark?: string | null;
+  /** Whether a served router must hide intents from it. */
+  readonly isPlain?: boolean;
   /** Called once per attempt. */
-  request(session: string, sequence: number, welcome?: Welcome): Request;
+  request(session: string, sequence: number, welcome?: Welcome): UnwrappedRequest;
   decode(body: unknown, server: NodeId): T;
 }
 
@@ -161,11 +165,11 @@ export class Failover {
         frames.resume(server, Number(welcome.session));
         const deadline = this.#options.clock.monotonic() + timeoutMs;
         response = (
-          await frames.call(server, [id, call.request('', 0, welcome)], deadline, signal)
+          await frames.call(server, [id, requestOf(call, '', 0, welcome)], deadline, signal)
         )[1];
       } else {
         const options = signal === undefined ? { timeoutMs } : { timeoutMs, signal };
-        const request = call.request(welcome?.session ?? '', id, welcome);
+        const request = requestOf(call, welcome?.session ?? '', id, welcome);
         response = await this.#requests.request(server, request, options);
       }
       if (response === null) {
@@ -364,6 +368,16 @@ export class Failover {
       `check that they are reachable and call serveKv with the name '${name}'`;
     return new KvError('KV_UNAVAILABLE', message, { cause });
   }
+}
+
+function requestOf(
+  call: RemoteCall<unknown>,
+  session: string,
+  sequence: number,
+  welcome: Welcome | undefined,
+): Request {
+  const request = call.request(session, sequence, welcome);
+  return call.isPlain && welcome?.hidesIntents ? [PLAIN, request] : request;
 }
 
 /** The server's bookmark implies the one that was sent, including the sources that it has dropped. */

@@ -61,6 +61,8 @@ export const HEALTH = 6;
 export const PIECE = 7;
 /** A write with `useReserve`. */
 export const RESERVE_WRITE = 8;
+/** Wraps a request from which a served router must hide the intents of transactions. */
+export const PLAIN = 9;
 
 /**
  * Ends the id of a client that understands an extended welcome. Peers of 0.3.0 reject unknown
@@ -111,7 +113,7 @@ export type PollRequest = readonly [
   maxMessageBytes: number,
   waitMs: number,
 ];
-export type Request =
+export type UnwrappedRequest =
   | HelloRequest
   | GetRequest
   | RangeRequest
@@ -120,6 +122,7 @@ export type Request =
   | readonly [kind: typeof HEALTH]
   | readonly [kind: typeof PIECE, entry: string, offset: number, maxMessageBytes: number]
   | readonly [kind: typeof UNWATCH, watch: string];
+export type Request = UnwrappedRequest | readonly [kind: typeof PLAIN, request: UnwrappedRequest];
 
 export type Response =
   | readonly [ok: true, body: unknown, bookmark: string | null]
@@ -153,6 +156,7 @@ const REQUESTS: readonly Shape[] = [
   tuple(anything),
   tuple(anything, isId, natural, isMessageSize),
   isWriteRequest,
+  tuple(anything, (inner) => Object(inner)[0] !== PLAIN && isRequest(inner)),
 ];
 const isResponse = either(
   tuple(among(true), anything, optional(text)),
@@ -217,6 +221,8 @@ export interface Welcome {
   readonly hasFrames?: boolean | undefined;
   /** Whether the server accepts packed fences (fences.ts). */
   readonly hasPackedFences?: boolean | undefined;
+  /** Whether the served store is a router, which can hide intents from `PLAIN` requests. */
+  readonly hidesIntents?: boolean | undefined;
 }
 
 /** The guarantees that peers of 0.3.0 neither send nor accept. */
@@ -238,7 +244,12 @@ export function encodeWelcome(welcome: Welcome): unknown {
   const limits = [guarantees.maxKeyBytes, guarantees.maxBatchBytes, guarantees.maxBatchWrites];
   const fields = [reads, acks, atomic, conflicts, conditions, watch, ...limits];
   const extension = isExtended
-    ? [flagsOf(guarantees), hasFrames, welcome.hasPackedFences === true]
+    ? [
+        flagsOf(guarantees),
+        hasFrames,
+        welcome.hasPackedFences === true,
+        welcome.hidesIntents === true,
+      ]
     : [];
   return [session, maxMessageBytes, fields, ...extension];
 }
@@ -270,6 +281,7 @@ export function decodeWelcome(plain: unknown): Welcome {
     isExtended,
     hasFrames,
     hasPackedFences: all[5] === true,
+    hidesIntents: all[6] === true,
   };
 }
 

@@ -56,6 +56,7 @@ import {
   HELLO,
   type HelloRequest,
   PIECE,
+  PLAIN,
   POLL,
   PROTOCOL_VERSION,
   RANGE,
@@ -64,6 +65,7 @@ import {
   type Request,
   type Response,
   UNWATCH,
+  type UnwrappedRequest,
   WRITE,
 } from './protocol.ts';
 import { type Oversize, ServedWatches } from './served-watches.ts';
@@ -229,10 +231,11 @@ class Server implements KvServer {
     this.close();
   }
 
-  #serveOne(from: NodeId, request: Request): Response | Promise<Response> {
+  #serveOne(from: NodeId, received: Request): Response | Promise<Response> {
+    const request = unwrap(received);
     const isWrite = request[0] === WRITE || request[0] === RESERVE_WRITE;
     if (!isWrite || this.#sessions.find(from, Number(request[4]))?.window.admit(request[5])) {
-      return this.#handle(from, request);
+      return this.#handle(from, received);
     }
     const message =
       'the write is a duplicate, or belongs to an earlier connection, so another copy of it may ' +
@@ -240,7 +243,10 @@ class Server implements KvServer {
     return encodeError(new KvError('KV_UNCERTAIN', message));
   }
 
-  async #handle(from: NodeId, request: Request): Promise<Response> {
+  async #handle(from: NodeId, received: Request): Promise<Response> {
+    const request = unwrap(received);
+    // Any other request may come from a coordinator of transactions, which must see intents.
+    const isPlain = received[0] === PLAIN;
     const kind = request[0];
     const dataCalls = kind === POLL || kind === HELLO ? 0 : 1;
     this.#calls += 1;
@@ -266,7 +272,7 @@ class Server implements KvServer {
             text,
           );
           const decoded = writes.map(decodeWrite);
-          if (decoded.some(mayBeOfCoordinator)) asStored(options);
+          if (!isPlain && decoded.some(mayBeOfCoordinator)) asStored(options);
           const version = await this.#kv.batch(decoded, options);
           return [true, version, textAfterWrite(options.bookmark)];
         }
@@ -274,12 +280,13 @@ class Server implements KvServer {
         case RANGE: {
           const fence = this.#fences.decode(request[2]);
           const options = callOptions({ consistency: request[1] }, fence, request[3]);
-          const body = await this.#read(from, request, options);
+          const body = await this.#read(from, request, isPlain ? options : asStored(options));
           return [true, body, options.bookmark?.toString() ?? null];
         }
         case POLL: {
           const room = this.#room(request[4]);
-          return [true, await this.#watches.poll(from, request, room, this.#oversize(from)), null];
+          const page = await this.#watches.poll(from, request, room, this.#oversize(from), isPlain);
+          return [true, page, null];
         }
         case PIECE: {
           const [, id, offset, messageBytes] = request;
@@ -315,6 +322,7 @@ class Server implements KvServer {
       // A frame has no span or duration per call.
       hasFrames: this.#frames !== undefined && !isTracing(),
       hasPackedFences: true,
+      hidesIntents: 'transactionHooks' in this.#kv,
     });
   }
 
@@ -324,8 +332,6 @@ class Server implements KvServer {
     options: ReadOptions,
   ): Promise<unknown> {
     const room = this.#room(request[4]);
-    // The client may run transactions.
-    asStored(options);
     if (request[0] === GET) {
       const entry = await this.#kv.get(request[5], options);
       return entry === undefined ? null : encodeFitting([entry], room, this.#oversize(from))[0];
@@ -350,6 +356,10 @@ class Server implements KvServer {
   #room(clientMessageBytes: number): number {
     return Math.min(this.#maxMessageBytes, clientMessageBytes) - ENVELOPE_BYTES;
   }
+}
+
+function unwrap(request: Request): UnwrappedRequest {
+  return request[0] === PLAIN ? request[1] : request;
 }
 
 /** Coordinators of transactions write blindly only to delete their records. */

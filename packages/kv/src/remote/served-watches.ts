@@ -56,6 +56,7 @@ export class ServedWatches {
     request: PollRequest,
     room: number,
     oversize: Oversize,
+    isPlain: boolean,
   ): Promise<[cursor: string, changes: Page] | null> {
     const [, id, number, prefix, , waitMs] = request;
     const key = keyOf(from, id);
@@ -66,7 +67,7 @@ export class ServedWatches {
       const name = `${this.#instance}.${this.#cursorCount++}`;
       const cursor = new Cursor(name, from, this.#clock, () => this.#cursors.delete(key));
       this.#cursors.set(key, cursor);
-      void cursor.fill(this.#kv, prefix, room, oversize);
+      void cursor.fill(this.#kv, prefix, room, oversize, isPlain);
     }
     const cursor = this.#cursors.get(key);
     const page = await cursor?.page(number, Math.min(waitMs, MAX_WAIT_MS));
@@ -127,10 +128,16 @@ class Cursor {
   }
 
   /** Reads the store's watch into the next page, pausing while that is full. Never rejects. */
-  async fill(kv: Kv, prefix: Uint8Array, room: number, oversize: Oversize): Promise<void> {
+  async fill(
+    kv: Kv,
+    prefix: Uint8Array,
+    room: number,
+    oversize: Oversize,
+    isPlain: boolean,
+  ): Promise<void> {
     const { signal } = this.#closing;
     try {
-      for await (const change of kv.watch(prefix, asStored({ signal }))) {
+      for await (const change of kv.watch(prefix, isPlain ? { signal } : asStored({ signal }))) {
         const encoded = encodeChange(change);
         const bytes = measurePlain(encoded);
         if (
