@@ -101,6 +101,7 @@ export async function openReplica<Machine extends StateMachine>(
   options: OpenReplicaOptions<Machine>,
 ): Promise<Replica<Machine>> {
   checkOptions<OpenReplicaOptions<StateMachine>>('openReplica', options, OPEN_FIELDS);
+  await replaySharedLog(options);
   return openReplicaWith(options, openRaftNode);
 }
 

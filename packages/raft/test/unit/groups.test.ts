@@ -6,11 +6,12 @@ import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import type { Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { openCoordinationMachine } from '../../src/coordination.ts';
 import { openRaftLog } from '../../src/index.ts';
 import { createRaftGroups, type RaftGroup } from '../../src/kv.ts';
 import { isSegmentName } from '../../src/log/log-names.ts';
 import { readWhole } from '../../src/log/log-recovery.ts';
-import { forceNewReplica } from '../../src/server.ts';
+import { forceNewReplica, openReplica } from '../../src/server.ts';
 
 const members = ['a', 'b', 'c'];
 
@@ -213,7 +214,7 @@ describe('createRaftGroups', () => {
     expect((await run(textKv(kv).get('k')))?.value).toBe('kept');
   });
 
-  it('writes no file of a group for a shared sync, and forceNewReplica finds the entries', async () => {
+  it('writes no file of a group for a shared sync, and a single replica finds the entries', async () => {
     const { disks, groups, pass, run, putAll } = await start([...'wxyz']);
     for (const value of '123') await putAll(value);
     await pass(100);
@@ -237,6 +238,18 @@ describe('createRaftGroups', () => {
     const log = await openRaftLog({ ...replica, directory: `${directory}/log` });
     onTestFinished(() => log.close());
     expect(log.read(lastIndex, lastIndex, 1)[0]).toMatchObject({ kind: 'command' });
+
+    const clock = new ManualClock();
+    const { node } = await openReplica({
+      ...replica,
+      directory,
+      fileSystem: copyOf(disks[0]!.fileSystem(), '/groups'),
+      openStore: async () => new MemoryStore(),
+      openMachine: (store) => openCoordinationMachine({ store }),
+      raft: { members, clock, transport: new MemoryNetwork({ clock }).join('a') },
+    });
+    onTestFinished(() => node.close());
+    expect(node.status().lastIndex).toBe(lastIndex);
   });
 
   it('keeps the heartbeats of each group with a peer that ignores those of the node', async () => {
