@@ -176,9 +176,10 @@ export interface Dataset<Row = unknown> {
       readonly descending?: boolean | undefined;
     },
   ): Dataset<Row>;
-  /** Pairs rows with equal keys. The hash joins keep `right` in memory. */
+  /** Pairs these rows with those of the dataset `right` that have an equal key. The hash joins keep `right` in memory. */
   join<Right, Kind extends JoinKind = 'inner'>(
-    right: Dataset<Right>,
+    // Any `Dataset<Right>`. Naming only these members lets datasets gain methods without a break.
+    right: { readonly lineage: unknown; filter(keep: (row: Right) => unknown): unknown },
     options: DatasetJoinOptions<Row, Right, Kind>,
   ): Dataset<JoinedRow<Row, Right, Kind>>;
   /** These rows, and then those of `other`. Like SQL's `UNION ALL`, it keeps duplicates. */
