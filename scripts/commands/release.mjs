@@ -1,5 +1,6 @@
 // `npm run release [-- --registry URL]`: publishes every package, and the kit, at its version. A
-// version that the registry already has is skipped, so an interrupted release can be repeated.
+// version that the registry already has is skipped, so an interrupted release can be repeated. It
+// then tags the commit, and the release workflow pushes the tags that it prints.
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -8,7 +9,7 @@ import { packForRegistry } from '../build/registry-tarballs.mjs';
 import { build } from '../setup/build.mjs';
 import { capture } from '../setup/child.mjs';
 import { Stop } from '../setup/stop.mjs';
-import { publicPackages, ROOT, SCRATCH } from '../setup/workspace.mjs';
+import { publicPackages, ROOT, SCRATCH, tool } from '../setup/workspace.mjs';
 
 const USAGE =
   'usage: DS_REPOSITORY_URL=https://HOST/OWNER/NAME npm run release [-- --registry URL]';
@@ -37,7 +38,20 @@ export async function run(args) {
   for (const [name, tarball] of await packForRegistry(folder, repository)) {
     console.log(`${name}: ${await publish(tarball, registry)}`);
   }
+  console.log(await tagVersions(ROOT));
   return 0;
+}
+
+/**
+ * Tags each package's version that has no tag yet.
+ * @param {string} cwd a workspace
+ * @returns {Promise<string>} with a line `New tag: NAME@VERSION` for each
+ */
+export async function tagVersions(cwd) {
+  const changeset = tool('@changesets/cli', 'bin.js');
+  const { code, output } = await capture(process.execPath, [changeset, 'tag'], { cwd });
+  if (code !== 0) throw new Stop(`the versions are published, but could not be tagged:\n${output}`);
+  return output;
 }
 
 /**

@@ -10,7 +10,7 @@ import { formatMessage } from 'publint/utils';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { packForRegistry } from '../../build/registry-tarballs.mjs';
 import { asEsm, runnableExamples } from '../../checks/example.mjs';
-import { publish } from '../../commands/release.mjs';
+import { publish, tagVersions } from '../../commands/release.mjs';
 import { publicPackages, ROOT, readJson, tool } from '../../setup/workspace.mjs';
 import { attempt, node, run, TIMEOUT_MS, temporaryDirectory, write } from './project.ts';
 import { checkService } from './starter.ts';
@@ -44,6 +44,19 @@ for (const manifest of manifests) {
     });
   });
 }
+
+it('tags each public version once, in the form that the release workflow reads', async () => {
+  const clone = join(folder, 'clone');
+  await run(folder, 'git', 'clone', '--quiet', '--no-tags', ROOT, clone);
+  await run(clone, 'git', 'config', 'user.name', 'test');
+  await run(clone, 'git', 'config', 'user.email', 'test@example.invalid');
+  await run(clone, 'git', 'remote', 'set-url', 'origin', clone);
+  const expected = manifests.map(({ name, version }) => `${name}@${version}`).sort();
+  const printed = [...(await tagVersions(clone)).matchAll(/New tag:\s+(@[^/]+\/[^@]+@\S+)/g)];
+  expect(printed.map(([, tag]) => tag).sort()).toEqual(expected);
+  expect((await run(clone, 'git', 'tag')).trim().split('\n').sort()).toEqual(expected);
+  expect(await tagVersions(clone)).not.toContain('New tag');
+});
 
 describe('a registry', { timeout: TIMEOUT_MS }, () => {
   let registry: Registry;
