@@ -28,13 +28,15 @@ export interface Section {
 export const REFERENCE_URL = 'api/index.html';
 
 const HOME = 'docs/README.md';
-const INTERNAL_PAGE = /(\bformat|\binternals|\btesting|\bprotocol|\bevidence)\.md$|\/test\//;
+const INTERNAL_PAGE =
+  /(\bformat|\binternals|\btesting|\bprotocol|\bevidence|\braft-stores)\.md$|\/test\//;
 const CONTRIBUTING = [
   'docs/contributors.md',
   'CONTRIBUTING.md',
   'ARCHITECTURE.md',
   'docs/compatibility.md',
   'docs/evidence.md',
+  'docs/publishing.md',
   'apps/site/README.md',
   'apps/compat/README.md',
 ];

@@ -1,5 +1,5 @@
 /**
- * Messages between `connectKv` and `serveKv`; docs/remote.md lists their fields.
+ * Messages between `connectKv` and `serveKv`; docs/remote-protocol.md lists their fields.
  *
  * Messages are arrays, which are smaller and faster to encode than objects. Decoders validate the
  * shape of every field; the served `Kv` then applies its own limits. The first two fields of a

@@ -1,7 +1,7 @@
 /**
  * The stored form of a `content()` field: a sequence of characters in which reserved characters
  * delimit the leaf blocks. Splitting, joining and wrapping only add or remove delimiters and change
- * block records, so they never copy text. docs/prosemirror.md describes the format.
+ * block records, so they never copy text. docs/format.md describes the format.
  *
  * The sequence consists of strands, which are text containers: the field's own, then two for each
  * leaf of the block tree. That tree is the format of release 0.2.0, which is thus read in place.
