@@ -147,6 +147,13 @@ export class RaftCore {
     return this.#raft.transfer?.to;
   }
 
+  /** When this member will campaign, unless it leads or may not campaign. */
+  get electionDeadlineMs(): number | undefined {
+    const { role, electionDeadlineMs } = this.#raft;
+    const isRunning = role !== 'leader' && Number.isFinite(electionDeadlineMs);
+    return isRunning ? electionDeadlineMs : undefined;
+  }
+
   /** When the next time event is due, on the clock that the events carry. */
   get deadline(): number {
     const raft = this.#raft;

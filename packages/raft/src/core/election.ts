@@ -151,13 +151,14 @@ function becomeCandidate(raft: RaftState): void {
 }
 
 /**
- * The first candidacy after a restart skips a random number of terms. A voter restored from an
+ * A process's first candidacy skips a random number of terms. A voter restored from an
  * older copy can vote twice in one term. Two leaders could then write different entries with the
  * same index and term, which would be undetectable. With distinct terms the entries conflict, and a
  * member that has committed the other leader's entries reports the divergence.
  */
-function skippedTerms({ term, electionsStarted, random }: RaftState): number {
-  return term > 0 && electionsStarted === 0 ? Math.floor(random * MAX_SKIPPED_TERMS) : 0;
+function skippedTerms({ term, electionsStarted, random, options }: RaftState): number {
+  if (term === 0 || electionsStarted > 0 || options.consecutiveTerms) return 0;
+  return Math.floor(random * MAX_SKIPPED_TERMS);
 }
 
 function electIfWon(raft: RaftState): void {

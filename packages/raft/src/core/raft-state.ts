@@ -57,6 +57,8 @@ export interface CoreOptions {
   /** How often the quorum of deferred-appends.ts is chosen afresh; absent for never. */
   readonly quorumChoiceIntervalMs?: number | undefined;
   readonly electionPriority: number;
+  /** Whether a candidate never skips terms; see `skippedTerms` in election.ts. */
+  readonly consecutiveTerms?: boolean | undefined;
   readonly leaseReads: boolean;
   readonly maxClockDrift: number;
   readonly maxBatchBytes: number;

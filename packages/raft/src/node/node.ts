@@ -87,6 +87,13 @@ export interface RaftNodeOptions {
    */
   readonly electionPriority?: number;
   /**
+   * Raises the term by exactly one in each candidacy, as the paper does. Otherwise a process's first
+   * candidacy skips up to 1,000 terms, which lets members detect the writes that a directory restored
+   * from an older copy has lost (docs/operations.md). Set it only for teaching and tests.
+   * @default false
+   */
+  readonly consecutiveTerms?: boolean;
+  /**
    * Lets the leader serve reads from a lease, without a heartbeat round. Must be equal on all
    * members. A restarted member then withholds its vote for one election timeout. @default false
    */
@@ -226,6 +233,11 @@ export interface RaftNode extends AsyncDisposable {
   readonly self: NodeId;
   /** Whether full disks leave no majority for growth, so that the leader admits only deletions. */
   readonly isOutOfSpace?: boolean;
+  /**
+   * When the election timer expires unless a leader or candidate resets it, by `clock.monotonic()`.
+   * `undefined` on a leader, a learner and a stopped node.
+   */
+  readonly electionDeadlineMs?: number | undefined;
   /** Returns the role, the log's indexes, the membership and the open alerts. */
   status(): RaftStatus;
   /**

@@ -85,6 +85,10 @@ export class RaftNodeHandle implements RaftNode {
     return this.#driver.space.isQuorumLow;
   }
 
+  get electionDeadlineMs(): number | undefined {
+    return this.#driver.isOpen ? this.#driver.core.electionDeadlineMs : undefined;
+  }
+
   status(): RaftStatus {
     return this.#driver.status();
   }

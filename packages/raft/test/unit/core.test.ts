@@ -11,6 +11,31 @@ describe('elections (paper 5.2, 5.4.1; thesis 9.6)', () => {
     for (const id of ['b', 'c']) expect(group.core(id).leader).toBe('a');
   });
 
+  it.each([
+    [false, 502],
+    [true, 2],
+  ])(
+    'with consecutiveTerms %s, a first candidacy after term 1 has term %i',
+    (consecutiveTerms, term) => {
+      const start = { terms: [1], settings: { consecutiveTerms } };
+      const group = new Group({ a: start, b: start, c: start });
+      group.timeout('a', 0.5);
+      group.settle();
+      expect(group.core('a').status()).toMatchObject({ role: 'leader', term });
+    },
+  );
+
+  it('campaigns at the deadline that it reports, and reports none as leader', () => {
+    const group = new Group(three);
+    group.tick('a', group.core('a').electionDeadlineMs! - 1);
+    expect(group.core('a').role).toBe('follower');
+    group.tick('a', 1);
+    expect(group.core('a').role).toBe('pre-candidate');
+    group.settle();
+    expect(group.core('a').role).toBe('leader');
+    expect(group.core('a').electionDeadlineMs).toBeUndefined();
+  });
+
   it('lets two candidates of one term split the votes, and neither lead', () => {
     const group = new Group({ a: {}, b: {}, c: {}, d: {} });
     group.timeout('a');

@@ -108,9 +108,9 @@ export class Group {
   }
 
   /** Fires the election timer of `id` only. */
-  timeout(id: string): void {
+  timeout(id: string, random = 0): void {
     this.nowMs += 2 * ELECTION_MS;
-    this.#step(id, { kind: 'time', nowMs: this.nowMs, random: 0 });
+    this.#step(id, { kind: 'time', nowMs: this.nowMs, random });
   }
 
   /** Time passes for `id`. */
