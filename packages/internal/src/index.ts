@@ -39,6 +39,7 @@ export {
 } from './arguments/validators.ts';
 export { CodedError } from './coded-error.ts';
 export { backoffMs, jitterMs } from './concurrency/backoff.ts';
+export { CommitQueue } from './concurrency/commit-queue.ts';
 export { DeadlineTimer } from './concurrency/deadline-timer.ts';
 export { eitherSignal } from './concurrency/either-signal.ts';
 export { InFlightMap } from './concurrency/in-flight-map.ts';

@@ -26,6 +26,7 @@ import { storageFailed } from '../diagnostics.ts';
 import { JournalError } from '../errors.ts';
 import { Appender, type Changed, type JournalEnd, readEnd } from './appender.ts';
 import { StreamFilter } from './stream-filter.ts';
+import { CommitQueue } from '@ds/internal';
 
 /** State shared by the steps of one group. */
 export interface Group {
@@ -46,7 +47,7 @@ interface Step {
 }
 
 /** Microtask ticks to wait, so that callers of the previous group can join the next one. */
-const GATHERING_TICKS = 3;
+const GATHERING_TICKS = 4;
 const MAX_GROUP_OPERATIONS = 8_192;
 const MAX_GROUP_BYTES = 4 * 2 ** 20;
 const DURABLE: WriteOptions = { durable: true };
@@ -58,13 +59,10 @@ export class GroupCommit {
   readonly #onFailure: (failure: JournalError) => void;
   /** The write options for a group of one step. */
   readonly #loneWrite: WriteOptions;
-  #steps: Step[] = [];
-  #running: Promise<void> | undefined;
+  readonly #queue = new CommitQueue<Step>(() => this.#commitUnderLock(), GATHERING_TICKS);
   #failure: JournalError | undefined;
   #end: JournalEnd;
   #group: OpenGroup;
-  /** Maximum steps per group. Halved when the store runs out of space. */
-  #maxGroupSize = Number.POSITIVE_INFINITY;
 
   /**
    * @param onFailure called on a permanent failure, after which nothing is committed
@@ -98,78 +96,58 @@ export class GroupCommit {
   commit<T>(run: (group: Group) => T, isExclusive = false): Promise<T> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     return new Promise<T>((resolve, reject) => {
-      this.#steps.push({
-        run,
-        isExclusive,
-        resolve,
-        reject,
-        outcome: undefined,
-        isRejected: false,
-      });
-      this.#running ??= this.#run();
+      this.#queue.add({ run, isExclusive, resolve, reject, outcome: undefined, isRejected: false });
     });
   }
 
   /** Resolves when no commit is in flight. Never rejects. */
-  async idle(): Promise<void> {
-    await this.#running;
+  idle(): Promise<void> {
+    return this.#queue.idle();
   }
 
-  async #run(): Promise<void> {
-    await gather();
-    while (this.#steps.length > 0) {
-      const turn = this.#lock.acquire();
-      if (turn !== undefined) await turn;
-      try {
-        await this.#commitGroup();
-      } finally {
-        this.#lock.release();
-      }
-      await gather();
+  async #commitUnderLock(): Promise<void> {
+    const turn = this.#lock.acquire();
+    if (turn !== undefined) await turn;
+    try {
+      await this.#commitGroup();
+    } finally {
+      this.#lock.release();
     }
-    this.#running = undefined;
   }
 
   async #commitGroup(): Promise<void> {
     const group = this.#group;
-    const steps: Step[] = [];
+    const steps = this.#queue.take((step, earlier) => {
+      const first = earlier[0];
+      if (first && (group.isFull || first.isExclusive || step.isExclusive)) return false;
+      decide(step, group);
+      return true;
+    });
     try {
-      do {
-        const step = this.#steps[steps.length]!;
-        steps.push(step);
-        decide(step, group);
-      } while (!group.isFull && this.#mayJoin(steps));
       const changed = group.appender.finish();
       const operations = group.take();
-      const options = this.#steps.length === 1 ? this.#loneWrite : DURABLE;
+      const options = steps.length === 1 && this.#queue.size === 0 ? this.#loneWrite : DURABLE;
       if (operations.length > 0) await this.#store.write(operations, options);
       if (steps[0]!.isExclusive) group.appender.clearCache();
       this.#end = { ...group.appender.end };
-      this.#steps.splice(0, steps.length);
-      this.#maxGroupSize *= 2;
+      this.#queue.noteSuccess();
       this.#onCommit(changed);
       for (const step of steps) answer(step);
     } catch (cause) {
-      this.#fail(cause, steps.length);
+      this.#fail(cause, steps);
     }
-  }
-
-  #mayJoin(steps: readonly Step[]): boolean {
-    const next = this.#steps[steps.length];
-    if (next === undefined || steps.length >= this.#maxGroupSize) return false;
-    return !next.isExclusive && !steps[0]!.isExclusive;
   }
 
   /**
    * Resource exhaustion is transient and leaves the store unchanged. One large step may be the
    * cause, so the group is retried in halves until that step is isolated.
    */
-  #fail(cause: unknown, count: number): void {
+  #fail(cause: unknown, steps: readonly Step[]): void {
     // Discards the group's in-memory changes, which did not reach the store.
     this.#group = new OpenGroup(this.#store, this.#end);
     const isTransient = isResourceExhausted(cause);
-    if (isTransient && count > 1) {
-      this.#maxGroupSize = count >> 1;
+    if (isTransient && steps.length > 1) {
+      this.#queue.retryInHalves(steps);
       return;
     }
     const message = isTransient
@@ -177,7 +155,7 @@ export class GroupCommit {
       : 'the store failed and the outcome of the append is unknown; reopen the store to find out';
     const error = new JournalError('JOURNAL_FAILED', message, { cause });
     if (!isTransient) this.#failure = error;
-    const failed = this.#steps.splice(0, isTransient ? count : this.#steps.length);
+    const failed = isTransient ? steps : [...steps, ...this.#queue.takeAll()];
     for (const { reject } of failed) reject(error);
     if (!isTransient) this.#onFailure(error);
     storageFailed.publish({ error });
@@ -248,8 +226,4 @@ function decide(step: Step, group: Group): void {
 function answer({ isRejected, outcome, resolve, reject }: Step): void {
   if (isRejected) reject(outcome);
   else resolve(outcome as never);
-}
-
-async function gather(): Promise<void> {
-  for (let turn = 0; turn < GATHERING_TICKS; turn += 1) await undefined;
 }

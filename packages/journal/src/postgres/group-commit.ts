@@ -14,6 +14,7 @@ import { appendDirect, findConflicts, planDirect } from './direct-append.ts';
 import type { History } from './history.ts';
 import type { Outbox } from './outbox.ts';
 import type { PreparedRows } from './prepared-rows.ts';
+import { CommitQueue } from '@ds/internal';
 
 interface Waiting {
   readonly writes: readonly PreparedRows[];
@@ -32,10 +33,7 @@ export class GroupCommit {
   readonly #schema: string;
   readonly #history: History;
   readonly #outbox: Outbox;
-  #waiting: Waiting[] = [];
-  #running: Promise<void> | undefined;
-  /** Maximum appends per transaction. Halved after a rejection. */
-  #maxGroupSize = Number.POSITIVE_INFINITY;
+  readonly #queue = new CommitQueue<Waiting>(() => this.#commit(this.#nextGroup()));
   #groupsUntilDirect = 0;
 
   constructor(database: Database, schema: string, history: History, outbox: Outbox) {
@@ -46,56 +44,37 @@ export class GroupCommit {
   }
 
   append(writes: readonly PreparedRows[]): Promise<Appended> {
-    return new Promise((resolve, reject) => {
-      this.#waiting.push({ writes, resolve, reject });
-      this.#running ??= this.#run();
-    });
+    return new Promise((resolve, reject) => this.#queue.add({ writes, resolve, reject }));
   }
 
-  async idle(): Promise<void> {
-    await this.#running;
-  }
-
-  async #run(): Promise<void> {
-    // Lets appends from the same tick join the group.
-    await undefined;
-    while (this.#waiting.length > 0) await this.#commit(this.#nextGroup());
-    this.#running = undefined;
+  idle(): Promise<void> {
+    return this.#queue.idle();
   }
 
   #nextGroup(): Waiting[] {
     let rows = 0;
     let length = 0;
-    let count = 0;
-    for (const { writes } of this.#waiting) {
+    return this.#queue.take(({ writes }, group) => {
       for (const write of writes) {
         rows += write.rows.length;
         for (const row of write.rows) length += row.length;
       }
-      if (
-        count >= this.#maxGroupSize ||
-        (count > 0 && (rows > MAX_GROUP_ROWS || length > MAX_GROUP_LENGTH))
-      )
-        break;
-      count += 1;
-    }
-    return this.#waiting.splice(0, count);
+      return group.length === 0 || (rows <= MAX_GROUP_ROWS && length <= MAX_GROUP_LENGTH);
+    });
   }
 
   async #commit(group: readonly Waiting[]): Promise<void> {
     try {
       const results = await this.#write(group.map(({ writes }) => writes));
-      this.#maxGroupSize *= 2;
+      this.#queue.noteSuccess();
       for (const [at, { resolve, reject }] of group.entries()) {
         const result = results[at]!;
         if ('refused' in result) reject(result.refused);
         else resolve(result);
       }
     } catch (error) {
-      if (group.length > 1 && isRefusal(error)) {
-        this.#maxGroupSize = group.length >> 1;
-        this.#waiting.unshift(...group);
-      } else for (const { reject } of group) reject(error);
+      if (group.length > 1 && isRefusal(error)) this.#queue.retryInHalves(group);
+      else for (const { reject } of group) reject(error);
     }
   }
 

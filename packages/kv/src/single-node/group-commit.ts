@@ -9,6 +9,9 @@
  *
  * On a full disk, deletions form groups of their own, which may use the engine's reserve.
  *
+ * The shared `CommitQueue` does not fit, because a write here leaves the queue on an abort or a
+ * timeout, and a rejected group is split by its claim to the reserve instead of in halves.
+ *
  * Invariant: no caller observes a write that a power loss could undo.
  */
 import type { Clock, Timer } from '@ds/clock';

@@ -6,6 +6,8 @@
  * rejected groups of puts, which were in flight before the leader could learn of the full disk and
  * would otherwise block the deletes behind them. Any other group waits for space.
  *
+ * The shared `CommitQueue` does not fit, because a group here is never split or rejected.
+ *
  * Invariant: groups become durable in order, and none is skipped.
  */
 import { type Clock, sleep } from '@ds/clock';

@@ -6,6 +6,7 @@
  * requires another worker to have written to the same history.
  */
 import type { Journal, StreamWrite } from '@ds/journal';
+import { CommitQueue } from '@ds/internal';
 
 export type Together<Tx> = (tx: Tx) => void | Promise<void>;
 
@@ -21,8 +22,7 @@ const MAX_GROUP = 200;
 
 export class GroupCommit<Tx> {
   readonly #journal: Journal<Tx>;
-  #waiting: Waiting<Tx>[] = [];
-  #isBusy = false;
+  readonly #queue = new CommitQueue<Waiting<Tx>>(() => this.#commitNextGroup());
 
   constructor(journal: Journal<Tx>) {
     this.#journal = journal;
@@ -30,22 +30,13 @@ export class GroupCommit<Tx> {
 
   /** Resolves with the stream's new version. Waiting appends must be for distinct streams. */
   append(write: StreamWrite, together?: Together<Tx>): Promise<number> {
-    return new Promise((resolve, reject) => {
-      this.#waiting.push({ write, together, resolve, reject });
-      if (!this.#isBusy) void this.#commitAll();
-    });
+    return new Promise((resolve, reject) => this.#queue.add({ write, together, resolve, reject }));
   }
 
-  async #commitAll(): Promise<void> {
-    this.#isBusy = true;
-    // Lets appends from the same tick join the group.
-    await undefined;
-    while (this.#waiting.length > 0) {
-      const group = this.#waiting.splice(0, MAX_GROUP);
-      const isDone = group.length > 1 && (await this.#commit(group).catch(() => false));
-      if (!isDone) await Promise.all(group.map((each) => this.#commit([each]).catch(each.reject)));
-    }
-    this.#isBusy = false;
+  async #commitNextGroup(): Promise<void> {
+    const group = this.#queue.take((_, earlier) => earlier.length < MAX_GROUP);
+    const isDone = group.length > 1 && (await this.#commit(group).catch(() => false));
+    if (!isDone) await Promise.all(group.map((each) => this.#commit([each]).catch(each.reject)));
   }
 
   async #commit(group: readonly Waiting<Tx>[]): Promise<boolean> {

@@ -7,6 +7,9 @@
  * of such writes would never return to the event loop, so after a few milliseconds of blocking
  * syncs the next one is asynchronous.
  *
+ * The shared `CommitQueue` does not fit, because the records are already in the log, and a failed
+ * sync must never be retried.
+ *
  * Cost: one sync per group. Source: Gray and Reuter, "Transaction Processing" (1993), 9.4.
  */
 import { isResourceExhausted, type StorageError } from '../errors.ts';
