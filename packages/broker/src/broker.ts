@@ -2,6 +2,7 @@
 import { type Clock, systemClock } from '@ds/clock';
 import {
   argument,
+  CLOCK,
   callable,
   checkOptions,
   object,
@@ -143,7 +144,7 @@ export async function openOwning<Tx>(
     journal: required(object<Journal>('a Journal', 'append', 'read', 'head', 'retain')),
     store: object<KeyValueStore>('a KeyValueStore', 'write', 'snapshot'),
     timeoutMs: positive,
-    clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+    clock: CLOCK,
     random: callable,
   });
   const session = new Session(journal, clock, random, timeoutMs);

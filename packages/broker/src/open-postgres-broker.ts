@@ -1,5 +1,5 @@
 /** Opens a pool, a journal and a broker together, and closes them together. */
-import { checkOptions, type Fields, name, validator } from '@ds/internal';
+import { anything, checkOptions, type Fields, name } from '@ds/internal';
 import {
   openPostgresJournal,
   type PostgresClient,
@@ -24,17 +24,16 @@ interface OwnPool extends PostgresPool {
   end(): Promise<void>;
 }
 
-/** `openPostgresJournal` and `openBroker` validate these. */
-const passedOn = validator<never>('any value', () => true);
+/** `openPostgresJournal` and `openBroker` validate the options that are passed on. */
 const FIELDS: Fields<PostgresBrokerOptions> = {
   connectionString: name,
-  pool: passedOn,
-  schema: passedOn,
-  store: passedOn,
-  onHistoryLost: passedOn,
-  timeoutMs: passedOn,
-  clock: passedOn,
-  random: passedOn,
+  pool: anything,
+  schema: anything,
+  store: anything,
+  onHistoryLost: anything,
+  timeoutMs: anything,
+  clock: anything,
+  random: anything,
 };
 
 /**

@@ -20,6 +20,7 @@ import { type Clock, systemClock } from '@ds/clock';
 import {
   argument,
   backoffMs,
+  CLOCK,
   callable,
   checkOptions,
   deepCopy,
@@ -122,7 +123,7 @@ const FIELDS: Fields<WriteBehindOptions<never, never>> = {
   maxBatch: integer(1),
   maxWaiting: integer(1),
   onError: callable,
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
   random: callable,
 };
 const CLOSE_FIELDS = { timeoutMs: positive };

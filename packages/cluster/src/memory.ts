@@ -1,7 +1,7 @@
 /** An in-memory cluster in one process, for testing code that uses `@ds/cluster`. */
 
 import { type Clock, systemClock } from '@ds/clock';
-import { arrayOf, checkOptions, type Fields, name, object } from '@ds/internal';
+import { arrayOf, CLOCK, checkOptions, type Fields, name } from '@ds/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { RemoteClient } from './client/remote-client.ts';
@@ -33,7 +33,7 @@ export interface MemoryCluster extends AsyncDisposable {
 
 const FIELDS: Fields<MemoryClusterOptions> = {
   members: arrayOf(name),
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
   leaseMs: LEASE_TTL,
 };
 

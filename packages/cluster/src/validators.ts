@@ -8,10 +8,6 @@ export const PREFIX: Validator<string> = validator<string>(
   (value) => value === '' || NAME.accepts(value),
   'string',
 );
-export const VERSION: Validator<number> = validator<number>(
-  'an integer of at least 0',
-  (value) => Number.isSafeInteger(value) && (value as number) >= 0,
-  'number',
-);
+export const VERSION: Validator<number> = integer(0);
 /** A shorter lease would not survive an election. */
 export const LEASE_TTL: Validator<number> = integer(1_000, 300_000);

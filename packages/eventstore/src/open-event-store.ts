@@ -1,11 +1,13 @@
 import { type Clock, systemClock } from '@ds/clock';
 import {
   arrayOf,
+  CLOCK,
   callable,
   checkOptions,
   type Fields,
   flag,
   integer,
+  keyValueStore,
   object,
   required,
 } from '@ds/internal';
@@ -62,14 +64,14 @@ export interface EventStoreOptions {
 }
 
 const FIELDS: Fields<EventStoreOptions> = {
-  store: required(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write', 'sync')),
+  store: required(keyValueStore('sync')),
   projections: arrayOf(projectionKind),
   journal: object<Journal>('a Journal', 'append', 'read', 'moveCheckpoint'),
   consumerId: consumerIdKind,
   holdsRetention: flag,
   cachedStates: integer(0),
   onProblem: callable,
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
 };
 
 /** Stores with an open event store. A second one would write to the same read models. */

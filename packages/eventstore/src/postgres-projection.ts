@@ -8,11 +8,11 @@
 import { type Clock, sleep, systemClock } from '@ds/clock';
 import {
   argument,
+  CLOCK,
   callable,
   checkOptions,
   integer,
   invokeSafely,
-  object,
   required,
   runPolling,
   signal as signalKind,
@@ -64,7 +64,7 @@ const FIELDS = {
   project: required(callable),
   forget: callable,
   onProblem: callable,
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
 };
 
 /** A running projection into PostgreSQL tables. It starts when it is constructed. */

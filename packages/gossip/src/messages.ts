@@ -3,8 +3,8 @@ import {
   argument,
   flag,
   integer,
-  isPlainObject,
   oneOf,
+  plainObject,
   show,
   type Validator,
   validator,
@@ -52,7 +52,6 @@ export interface Message {
 
 type Plain = Readonly<Record<string, unknown>>;
 
-const plainObject = validator<Plain>('an object', isPlainObject);
 const list = validator<readonly unknown[]>(
   'an array of at most 1024 items',
   (value) => Array.isArray(value) && value.length <= 1_024,

@@ -1,5 +1,6 @@
 import { type Clock, systemClock } from '@ds/clock';
 import {
+  anyOf,
   argument,
   arrayOf,
   callable,
@@ -8,13 +9,15 @@ import {
   flag,
   integer,
   isPlainObject,
+  MONOTONIC_CLOCK,
   number,
-  object,
   oneOf,
   recordOf,
   required,
+  TRANSPORT_WITH_PEERS,
   text,
   validator,
+  withDefaults,
   word,
 } from '@ds/internal';
 import { checkNodeId, type NodeId, type Transport } from '@ds/transport';
@@ -69,16 +72,17 @@ const interval = number(1, 86_400_000);
 
 const FIELDS: Fields<GossipOptions> = {
   cluster: required(word(128)),
-  transport: required(object<Transport>('a Transport', 'channel', 'onPeer', 'peers')),
-  seeds: validator(
+  transport: required(TRANSPORT_WITH_PEERS),
+  seeds: anyOf(
     'an array of node ids, or an object of node ids and addresses',
-    (value) => arrayOf(text).accepts(value) || recordOf(addressText).accepts(value),
+    arrayOf(text),
+    recordOf(addressText),
   ),
   address: addressText,
   // `encodeMetadata` checks the values.
   metadata: validator('a plain object of strings', isPlainObject),
   preset: oneOf('lan', 'wan', 'local'),
-  clock: object<Clock>('a Clock', 'monotonic', 'setTimer'),
+  clock: MONOTONIC_CLOCK,
   random: callable,
   onProblem: callable,
   probeIntervalMs: interval,
@@ -108,8 +112,7 @@ export function resolveOptions(options: GossipOptions): ResolvedOptions {
     onProblem = ({ message }: GossipError) => console.warn(`@ds/gossip: ${message}`),
     ...overrides
   } = checkOptions('openGossip', options, FIELDS);
-  const given = Object.entries(overrides).filter(([, value]) => value !== undefined);
-  const settings: GossipSettings = { ...PRESETS[preset], ...Object.fromEntries(given) };
+  const settings: GossipSettings = withDefaults(overrides, PRESETS[preset]);
   if (settings.probeTimeoutMs >= settings.probeIntervalMs) {
     throw new RangeError(
       `openGossip: probeTimeoutMs must be less than probeIntervalMs (${settings.probeIntervalMs}), got ${settings.probeTimeoutMs}`,

@@ -2,6 +2,8 @@
 import {
   checkOptions,
   type Fields,
+  matching,
+  number,
   type RequiredValidator,
   required,
   type Validator,
@@ -28,17 +30,12 @@ export type GivenNode =
     });
 
 /** Ids are hashed as UTF-8, in which all lone surrogates would collide. */
-const NAME: Validator<string> = /* @__PURE__ */ validator(
+const NAME: Validator<string> = /* @__PURE__ */ matching(
   'a non-empty Unicode string',
-  (value) => typeof value === 'string' && /^\P{Surrogate}+$/u.test(value),
-  'string',
+  /^\P{Surrogate}+$/u,
 );
 /** A weight, or a multiplier of weights. */
-export const WEIGHT: Validator<number> = /* @__PURE__ */ validator(
-  'a finite number of at least 0',
-  (value) => Number.isFinite(value) && (value as number) >= 0,
-  'number',
-);
+export const WEIGHT: Validator<number> = /* @__PURE__ */ number(0);
 const FIELDS: Fields<GivenNode & object> = {
   id: /* @__PURE__ */ required(NAME),
   weight: WEIGHT,

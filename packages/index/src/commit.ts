@@ -9,7 +9,7 @@ import {
   callable,
   checkOptions,
   flag,
-  object,
+  keyValueStore,
   requireSync,
   type Validator,
 } from '@ds/internal';
@@ -22,13 +22,7 @@ export interface CommitOptions {
   readonly durable?: boolean | undefined;
 }
 
-export const STORE: Validator<KeyValueStore> = object<KeyValueStore>(
-  'a KeyValueStore',
-  'get',
-  'range',
-  'write',
-  'sync',
-);
+export const STORE: Validator = keyValueStore('sync');
 
 /** Runs `task` after all earlier tasks and journal commits of the store have settled. */
 export async function inTurn<T>(store: KeyValueStore, task: () => Promise<T>): Promise<T> {

@@ -16,25 +16,43 @@ export {
   show,
   unknownKey,
   type Validator,
+  withDefaults,
 } from './arguments/check.ts';
 export { checkConditions } from './arguments/conditions.ts';
+export {
+  CLOCK,
+  keyValueStore,
+  MONOTONIC_CLOCK,
+  TRANSPORT,
+  TRANSPORT_WITH_PEERS,
+} from './arguments/ports.ts';
 export { checkOperation, rejectPromise, requireSync } from './arguments/promises.ts';
 export {
+  anyArray,
+  anyNumber,
+  anyOf,
+  anything,
   arrayOf,
   bytes,
   callable,
+  described,
+  finite,
   flag,
   integer,
+  matching,
   name,
   number,
   object,
   oneOf,
+  plainObject,
   positive,
   recordOf,
   signal,
   syncFunction,
   text,
+  textOrBytes,
   validator,
+  wellFormedTextOrBytes,
   word,
 } from './arguments/validators.ts';
 export { CodedError } from './coded-error.ts';

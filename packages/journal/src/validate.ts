@@ -1,5 +1,7 @@
 /** Argument validation shared by all journal implementations. */
 import {
+  anyArray,
+  anything,
   argument,
   callable,
   checkJson,
@@ -37,8 +39,6 @@ export const categoryName: Validator<string> = validator(
   'string',
 );
 
-const list: Validator<readonly never[]> = validator('an array', Array.isArray);
-const anything: Validator = validator('anything', () => true);
 const facts: Validator<Readonly<Record<string, unknown>>> = validator(
   'a plain object',
   isPlainObject,
@@ -52,7 +52,7 @@ const expected: Validator<number | 'exists'> = validator(
 
 const WRITE: Fields<StreamWrite> = {
   stream: required(streamName),
-  records: required(list),
+  records: required(anyArray),
   expectedVersion: expected,
 };
 
@@ -97,7 +97,7 @@ const READ: Fields<ReadOptions> = {
 
 /** @throws {TypeError} @throws {RangeError} */
 export function checkWrites(writes: readonly StreamWrite[]): void {
-  argument('append: the writes', writes, list);
+  argument('append: the writes', writes, anyArray);
   // Most appends write to one stream and need no duplicate check.
   const streams = writes.length > 1 ? new Set<string>() : undefined;
   for (const write of writes) {

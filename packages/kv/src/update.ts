@@ -2,13 +2,13 @@
 import { type Clock, sleep, systemClock } from '@ds/clock';
 import {
   signal as abortSignal,
+  anything,
   argument,
   backoffMs,
   callable,
   checkOptions,
+  MONOTONIC_CLOCK,
   number,
-  object,
-  validator,
 } from '@ds/internal';
 import { toBytes } from './bytes.ts';
 import { KvError } from './errors.ts';
@@ -34,7 +34,6 @@ export interface UpdateOptions extends ReadOptions, Omit<BatchOptions, 'useReser
 
 const DEFAULT_TIMEOUT_MS = 30_000;
 const MAX_BACKOFF_MS = 250;
-const checkedByStore = /* @__PURE__ */ validator('any value', () => true);
 
 /**
  * Replaces the value of `key` with the result of `change`, and returns that result. `undefined`
@@ -73,12 +72,13 @@ export async function update<V, K, R extends Written<V> | undefined = Written<V>
     ...call
   } = checkOptions<UpdateOptions>('update', options, {
     timeoutMs: number(0),
-    clock: object<Clock>('a Clock', 'monotonic', 'setTimer'),
+    clock: MONOTONIC_CLOCK,
     random: callable,
     consistency: consistencyLevel,
     ack: ackLevel,
-    bookmark: checkedByStore,
-    fence: checkedByStore,
+    // The store validates these.
+    bookmark: anything,
+    fence: anything,
     signal: abortSignal,
   });
   const { conflicts, conditions } = kv.guarantees;

@@ -1,9 +1,11 @@
 /** The requirements on arguments. They are those of S3, so that any object fits any store. */
-import type { Clock } from '@ds/clock';
 import {
+  anyOf,
+  callable,
   type Fields,
   integer,
   isPlainObject,
+  matching,
   object,
   signal,
   type Validator,
@@ -117,16 +119,9 @@ export const PUT: Fields<PutOptions> = {
   if: CONDITION,
   contentType: CONTENT_TYPE,
   metadata: METADATA,
-  annotation: validator(
-    `${ANNOTATION.words}, or a function that returns one`,
-    (value) => typeof value === 'function' || ANNOTATION.accepts(value),
-  ),
+  annotation: anyOf(`${ANNOTATION.words}, or a function that returns one`, callable, ANNOTATION),
   size: integer(0),
-  md5: validator(
-    '32 hexadecimal digits',
-    (value) => typeof value === 'string' && /^[0-9a-f]{32}$/i.test(value),
-    'string',
-  ),
+  md5: matching('32 hexadecimal digits', /^[0-9a-f]{32}$/i),
   signal,
 };
 export const LIST: Fields<ListOptions> = {
@@ -146,7 +141,6 @@ export const STORE: Validator<ObjectStore> = object<ObjectStore>(
   'list',
   'delete',
 );
-export const CLOCK: Validator<Clock> = object<Clock>('a Clock', 'now', 'monotonic', 'setTimer');
 export const FILE_SYSTEM: Validator<FileSystem> = object<FileSystem>(
   'a FileSystem',
   'open',

@@ -1,15 +1,19 @@
 /** Connects the diagnostics channels and status sources of a process to OpenTelemetry. */
 import { type Clock, systemClock } from '@ds/clock';
 import {
+  anyNumber,
+  anyOf,
   argument,
   arrayOf,
+  CLOCK,
   checkOptions,
   flag,
+  matching,
   name as nonEmpty,
   type Operation,
   object,
   recordOf,
-  validator,
+  text,
 } from '@ds/internal';
 import type { MeterProvider, TextMapPropagator, TracerProvider } from '@opentelemetry/api';
 import { CardinalityLimit, type Facts } from './attributes.ts';
@@ -116,14 +120,11 @@ export interface Telemetry extends Disposable {
 /** The API does not announce the registration of a global meter provider. */
 const PROVIDER_POLL_MS = 1000;
 
-const metricName = validator<string>(
+const metricName = matching(
   'up to 64 lower-case letters, digits, underscores and dots, starting with a letter',
-  (value) => typeof value === 'string' && /^[a-z][a-z\d_.]{0,63}$/.test(value),
-  'string',
+  /^[a-z][a-z\d_.]{0,63}$/,
 );
-const attributeValue = validator('a string, a number or a boolean', (value) =>
-  ['string', 'number', 'boolean'].includes(typeof value),
-);
+const attributeValue = anyOf('a string, a number or a boolean', text, anyNumber, flag);
 
 /**
  * Records the operations and events of all `@ds` packages in this thread as spans and metrics, in
@@ -147,7 +148,7 @@ export function instrument(options?: InstrumentOptions): Telemetry {
     includeErrorMessages: flag,
     includeBaggage: flag,
     requireParentSpan: flag,
-    clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+    clock: CLOCK,
   });
   const { clock = systemClock } = given;
   const guard = new Guard();

@@ -1,6 +1,16 @@
 /** The options that the three protocols share, and their validation. */
 import type { Clock } from '@ds/clock';
-import { arrayOf, callable, type Fields, integer, object, required, word } from '@ds/internal';
+import {
+  arrayOf,
+  callable,
+  type Fields,
+  integer,
+  keyValueStore,
+  MONOTONIC_CLOCK,
+  required,
+  TRANSPORT,
+  word,
+} from '@ds/internal';
 import type { KeyValueStore } from '@ds/storage';
 import type { NodeId, Transport } from '@ds/transport';
 
@@ -51,14 +61,14 @@ const MAX_MEMBERS = 32;
 const duration = /* @__PURE__ */ integer(1, 2 ** 31 - 1);
 
 export const STORE: Fields<{ store: KeyValueStore }> = {
-  store: required(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write', 'snapshot')),
+  store: required(keyValueStore('snapshot')),
 };
 
 export const GROUP_FIELDS: Fields<GroupOptions> = {
-  transport: required(object<Transport>('a Transport', 'channel', 'onPeer')),
+  transport: required(TRANSPORT),
   members: required(arrayOf(word(128))),
   name: word(48),
-  clock: object<Clock>('a Clock', 'monotonic', 'setTimer'),
+  clock: MONOTONIC_CLOCK,
 };
 
 export const PAXOS_FIELDS: Fields<PaxosOptions> = {

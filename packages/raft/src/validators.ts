@@ -1,17 +1,19 @@
 /** Argument validators shared by this package's public functions. */
 
-import type { Clock } from '@ds/clock';
 import {
   type Fields,
   flag,
+  keyValueStore,
+  MONOTONIC_CLOCK,
   object,
   required,
   signal,
+  TRANSPORT,
   type Validator,
   validator,
 } from '@ds/internal';
-import type { FileSystem, KeyValueStore } from '@ds/storage';
-import { checkNodeId, type NodeId, type Transport } from '@ds/transport';
+import type { FileSystem } from '@ds/storage';
+import { checkNodeId, type NodeId } from '@ds/transport';
 import { isCount } from './counts.ts';
 import type { SessionTag } from './log/entry.ts';
 
@@ -38,21 +40,10 @@ export const address: Validator<string> = validator(
   'string',
 );
 
-export const clock: Validator<Clock> = object<Clock>('a Clock', 'monotonic', 'setTimer');
-export const transport: Validator<Transport> = object<Transport>(
-  'a Transport',
-  'channel',
-  'onPeer',
-);
+export const clock: Validator = MONOTONIC_CLOCK;
+export const transport: Validator = TRANSPORT;
 export const fileSystem: Validator<FileSystem> = object<FileSystem>('a FileSystem', 'open', 'lock');
-export const store: Validator<KeyValueStore> = object<KeyValueStore>(
-  'a KeyValueStore',
-  'get',
-  'range',
-  'write',
-  'snapshot',
-  'sync',
-);
+export const store: Validator = keyValueStore('snapshot', 'sync');
 
 /** A number that every member's decoder accepts; see log/entry.ts. */
 export const count: Validator<number> = validator(

@@ -17,8 +17,8 @@ import {
   checkOptions,
   type Fields,
   invokeSafely,
+  keyValueStore,
   name,
-  object,
   positive,
   required,
 } from '@ds/internal';
@@ -56,7 +56,7 @@ const FIELDS: Fields<QuotaOptions> = {
   per: BUCKET_FIELDS.per,
   windowMs: BUCKET_FIELDS.windowMs,
   clock: BUCKET_FIELDS.clock,
-  store: required(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write')),
+  store: required(keyValueStore()),
   name,
   saveEveryMs: positive,
   onProblem: callable,

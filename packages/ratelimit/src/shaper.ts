@@ -8,10 +8,10 @@
 
 import { type Clock, systemClock, type Timer } from '@ds/clock';
 import {
+  CLOCK,
   checkOptions,
   type Fields,
   integer,
-  object,
   offAbort,
   onAbort,
   signal as signalKind,
@@ -44,7 +44,7 @@ const FIELDS: Fields<ShaperOptions> = {
   per: BUCKET_FIELDS.per,
   windowMs: BUCKET_FIELDS.windowMs,
   maxWaiting: integer(0, 1_000_000),
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
 };
 const WAIT: Fields<WaitOptions> = { signal: signalKind };
 

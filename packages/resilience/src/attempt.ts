@@ -13,13 +13,12 @@
  */
 
 import type { Clock, Timer } from '@ds/clock';
-import { eitherSignal, offAbort, onAbort, type Validator, validator } from '@ds/internal';
+import { described, eitherSignal, integer, offAbort, onAbort, type Validator } from '@ds/internal';
 
 /** Validates a total number of attempts. */
-export const ATTEMPTS: Validator<number> = /* @__PURE__ */ validator(
+export const ATTEMPTS: Validator<number> = /* @__PURE__ */ described(
   'an integer of at least 1, since the first attempt counts too',
-  (value) => Number.isSafeInteger(value) && (value as number) >= 1,
-  'number',
+  integer(1),
 );
 
 /** The argument of an operation. */

@@ -26,6 +26,7 @@ import { type Clock, systemClock } from '@ds/clock';
 import {
   argument,
   backoffMs,
+  CLOCK,
   callable,
   checkOperation,
   checkOptions,
@@ -33,7 +34,6 @@ import {
   integer,
   invokeSafely,
   number,
-  object,
   oneOf,
   positive,
   signal as signalKind,
@@ -94,7 +94,7 @@ const FIELDS: Fields<CircuitBreakerOptions> = {
   trials: integer(1),
   isFailure: syncFunction,
   onChange: callable,
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
 };
 
 type Settings = {

@@ -13,10 +13,10 @@
 
 import { type Clock, systemClock, type Timer } from '@ds/clock';
 import {
+  CLOCK,
   checkOperation,
   checkOptions,
   type Fields,
-  object,
   offAbort,
   onAbort,
   positive,
@@ -44,7 +44,7 @@ const FIELDS: Fields<HedgeOptions> = {
   afterMs: required(positive),
   attempts: ATTEMPTS,
   signal: signalKind,
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
 };
 
 /**

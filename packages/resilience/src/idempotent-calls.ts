@@ -21,13 +21,14 @@
 import { type Clock, systemClock } from '@ds/clock';
 import {
   argument,
+  CLOCK,
   callable,
   checkOperation,
   checkOptions,
   type Fields,
   jsonText,
+  keyValueStore,
   name,
-  object,
   positive,
   renameOptions,
   required,
@@ -85,11 +86,11 @@ export interface IdempotentOptions<T> {
 }
 
 const FIELDS: Fields<Omit<IdempotentCallsOptions, 'keepMs'>> = {
-  store: required(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write')),
+  store: required(keyValueStore()),
   prefix: name,
   retentionMs: positive,
   isUncertain: syncFunction,
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
 };
 
 export const CALL_FIELDS: Fields<IdempotentOptions<unknown>> = {

@@ -13,6 +13,7 @@
 
 import { type Clock, systemClock } from '@ds/clock';
 import {
+  CLOCK,
   callable,
   checkOperation,
   checkOptions,
@@ -84,7 +85,7 @@ const FIELDS: Fields<ResilientOptions> = {
   ),
   maxConcurrent: integer(1),
   maxQueue: integer(0),
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
 };
 
 /** The options of one call through a {@link Resilient}. */

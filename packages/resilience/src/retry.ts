@@ -10,10 +10,13 @@
 
 import { type Clock, sleep, systemClock } from '@ds/clock';
 import {
+  anyOf,
+  CLOCK,
   callable,
   checkOperation,
   checkOptions,
   type Fields,
+  flag,
   invokeSafely,
   object,
   positive,
@@ -67,10 +70,7 @@ export interface RetryHooks<T = unknown> {
 export const HOOK_FIELDS: Fields<RetryHooks> = {
   retryOnResult: syncFunction,
   onFailedAttempt: callable,
-  retryAfter: validator(
-    'true, false or a synchronous function',
-    (value) => typeof value === 'boolean' || syncFunction.accepts(value),
-  ),
+  retryAfter: anyOf('true, false or a synchronous function', flag, syncFunction),
   maxRetryAfterMs: positive,
 };
 
@@ -99,7 +99,7 @@ export interface RetryOptions<T = unknown> extends RetryHooks<T> {
 
 const FIELDS: Fields<RetryOptions> = {
   ...HOOK_FIELDS,
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
   backoff: object('a Backoff, or options for one'),
   attempts: {
     ...ATTEMPTS,

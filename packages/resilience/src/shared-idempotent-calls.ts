@@ -15,6 +15,7 @@ import { type Clock, sleep, systemClock } from '@ds/clock';
 import {
   argument,
   backoffMs,
+  CLOCK,
   checkOperation,
   checkOptions,
   type Fields,
@@ -101,7 +102,7 @@ const FIELDS: Fields<SharedIdempotentCallsOptions> = {
   retentionMs: positive,
   leaseMs: positive,
   isUncertain: syncFunction,
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
   random: syncFunction,
 };
 

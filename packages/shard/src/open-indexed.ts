@@ -1,5 +1,5 @@
 /** Indexes on an unsharded `Kv`: a sharded store with one shard, which also holds the map. */
-import { argument, checkOptions, object, required, validator } from '@ds/internal';
+import { anything, argument, checkOptions, object, required } from '@ds/internal';
 import { type Kv, KvError } from '@ds/kv';
 import type { IndexMethods } from './indexes/methods.ts';
 import { openSharded } from './open.ts';
@@ -31,13 +31,13 @@ export interface IndexedKv extends Kv, IndexMethods {}
  */
 export async function openIndexed(kv: Kv, options: IndexedOptions): Promise<IndexedKv> {
   argument('openIndexed: the store', kv, anyKv);
-  const checkedBelow = validator('', () => true);
   const { name = 'indexed', ...rest } = checkOptions<IndexedOptions>('openIndexed', options, {
     indexes: required(object('an object')),
-    name: checkedBelow,
-    timeoutMs: checkedBelow,
-    clock: checkedBelow,
-    random: checkedBelow,
+    // `openSharded` validates these.
+    name: anything,
+    timeoutMs: anything,
+    clock: anything,
+    random: anything,
   });
   const sharded = { ...rest, name, map: kv, shards: { main: kv } };
   checkShardedOptions('openIndexed', sharded);

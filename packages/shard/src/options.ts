@@ -3,6 +3,7 @@ import { type Clock, systemClock } from '@ds/clock';
 import {
   argument,
   arrayOf,
+  CLOCK,
   callable,
   checkOptions,
   integer,
@@ -140,7 +141,7 @@ export function checkShardedOptions(who: string, given: ShardedOptions): Setting
     maxMoveBytesPerSecond: positive,
     timeoutMs: positive,
     watermarkIntervalMs: number(0),
-    clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+    clock: CLOCK,
     random: syncFunction,
   });
   for (const [id, kv] of Object.entries(options.shards)) {

@@ -15,6 +15,7 @@ import {
   checkOptions,
   type Fields,
   integer,
+  MONOTONIC_CLOCK,
   name,
   object,
   signal,
@@ -47,7 +48,7 @@ type Part = readonly [count: number, parts: number];
 const MAX_PARTS = 1_024;
 const FIELDS: Fields<SpreadCounterOptions> = {
   parts: integer(1, MAX_PARTS),
-  clock: object<Clock>('a Clock', 'monotonic', 'setTimer'),
+  clock: MONOTONIC_CLOCK,
   random: callable,
 };
 const AMOUNT = integer(-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);

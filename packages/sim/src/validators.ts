@@ -3,6 +3,8 @@
  * would silently make a run milder than intended.
  */
 import {
+  anyNumber,
+  anything,
   arrayOf,
   callable,
   type Fields,
@@ -15,7 +17,6 @@ import {
   required,
   signal,
   type Validator,
-  validator,
 } from '@ds/internal';
 import type { Floor } from './checkers/history-quality.ts';
 import type { KeyValueModelOptions } from './checkers/models.ts';
@@ -30,13 +31,6 @@ import type { WorldOptions } from './world-options.ts';
 
 /** Any object. The module that uses it validates its fields. */
 const plain = object<object>('an object');
-/** Any number. The module that uses it validates its range. */
-export const anyNumber: Validator<number> = validator<number>(
-  'a number',
-  (value) => typeof value === 'number',
-  'number',
-);
-
 /** Any object. `checkStrength` validates its fields. */
 export const FLOORS: Validator<Floor> = plain;
 
@@ -54,7 +48,7 @@ export const SEARCH: Fields<Partial<SearchLimits> & { floor?: Floor; partition?:
 };
 
 export const KEY_VALUE: Fields<KeyValueModelOptions> = {
-  absent: validator('the value read for an absent key', () => true),
+  absent: anything,
 };
 
 export const DISK: Fields<Partial<DiskOptions>> = {

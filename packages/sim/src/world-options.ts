@@ -1,5 +1,5 @@
 /** Options of a world, options for waiting on it, and its counters. */
-import { got } from '@ds/internal';
+import { got, withDefaults } from '@ds/internal';
 import type { DiskOptions } from './disk/disk-options.ts';
 import type { SimulationError } from './errors.ts';
 import type { NetworkCounts } from './network/network.ts';
@@ -82,19 +82,18 @@ export interface WorldCounts extends NetworkCounts {
 const CENTURY_MS = 100 * 365 * 86_400_000;
 
 /** Applies the defaults. Network and disk options are validated by their own modules. */
-export function resolveWorldOptions({
-  schedule,
-  trace = schedule?.trace ?? false,
-  maxTraceEvents = 1_000_000,
-  wallMs = Date.UTC(2024, 0, 1),
-  maxEventsPerInstant = 1_000_000,
-  maxEvents = 1_000_000_000,
-  maxVirtualMs = CENTURY_MS,
-  allowNondeterminism = false,
-  checkLeaks = false,
-  onNodeError,
-  ...given
-}: WorldOptions): ResolvedWorldOptions {
+export function resolveWorldOptions(given: WorldOptions): ResolvedWorldOptions {
+  const options = withDefaults(given, {
+    trace: given.schedule?.trace ?? false,
+    maxTraceEvents: 1_000_000,
+    wallMs: Date.UTC(2024, 0, 1),
+    maxEventsPerInstant: 1_000_000,
+    maxEvents: 1_000_000_000,
+    maxVirtualMs: CENTURY_MS,
+    allowNondeterminism: false,
+    checkLeaks: false,
+  });
+  const { maxTraceEvents, maxEventsPerInstant, maxEvents, maxVirtualMs, wallMs } = options;
   if (!(maxTraceEvents >= 2 && maxTraceEvents <= 2 ** 27)) {
     throw new RangeError(`maxTraceEvents must be between 2 and 2^27, got ${maxTraceEvents}`);
   }
@@ -104,17 +103,7 @@ export function resolveWorldOptions({
     }
   }
   if (!Number.isFinite(wallMs)) throw new RangeError(`wallMs must be finite, got ${wallMs}`);
-  const limits = { maxTraceEvents, maxEventsPerInstant, maxEvents, maxVirtualMs };
-  return {
-    ...given,
-    ...limits,
-    schedule,
-    trace,
-    wallMs,
-    allowNondeterminism,
-    checkLeaks,
-    onNodeError,
-  };
+  return { ...options, onNodeError: given.onNodeError };
 }
 
 type Defaulted = 'trace' | 'wallMs' | 'allowNondeterminism' | 'checkLeaks' | Limits;

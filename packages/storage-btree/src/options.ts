@@ -8,6 +8,7 @@ import {
   object,
   required,
   validator,
+  withDefaults,
 } from '@ds/internal';
 import { type BasicFileSystem, DEFAULT_LIMITS, type FileSystem } from '@ds/storage';
 import { completeFileSystem } from '@ds/storage/engine';
@@ -111,22 +112,19 @@ export function resolveOptions(
   decisions: SafetyDecisions = SAFE_DECISIONS,
   isForest = false,
 ): ResolvedOptions {
-  const given = checkOptions('openBtreeStore', options, FIELDS);
-  const { directory } = given;
+  const { readOnly: _, ...given } = checkOptions('openBtreeStore', options, FIELDS);
   const fileSystem = completeFileSystem(given.fileSystem);
-  const {
-    maxValueBytes = DEFAULT_LIMITS.maxValueBytes,
-    pageBytes = 8 * KIB,
-    cacheBytes = cacheFor(fileSystem),
-    extentBytes = 4 * MIB,
-    bufferBytes = 16 * MIB,
-    logPreallocateBytes = MIB,
-    logBufferBytes = 0,
-    blockingSync = false,
-  } = given;
-  const numbers = { maxValueBytes, cacheBytes, extentBytes, bufferBytes };
-  const log = { logPreallocateBytes, logBufferBytes, blockingSync };
-  return { directory, fileSystem, pageBytes, ...numbers, ...log, decisions, isForest };
+  const settings = withDefaults(given, {
+    maxValueBytes: DEFAULT_LIMITS.maxValueBytes,
+    pageBytes: 8 * KIB,
+    cacheBytes: cacheFor(fileSystem),
+    extentBytes: 4 * MIB,
+    bufferBytes: 16 * MIB,
+    logPreallocateBytes: MIB,
+    logBufferBytes: 0,
+    blockingSync: false,
+  });
+  return { ...settings, fileSystem, decisions, isForest };
 }
 
 /** Capped at 1 GiB, because each page is an object and more would slow garbage collection. */

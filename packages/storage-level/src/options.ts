@@ -1,5 +1,5 @@
 /** Public options, and the options that abstract-level passes to its private methods. */
-import { callable, type Fields, flag, object, validator } from '@ds/internal';
+import { callable, type Fields, flag, MONOTONIC_CLOCK, validator } from '@ds/internal';
 import { type Bounds, type DeleteRange, halfOpen } from '@ds/storage';
 import type { YielderClock } from '@ds/storage/engine';
 import type { AbstractDatabaseOptions, AbstractSnapshot } from 'abstract-level';
@@ -50,7 +50,7 @@ export const DATABASE_OPTIONS: Fields<StoreLevelOptions<unknown, unknown>> = {
   sync: flag,
   exists: callable,
   permanence: flag,
-  clock: object<YielderClock>('a Clock', 'monotonic', 'setTimer'),
+  clock: MONOTONIC_CLOCK,
   keyEncoding: encoding,
   valueEncoding: encoding,
   createIfMissing: flag,

@@ -13,7 +13,7 @@
  */
 
 import { systemClock } from '@ds/clock';
-import { checkOptions, validator } from '@ds/internal';
+import { anything, checkOptions } from '@ds/internal';
 import type { Bounds, KeyValueStore, Operation, Reader, WriteOptions } from '@ds/storage';
 import { Yielder } from '@ds/storage/engine';
 import {
@@ -84,8 +84,6 @@ type EncodedOperation =
   | { readonly type: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }
   | { readonly type: 'del'; readonly key: Uint8Array };
 
-const ANYTHING = validator('anything', () => true);
-
 const BUFFERED: WriteOptions = { durable: false };
 const DURABLE: WriteOptions = { durable: true };
 
@@ -116,7 +114,7 @@ export class StoreLevel<K = string, V = string> extends AbstractLevel<Uint8Array
 
   constructor(source: StoreSource, options: StoreLevelOptions<K, V> = {}) {
     // Unknown options may belong to abstract-level hooks, so they are forwarded unchecked.
-    const others = Object.fromEntries(Object.keys(Object(options)).map((name) => [name, ANYTHING]));
+    const others = Object.fromEntries(Object.keys(Object(options)).map((name) => [name, anything]));
     checkOptions<object>('StoreLevel', options, { ...others, ...DATABASE_OPTIONS });
     const { sync = false, exists, permanence = true, clock = systemClock, ...forward } = options;
     super(manifest(permanence, exists !== undefined), forward);

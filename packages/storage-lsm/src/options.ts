@@ -10,6 +10,7 @@ import {
   oneOf,
   renameOptions,
   required,
+  withDefaults,
 } from '@ds/internal';
 import { type BasicFileSystem, DEFAULT_LIMITS, type FileSystem } from '@ds/storage';
 import { completeFileSystem } from '@ds/storage/engine';
@@ -221,68 +222,38 @@ export function resolveOptions(
     compactorPatienceMs: 'compactorTimeoutMs',
   });
   const { readOnly: _, ...given } = checkOptions('openLsmStore', renamed, FIELDS);
-  const {
-    maxKeyBytes = DEFAULT_LIMITS.maxKeyBytes,
-    maxValueBytes = DEFAULT_LIMITS.maxValueBytes,
-    memtableBytes = 8 * MIB,
-    maxImmutableMemtables = 2,
-    blockCacheBytes = 24 * MIB,
-    maxOpenTables = 500,
-    blockBytes = 2 * KIB,
-    bloomBitsPerKey = 12,
-    compression,
-    codecs = [],
-    tableBytes = 4 * MIB,
-    logPreallocateBytes = MIB,
-    logBufferBytes = 0,
-    blockingSync = false,
-    manifestGrowthBytes = MIB,
-    compaction = 'leveled',
-    levelZeroTrigger = 4,
-    levelZeroSlowdown = 12,
-    levelZeroStop = 20,
-    levelOneBytes = 128 * MIB,
-    slowdownDebtBytes = 512 * MIB,
-    stopDebtBytes = Math.max(slowdownDebtBytes, 2048 * MIB),
-    mergeSliceBytes = 128 * KIB,
-    compactor,
-    compactorTimeoutMs = 30_000,
-  } = given;
+  const { compression, compactor, slowdownDebtBytes = 512 * MIB } = given;
+  const settings = withDefaults(given, {
+    maxKeyBytes: DEFAULT_LIMITS.maxKeyBytes,
+    maxValueBytes: DEFAULT_LIMITS.maxValueBytes,
+    memtableBytes: 8 * MIB,
+    maxImmutableMemtables: 2,
+    blockCacheBytes: 24 * MIB,
+    maxOpenTables: 500,
+    blockBytes: 2 * KIB,
+    bloomBitsPerKey: 12,
+    codecs: [],
+    tableBytes: 4 * MIB,
+    logPreallocateBytes: MIB,
+    logBufferBytes: 0,
+    blockingSync: false,
+    manifestGrowthBytes: MIB,
+    compaction: 'leveled',
+    levelZeroTrigger: 4,
+    levelZeroSlowdown: 12,
+    levelZeroStop: 20,
+    levelOneBytes: 128 * MIB,
+    slowdownDebtBytes,
+    stopDebtBytes: Math.max(slowdownDebtBytes, 2048 * MIB),
+    mergeSliceBytes: 128 * KIB,
+    compactorTimeoutMs: 30_000,
+  });
+  const { levelZeroTrigger, levelZeroSlowdown, levelZeroStop, stopDebtBytes, codecs } = settings;
   ascending({ levelZeroTrigger, levelZeroSlowdown, levelZeroStop });
   ascending({ slowdownDebtBytes, stopDebtBytes });
   codecsByNumber(compression ? [compression, ...codecs] : codecs);
   const fileSystem = completeFileSystem(given.fileSystem);
-  return {
-    directory: given.directory,
-    fileSystem,
-    maxKeyBytes,
-    maxValueBytes,
-    memtableBytes,
-    maxImmutableMemtables,
-    blockCacheBytes,
-    maxOpenTables,
-    blockBytes,
-    bloomBitsPerKey,
-    compression,
-    codecs,
-    tableBytes,
-    logPreallocateBytes,
-
-    logBufferBytes,
-    blockingSync,
-    manifestGrowthBytes,
-    compaction,
-    levelZeroTrigger,
-    levelZeroSlowdown,
-    levelZeroStop,
-    levelOneBytes,
-    slowdownDebtBytes,
-    stopDebtBytes,
-    mergeSliceBytes,
-    compactor,
-    compactorTimeoutMs,
-    decisions,
-  };
+  return { ...settings, fileSystem, compression, compactor, decisions };
 }
 
 /**

@@ -11,7 +11,7 @@
  */
 
 import { type Clock, systemClock } from '@ds/clock';
-import { checkOptions, integer, object } from '@ds/internal';
+import { checkOptions, integer, MONOTONIC_CLOCK } from '@ds/internal';
 import { Yielder, YieldingIterator } from './engine/yielder.ts';
 import { StorageError } from './errors.ts';
 import type {
@@ -84,7 +84,7 @@ export class MemoryStore implements KeyValueStore {
       maxKeyBytes: integer(1),
       maxValueBytes: integer(0),
       maxBytes: integer(0),
-      clock: object<Clock>('a Clock', 'monotonic', 'setTimer'),
+      clock: MONOTONIC_CLOCK,
     });
     this.maxKeyBytes = maxKeyBytes;
     this.maxValueBytes = maxValueBytes;

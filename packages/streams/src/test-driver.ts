@@ -1,6 +1,7 @@
 /** Runs a pipeline synchronously, one record at a time, without a journal or timers. */
 import { type Clock, systemClock } from '@ds/clock';
 import {
+  anything,
   argument,
   assertArgument,
   checkOptions,
@@ -8,7 +9,6 @@ import {
   object,
   oneOf,
   show,
-  validator,
 } from '@ds/internal';
 import { StreamsError } from './errors.ts';
 import { type Emit, type GraphNode, sinksOf } from './graph.ts';
@@ -110,11 +110,10 @@ export class TestDriver {
   feed(source: string, record: Input): void {
     const { task, sources, clock } = this.#run;
     argument('feed: source', source, oneOf(...sources.keys()));
-    const any = validator('any value', () => true);
     checkOptions<Partial<Input>>('feed', checkInput(record), {
-      key: any,
-      value: any,
-      timestamp: any,
+      key: anything,
+      value: anything,
+      timestamp: anything,
     });
     if (this.#hasEnded) {
       throw new StreamsError('STREAMS_CLOSED', 'the input has ended: create a new TestDriver');

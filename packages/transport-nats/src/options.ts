@@ -2,17 +2,20 @@
 import { Buffer } from 'node:buffer';
 import { type Clock, systemClock } from '@ds/clock';
 import {
+  CLOCK,
   callable,
   checkOptions,
+  described,
   type Fields,
   integer,
   isPlainObject,
   number,
-  object,
   required,
   signal,
   syncFunction,
+  textOrBytes,
   validator,
+  withDefaults,
 } from '@ds/internal';
 import type { HandlerErrorListener, NodeId } from '@ds/transport';
 import type { NatsTransportError } from './errors.ts';
@@ -117,10 +120,7 @@ const FIELDS: Fields<NatsTransportOptions> = {
   self: required(subjectName),
   cluster: required(subjectName),
   key: required(
-    validator(
-      'a Uint8Array or string of 16 bytes or more, the same on every node',
-      (key) => typeof key === 'string' || key instanceof Uint8Array,
-    ),
+    described('a Uint8Array or string of 16 bytes or more, the same on every node', textOrBytes),
   ),
   servers: required(
     validator(
@@ -135,7 +135,7 @@ const FIELDS: Fields<NatsTransportOptions> = {
       isPlainObject(value) && ['servers', 'port', 'waitOnFirstConnect'].every((n) => !(n in value)),
   ),
   accept: syncFunction,
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
   heartbeatIntervalMs: number(1, 2 ** 30),
   deadAfterMs: number(1, 2 ** 31 - 1),
   maxMessageBytes: integer(1, 2 ** 30),
@@ -157,22 +157,19 @@ const MISNAMED_CLIENT_OPTIONS = {
 
 /** @throws {TypeError | RangeError} naming the invalid option. */
 export function resolveOptions(options: NatsTransportOptions): ResolvedOptions {
-  const {
-    self,
-    cluster,
-    key,
-    servers,
-    connect = {},
-    accept = () => true,
-    clock = systemClock,
-    heartbeatIntervalMs = 500,
-    deadAfterMs = 3_000,
-    maxMessageBytes = 2 ** 20,
-    maxPayloadBytes = 2 ** 30,
-    maxQueuedBytes = Math.max(4 * 2 ** 20, maxMessageBytes),
-    onHandlerError,
-    onProblem = (error: Error) => console.warn(`@ds/transport-nats: ${error.message}`),
-  } = checkOptions('openNatsTransport', options, FIELDS);
+  const { signal: _, ...given } = checkOptions('openNatsTransport', options, FIELDS);
+  const { key, servers, connect = {}, maxMessageBytes = 2 ** 20, onHandlerError } = given;
+  const settings = withDefaults(given, {
+    accept: () => true,
+    clock: systemClock,
+    heartbeatIntervalMs: 500,
+    deadAfterMs: 3_000,
+    maxMessageBytes,
+    maxPayloadBytes: 2 ** 30,
+    maxQueuedBytes: Math.max(4 * 2 ** 20, maxMessageBytes),
+    onProblem: (error: Error) => console.warn(`@ds/transport-nats: ${error.message}`),
+  });
+  const { heartbeatIntervalMs, deadAfterMs, maxQueuedBytes } = settings;
   if (Buffer.byteLength(key) < 16) {
     throw new RangeError(
       `openNatsTransport: key must be at least 16 bytes, got ${Buffer.byteLength(key)}; use a random secret`,
@@ -203,20 +200,11 @@ export function resolveOptions(options: NatsTransportOptions): ResolvedOptions {
   // The client ignores the scheme, and would send its credentials to such a server in plain text.
   const needsTls = !connect.tls && addresses.some((address) => address.startsWith('tls://'));
   return {
-    self,
-    cluster,
+    ...settings,
     key: Uint8Array.from(typeof key === 'string' ? Buffer.from(key) : key),
     servers: addresses,
     connect: { ...defined(connect), ...(needsTls && { tls: {} }) },
-    accept,
-    clock,
-    heartbeatIntervalMs,
-    deadAfterMs,
-    maxMessageBytes,
-    maxPayloadBytes,
-    maxQueuedBytes,
     onHandlerError,
-    onProblem,
   };
 }
 

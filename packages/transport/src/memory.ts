@@ -11,11 +11,11 @@
 
 import { type Clock, systemClock, type Timer } from '@ds/clock';
 import {
+  CLOCK,
   callable,
   checkOptions,
   type Fields,
   number,
-  object,
   positive,
   runUntraced,
 } from '@ds/internal';
@@ -52,7 +52,7 @@ export interface MemoryNetworkOptions {
 }
 
 const FIELDS: Fields<MemoryNetworkOptions> = {
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
   latencyMs: number(0),
   maxMessageBytes: positive,
   maxQueuedBytes: positive,

@@ -18,14 +18,15 @@
 import type { Clock } from '@ds/clock';
 import {
   argument,
+  CLOCK,
   callable,
   checkOptions,
   type Fields,
   integer,
   name as nameKind,
-  object,
   required,
   runOperation,
+  TRANSPORT,
 } from '@ds/internal';
 import { auxiliary, isAuxiliary } from './auxiliary-channel.ts';
 import { type RequestFacts, requested } from './diagnostics.ts';
@@ -71,8 +72,8 @@ export interface RequestsOptions<Request, Response> {
 }
 
 const FIELDS: Fields<RequestsOptions<unknown, unknown>> = {
-  transport: required(object<Transport>('a Transport', 'channel', 'onPeer')),
-  clock: required(object<Clock>('a Clock', 'now', 'monotonic', 'setTimer')),
+  transport: required(TRANSPORT),
+  clock: required(CLOCK),
   name: required(nameKind),
   decodeRequest: required(callable),
   decodeResponse: required(callable),

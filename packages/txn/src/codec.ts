@@ -6,6 +6,7 @@ import {
   integer,
   jsonText,
   show,
+  textOrBytes,
   validator,
   word,
 } from '@ds/internal';
@@ -31,16 +32,12 @@ import type {
   RangeOptions,
 } from './transactions.ts';
 
-const bound = validator(
-  'a string or a Uint8Array',
-  (value) => typeof value === 'string' || value instanceof Uint8Array,
-);
 const RANGE_FIELDS = {
-  gt: bound,
-  gte: bound,
-  lt: bound,
-  lte: bound,
-  prefix: bound,
+  gt: textOrBytes,
+  gte: textOrBytes,
+  lt: textOrBytes,
+  lte: textOrBytes,
+  prefix: textOrBytes,
   limit: integer(0),
   reverse: flag,
 };

@@ -1,15 +1,6 @@
 /** Validation and defaults of the options that both kinds of transactions take. */
 import { type Clock, systemClock } from '@ds/clock';
-import {
-  callable,
-  type Fields,
-  flag,
-  integer,
-  object,
-  oneOf,
-  positive,
-  signal,
-} from '@ds/internal';
+import { CLOCK, callable, type Fields, flag, integer, oneOf, positive, signal } from '@ds/internal';
 import type {
   CommonOptions,
   Encoding,
@@ -48,7 +39,7 @@ export const COMMON_FIELDS: Fields<CommonOptions<Encoding>> = {
   maxAttempts: integer(1),
   maxBytes: integer(1),
   asyncContext: flag,
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
   random: callable,
 };
 

@@ -1,6 +1,7 @@
 /** The public face of a work queue: validates arguments and turns calls into operations. */
 import { sleep } from '@ds/clock';
 import {
+  anyArray,
   argument,
   backoffMs,
   callable,
@@ -79,7 +80,6 @@ import { Worker } from './worker.ts';
 
 const NEW_JOB: Validator = validator('an object such as { data }', isPlainObject);
 const NO_OPTIONS: AddOptions = {};
-const list: Validator<readonly never[]> = validator('an array', Array.isArray);
 const MAX_WAIT_POLL_MS = 500;
 /** For calls that read no job, and for those that read only the schedules. */
 const NO_JOBS = { terms: [] };
@@ -435,7 +435,7 @@ class WorkQueue<Data> implements Queue<Data> {
   }
 
   #submissions(who: string, jobs: readonly (NewJob<Data> | JobMessage<Data>)[]): Submission[] {
-    argument(`${who}: the jobs`, jobs, list);
+    argument(`${who}: the jobs`, jobs, anyArray);
     return Array.from(jobs, (job) => {
       argument(`${who}: each job`, job, NEW_JOB);
       if (who === 'writes' && 'value' in job) {

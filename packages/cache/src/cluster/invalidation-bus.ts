@@ -12,6 +12,8 @@
 import { type Clock, systemClock, type Timer } from '@ds/clock';
 import {
   argument,
+  CLOCK,
+  callable,
   checkOptions,
   type Fields,
   integer,
@@ -20,8 +22,8 @@ import {
   positive,
   renameOptions,
   required,
+  TRANSPORT_WITH_PEERS,
   text,
-  validator,
 } from '@ds/internal';
 import type { Channel, NodeId, Transport } from '@ds/transport';
 import type { Cache } from '../cache.ts';
@@ -64,11 +66,11 @@ export type LastSeen = Pick<Message, 'life' | 'count'>;
 
 const FIELDS: Fields<Omit<InvalidationBusOptions<never>, 'repeatMs'>> = {
   cache: required(object<Cache<string, never>>('a Cache', 'delete', 'deleteTag', 'clear')),
-  transport: required(object<Transport>('a Transport', 'channel', 'peers', 'onPeer')),
+  transport: required(TRANSPORT_WITH_PEERS),
   name: nameKind,
   heartbeatIntervalMs: positive,
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
-  random: validator('a function', (value) => typeof value === 'function'),
+  clock: CLOCK,
+  random: callable,
 };
 const COUNT = integer(0);
 

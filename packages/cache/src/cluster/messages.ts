@@ -1,5 +1,14 @@
 /** Messages of the coherence protocol, and their validation. */
-import { arrayOf, integer, name, number, text, type Validator, validator } from '@ds/internal';
+import {
+  anything,
+  arrayOf,
+  integer,
+  name,
+  number,
+  text,
+  type Validator,
+  validator,
+} from '@ds/internal';
 
 /** The entries that an invalidation covers: one key, one tag or one key prefix. */
 export interface Scope {
@@ -71,14 +80,13 @@ const scope: Validator<Scope> = validator('a scope', (value) => {
   const { by, text: what } = (value ?? {}) as Partial<Scope>;
   return (by === 'key' || by === 'tag' || by === 'prefix') && typeof what === 'string';
 });
-const value: Validator = validator('anything', () => true);
 const tags = arrayOf(text);
 const loads = arrayOf<readonly [string, number]>(
   validator('a key and its token', (pair) => {
     return Array.isArray(pair) && typeof pair[0] === 'string' && id.accepts(pair[1]);
   }),
 );
-const shared = { value, keepMs, tags };
+const shared = { value: anything, keepMs, tags };
 
 type Shape = Readonly<Record<string, Validator>>;
 

@@ -4,9 +4,9 @@ import {
   integer,
   name,
   number,
-  object,
   positive,
   required,
+  TRANSPORT,
 } from '@ds/internal';
 import type { Transport } from '@ds/transport';
 import { CACHE_FIELDS, type CacheOptions } from '../options.ts';
@@ -73,7 +73,7 @@ export const CLUSTER_FIELDS: Fields<ClusterCacheOptions<never>> = {
   policy,
   clock,
   random,
-  transport: required(object<Transport>('a Transport', 'channel', 'onPeer')),
+  transport: required(TRANSPORT),
   view: required(callable),
   name,
   leaseMs: positive,

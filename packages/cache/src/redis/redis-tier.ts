@@ -18,9 +18,10 @@
 import { type Clock, systemClock, type Timer } from '@ds/clock';
 import {
   backoffMs,
+  CLOCK,
+  callable,
   checkOptions,
   type Fields,
-  object,
   positive,
   required,
   text,
@@ -77,8 +78,8 @@ const FIELDS: Fields<RedisTierOptions> = {
   maxStaleMs: positive,
   timeoutMs: positive,
   claimMs: positive,
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
-  random: validator('a function', (value) => typeof value === 'function'),
+  clock: CLOCK,
+  random: callable,
 };
 
 /**

@@ -7,6 +7,7 @@ import { systemClock } from '@ds/clock';
 import {
   argument,
   arrayOf,
+  callable,
   checkOptions,
   type Fields,
   name,
@@ -208,7 +209,7 @@ const FIELDS: Fields<AnyOptions> = {
   nonVoters: arrayOf(name),
   zone: word(64),
   merges: recordOf(syncFunction),
-  onProblem: validator('a function', (value) => typeof value === 'function'),
+  onProblem: callable,
 };
 
 /** Whether `value` has every field in `names`, and no other except `ca`. */

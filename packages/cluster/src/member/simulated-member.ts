@@ -3,6 +3,7 @@ import type { Clock } from '@ds/clock';
 import {
   argument,
   arrayOf,
+  callable,
   checkOptions,
   type Fields,
   name,
@@ -10,7 +11,6 @@ import {
   recordOf,
   required,
   syncFunction,
-  validator,
   word,
 } from '@ds/internal';
 import type { FileSystem } from '@ds/storage';
@@ -49,7 +49,7 @@ const FIELDS: Fields<SimulatedMemberOptions> = {
   leaseMs: LEASE_TTL,
   zone: word(64),
   merges: recordOf(syncFunction),
-  onProblem: validator('a function', (value) => typeof value === 'function'),
+  onProblem: callable,
 };
 
 /**

@@ -1,5 +1,6 @@
 /** A process's handle of a rate limiter that the leader keeps. See limiter-server.ts. */
 import {
+  anything,
   argument,
   checkOptions,
   type Fields,
@@ -67,14 +68,13 @@ export interface SharedLimiter extends AsyncLimiter {
 }
 
 /** `RateLimiter` validates the policy. */
-const POLICY = validator<never>('any value', () => true);
 const FIELDS: Fields<SharedLimiterOptions> = {
   limit: required(integer(1)),
-  per: POLICY,
-  windowMs: POLICY,
-  burst: POLICY,
-  algorithm: POLICY,
-  maxKeys: POLICY,
+  per: anything,
+  windowMs: anything,
+  burst: anything,
+  algorithm: anything,
+  maxKeys: anything,
   timeoutMs: positive,
   whenUnavailable: oneOf('local', 'deny', 'allow'),
   signal,

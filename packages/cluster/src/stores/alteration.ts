@@ -1,5 +1,5 @@
 /** The record of an alteration, and the definition that it leads to. Pure. */
-import { checkOptions, type Fields, oneOf, validator } from '@ds/internal';
+import { anything, checkOptions, type Fields, oneOf, validator } from '@ds/internal';
 import { checkDefinition, type Definition } from './definition.ts';
 import type { AlterationInfo, StoreChanges } from './store.ts';
 
@@ -39,7 +39,6 @@ export interface AlterationResult {
 }
 
 /** `checkDefinition` validates the values. */
-const anything = validator<never>('any value', () => true);
 const CHANGES: Fields<StoreChanges> = {
   shards: anything,
   splitAt: anything,

@@ -7,6 +7,7 @@ import {
   flag,
   integer,
   isPlainObject,
+  matching,
   oneOf,
   positive,
   required,
@@ -54,10 +55,9 @@ const MAX_INDEX_FIELDS = 8;
 const DAY_MS = 86_400_000;
 
 /** It is part of a directory name. */
-export const STORE_NAME: Validator<string> = validator(
+export const STORE_NAME: Validator<string> = matching(
   "1 to 64 ASCII letters, digits, '_', '-' or '.', of which the first is a letter or digit",
-  (value) => typeof value === 'string' && /^[A-Za-z0-9][\w.-]{0,63}$/.test(value),
-  'string',
+  /^[A-Za-z0-9][\w.-]{0,63}$/,
 );
 
 const FIELDS: Fields<StoreDefinition> = {
@@ -71,11 +71,7 @@ const FIELDS: Fields<StoreDefinition> = {
   ),
   shards: integer(1, MAX_SHARDS),
   splitAt: arrayOf(word(256)),
-  partitionDelimiter: validator(
-    "one printable ASCII character, such as '/'",
-    (value) => typeof value === 'string' && /^[ -~]$/.test(value),
-    'string',
-  ),
+  partitionDelimiter: matching("one printable ASCII character, such as '/'", /^[ -~]$/),
   engine: oneOf('lsm', 'btree'),
   mode: oneOf('semi-synchronous', 'synchronous', 'asynchronous'),
   conflicts: validator(

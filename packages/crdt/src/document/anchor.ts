@@ -3,6 +3,8 @@
  * of the owning item. Used for cursors, selections and comments.
  */
 import {
+  anyNumber,
+  anyOf,
   argument,
   arrayOf,
   integer,
@@ -10,7 +12,6 @@ import {
   oneOf,
   text as textKind,
   type Validator,
-  validator,
 } from '@ds/internal';
 import type { EventGraph } from '../text/event-graph.ts';
 import { type Container, type Item, latest } from './contents.ts';
@@ -51,9 +52,7 @@ function derivedIn<S extends DocumentSchema>(document: Document<S>): readonly De
 
 const aDocument: Validator<Document<DocumentSchema>> = object('a Document', 'change', 'keyOf');
 export const aPath: Validator<Path> = arrayOf(
-  validator<string | number>('the name of a field, a key or an index', (value) =>
-    ['string', 'number'].includes(typeof value),
-  ),
+  anyOf<string | number>('the name of a field, a key or an index', textKind, anyNumber),
 );
 
 /**

@@ -1,5 +1,5 @@
 /** The list field, whose items can be moved concurrently with edits and other moves. */
-import { argument, integer, type Validator, validator } from '@ds/internal';
+import { anyArray, argument, integer } from '@ds/internal';
 import type { Container, Item, Placement } from './contents.ts';
 import { isWhole, matchCopies } from './match-copies.ts';
 import { reuseIfEqual } from './registers.ts';
@@ -65,8 +65,6 @@ function bindItem(items: Schema, depth: number): Field {
   return field;
 }
 
-const anArray: Validator<readonly unknown[]> = /* @__PURE__ */ validator('an array', Array.isArray);
-
 /** Returns the plain value of an item, reusing the cached one if it is unchanged. */
 export function readItem(state: State, item: Item, field: Field): unknown {
   if (!item.isFresh) {
@@ -117,7 +115,7 @@ export class ListField implements Field {
    * would duplicate the list when two replicas assign concurrently.
    */
   assign(transaction: Transaction, item: Item, value: unknown): void {
-    const values = argument(this.key.slice(1) || 'an item', value, anArray);
+    const values = argument(this.key.slice(1) || 'an item', value, anyArray);
     const { state } = transaction;
     const shown = this.read(state, item, undefined) as readonly unknown[];
     const list = state.container(item, this.key) as Container;

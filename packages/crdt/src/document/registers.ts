@@ -1,5 +1,5 @@
 /** Register and counter fields. Each type resolves concurrent writes differently. */
-import { argument, type Validator, validator } from '@ds/internal';
+import { argument, finite, type Validator, validator } from '@ds/internal';
 import type { Plain } from '../encoding/plain.ts';
 import { plainCopy } from '../encoding/plain.ts';
 import { plain } from '../validators.ts';
@@ -161,12 +161,6 @@ export function reuseIfEqual<T>(before: unknown, list: readonly T[]): readonly T
   const isSame = old?.length === list.length && list.every((each, index) => each === old[index]);
   return isSame ? old : Object.freeze(list);
 }
-
-const finite: Validator<number> = /* @__PURE__ */ validator(
-  'a finite number',
-  Number.isFinite,
-  'number',
-);
 
 function isValue({ isAddition, value }: Write, { accepts }: Validator): boolean {
   return !isAddition && accepts(value);

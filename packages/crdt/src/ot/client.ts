@@ -10,9 +10,9 @@ import {
   checkOptions,
   type Fields,
   invokeSafely,
+  MONOTONIC_CLOCK,
   measureWireData,
   name,
-  object,
   positive,
   required,
   show,
@@ -114,7 +114,7 @@ const FIELDS: Fields<OtDocumentOptions> = {
   heartbeatIntervalMs: positive,
   timeoutMs: positive,
   signal,
-  clock: object<Clock>('a Clock', 'monotonic', 'setTimer'),
+  clock: MONOTONIC_CLOCK,
   random: callable,
 };
 

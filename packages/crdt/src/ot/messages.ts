@@ -19,8 +19,8 @@
 import {
   integer,
   isPlainObject,
-  object,
   oneOf,
+  TRANSPORT_WITH_PEERS,
   text,
   type Validator,
   validator,
@@ -89,12 +89,7 @@ export type Message = { readonly protocol: typeof PROTOCOL } & Address & (Reques
 
 type Shape = Readonly<Record<string, Validator>>;
 
-export const TRANSPORT: Validator<OtTransport> = object(
-  'a Transport',
-  'channel',
-  'peers',
-  'onPeer',
-);
+export const TRANSPORT: Validator = TRANSPORT_WITH_PEERS;
 /** Leaves room for the prefix of a stream name in the journal's 256 bytes. */
 export const DOCUMENT_ID: Validator<string> = word(200);
 

@@ -15,6 +15,7 @@ import {
   number,
   object,
   required,
+  TRANSPORT_WITH_PEERS,
   validator,
 } from '@ds/internal';
 import type { CrdtError } from '../errors.ts';
@@ -77,7 +78,7 @@ export interface SharedDocument extends Replicated {
 const PRESENCE = validator('an object of a few short strings, numbers and booleans', isPresence);
 const FIELDS: Fields<RoomOptions> = {
   name: required(ROOM_NAME),
-  transport: required(object<RoomTransport>('a Transport', 'channel', 'peers', 'onPeer')),
+  transport: required(TRANSPORT_WITH_PEERS),
   presence: PRESENCE,
   exchangeMs: number(1, 2 ** 31 - 1),
   clock: object<Pick<Clock, 'setTimer'>>('a clock', 'setTimer'),

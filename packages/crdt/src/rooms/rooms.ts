@@ -12,15 +12,17 @@
 import { type Clock, systemClock, type Timer } from '@ds/clock';
 import {
   argument,
+  CLOCK,
   callable,
   checkOptions,
   type Fields,
+  keyValueStore,
   number,
-  object,
   oneOf,
   positive,
   renameOptions,
   required,
+  TRANSPORT_WITH_PEERS,
 } from '@ds/internal';
 import type { DocumentSchema } from '../document/options.ts';
 import { type DraftOf, record, type ValueOf } from '../document/schema.ts';
@@ -108,8 +110,8 @@ const MAX_DELAY_MS = 2 ** 31 - 1;
 const MAX_LINGERING = 200;
 const CROWDED_LINGER_MS = 20;
 const FIELDS: Fields<Omit<RoomsOptions, 'forgetAfterMs'>> = {
-  transport: required(object<RoomTransport>('a Transport', 'channel', 'peers', 'onPeer')),
-  store: required(object<RoomStore>('a KeyValueStore', 'get', 'range', 'write')),
+  transport: required(TRANSPORT_WITH_PEERS),
+  store: required(keyValueStore()),
   access: required(callable),
   onChange: callable,
   onFailure: callable,
@@ -119,7 +121,7 @@ const FIELDS: Fields<Omit<RoomsOptions, 'forgetAfterMs'>> = {
   maxBytesPerSecond: positive,
   lingerMs: number(0, MAX_DELAY_MS),
   exchangeMs: number(1, MAX_DELAY_MS),
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
   random: callable,
 };
 

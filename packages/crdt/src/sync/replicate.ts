@@ -1,5 +1,11 @@
 /** Creates a {@link Replicator} from a document and a transport. */
-import { argument, checkOptions, type Fields, name as nameKind, object } from '@ds/internal';
+import {
+  argument,
+  checkOptions,
+  type Fields,
+  name as nameKind,
+  TRANSPORT_WITH_PEERS,
+} from '@ds/internal';
 import type { Replicated } from './deprecated.ts';
 import { Replicator } from './replicator.ts';
 import {
@@ -44,8 +50,7 @@ export function replicate(
   transport: SyncTransport,
   options: ReplicateOptions = {},
 ): Replicator {
-  const kind = object<SyncTransport>('a Transport', 'channel', 'peers', 'onPeer');
-  argument('replicate: the transport', transport, kind);
+  argument('replicate: the transport', transport, TRANSPORT_WITH_PEERS);
   checkOptions('replicate', options, FIELDS);
   const { name = 'document', ...others } = options;
   const channel = transport.channel(name, decodeSyncMessage);

@@ -17,6 +17,7 @@ import {
   name,
   recordOf,
   text,
+  textOrBytes,
   validator,
 } from '@ds/internal';
 import { Requests, type Transport } from '@ds/transport';
@@ -66,10 +67,6 @@ const FRAMING =
 
 const HEADERS = recordOf(text);
 const FIELDS: Fields<PreloadOptions> = { headers: HEADERS, timeoutMs: integer(1, 2 ** 31 - 1) };
-const BODY = validator<string | Uint8Array>(
-  'a string or a Uint8Array',
-  (value) => typeof value === 'string' || value instanceof Uint8Array,
-);
 
 export class Preloader {
   readonly #options: PreloaderOptions;
@@ -112,7 +109,7 @@ export class Preloader {
     content: string | Uint8Array,
     options?: PreloadOptions,
   ): Promise<PreloadResult> {
-    const body = Buffer.from(argument('push: the body', content, BODY));
+    const body = Buffer.from(argument('push: the body', content, textOrBytes));
     const { headers: given = {}, timeoutMs } = checkOptions('push', options, FIELDS);
     const headers = {
       'content-type': 'application/octet-stream',

@@ -2,14 +2,15 @@
 import type { Clock } from '@ds/clock';
 import {
   arrayOf,
+  CLOCK,
   checkOptions,
   type Fields,
   flag,
   integer,
+  matching,
   name,
   object,
   positive,
-  validator,
 } from '@ds/internal';
 import type { ObjectStore } from '@ds/objects';
 
@@ -111,11 +112,7 @@ const STORAGE: Fields<CacheStorageSettings> = {
   directory: name,
   largeBodyBytes: integer(1),
   maxObjectBytes: integer(1),
-  adminKeyHash: validator(
-    '64 hexadecimal digits',
-    (value) => typeof value === 'string' && /^[\da-f]{64}$/i.test(value),
-    'string',
-  ),
+  adminKeyHash: matching('64 hexadecimal digits', /^[\da-f]{64}$/i),
 };
 
 export const ROUTE_CACHE_FIELDS: Fields<RouteCacheSettings> = {
@@ -125,7 +122,7 @@ export const ROUTE_CACHE_FIELDS: Fields<RouteCacheSettings> = {
 export const CACHE_FIELDS: Fields<CacheSettings> = { cache: object('an object') };
 export const CACHE_OPTIONS: Fields<CacheOptions> = {
   objects: object<ObjectStore>('an ObjectStore', 'put', 'get', 'delete', 'list'),
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
 };
 
 /** Checks what the fields above cannot. @throws {TypeError | RangeError} naming the setting */

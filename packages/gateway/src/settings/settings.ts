@@ -1,6 +1,7 @@
 /** The settings file, which all gateways share. */
 import { createHash } from 'node:crypto';
 import {
+  anything,
   argument,
   arrayOf,
   checkOptions,
@@ -8,6 +9,7 @@ import {
   flag,
   integer,
   isPlainObject,
+  matching,
   name,
   number,
   object,
@@ -238,7 +240,7 @@ export const DEFAULT_TIMEOUT_MS = 30_000;
 const OF_NO_KEY = createHash('sha256').digest('hex');
 
 export const NAMED: Validator = {
-  ...recordOf(validator('anything', () => true)),
+  ...recordOf(anything),
   words: 'an object with an entry for each name',
 };
 export const ADDRESS: Validator<string> = validator(
@@ -332,10 +334,6 @@ const ROUTE: Fields<RouteSettings> = {
   ...FORWARDING_FIELDS,
   ...ROUTE_CACHE_FIELDS,
 };
-
-function matching(words: string, pattern: RegExp): Validator<string> {
-  return validator(words, (value) => typeof value === 'string' && pattern.test(value), 'string');
-}
 
 /**
  * Reads and validates a settings file: JSON in UTF-8 or UTF-16.

@@ -19,8 +19,8 @@ import {
   offAbort,
   onAbort,
   required,
+  textOrBytes,
   type Validator,
-  validator,
 } from '@ds/internal';
 import { type Change, type Entry, type Kv, KvError } from '@ds/kv';
 import { borrow, commitWrites } from '../commit.ts';
@@ -70,10 +70,7 @@ const BATCH_BYTES = 1024 * 1024;
 
 const strictDecoder = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
 const lenientDecoder = new TextDecoder('utf-8', { ignoreBOM: true });
-export const PREFIX: Validator<Key> = validator(
-  'a string or a Uint8Array',
-  (value) => typeof value === 'string' || value instanceof Uint8Array,
-);
+export const PREFIX: Validator<Key> = textOrBytes;
 
 /**
  * Brings the index up to date with the keys under a prefix, and keeps it so. Runs until the signal

@@ -3,6 +3,7 @@
  * the columns that are needed, and skips the row groups whose statistics exclude the filter.
  */
 import {
+  anything,
   argument,
   arrayOf,
   callable,
@@ -12,7 +13,6 @@ import {
   recordOf,
   signal,
   text,
-  validator,
 } from '@ds/internal';
 import { type Column, ParquetReader } from '@ds/internal/parquet';
 import type { RowGroup } from 'hyparquet';
@@ -152,7 +152,7 @@ class Scanner implements ParquetFile {
   scan(options?: ScanOptions): AsyncIterable<ColumnBatch> {
     const given = checkOptions('scan', options, {
       columns: arrayOf(text),
-      where: validator('a filter', () => true),
+      where: anything,
       signal,
     });
     const { columns = this.columns, where = {} } = given;

@@ -6,12 +6,14 @@
  * same however the index was updated, merged or sharded.
  */
 import {
+  anyArray,
+  anyOf,
   arrayOf,
   type Fields,
   integer,
-  isPlainObject,
   number,
   oneOf,
+  plainObject,
   recordOf,
   text,
   validator,
@@ -94,10 +96,7 @@ export const SEARCH_FIELDS: Fields<SearchOptions> = {
   limit: integer(0),
   offset: integer(0),
   weights: recordOf(number(0, 1e9)),
-  where: validator(
-    'an object or an array',
-    (value) => isPlainObject(value) || Array.isArray(value),
-  ),
+  where: anyOf('an object or an array', plainObject, anyArray),
   facets: arrayOf(text),
   maxPostings: integer(1),
   statistics: validator('the result of statistics()', (value) => {

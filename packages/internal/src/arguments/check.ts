@@ -82,6 +82,15 @@ export function checkOptions<Options>(
   return taken as Options;
 }
 
+/** Returns a copy of `options` in which each absent or `undefined` option has its default. */
+export function withDefaults<Options extends object, Name extends keyof Options>(
+  options: Options,
+  defaults: { readonly [Each in Name]: Options[Each] },
+): Options & { readonly [Each in Name]-?: Exclude<Options[Each], undefined> } {
+  const given = Object.entries(options).filter(([, value]) => value !== undefined);
+  return { ...defaults, ...Object.fromEntries(given) } as never;
+}
+
 /**
  * Validates one argument and returns it.
  * @param what the subject of the error message, as in `hash: the key`

@@ -1,4 +1,5 @@
 /** Validators for common argument types. They are marked pure, so bundlers drop the unused ones. */
+import { isPlainObject } from '../json/json.ts';
 import type { Validator } from './check.ts';
 
 export function validator<T>(
@@ -8,6 +9,9 @@ export function validator<T>(
 ): Validator<T> {
   return { words, accepts, type };
 }
+
+/** For an option that a later step validates, or that may be any value. */
+export const anything: Validator<never> = /* @__PURE__ */ validator('anything', () => true);
 
 export const text: Validator<string> = /* @__PURE__ */ validator(
   'a string',
@@ -42,6 +46,11 @@ function fits(value: string, maxBytes: number): boolean {
   return value.length <= maxBytes && new TextEncoder().encode(value).length <= maxBytes;
 }
 
+/** A string that matches `pattern`. */
+export function matching(words: string, pattern: RegExp): Validator<string> {
+  return validator(words, (value) => typeof value === 'string' && pattern.test(value), 'string');
+}
+
 export const flag: Validator<boolean> = /* @__PURE__ */ validator(
   'true or false',
   (value) => typeof value === 'boolean',
@@ -50,6 +59,17 @@ export const flag: Validator<boolean> = /* @__PURE__ */ validator(
 export const bytes: Validator<Uint8Array> = /* @__PURE__ */ validator(
   'a Uint8Array',
   (value) => value instanceof Uint8Array,
+);
+
+export const textOrBytes: Validator<string | Uint8Array> = /* @__PURE__ */ validator(
+  'a string or a Uint8Array',
+  (value) => typeof value === 'string' || value instanceof Uint8Array,
+);
+
+/** Excludes strings that would not survive UTF-8 encoding unchanged. */
+export const wellFormedTextOrBytes: Validator<string | Uint8Array> = /* @__PURE__ */ validator(
+  'a well-formed string or a Uint8Array',
+  (value) => value instanceof Uint8Array || (typeof value === 'string' && value.isWellFormed()),
 );
 
 export const callable: Validator<(...args: never[]) => unknown> = /* @__PURE__ */ validator(
@@ -74,6 +94,19 @@ export const signal: Validator<AbortSignal> = /* @__PURE__ */ validator(
     const like = value as Partial<AbortSignal> | null;
     return typeof like?.aborted === 'boolean' && typeof like.addEventListener === 'function';
   },
+);
+
+/** Includes NaN and the infinities. */
+export const anyNumber: Validator<number> = /* @__PURE__ */ validator(
+  'a number',
+  (value) => typeof value === 'number',
+  'number',
+);
+
+export const finite: Validator<number> = /* @__PURE__ */ validator(
+  'a finite number',
+  Number.isFinite,
+  'number',
 );
 
 /** A finite number greater than 0. */
@@ -125,6 +158,18 @@ export function object<T>(words: string, ...methods: readonly (keyof T & string)
   });
 }
 
+/** An array whose items the caller validates. */
+export const anyArray: Validator<readonly never[]> = /* @__PURE__ */ validator(
+  'an array',
+  Array.isArray,
+);
+
+/** A plain object whose fields the caller validates. */
+export const plainObject: Validator<Readonly<Record<string, unknown>>> = /* @__PURE__ */ validator(
+  'an object',
+  isPlainObject,
+);
+
 export function arrayOf<T>(items: Validator<T>): Validator<readonly T[]> {
   return validator(
     `an array, each item ${items.words}`,
@@ -139,4 +184,14 @@ export function recordOf<T>(values: Validator<T>): Validator<Readonly<Record<str
     const isPlain = Object.prototype.toString.call(value) === '[object Object]';
     return isPlain && Object.values(value as object).every((item) => values.accepts(item));
   });
+}
+
+/** A value that one of `kinds` accepts. Any other throws a `TypeError`. */
+export function anyOf<T>(words: string, ...kinds: readonly Validator[]): Validator<T> {
+  return validator(words, (value) => kinds.some((kind) => kind.accepts(value)));
+}
+
+/** The same requirement in other words. */
+export function described<T>(words: string, kind: Validator<T>): Validator<T> {
+  return { ...kind, words };
 }

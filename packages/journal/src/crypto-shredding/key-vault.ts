@@ -12,7 +12,7 @@ import {
   checkJson,
   checkOptions,
   isPlainObject,
-  object,
+  keyValueStore,
   required,
 } from '@ds/internal';
 import type { KeyValueStore } from '@ds/storage';
@@ -74,7 +74,7 @@ const TAG_BYTES = 16;
  */
 export function openKeyVault(options: KeyVaultOptions): KeyVault {
   const given = checkOptions('openKeyVault', options, {
-    store: required(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write', 'sync')),
+    store: required(keyValueStore('sync')),
     randomBytes: required(callable),
   });
   return new StoreKeyVault(given);

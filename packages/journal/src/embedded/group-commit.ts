@@ -13,6 +13,8 @@
  *
  * Source: Gray and Reuter, "Transaction Processing" (1993), 9.4.
  */
+
+import { CommitQueue } from '@ds/internal';
 import {
   type Bounds,
   isResourceExhausted,
@@ -26,7 +28,6 @@ import { storageFailed } from '../diagnostics.ts';
 import { JournalError } from '../errors.ts';
 import { Appender, type Changed, type JournalEnd, readEnd } from './appender.ts';
 import { StreamFilter } from './stream-filter.ts';
-import { CommitQueue } from '@ds/internal';
 
 /** State shared by the steps of one group. */
 export interface Group {

@@ -1,7 +1,15 @@
 /** The embedded journal, stored in an ordered key-value store. */
 
 import { type Clock, systemClock } from '@ds/clock';
-import { argument, checkOptions, flag, object, orAborted, required } from '@ds/internal';
+import {
+  argument,
+  CLOCK,
+  checkOptions,
+  flag,
+  keyValueStore,
+  orAborted,
+  required,
+} from '@ds/internal';
 import type { KeyValueStore, WriteSet } from '@ds/storage';
 import { Yielder } from '@ds/storage/engine';
 import { checkpointConflict, closed, type JournalError } from '../errors.ts';
@@ -62,9 +70,6 @@ export interface JournalOptions {
   readonly blockingSync?: boolean | undefined;
 }
 
-const store = object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write', 'sync');
-const clock = object<Clock>('a Clock', 'now', 'monotonic', 'setTimer');
-
 /** Stores with an open journal. */
 const inUse = new WeakSet<KeyValueStore>();
 
@@ -80,7 +85,7 @@ const inUse = new WeakSet<KeyValueStore>();
  * ```
  */
 export async function openJournal(options: JournalOptions): Promise<Journal> {
-  const fields = { store: required(store), clock, blockingSync: flag };
+  const fields = { store: required(keyValueStore('sync')), clock: CLOCK, blockingSync: flag };
   const given = checkOptions('openJournal', options, fields);
   // Writes of a previous process may be visible in the store but not yet durable.
   await given.store.sync();

@@ -5,6 +5,7 @@
  * offending one is isolated, so that the others succeed.
  */
 
+import { CommitQueue } from '@ds/internal';
 import { JournalError } from '../errors.ts';
 import type { Appended } from '../journal.ts';
 import { appendAll, type Written } from './append.ts';
@@ -14,7 +15,6 @@ import { appendDirect, findConflicts, planDirect } from './direct-append.ts';
 import type { History } from './history.ts';
 import type { Outbox } from './outbox.ts';
 import type { PreparedRows } from './prepared-rows.ts';
-import { CommitQueue } from '@ds/internal';
 
 interface Waiting {
   readonly writes: readonly PreparedRows[];

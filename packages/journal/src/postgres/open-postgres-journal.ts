@@ -3,11 +3,11 @@
 import { type Clock, systemClock } from '@ds/clock';
 import {
   argument,
+  CLOCK,
   callable,
   checkOptions,
   invokeSafely,
   number,
-  object,
   orAborted,
   required,
   type Validator,
@@ -107,8 +107,6 @@ const pool: Validator<PostgresPool> = validator('a pg Pool of at least 3 connect
   return typeof connect === 'function' && !isClient && (options?.max ?? 3) >= 3;
 });
 
-const clock = object<Clock>('a Clock', 'now', 'monotonic', 'setTimer');
-
 const FIELDS = { pool: required(pool), schema: schemaName, timeoutMs: number(1) };
 
 /**
@@ -137,7 +135,7 @@ export async function migratePostgresJournal(options: PostgresMigrationOptions):
 export async function openPostgresJournal<Client extends PostgresClient>(
   options: PostgresJournalOptions<Client>,
 ): Promise<Journal<Client>> {
-  const fields = { ...FIELDS, clock, onHistoryLost: callable };
+  const fields = { ...FIELDS, clock: CLOCK, onHistoryLost: callable };
   const given = checkOptions('openPostgresJournal', options as PostgresJournalOptions, fields);
   const { schema = 'journal', timeoutMs = DEFAULT_TIMEOUT_MS } = given;
   const database = { pool: given.pool as PostgresPool<Client>, timeoutMs };

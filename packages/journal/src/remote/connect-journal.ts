@@ -1,7 +1,16 @@
 /** The client of a journal that another process serves. */
 
 import { type Clock, systemClock } from '@ds/clock';
-import { argument, checkOptions, name, object, orAborted, positive, required } from '@ds/internal';
+import {
+  argument,
+  CLOCK,
+  checkOptions,
+  name,
+  orAborted,
+  positive,
+  required,
+  TRANSPORT,
+} from '@ds/internal';
 import { type NodeId, Requests, type Transport, TransportError } from '@ds/transport';
 import { closed, JournalError } from '../errors.ts';
 import type {
@@ -59,10 +68,10 @@ export interface ConnectJournalOptions {
  */
 export function connectJournal(options: ConnectJournalOptions): Journal<never> {
   const given = checkOptions('connectJournal', options, {
-    transport: required(object<Transport>('a Transport', 'channel', 'onPeer')),
+    transport: required(TRANSPORT),
     to: required(name),
     timeoutMs: positive,
-    clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+    clock: CLOCK,
   });
   return new RemoteJournal(given);
 }

@@ -1,7 +1,7 @@
 /** The server of the remote journal. It serves every peer that the transport authenticates. */
 
 import { type Clock, systemClock } from '@ds/clock';
-import { assertArgument, checkOptions, object, required } from '@ds/internal';
+import { assertArgument, CLOCK, checkOptions, object, required, TRANSPORT } from '@ds/internal';
 import { measurePlain, type NodeId, Requests, type Transport } from '@ds/transport';
 import { JournalError } from '../errors.ts';
 import type {
@@ -63,8 +63,8 @@ interface Reader {
 export function serveJournal(options: ServeJournalOptions): ServedJournal {
   const given = checkOptions('serveJournal', options, {
     journal: required(object<Journal<never>>('a Journal', 'append', 'read', 'checkpoint')),
-    transport: required(object<Transport>('a Transport', 'channel', 'onPeer')),
-    clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+    transport: required(TRANSPORT),
+    clock: CLOCK,
   });
   return new JournalServer(given);
 }

@@ -6,8 +6,10 @@
 
 import { type Clock, systemClock } from '@ds/clock';
 import {
+  anything,
   argument,
   arrayOf,
+  CLOCK,
   callable,
   checkConditions,
   checkOptions,
@@ -17,7 +19,6 @@ import {
   object,
   required,
   signal,
-  validator,
 } from '@ds/internal';
 import { Yielder } from '@ds/storage/engine';
 import { closed } from '../errors.ts';
@@ -97,12 +98,10 @@ export interface ReplicatedJournal<Conditions = unknown> extends Journal<never> 
   ): Promise<void>;
 }
 
-const anything = validator('anything', () => true);
-
 const GROUP: Fields<GroupOptions> = {
   propose: required(callable),
   conditions: arrayOf(name),
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
 };
 
 const MEMBER: Fields<ReplicatedJournalOptions> = {

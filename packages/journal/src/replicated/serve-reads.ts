@@ -5,7 +5,7 @@
  */
 
 import { type Clock, systemClock } from '@ds/clock';
-import { checkOptions, integer, object, required } from '@ds/internal';
+import { CLOCK, checkOptions, integer, object, required } from '@ds/internal';
 import type { ReadCursor } from '../embedded/page-reader.ts';
 import type { ReadOptions } from '../journal.ts';
 import { type JournalMachine, MachineReads } from './machine-reads.ts';
@@ -47,7 +47,7 @@ export function serveReplicatedJournal(options: ServeReadsOptions): ServedReads 
   const given = checkOptions('serveReplicatedJournal', options, {
     machine: required(object<JournalMachine>('a KvStateMachine', 'get', 'range', 'onApplied')),
     maxBytes: required(integer(2 * HEAD_BYTES)),
-    clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+    clock: CLOCK,
   });
   const { clock = systemClock, maxBytes } = given;
   const maxPageBytes = Math.min(MAX_PAGE_BYTES, maxBytes - HEAD_BYTES);

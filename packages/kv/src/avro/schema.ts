@@ -3,12 +3,14 @@
  * Source: Apache Avro specification, "Schema Declaration" and "Schema Fingerprints".
  */
 import {
+  anyArray,
+  anyOf,
   argument,
   explainSyntaxError,
-  isPlainObject,
+  plainObject,
   show,
+  text,
   type Validator,
-  validator,
 } from '@ds/internal';
 import { AvroError, reasonOf } from './errors.ts';
 
@@ -67,9 +69,11 @@ const MAX_NAMED_TYPES = 500;
 const NAME = /^[A-Za-z_]\w*$/;
 const CRC_64_AVRO = 0xc15d213aa4d7a795n;
 
-export const anySchema: Validator<AvroSchema> = /* @__PURE__ */ validator(
+export const anySchema: Validator<AvroSchema> = /* @__PURE__ */ anyOf(
   'an Avro schema, as JSON data or text',
-  (value) => typeof value === 'string' || Array.isArray(value) || isPlainObject(value),
+  text,
+  anyArray,
+  plainObject,
 );
 
 /**

@@ -1,6 +1,17 @@
 /** A `Kv` under a key prefix of an etcd cluster. */
 import { createSecureContext } from 'node:tls';
-import { checkOptions, integer, name, number, required, toBase64, validator } from '@ds/internal';
+import {
+  checkOptions,
+  described,
+  integer,
+  matching,
+  name,
+  number,
+  required,
+  textOrBytes,
+  toBase64,
+  validator,
+} from '@ds/internal';
 import { createKv } from '../create-kv.ts';
 import type { Kv } from '../kv.ts';
 import { type EtcdTls, Gateway } from './gateway.ts';
@@ -71,10 +82,7 @@ function isEndpoint(value: unknown): boolean {
   return (protocol === 'http:' || protocol === 'https:') && href === `${origin}/`;
 }
 
-const pem = validator<string | Uint8Array>(
-  'PEM text as a string or a Uint8Array',
-  (value) => typeof value === 'string' || value instanceof Uint8Array,
-);
+const pem = described('PEM text as a string or a Uint8Array', textOrBytes);
 
 const FIELDS = {
   endpoints: required(
@@ -83,19 +91,14 @@ const FIELDS = {
       (value) => Array.isArray(value) && value.length > 0 && [...value].every(isEndpoint),
     ),
   ),
-  prefix: validator<string>(
+  prefix: matching(
     'a string of 1 to 256 characters without lone surrogates',
-    (value) => typeof value === 'string' && /^\P{Surrogate}{1,256}$/u.test(value),
-    'string',
+    /^\P{Surrogate}{1,256}$/u,
   ),
   tls: validator<EtcdTls>('an object', (value) => typeof value === 'object' && value !== null),
   user: name,
   password: name,
-  clusterId: validator<string>(
-    'up to 16 hexadecimal digits',
-    (value) => typeof value === 'string' && /^[0-9a-f]{1,16}$/i.test(value),
-    'string',
-  ),
+  clusterId: matching('up to 16 hexadecimal digits', /^[0-9a-f]{1,16}$/i),
   timeoutMs: number(1, 2 ** 31 - 1),
   maxTxnOps: integer(2 * RESERVED_FENCES, 100_000),
   maxRequestBytes: integer(1, 32 * 2 ** 20),

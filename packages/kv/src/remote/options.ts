@@ -1,6 +1,6 @@
 /** The options that `serveKv` and `connectKv` share. */
 import type { Clock } from '@ds/clock';
-import { callable, type Fields, name, object, required } from '@ds/internal';
+import { CLOCK, callable, type Fields, name, required, TRANSPORT } from '@ds/internal';
 import { Requests, type RequestsOptions, type Transport, TransportError } from '@ds/transport';
 import {
   decodeRequest,
@@ -27,9 +27,9 @@ export interface EndpointOptions {
 }
 
 export const ENDPOINT_FIELDS: Fields<EndpointOptions> = {
-  transport: required(object<Transport>('a Transport', 'channel', 'onPeer')),
+  transport: required(TRANSPORT),
   name,
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
   random: callable,
 };
 

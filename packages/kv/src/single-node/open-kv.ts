@@ -5,7 +5,7 @@
  * Versions therefore do not recur even after the engine is restored from a backup.
  */
 import { type Clock, systemClock } from '@ds/clock';
-import { callable, checkOptions, integer, object, required } from '@ds/internal';
+import { callable, checkOptions, integer, keyValueStore, object, required } from '@ds/internal';
 import type { KeyValueStore, Snapshot } from '@ds/storage';
 import type { ReadCall } from '../backend.ts';
 import type { Bookmark } from '../bookmark.ts';
@@ -104,7 +104,7 @@ export async function openKv(options: OpenKvOptions): Promise<SingleNodeKv> {
     clock = systemClock,
     random = Math.random,
   } = checkOptions('openKv', options, {
-    store: required(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write', 'snapshot')),
+    store: required(keyValueStore('snapshot')),
     timeoutMs: integer(1, 2 ** 31 - 1),
     clock: object<Clock>('a Clock', 'setTimer'),
     random: callable,

@@ -10,7 +10,7 @@
  */
 import { hash } from 'node:crypto';
 import { type Clock, systemClock } from '@ds/clock';
-import { checkOptions, flag, name, required } from '@ds/internal';
+import { CLOCK, checkOptions, flag, name, required } from '@ds/internal';
 import type { FileSystem } from '@ds/storage';
 import { Yielder } from '@ds/storage/engine';
 import { nodeFileSystem } from '@ds/storage/node';
@@ -44,7 +44,7 @@ import type {
   ObjectSummary,
 } from '../object-store.ts';
 import type { Upload } from '../upload.ts';
-import { CLOCK, FILE_SYSTEM } from '../validate.ts';
+import { FILE_SYSTEM } from '../validate.ts';
 import { KeyIndex } from './key-index.ts';
 
 /** Options of {@link openDirectoryObjects}. */

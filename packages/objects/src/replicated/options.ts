@@ -3,15 +3,20 @@ import { type Clock, systemClock } from '@ds/clock';
 import type { View } from '@ds/hashring';
 import {
   signal as abortSignal,
+  anyNumber,
+  anyOf,
   argument,
+  CLOCK,
   callable,
   checkOptions,
   integer,
+  matching,
   name as nonEmpty,
   number,
   object,
   positive,
   required,
+  TRANSPORT_WITH_PEERS,
   validator,
   word,
 } from '@ds/internal';
@@ -19,7 +24,7 @@ import { expectGuarantees, type Kv } from '@ds/kv';
 import type { FileSystem } from '@ds/storage';
 import type { Transport } from '@ds/transport';
 import { BLOCK_BYTES } from '../files/block-file.ts';
-import { CLOCK, FILE_SYSTEM } from '../validate.ts';
+import { FILE_SYSTEM } from '../validate.ts';
 import { MAX_CHUNK_BYTES, MAX_PIECE_BYTES } from './protocol.ts';
 
 /** Options of {@link openReplicatedObjects}. */
@@ -123,26 +128,14 @@ const INTERVAL = validator<number>(
 export function settingsOf(options: ReplicatedObjectsOptions): Settings {
   const given = checkOptions<ReplicatedObjectsOptions>(WHO, options, {
     kv: required(object<Kv>('a Kv', 'get', 'range', 'batch')),
-    transport: required(object<Transport>('a Transport', 'channel', 'onPeer', 'peers')),
-    view: required(
-      validator(
-        'a view of @ds/hashring, or a function that returns one',
-        (value) => typeof value === 'function' || VIEW.accepts(value),
-      ),
-    ),
+    transport: required(TRANSPORT_WITH_PEERS),
+    view: required(anyOf('a view of @ds/hashring, or a function that returns one', callable, VIEW)),
     directory: nonEmpty,
     fileSystem: FILE_SYSTEM,
-    name: validator(
-      '1 to 48 letters, digits, "_" and "-"',
-      (value) => typeof value === 'string' && /^[\w-]{1,48}$/.test(value),
-      'string',
-    ),
+    name: matching('1 to 48 letters, digits, "_" and "-"', /^[\w-]{1,48}$/),
     prefix: word(256),
     replicas: integer(1, MAX_REPLICAS),
-    minReplicas: validator(
-      'a number, or a function that returns one',
-      (value) => typeof value === 'number' || typeof value === 'function',
-    ),
+    minReplicas: anyOf('a number, or a function that returns one', anyNumber, callable),
     chunkBytes: integer(1, MAX_CHUNK_BYTES),
     timeoutMs: positive,
     repairIntervalMs: INTERVAL,

@@ -3,7 +3,7 @@
  * flat, with no element nested in one of the same name, so a search for tags parses them. No entity
  * is ever defined.
  */
-import { type Validator, validator } from '@ds/internal';
+import { matching, type Validator } from '@ds/internal';
 
 const METADATA_HEADER = 'x-amz-meta-';
 /** S3 stores these with an object. Here they are metadata, named `http.<header>`. */
@@ -17,10 +17,9 @@ export const STORED_HEADERS: readonly string[] = [
 const STORED_PREFIX = 'http.';
 export const XML_DECLARATION = '<?xml version="1.0" encoding="UTF-8"?>\n';
 
-export const BUCKET: Validator<string> = validator(
+export const BUCKET: Validator<string> = matching(
   'a bucket name: letters, digits, ".", "_" and "-", starting with a letter or digit',
-  (value) => typeof value === 'string' && /^[a-z0-9][\w.-]{0,254}$/i.test(value),
-  'string',
+  /^[a-z0-9][\w.-]{0,254}$/i,
 );
 
 /** Encodes everything but the unreserved characters of RFC 3986, as signatures require. */

@@ -1,5 +1,5 @@
 /** Write-once registers: one instance of single-decree Paxos for each name, without a leader. */
-import { argument, checkOptions, signal as signalKind, validator } from '@ds/internal';
+import { argument, checkOptions, signal as signalKind, wellFormedTextOrBytes } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
 import { PaxosError } from '../errors.ts';
 import { Member, type PaxosStatus } from '../member/member.ts';
@@ -39,11 +39,6 @@ export interface Paxos extends AsyncDisposable {
   /** Rejects the calls in progress, and leaves the transport and the engine open. Idempotent. */
   close(): Promise<void>;
 }
-
-const VALUE = validator<string | Uint8Array>(
-  'a well-formed string or a Uint8Array',
-  (value) => value instanceof Uint8Array || (typeof value === 'string' && value.isWellFormed()),
-);
 
 /**
  * Starts one member. It does not wait for the others, but its calls do: a new installation needs
@@ -91,7 +86,7 @@ export async function openPaxos(options: PaxosOptions): Promise<Paxos> {
 
   return {
     async propose(name, value, callOptions) {
-      argument('propose: the value', value, VALUE);
+      argument('propose: the value', value, wellFormedTextOrBytes);
       const bytes =
         typeof value === 'string' ? new TextEncoder().encode(value) : new Uint8Array(value);
       if (bytes.length > member.maxValueBytes) {

@@ -11,11 +11,11 @@ import {
   checkOptions,
   type Fields,
   integer,
+  matching,
   name,
   number,
   positive,
   required,
-  validator,
 } from '@ds/internal';
 import type { Kv } from '@ds/kv';
 import type { KeyValueStore } from '@ds/storage';
@@ -148,11 +148,7 @@ const UNTIL_NEXT_TICK = 0.9;
 const CROWDED_GROUPS = 8;
 const QUORUM_CHOICE_INTERVAL_MS = 2_000;
 /** Lower case only, because some file systems would give `a` and `A` the same directory. */
-const GROUP_NAME = validator<string>(
-  "1 to 48 lower-case letters, digits, '-' or '_'",
-  (value) => typeof value === 'string' && /^[a-z0-9_-]{1,48}$/.test(value),
-  'string',
-);
+const GROUP_NAME = matching("1 to 48 lower-case letters, digits, '-' or '_'", /^[a-z0-9_-]{1,48}$/);
 
 /**
  * Runs this node's members of [many Raft groups](../../docs/groups.md) over one transport, with a

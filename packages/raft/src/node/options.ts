@@ -13,6 +13,7 @@ import {
   object,
   renameOptions,
   required,
+  withDefaults,
 } from '@ds/internal';
 import { MESSAGE_OVERHEAD_BYTES } from '../core/message.ts';
 import { MAX_COUNT } from '../counts.ts';
@@ -75,18 +76,17 @@ const FIELDS: Fields<CurrentOptions> = {
 };
 
 export function resolveOptions(passed: RaftNodeOptions): ResolvedOptions {
-  const options = renameOptions('openRaftNode', passed, { foundAlone: 'bootstrapAlone' });
-  checkOptions('openRaftNode', options, FIELDS);
-  const { random = Math.random } = options;
+  const renamed = renameOptions('openRaftNode', passed, { foundAlone: 'bootstrapAlone' });
+  const options = checkOptions('openRaftNode', renamed, FIELDS);
   const maxMessageBytes = Math.min(Math.floor(options.transport.maxMessageBytes), MAX_COUNT);
   const room = maxMessageBytes - MESSAGE_OVERHEAD_BYTES;
-  const resolved = {
+  const resolved = withDefaults(options, {
     clock: systemClock,
     address: '',
     bootstrapAlone: false,
     onProblem: (problem: string) => console.warn(`@ds/raft: ${options.self}: ${problem}`),
     mayJoin: () => true,
-    random,
+    random: Math.random,
     electionTimeoutMs: 500,
     heartbeatIntervalMs: 50,
     idleHeartbeatIntervalMs: 0,
@@ -108,10 +108,7 @@ export function resolveOptions(passed: RaftNodeOptions): ResolvedOptions {
     snapshotChunkBytes: Math.min(64 * KIB, room - MAX_CONFIGURATION_BYTES),
     snapshotWindowChunks: 8,
     channelName: 'raft',
-    maxMessageBytes,
-    maxCommandBytes: room - ENTRY_OVERHEAD_BYTES,
-    ...given(options),
-  };
+  });
   const { electionTimeoutMs, maxBatchBytes, snapshotChunkBytes } = resolved;
   for (const interval of ['heartbeatIntervalMs', 'idleHeartbeatIntervalMs'] as const) {
     if (resolved[interval] * 2 <= electionTimeoutMs) continue;
@@ -124,13 +121,7 @@ export function resolveOptions(passed: RaftNodeOptions): ResolvedOptions {
     throw new RangeError(`maxBatchBytes and snapshotChunkBytes must fit a message: ${room} bytes`);
   }
   checkMembers(options);
-  return resolved;
-}
-
-/** An option that is `undefined` counts as absent. */
-function given(options: RaftNodeOptions): RaftNodeOptions {
-  const entries = Object.entries(options).filter(([, value]) => value !== undefined);
-  return Object.fromEntries(entries) as unknown as RaftNodeOptions;
+  return { ...resolved, maxMessageBytes, maxCommandBytes: room - ENTRY_OVERHEAD_BYTES };
 }
 
 function checkMembers({ self, members, transport }: RaftNodeOptions): void {

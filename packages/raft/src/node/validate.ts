@@ -3,6 +3,7 @@
  * entry, and a caller that later mutates its buffer must not change the log.
  */
 import {
+  anything,
   argument,
   arrayOf,
   bytes,
@@ -50,7 +51,7 @@ export function checkedProposeOptions(options: ProposeOptions | undefined): Prop
   if (options === undefined) return NO_OPTIONS;
   if (options === null || typeof options !== 'object' || unknownKey(options, PROPOSE)) {
     checkOptions<ProposeOptions>('propose', options, {
-      tag: validator('a tag', () => true),
+      tag: anything,
       signal,
     });
   }

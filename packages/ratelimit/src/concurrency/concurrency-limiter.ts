@@ -7,6 +7,7 @@
 
 import { type Clock, systemClock } from '@ds/clock';
 import {
+  CLOCK,
   checkOperation,
   checkOptions,
   DeadlineTimer,
@@ -86,7 +87,7 @@ const FIELDS: Fields<Omit<ConcurrencyLimiterOptions, 'patienceMs'>> = {
   maxWaiting: integer(0, 1_000_000),
   maxWaitMs: positive,
   targetMs: positive,
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
 };
 const ADAPTIVE: Fields<AimdOptions> = {
   initial: LIMIT,

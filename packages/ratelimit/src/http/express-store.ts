@@ -4,7 +4,7 @@
  */
 
 import { type Clock, systemClock } from '@ds/clock';
-import { argument, checkOptions, type Fields, integer, object, positive, text } from '@ds/internal';
+import { argument, CLOCK, checkOptions, type Fields, integer, positive, text } from '@ds/internal';
 import { FixedWindow } from '../algorithms/fixed-window.ts';
 import { NO_SLOT, Slots } from '../slots.ts';
 
@@ -24,7 +24,7 @@ export interface ExpressStoreOptions {
 
 const FIELDS: Fields<ExpressStoreOptions> = {
   maxKeys: integer(1, 2 ** 24),
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
 };
 
 /**

@@ -2,10 +2,12 @@
 
 import { type Clock, systemClock } from '@ds/clock';
 import {
+  CLOCK,
   callable,
   checkOptions,
   type Fields,
   integer,
+  matching,
   object,
   oneOf,
   positive,
@@ -75,10 +77,9 @@ export interface GateOptions<Request> {
 }
 
 /** Restricted to characters that are safe in headers. */
-export const POLICY_NAME: Validator<string> = validator(
+export const POLICY_NAME: Validator<string> = matching(
   'a short name of letters, digits and - _ .',
-  (value) => typeof value === 'string' && /^[\w.-]{1,64}$/.test(value),
-  'string',
+  /^[\w.-]{1,64}$/,
 );
 
 const FIELDS: Fields<GateOptions<never>> = {
@@ -90,7 +91,7 @@ const FIELDS: Fields<GateOptions<never>> = {
   name: POLICY_NAME,
   whenUnavailable: { ...oneOf('deny', 'allow', 'refuse'), words: "'deny' or 'allow'" },
   timeoutMs: positive,
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
 };
 
 /** Rejects `undefined`, which usually comes from a missing header or a forgotten `return`. */

@@ -14,12 +14,12 @@ import {
   validator as kindOf,
   name,
   number,
-  object,
   oneOf,
   positive,
   renameOptions,
   required,
   syncFunction,
+  TRANSPORT,
 } from '@ds/internal';
 import type { Channel, Transport } from '@ds/transport';
 import type { WhenAway } from '../deprecated.ts';
@@ -97,7 +97,7 @@ export interface DistributedLimiterStatus {
 
 const FIELDS: Fields<Omit<DistributedLimiterOptions, 'whenAway'>> = {
   ...BUCKET_FIELDS,
-  transport: required(object<Transport>('a Transport', 'channel', 'onPeer')),
+  transport: required(TRANSPORT),
   ownerOf: required(syncFunction),
   name,
   leaseMs: positive,

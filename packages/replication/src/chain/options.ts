@@ -2,14 +2,18 @@
 import { type Clock, systemClock } from '@ds/clock';
 import {
   arrayOf,
+  CLOCK,
   callable,
   checkOptions,
   type Fields,
   integer,
+  keyValueStore,
   number,
   object,
   positive,
   required,
+  TRANSPORT,
+  withDefaults,
   word,
 } from '@ds/internal';
 import { type Guarantees, type Kv, KvError } from '@ds/kv';
@@ -89,8 +93,8 @@ export const MAX_NODES = 32;
 
 const FIELDS: Fields<ChainOptions> = {
   cluster: required(word(128)),
-  transport: required(object<Transport>('a Transport', 'channel', 'onPeer')),
-  store: required(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write')),
+  transport: required(TRANSPORT),
+  store: required(keyValueStore()),
   authority: required(object<Kv>('a Kv', 'get', 'put', 'batch')),
   nodes: required(arrayOf(word(128))),
   viewKey: word(512),
@@ -101,15 +105,26 @@ const FIELDS: Fields<ChainOptions> = {
   maxLogBytes: integer(1),
   timeoutMs: positive,
   name: word(48),
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
   random: callable,
 };
 
 export function settingsOf(options: ChainOptions): Settings {
-  checkOptions('openChain', options, FIELDS);
-  const { cluster, transport, store, authority, nodes, random = Math.random } = options;
-  const { timeoutMs = 10_000, leaseMs = 1000, failureTimeoutMs = 2 * leaseMs } = options;
-  const { minNodes = Math.min(2, nodes.length) } = options;
+  const given = checkOptions('openChain', options, FIELDS);
+  const { cluster, transport, authority, nodes, leaseMs = 1000 } = given;
+  const settings = withDefaults(given, {
+    viewKey: `ds.chain/${cluster}`,
+    leaseMs,
+    maxClockDrift: 0.01,
+    failureTimeoutMs: 2 * leaseMs,
+    minNodes: Math.min(2, nodes.length),
+    maxLogBytes: 64 * 2 ** 20,
+    timeoutMs: 10_000,
+    name: 'ds.chain',
+    clock: systemClock,
+    random: Math.random,
+  });
+  const { minNodes, failureTimeoutMs, timeoutMs } = settings;
   if (nodes.length === 0 || nodes.length > MAX_NODES || new Set(nodes).size < nodes.length) {
     throw new RangeError(`nodes must list 1 to ${MAX_NODES} distinct ids, got [${nodes}]`);
   }
@@ -122,23 +137,6 @@ export function settingsOf(options: ChainOptions): Settings {
       'the authority must offer linearizable reads and conditions; use Raft, etcd or PostgreSQL';
     throw new KvError('KV_UNSUPPORTED', message);
   }
-  return {
-    cluster,
-    transport,
-    store,
-    authority,
-    random,
-    leaseMs,
-    failureTimeoutMs,
-    minNodes,
-    self: transport.self,
-    nodes: [...nodes],
-    viewKey: options.viewKey ?? `ds.chain/${cluster}`,
-    maxClockDrift: options.maxClockDrift ?? 0.01,
-    maxLogBytes: options.maxLogBytes ?? 64 * 2 ** 20,
-    timeoutMs,
-    name: options.name ?? 'ds.chain',
-    clock: options.clock ?? systemClock,
-    tickMs: Math.min(leaseMs, failureTimeoutMs, timeoutMs) / 4,
-  };
+  const tickMs = Math.min(leaseMs, failureTimeoutMs, timeoutMs) / 4;
+  return { ...settings, self: transport.self, nodes: [...nodes], tickMs };
 }

@@ -1,4 +1,6 @@
 /** Conflict resolution: how states of a key are joined, written and presented to a reader. */
+
+import { syncFunction, type Validator, validator } from '@ds/internal';
 import { type Entry, KvError } from '@ds/kv';
 import {
   compareDots,
@@ -24,6 +26,14 @@ export interface Merge {
  * decided by hybrid timestamp, or merged.
  */
 export type Conflicts = 'siblings' | 'last-wins' | Merge;
+
+export const CONFLICTS: Validator<Conflicts> = /* @__PURE__ */ validator(
+  `'siblings', 'last-wins' or an object with a synchronous merge()`,
+  (value) =>
+    value === 'siblings' ||
+    value === 'last-wins' ||
+    syncFunction.accepts((value as Merge | null)?.merge),
+);
 
 export class Resolution {
   readonly kind: 'siblings' | 'last-wins' | 'merge';

@@ -1,21 +1,24 @@
 /** The options of a leaderless store, their defaults and the limits that follow from them. */
 import { type Clock, systemClock } from '@ds/clock';
 import {
+  CLOCK,
   callable,
   checkOptions,
   type Fields,
   flag,
   integer,
+  keyValueStore,
   object,
   positive,
   required,
   syncFunction,
-  validator,
+  TRANSPORT,
+  withDefaults,
   word,
 } from '@ds/internal';
 import type { KeyValueStore } from '@ds/storage';
 import type { Transport } from '@ds/transport';
-import type { Conflicts, Merge } from '../conflicts/resolution.ts';
+import { CONFLICTS, type Conflicts } from '../conflicts/resolution.ts';
 import { type ClusterView, checkView } from './membership.ts';
 
 /**
@@ -113,24 +116,18 @@ const MIN_MESSAGE_BYTES = 2 ** 16;
 
 const FIELDS: Fields<LeaderlessOptions> = {
   cluster: required(word(128)),
-  transport: required(object<Transport>('a Transport', 'channel', 'onPeer')),
-  store: required(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write')),
+  transport: required(TRANSPORT),
+  store: required(keyValueStore()),
   view: required(object<ClusterView>('a view, { epoch, nodes }')),
   bootstrap: flag,
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
   random: callable,
   name: word(64),
   replicas: integer(1, 15),
   minReplicas: integer(1, 15),
   readQuorum: integer(1),
   writeQuorum: integer(1),
-  conflicts: validator<Conflicts>(
-    `'siblings', 'last-wins' or an object with a synchronous merge()`,
-    (value) =>
-      value === 'siblings' ||
-      value === 'last-wins' ||
-      syncFunction.accepts((value as Merge | null)?.merge),
-  ),
+  conflicts: CONFLICTS,
   isAlive: syncFunction,
   timeoutMs: positive,
   antiEntropyIntervalMs: positive,
@@ -140,21 +137,26 @@ const FIELDS: Fields<LeaderlessOptions> = {
 };
 
 export function settingsOf(options: LeaderlessOptions): Settings {
-  checkOptions('openLeaderless', options, FIELDS);
-  const {
-    cluster,
-    transport,
-    store,
-    replicas = 3,
-    timeoutMs = 5000,
-    random = Math.random,
-  } = options;
-  const { minReplicas = replicas } = options;
+  const given = withDefaults(checkOptions('openLeaderless', options, FIELDS), {
+    bootstrap: true,
+    clock: systemClock,
+    random: Math.random,
+    name: 'ds.leaderless',
+    replicas: 3,
+    conflicts: 'siblings',
+    isAlive: () => true,
+    timeoutMs: 5000,
+    antiEntropyIntervalMs: 10_000,
+    maxHintBytes: 64 * 2 ** 20,
+    maxSiblings: 64,
+    maxClockOffsetMs: 3_600_000,
+  });
+  const { transport, store, replicas, timeoutMs, minReplicas = replicas } = given;
   if (minReplicas > replicas) {
     throw new RangeError(`minReplicas must be at most replicas (${replicas}), got ${minReplicas}`);
   }
-  const { writeQuorum = Math.floor(replicas / 2) + 1 } = options;
-  const { readQuorum = replicas - writeQuorum + 1 } = options;
+  const { writeQuorum = Math.floor(replicas / 2) + 1 } = given;
+  const { readQuorum = replicas - writeQuorum + 1 } = given;
   if (Math.max(readQuorum, writeQuorum) > replicas || readQuorum + writeQuorum <= replicas) {
     throw new RangeError(
       `readQuorum and writeQuorum must each be at most replicas and together exceed it, got ` +
@@ -169,26 +171,12 @@ export function settingsOf(options: LeaderlessOptions): Settings {
     );
   }
   return {
-    cluster,
-    transport,
-    store,
-    replicas,
+    ...given,
     minReplicas,
     readQuorum,
     writeQuorum,
-    timeoutMs,
     self: transport.self,
-    view: checkView(options.view, minReplicas),
-    bootstrap: options.bootstrap ?? true,
-    clock: options.clock ?? systemClock,
-    random,
-    name: options.name ?? 'ds.leaderless',
-    conflicts: options.conflicts ?? 'siblings',
-    isAlive: options.isAlive ?? (() => true),
-    antiEntropyIntervalMs: options.antiEntropyIntervalMs ?? 10_000,
-    maxHintBytes: options.maxHintBytes ?? 64 * 2 ** 20,
-    maxSiblings: options.maxSiblings ?? 64,
-    maxClockOffsetMs: options.maxClockOffsetMs ?? 3_600_000,
+    view: checkView(given.view, minReplicas),
     // Each replica and a hint may reach the limit independently, and their join must fit a message.
     maxStateBytes: Math.floor((roomBytes * 15) / 16 / (replicas + 1)),
     tickMs: Math.min(500, timeoutMs / 4),

@@ -2,21 +2,23 @@
 import { type Clock, systemClock } from '@ds/clock';
 import {
   arrayOf,
+  CLOCK,
   callable,
   checkOptions,
   type Fields,
   integer,
-  object,
+  keyValueStore,
   positive,
   required,
   syncFunction,
+  TRANSPORT,
   type Validator,
-  validator,
+  withDefaults,
   word,
 } from '@ds/internal';
 import type { KeyValueStore } from '@ds/storage';
 import type { NodeId, Transport } from '@ds/transport';
-import type { Conflicts, Merge } from '../conflicts/resolution.ts';
+import { CONFLICTS, type Conflicts } from '../conflicts/resolution.ts';
 
 /** Options of {@link openMultiLeader}. */
 export interface MultiLeaderOptions {
@@ -92,30 +94,33 @@ export const nodeIds: Validator<readonly NodeId[]> = /* @__PURE__ */ arrayOf(nod
 const FIELDS: Fields<MultiLeaderOptions> = {
   cluster: required(word(128)),
   installationId: word(128),
-  transport: required(object<Transport>('a Transport', 'channel', 'onPeer')),
-  store: required(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write')),
+  transport: required(TRANSPORT),
+  store: required(keyValueStore()),
   neighbors: required(nodeIds),
-  conflicts: validator<Conflicts>(
-    `'siblings', 'last-wins' or an object with a synchronous merge()`,
-    (value) =>
-      value === 'siblings' ||
-      value === 'last-wins' ||
-      syncFunction.accepts((value as Merge | null)?.merge),
-  ),
+  conflicts: CONFLICTS,
   home: syncFunction,
   maxLogBytes: integer(1),
   maxSiblings: integer(1, 1024),
   maxClockOffsetMs: positive,
   timeoutMs: positive,
   name: word(64),
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
   random: callable,
 };
 
 export function settingsOf(options: MultiLeaderOptions): Settings {
-  checkOptions('openMultiLeader', options, FIELDS);
-  const { cluster, transport, store, conflicts = 'siblings' } = options;
-  const { timeoutMs = 5000, random = Math.random } = options;
+  const given = withDefaults(checkOptions('openMultiLeader', options, FIELDS), {
+    conflicts: 'siblings',
+    home: () => undefined,
+    maxLogBytes: 64 * 2 ** 20,
+    maxSiblings: 64,
+    maxClockOffsetMs: 3_600_000,
+    timeoutMs: 5000,
+    name: 'ds.multi-leader',
+    clock: systemClock,
+    random: Math.random,
+  });
+  const { cluster, transport, store, conflicts, timeoutMs } = given;
   const roomBytes = Math.min(2 ** 20, transport.maxMessageBytes, store.maxValueBytes);
   if (!(roomBytes >= MIN_MESSAGE_BYTES && store.maxKeyBytes > MAX_KEY_BYTES)) {
     throw new RangeError(
@@ -126,22 +131,11 @@ export function settingsOf(options: MultiLeaderOptions): Settings {
   const batchBytes = Math.floor(roomBytes / 8);
   const kind = typeof conflicts === 'string' ? conflicts : 'merge';
   return {
-    cluster,
-    transport,
-    store,
-    conflicts,
-    timeoutMs,
-    random,
+    ...given,
     batchBytes,
     self: transport.self,
-    installationId: options.installationId,
-    neighbors: [...options.neighbors],
-    home: options.home ?? (() => undefined),
-    maxLogBytes: options.maxLogBytes ?? 64 * 2 ** 20,
-    maxSiblings: options.maxSiblings ?? 64,
-    maxClockOffsetMs: options.maxClockOffsetMs ?? 3_600_000,
-    name: options.name ?? 'ds.multi-leader',
-    clock: options.clock ?? systemClock,
+    installationId: given.installationId,
+    neighbors: [...given.neighbors],
     configuration: JSON.stringify({ cluster, conflicts: kind, batchBytes }),
     tickMs: Math.min(500, timeoutMs / 8),
   };

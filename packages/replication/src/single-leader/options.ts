@@ -1,20 +1,22 @@
 /** Validation of the options of a single-leader store, and their defaults. */
-import { type Clock, systemClock } from '@ds/clock';
+import { systemClock } from '@ds/clock';
 import {
   argument,
   arrayOf,
+  CLOCK,
   callable,
   checkOptions,
   type Fields,
   integer,
-  object,
+  keyValueStore,
   oneOf,
   positive,
   required,
+  TRANSPORT,
+  withDefaults,
   word,
 } from '@ds/internal';
-import type { KeyValueStore } from '@ds/storage';
-import type { NodeId, Transport } from '@ds/transport';
+import type { NodeId } from '@ds/transport';
 import type { SingleLeaderOptions } from './api.ts';
 import { Quorums } from './quorums.ts';
 
@@ -34,8 +36,8 @@ export const MAX_VOTERS = 15;
 const NODE = word(256);
 const FIELDS: Fields<SingleLeaderOptions> = {
   cluster: required(word(128)),
-  transport: required(object<Transport>('a Transport', 'channel', 'onPeer')),
-  store: required(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write')),
+  transport: required(TRANSPORT),
+  store: required(keyValueStore()),
   replicas: required(arrayOf(NODE)),
   mode: oneOf('semi-synchronous', 'synchronous', 'asynchronous'),
   writeQuorum: integer(1, MAX_VOTERS),
@@ -43,14 +45,20 @@ const FIELDS: Fields<SingleLeaderOptions> = {
   maxLogBytes: integer(1),
   timeoutMs: positive,
   name: word(48),
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
   random: callable,
 };
 
 export function settingsOf(options: SingleLeaderOptions): Settings {
-  checkOptions('openSingleLeader', options, FIELDS);
-  const { cluster, transport, store, leader, writeQuorum } = options;
-  const { mode = 'semi-synchronous', timeoutMs = 5000, random = Math.random } = options;
+  const given = withDefaults(checkOptions('openSingleLeader', options, FIELDS), {
+    mode: 'semi-synchronous',
+    maxLogBytes: 64 * 2 ** 20,
+    timeoutMs: 5000,
+    name: 'ds.single-leader',
+    clock: systemClock,
+    random: Math.random,
+  });
+  const { transport, leader, mode, writeQuorum, timeoutMs } = given;
   if (writeQuorum !== undefined && mode !== 'semi-synchronous') {
     throw new RangeError(`writeQuorum requires the mode 'semi-synchronous', got '${mode}'`);
   }
@@ -59,18 +67,11 @@ export function settingsOf(options: SingleLeaderOptions): Settings {
     throw new RangeError(`leader must be one of the replicas [${replicas}], got '${leader}'`);
   }
   return {
-    cluster,
-    transport,
-    store,
+    ...given,
     replicas,
     leader,
-    timeoutMs,
-    random,
     self: transport.self,
     quorums: new Quorums(mode, writeQuorum),
-    maxLogBytes: options.maxLogBytes ?? 64 * 2 ** 20,
-    name: options.name ?? 'ds.single-leader',
-    clock: options.clock ?? systemClock,
     tickMs: Math.min(200, timeoutMs / 8),
     silenceMs: Math.min(1000, timeoutMs / 2),
   };

@@ -3,6 +3,7 @@
  * can share a prefix.
  */
 import {
+  anyOf,
   argument,
   callable,
   checkOptions,
@@ -66,9 +67,10 @@ export const undo: Validator<unknown> = validator(
   'a compensation function, or null if the step needs none',
   (value) => value === null || typeof value === 'function',
 );
-const pause = validator(
+const pause = anyOf(
   'a duration in ms, or a synchronous function that returns one',
-  (value) => syncFunction.accepts(value) || duration.accepts(value),
+  syncFunction,
+  duration,
 );
 const branchesKind = recordOf(callable);
 

@@ -5,8 +5,9 @@
  * If one append conflicts, the transaction fails and each is retried separately. That is rare: it
  * requires another worker to have written to the same history.
  */
-import type { Journal, StreamWrite } from '@ds/journal';
+
 import { CommitQueue } from '@ds/internal';
+import type { Journal, StreamWrite } from '@ds/journal';
 
 export type Together<Tx> = (tx: Tx) => void | Promise<void>;
 

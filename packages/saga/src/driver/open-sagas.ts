@@ -1,10 +1,12 @@
 import { type Clock, systemClock } from '@ds/clock';
 import {
   arrayOf,
+  CLOCK,
   callable,
   checkOptions,
   type Fields,
   integer,
+  keyValueStore,
   number,
   object,
   renameOptions,
@@ -73,7 +75,7 @@ export interface SagasOptions<Tx = Transaction> {
 }
 
 export const SAGAS_FIELDS: Fields<SagasOptions> = {
-  store: object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write', 'sync'),
+  store: keyValueStore('sync'),
   sagas: required(arrayOf(sagaKind)),
   journal: object<Journal>('a Journal', 'append', 'read', 'head'),
   index: object<RunIndex<Transaction>>(
@@ -88,7 +90,7 @@ export const SAGAS_FIELDS: Fields<SagasOptions> = {
   maxRunning: integer(1),
   retentionMs: number(0),
   keepEndedMs: number(0),
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
   random: callable,
 };
 

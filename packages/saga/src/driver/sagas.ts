@@ -1,5 +1,6 @@
 /** The public API for starting, inspecting and administering sagas. */
 import {
+  anything,
   argument,
   callable,
   checkOptions,
@@ -119,12 +120,11 @@ const scheduleName: Validator<string> = validator(
 );
 
 const NAME: Fields<SagaName> = { name: { ...stepName, needed: true }, version: integer(1) };
-/** `recordable` validates these. */
-const data: Validator<never> = validator('JSON data', () => true);
+/** `recordable` validates the input and the payload. */
 const SIGNAL_WITH_START: Fields<SignalWithStartOptions> = {
-  input: data,
+  input: anything,
   name: { ...text, needed: true },
-  payload: data,
+  payload: anything,
 };
 const WAIT: Fields<WaitOptions> = { signal: signalKind };
 const LIST: Fields<ListOptions> = {

@@ -3,15 +3,7 @@
  * followed by the record's key, so it is unique, and independent of the shard that holds the record.
  * A cursor is the last position of a page.
  */
-import {
-  checkOptions,
-  flag,
-  fromBase64,
-  integer,
-  text,
-  toBase64Url,
-  validator,
-} from '@ds/internal';
+import { anything, checkOptions, flag, fromBase64, integer, text, toBase64Url } from '@ds/internal';
 import type { Entry } from '@ds/kv';
 import { compare, concat, EMPTY, prefixEnd, startsWith, successor } from '../format/keys.ts';
 import { encodeIndexKey, encodeLeadingParts, type IndexKey, type IndexPart } from './encoding.ts';
@@ -76,8 +68,6 @@ export interface Interval {
 const CURSOR_VERSION = 1;
 /** Above every type tag. */
 const LAST = /* @__PURE__ */ Uint8Array.of(0xff);
-/** The encoder validates index keys. */
-const anyKey = /* @__PURE__ */ validator('an index key', () => true);
 
 /**
  * Validates a query of `index`.
@@ -86,12 +76,13 @@ const anyKey = /* @__PURE__ */ validator('an index key', () => true);
  */
 export function planQuery(index: string, given: IndexQuery | undefined): Interval {
   const query = checkOptions<IndexQuery>('query', given, {
-    eq: anyKey,
-    prefix: anyKey,
-    gt: anyKey,
-    gte: anyKey,
-    lt: anyKey,
-    lte: anyKey,
+    // The encoder validates index keys.
+    eq: anything,
+    prefix: anything,
+    gt: anything,
+    gte: anything,
+    lt: anything,
+    lte: anything,
     limit: integer(1, 10_000),
     reverse: flag,
     cursor: text,

@@ -1,5 +1,5 @@
 /** The public methods that cancel a change, replace a lost shard, list losses and move the map. */
-import { argument, checkOptions, eitherSignal, flag, signal, text, validator } from '@ds/internal';
+import { anyOf, argument, checkOptions, eitherSignal, flag, signal, text } from '@ds/internal';
 import { expectGuarantees, type Kv } from '@ds/kv';
 import { hasCode, ShardError } from '../errors.ts';
 import { clearLostWrites, type LostWrite, lostWrites } from '../loss-detection/lost-writes.ts';
@@ -54,10 +54,7 @@ export interface RecoveryMethods {
   clearLostWrites(options?: PlanOptions): Promise<void>;
 }
 
-const mapTarget = /* @__PURE__ */ validator<string | Kv>(
-  'a shard id or a Kv',
-  (value) => shardId.accepts(value) || anyKv.accepts(value),
-);
+const mapTarget = /* @__PURE__ */ anyOf<string | Kv>('a shard id or a Kv', shardId, anyKv);
 
 export function recoveryMethods(router: Router): RecoveryMethods {
   const signalOf = (who: string, options: PlanOptions | undefined): AbortSignal =>

@@ -6,8 +6,8 @@
  * that a linearizability check would find. An operation that never returned may have taken effect
  * at any time after its call, or not at all. Source: the Jepsen workloads.
  */
-import { checkOptions, flag, required } from '@ds/internal';
-import { anyNumber, FLOORS } from '../validators.ts';
+import { anyNumber, checkOptions, flag, required } from '@ds/internal';
+import { FLOORS } from '../validators.ts';
 import type { Operation } from './history.ts';
 import { checkStrength, type Floor, type Strength, strengthOf } from './history-quality.ts';
 

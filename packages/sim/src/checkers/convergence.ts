@@ -5,9 +5,8 @@
  * observations must show the same state. A replica with no observation after that time makes the
  * check inconclusive, which is an error. Cost: one sort and a pass over the observations.
  */
-import { arrayOf, checkOptions, type Fields, name, required } from '@ds/internal';
+import { anyNumber, arrayOf, checkOptions, type Fields, name, required } from '@ds/internal';
 import { SimulationError } from '../errors.ts';
-import { anyNumber } from '../validators.ts';
 
 /** The state of one replica at one time, for {@link checkConvergence}. */
 export interface Observation {

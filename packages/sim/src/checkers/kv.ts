@@ -5,6 +5,7 @@
  * Cost: quadratic in the operations per key, plus the linearizability search where it applies.
  */
 import {
+  anyNumber,
   argument,
   arrayOf,
   callable,
@@ -14,7 +15,7 @@ import {
   oneOf,
   text,
 } from '@ds/internal';
-import { anyNumber, FLOORS } from '../validators.ts';
+import { FLOORS } from '../validators.ts';
 import type { Operation } from './history.ts';
 import { checkStrength, type Strength, strengthOf } from './history-quality.ts';
 import {

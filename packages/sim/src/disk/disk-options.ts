@@ -1,6 +1,6 @@
 /** Options of the simulated disk, and the faults that can be injected into a call. */
 
-import { checkOptions } from '@ds/internal';
+import { checkOptions, withDefaults } from '@ds/internal';
 import { checkProbability } from '../kernel/random.ts';
 import { checkLatency, type Latency } from '../network/latency.ts';
 import { DISK } from '../validators.ts';
@@ -97,16 +97,7 @@ export function resolveDiskOptions(
   given: Partial<DiskOptions>,
   base: DiskOptions = DEFAULTS,
 ): DiskOptions {
-  const partial = checkOptions('disk', given, DISK);
-  const options = {
-    sync: partial.sync ?? base.sync,
-    bytesPerMs: partial.bytesPerMs ?? base.bytesPerMs,
-    slowdown: partial.slowdown ?? base.slowdown,
-    failSync: partial.failSync ?? base.failSync,
-    failCall: partial.failCall ?? base.failCall,
-    staleTail: partial.staleTail ?? base.staleTail,
-    capacityBytes: partial.capacityBytes ?? base.capacityBytes,
-  };
+  const options = withDefaults(checkOptions('disk', given, DISK), base);
   checkLatency('disk.sync', options.sync);
   for (const name of ['failSync', 'failCall', 'staleTail'] as const) {
     checkProbability(`disk.${name}`, options[name]);

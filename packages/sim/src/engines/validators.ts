@@ -2,6 +2,7 @@
  * Validates the options of the engine tests, so that a misspelt feature is not silently skipped.
  */
 import {
+  anyNumber,
   argument,
   arrayOf,
   callable,
@@ -15,7 +16,6 @@ import {
   required,
   signal,
   type Validator,
-  validator,
 } from '@ds/internal';
 import type { KeyValueStore } from '@ds/storage';
 import type { Corruption, CorruptionOptions } from './corruption.ts';
@@ -60,9 +60,7 @@ const FAULT_AT = {
 const POINT: Fields<FaultPoint> = { seed: required(number(0)), ...FAULT_AT, again: anything };
 
 /** The coverage record that a sweep adds to. */
-export const COVERAGE: Validator<Readonly<Record<string, number>>> = recordOf(
-  validator<number>('a number', (value) => typeof value === 'number', 'number'),
-);
+export const COVERAGE: Validator<Readonly<Record<string, number>>> = recordOf(anyNumber);
 
 export const SWEEP: Fields<SweepOptions> = { coverage: COVERAGE, signal };
 export const EVERYWHERE: Fields<EverywhereOptions> = {

@@ -1,9 +1,8 @@
 /** Options of `chaos`: the frequency, severity and targets of injected faults. */
-import { arrayOf, callable, checkOptions, type Fields, name } from '@ds/internal';
+import { anyNumber, arrayOf, callable, checkOptions, type Fields, name } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
 import type { PartitionKind } from '../network/partitions.ts';
 import type { NodeFactory } from '../node.ts';
-import { anyNumber } from '../validators.ts';
 import type { BudgetOptions } from './fault-budget.ts';
 
 /** Mean interval between faults of each kind, in ms. `Infinity` disables the kind. */

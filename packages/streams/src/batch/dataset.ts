@@ -5,6 +5,7 @@
  * package than the program that runs it.
  */
 import {
+  anyOf,
   argument,
   checkOptions,
   type Fields,
@@ -16,6 +17,7 @@ import {
   required,
   show,
   syncFunction,
+  text,
   type Validator,
   validator,
 } from '@ds/internal';
@@ -216,9 +218,10 @@ export const DATASET: Validator<Dataset> = validator(
   'a dataset',
   (value) => typeof (value as { lineage?: Lineage } | null)?.lineage?.kind === 'string',
 );
-const KEY = validator<KeySelector>(
+const KEY = anyOf<KeySelector>(
   'the name of a field or a synchronous function',
-  (value) => nameKind.accepts(value) || syncFunction.accepts(value),
+  nameKind,
+  syncFunction,
 );
 const INPUT_FIELDS: Fields<InputOptions> = {
   format: FORMAT,
@@ -227,7 +230,7 @@ const INPUT_FIELDS: Fields<InputOptions> = {
   keepRepeatedHeaders: flag,
   keepBlankRows: flag,
   decimalSeparator: oneOf('.', ','),
-  nullText: validator('a string', (value) => typeof value === 'string'),
+  nullText: text,
 };
 const JOIN_FIELDS: Fields<DatasetJoinOptions<unknown, unknown>> = {
   on: required(

@@ -1,6 +1,7 @@
 /** Runs a job: on this machine's threads, or on workers that a transport reaches. */
 import { systemClock } from '@ds/clock';
 import {
+  anyOf,
   arrayOf,
   callable,
   checkOptions,
@@ -12,6 +13,7 @@ import {
   recordOf,
   required,
   signal as signalKind,
+  TRANSPORT,
   validator,
 } from '@ds/internal';
 import type { Transport } from '@ds/transport';
@@ -33,7 +35,7 @@ import { RemotePool } from './remote-pool.ts';
 import type { JobSpec } from './scheduler.ts';
 import { StoreScratch } from './scratch.ts';
 import { linesOf } from './segments.ts';
-import { hostOf, TRANSPORT, WORKER_FIELDS, type WorkerOptions } from './worker-options.ts';
+import { hostOf, WORKER_FIELDS, type WorkerOptions } from './worker-options.ts';
 
 /** The options of {@link collectDataset} and {@link runDataset}. */
 export interface CollectOptions<Row = unknown> extends WorkerOptions<Row> {
@@ -88,11 +90,7 @@ const NAMES = validator(
 );
 export const COLLECT_FIELDS: Fields<CollectOptions> = {
   ...WORKER_FIELDS,
-  inputs: required(
-    recordOf(
-      validator('a name or a list of names', (it) => nameKind.accepts(it) || NAMES.accepts(it)),
-    ),
-  ),
+  inputs: required(recordOf(anyOf('a name or a list of names', nameKind, NAMES))),
   exportName: nameKind,
   partitions: integer(1, MAX_PARTITIONS),
   memoryBytes: integer(1_024),

@@ -5,7 +5,7 @@
  * coordinator closes it or stops renewing it, so a crashed coordinator leaves nothing behind.
  */
 import { type Clock, systemClock, type Timer } from '@ds/clock';
-import { checkOptions, type Fields, invokeSafely, required } from '@ds/internal';
+import { checkOptions, type Fields, invokeSafely, required, TRANSPORT } from '@ds/internal';
 import type { Transport } from '@ds/transport';
 import { type Host, newSessionId } from './host.ts';
 import { loadJob } from './node/job-file.ts';
@@ -13,7 +13,7 @@ import { Endpoint, type Request, type Response } from './protocol.ts';
 import { StoreScratch } from './scratch.ts';
 import type { ReadBlocks, Segment } from './segments.ts';
 import type { Outcome, Task } from './task.ts';
-import { hostOf, TRANSPORT, WORKER_FIELDS, type WorkerOptions } from './worker-options.ts';
+import { hostOf, WORKER_FIELDS, type WorkerOptions } from './worker-options.ts';
 
 /** The options of {@link serveBatch}. */
 export interface ServeBatchOptions extends WorkerOptions {

@@ -4,14 +4,13 @@ import {
   callable,
   type Fields,
   integer,
+  MONOTONIC_CLOCK,
   object,
   required,
-  type Validator,
   validator,
   word,
 } from '@ds/internal';
 import type { KeyValueStore } from '@ds/storage';
-import type { Transport } from '@ds/transport';
 import { DATASET, type Dataset } from './dataset.ts';
 import { type BatchObjects, OBJECTS } from './formats/objects.ts';
 import { Host, inlineExecutor } from './host.ts';
@@ -56,12 +55,6 @@ export interface WorkerOptions<Row = unknown> {
   readonly random?: (() => number) | undefined;
 }
 
-export const TRANSPORT: Validator<Transport> = object<Transport>(
-  'a Transport',
-  'channel',
-  'onPeer',
-);
-
 export const WORKER_FIELDS: Fields<WorkerOptions> = {
   job: required(
     validator(
@@ -74,7 +67,7 @@ export const WORKER_FIELDS: Fields<WorkerOptions> = {
   scratch: object<KeyValueStore>('a KeyValueStore', 'get', 'write'),
   threads: integer(0, MAX_THREADS),
   name: word(64),
-  clock: object<Clock>('a Clock', 'monotonic', 'setTimer'),
+  clock: MONOTONIC_CLOCK,
   random: callable,
 };
 

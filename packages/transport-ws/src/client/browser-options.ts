@@ -1,7 +1,8 @@
 /** Options of a client transport, with defaults and validation. */
 
-import { type Clock, systemClock } from '@ds/clock';
+import type { Clock } from '@ds/clock';
 import {
+  anyOf,
   callable,
   checkOptions,
   type Fields,
@@ -19,10 +20,10 @@ import type { FrameSocket } from '../connection/frame-socket.ts';
 import {
   addresses,
   COMMON_FIELDS,
-  checkFrameLimits,
   checkPeer,
-  type FrameLimits,
   RENAMED_OPTIONS,
+  type ResolvedCommonOptions,
+  resolveCommonOptions,
 } from '../connection/limits.ts';
 import { browserCodec } from './browser-codec.ts';
 import {
@@ -100,13 +101,18 @@ export interface BrowserTransportOptions {
   readonly onProblem?: ProblemListener;
 }
 
+const DEFAULTS = {
+  heartbeatIntervalMs: 5_000,
+  deadAfterMs: 15_000,
+  handshakeTimeoutMs: 10_000,
+  maxQueuedBytes: 2 * 2 ** 20,
+};
+
 const FIELDS: Fields<Omit<BrowserTransportOptions, 'heartbeatMs'>> = {
   ...COMMON_FIELDS,
   self: required(text),
   nodes: required(addresses),
-  token: validator('a string, or a function that returns one', (value) =>
-    ['string', 'function'].includes(typeof value),
-  ),
+  token: anyOf('a string, or a function that returns one', text, callable),
   carriers: carrierList,
   WebSocket: validator('a WebSocket class', isClass),
   random: callable,
@@ -123,7 +129,7 @@ function isClass(value: unknown): boolean {
   }
 }
 
-export interface ResolvedBrowserOptions extends FrameLimits {
+export interface ResolvedBrowserOptions extends ResolvedCommonOptions {
   readonly self: NodeId;
   readonly nodes: ReadonlyMap<NodeId, string>;
   readonly token: (signal: AbortSignal) => string | Promise<string>;
@@ -133,45 +139,17 @@ export interface ResolvedBrowserOptions extends FrameLimits {
   readonly codec: Codec;
   readonly dial: (options: DialOptions) => FrameSocket;
   readonly sendRequest: SendRequest;
-  readonly clock: Clock;
-  readonly handshakeTimeoutMs: number;
   readonly newBackoff: () => Backoff;
-  readonly onHandlerError: HandlerErrorListener | undefined;
-  readonly onProblem: ProblemListener | undefined;
 }
 
 /** @throws {TypeError | RangeError} naming the invalid option. */
 export function resolveBrowserOptions(options: BrowserTransportOptions): ResolvedBrowserOptions {
   const renamed = renameOptions('openBrowserTransport', options, RENAMED_OPTIONS);
-  return resolve(checkOptions('openBrowserTransport', renamed, FIELDS));
-}
-
-function resolve({
-  self,
-  nodes,
-  token = '',
-  WebSocket,
-  carriers = WebSocket ? ['websocket'] : CARRIERS,
-  clock = systemClock,
-  random = Math.random,
-  heartbeatIntervalMs = 5_000,
-  deadAfterMs = 15_000,
-  handshakeTimeoutMs = 10_000,
-  maxMessageBytes = 2 ** 20,
-  maxFrameBytes,
-  maxQueuedBytes = Math.max(2 * 2 ** 20, maxMessageBytes),
-  backoff = { initialMs: 100, maxMs: 10_000 },
-  onHandlerError,
-  onProblem,
-}: BrowserTransportOptions): ResolvedBrowserOptions {
+  const given = checkOptions('openBrowserTransport', renamed, FIELDS);
+  const { self, nodes, token = '', WebSocket } = given;
+  const { carriers = WebSocket ? ['websocket'] : CARRIERS } = given;
+  const { random = Math.random, backoff = { initialMs: 100, maxMs: 10_000 } } = given;
   checkNodeId(self);
-  const frames = {
-    heartbeatIntervalMs,
-    deadAfterMs,
-    maxMessageBytes,
-    maxFrameBytes,
-    maxQueuedBytes,
-  };
   const newBackoff = (): Backoff => new Backoff({ ...backoff, random });
   newBackoff();
   for (const [id, url] of Object.entries(nodes)) checkPeer(id, url);
@@ -186,11 +164,7 @@ function resolve({
     codec: browserCodec,
     dial,
     sendRequest,
-    clock,
-    ...checkFrameLimits(frames),
-    handshakeTimeoutMs,
+    ...resolveCommonOptions(given, DEFAULTS),
     newBackoff,
-    onHandlerError,
-    onProblem,
   };
 }

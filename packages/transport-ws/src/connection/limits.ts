@@ -1,13 +1,15 @@
 /** Options shared by nodes, client listeners and clients, with their validation. */
 
-import type { Clock } from '@ds/clock';
+import { type Clock, systemClock } from '@ds/clock';
 import {
   argument,
+  CLOCK,
   callable,
+  described,
   type Fields,
-  object,
   recordOf,
   text,
+  textOrBytes,
   type Validator,
   validator,
 } from '@ds/internal';
@@ -42,7 +44,7 @@ export const RENAMED_OPTIONS: Readonly<Record<string, string>> = {
 };
 
 export const COMMON_FIELDS: Fields<CommonOptions> = {
-  clock: object<Clock>('a Clock', 'now', 'monotonic', 'setTimer'),
+  clock: CLOCK,
   heartbeatIntervalMs: limit,
   deadAfterMs: limit,
   handshakeTimeoutMs: limit,
@@ -53,9 +55,9 @@ export const COMMON_FIELDS: Fields<CommonOptions> = {
   onProblem: callable,
 };
 
-export const pem: Validator<string | Uint8Array> = validator(
+export const pem: Validator<string | Uint8Array> = described(
   'certificates in PEM, as a string or bytes',
-  (value) => typeof value === 'string' || value instanceof Uint8Array,
+  textOrBytes,
 );
 
 /** Maps node ids to URLs; see {@link checkPeer}. */
@@ -69,19 +71,37 @@ export interface FrameLimits {
   readonly maxQueuedBytes: number;
 }
 
+/** The defaults that differ between nodes, listeners and clients. */
+interface CommonDefaults {
+  readonly heartbeatIntervalMs: number;
+  readonly deadAfterMs: number;
+  readonly handshakeTimeoutMs: number;
+  /** Raised to `maxMessageBytes`. */
+  readonly maxQueuedBytes: number;
+}
+
+export interface ResolvedCommonOptions extends FrameLimits {
+  readonly clock: Clock;
+  readonly handshakeTimeoutMs: number;
+  readonly onHandlerError: HandlerErrorListener | undefined;
+  readonly onProblem: ProblemListener | undefined;
+}
+
 /**
- * Checks that the limits are consistent and applies the default of `maxFrameBytes`.
+ * Applies the defaults, and checks that the limits are consistent.
  * @throws {RangeError} naming the invalid limit.
  */
-export function checkFrameLimits({
-  maxFrameBytes: given,
-  ...others
-}: Omit<FrameLimits, 'maxFrameBytes'> & {
-  readonly maxFrameBytes: number | undefined;
-}): FrameLimits {
-  const { heartbeatIntervalMs, deadAfterMs, maxMessageBytes, maxQueuedBytes } = others;
-  const maxFrameBytes = given ?? Math.max(MIN_FRAME_BYTES, maxMessageBytes + MAX_CHANNEL_BYTES);
-  const limits = { ...others, maxFrameBytes };
+export function resolveCommonOptions(
+  given: CommonOptions,
+  defaults: CommonDefaults,
+): ResolvedCommonOptions {
+  const {
+    heartbeatIntervalMs = defaults.heartbeatIntervalMs,
+    deadAfterMs = defaults.deadAfterMs,
+    maxMessageBytes = 2 ** 20,
+    maxFrameBytes = Math.max(MIN_FRAME_BYTES, maxMessageBytes + MAX_CHANNEL_BYTES),
+    maxQueuedBytes = Math.max(defaults.maxQueuedBytes, maxMessageBytes),
+  } = given;
   demand(
     deadAfterMs >= 2 * heartbeatIntervalMs,
     'deadAfterMs must be at least twice heartbeatIntervalMs',
@@ -89,7 +109,17 @@ export function checkFrameLimits({
   demand(maxQueuedBytes >= maxMessageBytes, 'maxQueuedBytes must be at least maxMessageBytes');
   const slab = Math.max(MIN_FRAME_BYTES / 2, maxMessageBytes + MAX_CHANNEL_BYTES);
   demand(maxFrameBytes >= slab, `maxFrameBytes must be at least ${slab} with this maxMessageBytes`);
-  return limits;
+  return {
+    heartbeatIntervalMs,
+    deadAfterMs,
+    maxMessageBytes,
+    maxFrameBytes,
+    maxQueuedBytes,
+    clock: given.clock ?? systemClock,
+    handshakeTimeoutMs: given.handshakeTimeoutMs ?? defaults.handshakeTimeoutMs,
+    onHandlerError: given.onHandlerError,
+    onProblem: given.onProblem,
+  };
 }
 
 /** @throws {TypeError | RangeError} unless `id` is a node id and `url` a WebSocket URL. */

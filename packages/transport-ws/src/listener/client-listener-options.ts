@@ -1,6 +1,6 @@
 /** Options of the client listener, with defaults and validation. */
 
-import { type Clock, systemClock } from '@ds/clock';
+import type { Clock } from '@ds/clock';
 import {
   arrayOf,
   callable,
@@ -15,7 +15,12 @@ import {
 } from '@ds/internal';
 import { checkNodeId, type HandlerErrorListener, type NodeId } from '@ds/transport';
 import type { ProblemListener } from '../connection/connection-errors.ts';
-import { COMMON_FIELDS, checkFrameLimits, limit, RENAMED_OPTIONS } from '../connection/limits.ts';
+import {
+  COMMON_FIELDS,
+  limit,
+  RENAMED_OPTIONS,
+  resolveCommonOptions,
+} from '../connection/limits.ts';
 import { type ListenOn, type ResolvedListenOn, resolveListenOn } from '../node/listen-options.ts';
 import type { UpgradeRequest } from '../node/upgrade-request.ts';
 
@@ -108,6 +113,13 @@ export interface ClientListenerOptions {
   readonly signal?: AbortSignal;
 }
 
+const DEFAULTS = {
+  heartbeatIntervalMs: 5_000,
+  deadAfterMs: 15_000,
+  handshakeTimeoutMs: 5_000,
+  maxQueuedBytes: 2 * 2 ** 20,
+};
+
 const FIELDS: Fields<Omit<ClientListenerOptions, 'heartbeatMs'>> = {
   ...COMMON_FIELDS,
   self: required(text),
@@ -136,47 +148,17 @@ export function resolveClientListenerOptions(
   options: ClientListenerOptions,
 ): ResolvedClientListenerOptions {
   const renamed = renameOptions('openClientListener', options, RENAMED_OPTIONS);
-  return resolve(checkOptions('openClientListener', renamed, FIELDS));
-}
-
-function resolve({
-  self,
-  listen,
-  authenticate,
-  origins = [],
-  fallbacks = ['sse', 'polling'],
-  clock = systemClock,
-  heartbeatIntervalMs = 5_000,
-  deadAfterMs = 15_000,
-  handshakeTimeoutMs = 5_000,
-  maxMessageBytes = 2 ** 20,
-  maxFrameBytes,
-  maxQueuedBytes = Math.max(2 * 2 ** 20, maxMessageBytes),
-  maxClients = 1_000,
-  maxPerIdentity = 16,
-  maxHandshakes = 64,
-  onHandlerError,
-  onProblem,
-}: ClientListenerOptions): ResolvedClientListenerOptions {
-  checkNodeId(self);
-  const frames = {
-    heartbeatIntervalMs,
-    deadAfterMs,
-    maxMessageBytes,
-    maxFrameBytes,
-    maxQueuedBytes,
-  };
-  const counts = { handshakeTimeoutMs, maxClients, maxPerIdentity, maxHandshakes };
+  const given = checkOptions('openClientListener', renamed, FIELDS);
+  checkNodeId(given.self);
   return {
-    self,
-    listen: resolveListenOn(listen),
-    authenticate,
-    origins,
-    fallbacks,
-    clock,
-    ...checkFrameLimits(frames),
-    ...counts,
-    onHandlerError,
-    onProblem,
+    self: given.self,
+    listen: resolveListenOn(given.listen),
+    authenticate: given.authenticate,
+    origins: given.origins ?? [],
+    fallbacks: given.fallbacks ?? ['sse', 'polling'],
+    maxClients: given.maxClients ?? 1_000,
+    maxPerIdentity: given.maxPerIdentity ?? 16,
+    maxHandshakes: given.maxHandshakes ?? 64,
+    ...resolveCommonOptions(given, DEFAULTS),
   };
 }

@@ -1,6 +1,6 @@
 /** Options of the node-to-node transport, with defaults and validation. */
 
-import { type Clock, systemClock } from '@ds/clock';
+import type { Clock } from '@ds/clock';
 import {
   callable,
   checkOptions,
@@ -20,11 +20,12 @@ import type { ProblemListener } from '../connection/connection-errors.ts';
 import {
   addresses,
   COMMON_FIELDS,
-  checkFrameLimits,
   checkPeer,
   limit,
   pem,
   RENAMED_OPTIONS,
+  type ResolvedCommonOptions,
+  resolveCommonOptions,
 } from '../connection/limits.ts';
 import { type ListenOn, type ResolvedListenOn, resolveListenOn } from '../node/listen-options.ts';
 
@@ -118,6 +119,13 @@ const key: Validator<Uint8Array> = validator(
   'object',
 );
 
+const DEFAULTS = {
+  heartbeatIntervalMs: 500,
+  deadAfterMs: 3_000,
+  handshakeTimeoutMs: 5_000,
+  maxQueuedBytes: 8 * 2 ** 20,
+};
+
 const FIELDS: Fields<Omit<WebSocketTransportOptions, 'heartbeatMs'>> = {
   ...COMMON_FIELDS,
   self: required(text),
@@ -135,85 +143,44 @@ const FIELDS: Fields<Omit<WebSocketTransportOptions, 'heartbeatMs'>> = {
 };
 
 /** Validated options with defaults applied. */
-export interface ResolvedOptions {
+export interface ResolvedOptions extends ResolvedCommonOptions {
   readonly self: NodeId;
   readonly listen: ResolvedListenOn | undefined;
   readonly peers: ReadonlyMap<NodeId, string>;
   readonly key: Uint8Array;
   readonly accept: (id: NodeId) => boolean;
   readonly tls: () => DialTls;
-  readonly clock: Clock;
-  readonly heartbeatIntervalMs: number;
-  readonly deadAfterMs: number;
-  readonly handshakeTimeoutMs: number;
-  readonly maxMessageBytes: number;
-  readonly maxFrameBytes: number;
-  readonly maxQueuedBytes: number;
   readonly maxConnections: number;
   readonly maxHandshakes: number;
   readonly newBackoff: () => Backoff;
-  readonly onHandlerError: HandlerErrorListener | undefined;
-  readonly onProblem: ProblemListener | undefined;
 }
 
 /** @throws {TypeError | RangeError} naming the invalid option. */
 export function resolveOptions(options: WebSocketTransportOptions): ResolvedOptions {
   const renamed = renameOptions('openWebSocketTransport', options, RENAMED_OPTIONS);
-  return resolve(checkOptions('openWebSocketTransport', renamed, FIELDS));
-}
-
-function resolve({
-  self,
-  listen,
-  peers = {},
-  key,
-  accept = () => true,
-  ca,
-  tls,
-  clock = systemClock,
-  random = Math.random,
-  heartbeatIntervalMs = 500,
-  deadAfterMs = 3_000,
-  handshakeTimeoutMs = 5_000,
-  maxMessageBytes = 2 ** 20,
-  maxFrameBytes,
-  maxQueuedBytes = Math.max(8 * 2 ** 20, maxMessageBytes),
-  maxConnections = 256,
-  maxHandshakes = 64,
-  backoff = { initialMs: 50, maxMs: 2_000 },
-  onHandlerError,
-  onProblem,
-}: WebSocketTransportOptions): ResolvedOptions {
+  const given = checkOptions('openWebSocketTransport', renamed, FIELDS);
+  const { self, listen, peers = {}, ca, tls } = given;
+  const { random = Math.random, backoff = { initialMs: 50, maxMs: 2_000 } } = given;
   checkNodeId(self);
   if (ca && tls)
     throw new TypeError(
       'openWebSocketTransport: ca and tls are mutually exclusive; return ca from tls',
     );
-  const counts = { handshakeTimeoutMs, maxConnections, maxHandshakes };
-  const frames = {
-    heartbeatIntervalMs,
-    deadAfterMs,
-    maxMessageBytes,
-    maxFrameBytes,
-    maxQueuedBytes,
-  };
-  const limits = checkFrameLimits(frames);
+  const common = resolveCommonOptions(given, DEFAULTS);
   const others = new Map(Object.entries(peers).filter(([id]) => id !== self));
   for (const [id, url] of others) checkPeer(id, url);
   const newBackoff = (): Backoff => new Backoff({ ...backoff, random });
   newBackoff();
   return {
+    ...common,
     self,
     listen: listen && resolveListenOn(listen),
     peers: others,
-    key: Uint8Array.from(key),
-    accept,
+    key: Uint8Array.from(given.key),
+    accept: given.accept ?? (() => true),
     tls: tls ?? (() => (ca === undefined ? {} : { ca })),
-    clock,
-    ...limits,
-    ...counts,
+    maxConnections: given.maxConnections ?? 256,
+    maxHandshakes: given.maxHandshakes ?? 64,
     newBackoff,
-    onHandlerError,
-    onProblem,
   };
 }

@@ -1,5 +1,5 @@
 /** Transactions on one `KeyValueStore`. */
-import { checkOptions, object, required } from '@ds/internal';
+import { checkOptions, keyValueStore, required } from '@ds/internal';
 import type { KeyValueStore } from '@ds/storage';
 import type { Backend } from '../attempt.ts';
 import { ConflictGraph } from '../conflict-graph.ts';
@@ -31,7 +31,7 @@ export async function openLocal<E extends Encoding>(
   given: LocalOptions<E>,
 ): Promise<LocalTransactions<E>> {
   const options = checkOptions<LocalOptions<Encoding>>('openTransactions', given, {
-    store: required(object<KeyValueStore>('a KeyValueStore', 'get', 'range', 'write', 'sync')),
+    store: required(keyValueStore('sync')),
     ...COMMON_FIELDS,
   });
   const { store } = options;

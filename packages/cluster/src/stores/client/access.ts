@@ -12,7 +12,7 @@ import {
   orAborted,
   signal as signalKind,
   text,
-  validator,
+  wellFormedTextOrBytes,
   word,
 } from '@ds/internal';
 import { type Entry, type Input, jsonKv, type Kv, KvError, textKv } from '@ds/kv';
@@ -48,10 +48,6 @@ export interface StoreAccess {
   changes(request: FeedRequest): AsyncGenerator<FeedEvent>;
 }
 
-const KEY = validator<Input>(
-  'a well-formed string or a Uint8Array',
-  (value) => value instanceof Uint8Array || (typeof value === 'string' && value.isWellFormed()),
-);
 const AMOUNT = integer(Number.MIN_SAFE_INTEGER);
 const WAIT = { signal: signalKind };
 const INCREMENT: Fields<Omit<IncrementOptions, 'timeoutMs'>> = {
@@ -61,7 +57,7 @@ const INCREMENT: Fields<Omit<IncrementOptions, 'timeoutMs'>> = {
 const CHANGES: Fields<ChangesOptions> = {
   after: text,
   from: oneOf('start', 'now'),
-  prefix: KEY,
+  prefix: wellFormedTextOrBytes,
   reportCurrent: flag,
   ...WAIT,
 };
@@ -101,7 +97,7 @@ function plainHandle(access: StoreAccess, record: () => StoreRecord, encoding: E
   }
 
   function keyBytes(what: string, key: Input): Uint8Array {
-    argument(what, key, KEY);
+    argument(what, key, wellFormedTextOrBytes);
     const bytes = typeof key === 'string' ? encoder.encode(key) : new Uint8Array(key);
     const { maxKeyBytes } = kv.guarantees;
     if (bytes.length <= maxKeyBytes) return bytes;

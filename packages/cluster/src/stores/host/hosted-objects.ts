@@ -11,8 +11,8 @@ import {
   argument,
   checkOptions,
   integer,
+  matching,
   orAborted,
-  validator,
 } from '@ds/internal';
 import { type Kv, scan } from '@ds/kv';
 import type { RepairReport, ReplicatedObjects } from '@ds/objects';
@@ -38,11 +38,7 @@ const RETRY_MS = 500;
 const PEERS_MS = 3_000;
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
-const NAME = validator<string>(
-  '1 to 48 lower-case letters, digits, "_" and "-"',
-  (value) => typeof value === 'string' && /^[a-z0-9_-]{1,48}$/.test(value),
-  'string',
-);
+const NAME = matching('1 to 48 lower-case letters, digits, "_" and "-"', /^[a-z0-9_-]{1,48}$/);
 
 export function checkObjectsRequest(name: string, options?: ObjectsOptions): ObjectsOptions {
   argument('objects: the name', name, NAME);

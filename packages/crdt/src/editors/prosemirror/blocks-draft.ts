@@ -1,5 +1,5 @@
 /** The draft of a `content()` field whose structure an editor has changed. */
-import { argument, integer, oneOf, text as textKind, validator } from '@ds/internal';
+import { anyArray, argument, integer, oneOf, text as textKind } from '@ds/internal';
 import type { Item } from '../../document/contents.ts';
 import type { Which } from '../../document/list.ts';
 import type { MarkExpansion, RichTextDraft, Span } from '../../document/rich-text.ts';
@@ -18,7 +18,6 @@ export interface DraftContext {
   readonly expansions: ReadonlyMap<string, MarkExpansion>;
 }
 
-const anArray = validator<readonly GivenBlock[]>('an array', Array.isArray);
 const GONE = 'the item is not in this list';
 
 /** The children of the block `parent`, or the top-level blocks. */
@@ -33,7 +32,7 @@ export class Blocks implements BlocksDraft {
 
   /** Edits a list to equal `value`. Blocks that were read from the document keep their identity. */
   static assign(list: Blocks, value: unknown): void {
-    const blocks = argument('the blocks', value, anArray);
+    const blocks = argument('the blocks', value, anyArray);
     const { state } = list.#context.writer.layout;
     const own = new Set(list.#entry.children.map(({ record }) => record));
     const old = list.length;

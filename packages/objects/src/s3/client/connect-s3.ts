@@ -2,10 +2,13 @@
 import { type Clock, systemClock } from '@ds/clock';
 import {
   signal as abortSignal,
+  anyOf,
   argument,
+  CLOCK,
   callable,
   checkOptions,
   integer,
+  matching,
   name,
   positive,
   required,
@@ -14,7 +17,6 @@ import {
 import { createStore } from '../../create-store.ts';
 import type { ObjectsError } from '../../errors.ts';
 import type { ObjectStore } from '../../object-store.ts';
-import { CLOCK } from '../../validate.ts';
 import { BUCKET } from '../encoding.ts';
 import { S3Backend } from './backend.ts';
 import { BucketClient, type S3Credentials } from './http.ts';
@@ -101,16 +103,9 @@ export async function connectS3(options: S3Options): Promise<ObjectStore> {
     endpoint: required(ENDPOINT),
     bucket: required(BUCKET),
     credentials: required(
-      validator(
-        `${CREDENTIALS.words}, or a function that returns them`,
-        (value) => typeof value === 'function' || CREDENTIALS.accepts(value),
-      ),
+      anyOf(`${CREDENTIALS.words}, or a function that returns them`, callable, CREDENTIALS),
     ),
-    region: validator(
-      'a region such as "eu-west-1"',
-      (value) => typeof value === 'string' && /^[\w.-]+$/.test(value),
-      'string',
-    ),
+    region: matching('a region such as "eu-west-1"', /^[\w.-]+$/),
     partBytes: integer(5 * MIB, 1024 * MIB),
     timeoutMs: validator(
       `${positive.words} and at most 2147483647`,

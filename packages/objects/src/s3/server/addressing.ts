@@ -7,7 +7,7 @@
  * path-style, and refuses what it would have to guess.
  */
 import { isIP } from 'node:net';
-import { type Validator, validator } from '@ds/internal';
+import { matching, type Validator } from '@ds/internal';
 import { type ParsedRequest, splitPath } from './request.ts';
 import { S3Error } from './s3-error.ts';
 
@@ -18,10 +18,9 @@ export interface Address {
   readonly key: string;
 }
 
-export const DOMAIN: Validator<string> = validator(
+export const DOMAIN: Validator<string> = matching(
   'a host name without a scheme or port, such as "s3.example.com"',
-  (value) => typeof value === 'string' && /^[\w-]+(\.[\w-]+)*$/.test(value),
-  'string',
+  /^[\w-]+(\.[\w-]+)*$/,
 );
 
 /** The bucket names that S3 allows, and so the only ones that an SDK puts in a host name. */

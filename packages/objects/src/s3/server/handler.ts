@@ -10,6 +10,7 @@ import { type Clock, systemClock } from '@ds/clock';
 import {
   argument,
   arrayOf,
+  CLOCK,
   callable,
   checkOptions,
   flag,
@@ -22,7 +23,7 @@ import {
 } from '@ds/internal';
 import { problem } from '../../diagnostics.ts';
 import type { ObjectStore } from '../../object-store.ts';
-import { CLOCK, STORE } from '../../validate.ts';
+import { STORE } from '../../validate.ts';
 import { BUCKET } from '../encoding.ts';
 import { addressOf, DOMAIN } from './addressing.ts';
 import { deleteObjects, listBuckets, listObjects } from './bucket-operations.ts';

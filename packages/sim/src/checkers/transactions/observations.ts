@@ -5,7 +5,16 @@
  * A transaction with an unknown outcome counts as committed only if a committed one observed it.
  * Cost: linear in the size of the history, including the lists that were read.
  */
-import { argument, object, oneOf, show, unknownKey, validator } from '@ds/internal';
+import {
+  anyArray,
+  argument,
+  finite,
+  object,
+  oneOf,
+  show,
+  unknownKey,
+  validator,
+} from '@ds/internal';
 import type { RecordedTransaction, TransactionOperation, TransactionValue } from './history.ts';
 import { type Finding, format } from './report.ts';
 
@@ -56,15 +65,13 @@ const VALUE = validator('a string or a finite number', isValue);
 const READ = validator('a string, a finite number, an array of those, or undefined', (value) =>
   Array.isArray(value) ? value.findIndex((each) => !isValue(each)) < 0 : isValue(value),
 );
-const TIME = validator('a finite number', Number.isFinite, 'number');
-const ARRAY = validator('an array', Array.isArray);
 const OBJECT = object<object>('an object');
 const OUTCOME = oneOf('committed', 'aborted', 'unknown');
 const TYPE = oneOf('append', 'write', 'read');
 
 /** @throws {TypeError | RangeError} if the history is malformed */
 export function indexHistory(history: readonly RecordedTransaction[]): Observations {
-  argument('checkTransactions: history', history, ARRAY);
+  argument('checkTransactions: history', history, anyArray);
   const keys = new Map<TransactionValue, KeyHistory>();
   const committed = new Uint8Array(history.length);
   const latest = new Map<KeyHistory, Write>();
@@ -125,10 +132,10 @@ function checkTransaction(path: string, transaction: RecordedTransaction): void 
   checkFields(path, transaction, FIELDS);
   const { process: session, start, end, outcome, operations } = transaction;
   argument(`${path}.outcome`, outcome, OUTCOME);
-  argument(`${path}.operations`, operations, ARRAY);
+  argument(`${path}.operations`, operations, anyArray);
   if (session !== undefined) argument(`${path}.process`, session, VALUE);
-  if (start !== undefined) argument(`${path}.start`, start, TIME);
-  if (end !== undefined) argument(`${path}.end`, end, TIME);
+  if (start !== undefined) argument(`${path}.start`, start, finite);
+  if (end !== undefined) argument(`${path}.end`, end, finite);
   if (start !== undefined && end !== undefined && end < start) {
     throw new RangeError(`${path}.end must be at least its start ${start}, got ${end}`);
   }
