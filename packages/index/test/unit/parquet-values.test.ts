@@ -142,3 +142,84 @@ it('a value in a row that the filter excludes causes no refusal', async () => {
   expect(await valuesOf(strings, { a: 'good' })).toEqual(['good']);
   await expect(valuesOf(strings, { a: { ne: 'good' } })).rejects.toThrow(/not UTF-8/);
 });
+
+it('a gzip page that fails its checksum is damaged, and one of two members is not', async () => {
+  const type = { type: 'BYTE_ARRAY', converted_type: 'UTF8' } as const;
+  const gzipped = (GZIP: (page: Uint8Array) => Uint8Array) =>
+    fileOf([type], ['zzz'], { codec: 'GZIP', compressors: { GZIP } });
+  const file = gzipped((page) => gzipSync(page, { level: 0 }));
+  file.write('y', file.indexOf('zzz'));
+  await expect(valuesOf(file)).rejects.toThrow(/'a' is damaged .*gzip checksum/);
+  expect(await valuesOf(gzipped(inTwoParts(gzipSync)))).toEqual(['zzz']);
+});
+
+it('a Zstandard page may have several frames', async () => {
+  // One raw block, in a frame that declares its size (RFC 8878, section 3.1.1).
+  const frameOf = (part: Uint8Array) =>
+    Uint8Array.of(0x28, 0xb5, 0x2f, 0xfd, 0x20, part.length, (part.length << 3) | 1, 0, 0, ...part);
+  const options = { codec: 'ZSTD', compressors: { ZSTD: inTwoParts(frameOf) } } as const;
+  expect(await valuesOf(fileOf([{ type: 'INT32' }], [7], options))).toEqual([7]);
+});
+
+function inTwoParts(compress: (part: Uint8Array) => Uint8Array) {
+  return (page: Uint8Array) =>
+    Buffer.concat([compress(page.subarray(0, 3)), compress(page.subarray(3))]);
+}
+
+/** Replaces the one occurrence of some bytes, given in hexadecimal. */
+function patched(file: Buffer, from: string, to: string): Buffer {
+  const at = file.indexOf(from, 0, 'hex');
+  expect([at >= 0, file.lastIndexOf(from, undefined, 'hex')]).toEqual([true, at]);
+  file.write(to, at, 'hex');
+  return file;
+}
+
+it("Spark's INT96 is exact, also with negative nanoseconds and after its overflow", async () => {
+  const stored = [1_000_001n, -(10n ** 18n), 9_089_380_393_200_000_000n].map((micros) => {
+    const dayMicros = 86_400_000_000n;
+    const julian = BigInt.asIntN(64, micros + 2_440_588n * dayMicros);
+    const bytes = Buffer.alloc(12);
+    bytes.writeBigInt64LE((julian % dayMicros) * 1_000n);
+    bytes.writeInt32LE(Number(julian / dayMicros), 8);
+    return bytes;
+  });
+  const type = { type: 'FIXED_LEN_BYTE_ARRAY', type_length: 12 } as const;
+  const file = fileOf([type], stored, { statistics: false });
+  // The writer has no INT96, so the type is changed in the schema and in the chunk.
+  patched(patched(file, '150e1518', '1506'), '1c150e19', '1c1506');
+  expect(await valuesOf(file, {}, { readAs: { a: 'string' } })).toEqual([
+    '1970-01-01T00:00:01.000001000Z',
+    new Date(-1e15).toISOString().replace('Z', '000000Z'),
+    '+290000-12-30T23:00:00.000000000Z',
+  ]);
+});
+
+it('a footer may leave the total of its rows at zero', async () => {
+  const file = patched(fileOf([{ type: 'INT32' }], [7]), '001602191c', '001600');
+  expect(await valuesOf(file)).toEqual([7]);
+});
+
+it('a unit or an encoding of a later version is not called damage', async () => {
+  const logical_type = { type: 'TIMESTAMP', isAdjustedToUTC: true, unit: 'NANOS' } as const;
+  const unit = patched(fileOf([{ type: 'INT64', logical_type }], [1n]), '8c111c3c', '8c111c9c');
+  await expect(valuesOf(unit)).rejects.toThrow(/^the footer has an unknown time unit/);
+  const encoding = patched(
+    fileOf([{ type: 'INT32' }], [7]),
+    '1502150015021500',
+    '150215001502157e',
+  );
+  await expect(valuesOf(encoding)).rejects.toThrow(/^the column 'a' has an unknown encoding/);
+});
+
+it('a variant that is both shredded and not is damaged', async () => {
+  // The writer would encode a top-level variant itself.
+  const struct = [
+    { num_children: 1 },
+    { name: 'variant', logical_type: { type: 'VARIANT' }, num_children: 3 },
+    { name: 'metadata', type: 'BYTE_ARRAY', repetition_type: 'REQUIRED' },
+    { name: 'value', type: 'BYTE_ARRAY' },
+    { name: 'typed_value', type: 'INT32' },
+  ] satisfies Partial<Element>[];
+  const variant = { metadata: Uint8Array.of(1, 0, 0), value: Uint8Array.of(4), typed_value: 7 };
+  await expect(valuesOf(fileOf(struct, [{ variant }]))).rejects.toThrow(/two values/);
+});

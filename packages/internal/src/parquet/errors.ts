@@ -40,12 +40,21 @@ export function loadPeer<Module>(name: string, loading: Promise<Module>): Promis
   });
 }
 
+/** hyparquet's messages for the values that a later version of the format may add. */
+const UNKNOWN_FEATURE = /^parquet (?:unsupported (encoding)|(time unit) required)/;
+
 export function damaged(subject: string, cause: unknown, column?: string): ParquetError {
   const words = cause instanceof Error ? cause.message : String(cause);
+  const options = column === undefined ? { cause } : { cause, column };
+  const unknown = UNKNOWN_FEATURE.exec(words);
+  if (unknown) {
+    const message = `${subject} has an unknown ${unknown[1] ?? unknown[2]}: upgrade hyparquet, or export the file with other settings`;
+    return new ParquetError('unsupported', message, options);
+  }
   // hyparquet reports a missing structure as a TypeError about its own variables.
   const reason = cause instanceof TypeError ? 'its bytes cannot be decoded' : words;
   const message = `${subject} is damaged (${reason}): restore the file, or export it again`;
-  return new ParquetError('damaged', message, column === undefined ? { cause } : { cause, column });
+  return new ParquetError('damaged', message, options);
 }
 
 /** Names the column in an error of its chunks, its pages or its values. */

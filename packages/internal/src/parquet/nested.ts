@@ -7,6 +7,7 @@
  * only reassembles their repetition and definition levels.
  */
 import type { SchemaTree } from 'hyparquet';
+import { isPlainObject } from '../json/json.ts';
 import { annotationOf, isRepeated, leafTypeOf } from './schema.ts';
 import { type Decode, jsonText, leafDecoder, type ValueFormat } from './values.ts';
 import { VariantReader } from './variant.ts';
@@ -92,7 +93,9 @@ function shreddedDecoder(node: SchemaTree, format: ValueFormat): DecodeShredded 
     const stored = group[typedAt] ?? null;
     if (stored === null) return rest;
     const typed = decodeTyped!(stored as Group, reader);
-    return rest ? { ...rest, ...(typed as object) } : typed;
+    if (rest === undefined) return typed;
+    if (isPlainObject(rest) && isPlainObject(typed)) return { ...rest, ...typed };
+    throw new Error('a variant has two values');
   };
 }
 

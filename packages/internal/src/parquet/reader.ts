@@ -50,6 +50,7 @@ const TRAILER_BYTES = 8;
 /** Most footers fit, and so need one read. */
 const TAIL_BYTES = 64 * 1024;
 const HEAD_BYTES = 16;
+const INT96_AS_BYTES = { type: 'FIXED_LEN_BYTE_ARRAY', type_length: 12 } as const;
 
 const unchanged = <Value>(value: Value): Value => value;
 /** The bounds of dates and timestamps keep their stored units. */
@@ -99,7 +100,9 @@ export class ParquetReader {
     this.rowGroups = metadata.row_groups;
     const counts = this.rowGroups.map(({ num_rows }) => Number(num_rows));
     this.rowCount = counts.reduce((sum, count) => sum + count, 0);
-    if (this.rowCount !== Number(metadata.num_rows) || counts.some((count) => count < 0)) {
+    // Some writers leave the total at zero.
+    const total = Number(metadata.num_rows) || this.rowCount;
+    if (this.rowCount !== total || counts.some((count) => count < 0)) {
       throw new Error('its row counts disagree');
     }
   }
@@ -265,6 +268,7 @@ function concatenate(parts: readonly Uint8Array[]): ArrayBuffer {
 /**
  * Describes the concatenated chunks as a file of one column and one row group. Its fields are named
  * by position, and have no annotations except those of geometries, which hyparquet decodes.
+ * INT96 is presented as bytes, because hyparquet loses the day of a value with negative nanoseconds.
  */
 function fileOfOneColumn(
   group: RowGroup,
@@ -277,11 +281,13 @@ function fileOfOneColumn(
   const add = ({ element, children }: SchemaTree, path: string[]): void => {
     const { converted_type: _converted, logical_type: _logical, ...physical } = element;
     const isGeometry = leafTypeOf(element).kind === 'geometry';
-    schema.push({ ...(isGeometry ? element : physical), name: path.at(-1)! });
+    const retyped = element.type === 'INT96' && INT96_AS_BYTES;
+    schema.push({ ...(isGeometry ? element : physical), ...retyped, name: path.at(-1)! });
     for (const [at, child] of children.entries()) add(child, [...path, String(at)]);
     if (children.length > 0 || element.type === undefined) return;
     const { dictionary_page_offset: _moved, ...stored } = chunks[columns.length]!.meta_data!;
-    const meta_data = { ...stored, path_in_schema: path, data_page_offset: offset };
+    const type = retyped ? retyped.type : stored.type;
+    const meta_data = { ...stored, type, path_in_schema: path, data_page_offset: offset };
     columns.push({ file_offset: offset, meta_data });
     offset += BigInt(stored.total_compressed_size);
   };

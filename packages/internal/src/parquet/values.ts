@@ -35,6 +35,7 @@ export type Decode = (stored: any) => unknown;
 const DAY_MS = 86_400_000;
 const DAY_NS = 86_400_000_000_000n;
 const JULIAN_DAY_OF_1970 = 2_440_588n;
+const MIN_SPARK_NS = -9_223_372_036_854_775_808_000n;
 const INFINITE_DAYS = 2 ** 31 - 1;
 /** DuckDB's timestamp `infinity`, in every unit. */
 export const INFINITE_TICKS: bigint = 2n ** 63n - 1n;
@@ -74,7 +75,7 @@ export function leafDecoder(type: LeafType, format: ValueFormat): Decode | undef
           ? format.infinity(Number(ticks) / 0)
           : format.timestamp(ticks, type.digits);
     case 'int96':
-      return (value: bigint) => format.timestamp(nanosecondsOf(value), 9);
+      return (bytes: Uint8Array) => format.timestamp(nanosecondsOf(bytes), 9);
     case 'interval':
       return intervalOf;
     case 'uuid':
@@ -93,9 +94,13 @@ function unscaledOf(stored: number | bigint | Uint8Array): bigint {
   return typeof stored === 'object' ? signedBigEndian(stored) : BigInt(stored);
 }
 
-/** Spark's default timestamp: a Julian day in the high 32 bits, and the nanoseconds in that day. */
-function nanosecondsOf(int96: bigint): bigint {
-  return ((int96 >> 64n) - JULIAN_DAY_OF_1970) * DAY_NS + BigInt.asUintN(64, int96);
+/** Spark's default timestamp: the nanoseconds in a day, and then that Julian day. */
+function nanosecondsOf(int96: Uint8Array): bigint {
+  const view = new DataView(int96.buffer, int96.byteOffset, int96.length);
+  const julianDay = BigInt(view.getInt32(8, true));
+  const nanoseconds = (julianDay - JULIAN_DAY_OF_1970) * DAY_NS + view.getBigInt64(0, true);
+  // Spark's 64 bits of microseconds overflow when it moves its latest times to the Julian epoch.
+  return nanoseconds < MIN_SPARK_NS ? nanoseconds - 2n * MIN_SPARK_NS : nanoseconds;
 }
 
 /** The three parts are independent, because months and days vary in length. */
