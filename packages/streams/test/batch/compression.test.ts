@@ -60,6 +60,25 @@ it('damage to a Zstandard file with a checksum never yields other rows', async (
   }
 });
 
+/** A frame with this header, of `count` blocks that each repeat a line feed 128 Ki times. */
+function blankLines(header: string, count: number): Buffer {
+  return Buffer.from(`28b52ffd${header}${'0200100a'.repeat(count - 1)}0300100a`, 'hex');
+}
+
+it('a Zstandard frame must have the size that it declares', async () => {
+  expect(await read('a.jsonl.zst', blankLines('803800000200', 1))).toEqual([]);
+  await expect(read('a.jsonl.zst', blankLines('803800000400', 1))).rejects.toThrow(
+    /damaged or truncated .a frame has 131072 of 262144 bytes/,
+  );
+});
+
+it.each([
+  ['013807', /needs the dictionary 7, which is not supported/],
+  ['00a8', /a window of 2048 MiB, which is not supported/],
+])('the intact Zstandard header %s is rejected with its cause', async (header, cause) => {
+  await expect(read('a.jsonl.zst', blankLines(header, 1))).rejects.toThrow(cause);
+});
+
 it.each([
   ['a.csv.bz2', '425a6839314159265359', /compressed with bzip2/],
   ['a.jsonl.xz', 'fd377a585a000004e6d6', /compressed with xz/],

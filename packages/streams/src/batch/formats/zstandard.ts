@@ -1,11 +1,13 @@
 /**
  * Decompresses Zstandard as a stream. Source: RFC 8878, section 3.1.
  *
- * fzstd decodes the blocks but skips a frame's checksum, without which damage often yields other
- * text instead of an error. The frames are therefore delimited here, and their content is verified.
+ * fzstd decodes the blocks but ignores a frame's checksum, size and dictionary, without which damage
+ * often yields other text instead of an error. The frames are therefore delimited here, and their
+ * content is verified.
  */
 import { Buffer } from 'node:buffer';
 import { IncrementalXxh64 } from '@ds/hashring';
+import { InputError } from '@ds/internal/records';
 
 type Bytes = AsyncIterable<Uint8Array>;
 
@@ -17,9 +19,21 @@ const CHECKSUM_FLAG = 0x04;
 const DICTIONARY_ID_BYTES = [0, 1, 2, 4];
 const RLE_BLOCK = 1;
 const SKIP_BYTES = 65_536;
+/** fzstd allocates the window, and moves all of it after each block. */
+const MAX_WINDOW_BYTES = 2 ** 27;
+/** fzstd reads at most 25 extra bits of an offset correctly. */
+const MAX_OFFSET = 2 ** 26 - 4;
 
 /** The data is at fault, and not the read that supplies it. */
 export class ZstandardError extends Error {}
+
+interface FrameHeader {
+  readonly bytes: Buffer;
+  readonly hasChecksum: boolean;
+  readonly windowBytes: number;
+  /** The size of the decompressed frame, if the compressor knew it. */
+  readonly contentBytes: number | undefined;
+}
 
 export async function* unzstd(bytes: Bytes): Bytes {
   const chunks = bytes[Symbol.asyncIterator]();
@@ -39,9 +53,11 @@ export async function* unzstd(bytes: Bytes): Bytes {
 /** Decodes one block at a time, because four bytes may expand to 128 KiB. */
 async function* decodeFrame(magic: Buffer, input: Input): Bytes {
   const { Decompress } = await import('fzstd');
-  const descriptor = await input.take(1);
-  const parts = [magic, descriptor, await input.take(headerBytes(descriptor[0]!))];
-  const hash = descriptor[0]! & CHECKSUM_FLAG ? new IncrementalXxh64() : undefined;
+  const frame = await readHeader(input);
+  if (frame.windowBytes > MAX_WINDOW_BYTES) throw windowTooLarge(frame);
+  const parts = [magic, frame.bytes];
+  const hash = frame.hasChecksum ? new IncrementalXxh64() : undefined;
+  let decodedBytes = 0;
   const output: Uint8Array[] = [];
   const decoder = new Decompress((block) => void output.push(block));
   for (let isLast = false; !isLast; ) {
@@ -57,7 +73,14 @@ async function* decodeFrame(magic: Buffer, input: Input): Bytes {
     } catch (cause) {
       throw new ZstandardError((cause as Error).message, { cause });
     }
-    for (const block of output) hash?.update(block);
+    for (const block of output) {
+      hash?.update(block);
+      decodedBytes += block.length;
+    }
+    if (Math.min(decodedBytes, frame.windowBytes) > MAX_OFFSET) throw windowTooLarge(frame);
+    if (isLast && decodedBytes !== (frame.contentBytes ?? decodedBytes)) {
+      throw new ZstandardError(`a frame has ${decodedBytes} of ${frame.contentBytes} bytes`);
+    }
     if (checksum && checksum.readUInt32LE() !== Number(BigInt.asUintN(32, hash!.digest()))) {
       throw new ZstandardError('the checksum does not match');
     }
@@ -65,12 +88,44 @@ async function* decodeFrame(magic: Buffer, input: Input): Bytes {
   }
 }
 
-/** The size of the window descriptor, the dictionary id and the content size. */
-function headerBytes(descriptor: number): number {
-  const isSingleSegment = (descriptor & SINGLE_SEGMENT_FLAG) !== 0;
-  const sizeFlag = descriptor >> 6;
-  const contentSizeBytes = sizeFlag > 0 || isSingleSegment ? 2 ** sizeFlag : 0;
-  return (isSingleSegment ? 0 : 1) + DICTIONARY_ID_BYTES[descriptor & 3]! + contentSizeBytes;
+async function readHeader(input: Input): Promise<FrameHeader> {
+  const descriptor = await input.take(1);
+  const flags = descriptor[0]!;
+  const isSingleSegment = (flags & SINGLE_SEGMENT_FLAG) !== 0;
+  const sizeFlag = flags >> 6;
+  const window = await input.take(isSingleSegment ? 0 : 1);
+  const dictionary = await input.take(DICTIONARY_ID_BYTES[flags & 3]!);
+  const size = await input.take(sizeFlag > 0 || isSingleSegment ? 2 ** sizeFlag : 0);
+  if (littleEndian(dictionary) !== 0) {
+    throw new InputError(
+      `its Zstandard compression needs the dictionary ${littleEndian(dictionary)}, which is not ` +
+        'supported: compress it without one',
+    );
+  }
+  // A size of two bytes starts where that of one byte ends.
+  const contentBytes = littleEndian(size) + (size.length === 2 ? 256 : 0);
+  return {
+    bytes: Buffer.concat([descriptor, window, dictionary, size]),
+    hasChecksum: (flags & CHECKSUM_FLAG) !== 0,
+    windowBytes: isSingleSegment ? contentBytes : windowBytesOf(window[0]!),
+    contentBytes: size.length > 0 ? contentBytes : undefined,
+  };
+}
+
+/** Five bits of exponent, and three of mantissa. */
+function windowBytesOf(descriptor: number): number {
+  return 2 ** (10 + (descriptor >> 3)) * (1 + (descriptor & 7) / 8);
+}
+
+function littleEndian(bytes: Uint8Array): number {
+  return bytes.reduceRight((value, byte) => value * 256 + byte, 0);
+}
+
+function windowTooLarge({ windowBytes }: FrameHeader): InputError {
+  return new InputError(
+    `its Zstandard compression has a window of ${Math.round(windowBytes / 2 ** 20)} MiB, which is ` +
+      'not supported: compress it without --long and --ultra',
+  );
 }
 
 async function skipFrame(input: Input): Promise<void> {
