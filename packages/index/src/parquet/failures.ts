@@ -1,11 +1,20 @@
 import { ParquetError } from '@ds/internal/parquet';
 import { IndexError } from '../errors.ts';
 
+function readAs({ column }: ParquetError, type: string): string {
+  return `readAs: { ${JSON.stringify(column)}: '${type}' }`;
+}
+
+/** @param inexact the failure to read the column exactly */
+export function roundingWarning(inexact: ParquetError): string {
+  const remedy = `pass ${readAs(inexact, 'string')} for exact text, or 'number' to accept that`;
+  return `${inexact.message}, so it was rounded; ${remedy}`;
+}
+
 /** Gives a failure to read or write Parquet its code and remedy. Other errors stay unchanged. */
 export function translated(cause: unknown): unknown {
   if (!(cause instanceof ParquetError)) return cause;
-  const { problem, message, column } = cause;
-  const readAs = (type: string): string => `readAs: { ${JSON.stringify(column)}: '${type}' }`;
+  const { problem, message } = cause;
   switch (problem) {
     case 'missing-peer':
       return new IndexError('INDEX_MISSING_PEER', message, { cause });
@@ -14,11 +23,11 @@ export function translated(cause: unknown): unknown {
       return new IndexError('INDEX_TOO_LARGE', `${message}, ${remedy}`, { cause });
     }
     case 'inexact': {
-      const remedy = `pass ${readAs('string')} for exact text, or 'number' to round a decimal`;
+      const remedy = `pass ${readAs(cause, 'string')} for exact text, or 'number' to round a decimal`;
       return new IndexError('INDEX_INEXACT_VALUE', `${message}; ${remedy}`, { cause });
     }
     case 'not-text':
-      return new IndexError('INDEX_INEXACT_VALUE', `${message}; pass ${readAs('bytes')}`, {
+      return new IndexError('INDEX_INEXACT_VALUE', `${message}; pass ${readAs(cause, 'bytes')}`, {
         cause,
       });
     default:

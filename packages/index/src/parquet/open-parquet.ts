@@ -14,11 +14,11 @@ import {
   signal,
   text,
 } from '@ds/internal';
-import { type Column, ParquetReader } from '@ds/internal/parquet';
+import { type Column, ParquetError, ParquetReader, type StoredColumn } from '@ds/internal/parquet';
 import type { RowGroup } from 'hyparquet';
 import { IndexError } from '../errors.ts';
 import { checkColumn, type Filter, parseFilter, type Test } from '../filter.ts';
-import { translated } from './failures.ts';
+import { roundingWarning, translated } from './failures.ts';
 import {
   type ByteSource,
   type FileLocation,
@@ -47,6 +47,12 @@ export interface OpenParquetOptions {
    * than a number holds. Filters are not affected.
    */
   readonly readAs?: Readonly<Record<string, ReadAs>> | undefined;
+  /**
+   * Receives one message for each decimal column without `readAs` in which a value is rounded to
+   * the nearest number. If it throws, the scan fails.
+   * @default console.warn
+   */
+  readonly onProblem?: ((problem: string) => void) | undefined;
 }
 
 /** The options of {@link ParquetFile.scan} and {@link ParquetFile.rows}. */
@@ -109,16 +115,21 @@ export async function openParquet(
     compressors: recordOf(callable),
     maxRowGroupValues: integer(1),
     readAs: recordOf(oneOf('string', 'number', 'bytes')),
+    onProblem: callable,
   });
   const { compressors: decompressors, maxRowGroupValues: maxValues = MAX_ROW_GROUP_VALUES } = given;
   const opened = openSource(source);
   try {
     const reader = await ParquetReader.open(opened, { decompressors, maxValues });
-    return new Scanner(reader, opened, maxValues, new Map(Object.entries(given.readAs ?? {})));
+    return new Scanner(reader, opened, maxValues, given);
   } catch (error) {
     opened.close();
     throw translated(error);
   }
+}
+
+function warn(problem: string): void {
+  console.warn(`@ds/index: ${problem}`);
 }
 
 class Scanner implements ParquetFile {
@@ -129,6 +140,9 @@ class Scanner implements ParquetFile {
   readonly #source: OpenSource;
   readonly #maxValues: number;
   readonly #readAs: ReadonlyMap<string, ReadAs>;
+  readonly #onProblem: (problem: string) => void;
+  /** The columns whose rounding has been reported. */
+  readonly #rounded = new Set<Column>();
   readonly #byName: ReadonlyMap<string, Column>;
   readonly #status = { rowGroupsRead: 0, rowGroupsSkipped: 0 };
 
@@ -136,17 +150,18 @@ class Scanner implements ParquetFile {
     reader: ParquetReader,
     source: OpenSource,
     maxValues: number,
-    readAs: ReadonlyMap<string, ReadAs>,
+    { readAs = {}, onProblem = warn }: OpenParquetOptions,
   ) {
     this.#reader = reader;
     this.#source = source;
     this.#maxValues = maxValues;
-    this.#readAs = readAs;
+    this.#readAs = new Map(Object.entries(readAs));
+    this.#onProblem = onProblem;
     this.#byName = new Map(reader.columns.map((column) => [column.name, column]));
     this.columns = [...this.#byName.keys()];
     this.rowGroupCount = reader.rowGroups.length;
     this.rowCount = reader.rowCount;
-    for (const name of readAs.keys()) checkColumn(name, this.columns);
+    for (const name of this.#readAs.keys()) checkColumn(name, this.columns);
   }
 
   scan(options?: ScanOptions): AsyncIterable<ColumnBatch> {
@@ -242,10 +257,32 @@ class Scanner implements ParquetFile {
       const isDecoded = tested.has(name) && comparedFormatOf(column, readAs) === format;
       const values = isDecoded
         ? matching!.map((row) => compared.get(name)![row])
-        : await stored.get(name)!.decode(format, matching);
+        : await this.#decode(column, stored.get(name)!, matching);
       entries.push([name, values]);
     }
     return { rows: matching?.length ?? count, columns: Object.fromEntries(entries) };
+  }
+
+  /**
+   * Spark's default decimal has 18 digits after its point, more than a number holds. A program of
+   * release 0.4.0 expects the nearest number there, so such a column is reported, and not refused.
+   */
+  async #decode(
+    column: Column,
+    stored: StoredColumn,
+    rows: readonly number[] | undefined,
+  ): Promise<ArrayLike<unknown>> {
+    const decodeRounded = () => stored.decode(formatOf(column, 'number'), rows);
+    if (this.#rounded.has(column)) return decodeRounded();
+    try {
+      return await stored.decode(formatOf(column, this.#readAs.get(column.name)), rows);
+    } catch (error) {
+      const isInexact = error instanceof ParquetError && error.problem === 'inexact';
+      if (!isInexact || column.type?.kind !== 'decimal') throw error;
+      this.#onProblem(roundingWarning(error));
+      this.#rounded.add(column);
+      return decodeRounded();
+    }
   }
 }
 

@@ -46,13 +46,37 @@ it('a timestamp keeps its microseconds, in results and in filters', async () => 
   expect([(later as PreciseDate).epochNanoseconds, others]).toEqual([1_000n, []]);
 });
 
-it('a decimal that a number would round is refused by name, but can be filtered', async () => {
+const SPARK_DECIMAL = {
+  type: 'FIXED_LEN_BYTE_ARRAY',
+  type_length: 16,
+  converted_type: 'DECIMAL',
+  precision: 38,
+  scale: 18,
+} as const;
+
+const STRICT = {
+  onProblem(problem: string) {
+    throw new Error(problem);
+  },
+};
+
+it('a decimal that a number cannot hold is rounded, with one warning per column', async () => {
+  const third = 10n ** 18n / 3n;
+  const data = [1999n * 10n ** 16n, third, null, -third];
+  const file = fileOf([SPARK_DECIMAL], data, { rowGroupSize: 2 });
+  const problems: string[] = [];
+  const onProblem = (problem: string) => problems.push(problem);
+  expect(await valuesOf(file, {}, { onProblem })).toEqual([19.99, 1 / 3, null, -1 / 3]);
+  expect(problems).toEqual([expect.stringMatching(/'a' has 0\.3{18}, .*was rounded.*readAs/)]);
+  await expect(valuesOf(file, {}, STRICT)).rejects.toThrow(/was rounded/);
+  expect(await valuesOf(file, {}, { ...STRICT, readAs: { a: 'number' } })).toContain(1 / 3);
+  const texts = await valuesOf(file, {}, { ...STRICT, readAs: { a: 'string' } });
+  expect(texts).toContain('-0.333333333333333333');
+});
+
+it('a decimal is filtered with all its digits', async () => {
   const type = { type: 'INT64', converted_type: 'DECIMAL', precision: 18, scale: 2 } as const;
   const file = fileOf([type], [10n ** 17n + 1n, 10n ** 17n + 2n]);
-  await expect(valuesOf(file)).rejects.toMatchObject({
-    code: 'INDEX_INEXACT_VALUE',
-    message: expect.stringMatching(/'a' has 1000000000000000\.01, .*readAs/),
-  });
   const where = { a: { gt: '1000000000000000.015' } };
   expect(await valuesOf(file, where, { readAs: { a: 'string' } })).toEqual(['1000000000000000.02']);
   expect(await valuesOf(file, {}, { readAs: { a: 'number' } })).toEqual([1e15, 1e15]);
@@ -134,13 +158,16 @@ it.each<[RegExp, Uint8Array]>([
 it('a value in a row that the filter excludes causes no refusal', async () => {
   const type = { type: 'INT64', converted_type: 'DECIMAL', precision: 18, scale: 2 } as const;
   const decimals = fileOf([type], [10n ** 17n + 1n, 150n, null]);
-  expect(await valuesOf(decimals, [{ a: { lt: 2 } }, { a: null }])).toEqual([1.5, null]);
-  await expect(valuesOf(decimals, { a: { gt: 1 } })).rejects.toThrow(/cannot hold exactly/);
+  expect(await valuesOf(decimals, [{ a: { lt: 2 } }, { a: null }], STRICT)).toEqual([1.5, null]);
+  await expect(valuesOf(decimals, { a: { gt: 1 } }, STRICT)).rejects.toThrow(/cannot hold exactly/);
   const text = { type: 'BYTE_ARRAY', converted_type: 'UTF8' } as const;
   const strings = fileOf([text], ['zzz', 'good'], { codec: 'UNCOMPRESSED' });
   strings[strings.indexOf('zzz')] = 0xff;
   expect(await valuesOf(strings, { a: 'good' })).toEqual(['good']);
-  await expect(valuesOf(strings, { a: { ne: 'good' } })).rejects.toThrow(/not UTF-8/);
+  await expect(valuesOf(strings, { a: { ne: 'good' } })).rejects.toMatchObject({
+    code: 'INDEX_INEXACT_VALUE',
+    message: expect.stringMatching(/'a' holds bytes that are not UTF-8; .*readAs/),
+  });
 });
 
 it('a gzip page that fails its checksum is damaged, and one of two members is not', async () => {

@@ -173,7 +173,12 @@ sweepValidation(
         await parquet.writeParquet(target, ...writing());
         return [
           target,
-          { compressors: { GZIP: () => {} }, maxRowGroupValues: 9, readAs: { a: 'string' } },
+          {
+            compressors: { GZIP: () => {} },
+            maxRowGroupValues: 9,
+            readAs: { a: 'string' },
+            onProblem: () => {},
+          },
         ];
       }),
       methods: { scan: call(() => [{ columns: ['a'], where: { a: 1 } }]), rows: call(() => [{}]) },

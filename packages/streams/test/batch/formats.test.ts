@@ -287,7 +287,7 @@ describe('a Parquet column', () => {
     await expect(valuesOf(large)).rejects.toThrow(/9007199254740993, which a number cannot/);
   });
 
-  it('of fine timestamps or wide decimals is rounded only if its type is declared', async () => {
+  it('of fine timestamps is rounded only if its type is declared', async () => {
     const logical_type = { type: 'TIMESTAMP', isAdjustedToUTC: true, unit: 'NANOS' } as const;
     const times = (ns: bigint) => fileOf({ type: 'INT64', logical_type }, [ns]);
     expect(await valuesOf(times(1_700_000_000_123_456_000n))).toEqual([1_700_000_000_123.456]);
@@ -296,10 +296,18 @@ describe('a Parquet column', () => {
     expect(await valuesOf(fine, 'string')).toEqual(['2023-11-14T22:13:20.123000001Z']);
     expect(await valuesOf(fine, 'number')).toEqual([1_700_000_000_123]);
     expect(await valuesOf(fine, 'timestamp')).toEqual([1_700_000_000_123]);
+  });
+
+  it('of wide decimals needs no option, and a warning names one that is rounded', async () => {
     const decimal = { type: 'INT64', converted_type: 'DECIMAL', precision: 18, scale: 18 } as const;
-    const wide = fileOf(decimal, [5n * 10n ** 17n + 1n]);
-    await expect(valuesOf(wide)).rejects.toThrow(/'a' has 0\.500000000000000001, /);
-    expect(await valuesOf(wide, 'number')).toEqual([0.5]);
+    const half = 5n * 10n ** 17n;
+    expect((await read('a.parquet', fileOf(decimal, [half]))).warnings).toEqual([]);
+    const wide = fileOf(decimal, [half + 1n, half + 2n]);
+    expect(await read('a.parquet', wide)).toMatchObject({
+      rows: [{ a: 0.5 }, { a: 0.5 }],
+      warnings: [expect.stringMatching(/'a' has 0\.500000000000000001, which was rounded/)],
+    });
+    expect((await read('a.parquet', wide, { columns: { a: 'number' } })).warnings).toEqual([]);
   });
 
   it('of microseconds needs no option, and a warning names one that is rounded', async () => {

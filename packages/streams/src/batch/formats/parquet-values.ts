@@ -2,8 +2,8 @@
  * Converts Parquet's values to the JSON data of a job's rows, and to their declared types.
  *
  * Invariant: no value is rounded silently. A column declared as `'number'` or `'timestamp'` has the
- * nearest number. An undeclared one is exact or rejected, except for distant microseconds, which are
- * rounded with a warning.
+ * nearest number. An undeclared one is exact or rejected, except for distant microseconds and the
+ * long fractions of a decimal column, which are rounded with a warning.
  */
 import { decimalText } from '@ds/internal';
 import {
@@ -82,24 +82,33 @@ const QUOTED: ValueFormat = {
 
 /**
  * Microseconds are the default unit of DuckDB and Spark, and 9999-12-31 23:59:59.999999 often stands
- * for "no end". A number holds them only from the year 1692 to 2248, but a job must still run.
+ * for "no end". A number holds them only from the year 1692 to 2248, but a job must still run. So
+ * must one over Spark's default decimal, which has 18 digits after its point.
  */
-function undeclaredFormat(name: string, warn: (message: string) => void): ValueFormat {
+function undeclaredFormat(column: Column, warn: (message: string) => void): ValueFormat {
   let hasWarned = false;
+  const warnOnce = (textOf: () => string, type: string): void => {
+    if (hasWarned) return;
+    hasWarned = true;
+    warn(
+      `the column '${column.name}' has ${textOf()}, which was rounded to the nearest number: ` +
+        `declare the column as '${type}' to accept that, or as 'string' for exact text`,
+    );
+  };
   const timestamp: ValueFormat['timestamp'] = (ticks, digits) => {
     const ms = millisecondsOf(ticks, digits);
     if (ms !== undefined) return ms;
     if (digits === 9 && ticks % 1_000n !== 0n) throw inexact(isoText(ticks, digits));
-    if (!hasWarned) {
-      warn(
-        `the column '${name}' has ${isoText(ticks, digits)}, which was rounded to the nearest ` +
-          "number: declare the column as 'timestamp' to accept that, or as 'string' for exact text",
-      );
-    }
-    hasWarned = true;
+    warnOnce(() => isoText(ticks, digits), 'timestamp');
     return NEAREST.timestamp(ticks, digits);
   };
-  return { ...EXACT, timestamp };
+  const decimal: ValueFormat['decimal'] = (unscaled, scale, precision) => {
+    const nearest = NEAREST.decimal(unscaled, scale, precision);
+    const isRounded = !hasWarned && losslessDecimal(unscaled, scale) === undefined;
+    if (isRounded) warnOnce(() => decimalText(unscaled, scale), 'number');
+    return nearest;
+  };
+  return column.type?.kind === 'decimal' ? { ...EXACT, decimal } : { ...EXACT, timestamp };
 }
 
 /** How a column's values are decoded, and then converted to the declared type. */
@@ -111,7 +120,7 @@ export function conversionOf(
 ): { format: ValueFormat; convert: Convert } {
   const type = options.columns?.[name];
   if (type === undefined) {
-    return { format: undeclaredFormat(name, warn), convert: (value) => value ?? null };
+    return { format: undeclaredFormat(column, warn), convert: (value) => value ?? null };
   }
   if (type === 'string' && (column.type === undefined || column.type.kind === 'interval')) {
     return { format: QUOTED, convert: (value) => nestedText(name, value) };
