@@ -1,5 +1,6 @@
 /** The use of avsc: loading it, compiling schemas, and encoding. */
 import { Buffer } from 'node:buffer';
+import { show } from '@ds/internal';
 import type * as Avsc from 'avsc';
 import { correctingHook, type Representation, type Type } from './corrections.ts';
 import { AvroError, reasonOf } from './errors.ts';
@@ -32,10 +33,16 @@ export function encodeValue(type: Avsc.Type, header: Uint8Array, value: unknown)
     return encodeOrThrow(type, header, value);
   } catch (cause) {
     const { path, value: part } = rejectedPart(type as unknown as Type, value);
-    const problem = part === undefined ? 'it is missing, and has no default' : reasonOf(cause);
+    const problem = problemOf(part, cause);
     const message = `the value does not match its schema${path && ` at ${path}`}: ${problem}`;
     throw new AvroError('AVRO_INVALID_VALUE', message, { cause });
   }
+}
+
+function problemOf(part: unknown, cause: unknown): string {
+  if (part === undefined) return 'it is missing, and has no default';
+  // avsc formats a rejected value as JSON, which fails for a bigint or a cycle.
+  return cause instanceof TypeError ? `its type cannot hold ${show(part)}` : reasonOf(cause);
 }
 
 function encodeOrThrow(type: Avsc.Type, header: Uint8Array, value: unknown): Uint8Array {

@@ -57,7 +57,9 @@ export function correctingHook(types: typeof Avsc.Type, representation: Represen
     // `forSchema` begins by calling the hook with the same schema.
     isNested = !isNested;
     if (!isNested) return undefined;
-    let type = namingFields(schema, (it) => types.forSchema(it, options)) as unknown as Type;
+    let type = namingFields(withValidAliases(schema), (it) =>
+      types.forSchema(it, options),
+    ) as unknown as Type;
     if (representation.logicalTypes && hasAmbiguousText(type)) {
       isNested = true;
       const branches = [...type.types] as unknown as Avsc.Schema;
@@ -77,6 +79,16 @@ function extend(type: Type, methods: Partial<Type> | undefined): Type {
   return methods ? Object.create(type, Object.getOwnPropertyDescriptors(methods)) : type;
 }
 
+const FULL_NAME = /^\.?[A-Za-z_]\w*(\.[A-Za-z_]\w*)*$/;
+
+/** An alias may be any string, but avsc accepts only names. The others cannot match a writer's type. */
+function withValidAliases(schema: Avsc.Schema): Avsc.Schema {
+  const { aliases } = schema as { aliases?: readonly string[] };
+  if (!Array.isArray(aliases)) return schema;
+  const valid = aliases.filter((alias) => FULL_NAME.test(alias));
+  return { ...(schema as object), aliases: valid } as Avsc.Schema;
+}
+
 /** avsc's errors do not say which field it was compiling. It reads each field's type once, in turn. */
 function namingFields(schema: Avsc.Schema, compile: (schema: Avsc.Schema) => Avsc.Type): Avsc.Type {
   const { fields } = schema as { fields?: readonly { name: string; type: unknown }[] };
@@ -92,6 +104,7 @@ function namingFields(schema: Avsc.Schema, compile: (schema: Avsc.Schema) => Avs
   try {
     return compile({ ...(schema as object), fields: watched } as Avsc.Schema);
   } catch (cause) {
+    if (current === '') throw cause;
     const { message } = cause as Error;
     const nested = message.startsWith(FIELD) ? `.${message.slice(FIELD.length)}` : `: ${message}`;
     const text = nested.replace(/, union defaults must match the first branch.*/s, '');
@@ -154,6 +167,12 @@ function correctionsOf(type: Type): Partial<Type> | undefined {
         _read: readLong,
         _write: writeLong,
         _check: (value, flags, hook) => isLong(value) || type._check(value, flags, hook),
+        _copy(value, options) {
+          if (Number.isInteger(value) && !isLong(value)) {
+            throw new Error('JSON rounds it: the default of a long must be a safe integer');
+          }
+          return type._copy.call(this, value, options);
+        },
       };
     case 'string':
       return { _write: writeIf(isWellFormed, 'text without lone surrogates') };
@@ -214,9 +233,11 @@ function unionCorrectionsOf(type: Type): Partial<Type> {
 /** Since Avro 1.12, a union's default belongs to the first branch that it matches. */
 function defaultOf(union: Type, json: unknown, options: CopyOptions): unknown {
   const failures: unknown[] = [];
-  // avsc takes any value for a record whose fields all have defaults, so those come last.
+  // avsc takes any value for a record whose fields all have defaults, and any text for bytes, whose
+  // code points end at 255. Such branches come last.
+  const isWideText = typeof json === 'string' && /[^\0-\xff]/.test(json);
   const isLate = ({ typeName }: Type): number =>
-    Number(typeName === 'record' && !isPlainObject(json));
+    Number(typeName === 'record' ? !isPlainObject(json) : isWideText && typeName !== 'string');
   for (const branch of union.types.toSorted((a, b) => isLate(a) - isLate(b))) {
     try {
       const value = branch._copy(json, options);

@@ -64,6 +64,8 @@ it.each<[unknown[], unknown, unknown]>([
   [['int', 'double', 'null'], 1.5, { double: 1.5 }],
   [['int', 'double'], 1, { int: 1 }],
   [[record('Empty', []), 'string'], 'a', 'a'],
+  [['bytes', 'string'], 'ÿ', Buffer.of(0xff)],
+  [['bytes', 'string'], '€', '€'],
   [
     ['null', { type: 'array', items: ['int', 'null'] }],
     [null, 1],
@@ -99,6 +101,23 @@ it('the default of a long is written exactly', async () => {
   const least = Number.MIN_SAFE_INTEGER;
   const [codec] = await codecsOf(record('R', [{ name: 'n', type: 'long', default: least }]));
   expect(codec!.decode(codec!.encode({}))).toEqual({ n: least });
+  await expect(
+    codecsOf(record('R', [{ name: 'n', type: 'long', default: 2 ** 63 }])),
+  ).rejects.toThrow(/the field n: .*must be a safe integer/);
+});
+
+it('an alias need not be a valid name', async () => {
+  const fields = [{ name: 'a', type: 'int', aliases: ['my-a'] }];
+  const [before, after] = await codecsOf(
+    record('Old', fields),
+    record('New', fields, { aliases: ['my-record', 'Old'] }),
+  );
+  expect(after!.decode(before!.encode({ a: 1 }))).toEqual({ a: 1 });
+});
+
+it('an error shows a value that JSON cannot', async () => {
+  const [codec] = await codecsOf(record('R', [{ name: 'a', type: 'int' }]));
+  expect(() => codec!.encode({ a: 7n })).toThrow('at a: its type cannot hold 7n');
 });
 
 const node = record('Node', [
