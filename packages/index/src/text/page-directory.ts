@@ -16,7 +16,10 @@ import { endsBefore, listRuns } from './page-search.ts';
 
 /** Bounds the memory to about 4,000 keys (50,000 with partitions) for each of the few segments of this size. */
 const MAX_SEGMENT_BYTES = 16_000_000;
-/** Small segments are merged away soon, so loading starts only after this many lookups. */
+/**
+ * Small segments are merged away soon, and short processes end, so loading starts only after this
+ * many lookups for each partition.
+ */
 const COLD_LOOKUPS = 8;
 const KEYS_PER_LOOKUP = 16;
 /** About 1 MB per segment. */
@@ -36,10 +39,11 @@ export class PageDirectory {
   readonly #pageKeys: Uint8Array[] = [];
   /** By the ordinal of their key, oldest first. */
   readonly #cache = new Map<number, ListedPage>();
-  #lookups = 0;
+  #coldLookups: number;
   #isComplete = false;
 
-  constructor(store: Reader, keys: Keys, segment: number) {
+  constructor(store: Reader, keys: Keys, segment: number, partitions: number) {
+    this.#coldLookups = COLD_LOOKUPS * partitions;
     this.#store = store;
     this.#keys = keys;
     this.#prefix = keys.of(TEXT.page, segment);
@@ -47,7 +51,7 @@ export class PageDirectory {
 
   /** The first page that reaches `target`, or undefined if no listed page does. */
   find(target: Position): ListedPage | undefined {
-    if (!this.#isComplete && ++this.#lookups > COLD_LOOKUPS) this.#extend();
+    if (!this.#isComplete && --this.#coldLookups < 0) this.#extend();
     let low = 0;
     for (let high = this.#pageKeys.length; low < high; ) {
       const middle = (low + high) >>> 1;
@@ -91,11 +95,12 @@ export function directoriesOf(
   keys: Keys,
   { segments }: Manifest,
   former: PageDirectories,
+  partitions: number,
 ): PageDirectories {
   const directories = new Map<number, PageDirectory>();
   for (const { id, bytes, merge } of segments) {
     if (merge !== undefined || bytes > MAX_SEGMENT_BYTES) continue;
-    directories.set(id, former.get(id) ?? new PageDirectory(store, keys, id));
+    directories.set(id, former.get(id) ?? new PageDirectory(store, keys, id, partitions));
   }
   return directories;
 }

@@ -305,10 +305,11 @@ class InvertedIndex
     const { store, keys } = this;
     const manifest = readManifest(store, keys);
     const budget = new Budget('maxPostings', maxPostings);
-    const directories = directoriesOf(store, keys, manifest, this.#directories);
+    const partitions = this.#isPartitioned ? PARTITIONS : undefined;
+    const partitionCount = partitions?.length ?? 1;
+    const directories = directoriesOf(store, keys, manifest, this.#directories, partitionCount);
     this.#directories = directories;
     const snapshot = { store, keys, manifest, directories, budget };
-    const partitions = this.#isPartitioned ? PARTITIONS : undefined;
     return { manifest, dictionary: new Dictionary(snapshot, partitions) };
   }
 
