@@ -7,7 +7,7 @@ import { FuzzyWord } from './fuzzy.ts';
 import type { Phrase, QueryNode } from './query.ts';
 import { unitsOf } from './subwords.ts';
 import { BIGRAM, bytesOfTerm, FIRST_WORD } from './terms.ts';
-import { NOT_ASCII, type Tokenizer } from './words.ts';
+import { INVISIBLE, NOT_ASCII, type Tokenizer } from './words.ts';
 
 /** One occurrence of a query's word or phrase in a document. */
 export interface TextMatch {
@@ -44,7 +44,7 @@ interface Matcher {
  * A character with the marks, halfwidth voicing marks and Hangul jamo that normalize with it, and
  * with the invisible characters that may come between them.
  */
-const CLUSTER = /.(?:\p{M}|\u200d|[\uff9e\uff9f\u1160-\u11ff\u00ad\u0640\u2060])*/gsu;
+const CLUSTER = new RegExp(`.(?:[\\p{M}\uff9e\uff9f\u1160-\u11ff]|${INVISIBLE.source})*`, 'gsu');
 
 /** @param texts by field number, the items of the field */
 export function highlight(

@@ -75,6 +75,9 @@ function parsePlain(words: readonly Word[], syntax: QuerySyntax): Query {
   return { root, phrases };
 }
 
+/** `\s` matches U+FEFF, which within a word is invisible instead of a space. */
+const WORD = /(?!(?:AND|OR|NOT)(?:[\s("]|$))[^\s()"]+(?:\ufeff[^\s()"]+)*/y;
+
 class Parser {
   readonly #text: string;
   readonly #fields: readonly string[];
@@ -136,7 +139,7 @@ class Parser {
       if (star === undefined) throw this.#error('an unclosed quote', 'close it', start);
       return this.#phrase(this.#tokenizer.words(quoted), star ? 'prefix' : 'exact', field);
     }
-    const [word] = this.#take(/(?!(?:AND|OR|NOT)(?:[\s("]|$))[^\s()"]+/y) ?? [];
+    const [word] = this.#take(WORD) ?? [];
     if (word === undefined) throw this.#error('a missing word', 'add one, or quote the operator');
     return this.#word(word, field, start);
   }

@@ -44,8 +44,14 @@ const SPACED_LETTER = `(?!${UNSPACED.source})[\\p{L}\\p{N}]\\p{M}*`;
 const RUN = new RegExp(`((?:${UNSPACED_LETTER})+)|(?:${SPACED_LETTER})+`, 'gu');
 const HANGUL = /^\p{sc=Hangul}+$/u;
 
-/** Soft hyphens, joiners, variation selectors and the Arabic tatweel do not change a word. */
-const IGNORABLE = /\u00ad|\u0640|\u200d|\u2060|\p{Variation_Selector}/gu;
+/**
+ * The Arabic tatweel, and the invisible characters that Unicode's NFKC_Casefold removes, such as soft
+ * hyphens, joiners and direction marks. The zero-width space is left out: it separates words.
+ */
+export const INVISIBLE: RegExp = /\u0640|(?!\u200b)\p{Default_Ignorable_Code_Point}/u;
+/** In Persian, a zero-width non-joiner separates the parts of a word, where others type a space. */
+const PERSIAN_HALF_SPACE = /(?<=\p{scx=Arabic}\p{M}{0,8}\u200c)/u;
+const IGNORABLE = new RegExp(`(?:${INVISIBLE.source})(?!${PERSIAN_HALF_SPACE.source})`, 'gu');
 /** Non-ASCII symbols and fractions. Some decompose into letters or digits, which must not join a word. */
 export const SYMBOL: RegExp = /(?![\0-\x7f])[\p{S}¼-¾⅐-⅟↉]/gu;
 /** Accents, the vowel points of Semitic scripts, and the hamza. */

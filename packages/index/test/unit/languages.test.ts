@@ -63,6 +63,13 @@ it.each([
   ['٢٠٢٤', '2024'],
   ['שָׁלוֹם', 'שלום'],
   ['ज़रूर', 'जरूर'],
+  ['Auf\u200clage', 'Auflage'],
+  ['क्\u200cषमा', 'क्षमा'],
+  ['של\u200fום', 'שלום'],
+  ['wo\ufeffrd\u2069s', 'words'],
+  ['東\u202a京', '東京'],
+  ['کتاب\u200cها', 'کتاب ها'],
+  ['two\u200bwords', 'two words'],
 ])('%s and %s find each other', async (one, other) => {
   const totals = [(await open(one)).search(other).total, (await open(other)).search(one).total];
   expect(totals).toEqual([1, 1]);
