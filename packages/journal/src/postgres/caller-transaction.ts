@@ -2,18 +2,26 @@
  * Runs statements in a transaction that the caller has begun and will end, with `pg`, Drizzle,
  * Kysely, Knex or Prisma. Each is recognized by its methods, so none is a dependency. Their errors
  * pass through, so that the caller's own retries recognize them.
+ *
+ * The transaction may end during a call, as when another promise of a `Promise.all` rejects. `pg`
+ * and Drizzle then run the call's next statement on its own, or in the next transaction of the
+ * connection. A call therefore starts by reading the transaction's id, and writes only under it.
  */
-import { sqlstateOf } from '@ds/internal/postgres';
 import { appendAll } from './append.ts';
 import { type PostgresClient, unquoted } from './client.ts';
 import { History } from './history.ts';
 import type { PreparedRows } from './prepared-rows.ts';
 
-export interface CallerTransaction {
+interface Adapter {
   /** Returns the rows of a statement that uses `$1`, `$2` and so on once each, in order. */
   query(text: string, values: string[]): Promise<readonly object[]>;
   /** Set if the transaction is that of a `pg` client. */
   readonly client?: PostgresClient;
+}
+
+export interface CallerTransaction extends Adapter {
+  /** Its `txid_current()`, which is that of the top level also within a savepoint. */
+  readonly xid: string;
 }
 
 /** Drivers return either the rows or an object with them. */
@@ -34,27 +42,40 @@ interface Members {
   readonly rollback?: unknown;
 }
 
-const NO_ACTIVE_TRANSACTION = '25P01';
+/** The calls in progress for one transaction. */
+interface Turns {
+  readonly transaction: Promise<CallerTransaction>;
+  last: Promise<unknown>;
+}
 
-/** The end of the latest call in each transaction. */
-const latest = new WeakMap<object, Promise<unknown>>();
+const inProgress = new WeakMap<object, Turns>();
 
 /** Concurrent calls for one transaction take turns, which keeps their order. */
-export function inCallerTransaction(
+export async function inCallerTransaction(
   given: object,
   use: (transaction: CallerTransaction) => Promise<void>,
 ): Promise<void> {
-  const turn = latest.get(given) ?? Promise.resolve();
-  const used = turn.then(async () => use(await adapt(given)));
+  // The id is requested synchronously, ahead of any statement that the caller sends afterwards.
+  const turns = inProgress.get(given) ?? { transaction: identify(given), last: Promise.resolve() };
+  const used = turns.last.then(async () => use(await turns.transaction));
   // The caller receives the error.
-  latest.set(
-    given,
-    used.catch(() => {}),
-  );
-  return used;
+  const ended = used.catch(() => {});
+  turns.last = ended;
+  inProgress.set(given, turns);
+  try {
+    await used;
+  } finally {
+    if (turns.last === ended) inProgress.delete(given);
+  }
 }
 
-async function adapt(given: Members): Promise<CallerTransaction> {
+async function identify(given: object): Promise<CallerTransaction> {
+  const adapter = adapt(given);
+  const [row] = await adapter.query('SELECT txid_current()::text AS xid', []);
+  return { ...adapter, xid: (row as { xid: string }).xid };
+}
+
+function adapt(given: Members): Adapter {
   if (typeof given.$queryRawUnsafe === 'function') {
     if (given.$connect !== undefined) throw notOpen('pass the tx of prisma.$transaction');
     return { query: (text, values) => rowsOf(given.$queryRawUnsafe!(text, ...values)) };
@@ -73,21 +94,13 @@ async function adapt(given: Members): Promise<CallerTransaction> {
     if (given.rollback === undefined) throw notOpen('pass the tx of db.transaction');
     return { query: (sql, params) => rowsOf(session.prepareQuery!({ sql, params }).execute()) };
   }
-  if (typeof given.query === 'function') return adaptClient(given as PostgresClient);
+  if (typeof given.query === 'function') {
+    const client = given as PostgresClient;
+    return { client, query: (text, values) => rowsOf(client.query(text, values)) };
+  }
   throw new TypeError(
     'transaction must be a pg client in a transaction, or a transaction of Drizzle, Kysely, Knex or Prisma',
   );
-}
-
-async function adaptClient(client: PostgresClient): Promise<CallerTransaction> {
-  // A savepoint fails outside a transaction, where the statements would commit on their own.
-  await client
-    .query('SAVEPOINT journal_append; RELEASE SAVEPOINT journal_append')
-    .catch((cause) => {
-      if (sqlstateOf(cause) !== NO_ACTIVE_TRANSACTION) throw cause;
-      throw notOpen('take one client from the pool and run BEGIN first', { cause });
-    });
-  return { client, query: (text, values) => rowsOf(client.query(text, values)) };
 }
 
 /** What Kysely's `CompiledQuery.raw` returns. */
@@ -101,8 +114,15 @@ async function rowsOf(pending: Result): Promise<readonly object[]> {
   return 'rows' in result ? result.rows : result;
 }
 
-function notOpen(remedy: string, options?: ErrorOptions): TypeError {
-  return new TypeError(`the client has no open transaction; ${remedy}`, options);
+function notOpen(remedy: string): TypeError {
+  return new TypeError(`the client has no open transaction; ${remedy}`);
+}
+
+/** The error for a statement that ran outside the transaction in which its call began. */
+export function hasEnded(): TypeError {
+  return notOpen(
+    'take one client from the pool, run BEGIN first, and await the call before the transaction ends',
+  );
 }
 
 /**
@@ -110,7 +130,7 @@ function notOpen(remedy: string, options?: ErrorOptions): TypeError {
  * transaction ends, or until the server ends the session for being idle.
  */
 export async function appendWithoutOutbox(
-  { client }: CallerTransaction,
+  { client, xid }: CallerTransaction,
   schema: string,
   history: History,
   writes: readonly PreparedRows[],
@@ -120,6 +140,9 @@ export async function appendWithoutOutbox(
       `this transaction requires the table ${schema}.ds_outbox, which is missing or not granted to this role; run \`ds-journal migrate URL --schema ${unquoted(schema)}\` as its owner`,
     );
   }
+  // If the transaction ends later, the values that the append has staged end with it.
+  const [current] = (await client.query('SELECT txid_current()::text AS xid')).rows;
+  if ((current as { xid: string }).xid !== xid) throw hasEnded();
   // The transaction sees its own earlier appends, which the handle must not take for committed.
   const uncommitted = new History(() => {});
   uncommitted.seen = history.seen;

@@ -25,7 +25,7 @@ import type {
   Retention,
   StreamWrite,
 } from '../journal.ts';
-import { Pages } from '../pages.ts';
+import { type NextPage, Pages } from '../pages.ts';
 import {
   checkAppendOptions,
   checkCheckpointUpdate,
@@ -55,9 +55,10 @@ import { GroupCommit } from './group-commit.ts';
 import { History } from './history.ts';
 import { Notifications } from './notifications.ts';
 import { fitsOutbox, Outbox } from './outbox.ts';
+import { peekPages } from './peek-reader.ts';
 import { type PoolSemaphore, semaphoreOf } from './pool-semaphore.ts';
 import { type PreparedRows, prepareRows } from './prepared-rows.ts';
-import { PageReader } from './reader.ts';
+import { PageReader, type Source } from './reader.ts';
 import { stateRow, streamRow } from './row-versions.ts';
 import { readSnapshot, type SnapshotSource } from './snapshot.ts';
 import { StreamWatcher } from './stream-watcher.ts';
@@ -226,26 +227,21 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
 
   read(options?: ReadOptions): AsyncIterable<readonly JournalRecord[]> {
     const checked = checkReadOptions(options);
-    this.#checkOpen();
-    const source = {
-      ...this.#source,
-      notifications: this.#notifications,
-      streams: this.#streams,
-      outbox: this.#outbox,
-    };
-    return {
-      [Symbol.asyncIterator]: () => {
-        const reading = new PageReader(source, checked);
-        const pages = new Pages(
-          (ending) => reading.next(ending),
-          checked.signal,
-          (ended) => this.#readers.delete(ended),
-        );
-        if (this.#closed) pages.end(closed());
-        else this.#readers.add(pages);
-        return pages;
-      },
-    };
+    return this.#pages(checked.signal, (source) => {
+      const reader = new PageReader(source, checked);
+      return (ending) => reader.next(ending);
+    });
+  }
+
+  /** Reads a stream and its outbox without writing. `@ds/broker` finds this method by its name. */
+  peek(stream: string, after: number | undefined): AsyncIterable<readonly JournalRecord[]> {
+    return this.#pages(undefined, (source) => {
+      let pages: ReturnType<typeof peekPages> | undefined;
+      return async (ending) => {
+        pages ??= peekPages(source, stream, after, ending);
+        return (await pages.next()).value;
+      };
+    });
   }
 
   async head(stream: string): Promise<number> {
@@ -253,7 +249,7 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
     this.#checkOpen();
     const version = streamRow(this.#schema, '(SELECT $1::text)', 'version');
     if (!this.#outbox.feeds(stream)) return this.#number(version, stream);
-    const pending = this.#outbox.hasRows('$1');
+    const pending = this.#outbox.needsRelay('$1');
     const head = await this.#number(`CASE WHEN ${pending} THEN -1 ELSE (${version}) END`, stream);
     if (head >= 0) return head;
     await this.#outbox.relay(stream);
@@ -352,6 +348,28 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
       else written.committed();
       return appended;
     });
+  }
+
+  /** @param start begins one iteration, which ends when the journal closes */
+  #pages(
+    signal: AbortSignal | undefined,
+    start: (source: Source) => NextPage,
+  ): AsyncIterable<readonly JournalRecord[]> {
+    this.#checkOpen();
+    const source = {
+      ...this.#source,
+      notifications: this.#notifications,
+      streams: this.#streams,
+      outbox: this.#outbox,
+    };
+    return {
+      [Symbol.asyncIterator]: () => {
+        const pages = new Pages(start(source), signal, (ended) => this.#readers.delete(ended));
+        if (this.#closed) pages.end(closed());
+        else this.#readers.add(pages);
+        return pages;
+      },
+    };
   }
 
   /** Returns the result of a subquery, or 0 if it has no row. */

@@ -9,19 +9,21 @@
  * stream and every append to it relays first, so it follows the transactions that committed before
  * it began. Only streams of the category `ds-inbox` take part, so that no other pays for the check.
  *
- * Readers of release 0.4.0 do not relay. The process that inserted a row therefore also relays it,
- * once its transaction has ended.
+ * The caller's transaction sends no notification. One that does cannot be prepared, and commits
+ * under a lock of the whole server (`PreCommit_Notify` in PostgreSQL's async.c), which every append
+ * needs too. Instead, the process that inserted a row polls for the end of the transaction and
+ * relays it, which wakes the live readers, including those of release 0.4.0. If that process has
+ * died, the readers' own polls find the row.
  */
 import { systemClock, type Timer } from '@ds/clock';
-import { runPolling } from '@ds/internal';
+import { backoffMs, runPolling } from '@ds/internal';
 import { integers } from '@ds/internal/postgres';
 import type { NewRecord, StreamWrite } from '../journal.ts';
 import { appendAll } from './append.ts';
-import type { CallerTransaction } from './caller-transaction.ts';
-import { query, RolledBack, transact, unquoted } from './client.ts';
+import { type CallerTransaction, hasEnded } from './caller-transaction.ts';
+import { query, RolledBack, transact } from './client.ts';
 import type { Database } from './connection.ts';
 import type { History } from './history.ts';
-import { payloadFor } from './notifications.ts';
 import { prepareRows } from './prepared-rows.ts';
 import { inspectTables } from './tables.ts';
 
@@ -29,7 +31,11 @@ const PREFIX = 'ds-inbox/';
 /** The limits of one relay transaction. A larger row is relayed on its own. */
 const MAX_ROWS = 1_000;
 const MAX_BYTES = 8 * 2 ** 20;
-const POLL_MS = 200;
+/** The interval doubles from the last insert on, since most transactions commit soon after it. */
+const MIN_POLL_MS = 5;
+const MAX_POLL_MS = 200;
+/** After this many failed polls in a row, the rows are left to the readers. */
+const MAX_POLL_FAILURES = 10;
 /** How often a journal without the table checks whether a migration has added it. */
 const RECHECK_MS = 10_000;
 
@@ -45,6 +51,10 @@ export function fitsOutbox({ stream, expectedVersion, records }: StreamWrite): b
   return stream.startsWith(PREFIX) && expectedVersion === undefined && isJson;
 }
 
+function recordsOf(rows: readonly { readonly records: string }[]): NewRecord[] {
+  return rows.flatMap((row) => JSON.parse(row.records) as NewRecord[]);
+}
+
 export class Outbox {
   readonly #database: Database;
   readonly #schema: string;
@@ -55,6 +65,8 @@ export class Outbox {
   readonly #open = new Map<number, Set<string>>();
   #timer: Timer | undefined;
   #polling: Promise<void> | undefined;
+  #pollsSinceInsert = 0;
+  #pollFailures = 0;
   #isClosed = false;
 
   constructor(database: Database, schema: string, history: History, isAvailable: boolean) {
@@ -81,22 +93,47 @@ export class Outbox {
     return this.#isAvailable;
   }
 
-  /** A condition: the stream in the expression `stream` has rows, and this session may relay. */
+  /** A condition: the stream in the expression `stream` has rows. */
   hasRows(stream: string): string {
-    return `(current_setting('transaction_read_only') = 'off'
-      AND EXISTS (SELECT FROM ${this.#schema}.ds_outbox o WHERE o.stream = ${stream}))`;
+    return `EXISTS (SELECT FROM ${this.#schema}.ds_outbox o WHERE o.stream = ${stream})`;
   }
 
-  /** Step 1. The notification wakes the stream's live readers when the transaction commits. */
+  /** A condition: it has rows, and this session may relay them. */
+  needsRelay(stream: string): string {
+    return `(current_setting('transaction_read_only') = 'off' AND ${this.hasRows(stream)})`;
+  }
+
+  /** Reads the rows after an id. `lastId` is undefined if there are none. */
+  async readBatch(
+    stream: string,
+    afterId: string,
+  ): Promise<{ readonly records: NewRecord[]; readonly lastId: string | undefined }> {
+    const rows = await query<{ last_id: string; records: string }>(
+      this.#database,
+      `SELECT id::text AS last_id, records FROM (
+         SELECT id, records, sum(octet_length(records)) OVER (ORDER BY id) - octet_length(records) AS before
+         FROM ${this.#schema}.ds_outbox WHERE stream = $1 AND id > $2 ORDER BY id LIMIT ${MAX_ROWS}
+       ) l WHERE before < ${MAX_BYTES} ORDER BY id`,
+      [stream, afterId],
+    );
+    return { records: recordsOf(rows), lastId: rows.at(-1)?.last_id };
+  }
+
+  /** Step 1. */
   async insert(transaction: CallerTransaction, { stream, records }: StreamWrite): Promise<void> {
     const [inserted] = await transaction.query(
       `INSERT INTO ${this.#schema}.ds_outbox (stream, records) SELECT $1::text, $2::text
-       FROM pg_notify('${unquoted(this.#schema)}', '${payloadFor([stream])}')
-       RETURNING txid_current()::text AS xid`,
-      [stream, JSON.stringify(records)],
+       WHERE txid_current()::text = $3::text RETURNING stream`,
+      [stream, JSON.stringify(records), transaction.xid],
     );
-    const xid = Number((inserted as { xid: string }).xid);
+    if (inserted === undefined) throw hasEnded();
+    const xid = Number(transaction.xid);
     this.#open.set(xid, (this.#open.get(xid) ?? new Set<string>()).add(stream));
+    if (this.#pollsSinceInsert > 0) {
+      this.#timer?.cancel();
+      this.#timer = undefined;
+    }
+    this.#pollsSinceInsert = 0;
     this.#schedulePoll();
   }
 
@@ -106,7 +143,7 @@ export class Outbox {
     if (fed.length === 0) return;
     const pending = await query<{ stream: string }>(
       this.#database,
-      `SELECT stream FROM unnest($1::text[]) AS w (stream) WHERE ${this.hasRows('w.stream')}`,
+      `SELECT stream FROM unnest($1::text[]) AS w (stream) WHERE ${this.needsRelay('w.stream')}`,
       [fed],
     );
     for (const { stream } of pending) await this.relay(stream);
@@ -147,7 +184,7 @@ export class Outbox {
       );
       const rows = result.rows as readonly Taken[];
       if (rows.length === 0) throw new RolledBack(undefined);
-      const records = rows.flatMap((row) => JSON.parse(row.records) as NewRecord[]);
+      const records = recordsOf(rows);
       const written = await appendAll(client, schema, this.#history, [
         [prepareRows({ stream, records })],
       ]);
@@ -159,10 +196,13 @@ export class Outbox {
   }
 
   #schedulePoll(): void {
-    if (this.#isClosed || this.#open.size === 0) return;
-    this.#timer ??= systemClock.setTimer(POLL_MS, () => {
+    if (this.#isClosed || this.#open.size === 0 || this.#polling) return;
+    const delayMs = backoffMs(this.#pollsSinceInsert, MIN_POLL_MS, MAX_POLL_MS);
+    this.#timer ??= systemClock.setTimer(delayMs, () => {
+      this.#timer = undefined;
+      this.#pollsSinceInsert += 1;
       this.#polling = runPolling(() => this.#poll()).then(() => {
-        this.#timer = undefined;
+        this.#polling = undefined;
         this.#schedulePoll();
       });
     });
@@ -177,9 +217,11 @@ export class Outbox {
       );
       await this.relayPending(ended.flatMap(({ xid }) => [...this.#open.get(Number(xid))!]));
       for (const { xid } of ended) this.#open.delete(Number(xid));
+      this.#pollFailures = 0;
     } catch {
       // The failure has been published. The rows are durable, and the next read relays them.
-      this.#open.clear();
+      this.#pollFailures += 1;
+      if (this.#pollFailures >= MAX_POLL_FAILURES) this.#open.clear();
     }
   }
 }

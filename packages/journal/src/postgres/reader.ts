@@ -41,6 +41,9 @@ export interface Source extends SnapshotSource {
 }
 
 export class PageReader {
+  /** Set by a peek that has met rows of its stream in the outbox. */
+  hasUnrelayed = false;
+  readonly #mode: 'relay' | 'peek';
   readonly #source: Source;
   readonly #options: ReadOptions;
   /** The column that the cursor refers to. */
@@ -57,7 +60,8 @@ export class PageReader {
   #first: string | null | undefined;
   #hasStarted = false;
 
-  constructor(source: Source, options: ReadOptions) {
+  constructor(source: Source, options: ReadOptions, mode: 'relay' | 'peek' = 'relay') {
+    this.#mode = mode;
     this.#source = source;
     this.#options = options;
     this.#number = options.stream === undefined ? 'position' : 'version';
@@ -91,10 +95,11 @@ export class PageReader {
     const number = this.#number;
     if (sinceMs !== undefined) this.#after ??= await this.#beginAt(sinceMs);
     const order = `ORDER BY ${number} ${reverse ? 'DESC' : 'ASC'}`;
-    const mustRelay = !hasRelayed && this.#until === undefined && outbox.feeds(stream);
+    const checksOutbox = !hasRelayed && this.#until === undefined && outbox.feeds(stream);
+    const isPending = this.#mode === 'peek' ? outbox.hasRows('$1') : outbox.needsRelay('$1');
     const { rows, found } = await readSnapshot<Row>(this.#source, {
       text: (observed) => `SELECT s.position AS end,
-         ${mustRelay ? `${outbox.hasRows('$1')}::int AS pending,` : ''}
+         ${checksOutbox ? `${isPending}::int AS pending,` : ''}
          CASE WHEN $2::text IS NULL THEN s.removed ELSE c.removed END AS gone,
          CASE WHEN $2::text IS NULL THEN s.forgotten ELSE c.forgotten END AS forgotten,
          t.first::text, t.version AS length, t.position AS last, t.removed,
@@ -121,7 +126,8 @@ export class PageReader {
       signal,
     });
     const end = rows[0]!;
-    if (Number(end.pending) === 1) {
+    if (Number(end.pending) === 1 && this.#mode === 'peek') this.hasUnrelayed = true;
+    else if (Number(end.pending) === 1) {
       await outbox.relay(stream!);
       return this.#page(signal, true);
     }

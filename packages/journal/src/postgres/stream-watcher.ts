@@ -98,7 +98,7 @@ export class StreamWatcher {
            WITH ORDINALITY AS seen (stream, first, version, place)
          LEFT JOIN LATERAL ${streamRow(this.#schema, 'seen.stream')} t ON true
          WHERE t.first IS DISTINCT FROM seen.first OR coalesce(t.version, 0) <> seen.version
-           ${isFed ? `OR ${this.#outbox.hasRows('seen.stream')}` : ''}`,
+           ${isFed ? `OR ${this.#outbox.needsRelay('seen.stream')}` : ''}`,
         [column('stream'), column('first'), column('version')],
       );
       return rows.map(({ place }) => waiters[Number(place) - 1]!);
