@@ -3,7 +3,7 @@ import { BrokerError } from '../errors.ts';
 import { codeOf } from '../session.ts';
 import { BATCH_SIZE, type Decision, type Policy } from './decision.ts';
 import type { Excerpt } from './excerpt.ts';
-import { missingRecord, type QueueLog } from './log.ts';
+import { missingRecord, type QueueLog, UNRELAYED } from './log.ts';
 import { deduplicationTerms } from './log-index.ts';
 import { readSubmissions, type Submission, sizeOf } from './records.ts';
 
@@ -20,6 +20,8 @@ export class Admission {
   readonly #policy: Policy;
   readonly #excerpt: Excerpt;
   readonly #onYield: () => void;
+  /** Whether the preview has jobs that the cursor does not cover. */
+  #hasUnrelayed = false;
 
   /** @param onYield called when another process has asked for a turn */
   constructor(log: QueueLog, policy: Policy, excerpt: Excerpt, onYield: () => void) {
@@ -44,10 +46,21 @@ export class Admission {
     }
   }
 
-  async drain(admit: Admit): Promise<void> {
+  /** Continues a preview of the inbox, and writes nothing. */
+  async preview(admit: Admit): Promise<void> {
+    if (this.#hasUnrelayed) await this.#log.endPreview();
+    this.#hasUnrelayed = false;
+    await this.#drain(admit, true);
+  }
+
+  drain(admit: Admit): Promise<void> {
+    return this.#drain(admit, false);
+  }
+
+  async #drain(admit: Admit, isPreview: boolean): Promise<void> {
     for (let isSkipping = false; ; ) {
       try {
-        return await this.#drainFrom(isSkipping ? undefined : this.cursor, admit);
+        return await this.#drainFrom(isSkipping ? undefined : this.cursor, admit, isPreview);
       } catch (error) {
         if (codeOf(error) !== 'JOURNAL_REMOVED') throw error;
         // Normally another process has admitted and trimmed those records.
@@ -73,7 +86,7 @@ export class Admission {
     return (await log.head(log.inbox)) > version;
   }
 
-  async #drainFrom(after: number | undefined, admit: Admit): Promise<void> {
+  async #drainFrom(after: number | undefined, admit: Admit, isPreview: boolean): Promise<void> {
     const log = this.#log;
     let jobs: Submission[] = [];
     let size = 0;
@@ -90,7 +103,7 @@ export class Admission {
       size = 0;
     };
     if (after === undefined) log.backlog.scanned = 0;
-    for await (const page of log.read(log.inbox, after)) {
+    for await (const page of isPreview ? log.peekInbox(after) : log.read(log.inbox, after)) {
       for (const record of page) {
         if (record.type === 'yield' && !record.id?.startsWith(log.instance)) this.#onYield();
         const submissions = readSubmissions(record);
@@ -98,7 +111,8 @@ export class Admission {
         if (size > 0 && size + added > BATCH_SIZE) await flush();
         jobs.push(...submissions);
         size += added;
-        version = record.version;
+        if (record.version === UNRELAYED) this.#hasUnrelayed = true;
+        else version = record.version;
       }
     }
     if (jobs.length > 0 || after === undefined) await flush();

@@ -73,7 +73,7 @@ export class Committer {
   /** Answers reads without writing: the jobs in the inbox are admitted in this process only. */
   async read(batch: readonly Call[]): Promise<void> {
     const { log, policy, admission } = this.#parts;
-    await admission.drain(async (fill) => {
+    await admission.preview(async (fill) => {
       const now = log.now();
       const decision = new Decision(log.backlog, policy, now);
       fill(decision);

@@ -68,7 +68,7 @@ export async function isDeleted(log: QueueLog): Promise<boolean> {
   const changes = last?.data as Partial<Changes> | null | undefined;
   if (!changes?.isDeletion) return false;
   try {
-    for await (const page of log.read(log.inbox, changes.counters?.admitted)) {
+    for await (const page of log.peekInbox(changes.counters?.admitted)) {
       if (page.some(({ type }) => type !== 'yield')) return false;
     }
     return true;

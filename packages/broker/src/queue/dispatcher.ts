@@ -271,20 +271,25 @@ export class Dispatcher implements WorkerHost {
   }
 
   async #serveFromBacklog(batch: Call[]): Promise<void> {
-    const { isWorking } = this.pool;
-    if (isWorking) return this.#commit(batch).catch((error) => this.#readDespite(error, batch));
     // Skipping removed jobs is recorded for all processes, and so is a write.
-    if (this.policy.whenRemoved === 'skip' || batch.some(({ operation }) => !operation.isRead)) {
-      return this.#commit(batch);
-    }
+    const writes =
+      this.pool.isWorking ||
+      this.policy.whenRemoved === 'skip' ||
+      batch.some(({ operation }) => !operation.isRead);
+    if (writes) return this.#commit(batch).catch((error) => this.#readDespite(error, batch));
     await this.#admission.catchUp();
     await this.#committer.read(batch);
   }
 
   /** A journal that rejects appends, for example on a full disk, may still answer the reads. */
-  async #readDespite(error: unknown, batch: readonly Call[]): Promise<never> {
+  async #readDespite(error: unknown, batch: Call[]): Promise<never> {
     const reads = batch.filter(({ operation }) => operation.isRead);
     if (reads.length > 0 && REJECTED_APPEND.test(String(codeOf(error)))) {
+      // The append may have taken effect, so only the reads may be repeated on the whole backlog.
+      for (const call of batch.splice(0)) {
+        if (call.operation.isRead) batch.push(call);
+        else call.reject(error);
+      }
       await this.#admission.catchUp();
       await this.#committer.read(reads);
     }

@@ -34,6 +34,7 @@ export interface QueuePorts {
   readonly journal: Pick<Journal<never>, 'append' | 'read' | 'head' | 'retain'> & {
     readonly lockStream?: LockStream;
     findVersion?(stream: string, id: string): Promise<number>;
+    peek?(stream: string, after: number | undefined): AsyncIterable<readonly JournalRecord[]>;
   };
   readonly store: KeyValueStore;
   /** The heap cache in front of `store`. */
@@ -49,6 +50,9 @@ const KEPT_RECORDS = 128;
 /** One attempt can write two records in a row: it admits the inbox, and then serves. */
 const MONOPOLY_RECORDS = 4;
 const MAX_UNCERTAIN = 16;
+
+/** The version of a record that is still in the outbox of the PostgreSQL journal. */
+export const UNRELAYED = 0;
 
 /** The error for a stream with a gap, which neither trimming nor retention leaves. */
 export function missingRecord(stream: string, after: number, cause?: unknown): BrokerError {
@@ -277,10 +281,29 @@ export class QueueLog {
   }
 
   /** Reads consecutive records. */
-  async *read(stream: string, after: number | undefined): AsyncIterable<readonly JournalRecord[]> {
+  read(stream: string, after: number | undefined): AsyncIterable<readonly JournalRecord[]> {
+    return this.#consecutive(stream, after, this.pages({ stream, after }));
+  }
+
+  /**
+   * Reads the inbox without writing. On PostgreSQL, `read` would move the records of committed
+   * transactions there from the outbox. Here they follow the others, with the version `UNRELAYED`.
+   */
+  peekInbox(after: number | undefined): AsyncIterable<readonly JournalRecord[]> {
+    const { journal } = this.#ports;
+    const source = 'peek' in journal ? journal.peek?.(this.inbox, after) : undefined;
+    return this.#consecutive(this.inbox, after, this.pages({ stream: this.inbox, after }, source));
+  }
+
+  async *#consecutive(
+    stream: string,
+    after: number | undefined,
+    pages: AsyncIterable<readonly JournalRecord[]>,
+  ): AsyncIterable<readonly JournalRecord[]> {
     let last = after;
-    for await (const page of this.pages({ stream, after })) {
+    for await (const page of pages) {
       for (const { version } of page) {
+        if (version === UNRELAYED) continue;
         if (last !== undefined && version !== last + 1) throw missingRecord(stream, last);
         last = version;
       }
@@ -299,8 +322,11 @@ export class QueueLog {
   }
 
   /** Reads with a timeout for each page. */
-  async *pages(options: ReadOptions): AsyncIterable<readonly JournalRecord[]> {
-    const pages = this.#ports.journal.read(options)[Symbol.asyncIterator]();
+  async *pages(
+    options: ReadOptions,
+    source?: AsyncIterable<readonly JournalRecord[]>,
+  ): AsyncIterable<readonly JournalRecord[]> {
+    const pages = (source ?? this.#ports.journal.read(options))[Symbol.asyncIterator]();
     let after = options.after ?? 0;
     try {
       for (;;) {

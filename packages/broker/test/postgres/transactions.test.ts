@@ -63,7 +63,8 @@ describeWithPostgres("a job in the caller's transaction", () => {
       await second.query('COMMIT');
       expect(await waiting(queue)).toEqual(['outside 1', 'outside 2', 'second']);
       await first.query('COMMIT');
-      expect(await waiting(queue)).toEqual(['outside 1', 'outside 2', 'second', 'first']);
+      // The transactions overlap, so their jobs may be in either order.
+      expect((await waiting(queue)).slice(2).sort()).toEqual(['first', 'second']);
     },
   );
 
@@ -107,20 +108,75 @@ describeWithPostgres("a job in the caller's transaction", () => {
     const all = Array.from({ length: 1_100 }, (_, data) => data);
     await Promise.all(all.map((data) => producer.queue.add(data, { transaction })));
     await transaction.query('COMMIT');
+    const relays = readers.map(({ broker }) => broker.journal.head('ds-inbox/many'));
     for (const seen of await Promise.all(readers.map(({ queue }) => waiting(queue)))) {
       expect(seen).toEqual(all);
     }
+    expect(await Promise.all(relays)).toEqual([1_100, 1_100, 1_100]);
+    expect(await waiting(producer.queue)).toEqual(all);
   });
 
   it('survives a relay that fails after it has taken the row', async () => {
-    const { queue } = await open('q', { schema: 'failing' });
+    const { broker, queue } = await open('q', { schema: 'failing' });
     await pool.query('ALTER TABLE failing.records ADD CONSTRAINT never CHECK (false) NOT VALID');
     const transaction = await begin();
     await queue.add('kept', { transaction });
     await transaction.query('COMMIT');
-    await expect(queue.counts()).rejects.toMatchObject({ code: 'JOURNAL_REFUSED' });
+    const head = () => broker.journal.head('ds-inbox/q');
+    await expect(head()).rejects.toMatchObject({ code: 'JOURNAL_REFUSED' });
     await pool.query('ALTER TABLE failing.records DROP CONSTRAINT never');
-    await vi.waitFor(async () => expect(await waiting(queue)).toEqual(['kept']), PATIENT);
+    expect(await head()).toBe(1);
+    expect(await waiting(queue)).toEqual(['kept']);
+  });
+
+  it('is visible to every reader while the disk is full, and then runs once', async () => {
+    const { queue } = await open('q', { schema: 'full' });
+    await queue.add('stored');
+    await pool.query(`CREATE FUNCTION "full".fail() RETURNS trigger LANGUAGE plpgsql
+        AS 'BEGIN RAISE disk_full; END';
+      CREATE TRIGGER fail BEFORE INSERT ON "full".records EXECUTE FUNCTION "full".fail()`);
+    const transaction = await begin();
+    const id = await queue.add('pending', { transaction });
+    await transaction.query('COMMIT');
+    const options = '-c default_transaction_read_only=on';
+    const readOnly = new pg.Pool({ ...connection, options });
+    onTestFinished(() => readOnly.end());
+    const working = (await open('q', { schema: 'full' })).queue;
+    const seen: unknown[] = [];
+    working.work(({ data }) => seen.push(data), { onError() {} });
+    const readers = [queue, working, (await open('q', { schema: 'full', pool: readOnly })).queue];
+    for (const reader of readers) {
+      expect(await reader.counts()).toMatchObject({ waiting: 2 });
+      expect(await waiting(reader)).toEqual(['stored', 'pending']);
+      expect(await reader.get(id)).toMatchObject({ state: 'waiting' });
+    }
+    const [write, read] = await Promise.allSettled([queue.pause(), queue.counts()]);
+    expect(write).toMatchObject({ reason: { code: 'JOURNAL_FAILED' } });
+    expect(read).toMatchObject({ value: { waiting: 2 } });
+    await pool.query('DROP TRIGGER fail ON "full".records');
+    await queue.waitFor(id);
+    expect(seen).toEqual(['stored', 'pending']);
+    for (const reader of readers) expect(await reader.counts()).toMatchObject({ completed: 2 });
+  });
+
+  it('can be prepared, since it takes no lock for a notification', async () => {
+    const { queue } = await open('prepared');
+    const transaction = await begin();
+    await queue.add('job', { transaction });
+    // The server checks for notifications before it finds that the feature is switched off.
+    await expect(transaction.query("PREPARE TRANSACTION 'p'")).rejects.toMatchObject({
+      code: '55000',
+    });
+  });
+
+  it('is relayed by its producer, for readers that do not', async () => {
+    const { queue } = await open('relayed');
+    const transaction = await begin();
+    await transaction.query('SAVEPOINT nested');
+    await queue.add('job', { transaction });
+    await transaction.query('COMMIT');
+    const stored = "SELECT FROM journal.records WHERE stream = 'ds-inbox/relayed'";
+    await vi.waitFor(async () => expect((await pool.query(stored)).rowCount).toBe(1), PATIENT);
   });
 
   it('works before a migration, and needs no new grant after it', async () => {
@@ -183,5 +239,28 @@ describeWithPostgres("a job in the caller's transaction", () => {
       expect(await waiting(queue)).toEqual([]);
     });
     expect(await waiting(queue)).toEqual(["what? $1 '", 2]);
+  });
+
+  it.each(['ROLLBACK', 'ROLLBACK; BEGIN'])('is not added after an early %s', async (end) => {
+    const { queue } = await open(`early ${end.length}`);
+    const transaction = await begin();
+    const adds = Promise.allSettled([1, 2].map((data) => queue.add(data, { transaction })));
+    await transaction.query(end);
+    for (const add of await adds) expect(add).toMatchObject({ reason: expect.any(TypeError) });
+    await transaction.query('COMMIT');
+    expect(await waiting(queue)).toEqual([]);
+  });
+
+  it.each(['Drizzle', 'Kysely', 'Knex'])('is not added after %s has rolled back', async (name) => {
+    const { queue } = await open(`early ${name}`);
+    const [, transact] = libraries[name]!();
+    let adds: Promise<unknown> | undefined;
+    const undone = transact(async (transaction) => {
+      adds = Promise.allSettled([1, 2, 3].map((data) => queue.add(data, { transaction })));
+      throw new Error('roll back');
+    });
+    await expect(undone).rejects.toThrow('roll back');
+    await adds;
+    expect(await waiting(queue)).toEqual([]);
   });
 });
