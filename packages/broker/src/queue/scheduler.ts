@@ -20,6 +20,17 @@ const CALIBRATION_MS = 600_000;
 const MAX_FIRINGS = 32;
 
 /**
+ * Ends a step such as '1/1' in the day of the week at 7, which is Sunday, as the `cron-parser`
+ * package of BullMQ and pg-boss does. `croner` would end it at Saturday.
+ */
+function withWeekdayEnds(cron: string): string {
+  const fields = cron.trim().split(/\s+/);
+  const weekdayAt = fields.length === 5 ? 4 : 5;
+  const withEnds = (field: string): string => field.replace(/(^\+?|,)(\w+)\//g, '$1$2-7/');
+  return fields.map((field, at) => (at === weekdayAt ? withEnds(field) : field)).join(' ');
+}
+
+/**
  * @param originMs an occurrence, or the creation time, from which intervals are counted
  * @throws any error of the parser, for an invalid expression or time zone
  */
@@ -32,7 +43,7 @@ export function occurrences(
   }
   // By default, a list such as '30 2,14 * * *' would skip or repeat a run when clocks change.
   // `sloppyRanges` accepts a start without an end, as in '0/15'.
-  const parsed = new Cron(cron, {
+  const parsed = new Cron(withWeekdayEnds(cron), {
     timezone: timeZone,
     fixedTimeRule: 'no-wildcard',
     sloppyRanges: true,
