@@ -14,6 +14,7 @@ import {
   isFinished,
   isKeyedAndDelayed,
   type JobState,
+  priorityRank,
   type StoredJob,
   type Submission,
   sizeOf,
@@ -97,6 +98,8 @@ export class Backlog {
   /** Ranked by negated priority. */
   readonly ready: SpillSet;
   readonly suspects: SpillSet;
+  readonly blockedByPriority: SpillSet;
+  /** The jobs of `blockedByPriority`, ranked by the group of their key. */
   readonly blocked: SpillSet;
   /** Ranked by the wall-clock time of delivery, of the next occurrence, and of removal. */
   readonly delayed: SpillSet;
@@ -140,6 +143,7 @@ export class Backlog {
     this.dead = new SpillSet(area, 'd');
     this.copies = new SpillSet(area, 'c');
     this.blocked = new SpillSet(area, 'b');
+    this.blockedByPriority = new SpillSet(area, 'w');
     this.suspects = new SpillSet(area, 's');
     this.scheduled = new SpillSet(area, 'p');
     this.completed = new SpillSet(area, 'f');
@@ -216,8 +220,9 @@ export class Backlog {
   /** Changes to unknown jobs are skipped: their copy was trimmed, and a later record has the rest. */
   apply(version: number, changes: Changes, now: Instant): void {
     if (this.#changed) {
-      for (const sequence of changes.remove) this.#changed.set(sequence, null);
       for (const [sequence, state] of changes.update) this.#changed.set(sequence, state);
+      // Last, since a record of an earlier release may both update and remove a job.
+      for (const sequence of changes.remove) this.#changed.set(sequence, null);
     }
     for (const sequence of changes.remove) this.#remove(sequence, now);
     for (const [sequence, state] of changes.update) this.#update(sequence, state, now);
@@ -368,6 +373,7 @@ export class Backlog {
     } else if (jobs && jobs.oldest !== sequence) {
       if (isKeyedAndDelayed(job)) this.blockedWithDelay += 1;
       this.#enter(entry, 'blocked', jobs.group);
+      this.blockedByPriority.add(priorityRank(job), sequence);
     } else if (state.lease) {
       const { at, ms } = state.lease;
       const leftMs = this.isReplaying ? Math.min(ms, at + ms + MAX_SKEW_MS - now.wallMs) : ms;
@@ -375,7 +381,7 @@ export class Backlog {
     } else if (dueAt !== undefined && dueAt > now.wallMs) {
       this.#enter(entry, 'delayed', dueAt);
     } else {
-      this.#enter(entry, state.isSuspect ? 'suspects' : 'ready', 0 - (job.priority ?? 0));
+      this.#enter(entry, state.isSuspect ? 'suspects' : 'ready', priorityRank(job));
     }
   }
 
@@ -387,6 +393,7 @@ export class Backlog {
 
   #unplace({ place, rank, sequence, job }: Entry): void {
     this[place].delete(rank, sequence);
+    if (place === 'blocked') this.blockedByPriority.delete(priorityRank(job), sequence);
     if (place === 'blocked' && isKeyedAndDelayed(job)) this.blockedWithDelay -= 1;
     if (place === 'dead') this.deadIds.delete(job.id);
   }

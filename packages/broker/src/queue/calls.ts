@@ -1,6 +1,7 @@
 /** The calls that wait for the dispatcher, and their grouping into batches. */
 import type { Backlog, Instant } from './backlog.ts';
 import { BATCH_SIZE, type Decision } from './decision.ts';
+import type { PageRequest } from './inspection.ts';
 import type { Submission } from './records.ts';
 
 export interface Operation<Result> {
@@ -14,6 +15,10 @@ export interface Operation<Result> {
   readonly isRead?: boolean | undefined;
   /** The index terms of all jobs that it reads. Without them, it needs the whole backlog. */
   readonly terms?: readonly string[] | undefined;
+  /** The page that it lists, given the jobs with those terms. */
+  pageIn?(backlog: Backlog): PageRequest | undefined;
+  /** Whether it reads the number of jobs in each state. */
+  readonly needsTally?: boolean | undefined;
   /** Whether an excerpt with those jobs gives the right answer. @default true */
   fitsExcerpt?(backlog: Backlog, now: Instant): boolean;
   /** How much it adds to the append, in the unit of `sizeOf`. */

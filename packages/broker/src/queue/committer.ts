@@ -72,7 +72,8 @@ export class Committer {
 
   /** Answers reads without writing: the jobs in the inbox are admitted in this process only. */
   async read(batch: readonly Call[]): Promise<void> {
-    const { log, policy, admission } = this.#parts;
+    const { log, policy, admission, excerpt } = this.#parts;
+    if (batch.some(({ operation }) => operation.needsTally)) await excerpt.updateTally();
     await admission.preview(async (fill) => {
       const now = log.now();
       const decision = new Decision(log.backlog, policy, now);
@@ -97,6 +98,10 @@ export class Committer {
     if (batch.some(({ operation }) => operation.needsIds))
       await log.change(() => backlog.indexIds());
     while (backlog.promote(log.now(), BATCH_JOBS) === BATCH_JOBS) await backlog.flush();
+    for (const { operation } of backlog.isExcerpt ? batch : []) {
+      const page = operation.pageIn?.(backlog);
+      if (page) await excerpt.loadPage(page);
+    }
     const misses = ({ operation }: Call): boolean =>
       operation.fitsExcerpt?.(backlog, log.now()) === false;
     if (backlog.isExcerpt && batch.some(misses)) throw new ExcerptMiss();

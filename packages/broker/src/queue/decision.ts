@@ -21,6 +21,7 @@ import {
   startedAtOf,
   stateSizeOf,
   type Tally,
+  type Update,
 } from './records.ts';
 import { countIn, countOut, tallyOf } from './tally.ts';
 
@@ -342,7 +343,7 @@ export class Decision {
     const format = this.#format;
     const puts = chunk(this.#put, ({ job, state }) => sizeOf(job) + stateSizeOf(state));
     // Removals and updates come first, since they free deduplication ids that new jobs may take.
-    const first = { remove: [...this.#remove], update: [...this.#update] };
+    const first = { remove: [...this.#remove], update: this.#updates() };
     const later = { remove: [], update: [] };
     const replayFrom = isExcerpt ? this.#backlog.replayFrom : this.#replayFrom();
     const tally = this.#tally();
@@ -354,6 +355,15 @@ export class Decision {
       replayFrom,
       tally,
     }));
+  }
+
+  #updates(): Update[] {
+    const kept = [...this.#update].filter(([sequence]) => !this.#remove.has(sequence));
+    return kept.map(([sequence, state]): Update => {
+      const { job, version } = this.#backlog.entry(sequence);
+      if (job.schedule) return [sequence, state, 0];
+      return job.priority ? [sequence, state, version, job.priority] : [sequence, state, version];
+    });
   }
 
   /** The counts after this decision, if the backlog is or becomes large and they are known. */

@@ -4,7 +4,7 @@
  * 1. The process replays only the end of the log, which the stored index does not cover yet. The
  *    backlog remembers the changes to jobs that it does not have.
  * 2. Before a decision, the jobs that it concerns are looked up in the index, and inserted with
- *    those changes applied.
+ *    those changes applied. So are the jobs of a page, and the one after it.
  *
  * Invariant: for every loaded term, the excerpt has the job that the whole backlog would have, in
  * the same state. Decisions and commits are therefore the ordinary ones. Whatever an excerpt cannot
@@ -12,9 +12,26 @@
  */
 import type { Clock } from '@ds/clock';
 import { codeOf } from '../session.ts';
+import type { Place } from './backlog.ts';
+import { hasLocalOrder, type PageRequest, PLACES, partsOf } from './inspection.ts';
 import type { QueueLog } from './log.ts';
 import { LogIndex, type Run, sequenceTerm, termsOf } from './log-index.ts';
-import { type Changes, readChanges, type StoredJob } from './records.ts';
+import {
+  type Changes,
+  readChanges,
+  type StoredJob,
+  sizeOf,
+  stateSizeOf,
+  type Tally,
+} from './records.ts';
+import {
+  type IndexEntry,
+  type Scan,
+  StateIndexBuilder,
+  type StateRun,
+  scanSection,
+} from './state-index.ts';
+import { tallyOf } from './tally.ts';
 
 /** The term that stands for all schedules. */
 export const SCHEDULES = 'p';
@@ -25,6 +42,8 @@ const MAX_LOADED_TERMS = 10_000;
 const BUSY_PERIOD_MS = 10_000;
 const BUSY_BUCKETS = 500;
 const BUSY_BUCKETS_PER_JOB = 0.05;
+/** The jobs of a page alternate between the records of their copies and those of their states. */
+const CACHED_RECORDS = 8;
 
 export class ExcerptMiss extends Error {
   /** Whether trimming has overtaken the excerpt, so that a newer one may succeed. */
@@ -38,6 +57,19 @@ export class ExcerptMiss extends Error {
 
 /** A copy of a job, and the version of its record. */
 type Copy = readonly [version: number, job: StoredJob];
+
+/** The entries of the index that are in a place at a wall-clock time. */
+function scanOf(place: Place, wallMs: number): Scan {
+  const isDue = (dueAt: number): boolean => dueAt <= wallMs;
+  if (place === 'ready') return { section: 'queued', wantsDueAt: isDue };
+  if (place === 'suspects') return { section: place, wantsDueAt: isDue };
+  if (place === 'delayed') return { section: place, wantsDueAt: (dueAt) => !isDue(dueAt) };
+  return { section: place as 'leased' | 'dead' | 'completed' };
+}
+
+function missIfTrimmed(error: unknown): never {
+  throw codeOf(error) === 'JOURNAL_REMOVED' ? new ExcerptMiss(true) : error;
+}
 
 export class Excerpt {
   readonly #log: QueueLog;
@@ -78,14 +110,121 @@ export class Excerpt {
     const missing = [...new Set(terms)].filter((term) => !this.#loaded.has(term));
     if (missing.length === 0) return;
     if (this.#isBusy()) throw new ExcerptMiss();
-    const jobs = await this.#findJobs(missing, replayFrom).catch((error: unknown) => {
-      throw codeOf(error) === 'JOURNAL_REMOVED' ? new ExcerptMiss(true) : error;
-    });
+    const jobs = await this.#findJobs(missing, replayFrom).catch(missIfTrimmed);
     await this.#log.change(async () => {
       for (const [version, job] of jobs) backlog.include(version, job, this.#log.now());
       await backlog.flush();
     });
     for (const term of missing) this.#loaded.add(term);
+  }
+
+  /** Step 2 for a listing. The excerpt may have further jobs in that state, which sort correctly. */
+  async loadPage(request: PageRequest): Promise<void> {
+    const { backlog } = this.#log;
+    const { state, cursor } = request;
+    const isEmpty = tallyOf(backlog, this.#clock.now())?.[state] === 0;
+    if (isEmpty || partsOf(backlog, request).length === 0) return;
+    if (hasLocalOrder(state, cursor)) throw new ExcerptMiss();
+    // Without a tally, a job with a delay may be waiting behind one that the excerpt lacks.
+    if (!backlog.tally && (state === 'waiting' || state === 'delayed')) throw new ExcerptMiss();
+    await this.#includePage(request).catch(missIfTrimmed);
+  }
+
+  /** Moves the jobs whose delay has ended since the last record to the tally's waiting ones. */
+  async updateTally(): Promise<void> {
+    const log = this.#log;
+    const { backlog } = log;
+    const { wallMs } = log.now();
+    const hasExpired = (): boolean => (backlog.tally?.nextDueAt ?? Infinity) <= wallMs;
+    if (!backlog.isExcerpt || !hasExpired()) return;
+    await log.endPreview();
+    if (hasExpired())
+      backlog.tally = await this.#tallyAt(backlog.tally!, wallMs).catch(missIfTrimmed);
+  }
+
+  async #tallyAt(tally: Tally, wallMs: number): Promise<Tally> {
+    const scan: Scan = { section: 'delayed', after: [tally.nextDueAt!, 0] };
+    let { waiting, delayed } = tally;
+    for await (const [dueAt] of this.#scan(await this.#stateRuns(), scan)) {
+      if (delayed === 0) break;
+      if (dueAt > wallMs) return { ...tally, waiting, delayed, nextDueAt: dueAt };
+      waiting += 1;
+      delayed -= 1;
+    }
+    return { ...tally, waiting, delayed, nextDueAt: undefined };
+  }
+
+  async #includePage(request: PageRequest): Promise<void> {
+    const log = this.#log;
+    const { backlog } = log;
+    const { state, limit, cursor, maxSize } = request;
+    const runs = await this.#stateRuns();
+    const recordAt = this.#recordReader();
+    const now = log.now();
+    let [count, size] = [0, 0];
+    for (const [at, place] of partsOf(backlog, request)) {
+      const after = cursor?.[0] === at ? ([cursor[1], cursor[2]] as const) : undefined;
+      for await (const indexed of this.#scan(runs, { ...scanOf(place, now.wallMs), after })) {
+        const [, sequence, , copyVersion] = indexed;
+        if (!backlog.jobs.get(sequence)) {
+          const job = await this.#readJob(indexed, recordAt);
+          await log.change(async () => {
+            backlog.include(copyVersion, job, now);
+            await backlog.flush();
+          });
+          this.#loaded.add(sequenceTerm(sequence));
+        }
+        // A job that the excerpt had before may be on the other side of its delay.
+        const entry = backlog.entry(sequence);
+        if (!PLACES[state].includes(entry.place)) continue;
+        if (count === limit || size >= maxSize) return;
+        count += 1;
+        size += sizeOf(entry.job) + stateSizeOf(entry.state);
+      }
+    }
+  }
+
+  async #readJob(
+    [, sequence, , copyVersion, stateVersion]: IndexEntry,
+    recordAt: (version: number) => Promise<Changes>,
+  ): Promise<StoredJob> {
+    const copy = (await recordAt(copyVersion)).put.find((each) => each.sequence === sequence);
+    if (!copy) throw new ExcerptMiss();
+    if (stateVersion === copyVersion) return copy;
+    const update = (await recordAt(stateVersion)).update.find(([each]) => each === sequence);
+    if (!update) throw new ExcerptMiss();
+    return { ...copy, state: update[1] };
+  }
+
+  /** Copies before `replayFrom` are those of a deleted queue. */
+  async *#scan(runs: readonly StateRun[], scan: Scan): AsyncIterable<IndexEntry> {
+    const { replayFrom = 0 } = this.#log.backlog;
+    for await (const entry of scanSection(runs, scan)) {
+      const [, , , copyVersion] = entry;
+      if (copyVersion >= replayFrom) yield entry;
+    }
+  }
+
+  /** Returns the stored runs, and one for the records that the excerpt has applied since. */
+  async #stateRuns(): Promise<StateRun[]> {
+    const log = this.#log;
+    const { replayFrom, version } = log.backlog;
+    if (replayFrom === undefined) throw new ExcerptMiss();
+    const runs: StateRun[] = [];
+    for (const { directory } of this.#runsFrom(replayFrom)) {
+      runs.push(await this.#index.openStates(directory));
+    }
+    const recent = new StateIndexBuilder();
+    const after = this.#runs.at(-1)!.through;
+    for await (const page of after < version ? log.read(log.stream, after) : []) {
+      for (const record of page) {
+        if (record.version <= version) recent.add(record.version, readChanges(record));
+      }
+    }
+    const { changed, blocks, contents } = recent.build();
+    runs.push({ changed, blocks, read: async (block) => contents[block]! });
+    for await (const _ of this.#scan(runs, { section: 'unknown' })) throw new ExcerptMiss();
+    return runs;
   }
 
   /** Returns the jobs with these terms, as they were at the index's end. */
@@ -138,16 +277,21 @@ export class Excerpt {
     return this.#runs.filter(({ through }) => through >= version);
   }
 
-  /** Reads single records of the log. Neighbouring jobs share one, so it keeps the last. */
+  /** Reads single records of the log. Neighbouring jobs share one, so it keeps the last few. */
   #recordReader(): (version: number) => Promise<Changes> {
     const log = this.#log;
-    let last: { readonly version: number; readonly changes: Changes } | undefined;
-    return async (version) => {
-      if (last?.version === version) return last.changes;
+    const cache = new Map<number, Changes>();
+    const read = async (version: number): Promise<Changes> => {
       const record = await log.record({ stream: log.stream, after: version - 1 });
       if (record?.version !== version) throw new ExcerptMiss();
-      last = { version, changes: readChanges(record) };
-      return last.changes;
+      return readChanges(record);
+    };
+    return async (version) => {
+      const changes = cache.get(version) ?? (await read(version));
+      cache.delete(version);
+      cache.set(version, changes);
+      if (cache.size > CACHED_RECORDS) cache.delete(cache.keys().next().value!);
+      return changes;
     };
   }
 

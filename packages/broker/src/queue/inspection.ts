@@ -1,8 +1,9 @@
 /** Describes the backlog to callers. */
-import type { JobInfo, JobPage, JobStatus, QueueCounts, ScheduleInfo } from './api.ts';
+import type { DeadLetter, JobInfo, JobPage, JobStatus, QueueCounts, ScheduleInfo } from './api.ts';
 import type { Archive } from './archive.ts';
 import type { Backlog, Place } from './backlog.ts';
 import { dueAtOf, type StoredJob, sizeOf, startedAtOf, stateSizeOf } from './records.ts';
+import type { Ranked, SpillSet } from './spill.ts';
 import { tallyOf } from './tally.ts';
 
 /** The places of the jobs in each state, in the order of a listing. */
@@ -14,18 +15,42 @@ export const PLACES: Readonly<Record<JobStatus, readonly Place[]>> = {
   completed: ['completed'],
 };
 
+/** A part of a listing: its number in a cursor, and the place of its jobs. */
+type Part = readonly [at: number, place: Place];
+
+/**
+ * The stored index knows neither which jobs are blocked nor when a lease ends on this process's
+ * clock. In a large backlog, blocked jobs are therefore listed among the ready ones, and leased jobs
+ * by sequence number.
+ */
+const INDEX_ORDER = 3;
+const INDEXED_PARTS: Readonly<Partial<Record<JobStatus, readonly Part[]>>> = {
+  waiting: [
+    [0, 'suspects'],
+    [INDEX_ORDER, 'ready'],
+  ],
+  leased: [[INDEX_ORDER, 'leased']],
+};
+
 /** A page ends early at this size, so that large jobs cannot exhaust the heap. */
-const MAX_PAGE_SIZE = 4 * 2 ** 20;
+export const MAX_PAGE_SIZE: number = 4 * 2 ** 20;
 
 /** In a listing of completed jobs, the archive follows the one place in the log. */
 const ARCHIVE = 1;
 
-/** The index of a place in `PLACES`, and the rank and sequence number of the last job listed. */
-export type Cursor = readonly [place: number, rank: number, sequence: number];
+/** The number of a part, and the rank and sequence number of the last job listed. */
+export type Cursor = readonly [part: number, rank: number, sequence: number];
+
+export interface PageRequest {
+  readonly state: JobStatus;
+  readonly limit: number;
+  readonly cursor: Cursor | undefined;
+  readonly maxSize: number;
+}
 
 export function parseCursor(text: string): Cursor | undefined {
   const parts = text.split(':').map(Number);
-  const isValid = parts.length === 3 && parts.every(Number.isFinite) && /^[0-2]:/.test(text);
+  const isValid = parts.length === 3 && parts.every(Number.isFinite) && /^[0-3]:/.test(text);
   return isValid ? (parts as unknown as Cursor) : undefined;
 }
 
@@ -61,26 +86,60 @@ export function describeJob<Data>({ job, state }: StoredJob, place: Place): JobI
   };
 }
 
-export function listJobs<Data>(
-  backlog: Backlog,
-  state: JobStatus,
-  limit: number,
-  cursor: Cursor | undefined,
-): JobPage<Data> {
+export function describeDeadLetter<Data>(job: JobInfo<Data>): DeadLetter<Data> {
+  const { id, data, key, attempts, error = '' } = job;
+  return { id, data, key, attempts, error };
+}
+
+/** The parts of a listing from its cursor on. One that has begun keeps its order. */
+export function partsOf({ isLarge }: Backlog, { state, cursor }: PageRequest): Part[] {
+  const from = cursor?.[0] ?? 0;
+  const isIndexOrder = from === INDEX_ORDER || (isLarge && !hasLocalOrder(state, cursor));
+  const parts = (isIndexOrder && INDEXED_PARTS[state]) || PLACES[state].entries();
+  return [...parts].filter(([at]) => at >= from);
+}
+
+/** Whether a cursor is in a part whose order only the whole backlog knows. */
+export function hasLocalOrder(state: JobStatus, cursor: Cursor | undefined): boolean {
+  const indexed = INDEXED_PARTS[state];
+  if (cursor === undefined || indexed === undefined) return false;
+  return indexed.every(([at]) => at !== cursor[0]);
+}
+
+const byRank = (a: Ranked, b: Ranked): number => a.rank - b.rank || a.sequence - b.sequence;
+
+/** Returns the first `count` jobs of a part that follow the cursor. */
+function itemsOf(backlog: Backlog, [at, place]: Part, count: number, cursor?: Cursor): Ranked[] {
+  const after = cursor?.[0] === at ? { rank: cursor[1], sequence: cursor[2] } : undefined;
+  const read = (set: SpillSet): Ranked[] =>
+    after ? set.after(after.rank, after.sequence, count) : set.first(count);
+  if (at !== INDEX_ORDER) return read(backlog[place]);
+  if (place === 'ready') {
+    return [...read(backlog.ready), ...read(backlog.blockedByPriority)]
+      .sort(byRank)
+      .slice(0, count);
+  }
+  // The number of leases is bounded by the workers' slots.
+  return backlog.leased
+    .first(backlog.leased.size)
+    .map(({ sequence }) => ({ rank: 0, sequence }))
+    .filter((item) => after === undefined || byRank(item, after) > 0)
+    .sort(byRank)
+    .slice(0, count);
+}
+
+export function listJobs<Data>(backlog: Backlog, request: PageRequest): JobPage<Data> {
+  const { limit, cursor, maxSize } = request;
   const jobs: JobInfo<Data>[] = [];
   let size = 0;
   let last = '';
-  for (const [at, place] of PLACES[state].entries()) {
-    if (cursor && at < cursor[0]) continue;
-    const count = limit + 1 - jobs.length;
-    const set = backlog[place];
-    const items = cursor?.[0] === at ? set.after(cursor[1], cursor[2], count) : set.first(count);
-    for (const { rank, sequence } of items) {
-      if (jobs.length === limit || size >= MAX_PAGE_SIZE) return { jobs, next: last };
+  for (const part of partsOf(backlog, request)) {
+    for (const { rank, sequence } of itemsOf(backlog, part, limit + 1 - jobs.length, cursor)) {
+      if (jobs.length === limit || size >= maxSize) return { jobs, next: last };
       const entry = backlog.entry(sequence);
-      jobs.push(describeJob(entry, place));
+      jobs.push(describeJob(entry, entry.place));
       size += sizeOf(entry.job) + stateSizeOf(entry.state);
-      last = `${at}:${rank}:${sequence}`;
+      last = `${part[0]}:${rank}:${sequence}`;
     }
   }
   return { jobs, next: undefined };

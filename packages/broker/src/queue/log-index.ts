@@ -8,6 +8,8 @@
  * 1. The stream's last record is the manifest. One conditional append adds a run and its manifest.
  * 2. A new run absorbs its predecessors while they are no larger and the result fits an append.
  * 3. Runs that end before the log's `replayFrom` describe no live job, and are dropped.
+ * 4. A run also orders its jobs by state (state-index.ts). That part may not fit the append, so it
+ *    is stored first, with copies of the old manifest.
  *
  * Invariant: the runs cover every version from `replayFrom` to `through`. The index is derived from
  * the log alone and may lag behind it, so any process may extend it, and none has to.
@@ -17,6 +19,12 @@ import type { NewRecord } from '@ds/journal';
 import { BrokerError } from '../errors.ts';
 import type { QueueLog } from './log.ts';
 import { type Changes, isFinished, type StoredJob, type Submission } from './records.ts';
+import {
+  type Directory,
+  type IndexEntry,
+  StateIndexBuilder,
+  type StateRun,
+} from './state-index.ts';
 
 export const idTerm = (id: string): string => `i${id}`;
 const deduplicationTerm = (deduplicationId: string): string => `d${deduplicationId}`;
@@ -43,6 +51,8 @@ export interface Run {
   readonly terms: number;
   /** The log versions that hold a copy of a schedule. */
   readonly schedules: readonly number[];
+  /** The version of its directory. Its blocks follow, in appends of `APPEND_BLOCKS`. */
+  readonly directory: number;
 }
 
 export interface Manifest {
@@ -58,6 +68,12 @@ const MAX_RUN_TERMS = 24_000;
 const MAX_RECORD_TERMS = 4_000;
 const BUCKET_TERMS = 128;
 const CONCURRENT_READS = 8;
+/** A block takes about 8 KB at most, and a directory 630 KB. */
+const APPEND_BLOCKS = 32;
+
+/** Each append of blocks ends with a manifest. */
+const blockVersion = (directory: number, block: number): number =>
+  directory + 1 + block + Math.floor(block / APPEND_BLOCKS);
 
 /** 48 bits. Readers check the record that a hash leads to, so a collision costs only time. */
 const hashOf = (term: string): number => murmur3(term) * 2 ** 16 + (murmur3(term, 1) >>> 16);
@@ -66,13 +82,16 @@ const hashOf = (term: string): number => murmur3(term) * 2 ** 16 + (murmur3(term
 export class RunBuilder {
   readonly versions: Map<number, number> = new Map();
   readonly schedules: number[] = [];
+  readonly states: StateIndexBuilder = new StateIndexBuilder();
   through = 0;
 
   get isFull(): boolean {
     return this.versions.size > MAX_RUN_TERMS - MAX_RECORD_TERMS;
   }
 
-  add(version: number, { remove, update, put }: Changes): void {
+  add(version: number, changes: Changes): void {
+    const { remove, update, put } = changes;
+    this.states.add(version, changes);
     const sequences = [...remove, ...update.map(([sequence]) => sequence)];
     for (const term of [...sequences.map(sequenceTerm), ...put.flatMap(termsOf)]) {
       this.versions.set(hashOf(term), version);
@@ -121,22 +140,63 @@ export class LogIndex {
   /** Stores a run that follows those of the manifest. Conflicts if another process was faster. */
   async append(manifest: Manifest, built: RunBuilder, replayFrom: number): Promise<Manifest> {
     const runs = manifest.runs.filter(({ through }) => through >= replayFrom);
-    const { versions, schedules, through } = built;
+    const { versions, schedules, states, through } = built;
     for (let last = runs.at(-1); last; last = runs.at(-1)) {
       if (last.terms > 2 * versions.size || last.terms + versions.size > MAX_RUN_TERMS) break;
       for (const [hash, version] of await this.#read(last.first, last.buckets)) {
         if (!versions.has(hash)) versions.set(hash, version);
       }
+      await states.absorb(await this.openStates(last.directory, APPEND_BLOCKS));
       schedules.unshift(...last.schedules);
       runs.pop();
     }
     const count = Math.ceil((versions.size + 1) / BUCKET_TERMS);
     const buckets = Array.from({ length: count }, (): number[] => []);
     for (const [hash, version] of versions) buckets[hash % count]!.push(hash, version);
-    const first = manifest.version + 1;
-    runs.push({ through, first, buckets: count, terms: versions.size, schedules });
+    const directory = manifest.version + 1;
+    const extended = await this.#appendStates(manifest, states);
+    const first = extended.version + 1;
+    runs.push({ through, first, buckets: count, terms: versions.size, schedules, directory });
     const records = buckets.map((entries) => ({ type: 'bucket', data: { format: 1, entries } }));
-    return this.#replace(manifest, runs, records);
+    return this.#replace(extended, runs, records);
+  }
+
+  /**
+   * Reads the directory of a run.
+   * @param readAhead how many blocks to fetch with one read
+   */
+  async openStates(directory: number, readAhead = 1): Promise<StateRun> {
+    const [stored] = await this.#records('directory', directory, 1);
+    const { changed, blocks } = stored as Directory;
+    let fetched = { from: 0, blocks: [] as unknown[] };
+    const read = async (block: number): Promise<readonly IndexEntry[]> => {
+      if (fetched.blocks[block - fetched.from] === undefined) {
+        const inAppend = APPEND_BLOCKS - (block % APPEND_BLOCKS);
+        const count = Math.min(readAhead, inAppend, blocks.length - block);
+        const first = blockVersion(directory, block);
+        fetched = { from: block, blocks: await this.#records('block', first, count) };
+      }
+      return (fetched.blocks[block - fetched.from] as { entries: IndexEntry[] }).entries;
+    };
+    return { changed, blocks, read };
+  }
+
+  /** Step 4. */
+  async #appendStates(old: Manifest, states: StateIndexBuilder): Promise<Manifest> {
+    const { contents, changed, blocks } = states.build();
+    const directory = { type: 'directory', data: { format: 1, changed, blocks } };
+    let manifest = old;
+    for (let at = 0; at === 0 || at < contents.length; at += APPEND_BLOCKS) {
+      const records = contents
+        .slice(at, at + APPEND_BLOCKS)
+        .map((entries) => ({ type: 'block', data: { format: 1, entries } }));
+      manifest = await this.#replace(
+        manifest,
+        old.runs,
+        at === 0 ? [directory, ...records] : records,
+      );
+    }
+    return manifest;
   }
 
   /** Removes all runs. Conflicts if another process has changed them in the meantime. */
@@ -145,13 +205,18 @@ export class LogIndex {
     if (manifest.runs.length > 0) await this.#replace(manifest, [], []);
   }
 
-  async #replace(old: Manifest, runs: Run[], buckets: readonly NewRecord[]): Promise<Manifest> {
+  async #replace(
+    old: Manifest,
+    runs: readonly Run[],
+    added: readonly NewRecord[],
+  ): Promise<Manifest> {
     const log = this.#log;
-    const records = [...buckets, { type: 'manifest', data: { format: 1, runs } }];
+    const records = [...added, { type: 'manifest', data: { format: 1, runs } }];
     await log.append(log.index, records, old.version);
     const version = old.version + records.length;
-    const first = runs[0]?.first ?? version;
-    if (first > (old.runs[0]?.first ?? 1)) await log.retain(log.index, first);
+    if (runs === old.runs) return { version, runs };
+    const first = runs[0]?.directory ?? version;
+    if (first > (old.runs[0]?.directory ?? 1)) await log.retain(log.index, first);
     return { version, runs };
   }
 
@@ -169,20 +234,34 @@ export class LogIndex {
     count: number,
     versions = new Map<number, number>(),
   ): Promise<Map<number, number>> {
+    for (const bucket of await this.#records('bucket', first, count)) {
+      const { entries } = bucket as { entries: number[] };
+      for (let at = 0; at < entries.length; at += 2) versions.set(entries[at]!, entries[at + 1]!);
+    }
+    return versions;
+  }
+
+  /** Returns the data of consecutive records of one type. */
+  async #records(
+    type: 'bucket' | 'block' | 'directory',
+    first: number,
+    count: number,
+  ): Promise<unknown[]> {
     const stream = this.#log.index;
-    let valid = 0;
+    const lists = type === 'directory' ? ['changed', 'blocks'] : ['entries'];
+    const valid: unknown[] = [];
     for await (const page of this.#log.pages({ stream, after: first - 1, limit: count })) {
-      for (const { data, version } of page) {
-        const entries = (data as { entries?: number[] } | null)?.entries;
-        if (!Array.isArray(entries) || version !== first + valid) break;
-        for (let at = 0; at < entries.length; at += 2) versions.set(entries[at]!, entries[at + 1]!);
-        valid += 1;
+      for (const record of page) {
+        const data = record.data as Record<string, unknown> | null;
+        const isValid = record.type === type && lists.every((name) => Array.isArray(data?.[name]));
+        if (!isValid || record.version !== first + valid.length) break;
+        valid.push(data);
       }
     }
-    if (valid === count) return versions;
+    if (valid.length === count) return valid;
     throw new BrokerError(
       'BROKER_CORRUPT',
-      `record ${first + valid} of '${stream}' is not a bucket of the queue's index; delete that stream, and a worker builds it again`,
+      `record ${first + valid.length} of '${stream}' is not a ${type} of the queue's index; delete that stream, and a worker builds it again`,
     );
   }
 }

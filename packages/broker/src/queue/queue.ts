@@ -30,7 +30,6 @@ import type {
   JobMessage,
   JobOptions,
   JobPage,
-  JobStatus,
   JobWaitOptions,
   NewJob,
   Queue,
@@ -50,10 +49,13 @@ import { Dispatcher } from './dispatcher.ts';
 import { SCHEDULES } from './excerpt.ts';
 import {
   countsOf,
+  describeDeadLetter,
   describeJob,
   describeSchedule,
   listArchived,
   listJobs,
+  MAX_PAGE_SIZE,
+  type PageRequest,
   parseCursor,
 } from './inspection.ts';
 import type { QueuePorts } from './log.ts';
@@ -128,11 +130,6 @@ function hasTally(backlog: Backlog, { wallMs }: Instant): boolean {
   return tallyOf(backlog, wallMs) !== undefined;
 }
 
-/** An excerpt can list the jobs of a state only if there are none. */
-function listing(state: JobStatus): Pick<Operation<unknown>, 'terms' | 'fitsExcerpt'> {
-  return { terms: [], fitsExcerpt: (backlog, now) => tallyOf(backlog, now.wallMs)?.[state] === 0 };
-}
-
 function withContext(
   jobs: readonly Submission[],
   trace: TraceContext | undefined,
@@ -194,7 +191,11 @@ class WorkQueue<Data> implements Queue<Data> {
   }
 
   counts(): Promise<QueueCounts> {
-    return this.#read((_, backlog) => countsOf(backlog), { ...NO_JOBS, fitsExcerpt: hasTally });
+    return this.#read((_, backlog) => countsOf(backlog), {
+      terms: [],
+      needsTally: true,
+      fitsExcerpt: hasTally,
+    });
   }
 
   async get(id: string): Promise<JobInfo<Data> | undefined> {
@@ -209,10 +210,11 @@ class WorkQueue<Data> implements Queue<Data> {
   async list(options: JobListOptions): Promise<JobPage<Data>> {
     const { state, limit = 100, after } = checkOptions('list', options, LIST);
     const cursor = after === undefined ? undefined : parseCursor(after);
-    const page = await this.#read(
-      (_, backlog) => listJobs<Data>(backlog, state, limit, cursor),
-      listing(state),
-    );
+    const request = { state, limit, cursor, maxSize: MAX_PAGE_SIZE };
+    const page = await this.#read((_, backlog) => listJobs<Data>(backlog, request), {
+      terms: [],
+      pageIn: () => request,
+    });
     const { archive } = this.#dispatcher;
     const continues = state === 'completed' && page.next === undefined && archive.isUsed;
     return continues ? listArchived(archive, page, limit, cursor) : page;
@@ -289,16 +291,19 @@ class WorkQueue<Data> implements Queue<Data> {
 
   async deadLetters(options?: DeadLetterOptions): Promise<DeadLetter<Data>[]> {
     const { limit = 1_000, after } = checkOptions('deadLetters', options, DEAD_LETTERS);
-    const letters = await this.#read((_, backlog) => {
+    const pageIn = (backlog: Backlog): PageRequest | undefined => {
       const from = after === undefined ? 0 : backlog.deadIds.get(after);
       if (from === undefined) return undefined;
-      return backlog.dead.after(0, from, limit).map(({ sequence }) => {
-        const { job, state } = backlog.entry(sequence);
-        const { attempts, error = '' } = state;
-        return { id: job.id, data: JSON.parse(job.json) as Data, key: job.key, attempts, error };
-      });
-    }, listing('dead'));
-    if (letters) return letters;
+      return { state: 'dead', limit, cursor: [0, 0, from], maxSize: Number.POSITIVE_INFINITY };
+    };
+    const letters = await this.#read(
+      (_, backlog) => {
+        const page = pageIn(backlog);
+        return page && listJobs<Data>(backlog, page).jobs;
+      },
+      { terms: after === undefined ? [] : [idTerm(after)], pageIn },
+    );
+    if (letters) return letters.map(describeDeadLetter);
     throw new RangeError(
       `deadLetters: after must be the id of a dead letter, got '${after}'; omit it to start again`,
     );

@@ -102,6 +102,11 @@ export function dueAtOf(job: Submission, state: JobState): number | undefined {
   return state.dueAt ?? (state.attempts === 0 ? job.dueAt : undefined);
 }
 
+/** Sorts jobs with a higher priority first. */
+export function priorityRank({ priority = 0 }: Pick<Submission, 'priority'>): number {
+  return 0 - priority;
+}
+
 /** The wall-clock time of the last delivery. A lease has it until its first extension. */
 export function startedAtOf({ startedAt, lease }: JobState): number | undefined {
   return startedAt ?? lease?.at;
@@ -157,12 +162,23 @@ export interface Tally {
   nextDueAt?: number | undefined;
 }
 
+/**
+ * A new state. The last two items let the stored index place the job without reading its copy.
+ * Earlier releases write neither, and a schedule has the version 0.
+ */
+export type Update = readonly [
+  sequence: number,
+  state: JobState,
+  copyVersion?: number,
+  priority?: number,
+];
+
 /** A log record. Its lists apply in this order. */
 export interface Changes {
   readonly format: number;
   readonly counters: Counters;
   readonly remove: readonly number[];
-  readonly update: readonly (readonly [sequence: number, state: JobState])[];
+  readonly update: readonly Update[];
   readonly put: readonly StoredJob[];
   /** A replay may start at this version: no live job has its latest copy in an earlier record. */
   readonly replayFrom?: number | undefined;

@@ -3,7 +3,8 @@ import { readFileSync } from 'node:fs';
 import type { Journal, StreamWrite } from '@ds/journal';
 import { drawOne, seededRandom } from '@ds/sim';
 import { expect, it } from 'vitest';
-import { openBroker, type Queue, type QueueOptions } from '../../src/index.ts';
+import { type JobStatus, openBroker, type Queue, type QueueOptions } from '../../src/index.ts';
+import type { Changes } from '../../src/queue/records.ts';
 import { type Fixture, hang, QUIET, setUp } from './queue-fixture.ts';
 
 const INDEX = 'ds-queue-index/q';
@@ -24,6 +25,19 @@ async function startMetered({ journal, clock }: Fixture, options?: QueueOptions)
   };
   const broker = await openBroker({ journal: port as Journal, clock });
   return { meter, queue: await broker.queue('q', options) };
+}
+
+const STATES: readonly JobStatus[] = ['waiting', 'delayed', 'leased', 'dead', 'completed'];
+
+/** Lists all jobs in a state. The queues take turns, so each continues the cursor of another. */
+async function listAll(queues: readonly Queue[], state: JobStatus, limit: number) {
+  const jobs = [];
+  for (let turn = 0, after: string | undefined; turn === 0 || after !== undefined; turn += 1) {
+    const page = await queues[turn % queues.length]!.list({ state, limit, after });
+    jobs.push(...page.jobs);
+    after = page.next;
+  }
+  return jobs;
 }
 
 /** Half of the jobs become dead letters, and the others wait in a paused queue. */
@@ -68,6 +82,78 @@ it('a new process reads about the same however many jobs wait or are dead', asyn
   expect(bytes[1]).toBeLessThan(1_000_000);
 });
 
+it('a page costs about the same however many jobs are in any state', async () => {
+  const bytes = [];
+  for (const count of [3_000, 30_000]) {
+    const fixture = await setUp();
+    const ids = await fill(fixture, count);
+    const producer = (await fixture.start()).queue;
+    const soon = await producer.add('soon', { deduplicationId: 's', delayMs: 50, priority: 1 });
+    const late = await producer.add('late', { deduplicationId: 'l', delayMs: 1e6 });
+    await fixture.clock.run(100);
+    const { queue, meter } = await startMetered(fixture);
+    const idsOf = (jobs: readonly { id: string }[]) => jobs.map(({ id }) => id);
+    expect(await queue.counts()).toMatchObject({ waiting: count / 2 + 1, delayed: 1 });
+    const first = await queue.list({ state: 'waiting', limit: 50 });
+    const second = await queue.list({ state: 'waiting', limit: 50, after: first.next });
+    expect(idsOf([...first.jobs, ...second.jobs])).toEqual([
+      soon,
+      ...ids.slice(count / 2, count / 2 + 99),
+    ]);
+    expect(idsOf((await queue.list({ state: 'delayed' })).jobs)).toEqual([late]);
+    expect(idsOf((await queue.list({ state: 'dead' })).jobs)).toEqual(ids.slice(0, 100));
+    const letters = await queue.deadLetters({ after: ids[count / 2 - 21], limit: 50 });
+    expect(idsOf(letters)).toEqual(ids.slice(count / 2 - 20, count / 2));
+    bytes.push(meter.bytes);
+  }
+  expect(bytes[1]).toBeLessThan(2 * bytes[0]!);
+  expect(bytes[1]).toBeLessThan(2_000_000);
+});
+
+it('pages through runs whose blocks take several appends', async () => {
+  const fixture = await setUp();
+  const producer = (await fixture.start()).queue;
+  const jobs = Array.from({ length: 9_000 }, (_, data) => ({
+    data,
+    priority: data % 3,
+    key: data % 2 ? 'k' : undefined,
+  }));
+  await producer.addMany(jobs);
+  await producer.pause();
+  await producer.close();
+  const { queue, meter } = await startMetered(fixture);
+  const [first] = (await queue.list({ state: 'waiting', limit: 1 })).jobs;
+  expect(meter.bytes).toBeLessThan(300_000);
+  expect(first).toMatchObject({ data: 2 });
+  const expected = jobs.toSorted((a, b) => b.priority - a.priority).map(({ data }) => data);
+  expect((await listAll([queue], 'waiting', 1_000)).map(({ data }) => data)).toEqual(expected);
+});
+
+it('lists the jobs that an earlier release has updated, or updated and removed', async () => {
+  const fixture = await setUp({ cacheBytes: 4_000 });
+  const producer = (await fixture.start()).queue;
+  const [dead, gone] = await producer.addMany([1, 2, 3].map(() => ({ data: 'x'.repeat(999) })));
+  await producer.pause();
+  await producer.close();
+  const last = (await fixture.records('ds-queue/q')).at(-1)!.data as Changes;
+  const state = { attempts: 1, error: 'bad' };
+  const counters = { ...last.counters, live: 2 };
+  const data = {
+    ...last,
+    counters,
+    tally: undefined,
+    update: [
+      [1, state],
+      [2, state],
+    ],
+    remove: [2],
+  };
+  await fixture.journal.append([{ stream: 'ds-queue/q', records: [{ type: 'changes', data }] }]);
+  const { queue } = await fixture.start();
+  expect(await queue.get(gone!)).toBe(undefined);
+  expect(await queue.deadLetters()).toMatchObject([{ id: dead }]);
+});
+
 it('a process that has used an excerpt works all jobs, and then removes the index', async () => {
   const fixture = await setUp();
   const producer = (await fixture.start()).queue;
@@ -101,7 +187,8 @@ it.each([1, 2, 3, 4])('an excerpt agrees with the whole backlog (seed %i)', asyn
     const delayMs = key && seed % 2 === 0 ? 0 : drawOne(random, [0, 0, 300, 5_000]);
     const holder = await whole.get(holders.get(deduplicationId) ?? 'none');
     const isHeld = holder !== undefined && !['dead', 'completed'].includes(holder.state);
-    const id = await queue.add('x'.repeat(500), { deduplicationId, key, delayMs });
+    const priority = drawOne(random, [0, 0, 1]);
+    const id = await queue.add('x'.repeat(500), { deduplicationId, key, delayMs, priority });
     expect(ids.includes(id) ? id : 'new').toBe(isHeld ? holder.id : 'new');
     holders.set(deduplicationId, id);
     ids.push(id);
@@ -131,6 +218,18 @@ it.each([1, 2, 3, 4])('an excerpt agrees with the whole backlog (seed %i)', asyn
     }
     expect(await queue.schedules()).toEqual(await whole.schedules());
     expect(await queue.counts()).toEqual(await whole.counts());
+    const state = drawOne(random, STATES);
+    const readers = drawOne(random, [[queue], [queue, whole], [whole, queue]]);
+    const [listed, expected] = [
+      await listAll(readers, state, 3),
+      await listAll([whole], state, 99),
+    ];
+    // A backlog that has shrunk keeps its index for a while, and the orders of the two may differ.
+    const byId = (a: { id: string }, b: { id: string }) => a.id.localeCompare(b.id);
+    if (state === 'waiting' || state === 'leased')
+      for (const jobs of [listed, expected]) jobs.sort(byId);
+    expect(listed).toEqual(expected);
+    expect(await queue.deadLetters()).toEqual(await whole.deadLetters());
   }
   expect(await fixture.journal.head(INDEX)).toBeGreaterThan(100);
 });
@@ -145,4 +244,6 @@ it('opens a stored index', async () => {
   expect(await queue.get(id)).toMatchObject({ state: 'waiting', data: 'first' });
   expect(await queue.schedules()).toMatchObject([{ name: 'hourly' }]);
   expect(await queue.counts()).toMatchObject({ waiting: 2, delayed: 1 });
+  expect(await listAll([queue], 'waiting', 1)).toMatchObject([{ data: 'first' }, { data: 'last' }]);
+  expect(await listAll([queue], 'delayed', 1)).toMatchObject([{ data: 'later' }]);
 });

@@ -1,0 +1,230 @@
+/**
+ * The part of a run of the stored index (log-index.ts) that orders jobs by state, so that a process
+ * can list a page of them without replaying the log.
+ *
+ * A run has an entry for the last change that its log records made to each job. The entries are
+ * grouped in sections, sorted like a listing, and cut into blocks. The run's directory describes
+ * the blocks, and has the sequence numbers of all jobs that the run changes or removes.
+ *
+ * Invariant: an entry is current unless a newer run changes its job. Jobs are mostly processed in
+ * the order of their sequence numbers, so a reader skips most obsolete blocks without reading them.
+ */
+import { type Changes, dueAtOf, type JobState, priorityRank } from './records.ts';
+
+/**
+ * A delay ends without a record, so a job in `delayed` is also in `queued`. `unknown` has the jobs
+ * that an earlier release has updated, without saying where their copies are.
+ */
+export type Section =
+  | 'suspects'
+  | 'queued'
+  | 'delayed'
+  | 'leased'
+  | 'dead'
+  | 'completed'
+  | 'unknown';
+
+/** The place of a job in the order of its section. */
+export type SortKey = readonly [rank: number, sequence: number, ...rest: number[]];
+
+/** `dueAt` is 0 for a job without a delay. The versions are those of log records. */
+export type IndexEntry = readonly [
+  rank: number,
+  sequence: number,
+  dueAt: number,
+  copyVersion: number,
+  stateVersion: number,
+];
+
+/** Inclusive bounds. */
+type Range = [min: number, max: number];
+
+export interface Block {
+  readonly section: Section;
+  readonly first: SortKey;
+  readonly last: SortKey;
+  readonly sequences: Range;
+  readonly dueAt: Range;
+}
+
+export interface Directory {
+  /** Sorted and disjoint. */
+  readonly changed: readonly Range[];
+  readonly blocks: readonly Block[];
+}
+
+/** A run, and the way to read the entries of its blocks. */
+export interface StateRun extends Directory {
+  read(block: number): Promise<readonly IndexEntry[]>;
+}
+
+const BLOCK_ENTRIES = 128;
+
+export const compareKeys = (a: SortKey, b: SortKey): number => a[0] - b[0] || a[1] - b[1];
+
+/** The sections of a run that is being built. */
+export class StateIndexBuilder {
+  /** The current entries of each job that the run changes. A removed job has none. */
+  readonly #jobs = new Map<number, (readonly [Section, IndexEntry])[]>();
+  #absorbed: readonly Range[] = [];
+
+  add(version: number, { remove, update, put }: Changes): void {
+    for (const [sequence, state, copyVersion, priority] of update) {
+      if (copyVersion === undefined) {
+        this.#jobs.set(sequence, [['unknown', [0, sequence, 0, version, version]]]);
+      } else if (copyVersion > 0) {
+        const entry = [
+          priorityRank({ priority }),
+          sequence,
+          state.dueAt ?? 0,
+          copyVersion,
+          version,
+        ] as const;
+        this.#jobs.set(sequence, entriesOf(entry, state));
+      } else this.#jobs.set(sequence, []);
+    }
+    // A job that one record both updates and removes is gone.
+    for (const sequence of remove) this.#jobs.set(sequence, []);
+    for (const { sequence, job, state } of put) {
+      const dueAt = dueAtOf(job, state) ?? 0;
+      const entry = [priorityRank(job), sequence, dueAt, version, version] as const;
+      this.#jobs.set(sequence, job.schedule ? [] : entriesOf(entry, state));
+    }
+  }
+
+  /** Takes over the current entries of the run that precedes all that this one has. */
+  async absorb(older: StateRun): Promise<void> {
+    const changed = this.#changed();
+    for (const [at, { section, sequences }] of older.blocks.entries()) {
+      if (covers([changed], sequences)) continue;
+      for (const entry of await older.read(at)) {
+        const [, sequence] = entry;
+        if (covers([changed], [sequence, sequence])) continue;
+        this.#jobs.set(sequence, [...(this.#jobs.get(sequence) ?? []), [section, entry]]);
+      }
+    }
+    this.#absorbed = union([...this.#absorbed, ...older.changed]);
+  }
+
+  /** Returns the directory, and the entries of each of its blocks. */
+  build(): Directory & { readonly contents: readonly (readonly IndexEntry[])[] } {
+    const sections = new Map<Section, IndexEntry[]>();
+    for (const entries of this.#jobs.values()) {
+      for (const [section, entry] of entries) {
+        if (!sections.has(section)) sections.set(section, []);
+        sections.get(section)!.push(entry);
+      }
+    }
+    const blocks: Block[] = [];
+    const contents: IndexEntry[][] = [];
+    for (const [section, entries] of sections) {
+      entries.sort(compareKeys);
+      for (let at = 0; at < entries.length; at += BLOCK_ENTRIES) {
+        const content = entries.slice(at, at + BLOCK_ENTRIES);
+        contents.push(content);
+        blocks.push(describeBlock(section, content));
+      }
+    }
+    return { changed: this.#changed(), blocks, contents };
+  }
+
+  #changed(): Range[] {
+    const own = Array.from(this.#jobs.keys(), (sequence): Range => [sequence, sequence]);
+    return union([...own, ...this.#absorbed]);
+  }
+}
+
+/** @param queued the job's entry if it were waiting */
+function entriesOf(queued: IndexEntry, state: JobState): (readonly [Section, IndexEntry])[] {
+  const [, sequence, dueAt, copyVersion, stateVersion] = queued;
+  const ranked = (rank: number): IndexEntry => [rank, sequence, dueAt, copyVersion, stateVersion];
+  if (state.keepUntil !== undefined) return [['completed', ranked(state.keepUntil)]];
+  if (state.error !== undefined) return [['dead', ranked(0)]];
+  if (state.lease) return [['leased', ranked(0)]];
+  const waiting = [state.isSuspect ? 'suspects' : 'queued', queued] as const;
+  return dueAt > 0 ? [waiting, ['delayed', ranked(dueAt)]] : [waiting];
+}
+
+function describeBlock(section: Section, entries: readonly IndexEntry[]): Block {
+  const keyOf = ([rank, sequence]: IndexEntry): SortKey => [rank, sequence];
+  const rangeOf = (values: number[]): Range => [Math.min(...values), Math.max(...values)];
+  return {
+    section,
+    first: keyOf(entries[0]!),
+    last: keyOf(entries.at(-1)!),
+    sequences: rangeOf(entries.map(([, sequence]) => sequence)),
+    dueAt: rangeOf(entries.map(([, , dueAt]) => dueAt)),
+  };
+}
+
+function union(ranges: readonly Range[]): Range[] {
+  const merged: Range[] = [];
+  for (const [min, max] of [...ranges].sort(compareKeys)) {
+    const last = merged.at(-1);
+    if (last && min <= last[1] + 1) last[1] = Math.max(last[1], max);
+    else merged.push([min, max]);
+  }
+  return merged;
+}
+
+/** Whether the sorted lists of ranges together contain every sequence number from `min` to `max`. */
+function covers(lists: readonly (readonly Range[])[], [min, max]: Range): boolean {
+  for (let next = min; next <= max; ) {
+    const reached = lists.reduce((end, ranges) => Math.max(end, endOfRange(ranges, next)), 0);
+    if (reached < next) return false;
+    next = reached + 1;
+  }
+  return true;
+}
+
+/** The end of the last range that starts at or before `sequence`, or 0. */
+function endOfRange(ranges: readonly Range[], sequence: number): number {
+  let [low, high] = [0, ranges.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (ranges[middle]![0] <= sequence) low = middle + 1;
+    else high = middle;
+  }
+  return low === 0 ? 0 : ranges[low - 1]![1];
+}
+
+export interface Scan {
+  readonly section: Section;
+  readonly after?: SortKey | undefined;
+  /** Selects the jobs whose delay has ended, or the others. It must be monotonic. */
+  wantsDueAt?(dueAt: number): boolean;
+}
+
+/**
+ * Yields the current entries of a section in order. A block is read only once its first entry
+ * could be the next.
+ * @param runs oldest first
+ */
+export async function* scanSection(
+  runs: readonly StateRun[],
+  { section, after, wantsDueAt = () => true }: Scan,
+): AsyncIterable<IndexEntry> {
+  const follows = (key: SortKey): boolean => after === undefined || compareKeys(key, after) > 0;
+  const unread = runs.flatMap((run, age) => {
+    const newer = runs.slice(age + 1).map(({ changed }) => changed);
+    return run.blocks
+      .map((block, at) => ({ block, newer, read: () => run.read(at) }))
+      .filter(({ block }) => block.section === section && follows(block.last));
+  });
+  // Both lists are in descending order, and are consumed from their ends.
+  unread.sort((a, b) => compareKeys(b.block.first, a.block.first));
+  const pending: IndexEntry[] = [];
+  for (let next = unread.pop(); next; next = unread.pop()) {
+    const { block, newer, read } = next;
+    while (pending.length > 0 && compareKeys(pending.at(-1)!, block.first) < 0)
+      yield pending.pop()!;
+    if (!block.dueAt.some(wantsDueAt) || covers(newer, block.sequences)) continue;
+    for (const entry of await read()) {
+      const [, sequence, dueAt] = entry;
+      const isWanted = follows(entry) && wantsDueAt(dueAt);
+      if (isWanted && !covers(newer, [sequence, sequence])) pending.push(entry);
+    }
+    pending.sort((a, b) => compareKeys(b, a));
+  }
+  yield* pending.reverse();
+}
