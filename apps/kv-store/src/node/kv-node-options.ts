@@ -1,24 +1,15 @@
 /** Options of `KvNode` and of its operations. */
-import type { Clock } from '@ds/clock';
-import type { RaftNode, SessionTag } from '@ds/raft';
-import type { Condition, CoordinationMachine } from '@ds/raft/coordination';
-import type { KeyValueStore } from '@ds/storage';
-import type { Transport } from '@ds/transport';
+import type { CoreParts } from '@ds/cluster/core';
+import type { SessionTag } from '@ds/raft';
+import type { Condition } from '@ds/raft/coordination';
 import type { Quota } from './quota.ts';
 
-export interface KvNodeOptions {
-  readonly raft: RaftNode;
-  readonly machine: CoordinationMachine;
+export interface KvNodeOptions extends CoreParts, KvLimits {
   /** @default no quota */
   readonly quota?: Quota | undefined;
-  /** The storage engine beneath `machine`. The node closes it. */
-  readonly store: Pick<KeyValueStore, 'status' | 'close'>;
-  readonly transport: Transport;
-  readonly clock: Clock;
-  /** The id of the log's disk; see `HardState`. @default the id in the cluster configuration */
-  readonly disk?: number | undefined;
-  /** A number in [0, 1). @default Math.random */
-  readonly random?: (() => number) | undefined;
+}
+
+export interface KvLimits {
   /** Timeout per operation, including elections and retries. @default 5_000 */
   readonly timeoutMs?: number;
   /** Maximum operations in flight; further ones get `KV_OVERLOADED`. @default 8_192 */

@@ -96,7 +96,14 @@ export class KvNode implements AsyncDisposable {
   #closed: Promise<void> | undefined;
 
   constructor(options: KvNodeOptions) {
-    const { raft, transport, clock, random, timeoutMs = 5_000, maxInFlight = 8_192 } = options;
+    const {
+      node: raft,
+      transport,
+      clock,
+      random,
+      timeoutMs = 5_000,
+      maxInFlight = 8_192,
+    } = options;
     const { maxCommandBytes = transport.maxMessageBytes - ENVELOPE_BYTES } = options;
     const { maxInFlightBytes = 64 * 1024 * 1024 } = options;
     if (!(maxInFlight >= 1)) throw new RangeError('maxInFlight must be at least 1');
@@ -128,7 +135,7 @@ export class KvNode implements AsyncDisposable {
       decodeResponse,
       maxPending: maxInFlight,
       maxServing: maxInFlight,
-      ...(random === undefined ? {} : { random }),
+      random,
     });
     this.#requests.serve((_from, request) => this.#serveForwarded(request));
   }
@@ -278,9 +285,9 @@ export class KvNode implements AsyncDisposable {
   }
 
   status(): KvStatus {
-    const { raft, store, transport, clock } = this.parts;
+    const { store, transport, clock } = this.parts;
     return describeNode({
-      raft: raft.status(),
+      raft: this.raftStatus(),
       isMember: this.isMember,
       counters: this.#counters,
       write: this.#writeLatency.percentiles(),

@@ -59,7 +59,7 @@ export async function openPlanted(
     },
     { ...raftRules, ...rules },
   );
-  const parts = { raft: planRaft(raft), machine, store, transport, clock, random };
+  const parts = { node: planRaft(raft), machine, store, transport, clock, random };
   return new KvNode({ ...options.limits, ...parts });
 }
 

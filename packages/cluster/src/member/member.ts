@@ -19,7 +19,6 @@ import {
 import { type Kv, type KvServer, serveKv } from '@ds/kv';
 import type { ReplicatedObjects } from '@ds/objects';
 import { RaftClient, type RaftNode } from '@ds/raft';
-import type { CoordinationMachine } from '@ds/raft/coordination';
 import { createRaftKv } from '@ds/raft/kv';
 import type { Transport } from '@ds/transport';
 import { ClusterApi, WAIT } from '../api/cluster-api.ts';
@@ -37,6 +36,7 @@ import type {
   ObjectsOptions,
   WaitOptions,
 } from '../cluster.ts';
+import type { CoreParts } from '../core/open-core.ts';
 import { warn } from '../errors.ts';
 import { type KeyLease, keyLeaseIn } from '../keys/expiring-keys.ts';
 import { enableTtlAllowance } from '../keys/ttl-allowance.ts';
@@ -57,18 +57,11 @@ import { LazyStores, type StoreSettings } from '../stores/lazy-stores.ts';
 import type { StoresHandle } from '../stores/store.ts';
 import { authorizeClient } from './client-permissions.ts';
 
-export interface MemberParts {
-  readonly node: RaftNode;
-  readonly machine: CoordinationMachine;
-  /** Disk usage of the store beneath the state machine. */
-  readonly storeBytes: () => number;
-  readonly transport: Transport;
+export interface MemberParts extends CoreParts {
   /** The gate of which `transport` is the gated side, if releases are checked. */
   readonly gate?: ReleaseGate | undefined;
   /** The transport on which clients connect. */
   readonly clientTransport: Transport | undefined;
-  readonly clock: Clock;
-  readonly random: () => number;
   readonly leaseMs: number | undefined;
   /** Whether `close` drains the clients of `kv`. A drain would hang on a manual clock. */
   readonly drainsOnClose?: boolean | undefined;
@@ -77,8 +70,7 @@ export interface MemberParts {
   readonly nonVoters: readonly string[];
   readonly stores: StoreSettings;
   readonly sharedStateModule?: LeaderServerParts['sharedStateModule'];
-  /** Closes the storage and network beneath the node. */
-  readonly closeResources: () => Promise<void>;
+  readonly closeNetwork: () => Promise<void>;
 }
 
 export class ClusterMember extends ClusterApi implements MemberHandle {
@@ -157,7 +149,7 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
   }
 
   status(): ClusterStatus {
-    const { node, machine, storeBytes } = this.#parts;
+    const { node, machine, store } = this.#parts;
     const raft = node.status();
     const isRunning = raft.state === 'open' && !this.isClosed;
     return {
@@ -168,7 +160,7 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
       version: raft.appliedIndex,
       // The state machine is unreadable while it installs a snapshot.
       leases: isRunning && !machine.isRestoring ? machine.leases : 0,
-      storeBytes: isRunning ? storeBytes() : 0,
+      storeBytes: isRunning ? store.status().bytes : 0,
       problem: raft.failure ?? this.#parts.gate?.problem ?? raft.problem,
       raft,
     };
@@ -334,7 +326,8 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
     this.#leaderServer.close();
     this.#parts.gate?.close();
     await this.#parts.node.close();
-    await this.#parts.closeResources();
+    await this.#parts.store.close();
+    await this.#parts.closeNetwork();
   }
 }
 

@@ -1,14 +1,11 @@
 /** Opens a member on injected ports: real ones in production, simulated ones in tests. */
-import type { Clock } from '@ds/clock';
 import { invokeSafely } from '@ds/internal';
 import { applyJournal } from '@ds/journal/machine';
-import type { RaftLogOptions, RaftNodeOptions } from '@ds/raft';
-import { openCoordinationMachine } from '@ds/raft/coordination';
-import { openReplica } from '@ds/raft/server';
-import type { FileSystem } from '@ds/storage';
+import type { RaftLogOptions } from '@ds/raft';
 import { type LsmStoreOptions, openLsmStore } from '@ds/storage-lsm';
 import type { Transport } from '@ds/transport';
 import type { MemberHandle } from '../cluster.ts';
+import { type CoreOptions, type CoreParts, openCore } from '../core/open-core.ts';
 import { warn } from '../errors.ts';
 import { TTL_ALLOWANCE } from '../keys/ttl-allowance.ts';
 import { guardDisk } from '../membership/disk-guard.ts';
@@ -18,36 +15,30 @@ import type { StoreSettings } from '../stores/lazy-stores.ts';
 import type { MergeFunction } from '../stores/store.ts';
 import { ClusterMember, type MemberParts } from './member.ts';
 
-export interface OpenMemberOptions {
+export interface OpenMemberOptions
+  extends Omit<
+    CoreOptions,
+    'clusterId' | 'openStore' | 'logDirectoryName' | 'segmentBytes' | 'machine'
+  > {
   /** The cluster name. Nodes with different names do not bootstrap together. */
   readonly name: string;
-  readonly self: string;
   /** The initial members; ignored once the directory has data. */
   readonly members: readonly string[];
   /** Those of `members` that hold data without voting. */
   readonly nonVoters?: readonly string[] | undefined;
   readonly zone?: string | undefined;
   readonly merges?: Readonly<Record<string, MergeFunction>> | undefined;
-  /** This member's advertised address. Without one, the transport must find the peers itself. */
-  readonly address?: string | undefined;
-  readonly transport: Transport;
   /** The gate of which `transport` is the gated side. Simulated members all run one release. */
   readonly gate?: ReleaseGate | undefined;
   /** The transport on which clients connect. */
   readonly clientTransport?: Transport | undefined;
   /** Closes both transports, on close or after a failed open. @default closes `transport` */
   readonly closeNetwork?: (() => Promise<void>) | undefined;
-  readonly fileSystem: FileSystem;
-  readonly directory: string;
-  readonly clock: Clock;
-  /** A number in [0, 1). @default Math.random */
-  readonly random?: (() => number) | undefined;
   readonly onProblem?: ((problem: string) => void) | undefined;
   /** Lease TTL: how long a dead process keeps its locks. @default 5000 */
   readonly leaseMs?: number | undefined;
   readonly drainsOnClose?: boolean | undefined;
-  /** Overrides for Raft and storage, used by simulations to shrink timeouts and sizes. */
-  readonly raft?: Partial<RaftNodeOptions> | undefined;
+  /** Overrides for storage, used by simulations to shrink sizes. */
   readonly log?: Pick<RaftLogOptions, 'segmentBytes'> | undefined;
   readonly store?: Partial<LsmStoreOptions> | undefined;
   readonly storesModule?: StoreSettings['module'];
@@ -68,61 +59,48 @@ export async function openMember(
 ): Promise<MemberHandle> {
   const { name, self, members, address, transport, clientTransport, fileSystem, directory } =
     options;
-  const { clock, random = Math.random, onProblem, leaseMs, raft } = options;
+  const { clock, random, onProblem, leaseMs, raft } = options;
   const { closeNetwork = () => transport.close() } = options;
   const { nonVoters = [], zone, merges = {}, removeTree } = options;
   const voters = nonVoters.includes(self) ? [] : members.filter((id) => !nonVoters.includes(id));
-  const opened: { close(): unknown }[] = [{ close: closeNetwork }];
   let admits: ((member: string) => boolean) | undefined;
-  try {
-    const replica = await openReplica({
-      self,
-      clusterId: name,
-      fileSystem,
-      directory,
-      random,
-      ...options.log,
-      openStore: (location) => openLsmStore({ ...options.store, ...location }),
-      openMachine: (store) =>
-        openCoordinationMachine({ store, apply: applyJournal, secondAllowance: TTL_ALLOWANCE }),
-      raft: {
-        mayJoin: (member) => admits?.(member) ?? false,
-        deferredAppendIntervalMs: DEFERRED_APPEND_INTERVAL_MS,
-        followerApplyIntervalMs: FOLLOWER_APPLY_INTERVAL_MS,
-        ...raft,
-        members: voters,
-        clock,
-        ...(address === undefined
-          ? { transport: withoutSetPeer(transport) }
-          : { transport, address }),
-        ...(onProblem && { onProblem }),
-      },
-    });
-    const { machine, store } = replica;
+  const coreOptions: CoreOptions = {
+    self,
+    clusterId: name,
+    members: voters,
+    address,
+    transport,
+    fileSystem,
+    directory,
+    clock,
+    random,
+    ...options.log,
+    openStore: (location) => openLsmStore({ ...options.store, ...location }),
+    machine: { apply: applyJournal, secondAllowance: TTL_ALLOWANCE },
+    raft: {
+      mayJoin: (member) => admits?.(member) ?? false,
+      deferredAppendIntervalMs: DEFERRED_APPEND_INTERVAL_MS,
+      followerApplyIntervalMs: FOLLOWER_APPLY_INTERVAL_MS,
+      ...raft,
+      ...(onProblem && { onProblem }),
+    },
+  };
+  const assemble = (core: CoreParts): MemberHandle => {
     const { node, diskChecked } = guardDisk({
-      node: replica.node,
+      node: core.node,
       voters: members.filter((id) => !nonVoters.includes(id)),
       clock,
       onProblem: (problem) => invokeSafely('cluster', onProblem ?? warn, problem),
     });
-    admits = (member) => mayJoin(member, node.status(), machine);
-    opened.push(store, node);
-    const closeResources = async (): Promise<void> => {
-      await store.close();
-      await closeNetwork();
-    };
+    admits = (member) => mayJoin(member, node.status(), core.machine);
     return new Member({
+      ...core,
       node,
-      machine,
-      storeBytes: () => store.status().bytes,
-      transport,
       clientTransport,
-      clock,
-      random,
       leaseMs,
       drainsOnClose: options.drainsOnClose,
       onProblem,
-      closeResources,
+      closeNetwork,
       nonVoters,
       gate: options.gate,
       sharedStateModule: options.sharedStateModule,
@@ -140,27 +118,11 @@ export async function openMember(
         diskChecked,
       },
     });
+  };
+  try {
+    return await openCore(coreOptions, assemble);
   } catch (error) {
-    for (const part of opened.reverse()) await part.close();
+    await closeNetwork();
     throw error;
   }
-}
-
-/**
- * A directory that was used with WebSockets still stores their addresses. Raft would pass them to
- * `setPeer`, replacing those that the transport's owner has set.
- */
-function withoutSetPeer(transport: Transport): Transport {
-  if (transport.setPeer === undefined) return transport;
-  return {
-    self: transport.self,
-    maxMessageBytes: transport.maxMessageBytes,
-    channel: (name, decode) => transport.channel(name, decode),
-    peers: () => transport.peers(),
-    onPeer: (listener) => transport.onPeer(listener),
-    problemWith: (peer) => transport.problemWith?.(peer),
-    flush: () => transport.flush?.(),
-    status: () => transport.status(),
-    close: () => transport.close(),
-  };
 }

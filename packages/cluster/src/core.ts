@@ -1,0 +1,2 @@
+/** The member layer beneath `openCluster`, on which kv-store runs with its own keys and protocols. */
+export { type CoreOptions, type CoreParts, openCore } from './core/open-core.ts';
