@@ -7,7 +7,7 @@
  *
  * Source: B. Appleton, M. O'Reilly, "Multi-Probe Consistent Hashing", 2015.
  */
-import { integer } from '@ds/internal';
+import { validator } from '@ds/internal';
 import type { Key } from './hash/key.ts';
 import { mix, murmur3 } from './hash/murmur3.ts';
 import { WEIGHT } from './nodes.ts';
@@ -22,7 +22,11 @@ export interface MultiProbeOptions extends ViewOptions {
   readonly points?: number;
 }
 
-const PROBES = /* @__PURE__ */ integer(1, 1_000);
+const PROBES = /* @__PURE__ */ validator<number>(
+  'an integer from 1 to 1000',
+  (value) => Number.isInteger(value) && (value as number) >= 1 && (value as number) <= 1_000,
+  'number',
+);
 const GOLDEN = 0x9e3779b9;
 
 /** Multi-probe consistent hashing: little memory per node, for `probes` searches per lookup. */

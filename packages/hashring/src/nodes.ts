@@ -2,8 +2,6 @@
 import {
   checkOptions,
   type Fields,
-  matching,
-  number,
   type RequiredValidator,
   required,
   type Validator,
@@ -30,12 +28,17 @@ export type GivenNode =
     });
 
 /** Ids are hashed as UTF-8, in which all lone surrogates would collide. */
-const NAME: Validator<string> = /* @__PURE__ */ matching(
+const NAME: Validator<string> = /* @__PURE__ */ validator(
   'a non-empty Unicode string',
-  /^\P{Surrogate}+$/u,
+  (value) => typeof value === 'string' && /^\P{Surrogate}+$/u.test(value),
+  'string',
 );
 /** A weight, or a multiplier of weights. */
-export const WEIGHT: Validator<number> = /* @__PURE__ */ number(0);
+export const WEIGHT: Validator<number> = /* @__PURE__ */ validator(
+  'a finite number of at least 0',
+  (value) => Number.isFinite(value) && (value as number) >= 0,
+  'number',
+);
 const FIELDS: Fields<GivenNode & object> = {
   id: /* @__PURE__ */ required(NAME),
   weight: WEIGHT,

@@ -44,7 +44,6 @@ export {
   number,
   object,
   oneOf,
-  plainObject,
   positive,
   recordOf,
   signal,
@@ -93,6 +92,7 @@ export {
   jsonEqual,
   jsonText,
   lenientJsonText,
+  plainObject,
 } from './json/json.ts';
 export { explainSyntaxError, syntaxProblem } from './json/json-syntax.ts';
 export { type DiagnosticsChannel, diagnosticsChannel } from './observability/diagnostics.ts';

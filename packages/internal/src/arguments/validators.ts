@@ -1,5 +1,4 @@
 /** Validators for common argument types. They are marked pure, so bundlers drop the unused ones. */
-import { isPlainObject } from '../json/json.ts';
 import type { Validator } from './check.ts';
 
 export function validator<T>(
@@ -105,7 +104,7 @@ export const anyNumber: Validator<number> = /* @__PURE__ */ validator(
 
 export const finite: Validator<number> = /* @__PURE__ */ validator(
   'a finite number',
-  Number.isFinite,
+  (value) => Number.isFinite(value),
   'number',
 );
 
@@ -162,12 +161,6 @@ export function object<T>(words: string, ...methods: readonly (keyof T & string)
 export const anyArray: Validator<readonly never[]> = /* @__PURE__ */ validator(
   'an array',
   Array.isArray,
-);
-
-/** A plain object whose fields the caller validates. */
-export const plainObject: Validator<Readonly<Record<string, unknown>>> = /* @__PURE__ */ validator(
-  'an object',
-  isPlainObject,
 );
 
 export function arrayOf<T>(items: Validator<T>): Validator<readonly T[]> {

@@ -7,7 +7,8 @@
  * They differ in edge cases (depth, `undefined`, `__proto__`) on which callers and stored data
  * depend; each function states its own rules.
  */
-import { show } from '../arguments/check.ts';
+import { show, type Validator } from '../arguments/check.ts';
+import { validator } from '../arguments/validators.ts';
 
 /** Stops the recursion before the stack overflows, and so also detects cycles. */
 const MAX_DEPTH = 100;
@@ -18,6 +19,12 @@ export function isPlainObject(value: unknown): value is Readonly<Record<string, 
   const prototype: unknown = Object.getPrototypeOf(value);
   return prototype === null || Object.getPrototypeOf(prototype) === null;
 }
+
+/** A plain object whose fields the caller validates. */
+export const plainObject: Validator<Readonly<Record<string, unknown>>> = /* @__PURE__ */ validator(
+  'an object',
+  isPlainObject,
+);
 
 function isScalar(value: unknown): boolean {
   if (typeof value === 'number') return Number.isFinite(value);

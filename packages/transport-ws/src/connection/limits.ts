@@ -55,7 +55,7 @@ export const COMMON_FIELDS: Fields<CommonOptions> = {
   onProblem: callable,
 };
 
-export const pem: Validator<string | Uint8Array> = described(
+export const pem: Validator<string | Uint8Array> = /* @__PURE__ */ described(
   'certificates in PEM, as a string or bytes',
   textOrBytes,
 );
