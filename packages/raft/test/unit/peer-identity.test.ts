@@ -74,6 +74,23 @@ it('a member of another cluster is rejected with an alert, even if the names mat
   expect(intruder.status().commitIndex).toBeLessThan(5);
 });
 
+it('a follower drops its alert when the member returns on its own disk', async () => {
+  const hosts = new Hosts();
+  const logs = new Map(ALL.map((id) => [id, new MemoryRaftLog()]));
+  const open = (id: string) => hosts.open(id, ALL, { log: logs.get(id)! });
+  const nodes = await Promise.all(ALL.map(open));
+  const leader = await hosts.leader(...nodes);
+  await hosts.done(leader.propose(Uint8Array.of(1)));
+  const [misplaced, follower] = nodes.filter((node) => node !== leader) as [RaftNode, RaftNode];
+  await hosts.shut(misplaced);
+  const intruder = await hosts.open(misplaced.self, ALL, { clusterId: 'staging' });
+  await hosts.until(() => follower.status().problem !== undefined);
+  await hosts.shut(intruder);
+  await open(misplaced.self);
+  await hosts.until(() => follower.status().problem === undefined);
+  expect(follower.status().role).toBe('follower');
+});
+
 it('a member with a wiped disk does not count until it is removed and added', async () => {
   const hosts = new Hosts();
   const nodes = await Promise.all(ALL.map((id) => hosts.open(id, ALL)));

@@ -8,8 +8,8 @@
  *  3. A member whose address has changed also sends a hello, and the leader writes the new address
  *     into the configuration.
  *
- * Cost: hellos are sent only while the configuration does not describe this node correctly, and in
- * reply to other nodes.
+ * Cost: hellos are sent only while the configuration does not describe this node correctly, while a
+ * member is on a wrong disk, and in reply to other nodes.
  */
 import type { Timer } from '@ds/clock';
 import type { NodeId } from '@ds/transport';
@@ -60,6 +60,7 @@ export class Bootstrap {
   /** Rejected nodes and non-members already answered in the current retry interval. */
   readonly #repliedTo = new Set<NodeId>();
   #timer: Timer | undefined;
+  #isStopped = false;
 
   constructor(context: BootstrapOptions) {
     this.#context = context;
@@ -136,6 +137,7 @@ export class Bootstrap {
     if (!identity.checkClusterName(from, hello.clusterId)) {
       this.#initialMembers.delete(from);
       if (wantsReply) this.#sendHello(from, false);
+      if (identity.mismatchedMembers().length > 0) this.#scheduleRetry();
       return;
     }
     const { former } = configuration;
@@ -172,6 +174,7 @@ export class Bootstrap {
       this.#tryBootstrap();
     }
     if (wantsReply) this.#sendHello(from, false);
+    if (identity.mismatchedMembers().length > 0) this.#scheduleRetry();
   }
 
   /** Sends a hello to a rejected node or non-member, at most once per election timeout. */
@@ -182,6 +185,7 @@ export class Bootstrap {
   }
 
   stop(): void {
+    this.#isStopped = true;
     this.#timer?.cancel();
   }
 
@@ -231,6 +235,15 @@ export class Bootstrap {
     const { votersNext } = core.configuration;
     for (const id of votersNext) if (!promoting.has(id)) this.#change({ type: 'voter', id });
     if (votersNext.length > 0) this.#scheduleRetry();
+  }
+
+  /** Followers exchange no other messages, from which they could learn that a disk is right again. */
+  #probeMismatched(): void {
+    const mismatched = this.#identity.mismatchedMembers();
+    if (mismatched.length === 0) return;
+    if (this.#context.core.role !== 'leader')
+      for (const id of mismatched) this.#sendHello(id, true);
+    this.#scheduleRetry();
   }
 
   /** Starts a change. A failure is not fatal, because the node repeats its hello. */
@@ -285,12 +298,13 @@ export class Bootstrap {
   }
 
   #scheduleRetry(): void {
-    if (this.#timer !== undefined) return;
+    if (this.#timer !== undefined || this.#isStopped) return;
     const { clock, electionTimeoutMs } = this.#context.options;
     this.#timer = clock.setTimer(electionTimeoutMs, () => {
       this.#timer = undefined;
       this.#repliedTo.clear();
       this.#finishPromotions();
+      this.#probeMismatched();
       if (this.#needsAnnouncement()) this.announce();
     });
   }

@@ -73,10 +73,7 @@ export class PeerIdentity implements SenderIdentity {
     if (group > 0 && (own === group || own === 0) && isKnown) {
       if (own === 0) this.#adoptedGroup = group;
       else if (known === 0 && !membersOf(configuration).includes(from)) return 'non-member';
-      if (this.#mismatched.size > 0 && known === disk && this.#mismatched.delete(from)) {
-        this.#context.alerts.clear(from);
-        this.replacedDisks.delete(from);
-      }
+      if (this.#mismatched.size > 0 && known === disk) this.#clearMismatch(from);
       return 'accepted';
     }
     this.#rejectedMessages += 1;
@@ -126,11 +123,19 @@ export class PeerIdentity implements SenderIdentity {
     return group > 0 && this.group > 0 && group !== this.group;
   }
 
-  /** Updates `replacedDisks` and `removedBy` from a hello. */
+  /** The members that were last seen on a wrong disk, or in another cluster. */
+  mismatchedMembers(): NodeId[] {
+    const members = membersOf(this.#context.core.configuration);
+    return [...this.#mismatched].filter((id) => members.includes(id));
+  }
+
+  /** Updates `replacedDisks`, `removedBy` and the sender's alert from a hello. */
   observe(from: NodeId, { group, disk }: SenderIdentity, configuration: Configuration): void {
     const { core, options } = this.#context;
     if (matchesDisk(core.configuration, from, disk)) this.replacedDisks.delete(from);
     else this.replacedDisks.set(from, disk);
+    const isRecordedDisk = memberInfo(core.configuration, from).disk === disk;
+    if (isRecordedDisk && group === this.group) this.#clearMismatch(from);
     const isRemoved =
       configuration.voters.length > 0 && !membersOf(configuration).includes(options.self);
     if (isRemoved && group === this.group) this.removedBy.add(from);
@@ -154,6 +159,12 @@ export class PeerIdentity implements SenderIdentity {
   warn(about: NodeId, problem: string, finding?: Finding): void {
     this.#warned.add(about);
     this.#context.alerts.raise(about, problem, finding);
+  }
+
+  #clearMismatch(node: NodeId): void {
+    if (!this.#mismatched.delete(node)) return;
+    this.#context.alerts.clear(node);
+    this.replacedDisks.delete(node);
   }
 
   #warnOfPeer(node: NodeId, problem: string, kind: Finding['kind']): void {
