@@ -9,7 +9,8 @@
  * others get a few milliseconds of groups together, which saves them most wake-ups and syncs. Once per
  * tick all voters get a group immediately, to find the fastest again.
  *
- * Invariant: the configurations that are not yet superseded on a quorum differ by at most one voter.
+ * Invariant: the configurations that are not yet superseded on a quorum have intersecting election
+ * quorums. See membership.ts.
  */
 import type { NodeId } from '@ds/transport';
 import { publish } from '../diagnostics.ts';

@@ -8,8 +8,12 @@
  * Until step 3 commits, a change can be cancelled by appending the previous configuration again.
  * That needs no quorum of the abandoned one, which may be why the change is stuck.
  *
- * Invariant: the configurations in the uncommitted tail are the last committed one and at most one
- * other, which differs from it by one voter. Their election quorums therefore intersect.
+ * In synchronous mode a removal skips step 1, because the previous change cannot commit beside a
+ * lost voter, and neither can its cancellation.
+ *
+ * Invariant: the election quorums of the last committed configuration and of those in the
+ * uncommitted tail intersect. In synchronous mode each is all voters, and so includes the leader.
+ * Otherwise there are at most two configurations, which differ by one voter.
  * Source: D. Ongaro, "Consensus: Bridging Theory and Practice", 2014, section 4.1.
  */
 import { KvError } from '@ds/kv';
@@ -102,7 +106,9 @@ export class Membership {
       }
       if (!holds() && node.isPast(limit)) throw node.unavailable(failure);
     };
-    const isIdle = () => leadership.committed >= leadership.barrier && !leadership.isDraining;
+    const mayOverlap = removed !== undefined && node.settings.quorums.mode === 'synchronous';
+    const isIdle = () =>
+      (mayOverlap || leadership.committed >= leadership.barrier) && !leadership.isDraining;
     const busy = 'the previous change is not committed (cancelReplicaChange() cancels it)';
     await waitFor(isIdle, busy);
     if (added === undefined && removed === undefined) return;

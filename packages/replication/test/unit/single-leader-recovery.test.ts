@@ -200,6 +200,18 @@ describe('a change of voters', () => {
     await c.node('a').put('k', 'second');
   });
 
+  it('that waits for a lost synchronous voter does not block the removal of that voter', async () => {
+    await start('abc', { mode: 'synchronous' });
+    await c.start('d');
+    await c.settle();
+    await c.stop('b');
+    await fails(c.node('a').setReplicas([...'abcd']), 'KV_UNCERTAIN');
+    await c.node('a').setReplicas([...'acd']);
+    await c.node('a').put('k', 'second');
+    await c.node('d').promote();
+    expect(await c.read('d', 'k')).toBe('second');
+  });
+
   it('can be cancelled while it waits for a node that does not exist', async () => {
     await start('ab');
     const change = c.node('a').setReplicas([...'abx']);
