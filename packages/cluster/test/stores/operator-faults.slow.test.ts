@@ -164,6 +164,81 @@ describe('a command', () => {
     expect((await cluster.member('a')).status().raft.members).toEqual(['a', 'b', 'c']);
   });
 
+  it('retires a multi-leader replica although a neighbor dies during the handover', async () => {
+    await using cluster = new SimulatedCluster({ members: [...'abcd'] });
+    const a = await cluster.member('a');
+    await fill(cluster, a, 'multi');
+    const host = await storeHostOf(a);
+    const draining = a.stores.drain('b');
+    await cluster.until(() => {
+      const { members, settled } = host.catalog.stores.get('multi')!.shards[0]!;
+      return !members.includes('b') && !settled.includes('b');
+    });
+    cluster.world.crash('c');
+    await cluster.run(draining);
+    expect((await cluster.run(a.stores.list()))[0]!.shards[0]!.leaving).toEqual([]);
+  });
+
+  it('is not planned by a member whose disk is full', async () => {
+    await using cluster = new SimulatedCluster();
+    const [a, b] = [await cluster.member('a'), await cluster.member('b')];
+    await fill(cluster, b, 'raft');
+    const { disk } = cluster.world.node('a');
+    disk.configure({ capacityBytes: disk.status().bytes });
+    for (let i = 0; i < 10; i += 1) await cluster.run(b.put(`k${i}`, 'x'.repeat(20_000)));
+    await cluster.world.runFor(2_000);
+    expect(a.status().problem).toContain('disk');
+    const changes = { shards: 3 };
+    const altered = await new Operator(cluster, 'b').run('alter', { store: 'raft', changes });
+    expect(altered).toMatchObject(changes);
+  });
+
+  it('removes a member on an old copy of its disk without waiting for it', async () => {
+    await using cluster = new SimulatedCluster({ members: [...'abcd'] });
+    const { world } = cluster;
+    const a = await cluster.member('a');
+    await fill(cluster, a, 'semi');
+    const { members } = (await cluster.run(a.stores.list()))[0]!.shards[0]!;
+    const member = members.find((id) => id !== 'a' && id !== a.status().leader)!;
+    const { disk } = world.node(member);
+    const copy = disk.copy();
+    await cluster.run(a.put('later', 'written'));
+    await world.runFor(500);
+    disk.mount(copy);
+    world.restart(member);
+    await world.runFor(6_000);
+    await new Operator(cluster, 'a').run('remove-member', { member, wait: true });
+    await expectServing(cluster, 'a', 'semi');
+  });
+
+  it.each<StoreDefinition>([
+    { topology: 'single-leader', mode: 'synchronous' },
+    { topology: 'single-leader', replicas: 2 },
+  ])('rebuilds the leader of %j, whose elections need every voter', async (definition) => {
+    await using cluster = new SimulatedCluster();
+    const a = await cluster.member('a');
+    await cluster.run((await cluster.run(a.store('s', definition))).put('k', 's'));
+    const { replicas } = (await cluster.run(a.stores.status())).stores[0]!;
+    const { member } = replicas.find(({ role }) => role === 'leader')!;
+    const operator = new Operator(cluster, 'a');
+    await operator.run('rebuild', { store: 's', member });
+    await expectServing(cluster, 'a', 's');
+    expect(await operator.problems()).toEqual([]);
+  });
+
+  it('that forces a promotion returns only when the replica serves again', async () => {
+    await using cluster = new SimulatedCluster({ members: [...'abcde'] });
+    const a = await cluster.member('a');
+    await cluster.run(a.store('s', { topology: 'raft' }));
+    const { members } = (await cluster.run(a.stores.list()))[0]!.shards[0]!;
+    const [member, ...lost] = members as [string, ...string[]];
+    for (const id of lost) cluster.world.crash(id);
+    await cluster.world.runFor(4_000);
+    await new Operator(cluster, member).run('promote', { store: 's', member, force: true });
+    const survivor = await cluster.member(member);
+    expect(survivor.stores.localStatus()).toMatchObject([{ isServing: true }]);
+  });
+
   it('ends when the voters lose their majority', async () => {
     await using cluster = new SimulatedCluster();
     await fill(cluster, await cluster.member('a'), 'raft');

@@ -19,7 +19,7 @@ import type { WaitOptions } from '../../cluster.ts';
 import { ClusterError } from '../../errors.ts';
 import { messageOf, pause, until } from '../../waiting.ts';
 import { checkChanges } from '../alteration.ts';
-import { hasLeader, STORE_NAME } from '../definition.ts';
+import { type Definition, hasLeader, isRaft, STORE_NAME } from '../definition.ts';
 import type { StoreHost } from '../host/host.ts';
 import { userWriteOf } from '../layered/ordered-store.ts';
 import { isOrdered, userKeyOf } from '../layered/router.ts';
@@ -228,11 +228,12 @@ export class Administration implements StoresHandle {
       const held = { store, shard: store.shards[index]! };
       checkQuorum(`'${member}' was not promoted`, held, this.#host.layout());
     }
-    const isLeading = async (index: number): Promise<boolean> => {
+    const isPromoted = async (index: number): Promise<boolean> => {
       const { replicas } = await calls.report(member, signal);
       const own = replicas.find((each) => each.store === name && each.shard === index);
-      return own?.role === 'leader';
+      return force ? own === undefined || isIntact(own) : own?.role === 'leader';
     };
+    const awaited = force ? [] : [...indexes];
     for (const index of indexes) {
       if (!force) {
         const pin = (latest: ShardRecord): ShardRecord =>
@@ -242,12 +243,14 @@ export class Administration implements StoresHandle {
         await catalog.updateShard(store, index, pin, signal);
       } else if (await this.#needsForce(store, index, signal)) {
         await calls.operate('force', [member, store.id, index], signal);
+        // It reopens, and until then the shard would seem to need force again.
+        if (isRaft(store.definition)) awaited.push(index);
       } else if (shard !== undefined || indexes.length === 1) {
         throw unsafe(`shard ${index} of '${name}' has a quorum; promote it without force`);
       }
     }
-    for (const index of force ? [] : indexes) {
-      while (!(await isLeading(index))) await pause(parts.clock, signal, POLL_MS);
+    for (const index of awaited) {
+      while (!(await isPromoted(index))) await pause(parts.clock, signal, POLL_MS);
     }
   }
 
@@ -297,8 +300,7 @@ export class Administration implements StoresHandle {
             `another replica of shard ${index} of '${name}' is being rebuilt; try later`,
           );
         }
-        // The other topologies refill an empty engine under the same name.
-        if (store.definition.topology === 'raft') return withoutMember(latest, member);
+        if (!refillsInPlace(store.definition, latest)) return withoutMember(latest, member);
         return proposed(retired(latest, member), latest.members);
       };
       await this.#host.catalog.updateShard(store, index, renew, signal);
@@ -424,7 +426,7 @@ export class Administration implements StoresHandle {
     );
   }
 
-  /** Except in Raft, a rebuild changes no membership, and so settles before the data is copied. */
+  /** A rebuild in place changes no membership, and so settles before the data is copied. */
   async #awaitRefill(
     { name, id }: StoreRecord,
     index: number,
@@ -488,6 +490,15 @@ function shardsOf({ stores, isAlive }: Layout, member: string): Held[] {
   return [...stores.values()].flatMap((store) =>
     store.shards.filter(needs).map((shard) => ({ store, shard })),
   );
+}
+
+/**
+ * Whether a replica may be emptied while it is a voter. Raft admits an empty disk only as a new
+ * member, and a single leader is not elected while a voter that the quorum needs is empty.
+ */
+function refillsInPlace(definition: Definition, { members }: ShardRecord): boolean {
+  if (definition.topology !== 'single-leader') return definition.topology !== 'raft';
+  return quorumOf(definition, members.length) < members.length;
 }
 
 /** Whether the shard can neither replace its replica on `member` nor shrink. */

@@ -21,7 +21,7 @@ import {
   type StoreRecord,
   withoutShardsFrom,
 } from '../records.ts';
-import { eligibleFor, type Layout, placeStore, wantedReplicas } from './placement.ts';
+import { eligibleFor, type Layout, wantedReplicas } from './placement.ts';
 
 const RETRY_MS = 500;
 const REPORT_MS = 1_000;
@@ -196,7 +196,7 @@ class Run implements AlteredRecord {
     await this.update((record, { target }) => {
       const missing = target.shards - record.shards.length;
       if (missing <= 0) return record;
-      const placed = placeStore({ ...target, shards: missing }, host.layout(), record);
+      const placed = host.placeShards({ ...target, shards: missing }, record);
       if (placed === undefined) throw new Error('too few members are up to start the new shards');
       // It names their directories, so it is above every epoch that a removed shard has had.
       const epoch = 1 + (record.removedEpoch ?? 0);

@@ -8,7 +8,7 @@
 import type { HostParts } from '../lazy-stores.ts';
 
 /** The bits of a heartbeat. */
-export const KNOWS_LEADER = 1;
+export const CAN_PLAN = 1;
 export const CAN_LEAD = 2;
 /** The bits from this one on count the object stores that the member serves. */
 export const OBJECT_STORES_SHIFT = 8;
@@ -34,8 +34,7 @@ export class Heartbeats {
       heartbeats.onMessage((from, flags) => {
         const isNew = !this.isAlive(from);
         this.#heard.set(from, { atMs: clock.monotonic(), flags, isConnected: true });
-        // A node that has not joined, as on an empty volume, must not pass for its predecessor.
-        if (isNew && parts.node.status().members.includes(from)) heartbeats.send(from, ownFlags());
+        if (isNew && this.#recipients().includes(from)) heartbeats.send(from, ownFlags());
       }),
       transport.onPeer(({ kind, peer }) => {
         const heard = this.#heard.get(peer);
@@ -49,11 +48,11 @@ export class Heartbeats {
   }
 
   send(): void {
-    const { node, heartbeats, transport, clock } = this.#parts;
+    const { heartbeats, transport, clock } = this.#parts;
     if (heartbeats.isClosed()) return;
     this.#sentMs = clock.monotonic();
     const flags = this.#ownFlags();
-    const { members } = node.status();
+    const members = this.#recipients();
     for (const peer of transport.peers()) if (members.includes(peer)) heartbeats.send(peer, flags);
   }
 
@@ -76,6 +75,15 @@ export class Heartbeats {
 
   close(): void {
     for (const unsubscribe of this.#subscriptions) unsubscribe();
+  }
+
+  /**
+   * A node on an empty or outdated volume must not pass for its predecessor. It cannot read the
+   * catalog, so a removal would wait in vain for it to retire its replicas.
+   */
+  #recipients(): readonly string[] {
+    const { members, problems = [] } = this.#parts.node.status();
+    return problems.some(({ kind, node }) => kind === 'stale-data' && !node) ? [] : members;
   }
 
   #silentMs(member: string): number {

@@ -3,8 +3,8 @@
  * 1. Wait until every shard has bootstrapped, and record its guarantees.
  * 2. Configure the shards, or create their map, and mark the store as ready.
  *
- * The first member that is up and in contact with the control plane plans. Each change is a
- * compare-and-set, so it is harmless if two members do for a while.
+ * The first member that is up, has disk space and is in contact with the control plane plans. Each
+ * change is a compare-and-set, so it is harmless if two members do for a while.
  */
 
 import { ShardWork } from '../../raft-store/alter/shard-work.ts';
@@ -14,7 +14,7 @@ import { gateOf } from '../layered/open-store.ts';
 import { createRouter } from '../layered/router.ts';
 import { randomId, type StoreRecord, withoutShardsFrom } from '../records.ts';
 import { AlterationRunner } from './alter-runner.ts';
-import { KNOWS_LEADER } from './heartbeats.ts';
+import { CAN_PLAN } from './heartbeats.ts';
 import { nextPlacement, placeStore } from './placement.ts';
 
 export class Planner {
@@ -34,7 +34,7 @@ export class Planner {
   tick(): void {
     const { catalog, heartbeats, parts, closed } = this.#host;
     const layout = this.#host.layout();
-    const planner = layout.members.find((member) => heartbeats.has(member, KNOWS_LEADER));
+    const planner = layout.members.find((member) => heartbeats.has(member, CAN_PLAN));
     const isPlanner = planner === parts.node.self && catalog.isConfirmed;
     this.#alterations.tick(isPlanner);
     if (!isPlanner) return;

@@ -22,8 +22,8 @@ import { Administration } from '../control-plane/administration.ts';
 import { Catalog } from '../control-plane/catalog.ts';
 import {
   CAN_LEAD,
+  CAN_PLAN,
   Heartbeats,
-  KNOWS_LEADER,
   OBJECT_STORES_SHIFT,
 } from '../control-plane/heartbeats.ts';
 import { MoveProgress } from '../control-plane/move-progress.ts';
@@ -45,8 +45,11 @@ import {
   isOfRemovedShard,
   RAFT_STORE_FORMAT,
   randomId,
+  type ShardRecord,
+  type StoreRecord,
 } from '../records.ts';
 import type { ReplicaStatus } from '../store.ts';
+import { isFull } from '../topologies/raft.ts';
 import type { Replica } from '../topologies/replica.ts';
 import { HostedObjects } from './hosted-objects.ts';
 import { HostedStore } from './hosted-store.ts';
@@ -189,6 +192,16 @@ export class StoreHost {
     return { members, hosts, stores, isAlive, isLost };
   }
 
+  /** A bootstrap needs all its members, so those that are full or shutting down are chosen last. */
+  placeShards(definition: Definition, store: Partial<StoreRecord>): ShardRecord[] | undefined {
+    const layout = this.layout();
+    const isAble = (member: string): boolean => this.heartbeats.has(member, CAN_LEAD);
+    return (
+      placeStore(definition, { ...layout, isAlive: isAble }, store) ??
+      placeStore(definition, layout, store)
+    );
+  }
+
   hosted(id: string): HostedStore | undefined {
     return this.#stores.get(id);
   }
@@ -290,7 +303,7 @@ export class StoreHost {
       this.parts.onProblem(rejection.message);
     }
     this.#reportedRejection = rejection?.message ?? '';
-    const { members } = this.parts.node.status();
+    const { members, problems = [] } = this.parts.node.status();
     const records = (rejection ? [] : [...catalog.stores.values()]).flatMap((record) =>
       [record, record.successor, formerRecordOf(record, members)].filter((each) => !!each),
     );
@@ -308,9 +321,9 @@ export class StoreHost {
       this.#stores.set(record.id, store);
       store.tick(record);
     }
-    this.#isFull = this.#replicas().some(({ replica }) =>
-      replica?.state().problems.some(({ kind, node }) => kind === 'disk-full' && !node),
-    );
+    this.#isFull =
+      isFull(problems) ||
+      this.#replicas().some(({ replica }) => isFull(replica?.state().problems ?? []));
     this.objects.tick();
     this.heartbeats.tick();
     this.moves.tick(catalog.stores, () => this.localStatus());
@@ -334,10 +347,17 @@ export class StoreHost {
   }
 
   #flags(): number {
-    const knowsLeader = this.catalog.isConfirmed && this.parts.node.status().leader !== undefined;
+    const { self, leader, members } = this.parts.node.status();
+    const isAble = (member: string): boolean =>
+      member !== self &&
+      this.heartbeats.has(member, CAN_PLAN) &&
+      this.heartbeats.has(member, CAN_LEAD);
+    // A full member may be unable to apply its own decisions, so it plans only if no other can.
+    const givesWay = this.#isFull && members.some(isAble);
+    const canPlan = this.catalog.isConfirmed && leader !== undefined && !givesWay;
     const canLead = !this.#isResigning && !this.#isFull;
     const objectStores = this.objects.served << OBJECT_STORES_SHIFT;
-    return (knowsLeader ? KNOWS_LEADER : 0) | (canLead ? CAN_LEAD : 0) | objectStores;
+    return (canPlan ? CAN_PLAN : 0) | (canLead ? CAN_LEAD : 0) | objectStores;
   }
 
   /** Publishes this member's zone and merge functions. */
@@ -421,11 +441,7 @@ export class StoreHost {
       );
     }
     const kind = isRaftStore ? { config: initialConfig(definition) } : {};
-    // A bootstrap needs all its members, and one that is full or shutting down would hold it up.
-    const isAble = (member: string): boolean => this.heartbeats.has(member, CAN_LEAD);
-    const shards =
-      placeStore(definition, { ...layout, isAlive: isAble }, kind) ??
-      placeStore(definition, layout, kind);
+    const shards = this.placeShards(definition, kind);
     if (shards === undefined) {
       const needs = merge === undefined ? '' : `, and have the merge function '${merge}'`;
       return `too few of ${layout.members.join(', ')} can host it. A member must be up, run release 0.4.0 or later, not be draining${needs}`;

@@ -76,6 +76,8 @@ export async function openMultiLeaderReplica(context: ReplicaContext): Promise<R
     async retire(signal) {
       // Without the data it has accepted no write.
       if (!context.isFilled()) return true;
+      // An earlier attempt has added the peers that listed this one, and they may be down by now.
+      neighbors = '';
       link(context.shard());
       await kv.leave({ signal });
       return true;
