@@ -21,6 +21,8 @@ interface DefinedOptions extends AnalyzerOptions {
   readonly analyzerVersion?: string | undefined;
 }
 
+/** Bounds the memory of the stemmer's check to about 15 MB. */
+const MAX_VERIFIED_TERMS = 250_000;
 const STEM_PROBES = 'running generously studies organization chevaux hausern canciones'.split(' ');
 const PRINTABLE_ASCII = Array.from({ length: 95 }, (_, at) => String.fromCharCode(32 + at));
 const TOKENIZER_PROBE = [
@@ -53,14 +55,18 @@ function tokenizerChecksum(
   return crc32(utf8(JSON.stringify([source, words])));
 }
 
-/** Cost: one call of the stemmer per distinct word and segment. */
+/** Cost: reads every stem term, and calls the stemmer once per distinct word. */
 export function checkStems(name: string, dictionary: Dictionary, analyzer: Analyzer): void {
   if (analyzer.format === 1) {
     checkFormat1Stems(name, dictionary, analyzer);
     return;
   }
+  // A word recurs in many segments and partitions.
+  const verified = new Set<string>();
   dictionary.visitTerms(STEMMED, afterPrefix(STEMMED), (bytes) => {
     const term = termOfBytes(bytes);
+    if (verified.has(term)) return;
+    if (verified.size < MAX_VERIFIED_TERMS) verified.add(term);
     const stored = term.slice(0, term.indexOf(PART_END) + 1);
     const word = wordOf(term.slice(stored.length));
     const current = analyzer.stemPrefix(word);

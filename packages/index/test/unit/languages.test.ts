@@ -1,7 +1,7 @@
 import { MemoryStore } from '@ds/storage/memory';
 import fc from 'fast-check';
 import { stemmer } from 'stemmer';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { encodeJson, Keys, SPACE } from '../../src/encoding.ts';
 import { openTextIndex, type TextIndexOptions } from '../../src/text.ts';
 import { codeOf } from '../failure.ts';
@@ -137,6 +137,15 @@ it.each([1, 3])('format %i detects a stemmer that differs in one indexed word', 
   await open(words, { store, stem: except('') });
   expect(await codeOf(() => reopen({ store, stem: except('слово777') }))).toBe('INDEX_MISMATCH');
   expect((await reopen({ store, stem: except('absent') })).status().format).toBe(format);
+});
+
+it('opening stems a word once, however many segments have it', async () => {
+  const stem = vi.fn((word: string) => word);
+  const index = await open('pear', { stem });
+  await index.put('second', { body: 'pear' });
+  stem.mockClear();
+  await reopen({ store: index.store, stem });
+  expect(stem.mock.calls.filter(([word]) => word === 'pear')).toHaveLength(1);
 });
 
 it('a tokenizer is replaceable, and a changed one is detected', async () => {
