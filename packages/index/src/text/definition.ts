@@ -29,6 +29,10 @@ const TOKENIZER_PROBE = [
   ...PRINTABLE_ASCII.map((character) => `ab${character}cd`),
   "The well-known O'Hare\tcamelCase C++ 3.14 a@b.example\nl’été Straße",
   'книги λόγος 東京タワーの夜景 中文分词 서울에서 ฉันทำงาน الكتاب הספר हिन्दी',
+  // A stop list or a limit on the length of words is often outside the function's source.
+  'a an and are as at be but by for from i if in is it no not of on or that this to was with',
+  'de del der die das du el en et ein la le les los que und un una y и в не на の は 的 了',
+  ...Array.from({ length: 64 }, (_, at) => 'x'.repeat(at + 1)),
 ].join(' ');
 
 /** The JSON of the header. It leaves out unused options, as format 1 does not have them. */

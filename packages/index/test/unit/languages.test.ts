@@ -160,6 +160,16 @@ it('a tokenizer is replaceable, and a changed one is detected', async () => {
   await expect(reopen({ tokenize: (text) => text as never })).rejects.toThrow(/array of strings/);
 });
 
+it.each<[string, (word: string) => boolean]>([
+  ['stop list', (word) => word !== 'of'],
+  ['length limit', (word) => word.length <= 40],
+])('a %s outside the source of a tokenizer is detected', async (_, isKept) => {
+  const keeping = (test: typeof isKept) => (text: string) => text.split(' ').filter(test);
+  const { store } = await open('king of the hill', { tokenize: keeping(isKept) });
+  const tokenize = keeping(() => true);
+  expect(await codeOf(() => reopen({ store, tokenize }))).toBe('INDEX_MISMATCH');
+});
+
 it('analyzerVersion stands for the source of the functions', async () => {
   const { store } = await open('a b', { tokenize: (a) => a.split(' '), analyzerVersion: '1' });
   const tokenize = (renamed: string): string[] => renamed.split(' ');
