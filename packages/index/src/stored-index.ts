@@ -221,11 +221,21 @@ function checkHeader(name: string, stored: Header, wanted: Header): void {
     const message = `index '${name}' has format ${show(stored.format)}, and this release reads up to ${newest}; upgrade @ds/index`;
     throw new IndexError('INDEX_FORMAT', message);
   }
-  const describe = (header: Header): string =>
-    `${header.kind} ${JSON.stringify(header.definition)}`;
-  if (describe(stored) === describe(wanted)) return;
-  const message = `index '${name}' was created as ${describe(stored)}, and is opened as ${describe(wanted)}; use another name, or call dropIndex and rebuild it`;
+  if (stored.kind === wanted.kind && isSameJson(stored.definition, wanted.definition)) return;
+  const message = `index '${name}' was created as ${differenceOf(stored, wanted)}, and is opened as ${differenceOf(wanted, stored)}; use another name, or call dropIndex and rebuild it`;
   throw new IndexError('INDEX_MISMATCH', message);
+}
+
+function isSameJson(one: unknown, other: unknown): boolean {
+  return JSON.stringify(one) === JSON.stringify(other);
+}
+
+/** The kind of an index, and the options that `other` does not share. */
+function differenceOf({ kind, definition }: Header, other: Header): string {
+  const others = new Map(Object.entries(other.definition ?? {}));
+  const entries = Object.entries(definition ?? {});
+  const differing = entries.filter(([option, value]) => !isSameJson(value, others.get(option)));
+  return `${kind} ${JSON.stringify(Object.fromEntries(differing))}`;
 }
 
 function busy(name: string): IndexError {

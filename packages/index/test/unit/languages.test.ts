@@ -156,7 +156,7 @@ it('a tokenizer is replaceable, and a changed one is detected', async () => {
   const { store } = index;
   const other = (text: string): string[] => text.split(/[ ,¦]/);
   expect(await codeOf(() => reopen({ store, tokenize: other }))).toBe('INDEX_MISMATCH');
-  expect(await codeOf(() => reopen({ store }))).toBe('INDEX_MISMATCH');
+  await expect(reopen({ store })).rejects.toThrow(/as text {"tokenize":\d+}, .* as text {};/);
   await expect(reopen({ tokenize: (text) => text as never })).rejects.toThrow(/array of strings/);
 });
 
