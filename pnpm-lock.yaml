@@ -836,6 +836,9 @@ importers:
       '@ds/storage':
         specifier: workspace:*
         version: link:../storage
+      commander:
+        specifier: 14.0.3
+        version: 14.0.3
       croner:
         specifier: 11.2.0
         version: 11.2.0
@@ -876,6 +879,9 @@ importers:
       '@ds/transport':
         specifier: workspace:*
         version: link:../transport
+      commander:
+        specifier: 14.0.3
+        version: 14.0.3
     devDependencies:
       '@ds/hashring':
         specifier: workspace:*
@@ -1063,6 +1069,9 @@ importers:
         specifier: 1.1.1
         version: 1.1.1
     devDependencies:
+      '@ds/internal':
+        specifier: workspace:*
+        version: link:../internal
       vite:
         specifier: 8.3.8
         version: 8.3.8(@types/node@20.19.25)(esbuild@0.27.7)
@@ -1124,6 +1133,9 @@ importers:
       '@ds/transport-ws':
         specifier: workspace:*
         version: link:../transport-ws
+      commander:
+        specifier: 14.0.3
+        version: 14.0.3
       prom-client:
         specifier: 15.1.3
         version: 15.1.3
@@ -1226,6 +1238,9 @@ importers:
 
   packages/internal:
     dependencies:
+      commander:
+        specifier: 14.0.3
+        version: 14.0.3
       csv-parse:
         specifier: 7.0.3
         version: 7.0.3
@@ -1256,6 +1271,9 @@ importers:
       '@ds/transport':
         specifier: workspace:*
         version: link:../transport
+      commander:
+        specifier: 14.0.3
+        version: 14.0.3
     devDependencies:
       '@ds/internal':
         specifier: workspace:*
@@ -1336,6 +1354,9 @@ importers:
       '@ds/storage-lsm':
         specifier: workspace:*
         version: link:../storage-lsm
+      commander:
+        specifier: 14.0.3
+        version: 14.0.3
     devDependencies:
       '@ds/internal':
         specifier: workspace:*
@@ -1596,6 +1617,9 @@ importers:
       '@ds/storage':
         specifier: workspace:*
         version: link:../storage
+      commander:
+        specifier: 14.0.3
+        version: 14.0.3
     devDependencies:
       '@ds/internal':
         specifier: workspace:*
@@ -1763,6 +1787,9 @@ importers:
       '@ds/transport':
         specifier: workspace:*
         version: link:../transport
+      commander:
+        specifier: 14.0.3
+        version: 14.0.3
       csv-parse:
         specifier: 7.0.3
         version: 7.0.3

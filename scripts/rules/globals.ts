@@ -64,7 +64,8 @@ const ALLOWED = [
   /^packages\/gateway\/src\//,
   // The demo runner.
   /^packages\/demo\/src\/[\w-]+\.ts$/,
-  // Command-line entry points.
+  // Command-line entry points, and what they share.
+  /^packages\/internal\/src\/command\/[\w-]+\.ts$/,
   /^packages\/[\w-]+\/src\/bin(\/[\w-]+)?\.ts$/,
 ];
 

@@ -1,0 +1,12 @@
+/** What the commands share. It loads commander, so no library entry may import it. */
+export { hasStore, importInstalled, isPostgresUrl, openPool, openStoreIn } from './installed.ts';
+export { columns, note, OutputError, Progress, writeAll, writeOut } from './output.ts';
+export {
+  createProgram,
+  type Failure,
+  integerFrom,
+  onInterrupt,
+  repeated,
+  runProgram,
+  UsageError,
+} from './program.ts';
