@@ -1,10 +1,11 @@
 /** `stores alter` and `stores cancel-alteration`. */
+import { integerFrom, note, repeated } from '@ds/internal/command';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { StoreChanges, StoreIndex } from '../stores/store.ts';
 import { invalid } from './failure.ts';
 import { cancelledBy, moving } from './long-calls.ts';
-import { action, integerFrom, repeated, replicaCount, type Session } from './session.ts';
-import { linesOf, note } from './terminal.ts';
+import { action, replicaCount, type Session } from './session.ts';
+import { linesOf } from './terminal.ts';
 
 type NamedIndex = readonly [name: string, index: StoreIndex | null];
 
@@ -32,7 +33,7 @@ export function addAlterCommands(stores: Command): void {
     .option('--drop-index <name>', 'delete an index; repeatable', repeated)
     .option('--changes', 'keep a change feed for a day')
     .option('--no-changes', 'delete the change feed')
-    .option('--retention <ms>', 'keep a change feed for this long', milliseconds)
+    .option('--retention <ms>', 'keep a change feed for this long', integerFrom(1))
     .option('--convert', 'give a store of release 0.4.0 the current format')
     .action(action(alter));
   stores
@@ -97,10 +98,4 @@ function namedIndexes(text: string, earlier: readonly NamedIndex[] = []): NamedI
   } catch (error) {
     throw new InvalidArgumentError(`${wanted}: ${(error as Error).message}`);
   }
-}
-
-/** `integerFrom` ends below twelve days. */
-function milliseconds(text: string): number {
-  if (/^[1-9]\d{0,14}$/.test(text)) return Number(text);
-  throw new InvalidArgumentError('It must be a positive number of milliseconds.');
 }

@@ -1,6 +1,8 @@
 /** The commands that take, verify and restore backups. */
+
 import { systemClock } from '@ds/clock';
 import { isPlainObject } from '@ds/internal';
+import { note, Progress, repeated } from '@ds/internal/command';
 import { type Command, InvalidArgumentError } from 'commander';
 import { showBytes } from '../admin/tables.ts';
 import { readSections } from '../backup/format.ts';
@@ -10,9 +12,9 @@ import { type BackupSummary, SummaryBuilder } from '../backup/verify-backup.ts';
 import type { StoreDefinition } from '../stores/store.ts';
 import { CommandError, invalid } from './failure.ts';
 import { openLocation } from './location.ts';
-import { action, repeated, type Session } from './session.ts';
+import { action, type Session } from './session.ts';
 import { importModule } from './settings.ts';
-import { linesOf, note, Progress, tableOf } from './terminal.ts';
+import { linesOf, tableOf } from './terminal.ts';
 
 interface Selection {
   readonly store?: readonly string[];
@@ -62,10 +64,9 @@ async function backup(
       verified(session, 'backing up', client.backup(stores, objects, allowStale), summary),
     );
   } catch (error) {
-    // Neither is the caller's mistake, nor as harmless as a closed pipe is for a listing.
+    // A damaged stream is not the caller's mistake.
     const { code, message } = error as CommandError;
-    if (code === 'CLUSTER_INVALID_BACKUP') throw new CommandError('KV_UNAVAILABLE', message);
-    throw code === 'OUTPUT_CLOSED' ? new CommandError('OUTPUT_FAILED', message) : error;
+    throw code === 'CLUSTER_INVALID_BACKUP' ? new CommandError('KV_UNAVAILABLE', message) : error;
   }
   if (where !== '-') await session.print(summary.result, summaryText(summary.result));
   warn(summary.result);

@@ -1,4 +1,5 @@
 /** The commands that show and change members and stores. */
+import { integerFrom, note, repeated, writeOut } from '@ds/internal/command';
 import { type Command, Option } from 'commander';
 import type { WireEntry } from '../admin/operations.ts';
 import { membersTable, replicasTable, showAlteration, storesTable } from '../admin/tables.ts';
@@ -6,8 +7,8 @@ import type { StoreDefinition, StoreInfo } from '../stores/store.ts';
 import { addAlterCommands } from './alter-commands.ts';
 import { CommandError, invalid } from './failure.ts';
 import { cancelledBy, moving, showingProgress } from './long-calls.ts';
-import { action, integerFrom, repeated, replicaCount, type Session } from './session.ts';
-import { entryLine, linesOf, note, tableOf, writeOut } from './terminal.ts';
+import { action, replicaCount, type Session } from './session.ts';
+import { entryLine, linesOf, tableOf } from './terminal.ts';
 
 interface ShardOption {
   readonly shard?: number;

@@ -1,6 +1,6 @@
 /** Maps a failed command to its message and exit code. */
+import type { Failure } from '@ds/internal/command';
 import { escapeControls } from '@ds/internal/terminal';
-import { CommanderError } from 'commander';
 import { wireError } from '../admin/protocol.ts';
 
 /** An error with a code of the administration protocol, or of the command itself. */
@@ -51,13 +51,8 @@ export function invalid(message: string, cause?: unknown): CommandError {
   return new CommandError('INVALID_ARGUMENT', message, { cause });
 }
 
-/** An empty message means that there is nothing more to print. */
-export function explain(error: unknown): { code: string; message: string; exitCode: number } {
-  if (error instanceof CommanderError) {
-    return { code: error.code, message: '', exitCode: error.exitCode === 0 ? 0 : 2 };
-  }
+export function explain(error: unknown): Failure {
   const { code, message } = wireError(error);
-  if (code === 'OUTPUT_CLOSED') return { code, message: '', exitCode: 0 };
   const isOfPackage = /^(CLUSTER|KV|RAFT|STORAGE|SHARD|TXN|WS)_/.test(code);
   const text = escapeControls(isOfPackage ? `${message} (${code})` : message);
   return { code, message: text, exitCode: Object.hasOwn(BY_CODE, code) ? BY_CODE[code]! : 4 };

@@ -1,12 +1,14 @@
 /** The commands that read and write the keys of a store. */
+
 import { addAbortSignal } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { integerFrom, note, writeOut } from '@ds/internal/command';
 import { printable } from '@ds/internal/terminal';
 import type { Command } from 'commander';
 import type { WireEntry } from '../admin/operations.ts';
 import { CommandError } from './failure.ts';
-import { action, integerFrom, type Session } from './session.ts';
-import { entryJson, entryLine, note, writeOut } from './terminal.ts';
+import { action, type Session } from './session.ts';
+import { entryJson, entryLine } from './terminal.ts';
 
 interface ScanOptions {
   readonly prefix?: string;

@@ -1,9 +1,10 @@
 /** Where a backup is kept. The commands know a location only as a stream of bytes. */
+
 import { createReadStream, existsSync, statSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { writeAll } from '@ds/internal/command';
 import { CommandError, invalid } from './failure.ts';
-import { writeOut } from './terminal.ts';
 
 export interface Location {
   exists(): Promise<boolean>;
@@ -38,7 +39,7 @@ function standardStreams(): Location {
     async write(chunks) {
       if (process.stdout.isTTY)
         throw invalid('a backup is binary: redirect the output, or pass a file');
-      for await (const chunk of chunks) await writeOut(chunk);
+      for await (const chunk of chunks) await writeAll(chunk);
     },
   };
 }

@@ -1,8 +1,8 @@
 /** Waits for the operations that take as long as their data needs, and shows their progress. */
+import { note, Progress } from '@ds/internal/command';
 import { showAlteration } from '../admin/tables.ts';
 import type { CallOptions } from './admin-client.ts';
 import type { Session } from './session.ts';
-import { note, Progress } from './terminal.ts';
 
 export async function moving<Result>(
   session: Session,

@@ -1,12 +1,12 @@
 /** The command tree of `ds-cluster`. Errors are thrown; it never exits the process. */
-import { Command, Option } from 'commander';
+import { createProgram as emptyProgram, integerFrom } from '@ds/internal/command';
+import { type Command, Option } from 'commander';
 import { STALL_TIMEOUT_MS } from '../admin/protocol.ts';
 import { addBackupCommands } from './backup-commands.ts';
 import { addClusterCommands } from './cluster-commands.ts';
-import { EXIT_CODES, invalid } from './failure.ts';
+import { EXIT_CODES } from './failure.ts';
 import { addKeyCommands } from './key-commands.ts';
 import { addLocalCommands } from './local-commands.ts';
-import { integerFrom } from './session.ts';
 
 const EXAMPLES = `
 The administration token comes from DS_CLUSTER_ADMIN_TOKEN or --token-file.
@@ -27,9 +27,11 @@ export function createProgram(): Command {
   for (const [name, value] of Object.entries(process.env)) {
     if (name.startsWith('DS_CLUSTER_') && value === '') delete process.env[name];
   }
-  // Subcommands inherit the settings that precede them.
-  const program: Command = new Command('ds-cluster')
-    .description('Runs a member of a cluster, and operates a running cluster.')
+  const timeoutMs = integerFrom(1, 999_999_999);
+  const program = emptyProgram(
+    'ds-cluster',
+    'Runs a member of a cluster, and operates a running cluster.',
+  )
     .addOption(
       new Option('-e, --endpoints <urls>', 'comma-separated HTTP addresses of any members')
         .env('DS_CLUSTER_ENDPOINTS')
@@ -41,28 +43,19 @@ export function createProgram(): Command {
       ),
     )
     .addOption(new Option('--ca <file>', 'the CA of https:// endpoints').env('DS_CLUSTER_TLS_CA'))
-    .option('--timeout <ms>', 'timeout of a short request to one member', integerFrom(1), 15_000)
+    .option('--timeout <ms>', 'timeout of a short request to one member', timeoutMs, 15_000)
     .option(
       '--stall-timeout <ms>',
       'how long a move or repair may be held up',
-      integerFrom(1),
+      timeoutMs,
       STALL_TIMEOUT_MS,
     )
     .option('--json', 'print results and errors as JSON, one document per line')
     .option('-y, --yes', 'confirm a destructive command')
-    .addHelpText('after', EXAMPLES)
-    .configureHelp({ showGlobalOptions: true })
-    .showHelpAfterError('(see ds-cluster --help)')
-    .configureOutput({ writeErr: (text) => isJson() || process.stderr.write(text) })
-    .exitOverride((error) => {
-      if (!isJson() || error.exitCode === 0) throw error;
-      const cause = error.code === 'commander.help' ? 'missing command' : error.message;
-      throw invalid(`${cause.replace(/^error: /, '')}; see ds-cluster --help`, error);
-    });
-  const isJson = (): boolean => program.opts().json === true;
+    .addHelpText('after', EXAMPLES);
   addLocalCommands(program.commandsGroup("On a member's host:"));
   addClusterCommands(program.commandsGroup('Members and stores:'));
   addBackupCommands(program.commandsGroup('Backups:'));
   addKeyCommands(program.commandsGroup('Keys:'));
-  return program.helpCommand(false);
+  return program;
 }

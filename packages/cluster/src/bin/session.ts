@@ -1,11 +1,12 @@
 /** What the remote commands share: the global options, the client, output and confirmation. */
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { integerFrom, onInterrupt, writeOut } from '@ds/internal/command';
 import { printableJson } from '@ds/internal/terminal';
-import { type Command, InvalidArgumentError } from 'commander';
+import type { Command } from 'commander';
 import { AdminClient } from './admin-client.ts';
 import { CommandError, invalid } from './failure.ts';
-import { confirm, writeOut } from './terminal.ts';
+import { confirm } from './terminal.ts';
 
 interface GlobalOptions {
   readonly endpoints: string;
@@ -30,12 +31,10 @@ export class Session {
     this.#options = command.optsWithGlobals();
     this.isJson = this.#options.json === true;
     const interrupted = new AbortController();
-    for (const name of ['SIGINT', 'SIGTERM']) {
-      process.once(name, () => {
-        const message = `interrupted; ${this.aftermath}`;
-        interrupted.abort(new CommandError('INTERRUPTED', message, { cause: name }));
-      });
-    }
+    onInterrupt((name) => {
+      const message = `interrupted; ${this.aftermath}`;
+      interrupted.abort(new CommandError('INTERRUPTED', message, { cause: name }));
+    });
     this.signal = interrupted.signal;
   }
 
@@ -115,17 +114,6 @@ export function secretsOf(text: string): string[] {
     .filter(Boolean);
 }
 
-export function integerFrom(least: number): (text: string) => number {
-  return (text) => {
-    if (/^\d{1,9}$/.test(text) && Number(text) >= least) return Number(text);
-    throw new InvalidArgumentError(`It must be an integer of at least ${least}.`);
-  };
-}
-
 export function replicaCount(text: string): number | 'all' {
   return text === 'all' ? text : integerFrom(1)(text);
-}
-
-export function repeated(text: string, earlier: readonly string[] = []): string[] {
-  return [...earlier, text];
 }

@@ -1,29 +1,11 @@
-/** Results on standard output; progress and questions on standard error. */
+/** Formats results, and asks for confirmation. */
 import { isUtf8 } from 'node:buffer';
 import { createInterface } from 'node:readline';
+import { columns } from '@ds/internal/command';
 import { escapeControls, printable, printableJson } from '@ds/internal/terminal';
 import type { WireEntry } from '../admin/operations.ts';
 import type { Table } from '../admin/tables.ts';
 import { CommandError } from './failure.ts';
-
-const TERMINAL_EVERY_MS = 100;
-const LOG_EVERY_MS = 5_000;
-
-/** Resolves when the data has been written. */
-export function writeOut(data: string | Uint8Array): Promise<void> {
-  return new Promise((resolve, reject) => {
-    process.stdout.write(data, (cause) => {
-      if (!cause) return resolve();
-      const code =
-        (cause as { code?: unknown }).code === 'EPIPE' ? 'OUTPUT_CLOSED' : 'OUTPUT_FAILED';
-      reject(new CommandError(code, `cannot write the output: ${cause.message}`, { cause }));
-    });
-  });
-}
-
-export function note(text: string): void {
-  process.stderr.write(`${escapeControls(text)}\n`);
-}
 
 export function linesOf(...lines: readonly string[]): string {
   return lines.map((line) => `${escapeControls(line)}\n`).join('');
@@ -33,9 +15,7 @@ export function tableOf(table: Table): string {
   const rows = table.map((row, index) =>
     row.map((cell) => escapeControls(index === 0 ? cell.toUpperCase() : cell)),
   );
-  const widths = rows[0]!.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)));
-  const padded = rows.map((row) => row.map((cell, column) => cell.padEnd(widths[column]!)));
-  return padded.map((row) => `${row.join('  ').trimEnd()}\n`).join('');
+  return linesOf(...columns(rows));
 }
 
 export function entryLine(entry: WireEntry, form: 'text' | 'keys' | 'json'): string {
@@ -61,31 +41,6 @@ export function entryJson(entry: WireEntry): Record<string, unknown> {
     siblings: siblings?.map(json),
     transaction,
   };
-}
-
-/** One line that is rewritten on a terminal, and otherwise repeated every few seconds. */
-export class Progress implements Disposable {
-  #shownAtMs = Number.NEGATIVE_INFINITY;
-  #isOpen = false;
-
-  show(text: string): void {
-    const { isTTY, columns } = process.stderr;
-    const now = performance.now();
-    if (now - this.#shownAtMs < (isTTY ? TERMINAL_EVERY_MS : LOG_EVERY_MS)) return;
-    this.#shownAtMs = now;
-    this.#isOpen = isTTY;
-    if (!isTTY) note(text);
-    else process.stderr.write(`\r${escapeControls(text).slice(0, (columns || 80) - 1)}\u001b[K`);
-  }
-
-  clear(): void {
-    if (this.#isOpen) process.stderr.write('\r\u001b[K');
-    this.#isOpen = false;
-  }
-
-  [Symbol.dispose](): void {
-    this.clear();
-  }
 }
 
 /** Has the operator type `answer`. Without a terminal, only `--yes` confirms. */
