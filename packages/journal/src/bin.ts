@@ -1,122 +1,107 @@
 #!/usr/bin/env node
 /** The `ds-journal` command: inspects, tails, exports, imports and migrates a journal. */
 import { createReadStream } from 'node:fs';
-import { parseArgs } from 'node:util';
+import { createProgram, integerFrom, runProgram } from '@ds/internal/command';
 import { exportAll, importAll, read, streams } from './bin/commands.ts';
 import { writeLines } from './bin/lines.ts';
 import { openTarget } from './bin/open-target.ts';
+import type { Target } from './bin/target.ts';
 import type { ReadOptions } from './journal.ts';
 
-const USAGE = `usage: ds-journal COMMAND JOURNAL [options]
+const DESCRIPTION = `Inspects, tails, exports, imports and migrates a journal.
 
-JOURNAL is the directory of a store, a postgres:// URL, or the ws:// URL of a process that serves
-a journal (requires --node NAME and --key FILE). streams, read and export need no write access.
+<journal> is the directory of a store, a postgres:// URL, or the ws:// URL of a process that serves a journal. streams, read and export need no write access.`;
 
-  streams  list the name, version and last append time of each stream
-  read     print records as JSON Lines
-  follow   like read, then print new records as they are appended
-  export   print all records, checkpoints, sagas and read models; with a filter, like read
-  import   restore an exported FILE, or standard input, into an empty journal
-  migrate  create or upgrade the tables in PostgreSQL
-
-  --stream NAME, --category NAME  read only this stream or category
-  --after N    start after this position, or this version with --stream
-  --since TIME start at this time, such as 2026-12-24 or 2026-12-24T18:00Z
-  --reverse    newest first
-  --limit N    read at most N records
-  --schema NAME   the PostgreSQL schema (default: journal; sagas use saga)
-  --with-keys     export the encryption keys of sealed fields too
-  --journal-only  import without the saga index, read models and other data`;
-
-const text = { type: 'string' } as const;
-const flag = { type: 'boolean' } as const;
-const OPTIONS = {
-  stream: text,
-  category: text,
-  after: text,
-  since: text,
-  reverse: flag,
-  limit: text,
-  node: text,
-  key: text,
-  schema: text,
-  help: flag,
-  'with-keys': flag,
-  'journal-only': flag,
-};
-
-const COMMANDS = new Set(['streams', 'read', 'follow', 'export', 'import', 'migrate']);
 /** `follow` would never see a new record in a read-only store. */
 const READ_ONLY = new Set(['streams', 'read', 'export']);
 
-const warn = (message: string): void => console.error(`warning: ${message}`);
+const program = createProgram('ds-journal', DESCRIPTION)
+  .option('--stream <name>', 'read only this stream')
+  .option('--category <name>', 'read only this category')
+  .option('--after <N>', 'start after this position, or this version with --stream', integerFrom(0))
+  .option('--since <time>', 'start at this time, such as 2026-12-24 or 2026-12-24T18:00Z', timeOf)
+  .option('--reverse', 'newest first')
+  .option('--limit <N>', 'read at most this many records', integerFrom(0))
+  .option('--schema <name>', 'the PostgreSQL schema (default: journal; sagas use saga)')
+  .option('--node <name>', 'with ws://: the node name of the server')
+  .option('--key <file>', 'with ws://: the cluster key')
+  .option('--with-keys', 'export the encryption keys of sealed fields too')
+  .option('--journal-only', 'import without the saga index, read models and other data');
 
-run().catch((error: unknown) => {
-  console.error(error instanceof Error ? error.message : error);
-  process.exitCode = 1;
-});
+command('streams', 'Lists the name, version and last append time of each stream.', (target) =>
+  print(target, streams),
+);
+command('read', 'Prints records as JSON Lines.', (target) => print(target, read));
+command('follow', 'Like read, then prints new records as they are appended.', (target) =>
+  print(target, read, true),
+);
+command('export', 'Prints all records, checkpoints, sagas and read models.', exportJournal);
+command('import', 'Restores an export into an empty journal.', importJournal).argument(
+  '[file]',
+  'default: standard input',
+);
+command('migrate', 'Creates or upgrades the tables in PostgreSQL.', migrate);
+void runProgram(program);
 
-async function run(): Promise<void> {
-  const { values, positionals } = parseArgs({ allowPositionals: true, options: OPTIONS });
-  const [command = '', place, file, ...more] = positionals;
-  const isRight = COMMANDS.has(command) && place !== undefined && more.length === 0;
-  if (values.help) return console.log(USAGE);
-  if (!isRight || (file !== undefined && command !== 'import')) throw new Error(USAGE);
-  const options = readOptions(values, command === 'follow');
-  const access = { mayBegin: command === 'import', readOnly: READ_ONLY.has(command) };
-  const target = await openTarget(place, { ...values, ...access });
-  try {
-    if (command === 'import') {
-      const input = () => (file === undefined ? process.stdin : createReadStream(file));
-      const isJournalOnly = values['journal-only'] === true;
-      console.error(`${await importAll(target, input, { isJournalOnly, warn })} records`);
-      return;
-    }
-    if (command === 'migrate') {
-      if (target.migrate === undefined) throw new Error('migrate requires a postgres:// URL');
-      await target.migrate();
-      console.error('the tables are up to date');
-      return;
-    }
-    const isFiltered = Object.values(options).some(
-      (value) => value !== undefined && value !== false,
-    );
-    const isFullExport = command === 'export' && !isFiltered;
-    const source = await target.open(isFullExport);
-    const lines = isFullExport
-      ? exportAll(source, { withKeys: values['with-keys'] === true, warn })
-      : (command === 'streams' ? streams : read)(source.journal, options);
-    await writeLines(lines, command === 'follow').catch((error: Error) => {
-      // The reader of the pipe may exit early, as `head` does. For a backup, that is a failure.
-      const { code } = (error.cause ?? {}) as { code?: string };
-      if (code !== 'EPIPE' || isFullExport) throw error;
+/** Adds a subcommand whose first argument is the journal. */
+function command(
+  name: string,
+  description: string,
+  run: (target: Target, file: string | undefined) => Promise<void>,
+) {
+  return program
+    .command(`${name} <journal>`)
+    .description(description)
+    .action(async function () {
+      const [place, file] = this.args;
+      const access = { mayBegin: name === 'import', readOnly: READ_ONLY.has(name) };
+      const target = await openTarget(place!, { ...program.opts(), ...access });
+      try {
+        await run(target, file);
+      } finally {
+        await target.close();
+      }
     });
-  } finally {
-    await target.close();
-  }
 }
 
-function readOptions(
-  { stream, category, after, since, reverse, limit }: Readonly<Record<string, unknown>>,
-  follow: boolean,
-): ReadOptions {
-  // A non-numeric value is passed on unchanged, so that the validation error shows it.
-  const number = (value: unknown): number =>
-    (/^\d+$/.test(value as string) ? Number(value) : value) as number;
-  return {
-    stream: stream as string | undefined,
-    category: category as string | undefined,
-    after: number(after),
-    sinceMs: since === undefined ? undefined : timeOf(since as string),
-    reverse: reverse as boolean | undefined,
-    limit: number(limit),
-    follow,
-  };
+async function print(target: Target, linesOf: typeof read, follow = false): Promise<void> {
+  const { journal } = await target.open(false);
+  await writeLines(linesOf(journal, { ...filters(), follow }), follow).catch((error: Error) => {
+    // The reader of the pipe may exit early, as `head` does.
+    if ((error.cause as NodeJS.ErrnoException | undefined)?.code !== 'EPIPE') throw error;
+  });
+}
+
+/** With a filter, it is like `read`. Without, it is a backup, and a closed pipe is a failure. */
+async function exportJournal(target: Target): Promise<void> {
+  if (Object.values(filters()).some((value) => value !== undefined)) return print(target, read);
+  const withKeys = program.opts().withKeys === true;
+  await writeLines(exportAll(await target.open(true), { withKeys, warn }), false);
+}
+
+async function importJournal(target: Target, file: string | undefined): Promise<void> {
+  const input = () => (file === undefined ? process.stdin : createReadStream(file));
+  const isJournalOnly = program.opts().journalOnly === true;
+  console.error(`${await importAll(target, input, { isJournalOnly, warn })} records`);
+}
+
+async function migrate(target: Target): Promise<void> {
+  if (target.migrate === undefined) throw new Error('migrate requires a postgres:// URL');
+  await target.migrate();
+  console.error('the tables are up to date');
+}
+
+function filters(): ReadOptions {
+  const { stream, category, after, since, reverse, limit } = program.opts();
+  return { stream, category, after, sinceMs: since, reverse, limit };
+}
+
+function warn(message: string): void {
+  console.error(`warning: ${message}`);
 }
 
 function timeOf(text: string): number {
   const ms = Date.parse(text);
-  if (Number.isNaN(ms))
-    throw new Error(`--since must be a date or time such as 2026-12-24, got '${text}'`);
-  return ms;
+  if (!Number.isNaN(ms)) return ms;
+  throw new Error(`--since must be a date or time such as 2026-12-24, got '${text}'`);
 }

@@ -1,31 +1,53 @@
 #!/usr/bin/env node
 /** The `ds-saga` command: administers the sagas of a running worker through its `operatorPage`. */
-import { parseArgs } from 'node:util';
 import { parseExactJson } from '@ds/internal';
+import { createProgram, runProgram } from '@ds/internal/command';
 import { migrate } from './bin/migrate.ts';
 import type { Entry } from './driver/run-index.ts';
 import type { RunStatus } from './driver/run-status.ts';
 import type { HistoryEntry } from './driver/sagas.ts';
 import type { Call } from './operators/calls.ts';
 
-const USAGE = `usage: ds-saga COMMAND, with DS_SAGA_TOKEN set to the token of the worker's operatorPage
+const program = createProgram(
+  'ds-saga',
+  "Administers sagas. Set DS_SAGA_TOKEN to the token of the worker's operatorPage.",
+)
+  .option('--at <url>', 'the operator page (default: DS_SAGA_URL, or http://127.0.0.1:7300)')
+  .option('--schema <name>', 'the schema for migrate (default: saga)')
+  .option('--json', 'print results and errors as JSON');
+const command = (usage: string, description: string) =>
+  program.command(usage).description(description);
 
-  list [STATE]            list sagas: parked (default), ready, asleep, waiting or ended
-  show ID                 print a saga's status
-  history ID              print its history as JSON Lines
-  retry ID                retry its parked steps
-  skip ID STEP [RESULT]   mark a parked step as done manually; RESULT is JSON
-  compensate ID [REASON]  compensate a parked saga
-  give-up ID [REASON]     abandon a parked saga without compensation
-  cancel ID [REASON]      compensate a running saga
-  signal ID NAME [DATA]   send a signal; DATA is JSON
-  migrate URL             create or upgrade the tables in PostgreSQL; needs no worker or token
-
-  --at URL                the operator page (default: DS_SAGA_URL, or http://127.0.0.1:7300)
-  --schema NAME           the schema for migrate (default: saga)
-  --json                  print list and show as JSON`;
-
-type Command = (...args: string[]) => Call;
+command('list [state]', 'Lists sagas: parked (default), ready, asleep, waiting or ended.').action(
+  (state = 'parked') => print({ do: 'list', state, limit: 10_000 }, listOf),
+);
+command('show <id>', "Prints a saga's status.").action((id) =>
+  print({ do: 'show', id }, formatStatus),
+);
+command('history <id>', 'Prints its history as JSON Lines.').action(async (id) => {
+  const events = await ask<HistoryEntry[]>({ do: 'history', id });
+  for (const event of events) console.log(JSON.stringify(event));
+});
+command('retry <id>', 'Retries its parked steps.').action((id) => print({ do: 'retry', id }));
+command('skip <id> <step> [json]', 'Marks a parked step as done, with this result.').action(
+  (id, step, result) => print({ do: 'skip', id, step, result: json(result) }),
+);
+command('compensate <id> [reason]', 'Compensates a parked saga.').action((id, reason) =>
+  print({ do: 'compensate', id, reason }),
+);
+command('give-up <id> [reason]', 'Abandons a parked saga without compensation.').action(
+  (id, reason) => print({ do: 'giveUp', id, reason }),
+);
+command('cancel <id> [reason]', 'Compensates a running saga.').action((id, reason) =>
+  print({ do: 'cancel', id, reason }),
+);
+command('signal <id> <name> [json]', 'Sends a signal, with this data.').action((id, name, data) =>
+  print({ do: 'signal', id, name, payload: json(data) }),
+);
+command('migrate <url>', 'Creates or upgrades the tables in PostgreSQL; needs no worker.').action(
+  (url) => migrate(url, program.opts().schema),
+);
+void runProgram(program);
 
 function json(text: string | undefined): unknown {
   try {
@@ -36,57 +58,13 @@ function json(text: string | undefined): unknown {
   }
 }
 
-/** For each command: the minimum and maximum number of arguments, and the call it makes. */
-const COMMANDS: Readonly<Record<string, readonly [least: number, most: number, Command]>> = {
-  list: [
-    0,
-    1,
-    (state = 'parked') => ({ do: 'list', state: state as Entry['state'], limit: 10_000 }),
-  ],
-  show: [1, 1, (id) => ({ do: 'show', id: id! })],
-  history: [1, 1, (id) => ({ do: 'history', id: id! })],
-  retry: [1, 1, (id) => ({ do: 'retry', id: id! })],
-  skip: [2, 3, (id, step, result) => ({ do: 'skip', id: id!, step: step!, result: json(result) })],
-  compensate: [1, 2, (id, reason) => ({ do: 'compensate', id: id!, reason: reason! })],
-  'give-up': [1, 2, (id, reason) => ({ do: 'giveUp', id: id!, reason: reason! })],
-  cancel: [1, 2, (id, reason) => ({ do: 'cancel', id: id!, reason: reason! })],
-  signal: [2, 3, (id, name, data) => ({ do: 'signal', id: id!, name: name!, payload: json(data) })],
-};
-
-run(process.argv.slice(2)).catch((error: unknown) => {
-  console.error(error instanceof Error ? error.message : error);
-  process.exitCode = 1;
-});
-
-async function run(args: readonly string[]): Promise<void> {
-  const { positionals, values } = parseArgs({
-    args: [...args],
-    allowPositionals: true,
-    options: {
-      at: { type: 'string' },
-      schema: { type: 'string' },
-      json: { type: 'boolean' },
-      help: { type: 'boolean' },
-    },
-  });
-  if (values.help) return console.log(USAGE);
-  const [name = '', ...rest] = positionals;
-  if (name === 'migrate') return migrate(rest, values.schema);
-  const command = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
-  if (!command || rest.length < command[0] || rest.length > command[1]) throw new Error(USAGE);
-  const result = await ask(values.at, command[2](...rest));
-  if (name === 'history') {
-    for (const event of result as HistoryEntry[]) console.log(JSON.stringify(event));
-  } else if (values.json) console.log(JSON.stringify(result));
-  else if (name === 'list') console.log(listOf(result as Entry[]));
-  else if (name === 'show') console.log(formatStatus(result as RunStatus));
-  else console.log('done');
+async function print<Result>(call: Call, format = (_: Result) => 'done'): Promise<void> {
+  const result = await ask<Result>(call);
+  console.log(program.opts().json ? JSON.stringify(result) : format(result));
 }
 
-async function ask(
-  at = process.env.DS_SAGA_URL ?? 'http://127.0.0.1:7300',
-  call: Call,
-): Promise<unknown> {
+async function ask<Result>(call: Call): Promise<Result> {
+  const at: string = program.opts().at ?? process.env.DS_SAGA_URL ?? 'http://127.0.0.1:7300';
   const headers = { authorization: `Bearer ${process.env.DS_SAGA_TOKEN ?? ''}` };
   let response: Response;
   try {
@@ -95,7 +73,7 @@ async function ask(
     const { cause = error } = error as Error;
     throw new Error(`cannot reach the operator page at ${at}: ${(cause as Error).message}`);
   }
-  const { result, error } = (await response.json()) as { result?: unknown; error?: string };
+  const { result, error } = (await response.json()) as { result: Result; error?: string };
   if (error !== undefined) throw new Error(error);
   return result;
 }

@@ -1,60 +1,118 @@
 /** The subcommands. None creates a topic, group or queue, so a mistyped name changes nothing. */
 import { systemClock } from '@ds/clock';
-import type { Broker, DeadLetter, JobStatus, Queue, StartPosition, Topic } from '../index.ts';
+import { integerFrom, isPostgresUrl, repeated } from '@ds/internal/command';
+import { type Command, Option } from 'commander';
+import {
+  type Broker,
+  type DeadLetter,
+  type JobStatus,
+  openBroker,
+  type Queue,
+  type StartPosition,
+  type Topic,
+} from '../index.ts';
+import { withJournal } from './open-target.ts';
 import { jsonLine, print, table } from './output.ts';
 import { serveDashboard } from './ui.ts';
 
-export interface Flags {
-  readonly limit?: string;
+interface Flags {
+  readonly schema?: string;
+  readonly json?: true;
+  readonly limit?: number;
   readonly since?: string;
-  readonly partition?: string;
+  readonly partition?: number;
   readonly to?: string;
-  readonly follow?: boolean;
-  readonly all?: boolean;
-  readonly json?: boolean;
-  readonly state?: string;
-  readonly yes?: boolean;
-  readonly port?: string;
+  readonly follow?: true;
+  readonly all?: true;
+  readonly state?: JobStatus;
+  readonly yes?: true;
+  readonly port?: number;
   readonly host?: string;
-  readonly 'allow-host'?: string[];
+  readonly allowHost?: string[];
 }
 
 type AnyBroker = Broker<never>;
 type AnyTopic = Topic<unknown, never>;
 type Args = readonly string[];
+/** @param args the arguments after the journal */
+type Action = (broker: AnyBroker, args: Args, flags: Flags) => Promise<void>;
 
-interface Command {
-  /** The number of arguments after the journal. */
-  readonly arity: readonly [min: number, max: number];
-  readonly flags: readonly (keyof Flags)[];
-  run(broker: AnyBroker, args: Args, flags: Flags): Promise<void>;
+export function addCommands(program: Command): void {
+  const adder = (readOnly: boolean) => (usage: string, description: string, run: Action) =>
+    program.command(usage).description(description).action(withBroker(run, readOnly));
+  const [reader, writer] = [adder(true), adder(false)];
+  const count = integerFrom(0);
+
+  program.commandsGroup('Topics:');
+  reader('topics <journal>', 'Lists the topics.', topics);
+  reader('lag <journal> [topic]', 'Shows the offset and lag of each consumer group.', lag);
+  reader('tail <journal> <topic>', 'Prints the last messages of each partition.', tail)
+    .option('--limit <N>', 'messages per partition (default: 10)', count)
+    .addOption(new Option('--since <time>', 'all messages since then instead').conflicts('limit'))
+    .option('--partition <N>', 'only this partition', count)
+    .option('--follow', 'then print new messages as they arrive (PostgreSQL only)');
+  writer('reset <journal> <topic> <group>', 'Moves the offsets of a group.', reset)
+    .option('--to <position>', 'earliest, latest, a time, or the last offset to skip')
+    .option('--partition <N>', 'only this partition', count);
+  reader('streams <journal>', 'Lists the stream jobs and their lag.', streams);
+
+  program.commandsGroup('Queues:');
+  reader('queues <journal>', 'Lists the queues and counts their jobs.', queues);
+  reader('jobs <journal> <queue>', 'Prints jobs as JSON Lines.', jobs)
+    .option('--state <state>', 'waiting (default), delayed, leased, dead or completed')
+    .option('--limit <N>', 'at most this many (default: all)', count);
+  reader('dead <journal> <queue>', 'Prints dead letters as JSON Lines.', dead).option(
+    '--limit <N>',
+    'at most this many (default: all)',
+    count,
+  );
+  writer(
+    'retry <journal> <queue> [id...]',
+    'Moves dead letters back to their queue.',
+    retry,
+  ).option('--all', 'every dead letter, instead of IDs');
+  const cancel = forEachJob('cancel', 'unfinished');
+  writer('cancel <journal> <queue> <id...>', 'Removes jobs, and aborts their handlers.', cancel);
+  const promote = forEachJob('promote', 'delayed');
+  writer('promote <journal> <queue> <id...>', 'Ends the delay of jobs.', promote);
+  writer('pause <journal> <queue>', 'Stops delivering jobs.', forQueue('pause'));
+  writer('resume <journal> <queue>', 'Delivers jobs again.', forQueue('resume'));
+  reader('schedules <journal>', 'Lists the schedules of all queues.', schedules);
+  writer(
+    'delete-queue <journal> <queue>',
+    'Deletes all its jobs and schedules.',
+    deleteQueue,
+  ).option('--yes', 'required: this cannot be undone');
+
+  program.commandsGroup('The broker:');
+  writer('finish-upgrade <journal>', 'Declares that no process of 0.4.0 is left.', (broker) =>
+    broker.finishUpgrade(),
+  );
+  writer('ui <journal>', 'Serves the dashboard.', ui)
+    .option('--port <N>', '(default: 7400)', count)
+    .option('--host <address>', '(default: 127.0.0.1) any but loopback requires DS_BROKER_TOKEN')
+    .option('--allow-host <name>', 'a further name in the Host header; repeatable', repeated);
 }
 
-export const COMMANDS: ReadonlyMap<string, Command> = new Map<string, Command>([
-  ['topics', { arity: [0, 0], flags: ['json'], run: topics }],
-  ['lag', { arity: [0, 1], flags: ['json'], run: lag }],
-  ['tail', { arity: [1, 1], flags: ['limit', 'since', 'partition', 'follow'], run: tail }],
-  ['reset', { arity: [2, 2], flags: ['to', 'partition', 'json'], run: reset }],
-  ['queues', { arity: [0, 0], flags: ['json'], run: queues }],
-  ['dead', { arity: [1, 1], flags: ['limit'], run: dead }],
-  ['retry', { arity: [1, Infinity], flags: ['all'], run: retry }],
-  ['jobs', { arity: [1, 1], flags: ['state', 'limit'], run: jobs }],
-  ['cancel', { arity: [2, Infinity], flags: [], run: forEachJob('cancel', 'unfinished') }],
-  ['promote', { arity: [2, Infinity], flags: [], run: forEachJob('promote', 'delayed') }],
-  ['pause', { arity: [1, 1], flags: [], run: forQueue('pause') }],
-  ['resume', { arity: [1, 1], flags: [], run: forQueue('resume') }],
-  ['schedules', { arity: [0, 0], flags: ['json'], run: schedules }],
-  ['delete-queue', { arity: [1, 1], flags: ['yes'], run: deleteQueue }],
-  ['finish-upgrade', { arity: [0, 0], flags: [], run: (broker) => broker.finishUpgrade() }],
-  ['streams', { arity: [0, 0], flags: ['json'], run: streams }],
-  ['ui', { arity: [0, 0], flags: ['port', 'host', 'allow-host'], run: ui }],
-]);
-
-/** The commands that only print. */
-export const READ_ONLY: ReadonlySet<string> = new Set([
-  ...['topics', 'lag', 'tail'],
-  ...['queues', 'dead', 'jobs', 'schedules', 'streams'],
-]);
+function withBroker(run: Action, readOnly: boolean): (this: Command) => Promise<void> {
+  return async function () {
+    const [place = '', ...args] = this.args;
+    const flags = this.optsWithGlobals<Flags>();
+    if (flags.follow && !isPostgresUrl(place)) {
+      throw new Error(
+        '--follow requires a postgres:// URL, because a directory is read as it was when the command started',
+      );
+    }
+    await withJournal(place, { schema: flags.schema, readOnly }, async (journal) => {
+      const broker = await openBroker({ journal });
+      try {
+        await run(broker, args, flags);
+      } finally {
+        await broker.close();
+      }
+    });
+  };
+}
 
 const LAG_COLUMNS = ['topic', 'group', 'partition', 'committed', 'lag', 'owner'];
 const PAGE_LETTERS = 1_000;
@@ -85,11 +143,8 @@ async function lagRows(topic: AnyTopic): Promise<{ topic: string; group: string 
 }
 
 async function tail(broker: AnyBroker, [name]: Args, flags: Flags): Promise<void> {
-  if (flags.since !== undefined && flags.limit !== undefined) {
-    throw new Error('--since and --limit exclude each other; pass one of them');
-  }
   const topic = await existingTopic(broker, name!);
-  const limit = count('--limit', flags.limit ?? '10');
+  const limit = flags.limit ?? 10;
   const sinceMs = flags.since === undefined ? undefined : timeOf('--since', flags.since);
   const only = partitionOf(topic, flags);
   const readers = (await topic.offsets())
@@ -128,9 +183,8 @@ async function queues(broker: AnyBroker, _: Args, flags: Flags): Promise<void> {
 }
 
 async function dead(broker: AnyBroker, [name]: Args, flags: Flags): Promise<void> {
-  const limit = flags.limit === undefined ? Infinity : count('--limit', flags.limit);
   const queue = await existingQueue(broker, name!);
-  for await (const page of deadLetters(queue, limit)) await print(page.map(jsonLine));
+  for await (const page of deadLetters(queue, flags.limit)) await print(page.map(jsonLine));
 }
 
 async function retry(broker: AnyBroker, [name, ...given]: Args, { all }: Flags): Promise<void> {
@@ -152,8 +206,8 @@ async function retry(broker: AnyBroker, [name, ...given]: Args, { all }: Flags):
 }
 
 async function jobs(broker: AnyBroker, [name]: Args, flags: Flags): Promise<void> {
-  let left = flags.limit === undefined ? Infinity : count('--limit', flags.limit);
-  const state = (flags.state ?? 'waiting') as JobStatus;
+  let left = flags.limit ?? Infinity;
+  const state = flags.state ?? 'waiting';
   const queue = await existingQueue(broker, name!);
   for (let after: string | undefined; left > 0; ) {
     const page = await queue.list({ state, after, limit: Math.min(left, PAGE_LETTERS) });
@@ -163,7 +217,7 @@ async function jobs(broker: AnyBroker, [name]: Args, flags: Flags): Promise<void
   }
 }
 
-function forEachJob(method: 'cancel' | 'promote', kind: string): Command['run'] {
+function forEachJob(method: 'cancel' | 'promote', kind: string): Action {
   return async (broker, [name, ...given]) => {
     const queue = await existingQueue(broker, name!);
     const ids = [...new Set(given)];
@@ -174,7 +228,7 @@ function forEachJob(method: 'cancel' | 'promote', kind: string): Command['run'] 
   };
 }
 
-function forQueue(method: 'pause' | 'resume'): Command['run'] {
+function forQueue(method: 'pause' | 'resume'): Action {
   return async (broker, [name]) => (await existingQueue(broker, name!))[method]();
 }
 
@@ -210,8 +264,8 @@ async function streams(broker: AnyBroker, _: Args, flags: Flags): Promise<void> 
 }
 
 function ui(broker: AnyBroker, _: Args, flags: Flags): Promise<void> {
-  const { host = '127.0.0.1', port = '7400', 'allow-host': hosts = [] } = flags;
-  return serveDashboard(broker, { host, port: count('--port', port), hosts });
+  const { host = '127.0.0.1', port = 7400, allowHost: hosts = [] } = flags;
+  return serveDashboard(broker, { host, port, hosts });
 }
 
 async function* deadLetters(queue: Queue, limit = Infinity): AsyncGenerator<DeadLetter[]> {
@@ -245,15 +299,8 @@ function assertExists(kind: string, name: string, names: Args, command: string):
   throw new Error(`there is no ${kind} '${name}'; list them with ds-broker ${command}`);
 }
 
-function count(flag: string, text: string): number {
-  if (/^\d{1,15}$/.test(text)) return Number(text);
-  throw new Error(`${flag} must be a non-negative integer, got '${text}'`);
-}
-
-function partitionOf({ partitions }: AnyTopic, flags: Flags): number | undefined {
-  if (flags.partition === undefined) return undefined;
-  const partition = count('--partition', flags.partition);
-  if (partition < partitions) return partition;
+function partitionOf({ partitions }: AnyTopic, { partition }: Flags): number | undefined {
+  if (partition === undefined || partition < partitions) return partition;
   throw new Error(`--partition must be less than ${partitions}, got ${partition}`);
 }
 
@@ -274,6 +321,6 @@ function timeOf(flag: string, text: string, expected = 'a date or time'): number
 
 function positionOf(text = ''): StartPosition {
   if (text === 'earliest' || text === 'latest') return text;
-  if (/^\d+$/.test(text)) return { after: count('--to', text) };
+  if (/^\d{1,15}$/.test(text)) return { after: Number(text) };
   return { sinceMs: timeOf('--to', text, 'earliest, latest, an offset or a time') };
 }

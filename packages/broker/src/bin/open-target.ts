@@ -2,30 +2,20 @@
  * Opens the journal named on the command line, and never creates one. Storage engines and the
  * database client are loaded from the user's project.
  */
-import { existsSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
+import { hasStore, isPostgresUrl, openPool, openStoreIn } from '@ds/internal/command';
 import { type Journal, openJournal } from '@ds/journal';
 import { openPostgresJournal, type PostgresPool } from '@ds/journal/postgres';
 import type { KeyValueStore } from '@ds/storage';
 import { nodeFileSystem } from '@ds/storage/node';
 
 type Use = (journal: Journal<never>) => Promise<void>;
-type OpenStore = (options: object) => Promise<KeyValueStore>;
 
 interface Pool extends PostgresPool {
   query(text: string, values: unknown[]): Promise<{ readonly rows: readonly unknown[] }>;
-  on(event: 'error', listener: () => void): void;
-  end(): Promise<void>;
 }
 
 /** The keys that an embedded journal reserves in its store. */
 const JOURNAL_PREFIX = Uint8Array.of(0x00, 0x6a);
-
-export function isDatabase(place: string): boolean {
-  return /^postgres(ql)?:/.test(place);
-}
 
 /** With `readOnly`, a directory is neither locked nor modified. */
 export async function withJournal(
@@ -33,20 +23,15 @@ export async function withJournal(
   { schema, readOnly }: { readonly schema: string | undefined; readonly readOnly: boolean },
   use: Use,
 ): Promise<void> {
-  if (isDatabase(place)) return withDatabase(place, schema ?? 'journal', use);
+  if (isPostgresUrl(place)) return withDatabase(place, schema ?? 'journal', use);
   // The rest of a URL may hold a password.
   const [scheme] = /^[\w+.-]+:\/\//.exec(place) ?? [];
   if (scheme) throw new Error(`JOURNAL must be a directory or a postgres:// URL, got ${scheme}...`);
   if (schema !== undefined) throw new Error('--schema requires a postgres:// URL');
-  const isBtree = existsSync(join(place, 'tree.data'));
-  if (!isBtree && !existsSync(join(place, 'lsm-current'))) {
+  if (!hasStore(place)) {
     throw new Error(`there is no store in ${place}; name the directory of the journal`);
   }
-  const engine = await installed<Record<string, OpenStore>>(
-    isBtree ? '@ds/storage-btree' : '@ds/storage-lsm',
-  );
-  const open = engine[isBtree ? 'openBtreeStore' : 'openLsmStore']!;
-  const store = await open({ directory: place, fileSystem: nodeFileSystem(), readOnly });
+  const store = await openStoreIn<KeyValueStore>(place, { fileSystem: nodeFileSystem(), readOnly });
   try {
     if ([...store.range({ prefix: JOURNAL_PREFIX, limit: 1 })].length === 0) {
       throw new Error(`the store in ${place} holds no journal; name the directory of the journal`);
@@ -58,10 +43,7 @@ export async function withJournal(
 }
 
 async function withDatabase(connectionString: string, schema: string, use: Use): Promise<void> {
-  const pg = await installed<{ default: { Pool: new (options: object) => Pool } }>('pg');
-  const pool = new pg.default.Pool({ connectionString, connectionTimeoutMillis: 10_000 });
-  // Ignores errors of idle connections. A query reports its own failure.
-  pool.on('error', () => {});
+  const pool = await openPool<Pool>(connectionString);
   try {
     const { rows } = await pool.query(
       "SELECT FROM pg_tables WHERE schemaname = $1 AND tablename = 'records'",
@@ -82,15 +64,4 @@ async function useAndClose(journal: Journal<never>, use: Use): Promise<void> {
   } finally {
     await journal.close();
   }
-}
-
-/** Imports a package from the project in the working directory. */
-async function installed<T>(name: string): Promise<T> {
-  let file: string;
-  try {
-    file = createRequire(join(process.cwd(), 'package.json')).resolve(name);
-  } catch (cause) {
-    throw new Error(`${name} is not installed; run npm i ${name}`, { cause });
-  }
-  return (await import(pathToFileURL(file).href)) as T;
 }

@@ -1,25 +1,16 @@
 /** Terminal output in which names, payloads and error messages cannot act as control sequences. */
+import { columns, writeOut } from '@ds/internal/command';
 
 /** C0 and C1 controls, line separators and bidirectional controls. */
 const CONTROLS = /[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu;
-
-/** The reader of the pipe has exited early, as `head` does. This is not a failure. */
-export class OutputClosed extends Error {}
 
 /** Uses JSON's escapes, so escaped JSON still parses to the same value. */
 export function printable(text: string): string {
   return text.replace(CONTROLS, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
 
-/** Resolves when standard output has accepted the lines, so a slow reader applies backpressure. */
 export function print(lines: readonly string[]): Promise<void> {
-  const text = lines.map((line) => `${printable(line)}\n`).join('');
-  return new Promise((resolve, reject) => {
-    process.stdout.write(text, (error?: NodeJS.ErrnoException | null) => {
-      if (!error) resolve();
-      else reject(error.code === 'EPIPE' ? new OutputClosed() : error);
-    });
-  });
+  return writeOut(lines.map((line) => `${printable(line)}\n`).join(''));
 }
 
 /** A line of JSON. A field that holds bytes is printed as `<field>Base64`. */
@@ -33,20 +24,8 @@ export function jsonLine(fields: object): string {
 }
 
 /** Aligned columns under their uppercase names. */
-export function table(columns: readonly string[], rows: readonly object[]): string[] {
-  const cell = (row: object, column: string): string =>
-    printable(String((row as Record<string, unknown>)[column] ?? '-'));
-  const cells = [
-    columns.map((column) => column.toUpperCase()),
-    ...rows.map((row) => columns.map((column) => cell(row, column))),
-  ];
-  const widths = columns.map((_, at) =>
-    cells.reduce((max, row) => Math.max(max, row[at]!.length), 0),
-  );
-  return cells.map((row) =>
-    row
-      .map((text, at) => text.padEnd(widths[at]!))
-      .join('  ')
-      .trimEnd(),
-  );
+export function table(names: readonly string[], rows: readonly object[]): string[] {
+  const cells = (row: object): string[] =>
+    names.map((name) => printable(String((row as Record<string, unknown>)[name] ?? '-')));
+  return columns([names.map((name) => name.toUpperCase()), ...rows.map(cells)]);
 }

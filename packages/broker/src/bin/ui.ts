@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { onInterrupt } from '@ds/internal/command';
 import { isLoopback } from '../dashboard/access.ts';
 import { dashboard } from '../dashboard/handler.ts';
 import type { Broker } from '../index.ts';
@@ -25,9 +26,7 @@ export async function serveDashboard(
     );
   }
   const server = createServer(dashboard({ broker, token, hosts: [name, ...hosts] }));
-  const stopped = new Promise((resolve) =>
-    process.once('SIGINT', resolve).once('SIGTERM', resolve),
-  );
+  const stopped = new Promise(onInterrupt);
   await once(server.listen(port, host), 'listening');
   try {
     await print([`http://${name}:${(server.address() as AddressInfo).port}/`]);

@@ -77,8 +77,6 @@ async function* asUtf8(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
  */
 export async function writeLines(lines: AsyncIterable<string>, isLive: boolean): Promise<void> {
   const isFile = fstatSync(STDOUT).isFile();
-  // The callback of `write` gets the same error.
-  process.stdout.on('error', () => {});
   let text = '';
   const flush = async (isLast = false): Promise<void> => {
     try {

@@ -2,11 +2,15 @@
  * Opens the journal named on the command line: a directory, a database or a remote process. Storage
  * engines, database clients and transports are loaded from the user's project.
  */
-import { existsSync, readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
+import { readFileSync } from 'node:fs';
 import { argument } from '@ds/internal';
+import {
+  hasStore,
+  importInstalled,
+  isPostgresUrl,
+  openPool,
+  openStoreIn,
+} from '@ds/internal/command';
 import { schemaName } from '@ds/internal/postgres';
 import type { KeyValueStore } from '@ds/storage';
 import { nodeFileSystem } from '@ds/storage/node';
@@ -30,37 +34,24 @@ export interface TargetOptions {
   readonly readOnly: boolean;
 }
 
-type OpenStore = (options: object) => Promise<KeyValueStore>;
-
 export async function openTarget(place: string, options: TargetOptions): Promise<Target> {
-  if (/^postgres(ql)?:/.test(place)) return openDatabase(place, options);
+  if (isPostgresUrl(place)) {
+    const schema = argument('--schema', options.schema ?? 'journal', schemaName);
+    return postgresTarget(await openPool<PostgresPool & Pick<PostgresClient, 'on'>>(place), schema);
+  }
   if (options.schema !== undefined) throw new Error('--schema requires a postgres:// URL');
   if (/^wss?:/.test(place)) return connect(place, options);
-  const isBtree = existsSync(join(place, 'tree.data'));
-  const hasStore = isBtree || existsSync(join(place, 'lsm-current'));
-  if (!hasStore && !options.mayBegin) throw new Error(`there is no store in ${place}`);
-  const engine = isBtree ? '@ds/storage-btree' : '@ds/storage-lsm';
-  const name = isBtree ? 'openBtreeStore' : 'openLsmStore';
-  const open = (await installed<Record<string, OpenStore>>(engine))[name]!;
-  const { readOnly } = options;
-  return storeTarget(await open({ directory: place, fileSystem: nodeFileSystem(), readOnly }));
-}
-
-async function openDatabase(connectionString: string, options: TargetOptions): Promise<Target> {
-  const schema = argument('--schema', options.schema ?? 'journal', schemaName);
-  type Pool = PostgresPool & Pick<PostgresClient, 'on'> & { end(): Promise<void> };
-  const pg = await installed<{ default: { Pool: new (options: object) => Pool } }>('pg');
-  const pool = new pg.default.Pool({ connectionString, connectionTimeoutMillis: 10_000 });
-  // Ignores errors of idle connections. A query reports its own failure.
-  pool.on('error', () => {});
-  return postgresTarget(pool, schema);
+  const { mayBegin, readOnly } = options;
+  if (!hasStore(place) && !mayBegin) throw new Error(`there is no store in ${place}`);
+  const fileSystem = nodeFileSystem();
+  return storeTarget(await openStoreIn<KeyValueStore>(place, { fileSystem, readOnly }));
 }
 
 async function connect(url: string, { node, key }: TargetOptions): Promise<Target> {
   if (node === undefined || key === undefined) {
     throw new Error('a remote journal requires --node NAME and --key FILE');
   }
-  const { openWebSocketTransport } = await installed<{
+  const { openWebSocketTransport } = await importInstalled<{
     openWebSocketTransport(options: object): Promise<Transport>;
   }>('@ds/transport-ws');
   const transport = await openWebSocketTransport({
@@ -73,15 +64,4 @@ async function connect(url: string, { node, key }: TargetOptions): Promise<Targe
     await journal.close();
     await transport.close();
   });
-}
-
-/** Imports a package from the project in the working directory. */
-async function installed<T>(name: string): Promise<T> {
-  let file: string;
-  try {
-    file = createRequire(join(process.cwd(), 'package.json')).resolve(name);
-  } catch (cause) {
-    throw new Error(`${name} is not installed; run npm i ${name}`, { cause });
-  }
-  return (await import(pathToFileURL(file).href)) as T;
 }

@@ -40,7 +40,7 @@ describeWithPostgres('on a shared PostgreSQL server', () => {
     onTestFinished(() => pool.end());
     const options = { schema: 'user', sagas: [order] };
     await expect(openPostgresSagas({ pool, ...options })).rejects.toThrow('ds-saga migrate');
-    await migrate([url], 'user');
+    await migrate(url, 'user');
     await admin.query(`GRANT USAGE ON SCHEMA "user" TO app;
       GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA "user" TO app`);
     const maintenance = await admin.connect();
