@@ -1,52 +1,48 @@
 #!/usr/bin/env node
 /** The command `ds-migrate`. */
-import { parseArgs } from 'node:util';
+import { createProgram, runProgram, UsageError } from '@ds/internal/command';
+import { Option } from 'commander';
 import { MigrateError } from './errors.ts';
-import {
-  type MigrateOptions,
-  type MigrateProgress,
-  type MigrateReport,
-  migrate,
-} from './migrate.ts';
+import { type MigrateProgress, type MigrateReport, migrate } from './migrate.ts';
 
-const USAGE = `usage: ds-migrate DIR [--dry-run] [--btree plain|forest] [--quiet]
+const DESCRIPTION = `Converts all data of release 0.1.0 at or below a directory to the current formats. Stop the programs that use the data first.
 
-Converts all data of release 0.1.0 at or below DIR to the current formats. Stop the programs
-that use the data first. For a cluster, DIR must contain the directories of all members.
-
-Each store is verified before its original is replaced. If the command is interrupted, run it
-again. Data in current formats and other files are left unchanged.
-
-  --dry-run     list what would be converted, and change nothing
-  --btree KIND  treat all stand-alone B+trees as plain stores or as forests (default: inferred)
-  --quiet       do not show progress
-  -h, --help    show this text
+Each store is verified before its original is replaced. If the command is interrupted, run it again. Data in current formats and other files are left unchanged.
 
 Exit code: 0 on success, 1 if a conversion failed, 2 for invalid arguments.`;
 
 const PROGRESS_INTERVAL_MS = 1000;
 
-function parse(): MigrateOptions | 'help' {
-  const { values, positionals } = parseArgs({
-    allowPositionals: true,
-    options: {
-      'dry-run': { type: 'boolean', default: false },
-      btree: { type: 'string' },
-      quiet: { type: 'boolean' },
-      help: { type: 'boolean', short: 'h' },
-    },
-  });
-  if (values.help) return 'help';
-  const [directory] = positionals;
-  if (!directory || positionals.length > 1) {
-    throw new Error(`expected one directory, got ${JSON.stringify(positionals)}`);
-  }
-  const { btree } = values;
-  if (btree !== undefined && btree !== 'plain' && btree !== 'forest') {
-    throw new Error(`--btree must be plain or forest, got ${btree}`);
-  }
-  const progress = values.quiet ? {} : { onProgress: progressPrinter() };
-  return { directory, dryRun: values['dry-run'] === true, btreeKind: btree, ...progress };
+interface Flags {
+  readonly dryRun?: boolean;
+  readonly btree?: 'plain' | 'forest';
+  readonly quiet?: true;
+}
+
+const program = createProgram('ds-migrate', DESCRIPTION)
+  .argument('<directory>', 'for a cluster, it must contain the directories of all members')
+  .option('--dry-run', 'list what would be converted, and change nothing')
+  .addOption(
+    new Option(
+      '--btree <kind>',
+      'the kind of all stand-alone B+trees; inferred by default',
+    ).choices(['plain', 'forest']),
+  )
+  .option('--quiet', 'do not show progress')
+  .action(convert);
+
+void runProgram(program, (error) => {
+  if (error instanceof UsageError) return { exitCode: 2 };
+  if (error instanceof MigrateError) return { message: `${error.code}: ${error.message}` };
+  return { message: (error as Error).stack ?? String(error) };
+});
+
+async function convert(directory: string, { dryRun = false, btree, quiet }: Flags): Promise<void> {
+  if (directory === '') program.error('the directory must not be empty');
+  const onProgress = quiet ? () => {} : progressPrinter();
+  const report = await migrate({ directory, dryRun, btreeKind: btree, onProgress });
+  printReport(report, directory);
+  if (report.units.some(({ status }) => status === 'failed')) process.exitCode = 1;
 }
 
 function progressPrinter(): (progress: MigrateProgress) => void {
@@ -69,30 +65,3 @@ function printReport({ units, skipped }: MigrateReport, directory: string): void
   }
   if (units.length === 0) console.log(`nothing to convert in ${directory}`);
 }
-
-async function main(): Promise<number> {
-  let options: MigrateOptions | 'help';
-  try {
-    options = parse();
-  } catch (error) {
-    console.error(`ds-migrate: ${(error as Error).message}\n\n${USAGE}`);
-    return 2;
-  }
-  if (options === 'help') {
-    console.log(USAGE);
-    return 0;
-  }
-  try {
-    const report = await migrate(options);
-    printReport(report, options.directory);
-    return report.units.some(({ status }) => status === 'failed') ? 1 : 0;
-  } catch (error) {
-    if (!(error instanceof MigrateError)) throw error;
-    console.error(`ds-migrate: ${error.code}: ${error.message}`);
-    return 1;
-  }
-}
-
-void main().then((code) => {
-  process.exitCode = code;
-});

@@ -1,9 +1,18 @@
 #!/usr/bin/env node
 /** The `ds-batch` command: runs a job file on this machine, or one step of it for Spark. */
-import { parseArgs } from 'node:util';
 import { argument, checkOptions } from '@ds/internal';
+import {
+  createProgram,
+  integerFrom,
+  note,
+  onInterrupt,
+  Progress,
+  repeated,
+  runProgram,
+  UsageError,
+  writeAll,
+} from '@ds/internal/command';
 import { escapeControls } from '@ds/internal/terminal';
-import type { Progress } from './batch/coordinator.ts';
 import { type BatchObjects, OBJECTS } from './batch/formats/objects.ts';
 import { outputEncoder } from './batch/formats/output.ts';
 import { localFiles } from './batch/node/files.ts';
@@ -12,65 +21,57 @@ import { FileScratch } from './batch/node/scratch-file.ts';
 import { describeJob, linesUntilEnd, pipeStage } from './batch/pipe.ts';
 import { COLLECT_FIELDS, checkOutput, OUTPUT_FIELDS, runDataset, specOf } from './batch/run.ts';
 
-const USAGE = `usage: ds-batch run JOB --input NAME=FILE... --output FILE [options]
+const DESCRIPTION = `Runs the dataset that the module <job> exports.
 
-Runs the dataset that the module JOB exports, on this machine's threads.
+If the module exports a function openObjects, files are keys of the object store that it returns.`;
 
-  --input NAME=FILE   binds an input to a file, or to a folder that ends in /; repeatable
-  --output FILE       a .csv, .tsv, .jsonl, .json or .parquet file, replaced atomically
-  --column NAME:TYPE  a column of the output: string, number, boolean or timestamp; repeatable
-  --export NAME       the export of JOB to run (default: default)
-  --threads N         (default: one per core)
-  --partitions N      tasks of each reduction, sort and join (default: 16)
-  --memory-bytes N    heap of a shuffle or join before it spills (default: 33554432)
-  --split-bytes N     input of one task (default: 16777216)
+/** Of the usage errors, only these have the exit code 2. */
+const WRONG_ARGUMENTS = /^commander\.(help|unknownCommand|missingArgument|excessArguments)$/;
 
-If JOB exports a function openObjects, files are keys of the object store that it returns.
-The commands plan, pipe and write are the steps of the Spark launcher.`;
-
-const text = { type: 'string' } as const;
-const flag = { type: 'boolean' } as const;
-const list = { type: 'string', multiple: true } as const;
-const OPTIONS = {
-  input: list,
-  output: text,
-  column: list,
-  export: text,
-  threads: text,
-  partitions: text,
-  'memory-bytes': text,
-  'split-bytes': text,
-  help: flag,
-} as const;
-const PROGRESS_EVERY_MS = process.stderr.isTTY ? 100 : 5_000;
-const CLEAR_LINE = process.stderr.isTTY ? '\r\x1b[K' : '';
-
-/** Messages quote input files, whose control characters must not reach the terminal. */
-function say(...lines: string[]): void {
-  console.error(CLEAR_LINE + lines.map(escapeControls).join('\n'));
+const count = integerFrom(0);
+const program = createProgram('ds-batch', DESCRIPTION)
+  .option('--input <name=file>', 'a file, or a folder that ends in /; repeatable', repeated)
+  .option('--output <file>', 'a .csv, .tsv, .jsonl, .json or .parquet file, replaced atomically')
+  .option('--column <name:type>', 'string, number, boolean or timestamp; repeatable', repeated)
+  .option('--export <name>', 'the export of the job to run (default: default)')
+  .option('--threads <N>', '(default: one per core)', count)
+  .option('--partitions <N>', 'tasks of each reduction, sort and join (default: 16)', count)
+  .option(
+    '--memory-bytes <N>',
+    'heap of a shuffle or join until it spills (default: 32 MiB)',
+    count,
+  )
+  .option('--split-bytes <N>', 'input of one task (default: 16 MiB)', count);
+const COMMANDS = {
+  run: "Runs the job on this machine's threads.",
+  plan: 'For the Spark launcher: prints the stages.',
+  pipe: 'For the Spark launcher: runs one task.',
+  write: 'For the Spark launcher: writes the output.',
+};
+for (const [name, description] of Object.entries(COMMANDS)) {
+  program
+    .command(`${name} <job>`)
+    .description(description)
+    .action((job: string) => main(name, job));
 }
 
-const warn = (message: string): void => say(`warning: ${message}`);
+const warn = (message: string): void => note(`warning: ${message}`);
 const interrupt = new AbortController();
 
-main().catch((error: unknown) => {
+void runProgram(program, (error) => {
+  // A step that fails must not wait for the rest of its input.
+  process.stdin.destroy();
+  if (error instanceof UsageError) return { exitCode: WRONG_ARGUMENTS.test(error.reason) ? 2 : 1 };
   const { message = String(error), code, cause } = Object(error) as Error & { code?: string };
   const stack =
     code === 'STREAMS_FUNCTION_FAILED' ? (cause as Error | undefined)?.stack : undefined;
-  say(message, ...(stack?.split('\n').slice(1, 4) ?? []));
-  process.exitCode = interrupt.signal.aborted ? 130 : 1;
-  // A step that fails must not wait for the rest of its input.
-  process.stdin.destroy();
+  // Messages quote input files, whose line breaks must not reach the terminal.
+  const lines = [escapeControls(message), ...(stack?.split('\n').slice(1, 4) ?? [])];
+  return { message: lines.join('\n'), exitCode: interrupt.signal.aborted ? 130 : 1 };
 });
 
-async function main(): Promise<void> {
-  const { values, positionals } = parseArgs({ allowPositionals: true, options: OPTIONS });
-  if (values.help) return console.log(USAGE);
-  const [command = '', job, ...more] = positionals;
-  if (!['run', 'plan', 'pipe', 'write'].includes(command) || !job || more.length > 0) {
-    process.exitCode = 2;
-    return console.error(USAGE);
-  }
+async function main(command: string, job: string): Promise<void> {
+  const values = program.opts();
   // Standard output carries data, so what the job logs must go elsewhere.
   if (command !== 'run') Object.assign(console, new console.Console(process.stderr));
   const loaded = await loadJob(job).catch((cause: unknown) => {
@@ -94,10 +95,10 @@ async function main(): Promise<void> {
     objects,
     inputs,
     exportName: values.export,
-    threads: numberOf('--threads', values.threads),
-    partitions: numberOf('--partitions', values.partitions),
-    memoryBytes: numberOf('--memory-bytes', values['memory-bytes']),
-    splitBytes: numberOf('--split-bytes', values['split-bytes']),
+    threads: values.threads,
+    partitions: values.partitions,
+    memoryBytes: values.memoryBytes,
+    splitBytes: values.splitBytes,
   };
   const columns = pairs('--column NAME:TYPE', values.column, /^(.+):(\w+)$/s);
   const outputOptions = () => {
@@ -116,10 +117,17 @@ async function main(): Promise<void> {
         await outputEncoder(values.output, outputOptions());
         await checkOutput(values.output, options);
       }
-      await write(`${JSON.stringify(describeJob(spec))}\n`);
+      await writeAll(`${JSON.stringify(describeJob(spec))}\n`);
     } else if (command === 'pipe') {
       const scratch = new FileScratch();
-      await pipeStage({ plans: loaded.plans, objects, scratch, input: process.stdin, write, warn });
+      await pipeStage({
+        plans: loaded.plans,
+        objects,
+        scratch,
+        input: process.stdin,
+        write: writeAll,
+        warn,
+      });
     } else {
       const encode = await outputEncoder(outputOptions().output, outputOptions());
       await objects.put(outputOptions().output, encode(resultLines()));
@@ -130,31 +138,21 @@ async function main(): Promise<void> {
 }
 
 async function run(options: Parameters<typeof runDataset>[0]): Promise<void> {
-  for (const name of ['SIGINT', 'SIGTERM']) {
-    process.once(name, () => interrupt.abort(new Error('interrupted; the output is unchanged')));
-  }
-  let shownMs = performance.now();
-  const onProgress = ({ stage, tasks, tasksDone, rowsRead }: Progress): void => {
-    if (performance.now() - shownMs < PROGRESS_EVERY_MS) return;
-    shownMs = performance.now();
-    const line = `${tasksDone}/${tasks} tasks, ${rowsRead} rows read: ${stage}`;
-    if (!process.stderr.isTTY) say(line);
-    else process.stderr.write(CLEAR_LINE + line.slice(0, (process.stderr.columns || 80) - 1));
-  };
-  const result = await runDataset({ ...options, onProgress, signal: interrupt.signal });
+  onInterrupt(() => interrupt.abort(new Error('interrupted; the output is unchanged')));
+  const progress = new Progress({ isDelayed: true });
+  const result = await runDataset({
+    ...options,
+    signal: interrupt.signal,
+    onProgress: ({ stage, tasks, tasksDone, rowsRead }) =>
+      progress.show(`${tasksDone}/${tasks} tasks, ${rowsRead} rows read: ${stage}`),
+  }).finally(() => progress.clear());
   for (const message of result.warnings) warn(message);
-  say(`read ${result.rowsRead} rows, and wrote ${result.rowsWritten} to ${options.output}`);
+  note(`read ${result.rowsRead} rows, and wrote ${result.rowsWritten} to ${options.output}`);
 }
 
 async function* resultLines(): AsyncGenerator<Uint8Array> {
   for await (const lines of linesUntilEnd(process.stdin))
     yield Buffer.from(`${lines.join('\n')}\n`);
-}
-
-function write(data: string | Uint8Array): Promise<void> {
-  return new Promise((resolve, reject) => {
-    process.stdout.write(data, (error) => (error ? reject(error) : resolve()));
-  });
 }
 
 function pairs(usage: string, given: string[] | undefined, pattern: RegExp): [string, string][] {
@@ -164,10 +162,4 @@ function pairs(usage: string, given: string[] | undefined, pattern: RegExp): [st
       throw new Error(`expected ${usage}, got '${each}'`);
     return [name, value];
   });
-}
-
-function numberOf(option: string, given: string | undefined): number | undefined {
-  if (given === undefined || /^\d+$/.test(given))
-    return given === undefined ? given : Number(given);
-  throw new Error(`${option} must be a whole number, got '${given}'`);
 }

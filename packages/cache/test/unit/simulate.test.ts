@@ -37,7 +37,7 @@ describe('a request trace', () => {
     expect(said).toMatch(/^belady .*41\.67/m);
     expect(readFileSync(svg, 'utf8')).toContain('>adaptive</text>');
     expect(() => run('simulate', file, '--capacity', 'many')).toThrow(
-      'an integer of at least 1: got "many"',
+      "an integer of at least 1, got 'many'",
     );
     expect(() => run('simulate')).toThrow('usage: ds-cache');
   });

@@ -2,30 +2,30 @@
 import { readFileSync } from 'node:fs';
 import { openGateway, prepare } from '../assembly/open-gateway.ts';
 import { readSettings } from '../settings/settings.ts';
-import { type CommandLine, importOptions } from './command-line.ts';
+import { type Flags, importOptions } from './command-flags.ts';
 import { SettingsFile } from './follow-settings.ts';
 
 /** Resolves with the exit code. */
-export async function runGateway(line: CommandLine): Promise<number> {
-  const file = new SettingsFile(line.settings);
-  const settings = readSettings(line.settings);
-  const name = line.self ?? Object.keys(settings.gateways)[0];
+export async function runGateway(self: string | undefined, flags: Flags): Promise<number> {
+  const file = new SettingsFile(flags.settings);
+  const settings = readSettings(flags.settings);
+  const name = self ?? Object.keys(settings.gateways)[0];
   const log = (text: string): void => console.error(`${name}: ${text}`);
   const options = {
-    self: line.self,
+    self,
     settings,
-    servicesFile: line.services,
-    key: line.keyFile === undefined ? undefined : readKey(line.keyFile),
-    ca: line.caFile === undefined ? undefined : readCertificates(line.caFile),
+    servicesFile: flags.services,
+    key: flags.keyFile === undefined ? undefined : readKey(flags.keyFile),
+    ca: flags.caFile === undefined ? undefined : readCertificates(flags.caFile),
     onProblem: log,
   };
-  if (line.isCheck) {
+  if (flags.check) {
     prepare(settings, options);
-    console.log(`${line.settings} is valid`);
+    console.log(`${flags.settings} is valid`);
     return 0;
   }
-  const gateway = await openGateway({ ...options, ...(await importOptions(line.options)) });
-  const reload = file.follow(async () => gateway.reload(readSettings(line.settings)), log);
+  const gateway = await openGateway({ ...options, ...(await importOptions(flags.options)) });
+  const reload = file.follow(async () => gateway.reload(readSettings(flags.settings)), log);
   process.on('SIGHUP', reload);
   const stopped = new Promise((resolve) => {
     for (const end of ['SIGTERM', 'SIGINT', 'disconnect']) process.once(end, resolve);
@@ -35,7 +35,7 @@ export async function runGateway(line: CommandLine): Promise<number> {
   process.send?.('ready');
   await stopped;
   file.close();
-  await gateway.drain(line.noticeMs);
+  await gateway.drain(flags.notice);
   return 0;
 }
 

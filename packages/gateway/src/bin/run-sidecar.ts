@@ -10,22 +10,22 @@ import { isatty } from 'node:tty';
 import { openSidecar, prepare } from '../assembly/open-sidecar.ts';
 import { readChecked } from '../settings/settings.ts';
 import { checkSidecarSettings } from '../settings/sidecar-settings.ts';
-import { type CommandLine, importOptions } from './command-line.ts';
+import { type Flags, importOptions } from './command-flags.ts';
 import { SettingsFile } from './follow-settings.ts';
 
 /** Resolves with the program's exit code, or with what a shell would report. */
-export async function runSidecar(line: CommandLine): Promise<number> {
-  const file = new SettingsFile(line.settings);
-  const read = () => readChecked(line.settings, checkSidecarSettings);
+export async function runSidecar(command: readonly string[], flags: Flags): Promise<number> {
+  const file = new SettingsFile(flags.settings);
+  const read = () => readChecked(flags.settings, checkSidecarSettings);
   const settings = read();
-  if (line.isCheck) {
+  if (flags.check) {
     prepare(settings);
-    console.log(`${line.settings} is valid`);
+    console.log(`${flags.settings} is valid`);
     return 0;
   }
   // Standard output belongs to the program.
   const log = (text: string): void => console.error(`sidecar: ${text}`);
-  const more = await importOptions(line.options);
+  const more = await importOptions(flags.options);
   const sidecar = await openSidecar({ settings, onProblem: log, ...more });
   file.follow(async () => sidecar.reload(read()), log);
 
@@ -33,7 +33,7 @@ export async function runSidecar(line: CommandLine): Promise<number> {
   const stop = (signal: NodeJS.Signals): void => {
     // The program finishes its inbound requests first, unless the signal is repeated.
     if (isStopping) child.kill(signal);
-    else void sidecar.drainInbound(line.noticeMs).then(() => child.kill(signal));
+    else void sidecar.drainInbound(flags.notice).then(() => child.kill(signal));
     isStopping = true;
   };
   process.on('SIGTERM', stop);
@@ -45,7 +45,7 @@ export async function runSidecar(line: CommandLine): Promise<number> {
     }
   }
 
-  const [program, ...args] = line.command;
+  const [program, ...args] = command;
   const env = { ...process.env, DS_SIDECAR_URL: sidecar.url };
   const child = spawn(program!, args, { stdio: 'inherit', env });
   const code = await new Promise<number>((resolve) => {
