@@ -4,7 +4,7 @@
  * Exit codes: the result of `run`; 1 if the demo failed; 2 for invalid options; 129, 130 or 143 if
  * `run` threw after SIGHUP, SIGINT or SIGTERM.
  */
-import { parseArgs } from 'node:util';
+import { createProgram, integerFrom, UsageError } from '@ds/internal/command';
 import colors from 'picocolors';
 import { DemoError, explain } from './demo-error.ts';
 
@@ -57,16 +57,16 @@ async function exitCodeOf<Own extends Kinds>(
   demo: Demo<Own>,
   args: readonly string[],
 ): Promise<number> {
+  if (args.includes('--help') || args.includes('-h')) {
+    process.stdout.write(demo.help);
+    return 0;
+  }
   let options: DemoOptions<Own>;
   try {
-    if (args.includes('--help') || args.includes('-h')) {
-      process.stdout.write(demo.help);
-      return 0;
-    }
     const values = read(args, { ...COMMON_OPTIONS, ...demo.options });
     options = { ...values, port: values.port ?? 0 } as DemoOptions<Own>;
   } catch (error) {
-    return fail(error, 2);
+    return fail(error instanceof UsageError ? new DemoError(sentenceOf(error)) : error, 2);
   }
   const [first, second] = [new AbortController(), new AbortController()];
   let interruptedWith = 0;
@@ -96,37 +96,23 @@ async function exitCodeOf<Own extends Kinds>(
   }
 }
 
-/** @throws {DemoError} for an unknown or invalid option */
+/** @throws {UsageError} for an unknown or invalid option */
 function read(args: readonly string[], kinds: Kinds): Record<string, unknown> {
-  const entries = Object.entries(kinds);
-  const described = entries.map(([name, kind]) => {
-    return [name, { type: kind === 'switch' ? ('boolean' as const) : ('string' as const) }];
-  });
-  let values: Readonly<Record<string, unknown>>;
-  try {
-    ({ values } = parseArgs({ args: [...args], options: Object.fromEntries(described) }));
-  } catch (cause) {
-    throw new DemoError(`${(cause as Error).message.split(/\.\s/)[0]}; see --help.`, { cause });
+  const program = createProgram('demo', '').showSuggestionAfterError(false);
+  for (const [name, kind] of Object.entries(kinds)) {
+    if (kind === 'switch') program.option(`--${name}`, '', false);
+    else if (kind === 'text') program.option(`--${name} <text>`);
+    else program.option(`--${name} <N>`, '', integerFrom(...kind));
   }
-  const convert = (name: string, kind: OptionKind): unknown => {
-    const value = values[name];
-    if (kind === 'switch') return value ?? false;
-    return kind === 'text' || value === undefined
-      ? value
-      : parseInteger(name, value as string, kind);
-  };
-  return Object.fromEntries(entries.map(([name, kind]) => [name, convert(name, kind)]));
+  const values = program.parse(args, { from: 'user' }).opts();
+  return Object.fromEntries(
+    program.options.map((each) => [each.name(), values[each.attributeName()]]),
+  );
 }
 
-function parseInteger(
-  name: string,
-  text: string,
-  [least, most]: readonly [number, number],
-): number {
-  const value = Number(text);
-  if (text.trim() !== '' && Number.isInteger(value) && value >= least && value <= most)
-    return value;
-  throw new DemoError(`--${name} must be an integer from ${least} to ${most}, got '${text}'.`);
+function sentenceOf({ message, reason }: UsageError): string {
+  if (reason === 'commander.invalidArgument') return `${message}.`;
+  return `${message[0]!.toUpperCase()}${message.slice(1)}; see --help.`;
 }
 
 function fail(error: unknown, exitCode: number): number {

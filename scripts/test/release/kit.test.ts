@@ -74,7 +74,7 @@ describe.each([
     }
     expect(await attempt(project, bin('ds'), 'nonsense')).toMatchObject({
       code: 2,
-      output: expect.stringContaining('unknown command: nonsense'),
+      output: expect.stringContaining("unknown command 'nonsense'"),
     });
   });
 
