@@ -1,16 +1,11 @@
 /** Maps a failed command to its error message and exit code. */
+import { type Failure, OutputError, UsageError } from '@ds/internal/command';
 import { InputError } from '@ds/internal/records';
 import { escapeControls } from '@ds/internal/terminal';
-import { CommanderError } from 'commander';
 import { KvError } from '../errors.ts';
 
 /** Invalid input; exit code 2. */
 export { InputError };
-
-/** Standard output could not be written: a broken pipe or a full disk. */
-export class OutputError extends Error {
-  override readonly name = 'OutputError';
-}
 
 export const EXIT_CODES = `Exit codes:
   0  success
@@ -35,27 +30,15 @@ const BY_CODE: Partial<Record<KvError['code'], number>> = {
   KV_CLOSED: 3,
 };
 
-export function explainCliError(error: unknown): { sentence: string; exitCode: number } {
-  // Commander has already printed its message or the requested help.
-  if (error instanceof CommanderError) {
-    return { sentence: '', exitCode: error.exitCode === 0 ? 0 : 2 };
-  }
+export function explainCliError(error: unknown): Failure {
   if (error instanceof KvError) {
-    const sentence = `${escapeControls(error.message)} (${error.code})`;
-    return { sentence, exitCode: BY_CODE[error.code] ?? 4 };
+    const message = `${escapeControls(error.message)} (${error.code})`;
+    return { message, exitCode: BY_CODE[error.code] ?? 4 };
   }
-  if (error instanceof InputError) return { sentence: escapeControls(error.message), exitCode: 2 };
-  if (error instanceof OutputError) {
-    const isBrokenPipe = (error.cause as { code?: unknown }).code === 'EPIPE';
-    return isBrokenPipe
-      ? { sentence: '', exitCode: 0 }
-      : { sentence: `cannot write the output: ${error.message}`, exitCode: 4 };
-  }
-  if ((error as { name?: unknown } | null)?.name === 'AbortError') {
-    return { sentence: 'interrupted', exitCode: 130 };
-  }
-  return {
-    sentence: error instanceof Error ? (error.stack ?? error.message) : String(error),
-    exitCode: 4,
-  };
+  if (error instanceof UsageError) return { exitCode: 2 };
+  if (error instanceof InputError) return { message: escapeControls(error.message), exitCode: 2 };
+  if (error instanceof OutputError) return { exitCode: 4 };
+  const { name, stack } = Object(error) as Error;
+  if (name === 'AbortError') return { message: 'interrupted', exitCode: 130 };
+  return { message: stack ?? String(error), exitCode: 4 };
 }

@@ -1,10 +1,10 @@
 /** Prints entries and status tables to standard output, with backpressure. */
 
+import { columns, writeOut } from '@ds/internal/command';
 import { escapeControls, printable, printableJson } from '@ds/internal/terminal';
 import type { KvEntry, NodeStatus } from '../client/http-client.ts';
 import { KvError } from '../errors.ts';
 import { entryToJson } from '../formats/json-codec.ts';
-import { OutputError } from './exit-codes.ts';
 
 export type EntryForm = 'text' | 'keys' | 'json';
 
@@ -91,26 +91,7 @@ function partOf({ id, role, isMember, voters, isolated }: NodeStatus): string {
 
 function table(headings: readonly string[], body: readonly (readonly string[])[]): string {
   const rows = [headings, ...body].map((row) => row.map(escapeControls));
-  const widths = headings.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)));
-  const line = (row: readonly string[]): string =>
-    row
-      .map((cell, column) => cell.padEnd(widths[column]!))
-      .join('  ')
-      .trimEnd();
-  return `${rows.map(line).join('\n')}\n`;
-}
-
-/**
- * Writes to standard output and waits for a slow reader.
- * @throws {OutputError}
- */
-export function writeOut(data: string | Uint8Array): Promise<void> {
-  return new Promise((resolve, reject) => {
-    process.stdout.write(data, (cause) => {
-      if (cause) reject(new OutputError(cause.message, { cause }));
-      else resolve();
-    });
-  });
+  return `${columns(rows).join('\n')}\n`;
 }
 
 /** Prints a message on one line, with its control characters escaped. */

@@ -1,13 +1,14 @@
 /** Defines the `dskv` commands, options and help. The sibling files implement the larger ones. */
 import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
-import { Command, InvalidArgumentError, Option } from 'commander';
+import { createProgram as emptyProgram, integerFrom, writeOut } from '@ds/internal/command';
+import { type Command, Option } from 'commander';
 import { KvClient, type WriteCallOptions } from '../client/http-client.ts';
 import { KvError } from '../errors.ts';
 import { type RestoreOptions, runBackup, runRestore } from './backup.ts';
 import { EXIT_CODES } from './exit-codes.ts';
 import { type ImportOptions, runImport } from './import.ts';
-import { printEntry, printLine, printMembers, printStatus, writeOut } from './output.ts';
+import { printEntry, printLine, printMembers, printStatus } from './output.ts';
 
 const DEFAULT_ENDPOINTS = 'http://127.0.0.1:7101,http://127.0.0.1:7102,http://127.0.0.1:7103';
 
@@ -29,6 +30,8 @@ Examples:
 
 ${EXIT_CODES}`;
 
+const positive = integerFrom(1);
+
 interface GlobalOptions {
   readonly endpoints: string;
   readonly timeout: number;
@@ -44,8 +47,11 @@ interface ConditionOptions {
 
 /** Builds the command tree. Errors are thrown; it never exits the process. */
 export function createProgram(): Command {
-  const program = new Command('dskv')
-    .description('Reads and writes a linearizable, replicated key-value store.')
+  const program = emptyProgram(
+    'dskv',
+    'Reads and writes a linearizable, replicated key-value store.',
+  )
+    .helpCommand(true)
     .addOption(
       new Option('-e, --endpoints <urls>', 'comma-separated node URLs; any node can serve')
         .env('DSKV_ENDPOINTS')
@@ -56,9 +62,7 @@ export function createProgram(): Command {
     )
     .addOption(new Option('--ca <file>', 'CA certificate for https:// nodes').env('DSKV_CA'))
     .option('--timeout <ms>', 'timeout per request, including retries', positive, 15_000)
-    .addHelpText('after', EXAMPLES)
-    .showHelpAfterError('(see dskv --help)')
-    .exitOverride();
+    .addHelpText('after', EXAMPLES);
   addReads(program);
   addWrites(program);
   addImport(program);
@@ -66,8 +70,6 @@ export function createProgram(): Command {
   addStatus(program);
   addMembers(program);
   addTransfer(program);
-  // Subcommands must also throw instead of exiting.
-  for (const command of program.commands) command.exitOverride();
   return program;
 }
 
@@ -330,10 +332,4 @@ function openClient({ endpoints, timeout: timeoutMs, token, ca: file }: GlobalOp
   } catch (error) {
     throw new KvError('KV_BAD_REQUEST', (error as Error).message);
   }
-}
-
-function positive(text: string): number {
-  const number = Number(text);
-  if (Number.isSafeInteger(number) && number >= 1) return number;
-  throw new InvalidArgumentError('It must be a positive integer.');
 }

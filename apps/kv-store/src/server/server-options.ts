@@ -2,54 +2,74 @@
 
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { parseArgs } from 'node:util';
 import { decodeTextFile, explainSyntaxError } from '@ds/internal';
+import { createProgram, repeated } from '@ds/internal/command';
 import { ClientTokens } from '@ds/transport-ws';
+import { type Command, Option } from 'commander';
 import { UsageError } from '../errors.ts';
 import type { EngineName } from '../node/open-engine.ts';
 import type { CertificateFiles } from './certificate.ts';
 import type { LogFormat } from './node-log.ts';
 import { parseTokenFile } from './token-file.ts';
 
-export const SERVER_USAGE = `Runs one node of the key-value store.
+const CONFIG_FIELDS = [
+  'id',
+  'data',
+  'http',
+  'listen',
+  'address',
+  'peers',
+  'keyFile',
+  'binary',
+  'tokenFile',
+  'cert',
+  'certKey',
+  'ca',
+  'cluster',
+  'electionTimeoutMs',
+  'join',
+  'leaseReads',
+  'snapshotEntries',
+  'quotaMb',
+  'engine',
+  'log',
+];
 
-Usage: node server.js --id NAME --data DIR --http HOST:PORT [options]
+const FLAGS = {
+  '--id <name>': "this node's name in the cluster",
+  '--data <directory>': 'created if absent, and locked by one process at a time',
+  '--http <host:port>': 'listener for HTTP clients',
+  '--listen <host:port>': 'listener for other nodes (required with --peer)',
+  '--key-file <file>': 'the secret shared by all nodes, at least 16 bytes (required with --listen)',
+  '--bootstrap': 'create a cluster with this node as its only member; rejected if data exists',
+  '--join': "join the cluster of --peer, once 'dskv add-node NAME' has added this node",
+  '--peer <name=url>':
+    'another node, such as n2=ws://10.0.0.2:7201. With --join, one member is enough; without it, list all other initial members of a new cluster',
+  '--address <url>': 'the address advertised to other nodes, if it differs from --listen',
+  '--force-new-cluster':
+    'after the permanent loss of a majority: make this node the only member, then exit. May lose acknowledged writes. Restart the node without the flag',
+  '--binary <host:port>': 'listener for WebSocket clients (requires --token-file)',
+  '--token-file <file>':
+    'require a token from all clients: one NAME SECRET per line, each secret at least 16 bytes. Without it, any client of --http has full access',
+  '--cert <file>':
+    "enable TLS for clients and nodes: this node's PEM certificate, valid for the host names and addresses in its URLs",
+  '--cert-key <file>': 'the private key of --cert',
+  '--ca <file>':
+    "the CA of the nodes' certificates; peers must be signed by it and use wss://. These three files and the token file are reloaded when they change",
+  '--cluster <name>': 'the cluster name, the same on all nodes; default ds-kv',
+  '--election-timeout <ms>': 'time without a leader before an election starts; default 500',
+  '--lease-reads': 'serve reads under a leader lease; set on all nodes; see docs/operations.md',
+  '--snapshot-entries <N>': 'compact the log after this many entries; default 100000',
+  '--quota <MB>':
+    'limit on the size of keys and values, above which puts are rejected. The same on all nodes, and at most a third of the disk; default no limit',
+  '--engine <lsm|btree>': 'storage engine, fixed when a directory is first used; default lsm',
+  '--log <text|json>': 'format of the log on standard error; default text',
+  '--config <file>': `options as JSON: ${CONFIG_FIELDS.join(', ')}. peers is { NAME: URL }`,
+  '--supervised': 'read commands (isolate, rejoin) from standard input, and stop at its end',
+  '-h, --help': 'print this text',
+};
 
-  --id NAME             this node's name in the cluster
-  --data DIR            data directory; created if absent, locked by one process at a time
-  --http HOST:PORT      listener for HTTP clients
-  --listen HOST:PORT    listener for other nodes (required with --peer)
-  --key-file FILE       the secret shared by all nodes, at least 16 bytes (required with --listen)
-  --bootstrap           create a cluster with this node as its only member; rejected if data exists
-  --join                join the cluster of --peer, once 'dskv add-node NAME' has added this node
-  --peer NAME=URL       another node, such as n2=ws://10.0.0.2:7201. With --join, one member is
-                        enough; without it, list all other initial members of a new cluster
-  --address URL         the address advertised to other nodes, if it differs from --listen
-  --force-new-cluster   after the permanent loss of a majority: make this node the only member,
-                        then exit. May lose acknowledged writes. Restart the node without the flag
-  --binary HOST:PORT    listener for WebSocket clients (requires --token-file)
-  --token-file FILE     require a token from all clients: one NAME SECRET per line, each secret at
-                        least 16 bytes. Without it, any client of --http has full access
-  --cert FILE           enable TLS for clients and nodes: this node's PEM certificate, valid for
-                        the host names and addresses in its URLs
-  --cert-key FILE       the private key of --cert
-  --ca FILE             the CA of the nodes' certificates; peers must be signed by it and use
-                        wss://. These three files and the token file are reloaded when they change
-  --cluster NAME        the cluster name, the same on all nodes; default ds-kv
-  --election-timeout MS time without a leader before an election starts; default 500
-  --lease-reads         serve reads under a leader lease; set on all nodes; see docs/operations.md
-  --snapshot-entries N  compact the log after this many entries; default 100000
-  --quota MB            limit on the size of keys and values, above which puts are rejected.
-                        The same on all nodes, and at most a third of the disk; default no limit
-  --engine lsm|btree    storage engine, fixed when a directory is first used; default lsm
-  --log text|json       format of the log on standard error; default text
-  --config FILE         options as JSON: { "id", "data", "http", "listen", "peers": { NAME: URL },
-                        "address", "keyFile", "binary", "tokenFile", "cert", "certKey", "ca",
-                        "cluster", "join", "electionTimeoutMs", "leaseReads", "snapshotEntries",
-                        "quotaMb", "engine", "log" }
-  --supervised          read commands (isolate, rejoin) from standard input, and stop at its end
-  --help                show this text
-
+export const SERVER_USAGE: string = `${serverProgram().helpInformation()}
 Create a cluster and add a second node:
 
   head -c 32 /dev/urandom | base64 > key
@@ -94,6 +114,12 @@ export interface ServerOptions {
   readonly supervised: boolean;
 }
 
+/** By camel-case name. */
+type Flags = Readonly<Record<string, unknown>> & {
+  readonly config?: string;
+  readonly peer?: string[];
+};
+
 /**
  * Returns `undefined` for `--help`.
  * @throws {UsageError}
@@ -102,17 +128,17 @@ export function parseServerOptions(args: readonly string[]): ServerOptions | und
   const flags = readFlags(args);
   if (flags.help === true) return undefined;
   const file = flags.config === undefined ? {} : readConfig(flags.config);
-  const id = text('id', flags.id ?? file.id);
+  const given: Readonly<Record<string, unknown>> = { ...file, ...flags };
+  const id = text('id', given.id);
+  const { listen, keyFile, binary, tokenFile } = given;
   const peers = readPeers(flags.peer, file.peers);
-  const listen = flags.listen ?? file.listen;
-  const keyFile = flags['key-file'] ?? file.keyFile;
-  const join = yes('join', flags.join ?? file.join);
+  const join = yes('join', given.join);
   const hasPeers = Object.keys(peers).length > 0;
   if (peers[id] !== undefined)
     throw new UsageError(`--peer must name other nodes, but '${id}' is this node`);
   if (join && !hasPeers)
     throw new UsageError('--peer is required with --join: name an existing member');
-  const bootstrap = flags.bootstrap ?? flags.begin ?? false;
+  const bootstrap = flags.bootstrap === true;
   if (bootstrap && hasPeers)
     throw new UsageError(
       '--bootstrap cannot be combined with --peer: nodes that list each other bootstrap automatically',
@@ -120,105 +146,61 @@ export function parseServerOptions(args: readonly string[]): ServerOptions | und
   if (hasPeers && listen === undefined) throw new UsageError('--listen is required with --peer');
   if (listen !== undefined && keyFile === undefined)
     throw new UsageError('--key-file is required with --listen');
-  const binary = flags.binary ?? file.binary;
-  const tokenFile = flags['token-file'] ?? file.tokenFile;
   if (binary !== undefined && tokenFile === undefined)
     throw new UsageError('--token-file is required with --binary');
-  const certificate = readCertificate(flags, file);
+  const certificate = readCertificate(given);
   const plain = Object.entries(peers).find(([, url]) => url.startsWith('ws:'));
   if (certificate && plain)
     throw new UsageError(`with --cert, --peer must use wss://, got ${plain[1]}`);
   return {
     id,
-    data: resolve(text('data', flags.data ?? file.data)),
-    http: address('http', flags.http ?? file.http),
-    ...readListen(listen, flags.address ?? file.address),
+    data: resolve(text('data', given.data)),
+    http: address('http', given.http),
+    ...readListen(listen, given.address),
     peers,
     key: keyFile === undefined ? undefined : readKey(text('keyFile', keyFile)),
     binary: binary === undefined ? undefined : address('binary', binary),
     tokens: tokenFile === undefined ? undefined : readTokens(text('tokenFile', tokenFile)),
     certificate,
-    cluster: text('cluster', flags.cluster ?? file.cluster ?? 'ds-kv'),
+    cluster: text('cluster', given.cluster ?? 'ds-kv'),
     electionTimeoutMs: number(
       'the election timeout in ms',
-      flags['election-timeout'] ?? file.electionTimeoutMs ?? 500,
+      flags.electionTimeout ?? file.electionTimeoutMs ?? 500,
       { least: 10, most: 60_000 },
     ),
     join,
     bootstrap,
-    forceNewCluster: flags['force-new-cluster'] ?? flags['continue-alone'] ?? false,
-    leaseReads: yes('leaseReads', flags['lease-reads'] ?? file.leaseReads),
+    forceNewCluster: flags.forceNewCluster === true,
+    leaseReads: yes('leaseReads', given.leaseReads),
     snapshotEntries: number(
       'the number of entries between snapshots',
-      flags['snapshot-entries'] ?? file.snapshotEntries ?? 100_000,
+      given.snapshotEntries ?? 100_000,
       { least: 100, most: 100_000_000 },
     ),
     quotaBytes: readQuota(flags.quota ?? file.quotaMb),
-    engine: oneOf('the engine', ['lsm', 'btree'], flags.engine ?? file.engine ?? 'lsm'),
-    log: oneOf('the log format', ['text', 'json'], flags.log ?? file.log ?? 'text'),
-    supervised: flags.supervised ?? false,
+    engine: oneOf('the engine', ['lsm', 'btree'], given.engine ?? 'lsm'),
+    log: oneOf('the log format', ['text', 'json'], given.log ?? 'text'),
+    supervised: flags.supervised === true,
   };
 }
 
-const FLAGS = {
-  id: { type: 'string' },
-  data: { type: 'string' },
-  http: { type: 'string' },
-  listen: { type: 'string' },
-  address: { type: 'string' },
-  peer: { type: 'string', multiple: true },
-  'key-file': { type: 'string' },
-  binary: { type: 'string' },
-  'token-file': { type: 'string' },
-  cert: { type: 'string' },
-  'cert-key': { type: 'string' },
-  ca: { type: 'string' },
-  cluster: { type: 'string' },
-  'election-timeout': { type: 'string' },
-  join: { type: 'boolean' },
-  bootstrap: { type: 'boolean' },
-  'force-new-cluster': { type: 'boolean' },
-  // Deprecated names of the two flags above, hidden from the help.
-  begin: { type: 'boolean' },
-  'continue-alone': { type: 'boolean' },
-  'lease-reads': { type: 'boolean' },
-  'snapshot-entries': { type: 'string' },
-  quota: { type: 'string' },
-  engine: { type: 'string' },
-  log: { type: 'string' },
-  config: { type: 'string' },
-  supervised: { type: 'boolean' },
-  help: { type: 'boolean', short: 'h' },
-} as const;
-
-type Flags = ReturnType<typeof parseArgs<{ options: typeof FLAGS }>>['values'];
-
-const CONFIG_FIELDS = [
-  'id',
-  'data',
-  'http',
-  'listen',
-  'address',
-  'peers',
-  'keyFile',
-  'binary',
-  'tokenFile',
-  'cert',
-  'certKey',
-  'ca',
-  'cluster',
-  'electionTimeoutMs',
-  'join',
-  'leaseReads',
-  'snapshotEntries',
-  'quotaMb',
-  'engine',
-  'log',
-];
+function serverProgram(): Command {
+  const program = createProgram('dskv-server', 'Runs one node of the key-value store.')
+    .usage('--id <name> --data <directory> --http <host:port> [options]')
+    .helpOption(false);
+  for (const [flag, description] of Object.entries(FLAGS)) {
+    if (flag.startsWith('--peer ')) program.option(flag, description, repeated);
+    else program.option(flag, description);
+  }
+  // Deprecated names.
+  program.addOption(new Option('--begin').implies({ bootstrap: true }).hideHelp());
+  program.addOption(new Option('--continue-alone').implies({ forceNewCluster: true }).hideHelp());
+  return program;
+}
 
 function readFlags(args: readonly string[]): Flags {
   try {
-    return parseArgs({ args: [...args], options: FLAGS }).values;
+    return serverProgram().parse(args, { from: 'user' }).opts();
   } catch (error) {
     throw new UsageError((error as Error).message);
   }
@@ -323,15 +305,7 @@ function readTokens(file: string): ServerOptions['tokens'] {
   }
 }
 
-function readCertificate(
-  flags: Flags,
-  file: Readonly<Record<string, unknown>>,
-): CertificateFiles | undefined {
-  const [cert, key, ca] = [
-    flags.cert ?? file.cert,
-    flags['cert-key'] ?? file.certKey,
-    flags.ca ?? file.ca,
-  ];
+function readCertificate({ cert, certKey: key, ca }: Flags): CertificateFiles | undefined {
   if (cert === undefined && key === undefined && ca === undefined) return undefined;
   if (cert === undefined || key === undefined || ca === undefined)
     throw new UsageError('--cert, --cert-key and --ca must be given together');

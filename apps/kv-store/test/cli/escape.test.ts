@@ -20,6 +20,6 @@ it('JSON output has no control characters, and parses to the same value', () => 
 
 it('error messages escape the text that they quote', () => {
   for (const error of [new InputError('a\u001b[2J'), new KvError('KV_NOT_FOUND', 'a\u001b[2J')]) {
-    expect(explainCliError(error).sentence).toContain('a\\u001b[2J');
+    expect(explainCliError(error).message).toContain('a\\u001b[2J');
   }
 });
