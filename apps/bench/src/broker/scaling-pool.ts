@@ -1,4 +1,5 @@
 /** A pool that counts its queries and bytes. It is small, so that 21 of them fit the server's 100 connections. */
+import type { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
 import type { PostgresClient, PostgresPool } from '@ds/journal/postgres';
 import { peer } from '../contender.ts';
@@ -16,15 +17,14 @@ export async function openPool(host: string): Promise<Pool> {
   pool.queries = 0;
   pool.bytesRead = 0;
   pool.on('connect', (client) => {
-    const { stream } = (client as unknown as { connection: { stream: Socket } }).connection;
-    stream.on('data', (chunk: Buffer) => {
+    const { connection } = client as unknown as { connection: EventEmitter & { stream: Socket } };
+    connection.stream.on('data', (chunk: Buffer) => {
       pool.bytesRead += chunk.length;
     });
-    const query = client.query.bind(client);
-    client.query = (...args) => {
+    // Replacing `query` would keep the journal from preparing its statements.
+    connection.prependListener('readyForQuery', () => {
       pool.queries += 1;
-      return query(...args);
-    };
+    });
   });
   return pool;
 }

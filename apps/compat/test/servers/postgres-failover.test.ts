@@ -288,7 +288,8 @@ describeWithPostgres('on PostgreSQL', () => {
     await app.journal.retain(secret, { maxRecords: 1 });
     await app.journal.moveCheckpoint(secret, { from: 0, to: 1 });
     await app.journal.deleteStream(secret);
-    const texts = queries.mock.calls.map(([text]) => String(text)).join();
+    const textOf = (query: unknown) => (query as { text?: string }).text ?? query;
+    const texts = queries.mock.calls.map(([query]) => textOf(query)).join();
     expect(texts).toContain('"kv".entries');
     for (const encoding of ['utf8', 'base64', 'hex'] as const) {
       expect(texts).not.toContain(Buffer.from(secret).toString(encoding));

@@ -9,6 +9,7 @@ export const SQLSTATE = {
   /** From a standby, or under `default_transaction_read_only`. */
   readOnlyTransaction: '25006',
   serializationFailure: '40001',
+  undefinedPreparedStatement: '26000',
 } as const;
 
 /** The SQLSTATE of a server error, or ''. No class starts with E, as Node's `EPIPE` does. */

@@ -184,6 +184,12 @@ async function begin(database: Database, connection: Connection): Promise<boolea
   return Number(begun?.is_standby) !== 1;
 }
 
+/** The second follows a DISCARD ALL or DEALLOCATE of the application, which `pg` does not notice. */
+const UNUSABLE_SESSION: readonly string[] = [
+  SQLSTATE.readOnlyTransaction,
+  SQLSTATE.undefinedPreparedStatement,
+];
+
 /** Whether a slow `commitStatement` can be told from a silent connection. */
 export function canCommitStatement(database: Database): boolean {
   return unpooled.has(database);
@@ -192,12 +198,12 @@ export function canCommitStatement(database: Database): boolean {
 /**
  * Runs one statement as its own transaction. Returns no rows if PostgreSQL rolled it back; the
  * caller then repeats the work with `transact`, which reports the error if it persists.
+ * @param run sends the statement
  * @throws {JournalError} `JOURNAL_FAILED` if there is no connection, or the outcome is unknown
  */
 export async function commitStatement<Row extends object>(
   database: Database,
-  text: string,
-  values: unknown[],
+  run: (client: PostgresClient) => Promise<PostgresResult>,
 ): Promise<readonly Row[]> {
   const connection = await connect(database).catch((cause: unknown) => {
     throw failed(cause);
@@ -206,10 +212,10 @@ export async function commitStatement<Row extends object>(
   try {
     const { client } = connection;
     connection.backend = processOf(client);
-    const { rows } = await connection.watch(confirmed(client, () => client.query(text, values)));
+    const { rows } = await connection.watch(confirmed(client, () => run(client)));
     return rows as readonly Row[];
   } catch (error) {
-    isBroken = !isRolledBack(error) || sqlstateOf(error) === SQLSTATE.readOnlyTransaction;
+    isBroken = !isRolledBack(error) || UNUSABLE_SESSION.includes(sqlstateOf(error));
     if (isRolledBack(error)) return [];
     throw failed(error, true);
   } finally {

@@ -15,12 +15,19 @@ import { runOf } from '@ds/internal/postgres';
 import { conflict, type JournalError } from '../errors.ts';
 import type { Appended } from '../journal.ts';
 import { AppendPlanner, type StreamState } from './append-planner.ts';
+import { queryPrepared } from './cached-plans.ts';
 import { commitStatement, query, SETTINGS, unquoted } from './client.ts';
 import type { Database } from './connection.ts';
 import type { History } from './history.ts';
 import { payloadFor } from './notifications.ts';
 import type { PreparedRow, PreparedRows } from './prepared-rows.ts';
 import { isBloated, pageOf, stateRow, storeStreamEnds, streamRow } from './row-versions.ts';
+
+/** A larger append is planned for its own values, which costs little beside its rows. */
+const MAX_PREPARED_STREAMS = 2;
+const MAX_PREPARED_ROWS = 128;
+
+type Ended = Readonly<Record<'base' | 'recorded_at' | 'address', string>>;
 
 /** Its positions count from the journal's end. */
 export interface DirectPlan {
@@ -45,6 +52,50 @@ export function planDirect(appends: readonly (readonly PreparedRows[])[]): Direc
   return { planner, expected, results: appends.map((writes) => planner.append(writes)) };
 }
 
+/**
+ * PostgreSQL reuses a plan only if it seems no dearer than one for the actual values. A prepared
+ * statement therefore hides them in subqueries, and gives the number of streams as a limit.
+ */
+function statementOf(
+  schema: string,
+  statePage: number,
+  streams: number,
+  isPrepared: boolean,
+): string {
+  const given = (value: string): string => (isPrepared ? `(SELECT ${value})` : value);
+  const ends = `SELECT stream, base + first, version, base + place
+    FROM ended, unnest(${given('$10::text[]')}, ${given('$11::bigint[]')},
+      ${given('$12::bigint[]')}, ${given('$13::bigint[]')})
+      AS n (stream, first, version, place) ${isPrepared ? `LIMIT ${streams}` : ''}`;
+  // A range of addresses still matches after retention has updated the row. If the row has moved to
+  // an earlier page, nothing is written, and the transaction that follows finds it.
+  const isNearEnd = isBloated(statePage) ? `AND ctid > ${given('$19::tid')}` : '';
+  // Scalar subqueries use the indexes even if the tables have no statistics yet.
+  return `WITH ended AS (
+       UPDATE ${schema}.state SET position = position + $15::bigint, recorded_at =
+         greatest(recorded_at, floor(extract(epoch FROM clock_timestamp()) * 1000)::bigint)
+       WHERE position = ${stateRow(schema, 'position')} ${isNearEnd}
+         AND ${runOf('state')} = $17 AND position >= $18
+         AND NOT EXISTS (
+           SELECT FROM unnest(${given('$10::text[]')}, ${given('$14::bigint[]')}) AS e (stream, version)
+           WHERE e.version <> coalesce(${streamRow(schema, 'e.stream', 'version')}, 0))
+         AND NOT EXISTS (
+           SELECT FROM unnest(${given('$2::text[]')}, ${given('$9::text[]')}) AS n (stream, id)
+           WHERE (SELECT true FROM ${schema}.records r WHERE r.stream = n.stream AND r.id = n.id))
+       RETURNING position - $15::bigint AS base, recorded_at, ctid::text AS address
+     ), added AS (
+       INSERT INTO ${schema}.records
+         (position, stream, version, category, type, data, bytes, metadata, id, recorded_at)
+       SELECT base + place, stream, version, category, type, data, bytes, metadata, id, recorded_at
+       FROM ended, unnest(${given('$1::bigint[]')}, ${given('$2::text[]')},
+         ${given('$3::bigint[]')}, ${given('$4::text[]')},
+         ${given('$5::text[]')}, ${given("string_to_array($6, chr(10), '')::json[]")},
+         ${given('$7::bytea[]')}, ${given('$8::json[]')}, ${given('$9::text[]')})
+         AS n (place, stream, version, category, type, data, bytes, metadata, id)
+     ), ${storeStreamEnds(schema, ends, statePage)}
+     SELECT base, recorded_at, address, pg_notify('${unquoted(schema)}', $16), ${SETTINGS} FROM ended`;
+}
+
 /** Returns `undefined` if nothing was written. */
 export async function appendDirect(
   database: Database,
@@ -60,46 +111,20 @@ export async function appendDirect(
   const column = (name: keyof PreparedRow): unknown[] => rows.map(({ row }) => row[name] ?? null);
   // An array parameter would have every quote escaped and unescaped. JSON text has no line break.
   const jsonLines = rows.map(({ row }) => row.data ?? '').join('\n');
-  const ends = `SELECT stream, base + first, version, base + place
-    FROM ended, unnest($10::text[], $11::bigint[], $12::bigint[], $13::bigint[])
-      AS n (stream, first, version, place)`;
-  // A range of addresses still matches after retention has updated the row. If the row has moved to
-  // an earlier page, nothing is written, and the transaction that follows finds it.
   const { statePage } = history;
-  const isNearEnd = isBloated(statePage) ? `AND ctid > '(${statePage},0)'` : '';
-  // Scalar subqueries use the indexes even if the tables have no statistics yet.
-  const [ended] = await commitStatement<
-    Readonly<Record<'base' | 'recorded_at' | 'address', string>>
-  >(
-    database,
-    `WITH ended AS (
-       UPDATE ${schema}.state SET position = position + $15::bigint, recorded_at =
-         greatest(recorded_at, floor(extract(epoch FROM clock_timestamp()) * 1000)::bigint)
-       WHERE position = ${stateRow(schema, 'position')} ${isNearEnd}
-         AND ${runOf('state')} = $17 AND position >= $18
-         AND NOT EXISTS (
-           SELECT FROM unnest($10::text[], $14::bigint[]) AS e (stream, version)
-           WHERE e.version <> coalesce(${streamRow(schema, 'e.stream', 'version')}, 0))
-         AND NOT EXISTS (
-           SELECT FROM unnest($2::text[], $9::text[]) AS n (stream, id)
-           WHERE (SELECT true FROM ${schema}.records r WHERE r.stream = n.stream AND r.id = n.id))
-       RETURNING position - $15::bigint AS base, recorded_at, ctid::text AS address
-     ), added AS (
-       INSERT INTO ${schema}.records
-         (position, stream, version, category, type, data, bytes, metadata, id, recorded_at)
-       SELECT base + place, stream, version, category, type, data, bytes, metadata, id, recorded_at
-       FROM ended, unnest($1::bigint[], $2::text[], $3::bigint[], $4::text[],
-         $5::text[], string_to_array($6, chr(10), '')::json[],
-         $7::bytea[], $8::json[], $9::text[])
-         AS n (place, stream, version, category, type, data, bytes, metadata, id)
-     ), ${storeStreamEnds(schema, ends, statePage)}
-     SELECT base, recorded_at, address, pg_notify('${unquoted(schema)}', $16), ${SETTINGS} FROM ended`,
-    [
-      ...[planned('position'), planned('stream'), planned('version'), planned('category')],
-      ...[column('type'), jsonLines, column('bytes'), column('metadata'), column('id')],
-      ...[names, state('first'), state('version'), state('position'), [...expected.values()]],
-      ...[rows.length, payloadFor(names), history.verifiedRun, history.seen.position],
-    ],
+  const isSmall = names.length <= MAX_PREPARED_STREAMS && rows.length <= MAX_PREPARED_ROWS;
+  const text = statementOf(schema, statePage, names.length, isSmall);
+  const values = [
+    ...[planned('position'), planned('stream'), planned('version'), planned('category')],
+    ...[column('type'), jsonLines, column('bytes'), column('metadata'), column('id')],
+    ...[names, state('first'), state('version'), state('position'), [...expected.values()]],
+    ...[rows.length, payloadFor(names), history.verifiedRun, history.seen.position],
+    ...(isBloated(statePage) ? [`(${statePage},0)`] : []),
+  ];
+  const [ended] = await commitStatement<Ended>(database, (client) =>
+    isSmall
+      ? queryPrepared(client, text, values, history.seen.position)
+      : client.query(text, values),
   );
   if (ended === undefined) return undefined;
   history.statePage = pageOf(ended.address);

@@ -71,6 +71,40 @@ describeWithPostgres('an append with expected versions', () => {
     expect(queries).toHaveBeenCalledTimes(1);
   });
 
+  it('reuses its plan until the journal has grown', async () => {
+    const { journal, pool, queries } = await open('planned');
+    for (let version = 0; version < 20; version += 1) await journal.append([write('a', version)]);
+    const { rows } = await pool.query('SELECT generic_plans::int FROM pg_prepared_statements');
+    expect(rows).toEqual([{ generic_plans: 15 }]);
+    await journal.append([{ stream: 'b', records: Array(1_024).fill({ type: 'noted' }) }]);
+    queries.mockClear();
+    for (const version of [20, 21]) await journal.append([write('a', version)]);
+    expect(queries.mock.calls.map(([text]) => text === 'DISCARD PLANS')).toEqual([
+      true,
+      false,
+      false,
+    ]);
+  });
+
+  it('succeeds after the application has deallocated its statement', async () => {
+    const { journal, pool, queries } = await open('deallocated');
+    await journal.append([write('a', 0)]);
+    await pool.query('DISCARD ALL');
+    for (let version = 1; version < 20; version += 1) await journal.append([write('a', version)]);
+    queries.mockClear();
+    await journal.append([write('a', 20)]);
+    expect(queries).toHaveBeenCalledTimes(1);
+  });
+
+  it('passes only text to a client whose query has been replaced', async () => {
+    const { journal, pool } = await open('replaced');
+    const client = await pool.connect();
+    const query = vi.fn(client.query.bind(client));
+    Object.assign(client, { query }).release();
+    await journal.append([write('a', 0)]);
+    expect(query.mock.calls).toEqual([[expect.any(String), expect.any(Array)]]);
+  });
+
   it('skips a duplicate id even if the version matches', async () => {
     const { journal } = await open('duplicate');
     await journal.append([write('a', 0, 'x')]);

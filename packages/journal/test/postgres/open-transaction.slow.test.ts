@@ -50,7 +50,10 @@ describeWithPostgres('a journal beside an open transaction', () => {
     const statements = spy.mock.calls.length;
     await journal.head('hot');
     for await (const page of journal.read({ stream: 'hot' })) expect(page).toHaveLength(2);
-    const calls = [...spy.mock.calls] as unknown as [string, unknown[]][];
+    type Call = [string | { text: string; values: unknown[] }, unknown[]];
+    const calls = (spy.mock.calls as unknown as Call[]).map(([first, values]) =>
+      typeof first === 'string' ? { text: first, values } : first,
+    );
     spy.mockRestore();
     expect(statements).toBe(1);
 
@@ -59,7 +62,7 @@ describeWithPostgres('a journal beside an open transaction', () => {
     await client.query(`BEGIN; DELETE FROM ${schema}.records WHERE stream = 'hot' AND version = 2;
       UPDATE ${schema}.streams SET version = 1 WHERE stream = 'hot'`);
     const pages = [];
-    for (const [text, values] of calls) {
+    for (const { text, values } of calls) {
       const { rows } = await client.query(
         `EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) ${text}`,
         values,
@@ -73,6 +76,13 @@ describeWithPostgres('a journal beside an open transaction', () => {
     client.release(true);
     // The old versions fill about 70 pages of `state`, and 25 of `streams`.
     expect(Math.max(...pages)).toBeLessThan(25);
+  });
+
+  it('reuses the plan of an append', async () => {
+    const { pool, journal } = await openBloated('reused');
+    for (let version = 1; version <= 20; version++) await journal.append([write('hot', version)]);
+    const { rows } = await pool.query('SELECT generic_plans::int FROM pg_prepared_statements');
+    expect(rows).toEqual([{ generic_plans: 15 }]);
   });
 
   it('keeps versions consecutive while appends race retention, and after a rewrite', async () => {

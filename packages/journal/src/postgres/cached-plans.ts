@@ -1,0 +1,61 @@
+/**
+ * Runs a statement as a prepared one. Parsing and planning cost a small append more than running it.
+ *
+ * PostgreSQL keeps a plan until the next ANALYZE. One that was made for a nearly empty table may scan
+ * all of it, however fast it grows. A connection therefore discards its plans once the journal has
+ * grown by `REPLAN_RECORDS`.
+ */
+import { crc32 } from '@ds/internal';
+import type { PostgresClient, PostgresResult } from './client.ts';
+
+const REPLAN_RECORDS = 1_024;
+/** Bounds the server's memory per connection, when one pool serves many schemas. */
+const MAX_STATEMENTS = 16;
+
+/** The form of `query` that `pg` has beyond `PostgresClient`. */
+interface PreparingClient {
+  query(config: { name: string; text: string; values: unknown[] }): Promise<PostgresResult>;
+}
+
+interface Statement {
+  readonly text: string;
+  /** The journal's position when it was prepared, or when its plan was last discarded. */
+  plannedAt: number;
+}
+
+/** The statements of each connection, by name. */
+const prepared = new WeakMap<PostgresClient, Map<string, Statement>>();
+
+/** Another driver, or a replacement of `query`, may accept only text. */
+function canPrepare(client: PostgresClient): boolean {
+  const { connection } = client as { connection?: { parsedStatements?: object } };
+  return connection?.parsedStatements !== undefined && !Object.hasOwn(client, 'query');
+}
+
+/**
+ * The connection must not be a pooler's.
+ * @param position the journal's last known position
+ */
+export async function queryPrepared(
+  client: PostgresClient,
+  text: string,
+  values: unknown[],
+  position: number,
+): Promise<PostgresResult> {
+  if (!canPrepare(client)) return client.query(text, values);
+  const statements = prepared.get(client) ?? new Map<string, Statement>();
+  prepared.set(client, statements);
+  // Derived from the text, since several copies of this module may share a pool.
+  const name = `ds_journal_${crc32(Buffer.from(text))}`;
+  if (!statements.has(name) && statements.size < MAX_STATEMENTS) {
+    statements.set(name, { text, plannedAt: position });
+  }
+  const statement = statements.get(name);
+  if (statement?.text !== text) return client.query(text, values);
+  // The position is lower if the schema has been created again.
+  if (Math.abs(position - statement.plannedAt) >= REPLAN_RECORDS) {
+    await client.query('DISCARD PLANS');
+    statement.plannedAt = position;
+  }
+  return (client as unknown as PreparingClient).query({ name, text, values });
+}
