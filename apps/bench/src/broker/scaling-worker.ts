@@ -8,7 +8,7 @@ const pool = await openPool(host);
 const queue = await (await openPostgresBroker({ pool, schema })).queue('bench');
 queue.work(async () => Number(jobMs) > 0 && setTimeout(Number(jobMs)), { concurrency: 2 });
 await queue.counts();
-process.on('message', (name: 'queries' | 'acknowledged' | 'conflicts') => {
+process.on('message', (name: 'queries' | 'conflicts') => {
   process.send?.(name === 'queries' ? pool.queries : queue.status()[name]);
 });
 process.on('disconnect', () => process.exit());

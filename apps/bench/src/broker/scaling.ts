@@ -3,6 +3,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
 import { openPostgresBroker } from '@ds/broker/postgres';
+import type { Journal } from '@ds/journal';
 import type { RunContext } from '../bench.ts';
 import { openPool } from './scaling-pool.ts';
 import { withServer } from './server.ts';
@@ -13,6 +14,7 @@ const LOADS = [
   { jobMs: 50, rounds: 1 },
 ];
 const JOBS = 1_000;
+const POLL_MS = 25;
 
 interface Figures {
   readonly queriesPerJob: number;
@@ -24,6 +26,14 @@ interface Figures {
 async function ask(child: ChildProcess, message: string): Promise<number> {
   child.send(message);
   return (await once(child, 'message'))[0] as number;
+}
+
+/** Reads the log's last record. Asking every worker would cost twenty processes more than two. */
+async function completed(journal: Pick<Journal, 'read'>): Promise<number> {
+  for await (const [last] of journal.read({ stream: 'ds-queue/bench', reverse: true, limit: 1 })) {
+    return (last!.data as { counters: { completed: number } }).counters.completed;
+  }
+  return 0;
 }
 
 /** The workers are idle when the jobs arrive. The clock stops when the last is acknowledged. */
@@ -54,7 +64,7 @@ async function measure(
     await Promise.all(children.map((child) => once(child, 'message')));
     const [queries, startMs] = [await sum('queries'), performance.now()];
     await queue.addMany(Array.from({ length: JOBS }, (_, data) => ({ data })));
-    while ((await sum('acknowledged')) < JOBS) await setTimeout(50);
+    while ((await completed(broker.journal)) < JOBS) await setTimeout(POLL_MS);
     const jobsPerSecond = JOBS / ((performance.now() - startMs) / 1_000);
     return {
       queriesPerJob: ((await sum('queries')) - queries) / JOBS,
