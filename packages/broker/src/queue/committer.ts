@@ -53,6 +53,16 @@ export class Committer {
     );
   }
 
+  /** Becomes the owner before admitting a burst, unless the handlers are known to be slow. */
+  async claim(): Promise<void> {
+    const { pool, contention, ownership } = this.#parts;
+    const isSlow = pool.handlerMs !== undefined && pool.handlerMs >= contention.latencyMs / 2;
+    if (isSlow || !pool.isWorking) return;
+    await this.#commit(false, (decision) => {
+      decision.claim(ownership.claim(decision.counters.owner, pool.concurrency));
+    });
+  }
+
   /** Steps 2 and 3. Calls that do not fit leave `batch` and wait for the next attempt. */
   async serve(batch: Call[]): Promise<void> {
     const { log, calls, pool, scheduler } = this.#parts;

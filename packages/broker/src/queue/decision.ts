@@ -15,6 +15,7 @@ import {
   isKeyedAndDelayed,
   type JobState,
   maxBytesOf,
+  type Owner,
   type StoredJob,
   type Submission,
   sizeOf,
@@ -106,6 +107,7 @@ export class Decision {
   /** Job ids by deduplication id, for the jobs added here. */
   readonly #claimed = new Map<string, string>();
   #added = 0;
+  #isClaim = false;
   #format: number;
   /** An upper bound of the size of the records. */
   #bytes = 0;
@@ -201,6 +203,12 @@ export class Decision {
     if ((dueAtOf(entry.job, state) ?? 0) <= this.#now.wallMs) return false;
     this.#setInFormat2(entry.sequence, { ...state, dueAt: 0 });
     return true;
+  }
+
+  /** Records an owner. Any other change of the owner waits for a decision that changes more. */
+  claim(owner: Owner): void {
+    this.counters.owner = owner;
+    this.#isClaim = true;
   }
 
   setPaused(isPaused: boolean): void {
@@ -338,7 +346,7 @@ export class Decision {
       counters.isArchiving === before.isArchiving &&
       // A lower count records that removed jobs have been skipped.
       counters.live >= before.live;
-    if (isUnchanged) return [];
+    if (isUnchanged && !this.#isClaim) return [];
     counters.admitted = Math.max(counters.admitted, scanned);
     const format = this.#format;
     const puts = chunk(this.#put, ({ job, state }) => sizeOf(job) + stateSizeOf(state));

@@ -322,6 +322,7 @@ export class Dispatcher implements WorkerHost {
     const counters = last && readChanges(last).counters;
     this.#ownership.observe(counters?.owner, this.pool.concurrency);
     if (!this.#ownership.isDeferring || counters!.live > MAX_UNFOLLOWED_JOBS) return false;
+    this.#ownership.hasBurst = false;
     this.#pollAt(this.clock.monotonic() + this.#ownership.pollMs());
     return true;
   }
@@ -418,7 +419,11 @@ export class Dispatcher implements WorkerHost {
     }
     if (log.backlog.isPreviewing) await log.endPreview();
     const mayHaveJobs = inboxHead ? (await inboxHead) !== this.#admission.cursor : needsSync;
-    if (mayHaveJobs || follower.inboxHead > this.#admission.cursor) {
+    const isAnnounced = follower.inboxHead > this.#admission.cursor;
+    const leavesInbox = batch.length === 0 && this.#ownerAdmits();
+    if (this.#ownership.hasBurst && isAnnounced && !leavesInbox) await this.#committer.claim();
+    this.#ownership.hasBurst = false;
+    if ((mayHaveJobs || isAnnounced) && !leavesInbox) {
       follower.inboxHead = 0;
       const [startMs, commits] = [this.clock.monotonic(), this.#committer.commits];
       await this.#committer.admit();
@@ -429,6 +434,14 @@ export class Dispatcher implements WorkerHost {
     }
     if (batch.length > 0) round.rebuilds = log.rebuilds;
     await this.#committer.serve(batch);
+  }
+
+  /** Whether this process is idle beside an owner, with which it would race to admit new jobs. */
+  #ownerAdmits(): boolean {
+    const { log, pool } = this;
+    if (!pool.isWorking || !pool.isIdle) return false;
+    this.#ownership.observe(log.backlog.counters.owner, pool.concurrency);
+    return this.#ownership.isDeferring;
   }
 
   /** Postpones the workers' next attempt to its turn, if it can wait. */
@@ -505,8 +518,8 @@ export class Dispatcher implements WorkerHost {
 
   #react(jobs: number): void {
     // A journal with a lock is a server, which many processes may share.
-    const mayRace = this.#lock.isAvailable && !this.log.isLastWriter && this.pool.isIdle;
-    const burstDelayMs = mayRace ? this.#ownership.burstDelayMs(jobs) : 0;
+    const mayRace = this.#lock.isAvailable && this.pool.isIdle;
+    const burstDelayMs = mayRace ? this.#ownership.burstDelayMs(jobs, this.log.isLastWriter) : 0;
     const delayMs = burstDelayMs || this.#contention.reactionMs();
     if (delayMs === 0) this.wake();
     else this.#pollAt(this.clock.monotonic() + delayMs);

@@ -4,12 +4,14 @@
  * The log then limits the rate, and every other process only adds conflicts, handovers and replays.
  *
  * 1. A process whose handlers have all succeeded within half a commit, and that leaves jobs ready,
- *    names itself in `counters.owner`. It withdraws in the first commit for which that is not true.
+ *    names itself in `counters.owner`. It withdraws in the first commit for which that is not true,
+ *    unless a long series of short jobs suggests a pause of the process instead.
  * 2. The others take no jobs. They read only the last record, at a growing interval.
  * 3. They compete again if the owner withdraws or commits too rarely, as after a crash or with a
  *    slow job. A process with far more slots than the owner always competes.
  * 4. A burst of jobs wakes all idle processes. Except for the log's last writer they wait a random
- *    time, so that most find an owner instead of racing to admit the same jobs.
+ *    time. The first claims the queue with a small record, before it reads the jobs, and is the owner
+ *    until its first jobs have run. The others find that record instead of racing to admit them.
  *
  * Ownership is a hint. Safety never depends on it: every commit is still a compare-and-set.
  */
@@ -24,6 +26,10 @@ const MIN_POLL_MS = 250;
 const MAX_POLL_MS = 1_000;
 const BURST_JOBS = 256;
 const MAX_BURST_DELAY_MS = 250;
+/** The latency in a claim, which leaves its process a second to admit the burst. */
+const CLAIM_COMMIT_MS = 1_000 / STALL_LATENCIES;
+/** After this many commits of short jobs in a row, one slow commit does not end the ownership. */
+const STREAK_TO_TOLERATE = 8;
 
 /** What a process knows about a commit that it is about to make. */
 export interface Pace {
@@ -39,6 +45,8 @@ export class Ownership {
   isDeferring = false;
   /** Whether an idle process should read the last record before it replays any. */
   shouldPeek = false;
+  /** Set from the news of a burst until the next attempt that commits or defers. */
+  hasBurst = false;
   readonly #instance: string;
   readonly #clock: Clock;
   readonly #random: () => number;
@@ -46,6 +54,9 @@ export class Ownership {
   /** The owner at the start of the current sample. */
   #sample: { readonly owner: Owner; readonly atMs: number } | undefined;
   #polls = 0;
+  #shortStreak = 0;
+  /** Set from a claim until the first leases. */
+  #isOnTrial = false;
 
   constructor(instance: string, clock: Clock, random: () => number, leaseMs: number) {
     this.#instance = instance;
@@ -56,10 +67,22 @@ export class Ownership {
 
   /** Step 1. Returns the owner to record. */
   next(owner: Owner | undefined, { slots, commitMs, jobsMs, leavesJobs }: Pace): Owner | undefined {
+    const isShort = jobsMs < commitMs / 2;
+    const isPause = Number.isFinite(jobsMs) && this.#shortStreak >= STREAK_TO_TOLERATE;
+    const mayOwn = isShort || isPause || this.#isOnTrial;
+    this.#shortStreak = isShort ? this.#shortStreak + 1 : 0;
+    this.#isOnTrial = false;
     if (this.isDeferring) return owner;
-    if (!leavesJobs || jobsMs >= commitMs / 2) return undefined;
+    if (!leavesJobs || !mayOwn) return undefined;
     const commits = (owner?.commits ?? 0) + 1;
     return { instance: this.#instance, slots, commitMs: Math.ceil(commitMs), commits };
+  }
+
+  /** Step 4. Returns the owner to record before admitting a burst. */
+  claim(owner: Owner | undefined, slots: number): Owner {
+    this.#isOnTrial = true;
+    const commits = (owner?.commits ?? 0) + 1;
+    return { instance: this.#instance, slots, commitMs: CLAIM_COMMIT_MS, commits };
   }
 
   /** Steps 2 and 3, with the owner in the log's last record and the slots of this process. */
@@ -94,8 +117,10 @@ export class Ownership {
   }
 
   /** Step 4: the wait before an idle process reacts to this many new jobs in the inbox. */
-  burstDelayMs(jobs: number): number {
+  burstDelayMs(jobs: number, isLastWriter: boolean): number {
     if (jobs < BURST_JOBS) return 0;
+    this.hasBurst = true;
+    if (isLastWriter) return 0;
     this.shouldPeek = true;
     return Math.min(MAX_BURST_DELAY_MS, this.#maxWaitMs) * this.#random();
   }

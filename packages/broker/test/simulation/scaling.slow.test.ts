@@ -6,6 +6,7 @@ import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 import { openBroker, type QueueOptions, type RunningJobContext } from '../../src/index.ts';
 import type { LockStream } from '../../src/queue/commit-lock.ts';
+import type { Changes } from '../../src/queue/records.ts';
 import { advisoryLock } from './advisory-lock.ts';
 
 const JOBS = 400;
@@ -33,6 +34,7 @@ async function measure(
 ) {
   const world = new World({ seed: 1, maxEvents: 2_000_000 });
   let [queries, done, startMs, endMs] = [0, 0, 0, 0];
+  let admissions = 0;
   const errors: unknown[] = [];
   world.addNode('all', async ({ clock, random }) => {
     const inner = await openJournal({ store: new MemoryStore(), clock });
@@ -51,6 +53,8 @@ async function measure(
       ...(hasLock && { lockStream }),
       async append(writes) {
         const isStatement = isDirect && writes[0]!.expectedVersion !== undefined;
+        const { put = [] } = (writes[0]!.records[0]?.data ?? {}) as Partial<Changes>;
+        if (put[0]?.sequence === 1) admissions += 1;
         await query(isStatement ? 1 : 2);
         const turn = lock.then(async () => {
           if (!isStatement) await query(4);
@@ -106,7 +110,7 @@ async function measure(
   });
   try {
     await world.runUntil(() => endMs > 0, { withinMs: 600_000 });
-    return { queriesPerJob: queries / JOBS, elapsedMs: endMs - startMs, errors };
+    return { queriesPerJob: queries / JOBS, elapsedMs: endMs - startMs, errors, admissions };
   } finally {
     await world.close();
   }
@@ -140,6 +144,14 @@ it('with empty jobs, one process of 20 does the work of a burst', async () => {
   expect(twenty.queriesPerJob).toBeLessThan(2 * one.queriesPerJob);
   expect(twenty.elapsedMs).toBeLessThan(1.1 * one.elapsedMs);
 });
+
+it.each([2, 20])(
+  'one process of 20 reads and admits a burst (queries of %i ms)',
+  async (queryMs) => {
+    const { admissions } = await measure(20, 0, queryMs, undefined, { hasLock: true });
+    expect(admissions).toBe(1);
+  },
+);
 
 it('the others take over when the jobs of an owner become slow', async () => {
   const { elapsedMs } = await measure(20, 0, 0.4, undefined, {
