@@ -173,6 +173,7 @@ export class Processor {
   step(step: Step): boolean {
     const { task, inlets } = this;
     this.#length = 0;
+    if (this.#isAheadOf(step.savepoint)) return false;
     if (this.#takeBarrierStep(step)) return true;
     if (this.isHeld(step)) return false;
     let count = Number(task.isPaused || this.#isImported);
@@ -203,6 +204,7 @@ export class Processor {
 
   /** Whether a savepoint keeps the task from doing anything. */
   isHeld({ savepoint, cutTime }: Pick<Step, 'savepoint' | 'cutTime'>): boolean {
+    if (this.#isAheadOf(savepoint)) return true;
     if (this.barrier?.id !== savepoint.id || savepoint.state === 'cancelled') return false;
     if (this.barrier.cut) return savepoint.stop;
     return savepoint.state === 'requested' && cutTime === undefined;
@@ -246,6 +248,14 @@ export class Processor {
   /** Whether the inlet has sent a barrier that others have yet to send. */
   isBlocked({ cursor }: Inlet): boolean {
     return (cursor.barrier ?? 0) > this.#passedBarrier;
+  }
+
+  /**
+   * Whether an earlier owner has committed to a savepoint that this worker has yet to read of. Acting
+   * on the older request would forget that barrier, and the task would send it again at a later offset.
+   */
+  #isAheadOf({ id }: SavepointRequest): boolean {
+    return (this.barrier?.id ?? 0) > id;
   }
 
   #awaitsCut({ id, state }: SavepointRequest): boolean {
