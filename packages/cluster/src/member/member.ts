@@ -71,6 +71,8 @@ export interface MemberParts extends CoreParts {
   readonly stores: StoreSettings;
   readonly sharedStateModule?: LeaderServerParts['sharedStateModule'];
   readonly closeNetwork: () => Promise<void>;
+  /** Fails the syncs that wait for disk space, and would hold up `close`. */
+  readonly abandonWrites: () => void;
 }
 
 export class ClusterMember extends ClusterApi implements MemberHandle {
@@ -325,9 +327,13 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
     this.#changes.close();
     this.#leaderServer.close();
     this.#parts.gate?.close();
-    await this.#parts.node.close();
-    await this.#parts.store.close();
-    await this.#parts.closeNetwork();
+    const { node, store, closeNetwork, abandonWrites } = this.#parts;
+    abandonWrites();
+    try {
+      await node.close().finally(() => store.close());
+    } finally {
+      await closeNetwork();
+    }
   }
 }
 

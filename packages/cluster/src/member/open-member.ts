@@ -13,6 +13,7 @@ import type { ReleaseGate } from '../membership/release-gate.ts';
 import { mayJoin } from '../membership/removed-members.ts';
 import type { StoreSettings } from '../stores/lazy-stores.ts';
 import type { MergeFunction } from '../stores/store.ts';
+import { withDeferredWrites } from './deferred-writes.ts';
 import { ClusterMember, type MemberParts } from './member.ts';
 
 export interface OpenMemberOptions
@@ -64,13 +65,21 @@ export async function openMember(
   const { nonVoters = [], zone, merges = {}, removeTree } = options;
   const voters = nonVoters.includes(self) ? [] : members.filter((id) => !nonVoters.includes(id));
   let admits: ((member: string) => boolean) | undefined;
+  const alert = (problem: string): void => invokeSafely('cluster', onProblem ?? warn, problem);
+  const closing = new AbortController();
+  let isOpen = false;
   const coreOptions: CoreOptions = {
     self,
     clusterId: name,
     members: voters,
     address,
     transport,
-    fileSystem,
+    fileSystem: withDeferredWrites(fileSystem, {
+      clock,
+      mayDefer: () => isOpen,
+      signal: closing.signal,
+      onProblem: alert,
+    }),
     directory,
     clock,
     random,
@@ -90,10 +99,10 @@ export async function openMember(
       node: core.node,
       voters: members.filter((id) => !nonVoters.includes(id)),
       clock,
-      onProblem: (problem) => invokeSafely('cluster', onProblem ?? warn, problem),
+      onProblem: alert,
     });
     admits = (member) => mayJoin(member, node.status(), core.machine);
-    return new Member({
+    const member = new Member({
       ...core,
       node,
       clientTransport,
@@ -101,6 +110,7 @@ export async function openMember(
       drainsOnClose: options.drainsOnClose,
       onProblem,
       closeNetwork,
+      abandonWrites: () => closing.abort(),
       nonVoters,
       gate: options.gate,
       sharedStateModule: options.sharedStateModule,
@@ -118,6 +128,8 @@ export async function openMember(
         diskChecked,
       },
     });
+    isOpen = true;
+    return member;
   };
   try {
     return await openCore(coreOptions, assemble);
