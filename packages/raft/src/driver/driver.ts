@@ -221,6 +221,7 @@ export class RaftDriver {
     // The core of a stopped node may still have the leader role.
     if (this.#state !== 'open') Object.assign(status, { role: 'follower', leader: undefined });
     const { joinRequests } = this.#bootstrap;
+    const { removedBy } = this.#identity;
     const { group } = status.configuration;
     return Object.assign(status, {
       state: this.#state,
@@ -230,6 +231,7 @@ export class RaftDriver {
       installationId: group > 0 ? group.toString(36) : undefined,
       joinRequests,
       applicants: joinRequests,
+      removedBy: removedBy.size > 0 ? [...removedBy] : undefined,
       pendingProposals: this.#proposals.size,
       pendingReads: this.#reads.size,
       failure: this.#state === 'failed' ? messageOf(this.#failure) : undefined,

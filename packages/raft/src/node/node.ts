@@ -192,6 +192,8 @@ export interface RaftStatus extends CoreStatus {
   readonly joinRequests?: readonly NodeId[];
   /** @deprecated Use `joinRequests`. */
   readonly applicants: readonly NodeId[];
+  /** Set if a peer's configuration no longer lists this node, whose own log may never show that. */
+  readonly removedBy?: readonly NodeId[] | undefined;
   /** Why the node stopped, if `state` is `'failed'`. */
   readonly failure?: string | undefined;
 }
