@@ -31,3 +31,10 @@ export function mayJoin(member: string, status: RaftStatus, machine: Coordinatio
   const mark = machine.lookup(REMOVED_PREFIX + member);
   return mark === undefined || decoder.decode(mark.value) !== String(status.configuration.group);
 }
+
+/** Whether this member knows of its own removal, from its log or from a peer. */
+export function wasRemoved({ self, members, leader, removedBy }: RaftStatus): boolean {
+  if (members.length > 0 && !members.includes(self)) return true;
+  // A peer that lags does not list a new member either, but that member has a leader.
+  return leader === undefined && removedBy !== undefined;
+}

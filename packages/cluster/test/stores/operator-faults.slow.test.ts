@@ -211,6 +211,23 @@ describe('a command', () => {
     await expectServing(cluster, 'a', 'semi');
   });
 
+  it('replaces a shard leader that was removed while it seemed down, and still runs', async () => {
+    await using cluster = new SimulatedCluster({ members: [...'abcd'] });
+    const a = await cluster.member('a');
+    await cluster.run((await cluster.run(a.store('s', { topology: 'raft' }))).put('k', 's'));
+    const leader = await cluster.member(a.status().leader!);
+    const { members } = (await cluster.run(a.stores.list()))[0]!.shards[0]!;
+    const id = members.find((member) => member !== leader.self)!;
+    await cluster.run(a.stores.promote('s', id));
+    const { node } = (await storeHostOf(leader)).parts;
+    cluster.world.pause(id);
+    await cluster.run(node.changeMembers([{ type: 'remove', id }]));
+    cluster.world.resume(id);
+    await cluster.run(leader.stores.settle());
+    expect(await new Operator(cluster, leader.self).problems()).toEqual([]);
+    await expectServing(cluster, leader.self, 's');
+  });
+
   it.each<StoreDefinition>([
     { topology: 'single-leader', mode: 'synchronous' },
     { topology: 'single-leader', replicas: 2 },

@@ -13,6 +13,7 @@ import type { RaftGroups } from '@ds/raft/kv';
 import type { ShardedKv } from '@ds/shard';
 import type { KeyValueStore } from '@ds/storage';
 import { ClusterError } from '../../errors.ts';
+import { wasRemoved } from '../../membership/removed-members.ts';
 import { initialConfig } from '../../raft-store/alter/configuration.ts';
 import { messageOf, pause, until, within } from '../../waiting.ts';
 import { ReplicaReaders } from '../backup-source/replica-readers.ts';
@@ -95,6 +96,7 @@ export class StoreHost {
   #isSweepDue = true;
   sweeping: Promise<void> | undefined;
   #registering: Promise<void> | undefined;
+  #handingOver: Promise<unknown> | undefined;
   #reportedRejection = '';
   #reportedFailure = '';
   #timer: Timer | undefined;
@@ -327,6 +329,7 @@ export class StoreHost {
     this.objects.tick();
     this.heartbeats.tick();
     this.moves.tick(catalog.stores, () => this.localStatus());
+    this.#handOverIfRemoved();
     this.#register();
     this.#sweep();
     this.planner.tick();
@@ -358,6 +361,19 @@ export class StoreHost {
     const canLead = !this.#isResigning && !this.#isFull;
     const objectStores = this.objects.served << OBJECT_STORES_SHIFT;
     return (canPlan ? CAN_PLAN : 0) | (canLead ? CAN_LEAD : 0) | objectStores;
+  }
+
+  /**
+   * A member that was removed while it seemed down may still lead shards. It cannot read the
+   * catalog any more, so only another leader can replace its replicas.
+   */
+  #handOverIfRemoved(): void {
+    if (this.#handingOver || !wasRemoved(this.parts.node.status())) return;
+    const handovers = this.#replicas().map(({ replica }) => replica?.handOver?.(this.closed));
+    // The next tick repeats those that fail.
+    this.#handingOver = Promise.allSettled(handovers).finally(() => {
+      this.#handingOver = undefined;
+    });
   }
 
   /** Publishes this member's zone and merge functions. */

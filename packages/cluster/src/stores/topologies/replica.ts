@@ -4,6 +4,7 @@ import type { RaftGroups } from '@ds/raft/kv';
 import type { Conflicts } from '@ds/replication';
 import type { KeyValueStore } from '@ds/storage';
 import type { Transport } from '@ds/transport';
+import { wasRemoved } from '../../membership/removed-members.ts';
 import type { ShardServer } from '../../raft-store/replica/server.ts';
 import type { HostParts } from '../lazy-stores.ts';
 import type { ShardRecord, StoreRecord } from '../records.ts';
@@ -125,7 +126,12 @@ export class PreferredLeader {
 
   /** The best other leader, for a leader that is leaving or stopping. */
   successor(shard: ShardRecord, isCaughtUp: (member: string) => boolean): string | undefined {
-    const { self, canLead } = this.#context;
+    const { self, canLead, parts } = this.#context;
+    if (wasRemoved(parts.node.status())) {
+      // It gets no heartbeats. With a fixed choice, two removed members could alternate.
+      const candidates = shard.members.filter((member) => member !== self && isCaughtUp(member));
+      return candidates[Math.floor(parts.random() * candidates.length)];
+    }
     return shard.members.find((member) => member !== self && canLead(member) && isCaughtUp(member));
   }
 }
