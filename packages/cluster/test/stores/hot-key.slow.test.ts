@@ -1,4 +1,4 @@
-/** Many concurrent puts of one key, in the stores whose puts read first. */
+/** Many concurrent writes of one key. */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { Bookmark } from '@ds/kv';
 import { expect, it } from 'vitest';
@@ -47,3 +47,21 @@ it.each(['single-leader', 'multi-leader', 'leaderless'] as const)(
   },
   60_000,
 );
+
+it('a transaction that arrives behind a long queue waits for its turn', async () => {
+  await using cluster = new SimulatedCluster();
+  const { world } = cluster;
+  const a = await cluster.member('a');
+  const store = await cluster.run(a.store('s', { topology: 'raft' }, { encoding: 'json' }));
+  await cluster.run(store.put('k', 0));
+  const increment = (takesMs: number): Promise<void> =>
+    store.transaction(async (tx) => {
+      const count = await tx.get('k');
+      await new Promise<void>((resolve) => world.after(takesMs, resolve));
+      await tx.put('k', count + 1);
+    });
+  const queued = Array.from({ length: 12 }, () => increment(2_000));
+  await world.runFor(3_000);
+  await cluster.run(Promise.all([...queued, increment(1)]));
+  expect((await cluster.run(store.get('k')))?.value).toBe(13);
+});

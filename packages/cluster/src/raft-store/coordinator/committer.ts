@@ -74,8 +74,9 @@ export class Committer {
    * @param contender given by a transaction, which releases its claims itself
    * @throws {KvError} `KV_UNCERTAIN`; after any other error, nothing was written
    */
-  async commit(plan: Plan, call: Call, contender?: Contender): Promise<CommitResult> {
+  async commit(plan: Plan, given: Call, contender?: Contender): Promise<CommitResult> {
     const router = this.#router;
+    let call = given;
     let claims = contender?.claims;
     let needsEntries = plan.backfill !== undefined;
     try {
@@ -122,8 +123,13 @@ export class Committer {
           const isHeld = claims.covers(parts);
           // A claim does not keep out an expiry, an old client, or a change of the configuration.
           if (isHeld && round > 1) await router.backOff(round, call);
-          const hasChanged = (!isHeld || round > 1) && (await claims.acquire(full, parts, call));
+          // Only a transaction's own timeout limits its wait in a queue.
+          const waiting = contender ? { ...call, deadlineMs: Number.POSITIVE_INFINITY } : call;
+          const { queuedMs } = claims;
+          const hasChanged = (!isHeld || round > 1) && (await claims.acquire(full, parts, waiting));
           if (hasChanged && contender && !extended) return UNKNOWN_CONFLICT;
+          const waitedMs = claims.queuedMs - queuedMs;
+          if (contender) call = { ...call, deadlineMs: call.deadlineMs + waitedMs };
         }
         router.checkTime(call, 'other transactions held its keys');
       }
