@@ -49,6 +49,20 @@ const namesOf = async (member: Cluster): Promise<string[]> =>
   (await member.stores.list()).map(({ name }) => name).sort();
 
 describe('a backup', () => {
+  it('gives a leaderless store more replicas, with the definition that `alter` names', async () => {
+    await using cluster = new SimulatedCluster();
+    const a = await cluster.member('a');
+    await cluster.run(fill(a, 'old', { topology: 'leaderless', replicas: 2 }));
+    const refusal = await cluster.run(a.stores.alter('old', { replicas: 3 })).catch(String);
+    const named = JSON.parse(/--define 'old=(.*)'/.exec(String(refusal))![1]!);
+    const backup = await cluster.run(collect(backupStores(a)));
+    const options = { read: () => backup, rename: { old: 'new' }, definitions: { old: named } };
+    await cluster.run(restoreStores(a, options));
+    expect(await cluster.run(read(a, 'new'))).toEqual(RECORDS);
+    const restored = (await cluster.run(a.stores.list())).find(({ name }) => name === 'new');
+    expect(restored?.shards[0]?.members).toHaveLength(3);
+  });
+
   it.each(DEFINITIONS.map((from, i) => [from, DEFINITIONS[(i + 1) % DEFINITIONS.length]!]))(
     'of %j restores as %j',
     async (from, to) => {
