@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { ByteReader, ByteWriter, varintBytes } from '../../src/encoding/bytes.ts';
+import { ByteReader, ByteWriter } from '../../src/encoding/bytes.ts';
+import { varintBytes } from '../../src/encoding/varint.ts';
 
 describe('a varint', () => {
   it('is encoded as LEB128', () => {

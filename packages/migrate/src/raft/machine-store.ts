@@ -4,8 +4,10 @@
  * The first byte of a key selects its space: 0 the position (`version u8, incomplete u8, index u64,
  * term u64`), 1 the machine's own records, 2 sessions, 3 cached answers. Keys keep their order.
  */
+
+import { concat } from '@ds/internal';
 import type { Entry } from '@ds/storage';
-import { concat, FieldReader } from './fields.ts';
+import { FieldReader } from './fields.ts';
 import type { Machine } from './machines.ts';
 
 export const SPACE = { position: 0, user: 1, session: 2, answer: 3 } as const;

@@ -4,9 +4,11 @@
  * Every function throws a `RangeError` for input that its machine cannot have written, which is
  * how machine-detection.ts tells the machines apart.
  */
+
+import { concat, encodeVarint } from '@ds/internal';
 import { decodeCommand, encodeCommand, MAX_KEY_BYTES } from '@ds/raft/coordination';
 import type { Entry } from '@ds/storage';
-import { concat, FieldReader, varint } from './fields.ts';
+import { FieldReader } from './fields.ts';
 
 export type MachineName = 'coordination' | 'kv-store' | 'custom';
 
@@ -52,7 +54,7 @@ const coordination: Machine = {
     } else {
       // Grant, keep-alive, revoke and advance have kept their order and their single argument.
       check(kind <= 5, `unknown command ${kind}`);
-      command = concat([BATCH_COMMAND - 1 + kind], varint(number));
+      command = concat([BATCH_COMMAND - 1 + kind], encodeVarint(number));
     }
     reader.finish();
     return command;
@@ -63,8 +65,8 @@ const coordination: Machine = {
     const [status, number] = [reader.uint(1), reader.uint(8)];
     reader.finish();
     check(status <= 4, `unknown status ${status}`);
-    if (status === 0) return concat([ANSWER.ok], varint(number));
-    if (status === 1) return concat([ANSWER.conflict], varint(number), varint(0));
+    if (status === 0) return concat([ANSWER.ok], encodeVarint(number));
+    if (status === 1) return concat([ANSWER.conflict], encodeVarint(number), encodeVarint(0));
     return Uint8Array.of(ANSWER.noLease + status - 2);
   },
 
@@ -73,18 +75,21 @@ const coordination: Machine = {
     let leasedKeys = 0;
     return ({ key, value }) => {
       const reader = new FieldReader(value);
-      const pair = (): number[] => [...varint(reader.uint(8)), ...varint(reader.uint(8))];
+      const pair = (): number[] => [
+        ...encodeVarint(reader.uint(8)),
+        ...encodeVarint(reader.uint(8)),
+      ];
       if (key[0] === SPACE.key) {
         const version = checkIndex(reader.uint(8), appliedIndex);
         const lease = reader.uint(8);
         check(lease < version, `lease ${lease} is newer than its key`);
-        return { key, value: concat(varint(version), varint(lease), reader.bytes()) };
+        return { key, value: concat(encodeVarint(version), encodeVarint(lease), reader.bytes()) };
       }
       let converted: number[] = [];
       if (key[0] === SPACE.attachment && key.length >= 9) leasedKeys += 1;
       else if (key[0] === SPACE.lease && key.length === 9) converted = pair();
       else if (key[0] === SPACE.clock && key.length === 1) {
-        converted = [...pair(), ...varint(leasedKeys)];
+        converted = [...pair(), ...encodeVarint(leasedKeys)];
       } else check(key[0] === SPACE.expiry && key.length === 17, 'unknown key');
       reader.finish();
       return { key, value: concat(converted) };
@@ -107,10 +112,10 @@ const kvStore: Machine = {
     check(format === 1 && status <= 2, 'unknown outcome');
     let answer: Uint8Array = Uint8Array.of(ANSWER.malformed);
     if (status === 0) {
-      answer = concat([ANSWER.ok], varint(reader.integer()), reader.bytes(reader.integer()));
+      answer = concat([ANSWER.ok], encodeVarint(reader.integer()), reader.bytes(reader.integer()));
     } else if (status === 1) {
       const [operation, version] = [reader.integer(), reader.integer()];
-      answer = concat([ANSWER.conflict], varint(version), varint(operation));
+      answer = concat([ANSWER.conflict], encodeVarint(version), encodeVarint(operation));
     }
     reader.finish();
     return answer;
@@ -125,7 +130,7 @@ const kvStore: Machine = {
       const noLease = 0;
       return {
         key: concat([SPACE.key], key),
-        value: concat(varint(version), [noLease], reader.bytes()),
+        value: concat(encodeVarint(version), [noLease], reader.bytes()),
       };
     },
 };

@@ -5,9 +5,11 @@
  * entries. The identities are therefore derived from names alone: the cluster id is the only value
  * that every member stores, however far its log is compacted.
  */
+
+import { concat } from '@ds/internal';
 import type { Configuration } from '@ds/raft';
 import { crc32 } from '@ds/storage';
-import { concat, FieldReader, uint } from './fields.ts';
+import { FieldReader, uint } from './fields.ts';
 
 const UTF8 = new TextEncoder();
 

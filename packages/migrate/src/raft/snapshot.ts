@@ -8,11 +8,13 @@
  *
  * Cost: the snapshot is streamed; one chunk and one record are held in memory.
  */
+
+import { concat } from '@ds/internal';
 import type { LogPosition } from '@ds/raft';
 import { crc32, type Entry, type FileSystem } from '@ds/storage';
 import { readFirstBytes } from '@ds/storage/engine';
 import { corrupt } from '../errors.ts';
-import { concat, FieldReader, uint } from './fields.ts';
+import { FieldReader, uint } from './fields.ts';
 import { HEADER_BYTES, readOwner, readPosition } from './old-log.ts';
 
 export const SNAPSHOT_NAME = 'snapshot';
