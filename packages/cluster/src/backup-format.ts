@@ -5,15 +5,15 @@
  * Cost: one frame in memory, whatever the size of the backup or of a corrupt length field.
  */
 
-import { createHash } from 'node:crypto';
 import { type Clock, sleep } from '@ds/clock';
 import { crc32 } from '@ds/internal';
 import type { LogPosition, MachineSnapshot } from '@ds/raft';
 import type { CoordinationMachine } from '@ds/raft/coordination';
 import type { File } from '@ds/storage';
+import { CLUSTER_MAGIC, encodeFrame, RunningDigest, viewOf } from './backup-framing.ts';
 import { ClusterError } from './errors.ts';
 
-const MAGIC = new TextEncoder().encode('DSCLUSBK');
+const MAGIC = new TextEncoder().encode(CLUSTER_MAGIC);
 const VERSION = 1;
 const HEADER_BYTES = 28;
 const FRAME_HEADER_BYTES = 8;
@@ -23,24 +23,21 @@ const DIGEST_BYTES = 32;
 export function* writeBackup(
   snapshot: Pick<MachineSnapshot, 'index' | 'term' | 'chunks'>,
 ): Generator<Uint8Array> {
-  const digest = createHash('sha256');
-  const hashed = (bytes: Uint8Array): Uint8Array => {
-    digest.update(bytes);
-    return bytes;
-  };
+  const digest = new RunningDigest();
   const header = new Uint8Array(HEADER_BYTES);
   header.set(MAGIC);
   viewOf(header).setUint32(8, VERSION);
   viewOf(header).setBigUint64(12, BigInt(snapshot.index));
   viewOf(header).setBigUint64(20, BigInt(snapshot.term));
-  yield hashed(header);
+  yield digest.add(header);
   for (const chunk of snapshot.chunks()) {
     for (let at = 0; at < chunk.length; at += MAX_FRAME_BYTES) {
-      yield hashed(frameOf(chunk.subarray(at, at + MAX_FRAME_BYTES)));
+      const payload = chunk.subarray(at, at + MAX_FRAME_BYTES);
+      yield digest.add(encodeFrame(payload, FRAME_HEADER_BYTES));
     }
   }
-  yield hashed(frameOf(new Uint8Array(0)));
-  yield new Uint8Array(digest.digest());
+  yield digest.add(encodeFrame(new Uint8Array(0), FRAME_HEADER_BYTES));
+  yield new Uint8Array(digest.value());
 }
 
 /**
@@ -49,7 +46,7 @@ export function* writeBackup(
  */
 export function* readBackup(file: File): Generator<Uint8Array, LogPosition> {
   const size = file.size();
-  const digest = createHash('sha256');
+  const digest = new RunningDigest();
   const invalid = (cause: string, remedy = 'restore another backup'): ClusterError =>
     new ClusterError('CLUSTER_INVALID_BACKUP', `'${file.path}' ${cause}: ${remedy}`);
   let at = 0;
@@ -57,8 +54,7 @@ export function* readBackup(file: File): Generator<Uint8Array, LogPosition> {
     const bytes = new Uint8Array(length);
     if (file.read(at, bytes) < length) throw invalid(`is truncated after ${size} bytes`);
     at += length;
-    digest.update(bytes);
-    return bytes;
+    return digest.add(bytes);
   };
   if (take(Math.min(size, MAGIC.length)).some((byte, i) => byte !== MAGIC[i])) {
     throw invalid('is not a cluster backup', 'pass a file that holds the bytes of backup()');
@@ -82,7 +78,7 @@ export function* readBackup(file: File): Generator<Uint8Array, LogPosition> {
     if (length === 0) break;
     yield payload;
   }
-  const expected = digest.copy().digest();
+  const expected = digest.value();
   if (!expected.equals(take(DIGEST_BYTES))) throw invalid('is corrupt, its SHA-256 differs');
   if (at < size) throw invalid(`is corrupt, ${size - at} bytes follow its end`);
   return { index: Number(header.getBigUint64(4)), term: Number(header.getBigUint64(12)) };
@@ -95,18 +91,6 @@ export function verifyBackup(file: File): LogPosition {
     const next = chunks.next();
     if (next.done) return next.value;
   }
-}
-
-function frameOf(payload: Uint8Array): Uint8Array {
-  const frame = new Uint8Array(FRAME_HEADER_BYTES + payload.length);
-  viewOf(frame).setUint32(0, payload.length);
-  viewOf(frame).setUint32(4, crc32(payload));
-  frame.set(payload, FRAME_HEADER_BYTES);
-  return frame;
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
 /** Streams a backup of the machine's current state. */

@@ -5,8 +5,14 @@
  * Cost: one frame in memory. A frame's header has its own checksum, so a corrupt length allocates
  * nothing.
  */
-import { createHash } from 'node:crypto';
 import { crc32, isPlainObject } from '@ds/internal';
+import {
+  CLUSTER_MAGIC,
+  encodeFrame,
+  RunningDigest,
+  STORES_MAGIC,
+  viewOf,
+} from '../backup-framing.ts';
 import { ClusterError } from '../errors.ts';
 import {
   bytesOfRecord,
@@ -110,8 +116,6 @@ const SUCCESSORS: Readonly<Record<Section['type'] | 'start', readonly FrameType[
   'object-store-end': ['object-store', 'end'],
 };
 
-const MAGIC = 'DSSTORES';
-const CLUSTER_BACKUP_MAGIC = 'DSCLUSBK';
 /** Version 2 adds object stores and expiry times. A backup without them has version 1, as in 0.4.0. */
 const VERSION = 2;
 const FRAME_HEADER_BYTES = 13;
@@ -122,20 +126,16 @@ const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 export async function* writeSections(
   sections: AsyncIterable<Section> | Iterable<Section>,
 ): AsyncGenerator<Uint8Array> {
-  const digest = createHash('sha256');
-  const hashed = (bytes: Uint8Array): Uint8Array => {
-    digest.update(bytes);
-    return bytes;
-  };
+  const digest = new RunningDigest();
   for await (const section of sections) {
     // Only now, so that a backup that cannot start yields no bytes.
     if (section.type === 'manifest') {
       const version = section.objectStores || section.mayExpire ? VERSION : 1;
-      yield hashed(Uint8Array.of(...encoder.encode(MAGIC), 0, 0, 0, version));
+      yield digest.add(Uint8Array.of(...encoder.encode(STORES_MAGIC), 0, 0, 0, version));
     }
-    yield hashed(frameOf(section.type, payloadOf(section)));
+    yield digest.add(frameOf(section.type, payloadOf(section)));
   }
-  yield frameOf('end', digest.digest());
+  yield frameOf('end', digest.value());
 }
 
 /** Tells the reader of a stream why it ends early. No reader accepts such a backup. */
@@ -156,13 +156,10 @@ function frameOf(type: FrameType, payload: Uint8Array): Uint8Array {
       `a frame must have at most ${MAX_FRAME_BYTES} bytes, got ${payload.length}`,
     );
   }
-  const frame = new Uint8Array(FRAME_HEADER_BYTES + payload.length);
+  const frame = encodeFrame(payload, FRAME_HEADER_BYTES, 1);
   const view = viewOf(frame);
   view.setUint8(0, FRAME_TYPES.indexOf(type));
-  view.setUint32(1, payload.length);
-  view.setUint32(5, crc32(payload));
   view.setUint32(9, crc32(frame, 0, 9));
-  frame.set(payload, FRAME_HEADER_BYTES);
   return frame;
 }
 
@@ -180,7 +177,7 @@ export async function* readSections(source: Bytes): AsyncGenerator<Section | End
     let counted = { records: 0, bytes: 0 };
     for (;;) {
       const { offset } = input;
-      const digest = input.digest();
+      const digest = input.digest.value();
       const { type, payload } = await readFrame(input);
       if (type === 'failure') {
         throw invalid(`was abandoned by its writer (${decoder.decode(payload)})`, 'take it again');
@@ -240,11 +237,11 @@ class ObjectStoreChecker {
 }
 
 async function readPreamble(input: Input): Promise<void> {
-  const magic = decoder.decode(await input.upTo(MAGIC.length));
-  if (magic === CLUSTER_BACKUP_MAGIC) {
+  const magic = decoder.decode(await input.upTo(STORES_MAGIC.length));
+  if (magic === CLUSTER_MAGIC) {
     throw invalid('comes from cluster.backup(), and has no stores', 'pass it to restoreCluster');
   }
-  if (!MAGIC.startsWith(magic)) {
+  if (!STORES_MAGIC.startsWith(magic)) {
     throw invalid('has an unknown format', "pass the output of 'ds-cluster backup'");
   }
   const version = viewOf(await input.take(4)).getUint32(0);
@@ -302,8 +299,8 @@ function hasFields(section: Section): boolean {
 /** Reads exact lengths from chunks of any size, and hashes what it has returned. */
 class Input {
   offset = 0;
+  readonly digest = new RunningDigest();
   readonly #chunks: AsyncGenerator<Uint8Array>;
-  readonly #hash = createHash('sha256');
   #rest: Uint8Array = new Uint8Array(0);
 
   constructor(source: Bytes) {
@@ -330,20 +327,14 @@ class Input {
       filled += part.length;
       this.#rest = this.#rest.subarray(part.length);
     }
-    const read = bytes.subarray(0, filled);
-    this.#hash.update(read);
     this.offset += filled;
-    return read;
+    return this.digest.add(bytes.subarray(0, filled));
   }
 
   async take(length: number): Promise<Uint8Array> {
     const bytes = await this.upTo(length);
     if (bytes.length < length) throw invalid(`is truncated after ${this.offset} bytes`);
     return bytes;
-  }
-
-  digest(): Buffer {
-    return this.#hash.copy().digest();
   }
 
   async close(): Promise<void> {
@@ -361,8 +352,4 @@ export function invalid(
 
 function corruptAt(offset: number, cause?: unknown): ClusterError {
   return invalid(`is corrupt in the frame at byte ${offset}`, undefined, cause);
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
