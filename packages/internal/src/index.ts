@@ -55,6 +55,8 @@ export {
   word,
 } from './arguments/validators.ts';
 export { CodedError } from './coded-error.ts';
+export { type Link, LinkedQueue } from './collections/linked-queue.ts';
+export { MinHeap } from './collections/min-heap.ts';
 export { backoffMs, jitterMs } from './concurrency/backoff.ts';
 export { CommitQueue } from './concurrency/commit-queue.ts';
 export { DeadlineTimer } from './concurrency/deadline-timer.ts';

@@ -1,6 +1,7 @@
 /** Traversals and shortest paths, over a function that lists the edges of a vertex. */
+
+import { MinHeap } from '@ds/internal';
 import { compareText } from '../encoding.ts';
-import { MinHeap } from '../min-heap.ts';
 import type { EdgeOptions, Neighbor } from './elements.ts';
 
 /** The options of {@link GraphIndex.traverse} and {@link GraphIndex.shortestPath}. */

@@ -6,7 +6,7 @@
  * `near` is best-first search (Hjaltason and Samet, 1999). Invariant: every unread point is in a
  * queued cell, whose distance is a lower bound, so points leave the queue in order of distance.
  */
-import { checkOptions, integer, number } from '@ds/internal';
+import { checkOptions, integer, MinHeap, number } from '@ds/internal';
 import type { Entry, Transaction } from '@ds/storage';
 import { Budget } from '../budget.ts';
 import {
@@ -17,7 +17,6 @@ import {
   RecordWriter,
   textOf,
 } from '../encoding.ts';
-import { MinHeap } from '../min-heap.ts';
 import {
   checkId,
   INDEX_FIELDS,

@@ -11,7 +11,7 @@
  * Sources: Nichols and Jacobson, "Controlling queue delay", ACM Queue 2012, as adapted in Maurer,
  * "Fail at scale", ACM Queue 2015.
  */
-import { type Link, LinkedQueue } from '../linked-queue.ts';
+import { type Link, LinkedQueue } from '@ds/internal';
 
 /** The rank of a call under overload: `'low'` is shed first. */
 export type Priority = 'high' | 'normal' | 'low';

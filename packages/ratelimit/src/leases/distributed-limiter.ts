@@ -12,6 +12,7 @@ import {
   checkOptions,
   type Fields,
   validator as kindOf,
+  LinkedQueue,
   name,
   number,
   oneOf,
@@ -27,7 +28,6 @@ import { RateLimitError } from '../errors.ts';
 import { FallbackLimiter, WHEN_UNAVAILABLE, type WhenUnavailable } from '../fallback.ts';
 import { invokeSync } from '../invoke-callback.ts';
 import type { AsyncLimiter, Decision } from '../limiter.ts';
-import { LinkedQueue } from '../linked-queue.ts';
 import { nextTokenMs, provideNextQuota } from '../next-quota.ts';
 import { BUCKET_FIELDS, type BucketOptions, readPolicy } from '../policy.ts';
 import { checkKeyAndCost, RateLimiter } from '../rate-limiter.ts';
