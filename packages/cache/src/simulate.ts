@@ -6,7 +6,7 @@
  *
  * Source: Belady, "A study of replacement algorithms for a virtual-storage computer", 1966.
  */
-import { argument, integer, oneOf, validator } from '@ds/internal';
+import { argument, integer, MinHeap, oneOf, validator } from '@ds/internal';
 import { createPolicy, POLICY_NAMES, type PolicyName } from './policies/create.ts';
 import { hashKey } from './policies/hash-key.ts';
 
@@ -72,26 +72,26 @@ export function countHits(
 function beladyHits(capacity: number, requests: ArrayLike<unknown>): number {
   const nextUse = nextUses(requests);
   const cached = new Map<unknown, number>();
-  const heap: number[] = [];
+  // Two keys that are never used again differ by NaN, and rank equally.
+  const heap = new MinHeap<number>((a, b) => nextUse[b]! - nextUse[a]! || 0);
   let hits = 0;
   for (let i = 0; i < requests.length; i += 1) {
     const key = requests[i];
     if (cached.has(key)) hits += 1;
-    else if (cached.size === capacity) evictLatest(cached, heap, requests, nextUse);
+    else if (cached.size === capacity) evictLatest(cached, heap, requests);
     cached.set(key, i);
-    push(heap, i, nextUse);
+    heap.push(i);
   }
   return hits;
 }
 
 function evictLatest(
   cached: Map<unknown, number>,
-  heap: number[],
+  heap: MinHeap<number>,
   requests: ArrayLike<unknown>,
-  nextUse: Float64Array,
 ): void {
   for (;;) {
-    const request = pop(heap, nextUse);
+    const request = heap.pop()!;
     const key = requests[request];
     if (cached.get(key) !== request) continue;
     cached.delete(key);
@@ -108,33 +108,4 @@ function nextUses(requests: ArrayLike<unknown>): Float64Array {
     seen.set(requests[i], i);
   }
   return next;
-}
-
-/** Pushes a request onto a binary max-heap ordered by next use. */
-function push(heap: number[], request: number, nextUse: Float64Array): void {
-  let at = heap.length;
-  while (at > 0) {
-    const parent = (at - 1) >> 1;
-    if (nextUse[heap[parent]!]! >= nextUse[request]!) break;
-    heap[at] = heap[parent]!;
-    at = parent;
-  }
-  heap[at] = request;
-}
-
-function pop(heap: number[], nextUse: Float64Array): number {
-  const first = heap[0]!;
-  const last = heap.pop()!;
-  if (heap.length === 0) return first;
-  let at = 0;
-  for (;;) {
-    let child = 2 * at + 1;
-    if (child >= heap.length) break;
-    if (child + 1 < heap.length && nextUse[heap[child + 1]!]! > nextUse[heap[child]!]!) child += 1;
-    if (nextUse[heap[child]!]! <= nextUse[last]!) break;
-    heap[at] = heap[child]!;
-    at = child;
-  }
-  heap[at] = last;
-  return first;
 }

@@ -55,6 +55,7 @@ export {
   word,
 } from './arguments/validators.ts';
 export { CodedError } from './coded-error.ts';
+export { countWhile } from './collections/binary-search.ts';
 export { type Link, LinkedQueue } from './collections/linked-queue.ts';
 export { MinHeap } from './collections/min-heap.ts';
 export { backoffMs, jitterMs } from './concurrency/backoff.ts';

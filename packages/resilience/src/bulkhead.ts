@@ -11,6 +11,7 @@ import {
   checkOptions,
   type Fields,
   integer,
+  LinkedQueue,
   offAbort,
   onAbort,
   required,
@@ -32,13 +33,6 @@ const FIELDS: Fields<BulkheadOptions> = {
   maxQueue: integer(0),
 };
 
-/** A node of the queue. A `Set` would do, but V8 finds its first entry in O(n) after deletions. */
-interface Waiter {
-  readonly enter: () => void;
-  previous: Waiter | undefined;
-  next: Waiter | undefined;
-}
-
 /**
  * Limits concurrent operations, so that a slow service cannot use up all of a caller's resources.
  *
@@ -51,9 +45,8 @@ interface Waiter {
 export class Bulkhead {
   readonly #maxConcurrent: number;
   readonly #maxQueue: number;
-  #first: Waiter | undefined;
-  #last: Waiter | undefined;
-  #waiting = 0;
+  /** A `Set` would do, but V8 finds its first entry in O(n) after deletions. */
+  readonly #waiting = new LinkedQueue<() => void>();
   #running = 0;
 
   constructor(options: BulkheadOptions) {
@@ -64,7 +57,7 @@ export class Bulkhead {
 
   /** Returns the number of running and of queued operations. */
   status(): { readonly running: number; readonly waiting: number } {
-    return { running: this.#running, waiting: this.#waiting };
+    return { running: this.#running, waiting: this.#waiting.length };
   }
 
   /**
@@ -94,7 +87,7 @@ export class Bulkhead {
   /** Resolves when a finishing operation hands its slot to this caller. */
   #acquire(signal: AbortSignal | undefined): Promise<void> {
     return new Promise((resolve, reject) => {
-      if (this.#waiting >= this.#maxQueue) {
+      if (this.#waiting.length >= this.#maxQueue) {
         const running = `${this.#maxConcurrent} operations are running and ${this.#maxQueue} are queued`;
         throw new ResilienceError('RESILIENCE_FULL', `the bulkhead is full: ${running}`);
       }
@@ -103,34 +96,18 @@ export class Bulkhead {
         resolve();
       };
       const giveUp = (): void => {
-        this.#unlink(waiter);
+        this.#waiting.remove(link);
         markQueueTimeout(signal?.reason);
         reject(signal?.reason);
       };
-      const waiter: Waiter = { enter, previous: this.#last, next: undefined };
-      if (this.#last) this.#last.next = waiter;
-      else this.#first = waiter;
-      this.#last = waiter;
-      this.#waiting += 1;
+      const link = this.#waiting.push(enter);
       onAbort(signal, giveUp);
     });
   }
 
   #release(): void {
-    const next = this.#first;
-    if (!next) {
-      this.#running -= 1;
-      return;
-    }
-    this.#unlink(next);
-    next.enter();
-  }
-
-  #unlink({ previous, next }: Waiter): void {
-    if (previous) previous.next = next;
-    else this.#first = next;
-    if (next) next.previous = previous;
-    else this.#last = previous;
-    this.#waiting -= 1;
+    const enter = this.#waiting.shift();
+    if (enter) enter();
+    else this.#running -= 1;
   }
 }

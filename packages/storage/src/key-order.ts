@@ -4,6 +4,8 @@
  * Cost: O(log n) to find the start of a range, plus one step per key. An insertion shifts the later
  * keys, which takes a few microseconds with tens of thousands of keys.
  */
+
+import { countWhile } from '@ds/internal';
 import { compareBytes } from './bytes.ts';
 import { withinBounds } from './key-range.ts';
 import type { Bounds } from './key-value-store.ts';
@@ -42,12 +44,6 @@ export class KeyOrder {
 
   /** Index of the first key that is not less than `key`. */
   #firstFrom(key: Uint8Array): number {
-    let [low, high] = [0, this.#keys.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (compareBytes(this.#keys[middle]!, key) < 0) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return countWhile(this.#keys, (other) => compareBytes(other, key) < 0);
   }
 }

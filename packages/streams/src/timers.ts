@@ -8,6 +8,8 @@
  * `evict` turns the heap into a sorted run, as in an external merge sort. Memory then holds one
  * page of each run, and `fire` merges the runs with the timers added since.
  */
+
+import { countWhile } from '@ds/internal';
 import type { StateMap } from './state.ts';
 
 /** Shared by the timers of a task, so that one watermark cannot produce unbounded output. */
@@ -147,13 +149,8 @@ export class Timers {
     }
     const runs = this.#runs;
     const head = run.page.at(-1)!;
-    let [low, high] = [0, runs.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (compare(runs[middle]!.page.at(-1)!, head) > 0) low = middle + 1;
-      else high = middle;
-    }
-    runs.splice(low, 0, run);
+    const later = countWhile(runs, ({ page }) => compare(page.at(-1)!, head) > 0);
+    runs.splice(later, 0, run);
   }
 
   /** Removes the earliest time of the heap. Returns its distinct keys in order. */

@@ -9,6 +9,8 @@
  * Invariants: every pruned event is the snapshot's last event or precedes it, and every later event
  * follows it. The snapshot can therefore serve as the root of the event graph.
  */
+
+import { countWhile } from '@ds/internal';
 import { ByteWriter } from '../encoding/bytes.ts';
 import { writeString } from '../encoding/keys.ts';
 import { malformed } from '../errors.ts';
@@ -102,15 +104,9 @@ export class SnapshotEventGraph extends EventGraph {
   override eventOf(replica: number, sequence: number): number {
     if (sequence >= (this.#counts.get(replica) ?? 0)) return super.eventOf(replica, sequence);
     const runs = this.#runsOf.get(replica) ?? [];
-    let low = 0;
-    let high = runs.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#run(runs[middle]).sequence <= sequence) low = middle + 1;
-      else high = middle;
-    }
-    if (low === 0) return BEGINNING;
-    const { start, count, sequence: first } = this.#run(runs[low - 1]);
+    const begun = countWhile(runs, (index) => this.#run(index).sequence <= sequence);
+    if (begun === 0) return BEGINNING;
+    const { start, count, sequence: first } = this.#run(runs[begun - 1]);
     return sequence < first + count ? start + sequence - first : BEGINNING;
   }
 
@@ -119,14 +115,7 @@ export class SnapshotEventGraph extends EventGraph {
   }
 
   #runAt(event: number): CharacterRun & { readonly start: number } {
-    let low = 0;
-    let high = this.#runs.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#run(middle).start <= event) low = middle + 1;
-      else high = middle;
-    }
-    return this.#run(low - 1);
+    return this.#run(countWhile(this.#runs, ({ start }) => start <= event) - 1);
   }
 }
 

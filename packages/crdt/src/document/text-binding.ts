@@ -5,6 +5,8 @@
  * Characters have stable ids and never change order, so the edits follow from comparing the visible
  * ids before and after a change. Cost: O(r log r) per document change, for r runs of characters.
  */
+
+import { countWhile } from '@ds/internal';
 import { changeBetween } from '../text/diff.ts';
 import type { EventRange } from '../text/event-graph.ts';
 import { anchorIn, fieldAt, placeOf } from './anchor.ts';
@@ -199,13 +201,6 @@ function inOrder(runs: readonly EventRange[]): readonly EventRange[] {
 
 /** Counts the leading characters of [`event`, `event + count`) that are not in `runs`. */
 function lengthOutside(runs: readonly EventRange[], event: number, count: number): number {
-  let low = 0;
-  let high = runs.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((runs[middle] as EventRange).end <= event) low = middle + 1;
-    else high = middle;
-  }
-  const next = runs[low];
+  const next = runs[countWhile(runs, ({ end }) => end <= event)];
   return next === undefined ? count : Math.min(count, Math.max(0, next.start - event));
 }

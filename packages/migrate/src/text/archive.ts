@@ -9,6 +9,8 @@
  * A section is a length, its bytes and their CRC-32. The graph lists runs of events with their
  * parents; kinds and positions list runs of operations. The two kinds of run are not aligned.
  */
+
+import { countWhile } from '@ds/internal';
 import { crc32 } from '@ds/storage';
 import { ByteReader, MAX_EVENTS, MAX_REPLICA, malformed } from './bytes.ts';
 import { decompress } from './decompress.ts';
@@ -147,13 +149,8 @@ function readGraph(reader: ByteReader, { replicas, roots }: Start): EventRun[] {
 
 /** The id of the event with the given index, by binary search. */
 function idOf(runs: readonly EventRun[], event: number): EventId {
-  let low = 0;
-  for (let high = runs.length - 1; low < high; ) {
-    const middle = (low + high + 1) >> 1;
-    if ((runs[middle] as EventRun).start <= event) low = middle;
-    else high = middle - 1;
-  }
-  const { replica, sequence, start } = runs[low] as EventRun;
+  const index = Math.max(0, countWhile(runs, ({ start }) => start <= event) - 1);
+  const { replica, sequence, start } = runs[index] as EventRun;
   return { replica, sequence: sequence + event - start };
 }
 

@@ -1,4 +1,6 @@
 /** The sorted keys of a directory store, in memory. */
+
+import { countWhile } from '@ds/internal';
 import { positionOf, summaryOf } from '../listing.ts';
 import type { ObjectSummary } from '../object-store.ts';
 
@@ -32,13 +34,6 @@ export class KeyIndex {
   }
 
   #lowerBound(position: string): number {
-    let low = 0;
-    let high = this.#entries.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#entries[middle]!.position < position) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return countWhile(this.#entries, (entry) => entry.position < position);
   }
 }

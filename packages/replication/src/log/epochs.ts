@@ -3,6 +3,8 @@
  *
  * Invariant: two logs that hold the same epoch start hold the same entries before it.
  */
+
+import { countWhile } from '@ds/internal';
 import { type Bookmark, KvError } from '@ds/kv';
 import type { EpochStart, LogId, LogSummary } from './replica-log.ts';
 
@@ -17,13 +19,7 @@ export function epochAt(epochs: readonly EpochStart[], position: number): EpochS
 
 /** The index of the last of `starts` at or before `position`, or -1. A binary search. */
 export function indexAt(starts: readonly EpochStart[], position: number): number {
-  let [low, high] = [-1, starts.length - 1];
-  while (low < high) {
-    const middle = (low + high + 1) >> 1;
-    if (starts[middle]!.position <= position) low = middle;
-    else high = middle - 1;
-  }
-  return low;
+  return countWhile(starts, (start) => start.position <= position) - 1;
 }
 
 /** Orders logs by their last entries: the later epoch is more recent, and then the longer log. */

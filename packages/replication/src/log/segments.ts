@@ -5,6 +5,8 @@
  *
  * Invariant: every entry that is uncommitted or unsynced is also in memory, and is never trimmed.
  */
+
+import { countWhile } from '@ds/internal';
 import type { KeyValueStore, Operation } from '@ds/storage';
 import { FifoQueue } from '@ds/storage/engine';
 import { corrupt, Decoder, Encoder, keyOf, META_KEY, numberInKey, SEGMENT } from './format.ts';
@@ -171,13 +173,7 @@ export class Segments {
   }
 
   #find(position: number): number {
-    let [low, high] = [0, this.#index.length - 1];
-    while (low < high) {
-      const middle = (low + high + 1) >> 1;
-      if (this.#index[middle]!.first <= position) low = middle;
-      else high = middle - 1;
-    }
-    return low;
+    return Math.max(0, countWhile(this.#index, ({ first }) => first <= position) - 1);
   }
 
   #decode(index: number, last: number): Logged[] {

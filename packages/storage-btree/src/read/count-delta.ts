@@ -8,6 +8,8 @@
  *
  * Cost: construction scans the memtables with one tree lookup per key. Each query is then O(log n).
  */
+
+import { countWhile } from '@ds/internal';
 import { compareBytes, type Entry } from '@ds/storage';
 import { copyOf, VisibleCursor } from '@ds/storage/engine';
 import { deletedRanges } from '../write/memtable-changes.ts';
@@ -75,14 +77,7 @@ export class CountDelta {
 
   /** Binary search for the last mark that satisfies the monotone `isBefore`. Returns -1 if none. */
   #lastWhere(isBefore: (mark: Mark) => boolean): number {
-    let low = -1;
-    let high = this.#marks.length - 1;
-    while (low < high) {
-      const middle = (low + high + 1) >> 1;
-      if (isBefore(this.#marks[middle]!)) low = middle;
-      else high = middle - 1;
-    }
-    return low;
+    return countWhile(this.#marks, isBefore) - 1;
   }
 }
 

@@ -2,6 +2,8 @@
  * The key range of a table, compaction or request: from `smallest` to `largest`, both inclusive
  * unless `openEnd` is set. Open ends come from range tombstones, whose end is exclusive.
  */
+
+import { countWhile } from '@ds/internal';
 import { compareBytes } from '@ds/storage';
 
 export interface KeyExtent {
@@ -58,13 +60,6 @@ export function unionOf(extents: readonly KeyExtent[]): KeyExtent[] {
 
 /** Whether `extent` overlaps any range of `union`, which must be sorted and disjoint. */
 export function unionOverlaps(union: readonly KeyExtent[], extent: KeyExtent): boolean {
-  let low = 0;
-  let high = union.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (endsBefore(union[middle]!, extent.smallest)) low = middle + 1;
-    else high = middle;
-  }
-  const first = union[low];
+  const first = union[countWhile(union, (range) => endsBefore(range, extent.smallest))];
   return first !== undefined && overlap(first, extent);
 }

@@ -13,11 +13,12 @@
  *    the two versions would lose or repeat that row. If the checksum of a recomputed output
  *    differs, everything that derives from it is therefore computed again.
  */
+
+import { countWhile } from '@ds/internal';
 import { StreamsError } from '../errors.ts';
 import type { PlacedSplit } from './formats/input.ts';
 import { broadcastsOf, type Plan } from './plan.ts';
 import type { Location, Segment } from './segments.ts';
-import { countWhile } from './sort-ranges.ts';
 import { errorOf, type Outcome, type Task, type TaskOutput } from './task.ts';
 
 /** A worker, from when it joins a run until it is lost. All its data is lost with it. */

@@ -9,6 +9,8 @@
  * Each key is in one range, and the ranges in order are the stable sort. A poor sample only makes
  * them unequal.
  */
+
+import { countWhile } from '@ds/internal';
 import { compareKeys, type Key } from './keys.ts';
 import { encodePage } from './pages.ts';
 import type { Order } from './plan.ts';
@@ -94,17 +96,6 @@ export async function* mergeRange(
     if (groups.length > 0) yield groups;
     if (isLast) return;
   }
-}
-
-/** The number of leading items that pass `test`, by binary search. No later item may pass. */
-export function countWhile<Item>(items: readonly Item[], test: (item: Item) => boolean): number {
-  let low = 0;
-  for (let high = items.length; low < high; ) {
-    const middle = (low + high) >>> 1;
-    if (test(items[middle]!)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }
 
 async function readIndex(workspace: Workspace, run: Segment): Promise<IndexEntry[]> {

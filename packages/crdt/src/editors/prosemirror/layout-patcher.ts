@@ -7,6 +7,8 @@
  *
  * Cost: linear in the edited blocks and their marks, plus one array splice per new block.
  */
+
+import { countWhile } from '@ds/internal';
 import type { Container, Item, Mark } from '../../document/contents.ts';
 import { type ListField, readItem } from '../../document/list.ts';
 import {
@@ -24,7 +26,6 @@ import type { State } from '../../document/state.ts';
 import type { Line } from './block-tree.ts';
 import { type BlockData, type Entry, entryOf, takeSlot } from './block-tree.ts';
 import type { Layout } from './layout.ts';
-import { countWhile } from './live-marks.ts';
 import {
   type Address,
   addressAt,

@@ -8,6 +8,8 @@
  *
  * Cost: O(m log m) for m marks.
  */
+
+import { countWhile } from '@ds/internal';
 import type { Container, Gap } from '../../document/contents.ts';
 import { NONE } from '../../document/operation.ts';
 import type { State } from '../../document/state.ts';
@@ -57,15 +59,4 @@ function withoutIdleRemovals(marks: PlacedMark[]): PlacedMark[] {
     const reach = known[countWhile(known, (each) => each.start <= end) - 1];
     return reach !== undefined && reach.end >= start;
   });
-}
-
-/** Binary search: the length of the prefix of `sorted` for which `holds` is true. */
-export function countWhile<T>(sorted: readonly T[], holds: (item: T) => boolean): number {
-  let [low, high] = [0, sorted.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (holds(sorted[middle] as T)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

@@ -3,6 +3,8 @@
  * retained. The step maps decide first. Within the ranges that the steps replaced, equal blocks and
  * common ends are matched too, because commands often replace more than they change.
  */
+
+import { countWhile } from '@ds/internal';
 import type { Node } from 'prosemirror-model';
 import type { Transaction } from 'prosemirror-state';
 import { charactersOf } from './inline-content.ts';
@@ -138,13 +140,7 @@ function followText(block: FlatBlock): void {
 }
 
 function mapped(retained: readonly Retained[], position: number): number | undefined {
-  let [low, high] = [0, retained.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((retained[middle] as Retained).from <= position) low = middle + 1;
-    else high = middle;
-  }
-  const range = retained[low - 1];
+  const range = retained[countWhile(retained, ({ from }) => from <= position) - 1];
   return range && position < range.from + range.length
     ? position - range.from + range.to
     : undefined;
