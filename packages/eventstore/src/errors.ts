@@ -1,4 +1,4 @@
-import { CodedError } from '@ds/internal';
+import { CodedError, messageOf } from '@ds/internal';
 
 /** Error codes of this package. Each is described in docs/errors.md. */
 export type EventStoreErrorCode =
@@ -35,11 +35,6 @@ export class EventStoreError extends CodedError<EventStoreErrorCode> {
     this.version = options.version;
     this.projection = options.projection;
   }
-}
-
-/** The message of any value that user code has thrown. */
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 export function closed(): EventStoreError {

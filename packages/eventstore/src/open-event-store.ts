@@ -8,13 +8,14 @@ import {
   flag,
   integer,
   keyValueStore,
+  messageOf,
   object,
   required,
 } from '@ds/internal';
 import { type Journal, openJournal } from '@ds/journal';
 import type { KeyValueStore } from '@ds/storage';
 import { AggregateLoader } from './aggregate-loader.ts';
-import { messageOf, warn } from './errors.ts';
+import { warn } from './errors.ts';
 import { EventStore } from './event-store.ts';
 import { type Projection, projectionKind } from './projection.ts';
 import { Projector } from './projector.ts';

@@ -13,6 +13,7 @@ import {
   checkOptions,
   integer,
   invokeSafely,
+  messageOf,
   required,
   runPolling,
   signal as signalKind,
@@ -23,7 +24,7 @@ import { DELETED, type Journal, type JournalError, type JournalRecord } from '@d
 import { type EventOf, type Source, sourceName } from './aggregate.ts';
 import { isCaughtUp } from './caught-up.ts';
 import { projectionFailed } from './diagnostics.ts';
-import { closed, EventStoreError, messageOf, warn } from './errors.ts';
+import { closed, EventStoreError, warn } from './errors.ts';
 import { type EventContext, type Sources, sourceKind, sourcesByName } from './projection.ts';
 import { metadataOf } from './stored-event.ts';
 

@@ -9,10 +9,10 @@
  * An inline projection runs before its events have positions. Its checkpoint therefore names the
  * last event by stream and version, and `openGeneration` looks up the position.
  */
-import { checkOptions, flag, integer, requireSync } from '@ds/internal';
+import { checkOptions, flag, integer, messageOf, requireSync } from '@ds/internal';
 import { DELETED, type Journal, type JournalError, type JournalRecord } from '@ds/journal';
 import { type KeyValueStore, type Operation, StorageError, type Transaction } from '@ds/storage';
-import { EventStoreError, messageOf } from './errors.ts';
+import { EventStoreError } from './errors.ts';
 import { decodeJson, encodeJson, entryIn, modelIn, modelKey, nameKey, SPACE } from './keys.ts';
 import { entryKey, WriteSet } from './model.ts';
 import type { EventContext, Projection } from './projection.ts';

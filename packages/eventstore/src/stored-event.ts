@@ -5,9 +5,9 @@
  * version ("shape"): the number of upcasters that the type had when it was written. Stored events
  * never change.
  */
-import { frozenCopy, requireSync, show } from '@ds/internal';
+import { frozenCopy, messageOf, requireSync, show } from '@ds/internal';
 import type { JournalRecord, NewRecord } from '@ds/journal';
-import { EventStoreError, messageOf } from './errors.ts';
+import { EventStoreError } from './errors.ts';
 
 /** An event: a `type` and any other JSON fields. */
 export interface DomainEvent {

@@ -4,7 +4,7 @@
  * Commands pass the same validation as in the event store. A failed assertion throws an error with
  * `expected` and `actual`, which test runners show as a diff.
  */
-import { argument, arrayOf, frozenCopy, type Validator, validator } from '@ds/internal';
+import { argument, arrayOf, frozenCopy, messageOf, type Validator, validator } from '@ds/internal';
 import {
   type Aggregate,
   aggregateKind,
@@ -14,7 +14,6 @@ import {
   frozenState,
 } from './aggregate.ts';
 import { copyOfCommand } from './command-copy.ts';
-import { messageOf } from './errors.ts';
 import type { DomainEvent } from './stored-event.ts';
 
 /** An aggregate after the given events. */

@@ -24,3 +24,8 @@ export abstract class CodedError<Code extends string> extends Error {
     return String((value as { code?: unknown }).code).startsWith(codePrefix);
   }
 }
+
+/** The message of any thrown value. */
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

@@ -26,7 +26,7 @@ export {
   TRANSPORT,
   TRANSPORT_WITH_PEERS,
 } from './arguments/ports.ts';
-export { checkOperation, rejectPromise, requireSync } from './arguments/promises.ts';
+export { checkOperation, isThenable, rejectPromise, requireSync } from './arguments/promises.ts';
 export {
   anyArray,
   anyNumber,
@@ -54,7 +54,7 @@ export {
   wellFormedTextOrBytes,
   word,
 } from './arguments/validators.ts';
-export { CodedError } from './coded-error.ts';
+export { CodedError, messageOf } from './coded-error.ts';
 export { countWhile } from './collections/binary-search.ts';
 export { type Link, LinkedQueue } from './collections/linked-queue.ts';
 export { MinHeap } from './collections/min-heap.ts';
@@ -74,7 +74,8 @@ export { pooledBytes, pooledCopy } from './encoding/byte-pool.ts';
 export { ByteReader, ByteWriter, grow } from './encoding/bytes.ts';
 export { crc32 } from './encoding/crc32.ts';
 export { decimalText, floorOf, parseDecimal, signedBigEndian } from './encoding/decimal.ts';
-export { concat, prefixEnd, showKey, successor } from './encoding/keys.ts';
+export { showBytes, toHex } from './encoding/hex.ts';
+export { concat, equalBytes, prefixEnd, prefixedKey, showKey, successor } from './encoding/keys.ts';
 export { fitsDate, NanosecondDate, nanosecondsOf } from './encoding/nanosecond-date.ts';
 export { pooledText } from './encoding/pooled-text.ts';
 export { encodeVarint, varintBytes, writeVarint } from './encoding/varint.ts';

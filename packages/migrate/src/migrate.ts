@@ -5,6 +5,7 @@ import {
   checkOptions,
   type Fields,
   flag,
+  messageOf,
   name,
   object,
   oneOf,
@@ -288,7 +289,7 @@ function changed(path: string): MigrateError {
 
 function asMigrateError(cause: unknown, path: string): MigrateError {
   if (cause instanceof MigrateError) return cause;
-  const reason = cause instanceof Error ? cause.message : String(cause);
+  const reason = messageOf(cause);
   const details = { path, cause };
   if (codeOf(cause) === 'STORAGE_LOCKED')
     return new MigrateError('MIGRATE_IN_USE', reason, details);

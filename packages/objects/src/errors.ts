@@ -1,4 +1,4 @@
-import { CodedError } from '@ds/internal';
+import { CodedError, messageOf } from '@ds/internal';
 import type { Condition } from './object-store.ts';
 
 /** Error codes of this package. Each is described in docs/errors.md. */
@@ -37,10 +37,6 @@ export class ObjectsError extends CodedError<ObjectsErrorCode> {
 
 export function hasCode(error: unknown, ...codes: readonly string[]): boolean {
   return error instanceof Error && codes.includes((error as { code?: string }).code ?? '');
-}
-
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 export function conflict(key: string, condition: Condition): ObjectsError {

@@ -13,7 +13,15 @@
  */
 
 import type { Clock, Timer } from '@ds/clock';
-import { described, eitherSignal, integer, offAbort, onAbort, type Validator } from '@ds/internal';
+import {
+  described,
+  eitherSignal,
+  integer,
+  isThenable,
+  offAbort,
+  onAbort,
+  type Validator,
+} from '@ds/internal';
 
 /** Validates a total number of attempts. */
 export const ATTEMPTS: Validator<number> = /* @__PURE__ */ described(
@@ -80,7 +88,7 @@ export function attemptOnce<T>(
     };
     try {
       const result = operation(own);
-      if (isPromise(result)) result.then(succeed, fail);
+      if (isThenable(result)) result.then(succeed, fail);
       else succeed(result);
     } catch (error) {
       fail(error);
@@ -90,10 +98,6 @@ export function attemptOnce<T>(
 
 export function timeoutError(timeoutMs: number): DOMException {
   return new DOMException(`no answer within ${Math.ceil(timeoutMs)} ms`, 'TimeoutError');
-}
-
-function isPromise<T>(result: T | PromiseLike<T>): result is PromiseLike<T> {
-  return typeof (result as PromiseLike<T> | undefined)?.then === 'function';
 }
 
 /** Keeps the link to the caller's signal alive for as long as the result is. */

@@ -16,6 +16,7 @@ import {
   callable,
   checkOptions,
   type Fields,
+  messageOf,
   name,
   number,
   object,
@@ -100,7 +101,7 @@ export async function killLoop<Store extends KeyValueStore>(
       if (kill % 3 !== 2 || kill === kills)
         batches = await verifyStore(options, lastAcknowledged(notes));
     } catch (cause) {
-      const reason = cause instanceof Error ? cause.message : String(cause);
+      const reason = messageOf(cause);
       throw new SimulationError('SIM_ENGINE_BROKEN', `kill ${kill}: ${reason}`, { seed, cause });
     }
     progress?.(`${kill} of ${kills} kills`);

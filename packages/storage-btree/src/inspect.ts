@@ -4,6 +4,8 @@
  * It modifies and locks nothing, and continues past unreadable parts. Beside a running store it may
  * report pages that are being overwritten.
  */
+
+import { showBytes } from '@ds/internal';
 import { type File, type FileSystem, StorageError } from '@ds/storage';
 import {
   decodeFileHeader,
@@ -29,8 +31,6 @@ export interface InspectOptions {
   /** Lists every entry instead of only counts. @default false */
   readonly entries?: boolean;
 }
-
-const LONGEST_SHOWN_BYTES = 32;
 
 const logName = (number: number): string => fileName(LOG_FORMAT, number);
 
@@ -103,7 +103,7 @@ function* inspectPage(
   }
   const kind = page.level === 0 ? 'leaf' : `branch of level ${page.level}`;
   const used = Math.round((100 * (page.contentEnd + page.count * 2)) / page.bytes.length);
-  const span = `${shown(page.key(0))} to ${shown(page.key(page.count - 1))}`;
+  const span = `${showBytes(page.key(0))} to ${showBytes(page.key(page.count - 1))}`;
   const shared = `${page.prefixLength} bytes shared`;
   yield `${indent}page ${page.id}: ${kind}, ${page.count} cells, ${used}% full, ${shared}, ${span}`;
   if (page.level > 0) {
@@ -115,12 +115,12 @@ function* inspectPage(
 
 function* entriesOf(page: Page, indent: string): Generator<string, void> {
   for (let index = 0; index < page.count; index += 1) {
-    const key = shown(page.key(index));
+    const key = showBytes(page.key(index));
     page.readCell(index);
     const value =
       page.tag === OVERFLOW
         ? `${getU48(page.bytes, page.valueStart + 8)} bytes in overflow pages`
-        : shown(page.bytes.subarray(page.valueStart, page.valueEnd));
+        : showBytes(page.bytes.subarray(page.valueStart, page.valueEnd));
     yield `${indent}  ${key} ${value}`;
   }
 }
@@ -150,12 +150,12 @@ function* inspectLog(
 function* recordsOf(memtable: Memtable): Generator<string, void> {
   const cursor = memtable.cursor();
   for (cursor.first(); cursor.valid; cursor.next()) {
-    const key = shown(cursor.keyBytes.subarray(cursor.keyStart, cursor.keyEnd));
+    const key = showBytes(cursor.keyBytes.subarray(cursor.keyStart, cursor.keyEnd));
     const value = cursor.valueBytes.subarray(cursor.valueStart, cursor.valueEnd);
-    yield `  ${key} @${cursor.sequence} ${cursor.isTombstone ? 'deleted' : shown(value)}`;
+    yield `  ${key} @${cursor.sequence} ${cursor.isTombstone ? 'deleted' : showBytes(value)}`;
   }
   for (const { start, end, sequences } of memtable.tombstones.view()) {
-    yield `  from ${shown(start)} up to ${shown(end)} deleted @${sequences.join(', @')}`;
+    yield `  from ${showBytes(start)} up to ${showBytes(end)} deleted @${sequences.join(', @')}`;
   }
 }
 
@@ -163,14 +163,4 @@ function readSlot(file: File, position: number): Uint8Array {
   const bytes = new Uint8Array(META_SLOT_BYTES);
   file.read(position, bytes);
   return bytes;
-}
-
-/** Formats printable ASCII in quotes and other bytes in hexadecimal, truncating long input. */
-function shown(bytes: Uint8Array): string {
-  const part = bytes.subarray(0, LONGEST_SHOWN_BYTES);
-  const rest = bytes.length > part.length ? `… (${bytes.length} bytes)` : '';
-  if (part.every((byte) => byte >= 0x20 && byte < 0x7f)) {
-    return `"${String.fromCharCode(...part)}"${rest}`;
-  }
-  return `0x${Array.from(part, (byte) => byte.toString(16).padStart(2, '0')).join('')}${rest}`;
 }

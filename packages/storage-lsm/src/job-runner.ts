@@ -2,6 +2,8 @@
  * The worker side of a {@link Compactor}: runs a job and reports its events, independently of the
  * transport.
  */
+
+import { messageOf } from '@ds/internal';
 import type { FileSystem } from '@ds/storage';
 import type { BlockCodec } from './block/block-codec.ts';
 import { type CompactionJob, runCompactionJob } from './compaction/compaction-job.ts';
@@ -56,7 +58,7 @@ export async function runJob(job: CompactionJob, options: RunJobOptions): Promis
     if (written === undefined) report({ type: 'failed', job: job.id, reason: 'cancelled' });
     else report({ type: 'done', job: job.id, ...written });
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     report({ type: 'failed', job: job.id, reason });
   } finally {
     tables.closeAll();

@@ -5,7 +5,7 @@
  * Cost: one map entry per changed key. The first range read sorts the changed keys; later ones cost
  * only the changes within their bounds.
  */
-import { argument, bytes, callable, show } from '@ds/internal';
+import { argument, byteString, bytes, callable, show } from '@ds/internal';
 import { compareBytes } from './bytes.ts';
 import { KeyOrder } from './key-order.ts';
 import type { Bounds, DeleteRange, Entry, Operation, Reader } from './key-value-store.ts';
@@ -139,7 +139,7 @@ export class WriteSet implements Transaction {
   #record(key: Uint8Array, value: Uint8Array | undefined): void {
     if (this.#changes === NO_CHANGES) this.#changes = new Map();
     if (this.#undo === NO_UNDO) this.#undo = [];
-    const text = textOf(key);
+    const text = byteString(key);
     const former = this.#changes.get(text);
     if (former === undefined) this.#order?.add(key);
     this.#undo?.push([text, former]);
@@ -147,7 +147,7 @@ export class WriteSet implements Transaction {
   }
 
   #changeOf(key: Uint8Array): Change | undefined {
-    return this.#changes.size === 0 ? undefined : this.#changes.get(textOf(key));
+    return this.#changes.size === 0 ? undefined : this.#changes.get(byteString(key));
   }
 
   #changesWithin(bounds: Bounds): Change[] {
@@ -175,15 +175,4 @@ export class WriteSet implements Transaction {
       if (value !== undefined) yield { key: this.#copy(key), value: this.#copy(value) };
     }
   }
-}
-
-/** Encodes bytes as a string, one character per byte, for use as a map key. */
-function textOf(key: Uint8Array): string {
-  let text = '';
-  for (let at = 0; at < key.length; at += 4096) {
-    const part = key.length <= 4096 ? key : key.subarray(at, at + 4096);
-    // A spread would use an iterator and be five times slower.
-    text += String.fromCharCode.apply(null, part as unknown as number[]);
-  }
-  return text;
 }

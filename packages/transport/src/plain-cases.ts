@@ -1,4 +1,6 @@
 /** Examples of valid and invalid plain data, used by the conformance suite. */
+
+import { equalBytes } from '@ds/internal';
 import { MAX_PLAIN_DEPTH } from './transport.ts';
 
 export interface PlainCase {
@@ -135,7 +137,7 @@ export function sameMessage(a: unknown, b: PlainCase['arrives']): boolean {
   if (Object.getPrototypeOf(a) !== Object.getPrototypeOf(b)) return false;
   const [keysOfA, keysOfB] = [Object.keys(a), Object.keys(b)];
   if (a instanceof Uint8Array && b instanceof Uint8Array) {
-    return sameBytes(a, b);
+    return equalBytes(a, b);
   }
   return (
     keysOfA.length === keysOfB.length &&
@@ -146,10 +148,4 @@ export function sameMessage(a: unknown, b: PlainCase['arrives']): boolean {
         sameMessage((a as Record<string, unknown>)[key], (b as Record<string, unknown>)[key]),
     )
   );
-}
-
-function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false;
-  for (let i = 0; i < a.length; i += 1) if (a[i] !== b[i]) return false;
-  return true;
 }

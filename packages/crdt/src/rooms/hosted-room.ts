@@ -6,6 +6,7 @@
  * is saved. Changes that arrive during a write are batched into the next one (group commit).
  */
 import type { Clock } from '@ds/clock';
+import { equalBytes } from '@ds/internal';
 import type { Document } from '../document/document.ts';
 import type { DocumentSchema } from '../document/options.ts';
 import { replacesHistory } from '../document/prune.ts';
@@ -140,7 +141,7 @@ export class HostedRoom {
   ): RefusalReason | undefined {
     const { document } = this.#dependencies.log;
     const own = documentIdOf(document, document.version());
-    if (origin.length > 0 && own.length > 0 && !isSame(origin, own)) return 'another-document';
+    if (origin.length > 0 && own.length > 0 && !equalBytes(origin, own)) return 'another-document';
     if (origin.length > 0 && own.length === 0) {
       // The server lost the document, or the client got it elsewhere. Adopt the identity from the
       // first client with write access. Until then, readers must retry.
@@ -355,8 +356,4 @@ function isApplied(document: ServerDocument, update: Uint8Array): boolean {
 
 function isChange({ kind }: SyncMessage): boolean {
   return kind === 'update' || kind === 'part';
-}
-
-function isSame(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, at) => byte === b[at]);
 }

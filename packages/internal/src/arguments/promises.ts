@@ -30,3 +30,7 @@ export function requireSync<T>(subject: string, result: T, advice: string): T {
   (result as PromiseLike<unknown>).then(undefined, () => {});
   throw new TypeError(`${subject} must be synchronous, got a promise; ${advice}`);
 }
+
+export function isThenable<T>(value: T | PromiseLike<T>): value is PromiseLike<T> {
+  return typeof (value as PromiseLike<T> | undefined)?.then === 'function';
+}

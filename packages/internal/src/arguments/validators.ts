@@ -95,6 +95,13 @@ export const signal: Validator<AbortSignal> = /* @__PURE__ */ validator(
   },
 );
 
+/** A finite number greater than 0. */
+export const positive: Validator<number> = /* @__PURE__ */ validator(
+  'a finite number greater than 0',
+  (value) => typeof value === 'number' && value > 0 && value < Number.POSITIVE_INFINITY,
+  'number',
+);
+
 /** Includes NaN and the infinities. */
 export const anyNumber: Validator<number> = /* @__PURE__ */ validator(
   'a number',
@@ -105,13 +112,6 @@ export const anyNumber: Validator<number> = /* @__PURE__ */ validator(
 export const finite: Validator<number> = /* @__PURE__ */ validator(
   'a finite number',
   (value) => Number.isFinite(value),
-  'number',
-);
-
-/** A finite number greater than 0. */
-export const positive: Validator<number> = /* @__PURE__ */ validator(
-  'a finite number greater than 0',
-  (value) => typeof value === 'number' && value > 0 && value < Number.POSITIVE_INFINITY,
   'number',
 );
 

@@ -12,6 +12,7 @@ export function byteString(bytes: Uint8Array): string {
   // In slices, because the number of arguments is limited.
   for (let at = 0; at < bytes.length; at += 4096) {
     const part = bytes.length > 4096 ? bytes.subarray(at, at + 4096) : bytes;
+    // A spread would use an iterator and be five times slower.
     text += String.fromCharCode.apply(null, part as unknown as number[]);
   }
   return text;

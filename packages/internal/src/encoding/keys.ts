@@ -10,6 +10,20 @@ export function concat(...parts: readonly ArrayLike<number>[]): Uint8Array {
   return joined;
 }
 
+/** `key` behind the one byte that names its table or key space. */
+export function prefixedKey(prefix: number, key: Uint8Array): Uint8Array {
+  const prefixed = new Uint8Array(key.length + 1);
+  prefixed[0] = prefix;
+  prefixed.set(key, 1);
+  return prefixed;
+}
+
+export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
+  if (a.length !== b.length) return false;
+  for (let at = 0; at < a.length; at += 1) if (a[at] !== b[at]) return false;
+  return true;
+}
+
 /** The smallest key after `key`. */
 export function successor(key: Uint8Array): Uint8Array {
   const next = new Uint8Array(key.length + 1);

@@ -1,5 +1,5 @@
 /** The keys and records of a single-node store. See docs/format.md. */
-import { byteString, crc32, pooledBytes } from '@ds/internal';
+import { byteString, crc32, pooledBytes, prefixedKey } from '@ds/internal';
 import { showKey } from '../bytes.ts';
 import { KvError } from '../errors.ts';
 import type { Entry, Version } from '../kv.ts';
@@ -81,10 +81,7 @@ export function foreignData(): KvError {
 }
 
 export function dataKey(key: Uint8Array): Uint8Array {
-  const bytes = new Uint8Array(key.length + 1);
-  bytes[0] = DATA;
-  bytes.set(key, 1);
-  return bytes;
+  return prefixedKey(DATA, key);
 }
 
 export function versionOf(sequence: number, incarnation: number): Version {

@@ -3,8 +3,9 @@
  * that a node which has stopped responding costs one timeout and not one per chunk.
  */
 import type { Clock } from '@ds/clock';
+import { messageOf } from '@ds/internal';
 import { Requests, type Transport } from '@ds/transport';
-import { hasCode, messageOf, ObjectsError } from '../errors.ts';
+import { hasCode, ObjectsError } from '../errors.ts';
 import {
   decodeRequest,
   decodeResponse,

@@ -13,6 +13,7 @@
 
 import { type Clock, sleep, systemClock } from '@ds/clock';
 import {
+  byteString,
   callable,
   checkOptions,
   eitherSignal,
@@ -26,7 +27,6 @@ import {
 import { Backoff } from '@ds/resilience';
 import type { Unsubscribe } from '@ds/transport';
 import { RaftError } from '../errors.ts';
-import { textOf } from '../state-machine/write-set.ts';
 import { WAIT } from '../validators.ts';
 import { keyBytes } from './commands.ts';
 import {
@@ -215,7 +215,7 @@ function joinLine(
   key: Uint8Array,
 ): { turn: Promise<void> | undefined; leave(): void } {
   const tails = lines.get(scope) ?? new Map<string, Promise<void>>();
-  const name = textOf(key);
+  const name = byteString(key);
   const turn = tails.get(name);
   let leave = (): void => {};
   const left = new Promise<void>((resolve) => (leave = resolve));

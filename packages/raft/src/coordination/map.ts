@@ -1,5 +1,7 @@
 /** Applies coordination commands to the keys and leases, and collects the watch events. */
-import { textOf, type WriteSet } from '../state-machine/write-set.ts';
+
+import { byteString } from '@ds/internal';
+import type { WriteSet } from '../state-machine/write-set.ts';
 import type { Batch, Condition, DecodedCommand, DecodedOperation } from './command-codec.ts';
 import { type LeaseLimits, LeaseTable } from './lease-table.ts';
 import { type CoordinationRecord, decodeRecord, encodeRecord, recordKey } from './records.ts';
@@ -154,7 +156,7 @@ export class CoordinationMap {
       ({ type, key }) => type === 'put' && this.#record(changes, key)?.lease === undefined,
     );
     // Several puts of one key count once.
-    const distinct = new Map(added.map(({ key }) => [textOf(key), key]));
+    const distinct = new Map(added.map(({ key }) => [byteString(key), key]));
     return this.#leases.canAttach(changes, [...distinct.values()]);
   }
 

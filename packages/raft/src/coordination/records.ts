@@ -9,7 +9,7 @@
  *     't'                      logical time | number of leases | number of attached keys
  *     00 ...                   keys of the user's `apply` function, if any
  */
-import { ByteReader, pooledBytes, varintBytes, writeVarint } from '@ds/internal';
+import { ByteReader, pooledBytes, prefixedKey, varintBytes, writeVarint } from '@ds/internal';
 import type { Bounds } from '@ds/storage';
 import { readU64, writeU64 } from '../big-endian.ts';
 
@@ -62,10 +62,7 @@ export function decodeNumbers(bytes: Uint8Array): number[] {
 }
 
 export function recordKey(key: Uint8Array): Uint8Array {
-  const bytes = new Uint8Array(1 + key.length);
-  bytes[0] = SPACE.key;
-  bytes.set(key, 1);
-  return bytes;
+  return prefixedKey(SPACE.key, key);
 }
 
 export function numbered(space: number, ...numbers: readonly number[]): Uint8Array {

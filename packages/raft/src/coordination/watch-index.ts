@@ -4,8 +4,9 @@
  * Cost: O(1) to add or remove a watcher. An event costs one lookup per distinct prefix length, plus
  * one call per matching watcher, regardless of how many others exist.
  */
+
+import { byteString } from '@ds/internal';
 import type { Unsubscribe } from '@ds/transport';
-import { textOf } from '../state-machine/write-set.ts';
 import type { CoordinationEvent } from './map.ts';
 
 interface Subscription {
@@ -22,7 +23,7 @@ export class WatchIndex {
   #added = 0;
 
   add(bytes: Uint8Array, listener: Subscription['listener']): Unsubscribe {
-    const prefix = textOf(bytes);
+    const prefix = byteString(bytes);
     const byPrefix = this.#byLength.get(prefix.length) ?? new Map<string, Set<Subscription>>();
     const subscriptions = byPrefix.get(prefix) ?? new Set();
     const subscription = { listener, order: this.#added++ };
@@ -55,7 +56,7 @@ export class WatchIndex {
 
   /** Returns a copy, because a listener may subscribe or unsubscribe. */
   #matching(event: CoordinationEvent): Subscription[] {
-    const key = event.type === 'reset' ? undefined : textOf(event.key);
+    const key = event.type === 'reset' ? undefined : byteString(event.key);
     const found: Subscription[] = [];
     for (const [length, byPrefix] of this.#byLength) {
       if (key === undefined) {

@@ -5,10 +5,10 @@
  * written record.
  */
 import type { FileSystem } from '@ds/storage';
+import { readWholeFile } from '@ds/storage/engine';
 import type { Configuration } from '../members/configuration.ts';
 import type { LogEntry } from './entry.ts';
 import { isLogName, isSnapshotName } from './log-names.ts';
-import { readWhole } from './log-recovery.ts';
 import {
   decodeRecord,
   decodeSegmentHeader,
@@ -38,7 +38,7 @@ export function* inspect({
   yield `${directory}: ${segments.length} segments`;
   for (const name of segments) {
     const path = `${directory}/${name}`;
-    yield* inspectSegment(path, readWhole(fileSystem, path), entries);
+    yield* inspectSegment(path, readWholeFile(fileSystem, path), entries);
   }
   for (const name of files.filter(isSnapshotName)) {
     yield inspectSnapshot(`${directory}/${name}`, fileSystem);
@@ -46,7 +46,7 @@ export function* inspect({
 }
 
 function inspectSnapshot(path: string, fileSystem: FileSystem): string {
-  const bytes = readWhole(fileSystem, path);
+  const bytes = readWholeFile(fileSystem, path);
   const identity = identityIn(bytes);
   const position = identity && decodeSnapshotHeader(bytes, identity, path);
   if (position === undefined) return `${path}: its header is damaged`;

@@ -19,7 +19,7 @@
  * corruption.
  */
 import type { File, FileSystem } from '@ds/storage';
-import { readFirstBytes } from '@ds/storage/engine';
+import { readFirstBytes, readWholeFile } from '@ds/storage/engine';
 import { RaftError } from '../errors.ts';
 import { LogIndex } from './log-index.ts';
 import { segmentPath, segmentsOf } from './log-names.ts';
@@ -149,7 +149,7 @@ function findSegments(
     const header = decodeSegmentHeader(start, identity, path);
     // After a power loss, a segment that was never synced may hold the bytes of a deleted one.
     const isOwn = header?.sequence === sequence;
-    const read = (): Uint8Array => readWhole(fileSystem, path);
+    const read = (): Uint8Array => readWholeFile(fileSystem, path);
     found.push({ path, sequence, read, header: isOwn ? header : undefined });
   }
   return found;
@@ -228,16 +228,6 @@ function classifyBreak(
 function isBlank(bytes: Uint8Array, from: number): boolean {
   for (let at = from; at < bytes.length; at += 1) if (bytes[at] !== 0) return false;
   return true;
-}
-
-export function readWhole(fileSystem: FileSystem, path: string): Uint8Array {
-  const file = fileSystem.open(path, { mode: 'read' });
-  try {
-    const bytes = new Uint8Array(file.size());
-    return bytes.subarray(0, file.read(0, bytes));
-  } finally {
-    file.close();
-  }
 }
 
 export function corrupt(path: string, offset: number | undefined, why: string): RaftError {

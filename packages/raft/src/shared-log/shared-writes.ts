@@ -6,10 +6,9 @@
  * The first byte is the format version, and numbers are LEB128 varints. A name is the segment's path
  * below the groups' directory, in ASCII.
  */
-import { ByteReader, type ByteWriter } from '@ds/internal';
+import { ByteReader, type ByteWriter, byteString } from '@ds/internal';
 import { RaftError } from '../errors.ts';
 import { isSegmentName } from '../log/log-names.ts';
-import { textOf } from '../state-machine/write-set.ts';
 
 export interface SegmentWrite {
   readonly position: number;
@@ -54,7 +53,7 @@ export function decodeWrites(command: Uint8Array, path: string): NamedWrite[] {
   const writes = [];
   try {
     while (reader.remaining > 0) {
-      const name = textOf(reader.bytes(reader.integer()));
+      const name = byteString(reader.bytes(reader.integer()));
       if (!isSegmentName(NAME.exec(name)?.[1] ?? '')) throw new RangeError('invalid segment name');
       writes.push({ name, position: reader.integer(), bytes: reader.bytes(reader.integer()) });
     }

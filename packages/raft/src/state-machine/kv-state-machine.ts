@@ -27,6 +27,7 @@ import {
   checkOptions,
   type Fields,
   integer,
+  prefixedKey,
   required,
 } from '@ds/internal';
 import { DiskSpace, type KvHealth } from '@ds/kv';
@@ -48,7 +49,7 @@ import { store as storeKind } from '../validators.ts';
 import { readSnapshot, type SnapshotRecord, writeSnapshot } from './machine-snapshot.ts';
 import { type Answer, type Session, SessionTable } from './sessions.ts';
 import type { ApplyResult, MachineSnapshot, StateMachine } from './state-machine.ts';
-import { decodePosition, encodePosition, POSITION_KEY, SPACE, storeKey } from './store-keys.ts';
+import { decodePosition, encodePosition, POSITION_KEY, SPACE } from './store-keys.ts';
 import { ownCopy, type RecordLimits, userBounds, WriteSet } from './write-set.ts';
 
 /** Options of {@link openKvStateMachine}. */
@@ -510,7 +511,7 @@ function restoring(): RaftError {
 }
 
 function readKey(store: Reader, key: Uint8Array): Uint8Array | undefined {
-  return store.get(storeKey(SPACE.user, argument('get: the key', key, bytes)));
+  return store.get(prefixedKey(SPACE.user, argument('get: the key', key, bytes)));
 }
 
 function readRange(store: Reader, bounds: Bounds = {}): Iterable<Entry> {

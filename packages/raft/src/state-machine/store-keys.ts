@@ -11,13 +11,6 @@ const FORMAT = 3;
 const STATE_WHOLE = 0;
 const STATE_INCOMPLETE = 1;
 
-export function storeKey(space: number, key: Uint8Array): Uint8Array {
-  const full = new Uint8Array(key.length + 1);
-  full[0] = space;
-  full.set(key, 1);
-  return full;
-}
-
 /** A key of one or two u64 values, which sorts numerically. */
 export function u64Key(space: number, first: number, second?: number): Uint8Array {
   const key = new Uint8Array(second === undefined ? 9 : 17);

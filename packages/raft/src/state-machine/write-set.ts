@@ -10,7 +10,7 @@
  * session records. No command reads those or rolls them back, so they bypass the buffer, and a
  * session is written once per batch.
  */
-import { argument, bytes, pooledCopy } from '@ds/internal';
+import { argument, bytes, pooledCopy, prefixedKey } from '@ds/internal';
 import {
   type Bounds,
   checkBounds,
@@ -23,7 +23,7 @@ import {
   type Transaction,
 } from '@ds/storage';
 import type { Answer, Session, SessionRecords } from './sessions.ts';
-import { SPACE, storeKey, u64Key, u64Pair } from './store-keys.ts';
+import { SPACE, u64Key, u64Pair } from './store-keys.ts';
 
 /** Must be equal on all members. */
 export interface RecordLimits {
@@ -176,7 +176,7 @@ export class WriteSet implements Transaction, SessionRecords {
     if (argument('a transaction: the key', key, bytes).length > maxKeyBytes) {
       throw new RangeError(`a key of ${key.length} bytes exceeds the limit of ${maxKeyBytes}`);
     }
-    return storeKey(SPACE.user, key);
+    return prefixedKey(SPACE.user, key);
   }
 }
 
@@ -193,20 +193,9 @@ export function ownCopy(bytes: Uint8Array): Uint8Array {
   return bytes.length === 0 ? NOTHING : pooledCopy(bytes);
 }
 
-/** Encodes bytes as a string, one character per byte, for use as a map key. */
-export function textOf(key: Uint8Array): string {
-  let text = '';
-  for (let at = 0; at < key.length; at += 4096) {
-    const part = key.length <= 4096 ? key : key.subarray(at, at + 4096);
-    // A spread would use an iterator and be five times slower.
-    text += String.fromCharCode.apply(null, part as unknown as number[]);
-  }
-  return text;
-}
-
 /** Translates the user's range bounds into bounds on prefixed store keys. */
 export function userBounds({ gt, gte, lt, lte, prefix, ...rest }: Bounds): Bounds {
-  const bound = (key: Uint8Array): Uint8Array => storeKey(SPACE.user, key);
+  const bound = (key: Uint8Array): Uint8Array => prefixedKey(SPACE.user, key);
   const start = gt ? { gt: bound(gt) } : { gte: bound(gte ?? NOTHING) };
   // Without an upper bound, stop before the next record type.
   const end = lte ? { lte: bound(lte) } : { lt: lt ? bound(lt) : Uint8Array.of(SPACE.user + 1) };

@@ -2,6 +2,7 @@ import { ManualClock } from '@ds/clock/memory';
 import { textKv } from '@ds/kv';
 import { SimDisk } from '@ds/sim';
 import type { FileSystem } from '@ds/storage';
+import { readWholeFile } from '@ds/storage/engine';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import type { Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
@@ -10,7 +11,6 @@ import { openCoordinationMachine } from '../../src/coordination.ts';
 import { openRaftLog } from '../../src/index.ts';
 import { createRaftGroups, type RaftGroup } from '../../src/kv.ts';
 import { isSegmentName } from '../../src/log/log-names.ts';
-import { readWhole } from '../../src/log/log-recovery.ts';
 import { forceNewReplica, openReplica } from '../../src/server.ts';
 
 const members = ['a', 'b', 'c'];
@@ -94,7 +94,7 @@ function copyOf(source: FileSystem, directory: string): FileSystem {
     copy.mkdir(log);
     for (const segment of source.list(log).filter(isSegmentName)) {
       const file = copy.open(`${log}/${segment}`, { mode: 'create' });
-      file.write(0, readWhole(source, `${log}/${segment}`));
+      file.write(0, readWholeFile(source, `${log}/${segment}`));
       file.close();
     }
   }

@@ -13,7 +13,7 @@
  */
 
 import { sleep } from '@ds/clock';
-import { byteString, successor } from '@ds/internal';
+import { byteString, prefixedKey, successor } from '@ds/internal';
 import { DiskSpace, type KvError, type PageRequest } from '@ds/kv';
 import { compareBytes, type Entry, isResourceExhausted, type Operation } from '@ds/storage';
 import { decodeState, summarizeState, valuesOf } from '../conflicts/key-state.ts';
@@ -126,7 +126,7 @@ export class Replica {
   }
 
   get(table: Change['table'], key: Uint8Array): Uint8Array | undefined {
-    const stored = prefixed(table, key);
+    const stored = prefixedKey(table, key);
     if (this.#open !== undefined || this.#committing !== undefined) {
       const id = byteString(stored);
       const change = this.#open?.changes.get(id) ?? this.#committing?.changes.get(id);
@@ -147,7 +147,7 @@ export class Replica {
     after: Uint8Array | undefined,
   ): Promise<void> {
     const group = this.#group();
-    const id = byteString(prefixed(table, key));
+    const id = byteString(prefixedKey(table, key));
     const change = group.changes.get(id);
     group.bytes += (after?.length ?? 0) - (change?.after?.length ?? 0);
     if (change === undefined) {
@@ -177,9 +177,9 @@ export class Replica {
   /** A page of committed entries, of at most `maxStateBytes` unless it has only one. */
   scan(table: Table, { gte, lt, limit, reverse }: PageRequest): Page {
     const pairs: Pair[] = [];
-    const end = lt === undefined ? Uint8Array.of(table + 1) : prefixed(table, lt);
+    const end = lt === undefined ? Uint8Array.of(table + 1) : prefixedKey(table, lt);
     let bytes = 0;
-    for (const { key, value } of this.#range(prefixed(table, gte), end, reverse)) {
+    for (const { key, value } of this.#range(prefixedKey(table, gte), end, reverse)) {
       bytes += key.length + value.length + 12;
       const full = pairs.length >= limit || bytes > this.#settings.maxStateBytes;
       if (full && pairs.length > 0) return [pairs, true];
@@ -205,7 +205,8 @@ export class Replica {
     let bytes = 0;
     for (const leaf of leaves) {
       const first = leafKey(leaf);
-      const start = compareBytes(first, prefixed(INDEX, gte)) > 0 ? first : prefixed(INDEX, gte);
+      const start =
+        compareBytes(first, prefixedKey(INDEX, gte)) > 0 ? first : prefixedKey(INDEX, gte);
       for (const { key, value } of this.#range(start, leafKey(leaf + 1), false)) {
         bytes += key.length + value.length + 12;
         const full = pairs.length >= SCAN_ENTRIES || bytes > this.#settings.maxStateBytes;
@@ -324,7 +325,7 @@ export class Replica {
       batch.push(value === undefined ? { type: 'delete', key } : { type: 'put', key, value });
     };
     for (const { table, key, before, after } of changes.values()) {
-      store(prefixed(table, key), after);
+      store(prefixedKey(table, key), after);
       if (table !== DATA) continue;
       const leaf = leafOf(key);
       const digest = after && digestOf(key, after);
@@ -335,8 +336,8 @@ export class Replica {
       const next = kindOf(after, this.#settings.replicas);
       const wasDeleted = old === 'tombstone';
       const isDeleted = next === 'tombstone';
-      if (isDeleted || next === 'bloated') store(prefixed(COLLECTABLE, key), NOTHING);
-      else if (wasDeleted || old === 'bloated') store(prefixed(COLLECTABLE, key), undefined);
+      if (isDeleted || next === 'bloated') store(prefixedKey(COLLECTABLE, key), NOTHING);
+      else if (wasDeleted || old === 'bloated') store(prefixedKey(COLLECTABLE, key), undefined);
       this.metadata.tombstones += Number(isDeleted) - Number(wasDeleted);
       this.metadata.keys += Number(!!after && !isDeleted) - Number(!!before && !wasDeleted);
     }
@@ -375,13 +376,6 @@ function grows({ changes }: Group): boolean {
 
 export function hintBytes(key: Uint8Array, state: Uint8Array | undefined): number {
   return state === undefined ? 0 : key.length + state.length;
-}
-
-function prefixed(table: number, key: Uint8Array): Uint8Array {
-  const stored = new Uint8Array(key.length + 1);
-  stored[0] = table;
-  stored.set(key, 1);
-  return stored;
 }
 
 function leafKey(leaf: number, key: Uint8Array = NOTHING): Uint8Array {

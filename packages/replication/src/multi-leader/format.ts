@@ -1,5 +1,5 @@
 /** The engine's tables and the encodings of their records. See docs/format.md. */
-import { ByteReader, ByteWriter, crc32 } from '@ds/internal';
+import { ByteReader, ByteWriter, crc32, prefixedKey } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import type { KeyValueStore, Operation } from '@ds/storage';
 import { type Dot, decodeState, encodeState, type KeyState } from '../conflicts/key-state.ts';
@@ -45,13 +45,6 @@ export interface StoredMetadata extends Metadata {
   readonly floor?: readonly Origin[];
 }
 
-export function tableKey(table: number, key: Uint8Array): Uint8Array {
-  const stored = new Uint8Array(key.length + 1);
-  stored[0] = table;
-  stored.set(key, 1);
-  return stored;
-}
-
 export function numberedKey(table: number, index: number): Uint8Array {
   const key = new Uint8Array(9);
   key[0] = table;
@@ -60,7 +53,7 @@ export function numberedKey(table: number, index: number): Uint8Array {
 }
 
 export function goneKey(node: string): Uint8Array {
-  return tableKey(GONE, new TextEncoder().encode(node));
+  return prefixedKey(GONE, new TextEncoder().encode(node));
 }
 
 /** An error about one engine key, which it names. */

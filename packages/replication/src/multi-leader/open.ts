@@ -1,5 +1,5 @@
 /** A multi-leader store: connects the replica, its links and client calls to the ports. */
-import { argument, checkOptions, signal as signalKind } from '@ds/internal';
+import { argument, checkOptions, prefixedKey, signal as signalKind } from '@ds/internal';
 import {
   type Bookmark,
   createKv,
@@ -16,7 +16,7 @@ import { claimEngine } from '../log/engines.ts';
 import { storageFailure } from '../recovery/storage-failure.ts';
 import { covers, type Origin, surplus } from './causality.ts';
 import { issue } from './changes.ts';
-import { DATA, decodeValues, goneKey, tableKey } from './format.ts';
+import { DATA, decodeValues, goneKey } from './format.ts';
 import { Links } from './links.ts';
 import {
   MAX_KEY_BYTES,
@@ -216,7 +216,7 @@ async function start(settings: Settings, release: () => void): Promise<MultiLead
       maxBatchWrites: 1,
     },
     get(given, call) {
-      const key = tableKey(DATA, given);
+      const key = prefixedKey(DATA, given);
       return read(call, () => replica.entry(key, decodeValues(store.get(key))));
     },
     range: (page, call) => read(call, () => replica.page(page)),
@@ -224,7 +224,7 @@ async function start(settings: Settings, release: () => void): Promise<MultiLead
       if (write === undefined || write.type === 'check') {
         throw new KvError('KV_UNSUPPORTED', 'a batch must be one put or one delete');
       }
-      const key = tableKey(DATA, write.key);
+      const key = prefixedKey(DATA, write.key);
       const value = write.type === 'put' ? write.value : undefined;
       const listed = write.replaces === undefined ? undefined : parseVersion(key, write.replaces);
       const replaces = listed?.siblings.map(({ writer, stamp }) => ({ writer, stamp }));

@@ -7,7 +7,7 @@
  * A full disk rejects a batch without effect. Deletions then form groups of their own, which use
  * the engine's reserve and also trim the log. Any other engine failure is permanent.
  */
-import { Waiters } from '@ds/internal';
+import { prefixedKey, Waiters } from '@ds/internal';
 import {
   DiskSpace,
   type Entry,
@@ -40,7 +40,6 @@ import {
   readRows,
   type StoredMetadata,
   stateOf,
-  tableKey,
   VECTOR,
 } from './format.ts';
 import type { Settings } from './options.ts';
@@ -271,10 +270,10 @@ export class Replica {
   }
 
   page({ gte, lt, limit, reverse }: PageRequest): Page {
-    const end = lt === undefined ? Uint8Array.of(DATA + 1) : tableKey(DATA, lt);
+    const end = lt === undefined ? Uint8Array.of(DATA + 1) : prefixedKey(DATA, lt);
     const entries: Entry[] = [];
     let bytes = 0;
-    const range = this.settings.store.range({ gte: tableKey(DATA, gte), lt: end, reverse });
+    const range = this.settings.store.range({ gte: prefixedKey(DATA, gte), lt: end, reverse });
     for (const { key, value } of range) {
       if (entries.length === limit || bytes >= MAX_PAGE_BYTES) return { entries, more: true };
       entries.push(this.entry(key, decodeValues(value))!);

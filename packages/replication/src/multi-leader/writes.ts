@@ -3,13 +3,13 @@
  *
  * Invariant: a write is executed at most once, on a leader that has all its causes.
  */
-import { argument } from '@ds/internal';
+import { argument, prefixedKey } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import type { NodeId } from '@ds/transport';
 import type { Dot } from '../conflicts/key-state.ts';
 import { covers, coversAll, type Origin, originOf } from './causality.ts';
 import { issue, type Mutation } from './changes.ts';
-import { DATA, keyError, tableKey } from './format.ts';
+import { DATA, keyError } from './format.ts';
 import type { Argument, Refusal } from './messages.ts';
 import { nodeId } from './options.ts';
 import { errorOf, type Handlers, type Peers, refusalOf } from './peers.ts';
@@ -134,7 +134,7 @@ export class Writes {
       throw new Error('the ticket of the write is used or has expired');
     }
     try {
-      const key = tableKey(DATA, given);
+      const key = prefixedKey(DATA, given);
       if (given.length + (value?.length ?? 0) > batchBytes) {
         throw keyError('KV_TOO_LARGE', key, `the write exceeds ${batchBytes} bytes`);
       }

@@ -1,5 +1,5 @@
 /** The multi-leader decoders on arbitrary input, and the laws of its snapshot join. */
-import { crc32 } from '@ds/internal';
+import { crc32, prefixedKey } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
@@ -10,7 +10,7 @@ import {
   type Value,
   vectorOf,
 } from '../../src/multi-leader/causality.ts';
-import { BlockWriter, DATA, decodeBlock, tableKey } from '../../src/multi-leader/format.ts';
+import { BlockWriter, DATA, decodeBlock } from '../../src/multi-leader/format.ts';
 import {
   decodeRequest,
   decodeResponse,
@@ -24,7 +24,7 @@ const change = fc.record({
   replica: natural,
   sequence: natural,
   stamp: natural,
-  key: fc.uint8Array({ minLength: 1 }).map((key) => tableKey(DATA, key)),
+  key: fc.uint8Array({ minLength: 1 }).map((key) => prefixedKey(DATA, key)),
   replaces: fc.array(fc.record({ writer: natural, stamp: natural }), { maxLength: 3 }),
   value: fc.option(fc.uint8Array(), { nil: undefined }),
 });

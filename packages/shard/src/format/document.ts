@@ -1,7 +1,7 @@
 /** The encoding of the map, identities and ownership keys: JSON with a header and a checksum. */
-import { crc32 } from '@ds/internal';
+import { crc32, toHex } from '@ds/internal';
 import { corrupt } from './envelope.ts';
-import { fromHex, startsWith, toBytes, toHex, toText } from './keys.ts';
+import { fromHex, startsWith, toBytes, toText } from './keys.ts';
 
 const FORMAT_VERSION = 1;
 

@@ -9,11 +9,12 @@ import {
   required,
   show,
   syncFunction,
+  toHex,
   word,
 } from '@ds/internal';
 import { type Kv, KvError } from '@ds/kv';
 import { ShardError } from '../errors.ts';
-import { showKey, toHex } from '../format/keys.ts';
+import { showKey } from '../format/keys.ts';
 import type { IndexEntry as ListedIndex, ShardMap } from '../format/map.ts';
 import { encodeIndexKey, type IndexKey } from './encoding.ts';
 

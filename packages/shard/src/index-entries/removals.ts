@@ -7,9 +7,9 @@
  * only ones in between. Each index has `BUCKETS` stamps per shard, chosen by the first part of the
  * index key, so that most writes do not disturb a query for one value.
  */
-import { crc32 } from '@ds/internal';
+import { crc32, toHex } from '@ds/internal';
 import type { Write } from '@ds/kv';
-import { concat, startsWith, toBytes, toHex } from '../format/keys.ts';
+import { concat, startsWith, toBytes } from '../format/keys.ts';
 import { systemKey } from '../format/layout.ts';
 import type { Route, Router } from '../routing/router.ts';
 import { reserveOption } from '../shards.ts';

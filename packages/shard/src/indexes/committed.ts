@@ -5,10 +5,11 @@
  * way the transaction is decided, and whoever replaces the intent. A query then picks the committed
  * value. Index functions receive only the user's values, never an intent or a reserved key.
  */
+
+import { toHex } from '@ds/internal';
 import { type Committed, isReservedKey, peekStored, readThrough } from '@ds/kv/intents';
 import { hasCode } from '../errors.ts';
 import type { StoredRecord } from '../format/envelope.ts';
-import { toHex } from '../format/keys.ts';
 import { type IndexDefinition, indexKeysOf } from '../index-entries/definition.ts';
 import { get } from '../routing/reads.ts';
 import type { RoutedCall, Router } from '../routing/router.ts';

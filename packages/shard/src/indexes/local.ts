@@ -2,11 +2,13 @@
  * Local indexes: each entry is an attachment of its record. Its value is empty, unless the record
  * holds an intent and only one of the intent's values has the entry.
  */
+
+import { toHex } from '@ds/internal';
 import { type Fence, KvError, MAX_PAGE_BYTES } from '@ds/kv';
 import type { Committed } from '@ds/kv/intents';
 import { ShardError } from '../errors.ts';
 import { type Attachment, decodeRecord, type StoredRecord } from '../format/envelope.ts';
-import { compare, concat, EMPTY, showKey, startsWith, successor, toHex } from '../format/keys.ts';
+import { compare, concat, EMPTY, showKey, startsWith, successor } from '../format/keys.ts';
 import { assertReady, definitionOf, type ListedIndex } from '../index-entries/definition.ts';
 import {
   encodeCursor,

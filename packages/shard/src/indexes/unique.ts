@@ -7,9 +7,10 @@
  * search for duplicates among the records that predate the index.
  */
 import { sleep } from '@ds/clock';
+import { toHex } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import { peekStored } from '@ds/kv/intents';
-import { compare, showKey, successor, toHex } from '../format/keys.ts';
+import { compare, showKey, successor } from '../format/keys.ts';
 import {
   definitionOf,
   type IndexDefinition,

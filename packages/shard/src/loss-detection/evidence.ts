@@ -11,10 +11,12 @@
  * Invariant: a record is written to the shard before its copy, so a shard that is behind a copy
  * which was read earlier has lost data.
  */
+
+import { toHex } from '@ds/internal';
 import { type Kv, scan, type Version } from '@ds/kv';
 import { Refusal, ShardError } from '../errors.ts';
 import { decodeDocument, encodeDocument, isCount } from '../format/document.ts';
-import { compare, isSameSpan, type Span, subtract, toBytes, toHex } from '../format/keys.ts';
+import { compare, isSameSpan, type Span, subtract, toBytes } from '../format/keys.ts';
 import { systemKey } from '../format/layout.ts';
 import { rangesOfShard, type ShardEntry, type ShardMap } from '../format/map.ts';
 import {

@@ -1,15 +1,9 @@
 /** The operator's record of what a recovery has lost: spans in the map, and records set aside. */
+
+import { toHex } from '@ds/internal';
 import { type Entry, type Kv, scan } from '@ds/kv';
 import { corrupt, decodeEnvelope } from '../format/envelope.ts';
-import {
-  compare,
-  compareEnds,
-  concat,
-  type Span,
-  showKey,
-  toBytes,
-  toHex,
-} from '../format/keys.ts';
+import { compare, compareEnds, concat, type Span, showKey, toBytes } from '../format/keys.ts';
 import { type Layout, systemKey } from '../format/layout.ts';
 import type { Loss } from '../format/map.ts';
 import { type SpanView, spanView } from '../format/views.ts';

@@ -12,12 +12,12 @@
  * resolved, only fenced off.
  */
 import { deadline } from '@ds/clock';
-import { orAborted } from '@ds/internal';
+import { orAborted, toHex } from '@ds/internal';
 import type { Bounds, Entry, Fence, Kv } from '@ds/kv';
 import { hasCode } from '../errors.ts';
 import { encodeDocument } from '../format/document.ts';
 import { decodeEnvelope } from '../format/envelope.ts';
-import { isSameSpan, prefixEnd, type Span, subtract, toHex } from '../format/keys.ts';
+import { isSameSpan, prefixEnd, type Span, subtract } from '../format/keys.ts';
 import { DATA_START, systemKey, TAG } from '../format/layout.ts';
 import { rangesOfShard, type ShardMap, type Unsettled } from '../format/map.ts';
 import { decodeOwnership, encodeOwnership, ownershipKey } from '../format/ownership.ts';

@@ -6,6 +6,8 @@
  * lists an index, if it names a version from another shard, or if the shard reported a failed
  * condition or fence: the record may have moved and kept its version in an envelope.
  */
+
+import { toHex } from '@ds/internal';
 import {
   type CheckedWrite,
   type Condition,
@@ -26,7 +28,7 @@ import {
   NO_ATTACHMENTS,
   type StoredRecord,
 } from '../format/envelope.ts';
-import { compare, showKey, toHex } from '../format/keys.ts';
+import { compare, showKey } from '../format/keys.ts';
 import { rangeIndex } from '../format/map.ts';
 import { stampRemovals } from '../index-entries/removals.ts';
 import { MOVE_RESERVE_BYTES, reserveOption, type Shard } from '../shards.ts';

@@ -8,7 +8,7 @@
  * watcher falls behind in the shards' own watches, which coalesce or reset.
  */
 import { sleep } from '@ds/clock';
-import { eitherSignal, offAbort, onAbort } from '@ds/internal';
+import { eitherSignal, offAbort, onAbort, toHex } from '@ds/internal';
 import { type KeyChange, KvError, scan } from '@ds/kv';
 import { isDocument } from '../format/document.ts';
 import { decodeRecord } from '../format/envelope.ts';
@@ -20,7 +20,6 @@ import {
   prefixEnd,
   type Span,
   startsWith,
-  toHex,
 } from '../format/keys.ts';
 import { DATA_START, slotOf, slotStart } from '../format/layout.ts';
 import { decodeMap, mapKey, rangeIndex, rangesOf, type ShardMap } from '../format/map.ts';

@@ -9,9 +9,10 @@
  * hinted again. Cost: one read per yielded change. With a fixed map the shards' changes pass through.
  */
 import { sleep } from '@ds/clock';
+import { toHex } from '@ds/internal';
 import type { Change, KeyChange, PageRequest, Version } from '@ds/kv';
 import { hasCode } from '../errors.ts';
-import { fromHex, prefixEnd, successor, toHex } from '../format/keys.ts';
+import { fromHex, prefixEnd, successor } from '../format/keys.ts';
 import { readRecord } from '../routing/reads.ts';
 import type { Router } from '../routing/router.ts';
 import { range } from '../routing/scan.ts';

@@ -1,10 +1,11 @@
 import { readFileSync } from 'node:fs';
+import { toHex } from '@ds/internal';
 import { type Kv, openKv } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeEnvelope, encodeEnvelope } from '../../src/format/envelope.ts';
-import { compare, fromHex, startsWith, toHex, toText } from '../../src/format/keys.ts';
+import { compare, fromHex, startsWith, toText } from '../../src/format/keys.ts';
 import { DATA_START, Layout } from '../../src/format/layout.ts';
 import { decodeMap, encodeMap, mapKey } from '../../src/format/map.ts';
 import {

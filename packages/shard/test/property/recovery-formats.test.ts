@@ -1,9 +1,10 @@
 import { readFileSync } from 'node:fs';
+import { toHex } from '@ds/internal';
 import { openKv } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { contains, fromHex, type Span, subtract, toBytes, toHex } from '../../src/format/keys.ts';
+import { contains, fromHex, type Span, subtract, toBytes } from '../../src/format/keys.ts';
 import { decodeCounter, encodeCounter } from '../../src/loss-detection/evidence.ts';
 import { missingLossCopies, readLossCopies } from '../../src/loss-detection/loss-copies.ts';
 import { decodeSetAside, setAside, withLosses } from '../../src/loss-detection/lost-writes.ts';

@@ -1,7 +1,8 @@
+import { toHex } from '@ds/internal';
 import { type Kv, KvError, openKv, textKv } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { fromHex, toHex, toText } from '../../src/format/keys.ts';
+import { fromHex, toText } from '../../src/format/keys.ts';
 import { type IndexQuery, openSharded, type ShardedKv } from '../../src/index.ts';
 import { decodeMarker, encodeMarker } from '../../src/indexes/global/marker.ts';
 import golden from '../golden/marker-v1.json' with { type: 'json' };

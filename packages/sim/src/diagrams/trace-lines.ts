@@ -1,4 +1,6 @@
 /** Serializes a trace as JSON Lines, with bytes as hexadecimal strings and bigints as strings. */
+
+import { toHex } from '@ds/internal';
 import type { TraceEvent } from '../kernel/trace.ts';
 
 /** Formats a trace as JSON Lines with `atMs`, `node` (absent for the world), `kind` and `data`. */
@@ -10,5 +12,5 @@ export function traceLines(trace: readonly TraceEvent[]): string {
 export function readable(_key: string, value: unknown): unknown {
   if (typeof value === 'bigint') return `${value}n`;
   if (!(value instanceof Uint8Array)) return value;
-  return Array.from(value, (byte) => byte.toString(16).padStart(2, '0')).join('');
+  return toHex(value);
 }

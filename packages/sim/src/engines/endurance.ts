@@ -14,6 +14,7 @@ import {
   checkOptions,
   type Fields,
   integer,
+  messageOf,
   object,
   recordOf,
   required,
@@ -111,7 +112,7 @@ export async function runEndurance(options: EnduranceOptions): Promise<Endurance
     return figures;
   } catch (cause) {
     if (given.signal?.aborted) throw cause;
-    const message = cause instanceof Error ? cause.message : String(cause);
+    const message = messageOf(cause);
     throw new SimulationError('SIM_ENGINE_BROKEN', message, { seed, cause });
   }
 }

@@ -4,6 +4,7 @@
  * lookup and the engine's own `check`. It also validates the errors that a store reports.
  */
 
+import { messageOf } from '@ds/internal';
 import { type Entry, type Reader, StorageError } from '@ds/storage';
 import { SimulationError } from '../errors.ts';
 import { takeTurn } from '../kernel/scheduler.ts';
@@ -159,7 +160,7 @@ export async function checkAtPoint<P extends { readonly seed: number }, R>(
   try {
     return await Promise.race([run(point), stuck]);
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     const message = `${reason} at ${JSON.stringify(point)}`;
     throw new SimulationError('SIM_ENGINE_BROKEN', message, { seed: point.seed, cause });
   } finally {

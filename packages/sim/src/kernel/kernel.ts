@@ -10,6 +10,8 @@
  * - An event's microtasks finish before the next event starts, except under `runSync`.
  * - A run ends at its first failure, or when it exceeds its event or virtual-time budget.
  */
+
+import { isThenable } from '@ds/internal';
 import { SimulationError } from '../errors.ts';
 import { enter, type GuardedHost, guardGlobals } from './determinism-guard.ts';
 import { type EventHost, type EventKind, EventQueue, type Owner, SimEvent } from './event-queue.ts';
@@ -402,8 +404,4 @@ export class Kernel implements GuardedHost {
 /** Whether an event must queue, because the machine is slow or still has a backlog. */
 function isBusy({ eventMs, freeAtMs }: EventHost, now: number): boolean {
   return eventMs > 0 || freeAtMs >= now;
-}
-
-function isThenable(value: unknown): value is PromiseLike<unknown> {
-  return typeof (value as PromiseLike<unknown> | undefined)?.then === 'function';
 }

@@ -1,5 +1,6 @@
 /** A failing seed, and the report that describes the failure and how to replay it. */
 
+import { messageOf } from '@ds/internal';
 import { diagramSvg } from '../diagrams/diagram.ts';
 import { traceLines } from '../diagrams/trace-lines.ts';
 import { SimulationError } from '../errors.ts';
@@ -82,8 +83,4 @@ function propertyOf(error: unknown): string | undefined {
 
 function nodeOf(error: unknown): string | undefined {
   return error instanceof SimulationError ? error.node : undefined;
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

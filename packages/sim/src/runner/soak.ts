@@ -3,7 +3,7 @@
  *
  * The summed counters show which faults actually occurred; a soak without faults proves nothing.
  */
-import { argument, callable, checkOptions } from '@ds/internal';
+import { argument, callable, checkOptions, messageOf } from '@ds/internal';
 import { SOAK } from '../validators.ts';
 /** The options of {@link soak} and {@link findPlantedBug}. */
 export interface SoakOptions {
@@ -42,7 +42,7 @@ export async function soak(
     try {
       cover(coverage, await scenario(seed));
     } catch (error) {
-      failed.push({ seed, message: error instanceof Error ? error.message : String(error) });
+      failed.push({ seed, message: messageOf(error) });
     }
     if (done % 10 === 0) progress(`${done} of ${seeds} seeds, ${failed.length} failed`);
   }

@@ -4,6 +4,8 @@
  * Takes no lock, modifies nothing, and continues after unreadable files. If the store is running,
  * it may see a partially written file.
  */
+
+import { showBytes } from '@ds/internal';
 import { type FileSystem, StorageError } from '@ds/storage';
 import {
   type Cursor,
@@ -35,8 +37,6 @@ export interface InspectOptions {
   /** Codecs for reading compressed tables. @default none */
   readonly codecs?: readonly BlockCodec[];
 }
-
-const LONGEST_SHOWN_BYTES = 32;
 
 /**
  * Describes the contents of a store's files line by line and reports corruption, without locking or
@@ -140,17 +140,17 @@ function* inspectLog(context: Context, number: number): Generator<string, void> 
 
 function* entriesOf(cursor: Cursor): Generator<string, void> {
   for (cursor.first(); cursor.valid; cursor.next()) {
-    const key = shown(cursor.keyBytes.subarray(cursor.keyStart, cursor.keyEnd));
+    const key = showBytes(cursor.keyBytes.subarray(cursor.keyStart, cursor.keyEnd));
     const value = cursor.isTombstone
       ? 'deleted'
-      : shown(cursor.valueBytes.subarray(cursor.valueStart, cursor.valueEnd));
+      : showBytes(cursor.valueBytes.subarray(cursor.valueStart, cursor.valueEnd));
     yield `  ${key} @${cursor.sequence} ${value}`;
   }
 }
 
 function* rangesOf(fragments: readonly TombstoneFragment[]): Generator<string, void> {
   for (const { start, end, sequences } of fragments) {
-    yield `  from ${shown(start)} up to ${shown(end)} deleted @${sequences.join(', @')}`;
+    yield `  from ${showBytes(start)} up to ${showBytes(end)} deleted @${sequences.join(', @')}`;
   }
 }
 
@@ -176,16 +176,6 @@ function factsOf(facts: TableFacts): string {
   const { bytes, entries, tombstones, smallest, largest, minSequence, maxSequence } = facts;
   return (
     `${bytes} bytes, ${entries} entries (${tombstones} deletions), ` +
-    `keys ${shown(smallest)} to ${shown(largest)}, sequences ${minSequence} to ${maxSequence}`
+    `keys ${showBytes(smallest)} to ${showBytes(largest)}, sequences ${minSequence} to ${maxSequence}`
   );
-}
-
-/** Formats printable ASCII in quotes and other bytes as hexadecimal, truncating long values. */
-function shown(bytes: Uint8Array): string {
-  const part = bytes.subarray(0, LONGEST_SHOWN_BYTES);
-  const rest = bytes.length > part.length ? `… (${bytes.length} bytes)` : '';
-  if (part.every((byte) => byte >= 0x20 && byte < 0x7f)) {
-    return `"${String.fromCharCode(...part)}"${rest}`;
-  }
-  return `0x${Array.from(part, (byte) => byte.toString(16).padStart(2, '0')).join('')}${rest}`;
 }

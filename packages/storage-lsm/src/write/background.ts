@@ -11,6 +11,7 @@
  * tables and the log. A compactor failure is not fatal: the compaction is rerun on this thread.
  */
 
+import { messageOf } from '@ds/internal';
 import { isResourceExhausted, type StorageError } from '@ds/storage';
 import {
   isFull,
@@ -471,7 +472,7 @@ export class Background {
       this.#lastFailure = outcome.reason;
     } catch (error) {
       // If an input is corrupt, the rerun on this thread reports it.
-      this.#lastFailure = error instanceof Error ? error.message : String(error);
+      this.#lastFailure = messageOf(error);
     }
     this.#failedJobs += 1;
     return undefined;

@@ -3,8 +3,8 @@
  * table in file-system.ts.
  */
 
-import type { RuleTest } from '@ds/internal';
-import { contentOf, type FileSystemContext, put, sameBytes } from './file-system-rules.ts';
+import { equalBytes, type RuleTest } from '@ds/internal';
+import { contentOf, type FileSystemContext, put } from './file-system-rules.ts';
 import { ascii, codeOf, hex, pattern, rejectedCode, thrownBy, thrownCode } from './observe.ts';
 
 /** Data loss in a crash is random, so tests that need the worst case crash this many times. */
@@ -26,7 +26,7 @@ export const durabilityTests: readonly RuleTest<FileSystemContext>[] = [
         await current.syncDirectory(root);
         current = await crash();
         const survived = contentOf(current, at('a'));
-        expect(sameBytes(survived, content.subarray(0, 19_000 + round))).toBe(true);
+        expect(equalBytes(survived, content.subarray(0, 19_000 + round))).toBe(true);
       }
     },
   },
@@ -173,7 +173,7 @@ export const durabilityTests: readonly RuleTest<FileSystemContext>[] = [
       failNextDatasync();
       expect(await rejectedCode(() => file.datasync())).toBe('STORAGE_IO');
       const content = contentOf(await crash(), at('a'));
-      expect(sameBytes(content.subarray(0, 10_000), kept)).toBe(true);
+      expect(equalBytes(content.subarray(0, 10_000), kept)).toBe(true);
       expect(content.length <= 10_005).toBe(true);
     },
   },

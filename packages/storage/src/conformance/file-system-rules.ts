@@ -1,7 +1,7 @@
 /** Conformance tests for `FileSystem` behaviour within one process: rules 1, 2, 4, 7 and 8. */
 
 import type { Expectation } from '@ds/clock/conformance';
-import type { RuleTest } from '@ds/internal';
+import { equalBytes, type RuleTest } from '@ds/internal';
 import { completeFileSystem } from '../complete-file-system.ts';
 import type { File, FileSystem } from '../file-system.ts';
 import {
@@ -133,7 +133,7 @@ export const fileSystemTests: readonly RuleTest<FileSystemContext>[] = [
         const count = file.read(position, target);
         const wanted = model.subarray(position, position + length);
         expect(`step ${step}: ${count}`).toBe(`step ${step}: ${wanted.length}`);
-        expect(`step ${step}: ${sameBytes(target.subarray(0, count), wanted)}`).toBe(
+        expect(`step ${step}: ${equalBytes(target.subarray(0, count), wanted)}`).toBe(
           `step ${step}: true`,
         );
         expect(`step ${step}: ${file.size()}`).toBe(`step ${step}: ${model.length}`);
@@ -149,7 +149,7 @@ export const fileSystemTests: readonly RuleTest<FileSystemContext>[] = [
       const file = fileSystem.open(at('a'), { mode: 'read' });
       const whole = new Uint8Array(300_000);
       expect(file.read(0, whole)).toBe(300_000);
-      expect(sameBytes(whole, content)).toBe(true);
+      expect(equalBytes(whole, content)).toBe(true);
       const tail = new Uint8Array(100);
       expect(file.read(299_990, tail)).toBe(10);
       expect(hex(tail.subarray(0, 11))).toBe(hex(Uint8Array.of(...content.subarray(299_990), 0)));
@@ -171,7 +171,7 @@ export const fileSystemTests: readonly RuleTest<FileSystemContext>[] = [
       large.set(pattern(64, 9).subarray(20, 30), 10);
       expect(file.size()).toBe(3_000_000);
       file.close();
-      expect(sameBytes(contentOf(fileSystem, at('a')), large)).toBe(true);
+      expect(equalBytes(contentOf(fileSystem, at('a')), large)).toBe(true);
     },
   },
   {
@@ -185,8 +185,8 @@ export const fileSystemTests: readonly RuleTest<FileSystemContext>[] = [
       await fill();
       expect(thrownCode(() => file.write(1_000, data))).toBe('STORAGE_FULL');
       const kept = contentOf(fileSystem, at('a'));
-      expect(sameBytes(kept.subarray(0, 1_000), head)).toBe(true);
-      expect(sameBytes(kept.subarray(1_000), data.subarray(0, kept.length - 1_000))).toBe(true);
+      expect(equalBytes(kept.subarray(0, 1_000), head)).toBe(true);
+      expect(equalBytes(kept.subarray(1_000), data.subarray(0, kept.length - 1_000))).toBe(true);
       file.close();
     },
   },
@@ -332,7 +332,7 @@ export const fileSystemTests: readonly RuleTest<FileSystemContext>[] = [
       expect(thrownCode(() => other.preallocate(3_000_000))).toBe('STORAGE_FULL');
       const data = pattern(1_500_000);
       file.write(0, data);
-      expect(sameBytes(contentOf(fileSystem, at('a')), data)).toBe(true);
+      expect(equalBytes(contentOf(fileSystem, at('a')), data)).toBe(true);
       file.close();
       other.close();
     },
@@ -367,9 +367,3 @@ export const fileSystemTests: readonly RuleTest<FileSystemContext>[] = [
     },
   },
 ];
-
-export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false;
-  for (let i = 0; i < a.length; i += 1) if (a[i] !== b[i]) return false;
-  return true;
-}

@@ -1,4 +1,6 @@
 /** The reserved keys and the ids of distributed transactions. See docs/format.md. */
+
+import { toHex } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import {
   decodeStored,
@@ -40,7 +42,7 @@ export function recordOf({ id, anchor }: Intent): RecordName {
 /** The `id` of a `TXN_UNCERTAIN` error. Release 0.3.0 rejects one that names another home. */
 export function publicId({ id, home }: RecordName): string {
   if (home === DEFAULT_HOME) return id;
-  return `${id}-${Array.from(bytesOfKey(home), (byte) => byte.toString(16).padStart(2, '0')).join('')}`;
+  return `${id}-${toHex(bytesOfKey(home))}`;
 }
 
 export function parsePublicId(text: unknown): RecordName | undefined {

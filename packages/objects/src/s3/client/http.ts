@@ -6,9 +6,9 @@ import { createHash } from 'node:crypto';
 import * as http from 'node:http';
 import * as https from 'node:https';
 import { type Clock, deadline, sleep } from '@ds/clock';
-import { backoffMs, offAbort, onAbort, orAborted } from '@ds/internal';
+import { backoffMs, messageOf, offAbort, onAbort, orAborted } from '@ds/internal';
 import { AwsV4Signer } from 'aws4fetch';
-import { hasCode, messageOf, ObjectsError, uncertain } from '../../errors.ts';
+import { hasCode, ObjectsError, uncertain } from '../../errors.ts';
 import { encodeComponent, encodePath, textOf } from '../encoding.ts';
 
 /** The keys that sign requests. */

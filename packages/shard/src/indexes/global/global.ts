@@ -1,8 +1,8 @@
 /** Global indexes: entries in another `Kv`, ordered by index key and updated asynchronously. */
-import { eitherSignal } from '@ds/internal';
+import { eitherSignal, toHex } from '@ds/internal';
 import { type Entry, MAX_PAGE_BYTES, scan } from '@ds/kv';
 import { type Attachment, corrupt, type StoredRecord } from '../../format/envelope.ts';
-import { concat, startsWith, successor, toHex } from '../../format/keys.ts';
+import { concat, startsWith, successor } from '../../format/keys.ts';
 import { assertReady, definitionOf, type ListedIndex } from '../../index-entries/definition.ts';
 import { decodeIndexKey } from '../../index-entries/encoding.ts';
 import {

@@ -13,12 +13,12 @@
  * leaves the marker, or at worst a placeholder.
  */
 import { sleep } from '@ds/clock';
-import { backoffMs, eitherSignal, jitterMs } from '@ds/internal';
+import { backoffMs, eitherSignal, jitterMs, toHex } from '@ds/internal';
 import type { Entry, Kv } from '@ds/kv';
 import { indexerFailed } from '../../diagnostics.ts';
 import { hasCode } from '../../errors.ts';
 import type { StoredRecord } from '../../format/envelope.ts';
-import { compare, concat, prefixEnd, successor, toHex } from '../../format/keys.ts';
+import { compare, concat, prefixEnd, successor } from '../../format/keys.ts';
 import { DATA_START } from '../../format/layout.ts';
 import { rangeAt, rangeIndex } from '../../format/map.ts';
 import { read, send } from '../../routing/reads.ts';

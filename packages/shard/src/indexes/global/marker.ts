@@ -6,11 +6,11 @@
  * Invariant: in a built index, an index key that the marker does not list has a live entry if and
  * only if the record has that key.
  */
-import { ByteReader, ByteWriter } from '@ds/internal';
+import { ByteReader, ByteWriter, toHex } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import { hasCode, ShardError } from '../../errors.ts';
 import { type Attachment, corrupt, type StoredRecord } from '../../format/envelope.ts';
-import { compare, concat, showKey, toBytes, toHex, toText } from '../../format/keys.ts';
+import { compare, concat, showKey, toBytes, toText } from '../../format/keys.ts';
 import { systemKey } from '../../format/layout.ts';
 import type { ShardMap } from '../../format/map.ts';
 import type { IndexDefinition, ListedIndex } from '../../index-entries/definition.ts';
