@@ -21,7 +21,6 @@ import {
 import type { Floor } from './checkers/history-quality.ts';
 import type { KeyValueModelOptions } from './checkers/models.ts';
 import type { DiskOptions } from './disk/disk-options.ts';
-import type { BudgetOptions } from './faults/fault-budget.ts';
 import type { ClockFaults, Tolerance } from './faults/faults.ts';
 import type { LivenessOptions } from './liveness.ts';
 import type { ExploreSettings } from './runner/explore.ts';
@@ -59,12 +58,6 @@ export const DISK: Fields<Partial<DiskOptions>> = {
   failCall: anyNumber,
   staleTail: anyNumber,
   capacityBytes: anyNumber,
-};
-
-export const BUDGET: Fields<BudgetOptions> = {
-  nodes: arrayOf(name),
-  maxDown: anyNumber,
-  maxDamaged: anyNumber,
 };
 
 export const TOLERANCE: Fields<Tolerance> = {

@@ -17,6 +17,7 @@ import {
   required,
   show,
   signal,
+  TRANSPORT_WITH_PEERS,
   Waiters,
 } from '@ds/internal';
 import { CrdtError } from '../errors.ts';
@@ -29,7 +30,6 @@ import {
   type OtTransport,
   type Request,
   type Response,
-  TRANSPORT,
   tooLarge,
   transitHeartbeats,
 } from './messages.ts';
@@ -107,7 +107,7 @@ export interface OtDocument<Value = string, Operation = TextOperation> extends A
 }
 
 const FIELDS: Fields<OtDocumentOptions> = {
-  transport: required(TRANSPORT),
+  transport: required(TRANSPORT_WITH_PEERS),
   id: required(DOCUMENT_ID),
   server: name,
   type: OT_TYPE,

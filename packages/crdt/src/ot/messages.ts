@@ -16,16 +16,7 @@
  * heartbeat and reconnect. Each request also subscribes its session, so a restarted server needs to
  * recover nothing but the journal.
  */
-import {
-  integer,
-  isPlainObject,
-  oneOf,
-  TRANSPORT_WITH_PEERS,
-  text,
-  type Validator,
-  validator,
-  word,
-} from '@ds/internal';
+import { integer, isPlainObject, oneOf, text, type Validator, validator, word } from '@ds/internal';
 import { CrdtError, malformed } from '../errors.ts';
 import type { Commit, Position, Snapshot, Submission } from './history.ts';
 
@@ -89,7 +80,6 @@ export type Message = { readonly protocol: typeof PROTOCOL } & Address & (Reques
 
 type Shape = Readonly<Record<string, Validator>>;
 
-export const TRANSPORT: Validator = TRANSPORT_WITH_PEERS;
 /** Leaves room for the prefix of a stream name in the journal's 256 bytes. */
 export const DOCUMENT_ID: Validator<string> = word(200);
 

@@ -12,6 +12,7 @@ import {
   object,
   required,
   syncFunction,
+  TRANSPORT_WITH_PEERS,
 } from '@ds/internal';
 import { CrdtError } from '../errors.ts';
 import { DocumentLog, type OtJournal } from './document-log.ts';
@@ -29,7 +30,6 @@ import {
   type Request,
   type Response,
   rejection,
-  TRANSPORT,
   transitHeartbeats,
 } from './messages.ts';
 import { OT_TYPE, type OtType } from './ot-type.ts';
@@ -76,7 +76,7 @@ export interface OtServer extends AsyncDisposable {
 }
 
 const FIELDS: Fields<OtServerOptions> = {
-  transport: required(TRANSPORT),
+  transport: required(TRANSPORT_WITH_PEERS),
   journal: required(object<OtJournal>('a Journal', 'append', 'read', 'retain')),
   type: OT_TYPE,
   access: syncFunction,

@@ -70,7 +70,6 @@ const BATCH_BYTES = 1024 * 1024;
 
 const strictDecoder = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
 const lenientDecoder = new TextDecoder('utf-8', { ignoreBOM: true });
-export const PREFIX: Validator<Key> = textOrBytes;
 
 /**
  * Brings the index up to date with the keys under a prefix, and keeps it so. Runs until the signal
@@ -86,7 +85,7 @@ export async function followKv<Value, Id = string, V = Uint8Array, K = Uint8Arra
   options: FollowKvOptions<Value, Id, V, K>,
 ): Promise<void> {
   argument('followKv: the Kv', kv, object<Source>('a Kv', 'watch'));
-  const given = checkKvOptions('followKv', options as unknown as Options, required(PREFIX));
+  const given = checkKvOptions('followKv', options as unknown as Options, required(textOrBytes));
   async function* watch(signal: AbortSignal): Watch {
     yield { type: 'reset' };
     yield* withErrors((kv as Source).watch(given.prefix, { signal }));

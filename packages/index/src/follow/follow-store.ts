@@ -5,14 +5,13 @@
  * the feed no longer has the next change, it lists the store as `followKv` does: it rewrites only
  * the entries that differ, so the index serves throughout.
  */
-import { argument, object } from '@ds/internal';
+import { argument, object, textOrBytes } from '@ds/internal';
 import type { Change } from '@ds/kv';
 import {
   checkKvOptions,
   type FollowKvOptions,
   KvFollower,
   type Options,
-  PREFIX,
   type Watch,
   withErrors,
 } from './follow-kv.ts';
@@ -65,7 +64,7 @@ export async function followStore<Value, Id = string, V = Uint8Array, K = Uint8A
   options: FollowStoreOptions<Value, Id, V, K>,
 ): Promise<void> {
   const source = argument('followStore: the store', store, SOURCE);
-  const given = checkKvOptions('followStore', options as unknown as Options, PREFIX);
+  const given = checkKvOptions('followStore', options as unknown as Options, textOrBytes);
   const { prefix } = given;
 
   async function* feed(signal: AbortSignal, position: () => string | undefined): Watch {
