@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { onInterrupt } from '@ds/internal/command';
-import { isLoopback } from '../dashboard/access.ts';
+import { isLoopback } from '@ds/internal/operator-pages';
 import { dashboard } from '../dashboard/handler.ts';
 import type { Broker } from '../index.ts';
 import { print } from './output.ts';

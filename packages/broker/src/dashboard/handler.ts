@@ -1,8 +1,7 @@
-/** Serves the page on GET and its calls on POST, under whatever path it is mounted. */
+/** The dashboard's options, and its request handler. */
 import { arrayOf, checkOptions, type Fields, object, required, validator } from '@ds/internal';
-import { MAX_BODY_BYTES, PAGE_HEADERS, secret, textOf } from '@ds/internal/operator-http';
+import { type Answer, isLoopback, listenerOf, secret } from '@ds/internal/operator-pages';
 import type { Broker } from '../broker.ts';
-import { type DashboardRequest, isLoopback, refusalOf } from './access.ts';
 import { DashboardCalls, messageOf } from './calls.ts';
 import { PAGE } from './page.ts';
 
@@ -17,6 +16,18 @@ export interface DashboardOptions<Tx = never> {
   readonly token?: string | undefined;
   /** The names under which it is served besides loopback, without ports. Requires `token`. */
   readonly hosts?: readonly string[] | undefined;
+}
+
+/** The required subset of a `node:http` or Express request. */
+export interface DashboardRequest extends AsyncIterable<Uint8Array> {
+  /** The HTTP method. */
+  readonly method?: string | undefined;
+  /** The headers, by lower-case name. */
+  readonly headers: Readonly<Record<string, string | string[] | undefined>>;
+  /** Gives the client's address, which must be loopback unless a token is set. */
+  readonly socket: { readonly remoteAddress?: string | undefined };
+  /** Set if a body parser has already read the request. */
+  readonly body?: unknown;
 }
 
 /** The required subset of a `node:http` or Express response. */
@@ -38,8 +49,6 @@ const FIELDS: Fields<DashboardOptions> = {
   ),
 };
 
-type Reply = readonly [status: number, body: unknown];
-
 /**
  * Returns a request handler for `node:http` or Express that serves the dashboard under any path.
  *
@@ -58,31 +67,18 @@ export function dashboard<Tx>(
     throw new TypeError('dashboard: hosts other than loopback require a token');
   }
   const calls = new DashboardCalls(broker);
-  return (request, response) => {
-    const send = (status: number, type: string, text: string): void => {
-      response.writeHead(status, { ...PAGE_HEADERS, 'Content-Type': `${type}; charset=utf-8` });
-      response.end(text);
-    };
-    const reply = ([status, body]: Reply): void =>
-      send(status, 'application/json', JSON.stringify(body));
-    const refusal = refusalOf(request, hosts, token);
-    if (refusal) reply([refusal.status, { error: refusal.error }]);
-    else if (request.method === 'GET') send(200, 'text/html', PAGE);
-    else void answer(calls, request).then(reply);
-  };
+  return listenerOf({
+    page: PAGE,
+    token,
+    hosts,
+    answerType: 'application/json; charset=utf-8',
+    answer: (text, parsedBody) => answer(calls, text, parsedBody),
+  });
 }
 
-async function answer(calls: DashboardCalls, request: DashboardRequest): Promise<Reply> {
-  if (request.method !== 'POST') return [405, { error: 'GET the page, or POST a call' }];
-  // A form of another site cannot send this type.
-  if (!/^application\/json(;|$)/i.test(String(request.headers['content-type']))) {
-    return [415, { error: 'Content-Type must be application/json' }];
-  }
+async function answer(calls: DashboardCalls, text: string, parsedBody: unknown): Promise<Answer> {
   try {
-    const text = await textOf(request);
-    if (text === undefined)
-      return [413, { error: `the body must have at most ${MAX_BODY_BYTES} bytes` }];
-    return [200, await calls.answer(text === '' ? request.body : JSON.parse(text))];
+    return [200, await calls.answer(text === '' ? parsedBody : JSON.parse(text))];
   } catch (error) {
     const isInvalid = [TypeError, RangeError, SyntaxError].some((type) => error instanceof type);
     return [isInvalid ? 400 : 503, { error: messageOf(error) }];

@@ -1,26 +1,16 @@
-/**
- * The dashboard's page. It has no external resources, and builds every element with `el`, which
- * adds strings as text nodes, so stored names and data are never parsed as HTML.
- */
+/** The dashboard's page. It builds every element with `el`, which never parses data as HTML. */
+import { pageOf } from '@ds/internal/operator-pages';
+
 const STYLE = `
-:root { color-scheme: light dark; --line: #8884; --muted: #777; --accent: #2563eb; --bad: #dc2626 }
-body { font: 14px/1.45 system-ui, sans-serif; max-width: 1100px; margin: 0 auto; padding: 16px 24px }
-h1 { font-size: 20px } h2 { font-size: 15px; margin: 28px 0 6px; overflow-wrap: anywhere }
-section { overflow-x: auto }
-table { width: 100%; border-collapse: collapse }
-th, td { text-align: left; vertical-align: top; padding: 6px 8px; border-bottom: 1px solid var(--line) }
-th, .muted { color: var(--muted); font-weight: 500 }
-td { unicode-bidi: isolate; font-variant-numeric: tabular-nums }
-td:last-child:has(button) { text-align: right; white-space: nowrap }
-code { display: block; max-height: 7em; overflow: auto; overflow-wrap: anywhere; font-size: 12px }
-button, input { font: inherit; padding: 2px 10px; border: 1px solid var(--line); border-radius: 5px }
-button { background: none; cursor: pointer; margin-left: 4px }
-button.count { border: 0; margin: 0 0 0 -10px; color: var(--accent) }
-button[aria-pressed=true] { background: var(--accent); color: #fff }
-.bad, button.bad:not([aria-pressed=true]) { color: var(--bad) }
-#search { display: flex; flex-wrap: wrap; gap: 6px; margin: 8px 0 } #search input { flex: 0 1 320px; min-width: 0 }
-summary { cursor: pointer; color: var(--muted); font-size: 12px } details code { white-space: pre-wrap; max-height: 14em }
-#problem { position: sticky; top: 0; background: Canvas }`;
+td:last-child:has(button) { text-align: right; white-space: nowrap; padding-right: 0 }
+code { display: block; min-width: 9em; max-height: 7em; overflow: auto; overflow-wrap: anywhere; font-size: 12px }
+button + button { margin-left: 4px }
+button.count { border: 0; margin-left: -.7rem }
+button.count:not([aria-pressed=true], .bad) { color: var(--accent) }
+#search { display: flex; flex-wrap: wrap; gap: 6px; margin: 8px 0 }
+#search input { flex: 0 1 320px; min-width: 0 }
+summary { color: var(--muted); font-size: 12px }
+details code { white-space: pre-wrap; max-height: 14em }`;
 
 const SCRIPT = `
 const STATES = ['waiting', 'delayed', 'leased', 'dead', 'completed'];
@@ -28,39 +18,24 @@ const ACTIONS = {
   waiting: ['cancel'], delayed: ['promote', 'cancel'], leased: ['cancel'],
   dead: ['retry', 'discard'], completed: [],
 };
-const byId = (id) => document.getElementById(id);
-let token = sessionStorage.getItem('ds-broker-token') ?? '';
 let selection;
 let turn = 0;
 let drawn = '';
 let refusal = '';
 const openStacks = new Set();
 
-function el(tag, properties, ...children) {
-  const element = Object.assign(document.createElement(tag), properties);
-  element.append(...children.filter((child) => child !== undefined));
-  return element;
-}
-
 function section(id, title, columns, rows, empty, ...more) {
   const head = el('tr', {}, ...columns.map((name) => el('th', {}, name)));
   const body = rows.map((row) => el('tr', {}, ...row.map((cell) => el('td', {}, ...[cell].flat()))));
-  const table = rows.length > 0 ? el('table', {}, head, ...body) : el('p', { className: 'muted' }, empty);
+  const table = rows.length > 0
+    ? el('div', { className: 'table' }, el('table', {}, head, ...body))
+    : el('p', { className: 'muted' }, empty);
   return el('section', { id }, el('h2', {}, title), table, ...more);
 }
 
 const number = (value) => value.toLocaleString('en-US');
-const time = (ms) => new Date(ms).toLocaleString();
 const code = (text, className = '') => text && el('code', { className }, text);
-
-async function call(body) {
-  const headers = { 'content-type': 'application/json', authorization: 'Bearer ' + token };
-  const response = await fetch(location.origin + location.pathname, { method: 'POST', headers, body: JSON.stringify(body) });
-  byId('login').hidden = response.status !== 401;
-  const answer = await response.json();
-  if (response.ok) return answer;
-  throw new Error(response.status === 401 && token === '' ? 'Enter the token.' : answer.error);
-}
+const call = (body) => post(JSON.stringify(body));
 
 function retryAllButton() {
   const { queue, search } = selection;
@@ -186,33 +161,11 @@ async function refresh() {
     problem = error.message;
   }
   if (mine === turn) byId('problem').textContent = problem || refusal;
-}
+}`;
 
-byId('login').onsubmit = (event) => {
-  event.preventDefault();
-  token = byId('token').value.trim();
-  sessionStorage.setItem('ds-broker-token', token);
-  refresh();
-};
-(async () => {
-  for (;;) {
-    if (!document.hidden && byId('login').hidden) await refresh();
-    await new Promise((resolve) => setTimeout(resolve, 2000));
-  }
-})();`;
-
-export const PAGE: string = `<!doctype html>
-<html lang="en">
-<meta charset="utf-8">
-<meta name="viewport" content="width=device-width, initial-scale=1">
-<link rel="icon" href="data:,">
-<title>Broker</title>
-<style>${STYLE}</style>
-<h1>Broker</h1>
-<p id="problem" class="bad" role="alert"></p>
-<form id="login" hidden>
-  <label>Token <input id="token" type="password" pattern="[ -~]*" required></label> <button>Sign in</button>
-</form>
-<main id="main"></main>
-<script>${SCRIPT}</script>
-</html>`;
+export const PAGE: string = pageOf({
+  title: 'Broker',
+  style: STYLE,
+  body: '<main id="main"></main>',
+  script: SCRIPT,
+});

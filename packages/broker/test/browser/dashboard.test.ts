@@ -8,7 +8,6 @@ import { openJournal } from '@ds/journal';
 import { MemoryStore } from '@ds/storage/memory';
 import { chromium } from 'playwright-core';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { refusalOf } from '../../src/dashboard/access.ts';
 import * as exported from '../../src/dashboard.ts';
 import { openBroker } from '../../src/index.ts';
 
@@ -63,7 +62,10 @@ it('without a token, only direct calls from its own page on loopback are served'
   expect(await post({ 'x-forwarded-for': '192.0.2.1' })).toBe(403);
   expect(await post({ 'content-type': 'text/plain' })).toBe(415);
   const remote = { headers: { host: 'localhost' }, socket: { remoteAddress: '192.0.2.1' } };
-  expect(refusalOf(remote as never, [], undefined)).toMatchObject({ status: 403 });
+  const status = await new Promise((writeHead) =>
+    exported.dashboard({ broker })(remote as never, { writeHead, end: () => {} }),
+  );
+  expect(status).toBe(403);
   expect(() => exported.dashboard({ broker, hosts: ['ops.test'] })).toThrow(/require a token/);
 });
 

@@ -19,7 +19,7 @@ import {
   onAbort,
   validator,
 } from '@ds/internal';
-import { isSameSecret, PAGE_HEADERS } from '@ds/internal/operator-http';
+import { bodyOf, hasToken, PAGE_HEADERS } from '@ds/internal/operator-pages';
 import { Gauge } from 'prom-client';
 import { type BackupStoresOptions, backupStores, MEMBER } from '../backup/backup-stores.ts';
 import { failureFrame } from '../backup/format.ts';
@@ -177,7 +177,7 @@ class Routes {
       throw new RangeError(`the method must be POST, got ${request.method}`);
     signal.throwIfAborted();
     const operation = url.pathname.slice(ADMIN_PATH.length);
-    const body = await bodyOf(request);
+    const body = await bodyOf(request, MAX_BODY_BYTES);
     if (operation === 'write-page') {
       const store = argument('the request: store', url.searchParams.get('store'), name);
       const target = new MemberRestoreTarget(this.#cluster, signal);
@@ -190,7 +190,7 @@ class Routes {
       const pieces = decodePieces(body);
       return this.#run(response, signal, () => target.write(store, pieces));
     }
-    const given: unknown = body.length === 0 ? {} : JSON.parse(body.toString());
+    const given: unknown = body.length === 0 ? {} : JSON.parse(Buffer.from(body).toString());
     if (operation === 'backup') {
       const options = checkOptions(
         'the request',
@@ -214,10 +214,9 @@ class Routes {
     await this.#run(response, signal, (call) => run(given as never, { ...call, stallTimeoutMs }));
   }
 
-  #refusalOf({ headers }: IncomingMessage): string | undefined {
+  #refusalOf(request: IncomingMessage): string | undefined {
     if (this.#tokens.length === 0) return 'administration is off: give the member an adminToken';
-    const given = /^Bearer (.*)$/.exec(headers.authorization ?? '')?.[1] ?? '';
-    if (this.#tokens.some((token) => isSameSecret(given, token))) return undefined;
+    if (this.#tokens.some((token) => hasToken(request, token))) return undefined;
     return "authentication failed: pass the members' adminToken, not their key or client token";
   }
 
@@ -286,18 +285,6 @@ class Routes {
     });
     stall.cancel();
   }
-}
-
-async function bodyOf(request: IncomingMessage): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of request as AsyncIterable<Buffer>) {
-    bytes += chunk.length;
-    // The rest is drained, because otherwise the response cannot be delivered.
-    if (bytes <= MAX_BODY_BYTES) chunks.push(chunk);
-  }
-  if (bytes <= MAX_BODY_BYTES) return Buffer.concat(chunks);
-  throw new RangeError(`the request must have at most ${MAX_BODY_BYTES} bytes, got ${bytes}`);
 }
 
 function lineOf(line: Line): string {

@@ -1,5 +1,6 @@
 /** The operator API, used by the operator page and the `ds-saga` command. */
 import { argument, integer, parseExactJson, text } from '@ds/internal';
+import type { Answer } from '@ds/internal/operator-pages';
 import type { HistoryEntry, ListOptions, Sagas } from '../driver/sagas.ts';
 import { SagaError } from '../errors.ts';
 import { countByState, search } from './search.ts';
@@ -17,11 +18,6 @@ export interface Call extends Partial<ListOptions> {
   readonly seen?: number;
   /** For `search`: a part of the id. */
   readonly text?: string;
-}
-
-export interface Answer {
-  readonly status: number;
-  readonly body: { readonly result: unknown } | { readonly error: string; readonly code?: string };
 }
 
 /** The methods that the page calls. It uses the deprecated names, which older wrappers also have. */
@@ -68,14 +64,14 @@ export async function answerTo(sagas: Operators, body: string): Promise<Answer> 
     const call = parseExactJson(body) as Call | null;
     const perform = Object.hasOwn(CALLS, `${call?.do}`) && CALLS[call!.do];
     if (!perform) throw new TypeError(`do must be one of ${Object.keys(CALLS).join(', ')}`);
-    return { status: 200, body: { result: (await perform(sagas, call!)) ?? null } };
+    return [200, { result: (await perform(sagas, call!)) ?? null }];
   } catch (error) {
     const { message } = error as Error;
     if (error instanceof SagaError) {
-      return { status: STATUS[error.code] ?? 409, body: { error: message, code: error.code } };
+      return [STATUS[error.code] ?? 409, { error: message, code: error.code }];
     }
     const isAsked = [TypeError, RangeError, SyntaxError].some((kind) => error instanceof kind);
-    return { status: isAsked ? 400 : 500, body: { error: message } };
+    return [isAsked ? 400 : 500, { error: message }];
   }
 }
 

@@ -1,15 +1,8 @@
 /** HTTP handlers for the operator page and its API. */
 import { checkOptions, type Fields, object, required } from '@ds/internal';
-import {
-  isSameSecret,
-  MAX_BODY_BYTES,
-  PAGE_HEADERS,
-  secret,
-  textOf,
-} from '@ds/internal/operator-http';
+import { listenerOf, replyTo, type Site, secret } from '@ds/internal/operator-pages';
 import type { Sagas } from '../driver/sagas.ts';
-import type { Operators } from './calls.ts';
-import { type Answer, answerTo } from './calls.ts';
+import { answerTo, type Operators } from './calls.ts';
 import { PAGE } from './page.ts';
 
 /** The options of {@link operatorPage} and {@link operatorFetch}. */
@@ -52,64 +45,35 @@ const FIELDS: Fields<OperatorOptions> = {
 export function operatorPage(
   options: OperatorOptions,
 ): (request: IncomingRequest, response: OutgoingResponse) => void {
-  const answer = responder('operatorPage', options);
-  return (request, response) => {
-    const { method = 'GET', headers } = request;
-    const body = (): Promise<string | undefined> => textOf(request);
-    answer(method, headers.authorization, body).then(({ status, type, text }) => {
-      response.writeHead(status, { ...PAGE_HEADERS, 'Content-Type': type });
-      response.end(text);
-    });
-  };
+  return listenerOf(siteOf('operatorPage', options));
 }
 
 /** Like `operatorPage`, for Fetch API handlers: Hono, Bun, Deno. */
 export function operatorFetch(options: OperatorOptions): (request: Request) => Promise<Response> {
-  const answer = responder('operatorFetch', options);
+  const site = siteOf('operatorFetch', options);
   return async (request) => {
-    const { method, headers, body } = request;
-    const read = async (): Promise<string | undefined> => (body ? textOf(chunksOf(body)) : '');
-    const { status, type, text } = await answer(method, headers.get('authorization'), read);
-    return new Response(text, { status, headers: { ...PAGE_HEADERS, 'Content-Type': type } });
+    const { status, headers, text } = await replyTo(site, {
+      method: request.method,
+      headers: { authorization: request.headers.get('authorization') ?? undefined },
+      [Symbol.asyncIterator]: () => chunksOf(request),
+    });
+    return new Response(text, { status, headers });
   };
 }
 
-interface Reply {
-  readonly status: number;
-  readonly type: string;
-  readonly text: string;
-}
-
-function responder(who: string, options: OperatorOptions) {
+function siteOf(who: string, options: OperatorOptions): Site {
   const { sagas, token } = checkOptions(who, options, FIELDS);
-  const refuse = (status: number, error: string): Reply => json({ status, body: { error } });
-  return async (
-    method: string,
-    authorization: string | null | undefined,
-    body: () => Promise<string | undefined>,
-  ): Promise<Reply> => {
-    // The page needs no authentication: it contains no data, and prompts for the token.
-    if (method === 'GET') return { status: 200, type: 'text/html; charset=utf-8', text: PAGE };
-    if (method !== 'POST') return refuse(405, 'method not allowed: GET the page, or POST a call');
-    if (!isSameSecret(authorization ?? '', `Bearer ${token}`))
-      return refuse(401, 'authentication failed: wrong token');
-    try {
-      const text = await body();
-      if (text === undefined)
-        return refuse(413, `the request body must have at most ${MAX_BODY_BYTES} bytes`);
-      return json(await answerTo(sagas, text));
-    } catch {
-      return refuse(400, 'the request body was cut off');
-    }
+  return {
+    page: PAGE,
+    token,
+    answerType: 'application/json',
+    answer: (text) => answerTo(sagas, text),
   };
 }
 
-function json({ status, body }: Answer): Reply {
-  return { status, type: 'application/json', text: JSON.stringify(body) };
-}
-
-async function* chunksOf(stream: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const reader = stream.getReader();
+async function* chunksOf({ body }: Request): AsyncGenerator<Uint8Array> {
+  if (body === null) return;
+  const reader = body.getReader();
   for (;;) {
     const { done, value } = await reader.read();
     if (done) return;

@@ -1,187 +1,29 @@
-/**
- * The operator page: one self-contained HTML string that needs no build step. Saga data is always
- * inserted as text, never as HTML.
- */
+/** The operator page. Saga data is always inserted as text, never as HTML. */
+import { pageOf } from '@ds/internal/operator-pages';
+
 const STYLE = `
-:root {
-  color-scheme: light dark;
-  --line: #8884;
-  --ended: #3c9a5f;
-  --failed: #d9822b;
-  --undone: #8a8f98;
-  --waiting: #c9a227;
-  --parked: #cf3f3f;
-  --accent: #3b6fd4;
-}
-* {
-  box-sizing: border-box;
-}
-body {
-  font:
-    15px / 1.5 system-ui,
-    sans-serif;
-  margin: 0 auto;
-  max-width: 70rem;
-  padding: 1rem;
-}
-header {
-  display: flex;
-  gap: 1rem;
-  align-items: baseline;
-  flex-wrap: wrap;
-}
-h1 {
-  font-size: 1.3rem;
-  margin: 0;
-}
-h2 {
-  font-size: 1.1rem;
-  margin: 0 0 0.3rem;
-  overflow-wrap: anywhere;
-}
-button,
-input {
-  font: inherit;
-  padding: 0.25rem 0.7rem;
-  border: 1px solid var(--line);
-  border-radius: 0.4rem;
-  background: none;
-  color: inherit;
-}
-button {
-  cursor: pointer;
-}
-button:hover {
-  border-color: var(--accent);
-}
-button[aria-pressed="true"] {
-  background: var(--accent);
-  border-color: var(--accent);
-  color: #fff;
-}
-nav {
-  display: flex;
-  gap: 0.3rem;
-  flex-wrap: wrap;
-}
-main {
-  display: grid;
-  grid-template-columns: minmax(14rem, 1fr) 2.2fr;
-  gap: 1.5rem;
-  margin-top: 1rem;
-}
-@media (max-width: 45rem) {
-  main {
-    grid-template-columns: 1fr;
-  }
-}
-ul {
-  list-style: none;
-  margin: 0;
-  padding: 0;
-}
-#sagas button {
-  display: flex;
-  justify-content: space-between;
-  gap: 1rem;
-  width: 100%;
-  border: 0;
-  border-bottom: 1px solid var(--line);
-  border-radius: 0;
-  text-align: left;
-}
-#sagas button:hover,
-#sagas [aria-current] {
-  background: #8882;
-}
-#sagas b {
-  font-weight: 500;
-  overflow-wrap: anywhere;
-}
-small,
-.quiet {
-  opacity: 0.7;
-}
-.lane {
-  display: grid;
-  grid-template-columns: 10rem 1fr 4rem;
-  gap: 0.7rem;
-  align-items: center;
-  margin: 0.3rem 0;
-}
-.lane span {
-  overflow: hidden;
-  text-overflow: ellipsis;
-  white-space: nowrap;
-}
-.track {
-  position: relative;
-  height: 1.3rem;
-  background: #8881;
-  border-radius: 0.3rem;
-}
-.bar {
-  position: absolute;
-  top: 0;
-  bottom: 0;
-  min-width: 0.4rem;
-  border-radius: 0.3rem;
-  background: var(--undone);
-}
-.ended,
-.received,
-.woke,
-.chosen,
-.skipped {
-  background: var(--ended);
-}
-.failed,
-.caught {
-  background: var(--failed);
-}
-.waiting {
-  background: var(--waiting);
-}
-.parked {
-  background: var(--parked);
-}
-.problem {
-  border-left: 0.3rem solid var(--parked);
-  padding: 0.2rem 0.7rem;
-  margin: 0.7rem 0;
-}
-details {
-  margin-top: 1rem;
-}
-pre {
-  overflow: auto;
-  font-size: 0.85em;
-  margin: 0.3rem 0;
-}
-#actions {
-  display: flex;
-  gap: 0.5rem;
-  flex-wrap: wrap;
-  margin: 0.7rem 0;
-}
-#search {
-  width: 100%;
-  margin-bottom: 0.5rem;
-}
-#pages {
-  margin-top: 0.5rem;
-  align-items: baseline;
-}
-button:disabled {
-  opacity: 0.4;
-  cursor: default;
-}
-#one {
-  min-width: 0;
-}
-#trouble {
-  color: var(--parked);
-}`;
+nav, #actions { display: flex; flex-wrap: wrap; align-items: baseline; gap: .4rem; margin: .6rem 0 }
+main { display: grid; grid-template-columns: minmax(14rem, 1fr) 2.2fr; gap: 1.5rem; margin-top: 1rem }
+@media (max-width: 45rem) { main { grid-template-columns: 1fr } }
+#search { width: 100%; margin-bottom: .5rem }
+#sagas { list-style: none; margin: 0; padding: 0 }
+#sagas button { display: flex; justify-content: space-between; gap: 1rem; width: 100%; text-align: left }
+#sagas button { border: 0; border-bottom: 1px solid var(--line); border-radius: 0 }
+#sagas button:hover, #sagas [aria-current] { background: #8882 }
+#sagas b { font-weight: 500 }
+#one { min-width: 0 }
+#title { margin-top: 0 }
+.problem { border-left: .3rem solid var(--bad); padding: .2rem .7rem; margin: .7rem 0 }
+.lane { display: grid; grid-template-columns: minmax(0, 1fr) 3fr 4rem; gap: .7rem; align-items: center; margin: .3rem 0 }
+.lane span { overflow: hidden; text-overflow: ellipsis; white-space: nowrap }
+.track { position: relative; height: 1.3rem; background: #8881; border-radius: .3rem }
+.bar { position: absolute; top: 0; bottom: 0; min-width: .4rem; border-radius: .3rem; background: #8a8f98 }
+.ended, .received, .woke, .chosen, .skipped { background: var(--good) }
+.failed, .caught { background: #d9822b }
+.waiting { background: #c9a227 }
+.parked { background: var(--bad) }
+details { margin-top: 1rem }
+pre { overflow: auto; font-size: .85em; margin: .3rem 0 }`;
 
 const SCRIPT = `
 const STATES = {
@@ -191,21 +33,14 @@ const STATES = {
   waiting: 'waiting',
   ended: 'ended',
 };
-const at = (id) => document.getElementById(id);
-const make = (name, properties = {}, ...children) => {
-  const element = Object.assign(document.createElement(name), properties);
-  element.append(...children);
-  return element;
-};
 const drawn = {};
 /** Re-renders only changed sections, to preserve pending clicks and text selections. */
 const draw = (id, from, children) => {
   const text = JSON.stringify(from);
   if (drawn[id] === text) return;
   drawn[id] = text;
-  at(id).replaceChildren(...children());
+  byId(id).replaceChildren(...children());
 };
-const time = (ms) => new Date(ms).toLocaleString();
 const span = (ms) =>
   ms < 1000
     ? Math.round(ms) + ' ms'
@@ -214,13 +49,12 @@ const span = (ms) =>
       : ms < 7200000
         ? Math.round(ms / 60000) + ' min'
         : Math.round(ms / 3600000) + ' h';
-let token = sessionStorage.token ?? '';
 if (location.hash.length > 1) {
-  token = location.hash.slice(1);
+  let token = location.hash.slice(1);
   try {
     token = decodeURIComponent(token);
   } catch {} // a token with a literal percent sign is used unchanged
-  sessionStorage.token = token;
+  sessionStorage.setItem(tokenKey, token);
   history.replaceState(null, '', location.pathname + location.search);
 }
 let state = 'parked';
@@ -229,14 +63,7 @@ let chosen;
 // A result is sent as it was typed, because parsing it here could round its numbers.
 async function call(what, more, resultText) {
   const body = JSON.stringify({ do: what, ...more });
-  const response = await fetch('', {
-    method: 'POST',
-    body: resultText ? body.slice(0, -1) + ',"result":' + resultText + '}' : body,
-    headers: { authorization: 'Bearer ' + token },
-  });
-  at('login').hidden = response.status !== 401;
-  const { result, error, code } = await response.json();
-  if (error) throw Object.assign(new Error(error), { code });
+  const { result } = await post(resultText ? body.slice(0, -1) + ',"result":' + resultText + '}' : body);
   return result;
 }
 
@@ -252,7 +79,7 @@ let latest = 0;
 
 async function show() {
   const mine = ++latest;
-  const text = at('search').value.trim();
+  const text = byId('search').value.trim();
   const after = cursors.at(-1);
   const { entries, next } = text ? await find(text, after, mine) : await list(after);
   if (Date.now() - countedAt > COUNT_EVERY_MS) {
@@ -287,12 +114,12 @@ function showStates(text) {
       const { count = 0, more } = counts[name] ?? {};
       const onclick = () => {
         state = name;
-        at('search').value = '';
+        byId('search').value = '';
         countedAt = 0;
         turnTo([undefined]);
       };
-      const number = make('b', { textContent: count.toLocaleString('en') + (more ? '+' : '') });
-      const button = make('button', { onclick }, STATES[name] + ' ', number);
+      const number = el('b', { textContent: count.toLocaleString('en') + (more ? '+' : '') });
+      const button = el('button', { onclick }, STATES[name] + ' ', number);
       button.setAttribute('aria-pressed', name === state && !text);
       return button;
     }),
@@ -302,20 +129,20 @@ function showStates(text) {
 function showList(entries, text) {
   draw('sagas', [entries, chosen, text], () =>
     entries.map(({ id, state, atMs }) => {
-      const button = make(
+      const button = el(
         'button',
         { onclick: () => choose(id) },
-        make('b', { textContent: id }),
-        make('small', { textContent: text ? STATES[state] : atMs > 0 ? time(atMs) : '' }),
+        el('b', { textContent: id }),
+        el('small', { textContent: text ? STATES[state] : atMs > 0 ? time(atMs) : '' }),
       );
       if (id === chosen) button.setAttribute('aria-current', 'true');
-      return make('li', {}, button);
+      return el('li', {}, button);
     }),
   );
-  at('none').hidden = entries.length > 0;
-  at('previous').disabled = cursors.length === 1;
-  at('next').disabled = !nextCursor;
-  at('page').textContent = 'Page ' + cursors.length;
+  byId('none').hidden = entries.length > 0;
+  byId('previous').disabled = cursors.length === 1;
+  byId('next').disabled = !nextCursor;
+  byId('page').textContent = 'Page ' + cursors.length;
 }
 
 function turnTo(pages) {
@@ -326,7 +153,7 @@ function turnTo(pages) {
 
 /** Hides the previous saga first, so that its buttons can never be taken for the new one's. */
 function choose(id) {
-  if (id !== chosen) at('one').hidden = true;
+  if (id !== chosen) byId('one').hidden = true;
   chosen = id;
   refresh();
 }
@@ -347,7 +174,7 @@ async function showOne(id, mine) {
   } catch (error) {
     if (mine !== latest) return;
     known = {};
-    at('one').hidden = true;
+    byId('one').hidden = true;
     throw error;
   }
   if (mine !== latest) return;
@@ -377,7 +204,7 @@ function render({ id, events, status, spans }) {
   const last = events.at(-1);
   const lasted = span((ending ? last.recordedAt : Date.now()) - status.startedAtMs);
   draw('title', id, () => [id]);
-  at('state').textContent =
+  byId('state').textContent =
     saga +
     ', version ' +
     version +
@@ -392,10 +219,10 @@ function render({ id, events, status, spans }) {
   draw('lanes', [id, last.number, parked], () => lanes(events, spans, parked));
   draw('problems', [id, parked], () =>
     parked.map(({ step, error }) =>
-      make(
+      el(
         'div',
         { className: 'problem' },
-        make('strong', { textContent: step || 'the whole saga' }),
+        el('strong', { textContent: step || 'the whole saga' }),
         ': ' + error.message + ' ',
         step
           ? action('Mark as done', 'skip', { id, step }, 'Result of the step, as JSON:', 'result')
@@ -406,11 +233,11 @@ function render({ id, events, status, spans }) {
   const failures = events.filter(({ step, error }) => step && error).slice(-20);
   draw('failures', [id, failures], () =>
     failures.map(({ step, error, recordedAt }) =>
-      make(
+      el(
         'details',
         {},
-        make('summary', { textContent: 'Stack trace of ' + step + ', ' + time(recordedAt) }),
-        make('pre', { textContent: error.stack ?? error.name + ' (no stack was recorded)' }),
+        el('summary', { textContent: 'Stack trace of ' + step + ', ' + time(recordedAt) }),
+        el('pre', { textContent: error.stack ?? error.name + ' (no stack was recorded)' }),
       ),
     ),
   );
@@ -428,7 +255,7 @@ function render({ id, events, status, spans }) {
   );
   draw('data', [input, results], () => [JSON.stringify({ input, results }, null, 2)]);
   draw('events', [id, last.number], () => [events.map((each) => JSON.stringify(each)).join('\\n')]);
-  at('one').hidden = false;
+  byId('one').hidden = false;
 }
 
 /** One timeline row per step, with a bar for each attempt and the total duration. */
@@ -438,14 +265,14 @@ function lanes(events, spans, parked) {
   const starts = new Map(spans.map(({ number, startMs }) => [number, startMs]));
   const rows = new Map();
   const rowOf = (step) => {
-    if (!rows.has(step)) rows.set(step, { track: make('div', { className: 'track' }), ms: 0 });
+    if (!rows.has(step)) rows.set(step, { track: el('div', { className: 'track' }), ms: 0 });
     return rows.get(step);
   };
   for (const { type, step, verdict, number, recordedAt, error } of events) {
     if (!step) continue;
     const start = starts.get(number) ?? recordedAt;
     const after = starts.has(number) ? ' after ' + span(recordedAt - start) : '';
-    const bar = make('div', {
+    const bar = el('div', {
       className: 'bar ' + (verdict === 'park' ? 'parked' : type),
       title: type + after + (error ? ': ' + error.message : ''),
     });
@@ -456,18 +283,18 @@ function lanes(events, spans, parked) {
   }
   for (const { step } of parked) if (step) rowOf(step);
   return [...rows].map(([step, { track, ms }]) =>
-    make(
+    el(
       'div',
       { className: 'lane' },
-      make('span', { textContent: step, title: step }),
+      el('span', { textContent: step, title: step }),
       track,
-      make('small', { textContent: starts.size > 0 ? span(ms) : '' }),
+      el('small', { textContent: starts.size > 0 ? span(ms) : '' }),
     ),
   );
 }
 
 function action(label, what, more, question, field) {
-  return make('button', {
+  return el('button', {
     textContent: label,
     onclick: async () => {
       const given = {};
@@ -489,42 +316,25 @@ function action(label, what, more, question, field) {
 }
 
 const tell = (error) => {
-  at('trouble').textContent = error.message;
+  byId('problem').textContent = error.message;
 };
 const refresh = () =>
   show().then(() => {
-    at('trouble').textContent = '';
+    byId('problem').textContent = '';
   }, tell);
-at('search').oninput = () => turnTo([undefined]);
-at('previous').onclick = () => turnTo(cursors.slice(0, Math.max(1, cursors.length - 1)));
-at('next').onclick = () => nextCursor && turnTo([...cursors, nextCursor]);
-at('login').onsubmit = (event) => {
-  event.preventDefault();
-  token = sessionStorage.token = at('token').value;
-  refresh();
-};
-(async () => {
-  for (;;) {
-    if (!document.hidden) await refresh();
-    await new Promise((resolve) => setTimeout(resolve, 2000));
-  }
-})();`;
+byId('search').oninput = () => turnTo([undefined]);
+byId('previous').onclick = () => turnTo(cursors.slice(0, Math.max(1, cursors.length - 1)));
+byId('next').onclick = () => nextCursor && turnTo([...cursors, nextCursor]);`;
 
-export const PAGE: string = `<!doctype html>
-<html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width">
-<title>Sagas</title><link rel="icon" href="data:,">
-<style>${STYLE}</style>
-<header><h1>Sagas</h1><nav id="states"></nav><span id="trouble" role="status"></span></header>
-<form id="login" hidden><p>Operator token:
-<input id="token" type="password" autocomplete="off"> <button>Enter</button></p></form>
+const BODY = `<nav id="states"></nav>
 <main><section><input id="search" type="search" placeholder="Search ids" aria-label="Search ids">
-<ul id="sagas"></ul><p id="none" class="quiet" hidden>None.</p>
+<ul id="sagas"></ul><p id="none" class="muted" hidden>None.</p>
 <nav id="pages"><button id="previous">Previous</button><button id="next">Next</button>
 <small id="page"></small></nav></section>
-<section id="one" hidden><h2 id="title"></h2><div id="state" class="quiet"></div>
+<section id="one" hidden><h2 id="title"></h2><div id="state" class="muted"></div>
 <div id="problems"></div><div id="actions"></div><div id="lanes"></div><div id="failures"></div>
 <details><summary>Input and results</summary><pre id="data"></pre></details>
 <details><summary>History</summary><pre id="events"></pre></details></section>
-</main>
-<script type="module">${SCRIPT}</script></html>
-`;
+</main>`;
+
+export const PAGE: string = pageOf({ title: 'Sagas', style: STYLE, body: BODY, script: SCRIPT });

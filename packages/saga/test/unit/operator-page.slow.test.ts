@@ -167,7 +167,7 @@ describe.skipIf(executablePath === undefined)('the page', () => {
     // A link with a truncated token.
     await page.goto(`${url}#%E0%A4`);
     await page.locator('#token').fill(token);
-    await page.getByRole('button', { name: 'Enter' }).click();
+    await page.getByRole('button', { name: 'Sign in' }).click();
     await page.getByRole('button', { name: /order-3/ }).click();
     await page.locator('.problem').getByText('the bank did not answer').waitFor();
     if (process.env.DS_SCREENSHOT) await page.screenshot({ path: process.env.DS_SCREENSHOT });
@@ -210,7 +210,7 @@ describe.skipIf(executablePath === undefined)('the page', () => {
       route.request().postData()?.includes('bulk-151') ? route.abort() : route.continue(),
     );
     await page.getByRole('button', { name: 'bulk-151' }).click();
-    await page.locator('#trouble:not(:empty)').waitFor();
+    await page.locator('#problem:not(:empty)').waitFor();
     expect(await page.getByText('Give up').isVisible()).toBe(false);
   });
 });

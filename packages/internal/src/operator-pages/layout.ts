@@ -1,0 +1,98 @@
+/** The look of the operator pages. Each is one HTML string without external resources. */
+
+const STYLE = `
+:root { color-scheme: light dark; --line: #8884; --muted: #666; --accent: #2563eb; --good: #1a7f37; --bad: #cf222e }
+@media (prefers-color-scheme: dark) { :root { --muted: #aaa; --accent: #6ea8fe; --good: #3fb950; --bad: #ff7b72 } }
+* { box-sizing: border-box }
+body { font: 15px/1.5 system-ui, sans-serif; max-width: 70rem; margin: 0 auto; padding: 1rem }
+h1 { font-size: 1.3rem; margin: 0 0 .5rem }
+h2 { font-size: 1.1rem; margin: 1.5rem 0 .4rem }
+h1, h2, li { overflow-wrap: anywhere }
+a { color: var(--accent) }
+.table { overflow-x: auto }
+table { width: 100%; border-collapse: collapse; font-variant-numeric: tabular-nums }
+th, td { text-align: left; vertical-align: top; padding: .35rem 1rem .35rem 0; border-bottom: 1px solid var(--line) }
+td { unicode-bidi: isolate }
+th { font-weight: 500 }
+th, small, .muted { color: var(--muted) }
+.good { color: var(--good) }
+.bad { color: var(--bad) }
+button, input { font: inherit; color: inherit; background: none; padding: .2rem .7rem; border: 1px solid var(--line); border-radius: .4rem }
+button, summary { cursor: pointer }
+button:hover { border-color: var(--accent) }
+button:disabled { opacity: .4; cursor: default }
+button[aria-pressed=true] { background: var(--accent); border-color: var(--accent); color: Canvas }
+#problem { position: sticky; top: 0; margin: 0; background: Canvas }
+#login { margin: 1rem 0 }`;
+
+const SIGN_IN = `<p id="problem" class="bad" role="alert"></p>
+<form id="login" hidden>
+  <label>Token <input id="token" type="password" pattern="[ -~]*" autocomplete="off" required></label>
+  <button>Sign in</button>
+</form>`;
+
+/** `el` adds strings as text nodes, so stored names and data are never parsed as HTML. */
+const FUNCTIONS = `
+const byId = (id) => document.getElementById(id);
+const time = (ms) => new Date(ms).toLocaleString();
+const tokenKey = 'token of ' + document.title;
+
+function el(tag, properties, ...children) {
+  const element = Object.assign(document.createElement(tag), properties);
+  element.append(...children.filter((child) => child !== undefined));
+  return element;
+}
+
+async function post(body) {
+  const token = sessionStorage.getItem(tokenKey) ?? '';
+  const headers = { 'content-type': 'application/json', authorization: 'Bearer ' + token };
+  const url = location.origin + location.pathname + location.search;
+  const response = await fetch(url, { method: 'POST', headers, body });
+  byId('login').hidden = response.status !== 401;
+  const answer = await response.json();
+  if (response.ok) return answer;
+  const message = response.status === 401 && token === '' ? 'Enter the token.' : answer.error;
+  throw Object.assign(new Error(message), { code: answer.code });
+}`;
+
+const POLLING = `
+byId('login').onsubmit = (event) => {
+  event.preventDefault();
+  sessionStorage.setItem(tokenKey, byId('token').value.trim());
+  refresh();
+};
+for (;;) {
+  if (!document.hidden && byId('login').hidden) await refresh();
+  await new Promise((resolve) => setTimeout(resolve, 2000));
+}`;
+
+/** All parts are HTML, CSS or code, and are not escaped. */
+interface PageParts {
+  readonly title: string;
+  /** @default the title */
+  readonly heading?: string;
+  readonly style: string;
+  readonly body: string;
+  /**
+   * Must define `refresh`, which is called every two seconds, and can use `byId`, `el`, `time` and
+   * `post`. A page without a script has no sign-in form, and reloads itself.
+   */
+  readonly script?: string;
+}
+
+export function pageOf({ title, heading = title, style, body, script }: PageParts): string {
+  return `<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+${script ? '' : '<meta http-equiv="refresh" content="5">'}
+<link rel="icon" href="data:,">
+<title>${title}</title>
+<style>${STYLE}${style}</style>
+<h1>${heading}</h1>
+${script ? SIGN_IN : ''}
+${body}
+${script ? `<script type="module">${FUNCTIONS}${script}${POLLING}</script>` : ''}
+</html>
+`;
+}
