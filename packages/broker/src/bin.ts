@@ -9,7 +9,7 @@ const DESCRIPTION = `Inspects and controls topics, groups and queues.
 <journal> is the directory of a store, or a postgres:// URL. Commands that write, and ui, require that no process has the directory open. A time is written as 2026-12-24 or 2026-12-24T18:00Z.`;
 
 const program = createProgram('ds-broker', DESCRIPTION)
-  .option('--json', 'print a table as JSON Lines, and errors as JSON')
+  .option('--json', 'print a table as JSON Lines')
   .option('--schema <name>', 'the PostgreSQL schema (default: journal)');
 addCommands(program);
 

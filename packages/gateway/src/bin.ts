@@ -31,7 +31,7 @@ The sidecar runs a command, which finds each service at $DS_SIDECAR_URL/SERVICE.
   });
 
 // Exit explicitly, because the module of `--options` may hold sockets.
-void runProgram(program).then(() => process.exit());
+void runProgram(program, () => ({ isNamed: true })).then(() => process.exit());
 
 /** `sidecar` is not a subcommand, because a gateway with a `--key-file` may have that name. */
 function run([name, ...command]: readonly string[], flags: Flags): Promise<number> {

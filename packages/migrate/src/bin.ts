@@ -32,8 +32,9 @@ const program = createProgram('ds-migrate', DESCRIPTION)
   .action(convert);
 
 void runProgram(program, (error) => {
-  if (error instanceof UsageError) return { exitCode: 2 };
-  if (error instanceof MigrateError) return { message: `${error.code}: ${error.message}` };
+  if (error instanceof UsageError) return { exitCode: 2, isNamed: true };
+  if (error instanceof MigrateError)
+    return { message: `${error.code}: ${error.message}`, isNamed: true };
   return { message: (error as Error).stack ?? String(error) };
 });
 

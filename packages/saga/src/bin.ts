@@ -14,7 +14,7 @@ const program = createProgram(
 )
   .option('--at <url>', 'the operator page (default: DS_SAGA_URL, or http://127.0.0.1:7300)')
   .option('--schema <name>', 'the schema for migrate (default: saga)')
-  .option('--json', 'print results and errors as JSON');
+  .option('--json', 'print results as JSON');
 const command = (usage: string, description: string) =>
   program.command(usage).description(description);
 

@@ -55,5 +55,6 @@ export function explain(error: unknown): Failure {
   const { code, message } = wireError(error);
   const isOfPackage = /^(CLUSTER|KV|RAFT|STORAGE|SHARD|TXN|WS)_/.test(code);
   const text = escapeControls(isOfPackage ? `${message} (${code})` : message);
-  return { code, message: text, exitCode: Object.hasOwn(BY_CODE, code) ? BY_CODE[code]! : 4 };
+  const exitCode = Object.hasOwn(BY_CODE, code) ? BY_CODE[code]! : 4;
+  return { code, message: text, exitCode, isNamed: true };
 }

@@ -3,10 +3,9 @@
  *
  * - `--help` prints to standard output, and exits with 0.
  * - Options may stand before or after the subcommand.
- * - A failure prints `NAME: MESSAGE` to standard error, or with `--json` one JSON document. A usage
- *   error adds the usage line.
+ * - A failure prints its message to standard error. A usage error adds the usage line.
  * - A reader that closes standard output early, as `head` does, is not a failure.
- * - Exit codes have been released, so each command chooses its own.
+ * - Exit codes and the form of errors have been released, so each command chooses its own.
  */
 import {
   Command,
@@ -40,7 +39,9 @@ export interface Failure {
   readonly message?: string;
   /** @default 1 */
   readonly exitCode?: number;
-  /** For `--json`. @default the error's code */
+  /** Whether the message follows the command's name. @default false */
+  readonly isNamed?: boolean;
+  /** With a code and `--json`, the failure is printed as one JSON document. */
   readonly code?: string;
 }
 
@@ -102,15 +103,16 @@ export async function runProgram(
 
 function report(program: Command, error: unknown, failure: Failure): void {
   const thrown = Object(error) as NodeJS.ErrnoException;
-  const { exitCode = 1, code = thrown.code ?? 'INTERNAL' } = failure;
+  const { exitCode = 1, code, isNamed } = failure;
   // A failed connection to several addresses has only a code.
   const message = failure.message ?? (thrown.message || thrown.code || String(error));
   process.exitCode = exitCode;
-  if (isJson(program)) {
+  if (code !== undefined && isJson(program)) {
     console.error(JSON.stringify({ error: { code, message } }));
     return;
   }
-  console.error(`${program.name()}: ${message.split('\n').map(escapeControls).join('\n')}`);
+  const text = message.split('\n').map(escapeControls).join('\n');
+  console.error(isNamed ? `${program.name()}: ${text}` : text);
   if (error instanceof UsageError) {
     const usage = error.command.createHelp().commandUsage(error.command);
     console.error(`usage: ${usage}\n--help explains the arguments and options`);
