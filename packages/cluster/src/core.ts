@@ -1,2 +1,3 @@
 /** The member layer beneath `openCluster`, on which kv-store runs with its own keys and protocols. */
+export { Membership, type MembershipOptions } from './core/membership.ts';
 export { type CoreOptions, type CoreParts, openCore } from './core/open-core.ts';

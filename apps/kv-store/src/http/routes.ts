@@ -16,6 +16,7 @@ import { parseQuery, percentDecode } from '../formats/percent-encoding.ts';
 import { sendProblem } from '../formats/problem.ts';
 import { pageBytes } from '../formats/scan.ts';
 import type { KvNode } from '../node/kv-node.ts';
+import { changeMembers, transferLeadership } from '../node/member-changes.ts';
 import { whyNotReady } from '../node/readiness.ts';
 import { BackupSender } from './backup-sender.ts';
 import { ConnectionQueue } from './connection-queue.ts';
@@ -364,14 +365,14 @@ export class HttpHandler {
     const id = Buffer.from(percentDecode(segment)).toString();
     const change = readMemberChange(method, id, query);
     if (change === undefined) return notAllowed(method, ['PUT', 'DELETE'], response);
-    const { voters, learners } = await this.#node.changeMembers([change]);
+    const { voters, learners } = await changeMembers(this.#node.membership, [change]);
     return sendJson(response, 200, { members: [...voters, ...learners].sort(), voters });
   }
 
   async #transfer(query: string, response: ServerResponse): Promise<RequestKind> {
     const to = parseQuery(query, ['to']).get('to');
     const id = to === undefined ? undefined : Buffer.from(percentDecode(to, true)).toString();
-    const leader = await this.#node.transferLeadership(id);
+    const leader = await transferLeadership(this.#node.parts.node, id);
     return sendJson(response, 200, { leader: leader ?? null });
   }
 

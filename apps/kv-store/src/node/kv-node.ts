@@ -15,14 +15,8 @@
  *
  * Cost: a local write adds one operation record and one promise to Raft's work.
  */
-import {
-  type Configuration,
-  type MemberChange,
-  RaftError,
-  type RaftNode,
-  type RaftStatus,
-  type SessionTag,
-} from '@ds/raft';
+import type { Membership } from '@ds/cluster/core';
+import { RaftError, type RaftNode, type RaftStatus, type SessionTag } from '@ds/raft';
 import type { CoordinationSnapshot } from '@ds/raft/coordination';
 import { isNotAppended, LeaderRouter } from '@ds/raft/server';
 import { type NodeId, Requests } from '@ds/transport';
@@ -64,10 +58,9 @@ import type {
   WriteOptions,
 } from './kv-node-options.ts';
 import { LatencyWindow } from './latency-window.ts';
-import { MemberChanges } from './member-changes.ts';
+import { openMembership } from './member-changes.ts';
 import { describeNode, type KvStatus } from './node-status.ts';
 import { ReadThrottle, settleWith } from './read-throttle.ts';
-import { RemovalDetector } from './removal-detector.ts';
 import { TickBatcher } from './tick-batcher.ts';
 
 // Space reserved for the other fields of a message that carries a command.
@@ -78,14 +71,13 @@ export class KvNode implements AsyncDisposable {
   readonly maxCommandBytes: number;
   /** The node's components, for metrics, watches and other adjacent modules. */
   readonly parts: KvNodeOptions;
+  readonly membership: Membership;
   readonly #raft: RaftNode;
   readonly #requests: Requests<ForwardRequest, ForwardResponse>;
   readonly #deadlines: Deadlines;
   readonly #batcher: TickBatcher;
   readonly #throttle: ReadThrottle;
   readonly #router: LeaderRouter;
-  readonly #memberChanges: MemberChanges;
-  readonly #removalDetector: RemovalDetector;
   readonly #maxInFlight: number;
   readonly #maxInFlightBytes: number;
   #commandBytes = 0;
@@ -125,8 +117,7 @@ export class KvNode implements AsyncDisposable {
     this.#batcher = new TickBatcher(clock);
     this.#throttle = new ReadThrottle(clock);
     this.#router = new LeaderRouter({ node: raft, clock, translateError: translate });
-    this.#memberChanges = new MemberChanges({ raft, transport, clock });
-    this.#removalDetector = new RemovalDetector({ raft, transport, clock, random });
+    this.membership = openMembership(options);
     this.#requests = new Requests<ForwardRequest, ForwardResponse>({
       transport,
       clock,
@@ -238,39 +229,9 @@ export class KvNode implements AsyncDisposable {
     }
   }
 
-  /**
-   * Adds, promotes, demotes or removes members, and resolves with the resulting configuration.
-   * Idempotent.
-   * @throws {KvError} `KV_NOT_LEADER`, `KV_UNSAFE_CHANGE`, or `KV_UNCERTAIN` after 30 seconds.
-   */
-  async changeMembers(
-    changes: readonly MemberChange[],
-    { signal }: { signal?: AbortSignal | undefined } = {},
-  ): Promise<Configuration> {
-    return this.#memberChanges.change(changes, signal);
-  }
-
-  /** Transfers leadership to `to` or the most up-to-date follower; resolves with the new leader. */
-  transferLeadership(to: NodeId | undefined): Promise<NodeId | undefined> {
-    return this.#memberChanges.transfer(to);
-  }
-
   /** The leader, if this node knows one. */
   get leader(): NodeId | undefined {
     return this.#router.leader;
-  }
-
-  /** Whether this node is a member and its disk id matches the cluster configuration. */
-  get isMember(): boolean {
-    const { members, configuration } = this.raftStatus();
-    const known = configuration.places[this.self]?.disk || undefined;
-    const { disk = known } = this.parts;
-    return members.includes(this.self) && (known === undefined || known === disk);
-  }
-
-  /** Whether this node was removed from its cluster and may exit. */
-  get wasRemoved(): boolean {
-    return this.#removalDetector.wasRemoved;
   }
 
   /** The reason if Raft has failed, as after a disk error. The node must then be restarted. */
@@ -288,7 +249,7 @@ export class KvNode implements AsyncDisposable {
     const { store, transport, clock } = this.parts;
     return describeNode({
       raft: this.raftStatus(),
-      isMember: this.isMember,
+      isMember: this.membership.isMember,
       counters: this.#counters,
       write: this.#writeLatency.percentiles(),
       read: this.#readLatency.percentiles(),
@@ -313,8 +274,7 @@ export class KvNode implements AsyncDisposable {
 
   async #close(transfer: boolean): Promise<void> {
     this.#router.close();
-    this.#memberChanges.close();
-    this.#removalDetector.close();
+    this.membership.close(new KvError('KV_CLOSED', 'this node is shutting down'));
     this.parts.quota?.close();
     await this.#raft.close({ transfer });
     this.#requests.close();

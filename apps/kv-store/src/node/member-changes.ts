@@ -1,91 +1,50 @@
 /**
- * Client-facing membership changes: `MemberChanger` with this store's timeouts and error codes.
- *
- * Only the leader serves them. A new node must catch up before it votes, so changes have a longer
- * timeout than other operations. They are idempotent, so an unknown outcome can be retried.
+ * Operators' requests to the `Membership` of `@ds/cluster`, with this store's timeouts and error
+ * codes. Only the leader serves them.
  */
-
-import type { Clock } from '@ds/clock';
-import { eitherSignal } from '@ds/internal';
+import { type CoreParts, Membership } from '@ds/cluster/core';
 import { type Configuration, type MemberChange, RaftError, type RaftNode } from '@ds/raft';
-import { MemberChanger } from '@ds/raft/server';
-import { checkNodeId, type NodeId, type Transport, TransportError } from '@ds/transport';
+import { checkNodeId, type NodeId, TransportError } from '@ds/transport';
 import { KvError } from '../errors.ts';
 import { translate } from './error-translation.ts';
 
-export interface MemberChangesOptions {
-  readonly raft: Pick<RaftNode, 'changeMembers' | 'transferLeadership' | 'status' | 'onChange'>;
-  readonly transport: Transport;
-  readonly clock: Clock;
-  /** How long a request waits for the change to complete. @default 30_000 */
-  readonly timeoutMs?: number | undefined;
-  /** How long it waits for a new node to connect. @default 10_000 */
-  readonly connectTimeoutMs?: number | undefined;
+export function openMembership(parts: CoreParts): Membership {
+  return new Membership(parts, {
+    connectTimeoutMs: 10_000,
+    changeTimeoutMs: 30_000,
+    supersededError: (text) => new KvError('KV_UNSAFE_CHANGE', text),
+    removalChannel: 'members',
+  });
 }
 
-export class MemberChanges {
-  readonly #options: MemberChangesOptions;
-  readonly #changer: MemberChanger;
-  readonly #closed = new AbortController();
-
-  constructor(options: MemberChangesOptions) {
-    const { raft: node, transport, clock, connectTimeoutMs = 10_000 } = options;
-    const supersededError = (text: string): KvError => new KvError('KV_UNSAFE_CHANGE', text);
-    this.#options = options;
-    this.#changer = new MemberChanger({
-      node,
-      transport,
-      clock,
-      connectTimeoutMs,
-      supersededError,
-    });
+/**
+ * Resolves with the configuration once the changes are complete. Idempotent.
+ * @throws {KvError} `KV_NOT_LEADER`, `KV_UNSAFE_CHANGE`, `KV_BAD_REQUEST` for an invalid name,
+ *   `KV_TIMED_OUT` if a new node does not connect, or `KV_UNCERTAIN` after 30 seconds.
+ */
+export async function changeMembers(
+  membership: Membership,
+  changes: readonly MemberChange[],
+): Promise<Configuration> {
+  for (const { id } of changes) checkMemberId(id);
+  try {
+    return await membership.change(changes);
+  } catch (error) {
+    throw translateChange(error);
   }
+}
 
-  /**
-   * Resolves with the configuration once the change is complete.
-   * @throws {KvError} see `KvNode.changeMembers`; `KV_BAD_REQUEST` for an invalid name.
-   */
-  async change(
-    changes: readonly MemberChange[],
-    signal: AbortSignal | undefined,
-  ): Promise<Configuration> {
-    const { clock, timeoutMs = 30_000 } = this.#options;
-    for (const { id } of changes) checkMemberId(id);
-    const ended = new AbortController();
-    const timer = clock.setTimer(timeoutMs, () => {
-      const text = `the membership change did not complete within ${timeoutMs} ms; retry it`;
-      ended.abort(new KvError('KV_UNCERTAIN', text));
-    });
-    const signals = eitherSignal(signal, eitherSignal(this.#closed.signal, ended.signal));
-    try {
-      return await this.#changer.change(changes, { signal: signals });
-    } catch (error) {
-      throw translateChange(error);
-    } finally {
-      timer.cancel();
-    }
+/** Transfers leadership to `to` or the most up-to-date follower; resolves with the new leader. */
+export async function transferLeadership(node: RaftNode, to?: NodeId): Promise<NodeId | undefined> {
+  const { role, configuration } = node.status();
+  if (role === 'leader' && to !== undefined && !configuration.voters.includes(to)) {
+    throw new KvError('KV_BAD_REQUEST', `'${to}' is not a voter, so it cannot become the leader`);
   }
-
-  /** Transfers leadership and resolves with the new leader, if known. */
-  async transfer(to: NodeId | undefined): Promise<NodeId | undefined> {
-    const { raft } = this.#options;
-    try {
-      const isThere = to === undefined || raft.status().configuration.voters.includes(to);
-      if (raft.status().role === 'leader' && !isThere) {
-        throw new KvError(
-          'KV_BAD_REQUEST',
-          `'${to}' is not a voter, so it cannot become the leader`,
-        );
-      }
-      await raft.transferLeadership(to);
-      return raft.status().leader;
-    } catch (error) {
-      throw translateChange(error);
-    }
-  }
-
-  close(): void {
-    this.#closed.abort(new KvError('KV_CLOSED', 'this node is shutting down'));
+  try {
+    await node.transferLeadership(to);
+    return node.status().leader;
+  } catch (error) {
+    throw translateChange(error);
   }
 }
 

@@ -4,7 +4,7 @@
  *
  * Cost: one heartbeat round, shared with concurrent reads.
  */
-import type { Clock } from '@ds/clock';
+import { type Clock, deadline } from '@ds/clock';
 import type { KvNode } from './kv-node.ts';
 
 /** Below the default Kubernetes probe timeout of one second. */
@@ -13,20 +13,17 @@ const ANY_KEY = Uint8Array.of(0);
 
 /** The reason why this node is not ready, or `undefined` if it is. */
 export async function whyNotReady(node: KvNode, clock: Clock): Promise<string | undefined> {
-  const { failure, isMember, self } = node;
+  const { failure, membership, self } = node;
   if (failure !== undefined) return failure;
-  if (!isMember) return `'${self}' is not a cluster member`;
-  const late = new AbortController();
-  const timer = clock.setTimer(WITHIN_MS, () => late.abort());
+  if (!membership.isMember) return `'${self}' is not a cluster member`;
+  using limit = deadline(clock, WITHIN_MS);
   try {
-    await node.get(ANY_KEY, { signal: late.signal });
+    await node.get(ANY_KEY, { signal: limit.signal });
     return undefined;
   } catch (error) {
-    if (!late.signal.aborted) return (error as Error).message;
+    if (!limit.signal.aborted) return (error as Error).message;
     const { leader } = node;
     const what = leader === undefined ? 'there is no leader' : `leader '${leader}' is too slow`;
     return `${what}: a read took longer than ${WITHIN_MS} ms`;
-  } finally {
-    timer.cancel();
   }
 }

@@ -147,7 +147,7 @@ function running({ listen }: ServerOptions, parts: Parts): RunningServer {
       return node.raftStatus().members.length > 0;
     },
     get wasRemoved() {
-      return node.wasRemoved;
+      return node.membership.wasRemoved;
     },
     get failure() {
       return node.failure;

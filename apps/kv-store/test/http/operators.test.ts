@@ -163,7 +163,7 @@ it('leadership is transferred to the named node, and never to a non-voter', asyn
 it('a removed node detects its removal; a partitioned node does not consider itself removed', {
   timeout: 120_000,
 }, async () => {
-  const left = ({ node }: ClusterNode): boolean => node.wasRemoved;
+  const left = ({ node }: ClusterNode): boolean => node.membership.wasRemoved;
   const follower = await cluster.follower();
   follower.transport.isolate();
   while (follower.node.leader !== undefined) await wait(10);

@@ -3,6 +3,7 @@ import type { RaftStatus } from '@ds/raft';
 import type { NodeHandle, Random, World } from '@ds/sim';
 import { KvError } from '../../src/errors.ts';
 import type { KvNode } from '../../src/node/kv-node.ts';
+import { changeMembers } from '../../src/node/member-changes.ts';
 import type { Operator } from './operator.ts';
 import { FAULT_KINDS, type FaultKind, type Swarm } from './swarm.ts';
 
@@ -187,7 +188,7 @@ export class FaultInjector {
     if (isIn && voters.length <= LEAST_VOTERS) return;
     const leaves = this.#random() < 0.7 ? 'remove' : 'learner';
     const { node } = this.#world.node<ServerHandle>(leader).handle;
-    node.changeMembers([{ type: isIn ? leaves : 'voter', id }]).then(
+    changeMembers(node.membership, [{ type: isIn ? leaves : 'voter', id }]).then(
       () => {
         this.memberChanges += 1;
       },

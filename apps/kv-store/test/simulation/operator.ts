@@ -39,7 +39,7 @@ export class Operator {
   async #insist(change: MemberChange): Promise<void> {
     for (;;) {
       const answer = this.#leader()
-        ?.changeMembers([change])
+        ?.membership.change([change])
         .then(
           () => true,
           () => false,

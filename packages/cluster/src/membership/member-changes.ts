@@ -8,17 +8,14 @@ import type { Clock, Timer } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
 import { type MemberChange, RaftError, type RaftNode } from '@ds/raft';
 import type { CoordinationMachine } from '@ds/raft/coordination';
-import { LeaderRouter, MemberChanger } from '@ds/raft/server';
-import { Requests, type Transport, TransportError } from '@ds/transport';
+import { LeaderRouter } from '@ds/raft/server';
+import { Requests, TransportError } from '@ds/transport';
+import { Membership } from '../core/membership.ts';
+import type { CoreParts } from '../core/open-core.ts';
 import { RELEASE, RELEASE_3_OR_EARLIER } from './release-gate.ts';
 import { mayJoin } from './removed-members.ts';
 
-export interface MemberChangesOptions {
-  readonly node: RaftNode;
-  readonly machine: CoordinationMachine;
-  readonly transport: Transport;
-  readonly clock: Clock;
-  readonly random: () => number;
+export interface MemberChangesOptions extends CoreParts {
   /** The members that the leader admits without a vote when they ask to join. */
   readonly nonVoters: readonly string[];
 }
@@ -41,7 +38,7 @@ export class MemberChanges {
   readonly #node: RaftNode;
   readonly #machine: CoordinationMachine;
   readonly #router: LeaderRouter;
-  readonly #changer: MemberChanger;
+  readonly #membership: Membership;
   readonly #requests: Requests<MemberChange, number | null>;
   #admission: Timer | undefined;
 
@@ -50,7 +47,7 @@ export class MemberChanges {
     this.#node = node;
     this.#machine = options.machine;
     this.#router = new LeaderRouter({ node, clock, isRetryable: isTransient });
-    this.#changer = new MemberChanger({ node, transport, clock });
+    this.#membership = new Membership(options);
     this.#requests = new Requests<MemberChange, number | null>({
       transport,
       clock,
@@ -100,6 +97,7 @@ export class MemberChanges {
   close(): void {
     this.#router.close();
     this.#requests.close();
+    this.#membership.close();
     this.#admission?.cancel();
   }
 
@@ -138,7 +136,7 @@ export class MemberChanges {
   }
 
   async #changeAsLeader(change: MemberChange, signal: AbortSignal): Promise<null> {
-    await this.#changer.change([change], { signal });
+    await this.#membership.change([change], signal);
     return null;
   }
 }

@@ -8,40 +8,33 @@
  *
  * Cost: one timer. Without a leader, one request and one ReadIndex per connected peer per second.
  */
-import type { Clock, Timer } from '@ds/clock';
-import type { RaftNode } from '@ds/raft';
-import { type NodeId, Requests, type Transport } from '@ds/transport';
+import type { Timer } from '@ds/clock';
+import { type NodeId, Requests } from '@ds/transport';
+import type { CoreParts } from './open-core.ts';
 
 const EVERY_MS = 1_000;
 
 /** The latest committed membership. */
 type Members = readonly [configurationIndex: number, ...members: NodeId[]];
 
-export interface RemovalDetectorOptions {
-  readonly raft: Pick<RaftNode, 'self' | 'status' | 'readIndex'>;
-  readonly transport: Transport;
-  readonly clock: Clock;
-  readonly random?: (() => number) | undefined;
-}
-
 export class RemovalDetector {
-  readonly #options: RemovalDetectorOptions;
+  readonly #parts: CoreParts;
   readonly #requests: Requests<null, Members | null>;
   #timer: Timer | undefined;
   /** Whether this process has seen itself as a member; false for a node that is waiting to join. */
   #wasMember = false;
   #wasRemoved = false;
 
-  constructor(options: RemovalDetectorOptions) {
-    const { transport, clock, random } = options;
-    this.#options = options;
+  constructor(parts: CoreParts, channel: string) {
+    const { transport, clock, random } = parts;
+    this.#parts = parts;
     this.#requests = new Requests<null, Members | null>({
       transport,
       clock,
-      name: 'members',
+      random,
+      name: channel,
       decodeRequest: () => null,
       decodeResponse: decodeMembers,
-      ...(random === undefined ? {} : { random }),
     });
     this.#requests.serve((_from, _request, { signal }) => this.#committedMembers(signal));
     this.#wait();
@@ -58,16 +51,16 @@ export class RemovalDetector {
   }
 
   #wait(): void {
-    this.#timer = this.#options.clock.setTimer(EVERY_MS, () => {
+    this.#timer = this.#parts.clock.setTimer(EVERY_MS, () => {
       this.#wait();
-      const { leader, members } = this.#options.raft.status();
-      this.#wasMember ||= members.includes(this.#options.raft.self);
+      const { leader, members } = this.#parts.node.status();
+      this.#wasMember ||= members.includes(this.#parts.node.self);
       if (leader === undefined && this.#wasMember) this.#ask();
     });
   }
 
   #ask(): void {
-    for (const peer of this.#options.transport.peers()) {
+    for (const peer of this.#parts.transport.peers()) {
       this.#requests.request(peer, null, { timeoutMs: EVERY_MS }).then(
         (members) => this.#onMembers(members),
         // Retried after a second.
@@ -79,15 +72,15 @@ export class RemovalDetector {
   #onMembers(reported: Members | null): void {
     if (reported === null) return;
     const [index, ...members] = reported;
-    const { self, configurationIndex } = this.#options.raft.status();
+    const { self, configurationIndex } = this.#parts.node.status();
     if (index >= configurationIndex && !members.includes(self)) this.#wasRemoved = true;
   }
 
   /** Uses ReadIndex: a lagging node might not know that the requester was re-added. */
   async #committedMembers(signal: AbortSignal): Promise<Members | null> {
-    const { raft } = this.#options;
-    await raft.readIndex({ signal });
-    const { configurationIndex, commitIndex, members } = raft.status();
+    const { node } = this.#parts;
+    await node.readIndex({ signal });
+    const { configurationIndex, commitIndex, members } = node.status();
     return configurationIndex <= commitIndex ? [configurationIndex, ...members] : null;
   }
 }
