@@ -1,5 +1,5 @@
 /**
- * Messages that forward writes from a follower to the leader on the channel `kv`.
+ * The messages of the `LeaderChannel` `kv`, on which a follower forwards writes to the leader.
  *
  * A command is sent in its log encoding, so the leader need not re-encode it. `NOT_LEADER` is the
  * only response that the follower retries, because it guarantees that nothing was appended.
@@ -7,7 +7,7 @@
  *
  * Decoding validates every field: a peer may run another version or be hostile.
  */
-import type { SessionTag } from '@ds/raft';
+import { RaftError, type SessionTag } from '@ds/raft';
 import { isKvErrorCode, KvError, type KvErrorCode } from '../errors.ts';
 
 export const WRITE = 1;
@@ -104,10 +104,25 @@ function integer(value: unknown): number {
   return value as number;
 }
 
-export function isBytes(result: unknown): result is Uint8Array {
-  return result instanceof Uint8Array;
+/** The state machine's encoded result, or throws the failure that the leader reports. */
+export function writeResultOf(response: ForwardResponse, leader: string): Uint8Array {
+  const result = resultOf(response, leader);
+  if (result instanceof Uint8Array) return result;
+  throw unexpectedResponse(leader);
 }
 
-export function isNumber(result: unknown): result is number {
-  return typeof result === 'number';
+export function sessionOf(response: ForwardResponse, leader: string): number {
+  const result = resultOf(response, leader);
+  if (typeof result === 'number') return result;
+  throw unexpectedResponse(leader);
+}
+
+function resultOf(response: ForwardResponse, leader: string): Uint8Array | number {
+  if (response[0] === DONE) return response[1];
+  if (response[0] === FAILED) throw failureOf(response);
+  throw new RaftError('RAFT_NOT_LEADER', `'${leader}' is not the leader`);
+}
+
+function unexpectedResponse(leader: string): KvError {
+  return new KvError('KV_UNCERTAIN', `unexpected response from leader '${leader}'`);
 }

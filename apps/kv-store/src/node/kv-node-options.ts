@@ -42,10 +42,3 @@ export interface ReadOptions {
   readonly consistency?: 'linearizable' | 'stale';
   readonly signal?: AbortSignal | undefined;
 }
-
-export interface Counters {
-  writes: number;
-  reads: number;
-  errors: number;
-  forwarded: number;
-}

@@ -1,10 +1,9 @@
 /**
- * One node of the store: the client operations on top of a Raft member and its state machine.
+ * One node of the store: the client operations on top of the core of a `@ds/cluster` member.
  *
- * It depends only on ports, so the same code runs in the server, in tests and in the simulator. Its
- * main job is routing: a write goes to the local Raft node if that is the leader, and is otherwise
- * forwarded on the channel `kv`. While the leader is unknown or has changed, operations wait and
- * retry.
+ * It depends only on ports, so the same code runs in the server, in tests and in the simulator.
+ * Writes reach the leader through the core's `LeaderChannel`, and reads are served locally. While
+ * the leader is unknown or has changed, operations wait and retry.
  *
  * Invariants:
  *  1. A write is retried only if it is known not to have been appended. Otherwise the client gets
@@ -15,11 +14,11 @@
  *
  * Cost: a local write adds one operation record and one promise to Raft's work.
  */
-import type { Membership } from '@ds/cluster/core';
-import { RaftError, type RaftNode, type RaftStatus, type SessionTag } from '@ds/raft';
+import { LeaderChannel, type Membership } from '@ds/cluster/core';
+import type { RaftNode, RaftStatus, SessionTag } from '@ds/raft';
 import type { CoordinationSnapshot } from '@ds/raft/coordination';
-import { isNotAppended, LeaderRouter } from '@ds/raft/server';
-import { type NodeId, Requests } from '@ds/transport';
+import { isNotAppended } from '@ds/raft/server';
+import type { NodeId } from '@ds/transport';
 import { KvError } from '../errors.ts';
 import { checkKvKey, encodeBatch, type KvOperation } from '../formats/commands.ts';
 import {
@@ -37,21 +36,18 @@ import {
   DONE,
   decodeRequest,
   decodeResponse,
-  FAILED,
   type ForwardRequest,
   type ForwardResponse,
   failure,
-  failureOf,
-  isBytes,
-  isNumber,
   NOT_LEADER,
   REGISTER,
+  sessionOf,
   tagOf,
   writeRequest,
+  writeResultOf,
 } from './forwarding.ts';
 import type {
   ConditionalWriteOptions,
-  Counters,
   KvNodeOptions,
   PutOptions,
   ReadOptions,
@@ -59,7 +55,7 @@ import type {
 } from './kv-node-options.ts';
 import { LatencyWindow } from './latency-window.ts';
 import { openMembership } from './member-changes.ts';
-import { describeNode, type KvStatus } from './node-status.ts';
+import { describeRaft, type KvStatus } from './node-status.ts';
 import { ReadThrottle, settleWith } from './read-throttle.ts';
 import { TickBatcher } from './tick-batcher.ts';
 
@@ -73,29 +69,21 @@ export class KvNode implements AsyncDisposable {
   readonly parts: KvNodeOptions;
   readonly membership: Membership;
   readonly #raft: RaftNode;
-  readonly #requests: Requests<ForwardRequest, ForwardResponse>;
+  readonly #channel: LeaderChannel<ForwardRequest, ForwardResponse>;
   readonly #deadlines: Deadlines;
   readonly #batcher: TickBatcher;
   readonly #throttle: ReadThrottle;
-  readonly #router: LeaderRouter;
   readonly #maxInFlight: number;
   readonly #maxInFlightBytes: number;
   #commandBytes = 0;
-  readonly #counters: Counters = { writes: 0, reads: 0, errors: 0, forwarded: 0 };
+  readonly #counters = { writes: 0, reads: 0, errors: 0 };
   readonly #writeLatency: LatencyWindow;
   readonly #readLatency: LatencyWindow;
   readonly #startedMs: number;
   #closed: Promise<void> | undefined;
 
   constructor(options: KvNodeOptions) {
-    const {
-      node: raft,
-      transport,
-      clock,
-      random,
-      timeoutMs = 5_000,
-      maxInFlight = 8_192,
-    } = options;
+    const { node: raft, transport, clock, timeoutMs = 5_000, maxInFlight = 8_192 } = options;
     const { maxCommandBytes = transport.maxMessageBytes - ENVELOPE_BYTES } = options;
     const { maxInFlightBytes = 64 * 1024 * 1024 } = options;
     if (!(maxInFlight >= 1)) throw new RangeError('maxInFlight must be at least 1');
@@ -112,23 +100,20 @@ export class KvNode implements AsyncDisposable {
     this.#writeLatency = new LatencyWindow(clock);
     this.#readLatency = new LatencyWindow(clock);
     this.#deadlines = new Deadlines({ clock, timeoutMs }, (operation) =>
-      expired(operation, timeoutMs, this.#router.leader, this.#connectivityProblem()),
+      expired(operation, timeoutMs, this.leader, this.#connectivityProblem()),
     );
     this.#batcher = new TickBatcher(clock);
     this.#throttle = new ReadThrottle(clock);
-    this.#router = new LeaderRouter({ node: raft, clock, translateError: translate });
     this.membership = openMembership(options);
-    this.#requests = new Requests<ForwardRequest, ForwardResponse>({
-      transport,
-      clock,
+    this.#channel = new LeaderChannel(options, {
       name: 'kv',
       decodeRequest,
       decodeResponse,
       maxPending: maxInFlight,
       maxServing: maxInFlight,
-      random,
+      respond: (request) => this.#serveForwarded(request),
+      translateError: translate,
     });
-    this.#requests.serve((_from, request) => this.#serveForwarded(request));
   }
 
   /** The key's value and version, or `undefined`. */
@@ -196,10 +181,9 @@ export class KvNode implements AsyncDisposable {
     }
     const operation = this.#begin<Uint8Array>(options.signal);
     this.#commandBytes += command.length;
-    const here = (): Promise<Uint8Array> => this.#propose(command, tag);
-    const forward = (leader: NodeId): Promise<Uint8Array> =>
-      this.#forward(operation, leader, writeRequest(command, tag), isBytes);
-    const start = (): void => this.#router.route(operation, here, forward);
+    const local = (): Promise<Uint8Array> => this.#propose(command, tag);
+    const request = writeRequest(command, tag);
+    const start = (): void => this.#channel.route(operation, local, request, writeResultOf);
     this.#batcher.add(start, this.#deadlines.size === 1);
     try {
       const answer = await operation.promise;
@@ -217,11 +201,7 @@ export class KvNode implements AsyncDisposable {
   /** Registers a client session; see `tag`. */
   async registerSession({ signal }: { signal?: AbortSignal | undefined } = {}): Promise<number> {
     const operation = this.#begin<number>(signal);
-    this.#router.route(
-      operation,
-      () => this.#raft.registerSession(),
-      (leader) => this.#forward(operation, leader, [REGISTER], isNumber),
-    );
+    this.#channel.route(operation, () => this.#raft.registerSession(), [REGISTER], sessionOf);
     try {
       return await operation.promise;
     } catch (error) {
@@ -231,7 +211,7 @@ export class KvNode implements AsyncDisposable {
 
   /** The leader, if this node knows one. */
   get leader(): NodeId | undefined {
-    return this.#router.leader;
+    return this.#channel.router.leader;
   }
 
   /** The reason if Raft has failed, as after a disk error. The node must then be restarted. */
@@ -247,16 +227,14 @@ export class KvNode implements AsyncDisposable {
 
   status(): KvStatus {
     const { store, transport, clock } = this.parts;
-    return describeNode({
-      raft: this.raftStatus(),
-      isMember: this.membership.isMember,
-      counters: this.#counters,
-      write: this.#writeLatency.percentiles(),
-      read: this.#readLatency.percentiles(),
+    return {
+      ...describeRaft(this.raftStatus(), this.membership.isMember),
+      counters: { ...this.#counters, forwarded: this.#channel.forwarded },
+      latency: { write: this.#writeLatency.percentiles(), read: this.#readLatency.percentiles() },
       store: store.status(),
       transport: transport.status(),
       uptimeMs: Math.round(clock.monotonic() - this.#startedMs),
-    });
+    };
   }
 
   /**
@@ -273,11 +251,12 @@ export class KvNode implements AsyncDisposable {
   }
 
   async #close(transfer: boolean): Promise<void> {
-    this.#router.close();
+    this.#channel.router.close();
     this.membership.close(new KvError('KV_CLOSED', 'this node is shutting down'));
     this.parts.quota?.close();
     await this.#raft.close({ transfer });
-    this.#requests.close();
+    // Not earlier, so that requests in flight are answered during the transfer.
+    this.#channel.close();
     this.#batcher.close();
     this.#throttle.close();
     this.#deadlines.close(shuttingDown);
@@ -324,7 +303,7 @@ export class KvNode implements AsyncDisposable {
     this.#raft.readIndex().then(settle, (error) => {
       // Reads are always safe to retry.
       if (isLeaderLost(error))
-        this.#router.retry(operation, () => this.#readIndex(operation, settle));
+        this.#channel.router.retry(operation, () => this.#readIndex(operation, settle));
       else operation.reject(translate(error));
     });
   }
@@ -335,25 +314,9 @@ export class KvNode implements AsyncDisposable {
     return tag === undefined ? this.#raft.propose(command) : this.#raft.propose(command, { tag });
   }
 
-  async #forward<T>(
-    operation: Operation<T>,
-    leader: NodeId,
-    request: ForwardRequest,
-    isResult: (result: unknown) => result is T,
-  ): Promise<T> {
-    this.#counters.forwarded += 1;
-    const timeoutMs = Math.max(1, operation.endsMs - this.parts.clock.monotonic());
-    const answer = await this.#requests.request(leader, request, { timeoutMs });
-    if (answer[0] === NOT_LEADER)
-      throw new RaftError('RAFT_NOT_LEADER', `'${leader}' is not the leader`);
-    if (answer[0] === FAILED) throw failureOf(answer);
-    if (isResult(answer[1])) return answer[1];
-    throw new KvError('KV_UNCERTAIN', `unexpected response from leader '${leader}'`);
-  }
-
   /** Serves a forwarded request. It is never forwarded a second time. */
   async #serveForwarded(request: ForwardRequest): Promise<ForwardResponse> {
-    if (this.#router.leader !== this.self) return [NOT_LEADER];
+    if (this.leader !== this.self) return [NOT_LEADER];
     try {
       if (request[0] === REGISTER) return [DONE, await this.#raft.registerSession()];
       return [DONE, await this.#propose(request[1], tagOf(request))];

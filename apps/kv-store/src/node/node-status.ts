@@ -41,19 +41,9 @@ export interface KvStatus {
   readonly uptimeMs: number;
 }
 
-export interface NodeFacts {
-  readonly raft: RaftStatus;
-  readonly isMember: boolean;
-  readonly counters: KvCounters;
-  readonly write: Percentiles;
-  readonly read: Percentiles;
-  readonly store: StoreStatus;
-  readonly transport: TransportStatus;
-  readonly uptimeMs: number;
-}
+type RaftFields = Omit<KvStatus, 'counters' | 'latency' | 'store' | 'transport' | 'uptimeMs'>;
 
-export function describeNode(facts: NodeFacts): KvStatus {
-  const { raft, isMember, counters, write, read, store, transport, uptimeMs } = facts;
+export function describeRaft(raft: RaftStatus, isMember: boolean): RaftFields {
   return {
     id: raft.self,
     role: raft.role,
@@ -68,10 +58,5 @@ export function describeNode(facts: NodeFacts): KvStatus {
     voters: raft.configuration.voters,
     snapshotsInstalled: raft.snapshotsInstalled,
     peers: raft.peers,
-    counters: { ...counters },
-    latency: { write, read },
-    store,
-    transport,
-    uptimeMs,
   };
 }

@@ -5,11 +5,11 @@
  * Changes are idempotent, so one with an unknown outcome is retried.
  */
 import type { Clock, Timer } from '@ds/clock';
-import { eitherSignal, orAborted } from '@ds/internal';
+import { orAborted } from '@ds/internal';
 import { type MemberChange, RaftError, type RaftNode } from '@ds/raft';
 import type { CoordinationMachine } from '@ds/raft/coordination';
-import { LeaderRouter } from '@ds/raft/server';
-import { Requests, TransportError } from '@ds/transport';
+import { TransportError } from '@ds/transport';
+import { LeaderChannel } from '../core/leader-channel.ts';
 import { Membership } from '../core/membership.ts';
 import type { CoreParts } from '../core/open-core.ts';
 import { RELEASE, RELEASE_3_OR_EARLIER } from './release-gate.ts';
@@ -19,9 +19,6 @@ export interface MemberChangesOptions extends CoreParts {
   /** The members that the leader admits without a vote when they ask to join. */
   readonly nonVoters: readonly string[];
 }
-
-/** One attempt may include transferring the whole state to a new node. */
-const ATTEMPT_MS = 60_000;
 
 const ADMISSION_INTERVAL_MS = 200;
 
@@ -37,29 +34,23 @@ const PROBE_MS = 2_000;
 export class MemberChanges {
   readonly #node: RaftNode;
   readonly #machine: CoordinationMachine;
-  readonly #router: LeaderRouter;
   readonly #membership: Membership;
-  readonly #requests: Requests<MemberChange, number | null>;
+  readonly #channel: LeaderChannel<MemberChange, number | null>;
   #admission: Timer | undefined;
 
   constructor(options: MemberChangesOptions) {
-    const { node, transport, clock, random } = options;
-    this.#node = node;
+    this.#node = options.node;
     this.#machine = options.machine;
-    this.#router = new LeaderRouter({ node, clock, isRetryable: isTransient });
     this.#membership = new Membership(options);
-    this.#requests = new Requests<MemberChange, number | null>({
-      transport,
-      clock,
-      random,
+    this.#channel = new LeaderChannel<MemberChange, number | null>(options, {
       name: 'cluster-members',
       decodeRequest,
       decodeResponse: (plain) => (Number.isSafeInteger(plain) ? (plain as number) : null),
+      respond: (change, { signal }) =>
+        change.id === RELEASE_PROBE.id ? RELEASE : this.#changeAsLeader(change, signal),
+      isTransient,
     });
-    this.#requests.serve((_from, change, { signal }) =>
-      change.id === RELEASE_PROBE.id ? RELEASE : this.#changeAsLeader(change, signal),
-    );
-    this.#admit(options.nonVoters, clock);
+    this.#admit(options.nonVoters, options.clock);
   }
 
   async change(change: MemberChange, signal: AbortSignal): Promise<void> {
@@ -70,22 +61,21 @@ export class MemberChanges {
           return signal.aborted;
         },
         uncertain: false,
+        signal,
         resolve,
         reject,
       };
-      this.#router.route(
-        call,
-        () => this.#changeAsLeader(change, signal),
-        (leader) => this.#forward(leader, change, signal),
-      );
+      const local = (): Promise<null> => this.#changeAsLeader(change, signal);
+      this.#channel.route(call, local, change, () => null);
     });
     await orAborted(changed, signal);
   }
 
   /** Undefined if the member did not answer. */
   async releaseOf(member: string): Promise<number | undefined> {
+    const { requests } = this.#channel;
     try {
-      const release = await this.#requests.request(member, RELEASE_PROBE, { timeoutMs: PROBE_MS });
+      const release = await requests.request(member, RELEASE_PROBE, { timeoutMs: PROBE_MS });
       return release ?? undefined;
     } catch (error) {
       const { code, remoteCode } = Object(error);
@@ -95,8 +85,7 @@ export class MemberChanges {
   }
 
   close(): void {
-    this.#router.close();
-    this.#requests.close();
+    this.#channel.close();
     this.#membership.close();
     this.#admission?.cancel();
   }
@@ -113,26 +102,6 @@ export class MemberChanges {
     // After a failure the node is still waiting, and is tried again.
     if (id !== undefined) this.#node.changeMembers([{ type: 'learner', id }]).catch(() => {});
     this.#admission = clock.setTimer(ADMISSION_INTERVAL_MS, () => this.#admit(waiting, clock));
-  }
-
-  /**
-   * Ends the attempt when another leader is elected. A leader that stops or hangs while its
-   * transport stays connected would otherwise hold the call for `ATTEMPT_MS`.
-   */
-  async #forward(leader: string, change: MemberChange, caller: AbortSignal): Promise<null> {
-    const { term } = this.#node.status();
-    const deposed = new AbortController();
-    const unsubscribe = this.#node.onChange((status) => {
-      if (status.leader === undefined || status.term === term) return;
-      deposed.abort(new RaftError('RAFT_UNCERTAIN', `'${leader}' was deposed before it responded`));
-    });
-    const signal = eitherSignal(caller, deposed.signal);
-    try {
-      await this.#requests.request(leader, change, { timeoutMs: ATTEMPT_MS, signal });
-      return null;
-    } finally {
-      unsubscribe();
-    }
   }
 
   async #changeAsLeader(change: MemberChange, signal: AbortSignal): Promise<null> {
