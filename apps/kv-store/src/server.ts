@@ -41,7 +41,7 @@ async function main(): Promise<void> {
   const urls = [server.url, ...(server.binaryUrl === undefined ? [] : [server.binaryUrl])];
   const clients = `clients at ${urls.join(' and ')}`;
   console.log(`${id} is ready: ${clients}, ${server.peerAddress}data in ${data}`);
-  if (options.join && !server.isMember) {
+  if (options.join && server.node.raftStatus().members.length === 0) {
     console.log(`${id} has no data yet: run 'dskv add-node ${id}' to add it`);
   }
   if (supervised) readCommands(server);
@@ -72,8 +72,8 @@ function stop(server: RunningServer, exitCode: number): void {
 }
 
 function runCommand(server: RunningServer, command: unknown): void {
-  if (command === 'isolate') server.isolate();
-  else if (command === 'rejoin') server.rejoin();
+  if (command === 'isolate') server.transport.isolate();
+  else if (command === 'rejoin') server.transport.rejoin();
   else console.error(`unknown command: ${String(command)}`);
 }
 
@@ -90,8 +90,8 @@ function readCommands(server: RunningServer): void {
 /** Logs the reason and exits if the node has failed or was removed. */
 function watchFailure(server: RunningServer): void {
   systemClock.setTimer(FAILURE_CHECK_MS, () => {
-    const { failure, wasRemoved } = server;
-    if (wasRemoved) {
+    const { failure, membership } = server.node;
+    if (membership.wasRemoved) {
       console.log('This node was removed from its cluster and is shutting down');
       return stop(server, 0);
     }

@@ -9,7 +9,7 @@ import { decodeTextFile } from '@ds/internal';
 import type { Lock } from '@ds/storage';
 import { nodeFileSystem } from '@ds/storage/node';
 import { UsageError } from '../errors.ts';
-import { type HttpServer, openHttpServer } from '../http/listener.ts';
+import { openHttpServer } from '../http/listener.ts';
 import type { KvNode } from '../node/kv-node.ts';
 import { openKvNode } from '../node/open-kv-node.ts';
 import { initialMembersOf } from './bootstrap.ts';
@@ -19,7 +19,7 @@ import { watchFiles } from './file-watch.ts';
 import { IsolatingTransport } from './isolating-transport.ts';
 import { openNodeConnections, shownAddress } from './node-connections.ts';
 import { NodeLog } from './node-log.ts';
-import { type BinaryServer, openBinaryServer } from './open-binary-server.ts';
+import { openBinaryServer } from './open-binary-server.ts';
 import type { ServerOptions } from './server-options.ts';
 import { parseTokenFile } from './token-file.ts';
 
@@ -29,15 +29,9 @@ export interface RunningServer {
   readonly binaryUrl: string | undefined;
   /** The peer address as a phrase for the startup line; empty for a standalone node. */
   readonly peerAddress: string;
-  /** Whether this node knows a cluster membership. */
-  readonly isMember: boolean;
-  /** The reason if the node has failed. */
-  readonly failure: string | undefined;
-  /** Whether this node was removed from its cluster. */
-  readonly wasRemoved: boolean;
-  /** Drops all messages from and to other nodes. */
-  isolate(): void;
-  rejoin(): void;
+  readonly node: KvNode;
+  /** The transport between nodes, which can be cut off. */
+  readonly transport: IsolatingTransport;
   /** Drains in-flight requests, transfers leadership and releases all resources. */
   close(options?: { readonly transfer?: boolean }): Promise<void>;
 }
@@ -102,7 +96,24 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       }),
     });
     opened.push(urls.exchange({ http: http.url, binary: clients?.url }, connections.address));
-    return running(options, { unfollow, transport, node, clients, http, releaseAll });
+    let closing: Promise<void> | undefined;
+    const close = async (transfer: boolean): Promise<void> => {
+      // Stop accepting connections first; in-flight requests complete during the leadership transfer.
+      const httpClosed = http.close();
+      // The shutdown must not log lost connections.
+      unfollow();
+      await node.close({ transfer });
+      await httpClosed;
+      await releaseAll();
+    };
+    return {
+      url: http.url,
+      binaryUrl: clients?.url,
+      peerAddress: options.listen === undefined ? '' : `nodes at ${shownAddress(options.listen)}, `,
+      node,
+      transport,
+      close: ({ transfer = true } = {}) => (closing ??= close(transfer)),
+    };
   } catch (error) {
     await releaseAll();
     throw error;
@@ -115,50 +126,6 @@ function checkListener({ id, data, listen }: ServerOptions, members: readonly st
   if (listen !== undefined || others.length === 0) return;
   const text = `${data} belongs to a cluster with ${others.join(', ')}`;
   throw new UsageError(`${text}: start '${id}' with --listen and --key-file`);
-}
-
-interface Parts {
-  /** Stops logging cluster events, so that shutdown does not log lost connections. */
-  readonly unfollow: () => void;
-  readonly transport: IsolatingTransport;
-  readonly node: KvNode;
-  readonly clients: BinaryServer | undefined;
-  readonly http: HttpServer;
-  /** Closes the remaining resources and releases the lock. */
-  readonly releaseAll: () => Promise<void>;
-}
-
-function running({ listen }: ServerOptions, parts: Parts): RunningServer {
-  const { unfollow, transport, node, clients, http, releaseAll } = parts;
-  let closing: Promise<void> | undefined;
-  const close = async (transfer: boolean): Promise<void> => {
-    // Stop accepting connections first; in-flight requests complete during the leadership transfer.
-    const httpClosed = http.close();
-    unfollow();
-    await node.close({ transfer });
-    await httpClosed;
-    await releaseAll();
-  };
-  return {
-    url: http.url,
-    binaryUrl: clients?.url,
-    peerAddress: listen === undefined ? '' : `nodes at ${shownAddress(listen)}, `,
-    get isMember() {
-      return node.raftStatus().members.length > 0;
-    },
-    get wasRemoved() {
-      return node.membership.wasRemoved;
-    },
-    get failure() {
-      return node.failure;
-    },
-    isolate: () => transport.isolate(),
-    rejoin: () => transport.rejoin(),
-    close: ({ transfer = true } = {}) => {
-      closing ??= close(transfer);
-      return closing;
-    },
-  };
 }
 
 function problemOf(node: KvNode): string[] {
