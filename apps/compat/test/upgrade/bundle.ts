@@ -11,17 +11,21 @@ export function hasRelease(version: string): boolean {
   return spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: ROOT }).status === 0;
 }
 
-/** Extracts the packages of a release. They use this checkout's third-party dependencies. */
-export function extractRelease(version: string, checkout: string): void {
+/** Extracts the packages and `apps` of a release. They use this checkout's third-party dependencies. */
+export function extractRelease(version: string, checkout: string, apps: string[] = []): void {
   mkdirSync(checkout);
   const archive = join(checkout, 'sources.tar');
-  const paths = [':(glob)packages/*/src/**', ':(glob)packages/*/package.json'];
+  const appFolders = apps.map((name) => `apps/${name}`);
+  const paths = ['packages/*', ...appFolders].flatMap((folder) => [
+    `:(glob)${folder}/src/**`,
+    `:(glob)${folder}/package.json`,
+  ]);
   execFileSync('git', ['archive', '-o', archive, commitOf(version), ...paths], { cwd: ROOT });
   execFileSync('tar', ['-xf', archive], { cwd: checkout });
-  for (const name of readdirSync(join(checkout, 'packages'))) {
-    const installed = join(ROOT, 'packages', name, 'node_modules');
-    const link = join(checkout, 'packages', name, 'node_modules');
-    if (existsSync(installed)) symlinkSync(installed, link);
+  const packageFolders = readdirSync(join(checkout, 'packages')).map((name) => `packages/${name}`);
+  for (const folder of [...packageFolders, ...appFolders]) {
+    const installed = join(ROOT, folder, 'node_modules');
+    if (existsSync(installed)) symlinkSync(installed, join(checkout, folder, 'node_modules'));
   }
 }
 
