@@ -18,7 +18,8 @@ import { layout, type Page } from '../src/layout.ts';
 import { brokenLinks } from '../src/link-check.ts';
 import { Links, pageUrl, sourceUrl } from '../src/links.ts';
 import { REFERENCE_URL, type Section, sectionsOf } from '../src/navigation.ts';
-import { type Module, referenceIndex, referencePage } from '../src/reference.ts';
+import { type Module, referenceIndex, referencePages } from '../src/reference.ts';
+import { partsOf } from '../src/reference-parts.ts';
 import {
   type EntryPoint,
   entriesOf,
@@ -33,6 +34,7 @@ interface Template {
   readonly format: 'md' | 'html';
   readonly file: string;
   readonly url: string;
+  readonly listedUrl?: string;
   readonly title: string;
   readonly text: string;
 }
@@ -55,14 +57,30 @@ export async function build(
   const modules = await cachedModules(entries);
 
   progress('writing the pages');
+  // Links must know the page of every export before the first one is resolved.
+  const parts = entries.map(({ url }, index) => partsOf(url, modules[index]!));
+  for (const [index, { url }] of entries.entries()) {
+    for (const part of parts[index]!) {
+      for (const { name } of part.exports) links.move(url, name, part.url);
+    }
+  }
+  const render = markdown.render.bind(markdown);
   const manual = markdownFiles(ROOT).map((file) => markdownPage(file, pageUrl(file), read(file)));
   const templates: Template[] = [
     ...manual,
     markdownPage('README.md', REFERENCE_URL, referenceIndex(entries)),
-    ...entries.map((entry, index): Template => {
-      const text = referencePage(entry, modules[index]!, markdown.render.bind(markdown), links);
-      return { format: 'html', file: entry.file, url: entry.url, title: entry.specifier, text };
-    }),
+    ...entries.flatMap((entry, index) =>
+      referencePages(entry, modules[index]!, parts[index]!, render, links).map(
+        ({ url, title, html }): Template => ({
+          format: 'html',
+          file: entry.file,
+          url,
+          listedUrl: entry.url,
+          title,
+          text: html,
+        }),
+      ),
+    ),
   ];
   // Parsing a page resolves its links.
   for (const page of manual) markdown.parse(page.text, page);

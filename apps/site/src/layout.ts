@@ -5,15 +5,17 @@ import type { Group, Item, Section } from './navigation.ts';
 
 export interface Page {
   readonly url: string;
+  /** The sidebar's entry for this page. @default url */
+  readonly listedUrl?: string;
   readonly title: string;
   /** The page's own HTML. */
   readonly content: string;
 }
 
 export function layout(page: Page, sections: readonly Section[]): string {
-  const { url, content } = page;
+  const { url, listedUrl = url, content } = page;
   const to = (target: string): string => escapeHtml(hrefTo(url, target));
-  const holds = ({ items }: Group): boolean => items.some((item) => item.url === url);
+  const holds = ({ items }: Group): boolean => items.some((item) => item.url === listedUrl);
   // A reference page is also listed under its package, which comes first.
   const section = sections.findLast(({ groups }) => groups.some(holds));
   const group = section?.groups.find(holds);
@@ -27,14 +29,17 @@ export function layout(page: Page, sections: readonly Section[]): string {
     .map((each) => link(each, each === section && 'true'))
     .join('');
   const sidebar = (section?.groups ?? []).map((each) => {
-    const items = each.items.map((item) => `<li>${link(item, item.url === url && 'page')}</li>`);
+    const items = each.items.map(
+      (item) =>
+        `<li>${link(item, item.url === listedUrl && (url === listedUrl ? 'page' : 'true'))}</li>`,
+    );
     const isOpen = each === group || section === sections[0];
     return `<details${isOpen ? ' open' : ''}><summary>${escapeHtml(each.title)}</summary><ul>${items.join('')}</ul></details>`;
   });
   const position = group?.items.findIndex((item) => item.url === url) ?? 0;
   const neighbour = (offset: number, rel: string, label: string): string => {
     const item = group?.items[position + offset];
-    if (!item) return '';
+    if (!item || url !== listedUrl) return '';
     return `<a rel="${rel}" href="${to(item.url)}"><small>${label}</small>${escapeHtml(item.title)}</a>`;
   };
 
@@ -59,7 +64,7 @@ ${section ? '<button type="button" class="open-menu" aria-expanded="false" aria-
 <div class="columns">
 ${section ? `<nav id="site-menu" aria-label="${section.title}">${sidebar.join('')}</nav>` : ''}
 <main id="main-content" tabindex="-1">
-<article${section ? ' data-pagefind-body' : ''}>${content}</article>
+<article${section ? ` data-pagefind-body data-pagefind-filter="kind:${kindOf(url, section)}"` : ''}>${content}</article>
 <nav class="pager" aria-label="Previous and next page">${neighbour(-1, 'prev', 'Previous')}${neighbour(1, 'next', 'Next')}</nav>
 </main>
 ${outline(content)}
@@ -72,6 +77,13 @@ ${outline(content)}
 </body>
 </html>
 `;
+}
+
+/** Search ranks a page by its kind; see theme/ranking.js. */
+function kindOf(url: string, section: Section): string {
+  if (url.endsWith('/CHANGELOG.html')) return 'changelog';
+  if (section.title === 'Contributors') return 'internals';
+  return section.title === 'Reference' ? 'reference' : 'guide';
 }
 
 function outline(content: string): string {

@@ -36,6 +36,8 @@ export class Links {
   readonly images: Set<string> = new Set();
   readonly #root: string;
   readonly #references: Map<string, string>;
+  /** The pages of the exports that are not on their entry point's page, by `url#name`. */
+  readonly #moved = new Map<string, string>();
 
   constructor(root: string, entries: readonly Pick<EntryPoint, 'file' | 'url'>[]) {
     this.#root = root;
@@ -48,9 +50,22 @@ export class Links {
    */
   resolve(file: string, href: string): string {
     const [, path = '', fragment = ''] = href.match(/^([^#]*)(.*)$/s) ?? [];
-    if (path.startsWith('/')) return path.replace(/\/$/, '/index.html').slice(1) + fragment;
+    if (path.startsWith('/'))
+      return this.locate(path.replace(/\/$/, '/index.html').slice(1) + fragment);
     const target = path === '' ? file : posix.join(posix.dirname(file), decodeURIComponent(path));
-    return this.#urlOf(target.replace(/\/$/, '')) + fragment;
+    return this.locate(this.#urlOf(target.replace(/\/$/, '')) + fragment);
+  }
+
+  /** Sends the links to an export of the entry point at `url`, and to its members, to `page`. */
+  move(url: string, name: string, page: string): void {
+    this.#moved.set(`${url}#${name}`, page);
+  }
+
+  /** Follows a {@link move}. Any other URL is returned as it is. */
+  locate(url: string): string {
+    const [path, fragment = ''] = url.split('#');
+    const page = this.#moved.get(`${path}#${fragment.split('.')[0]}`);
+    return page === undefined ? url : `${page}#${fragment}`;
   }
 
   /** The URL of a line of a source file, also if that file is an entry point. */

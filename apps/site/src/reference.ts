@@ -1,6 +1,7 @@
-/** Renders the API reference: one page for each entry point, and their index. */
+/** Renders the API reference: the pages of each entry point, and their index. */
 import { escapeHtml, hrefTo } from './html.ts';
 import { type Links, pageUrl } from './links.ts';
+import type { Part } from './reference-parts.ts';
 import type { EntryPoint } from './repository.ts';
 
 export const KINDS = ['Functions', 'Classes', 'Constants', 'Interfaces', 'Types'] as const;
@@ -31,62 +32,156 @@ export interface Module {
 /** Renders Markdown that was written in `file` for the page at `url`. */
 export type Render = (markdown: string, place: { file: string; url: string }) => string;
 
-export function referencePage(
+/** A page of the reference. */
+export interface ReferencePage {
+  readonly url: string;
+  readonly title: string;
+  readonly html: string;
+}
+
+/** An export with more members lists them below its signature. */
+const MAX_UNLISTED_MEMBERS = 10;
+
+/** The page of the entry point, and then one for each of its `parts`. */
+export function referencePages(
   entry: EntryPoint,
   module: Module,
+  parts: readonly Part[],
   render: Render,
   links: Links,
-): string {
-  const { url } = entry;
-  const link = (target: string, text: string): string =>
-    `<a href="${escapeHtml(hrefTo(url, target))}">${escapeHtml(text)}</a>`;
+): ReferencePage[] {
+  const { url, specifier } = entry;
+  const writer = new PageWriter(url, render, links);
+  const guide = writer.link(pageUrl(`${entry.folder}/README.md`), 'the package’s guide');
+  const html = `<h1>${escapeHtml(specifier)}</h1>
+${render(module.markdown, { file: entry.file, url })}
+<p data-pagefind-ignore>For installation, guarantees and limits, see ${guide}.</p>
+${parts.length > 0 ? writer.overview(module.exports) : writer.allExports(module.exports)}`;
+  const partPages = parts.map((part) => ({
+    url: part.url,
+    title: part.exports[0]!.name,
+    html: new PageWriter(part.url, render, links).part(entry, part),
+  }));
+  return [{ url, title: specifier, html }, ...partPages];
+}
 
-  const signatures = ({ name, signatures, types, file }: Declaration): string =>
-    signatures
-      .join('\n')
-      .split(/('[^'\n]*'|[\w$]+)/)
-      .map((word) => {
-        if (word === name) return `<b>${escapeHtml(word)}</b>`;
-        if (Object.hasOwn(types, word)) return link(links.resolve(file, types[word]!), word);
-        return escapeHtml(word);
-      })
-      .join('');
+function byKind(all: readonly Export[]): { kind: string; heading: string; exports: Export[] }[] {
+  return [...KINDS, 'Deprecated']
+    .map((kind) => ({
+      kind,
+      heading: `<h2 id="all-${kind.toLowerCase()}">${kind}</h2>`,
+      exports: all.filter((each) => each.kind === kind),
+    }))
+    .filter(({ exports }) => exports.length > 0);
+}
 
-  // Variants of a union, and static and instance members, can share a name. The first gets the id.
-  const ids = new Set<string>();
-  const idOf = (path: string): string => {
-    if (ids.has(path)) return '';
-    ids.add(path);
-    return ` id="${escapeHtml(path)}"`;
-  };
-  const body = ({ markdown, file, members }: Declaration, path: string): string => {
+/** Writes the HTML of one page. */
+class PageWriter {
+  readonly #url: string;
+  readonly #render: Render;
+  readonly #links: Links;
+  readonly #ids = new Set<string>();
+
+  constructor(url: string, render: Render, links: Links) {
+    this.#url = url;
+    this.#render = render;
+    this.#links = links;
+  }
+
+  link(target: string, text: string): string {
+    return `<a href="${escapeHtml(hrefTo(this.#url, target))}">${escapeHtml(text)}</a>`;
+  }
+
+  allExports(all: readonly Export[]): string {
+    const groups = byKind(all);
+    const contents = groups.map(({ kind, exports }) => {
+      const names = exports.map(({ name }) => this.link(`${this.#url}#${name}`, name));
+      return `<p><b>${kind}</b> ${names.join(' ')}</p>`;
+    });
+    const sections = groups.flatMap(({ heading, exports }) => [
+      heading,
+      ...exports.map((each) => this.#section(each, 'h3')),
+    ]);
+    return `<nav class="contents" aria-label="Exports">${contents.join('\n')}</nav>\n${sections.join('\n')}`;
+  }
+
+  /** Links to every export. Those that a program calls come with their first sentence. */
+  overview(all: readonly Export[]): string {
+    const linkTo = ({ name }: Export): string =>
+      this.link(this.#links.locate(`${this.#url}#${name}`), name);
+    const groups = byKind(all).map(({ kind, heading, exports }) => {
+      if (kind !== 'Functions' && kind !== 'Classes') {
+        return `${heading}\n<p class="contents names">${exports.map(linkTo).join(' ')}</p>`;
+      }
+      const rows = exports.map((each) => {
+        const summary = this.#comment(firstSentence(each.markdown), each.file);
+        return `<dt><code>${linkTo(each)}</code></dt><dd>${summary}</dd>`;
+      });
+      return `${heading}\n<dl>${rows.join('\n')}</dl>`;
+    });
+    return `<div data-pagefind-ignore>${groups.join('\n')}</div>`;
+  }
+
+  part({ url, specifier }: EntryPoint, { exports }: Part): string {
+    const sections = exports.map((each, index) => this.#section(each, index === 0 ? 'h1' : 'h2'));
+    return `<p class="origin" data-pagefind-ignore>Exported by ${this.link(url, specifier)}</p>\n${sections.join('\n')}`;
+  }
+
+  #section(each: Export, heading: 'h1' | 'h2' | 'h3'): string {
+    const { name, file, line } = each;
+    const members = [...new Set(each.members.map((member) => member.name))];
+    const memberLinks = members.map((member) =>
+      this.link(`${this.#url}#${name}.${member}`, member),
+    );
+    const contents =
+      members.length > MAX_UNLISTED_MEMBERS
+        ? `<nav class="contents" aria-label="Members of ${escapeHtml(name)}"><p>${memberLinks.join(' ')}</p></nav>`
+        : '';
+    return `<section class="export">
+<${heading}${this.#idOf(name)}><a href="#${escapeHtml(name)}">${escapeHtml(name)}</a></${heading}>
+<span class="source" data-pagefind-ignore>${this.link(this.#links.lineOf(file, line), 'Source')}</span>
+<pre class="signature"><code>${this.#signatures(each)}</code></pre>
+${this.#comment(each.markdown, file)}${contents}${this.#members(each, name)}</section>`;
+  }
+
+  #members({ members }: Declaration, path: string): string {
     // Variants of a union repeat the members that they share.
     const distinct = new Map(members.map((each) => [each.signatures + each.markdown, each]));
     const rows = Array.from(distinct.values(), (member) => {
       const memberPath = `${path}.${member.name}`;
-      return `<dt${idOf(memberPath)}><code>${signatures(member)}</code></dt>\n<dd>${body(member, memberPath)}</dd>`;
+      const term = `<dt${this.#idOf(memberPath)}><code>${this.#signatures(member)}</code></dt>`;
+      return `${term}\n<dd>${this.#comment(member.markdown, member.file)}${this.#members(member, memberPath)}</dd>`;
     });
-    const comment = render(linkManualPages(markdown, file), { file, url });
-    return comment + (rows.length > 0 ? `<dl>${rows.join('\n')}</dl>` : '');
-  };
-  const section = (each: Export): string => `<section class="export">
-<h3${idOf(each.name)}><a href="#${escapeHtml(each.name)}">${escapeHtml(each.name)}</a></h3>
-<span class="source" data-pagefind-ignore>${link(links.lineOf(each.file, each.line), 'Source')}</span>
-<pre class="signature"><code>${signatures(each)}</code></pre>
-${body(each, each.name)}</section>`;
+    return rows.length > 0 ? `<dl>${rows.join('\n')}</dl>` : '';
+  }
 
-  const groups = [...KINDS, 'Deprecated']
-    .map((kind) => ({ kind, exports: module.exports.filter((each) => each.kind === kind) }))
-    .filter(({ exports }) => exports.length > 0);
-  const contents = groups.map(({ kind, exports }) => {
-    const names = exports.map(({ name }) => link(`${url}#${name}`, name));
-    return `<p><b>${kind}</b> ${names.join(' ')}</p>`;
-  });
-  return `<h1>${escapeHtml(entry.specifier)}</h1>
-${render(module.markdown, { file: entry.file, url })}
-<p data-pagefind-ignore>For installation, guarantees and limits, see ${link(pageUrl(`${entry.folder}/README.md`), 'the package’s guide')}.</p>
-<nav class="contents" aria-label="Exports">${contents.join('\n')}</nav>
-${groups.map(({ kind, exports }) => `<h2 id="all-${kind.toLowerCase()}">${kind}</h2>\n${exports.map(section).join('\n')}`).join('\n')}`;
+  #signatures({ name, signatures, types, file }: Declaration): string {
+    return signatures
+      .join('\n')
+      .split(/('[^'\n]*'|[\w$]+)/)
+      .map((word) => {
+        if (word === name) return `<b>${escapeHtml(word)}</b>`;
+        if (!Object.hasOwn(types, word)) return escapeHtml(word);
+        return this.link(this.#links.resolve(file, types[word]!), word);
+      })
+      .join('');
+  }
+
+  #comment(markdown: string, file: string): string {
+    return this.#render(linkManualPages(markdown, file), { file, url: this.#url });
+  }
+
+  /** Variants of a union, and static and instance members, can share a name. The first gets the id. */
+  #idOf(path: string): string {
+    if (this.#ids.has(path)) return '';
+    this.#ids.add(path);
+    return ` id="${escapeHtml(path)}"`;
+  }
+}
+
+/** A full stop inside code, or in "e.g.", is not followed by a space and a capital or code. */
+function firstSentence(markdown: string): string {
+  return markdown.split(/\n\n|(?<=\.)\s+(?=[A-Z`[])/, 1)[0]!;
 }
 
 /** Turns a bare `docs/errors.md` in a comment of `file` into a link to that page of its package. */

@@ -1,4 +1,5 @@
 // Search, the menu on narrow screens, and copy buttons.
+import { find } from './ranking.js';
 
 const RESULTS = 10;
 
@@ -11,18 +12,6 @@ function element(name, properties, ...children) {
   const created = Object.assign(document.createElement(name), properties);
   created.append(...children);
   return created;
-}
-
-/** Pages that have the words as a phrase come first. */
-async function find(query) {
-  const pagefind = await import('../pagefind/pagefind.js');
-  const isPhrase = /\s/.test(query) && !query.includes('"');
-  const queries = isPhrase ? [`"${query}"`, query] : [query];
-  const searches = await Promise.all(queries.map((each) => pagefind.search(each)));
-  const ranks = new Map(searches.at(-1).results.map(({ id }, rank) => [id, rank]));
-  const byRank = (a, b) => (ranks.get(a.id) ?? ranks.size) - (ranks.get(b.id) ?? ranks.size);
-  const results = searches.flatMap((search) => search.results.toSorted(byRank));
-  return results.filter(({ id }, index) => results.findIndex((each) => each.id === id) === index);
 }
 
 /** Links to the section that is named after the query, or else the one with the most matches. */
@@ -42,7 +31,8 @@ async function search() {
   let items = [];
   let message = '';
   try {
-    const results = query === '' ? [] : await find(query);
+    const pagefind = await import('../pagefind/pagefind.js');
+    const results = query === '' ? [] : await find(pagefind, query);
     const pages = await Promise.all(results.slice(0, RESULTS).map((result) => result.data()));
     items = pages.map((page) => resultItem(page, query));
     const count = results.length === 1 ? '1 page' : `${results.length || 'No'} pages`;

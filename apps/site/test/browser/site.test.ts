@@ -28,11 +28,11 @@ it('the generator type-checks, now that its dependencies are installed', () => {
 });
 
 it.each([
-  ['ratelimit/http', '(request: Request, ...rest: Rest) =>'],
-  ['ratelimit/http', '| ((request: Request) => Limit | PromiseLike<Limit>)'],
-  ['index/index', 'map?: (entry: Entry<V, K>) => Value | undefined'],
-  ['gateway/index', 'Throws: TypeError | RangeError naming the invalid field'],
-  ['crdt/index', '{ increment('],
+  ['ratelimit/http/rateLimitFetch', '(request: Request, ...rest: Rest) =>'],
+  ['ratelimit/http/RequestLimit', '| ((request: Request) => Limit | PromiseLike<Limit>)'],
+  ['index/index/followStore', 'map?: (entry: Entry<V, K>) => Value | undefined'],
+  ['gateway/index/openGateway', 'Throws: TypeError | RangeError naming the invalid field'],
+  ['crdt/index/gCounter', '{ increment('],
 ])('the reference of %s prints %s', (page, signature) => {
   const html = readFileSync(join(ROOT, `apps/site/dist/api/${page}.html`), 'utf8');
   expect(html.replace(/<[^>]*>/g, '')).toContain(escapeHtml(signature));
@@ -96,6 +96,17 @@ describe.skipIf(!existsSync(CHROMIUM))('in Chromium', () => {
     expect(await page.locator('article').textContent()).toMatch(text);
   });
 
+  it('search puts the guide to the Express middleware first, and changelogs last', async () => {
+    const page = await open('');
+    await search(page, 'express');
+    const links = page.locator('dialog ol a');
+    const hrefs = await links.evaluateAll((all: HTMLAnchorElement[]) =>
+      all.map(({ href }) => href),
+    );
+    expect(hrefs[0]).toBe(`${site.url}packages/ratelimit/docs/middleware.html#express`);
+    expect(hrefs.filter((href) => href.includes('CHANGELOG'))).toEqual([]);
+  });
+
   it('search shows code as text, and Escape closes it', async () => {
     const page = await open('');
     await search(page, 'Promise<void>');
@@ -113,7 +124,13 @@ describe.skipIf(!existsSync(CHROMIUM))('in Chromium', () => {
 
   it('pages fit a phone, where the menu opens by keyboard', async () => {
     const page = await open('', PHONE);
-    const paths = ['', 'overview.html', 'api/cluster/index.html', 'docs/concepts/caching.html'];
+    const paths = [
+      '',
+      'overview.html',
+      'api/cluster/index.html',
+      'api/cluster/index/openCluster.html',
+      'docs/concepts/caching.html',
+    ];
     for (const path of paths) {
       await page.goto(site.url + path);
       expect(await page.evaluate(() => document.documentElement.scrollWidth), path).toBe(PHONE);
@@ -141,10 +158,16 @@ describe.skipIf(!existsSync(CHROMIUM))('in Chromium', () => {
 
   it('the reference has signatures, options and examples, and no private export', async () => {
     const page = await open('api/kv/index.html');
+    await page
+      .locator('article')
+      .getByRole('link', { name: 'openKv', exact: true })
+      .first()
+      .click();
     const text = await page.locator('section:has(#openKv)').textContent();
     expect(text).toMatch(/function openKv\(.*Promise<.*Example/s);
-    expect(await page.locator('[id="Kv.put"] + dd').textContent()).not.toBe('');
     expect(await page.locator('article').textContent()).toContain('Default:');
+    await page.goto(`${site.url}api/kv/index/Kv.html`);
+    expect(await page.locator('[id="Kv.put"] + dd').textContent()).not.toBe('');
     await page.goto(`${site.url}api/kv/intents.html`);
     expect(await page.locator('h1').textContent()).toBe('@ds/kv/intents');
     expect(await page.locator('#recordKey').count()).toBe(0);

@@ -7,7 +7,8 @@ import { layout } from '../../src/layout.ts';
 import { brokenLinks } from '../../src/link-check.ts';
 import { Links } from '../../src/links.ts';
 import { sectionsOf } from '../../src/navigation.ts';
-import { linkManualPages } from '../../src/reference.ts';
+import { type Export, linkManualPages } from '../../src/reference.ts';
+import { MAX_PAGE_LINES, partsOf } from '../../src/reference-parts.ts';
 import { serve } from '../../src/serve.ts';
 
 function folderWith(files: Record<string, string>): string {
@@ -85,6 +86,45 @@ it('a doc comment links to the page of its package that it names', () => {
   expect(linked('Bytes (docs/avro.md)')).toBe('Bytes ([docs/avro.md](../../docs/avro.md))');
   const unchanged = '[a](../../docs/avro.md), [b](docs/avro.md) and `cat docs/avro.md`';
   expect(linked(unchanged)).toBe(unchanged);
+});
+
+describe('the reference of an entry point', () => {
+  const declare = (name: string, kind: Export['kind'], named: string[] = []): Export => ({
+    name,
+    kind,
+    file: 'saga/src/index.ts',
+    line: 1,
+    signatures: [name],
+    markdown: 'A line.\n'.repeat(MAX_PAGE_LINES / 4),
+    types: Object.fromEntries(named.map((each) => [each, `#${each}`])),
+    members: [],
+  });
+  const exports = [
+    declare('open', 'Functions', ['Options', 'Saga']),
+    declare('saga', 'Functions', ['Saga']),
+    declare('Options', 'Interfaces'),
+    declare('Saga', 'Interfaces'),
+  ];
+
+  it('is one page if it is short', () => {
+    expect(partsOf('api/saga.html', { markdown: '', exports: exports.slice(0, 2) })).toEqual([]);
+  });
+
+  it('is otherwise split, with each type beside its only user, in files that differ beyond case', () => {
+    const parts = partsOf('api/saga.html', { markdown: '', exports });
+    expect(parts.map(({ url, exports }) => [url, ...exports.map(({ name }) => name)])).toEqual([
+      ['api/saga/open.html', 'open', 'Options'],
+      ['api/saga/saga.html', 'saga'],
+      ['api/saga/Saga_.html', 'Saga'],
+    ]);
+  });
+
+  it('keeps the links to an export that has its own page', () => {
+    const links = new Links(folderWith({}), []);
+    links.move('api/kv.html', 'Kv', 'api/kv/Kv.html');
+    expect(links.locate('api/kv.html#Kv.put')).toBe('api/kv/Kv.html#Kv.put');
+    expect(links.locate('api/kv.html#KvError')).toBe('api/kv.html#KvError');
+  });
 });
 
 it('a title stays text', () => {

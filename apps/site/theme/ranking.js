@@ -1,0 +1,23 @@
+// The order of search results.
+
+/** Multiplies Pagefind's score, which favours short pages such as those of the reference. */
+const WEIGHTS = { guide: 1, reference: 0.6, internals: 0.6, changelog: 1 };
+
+/**
+ * Returns Pagefind's results, best first. Changelogs follow all other pages. Within each of the two,
+ * the pages that have the words as a phrase come first.
+ */
+export async function find(pagefind, query) {
+  const isPhrase = /\s/.test(query) && !query.includes('"');
+  const phrases = isPhrase ? (await pagefind.search(`"${query}"`)).results : [];
+  const withPhrase = new Set(phrases.map(({ id }) => id));
+  const ranked = [];
+  for (const [kind, weight] of Object.entries(WEIGHTS)) {
+    const { results } = await pagefind.search(query, { filters: { kind } });
+    for (const result of results) {
+      const tier = (kind === 'changelog' ? 2 : 0) + (withPhrase.has(result.id) ? 0 : 1);
+      ranked.push({ result, tier, score: result.score * weight });
+    }
+  }
+  return ranked.sort((a, b) => a.tier - b.tier || b.score - a.score).map(({ result }) => result);
+}
