@@ -13,6 +13,17 @@ export type ScenarioId =
   | 'vector-clocks'
   | 'planted-bug';
 
+/** The ways in which a disk can misbehave. */
+export type DiskFault = 'slow' | 'full' | 'failing';
+
+/** The requests that a visitor can send. */
+export interface ClientInfo {
+  /** The nodes that take them. */
+  readonly nodes: readonly string[];
+  /** The text of each one's button, by its name in a link. */
+  readonly buttons: Readonly<Record<string, string>>;
+}
+
 export interface ScenarioInfo {
   readonly title: string;
   readonly question: string;
@@ -23,6 +34,9 @@ export interface ScenarioInfo {
   readonly challenge: string;
   readonly packages: readonly string[];
   readonly nodes: readonly string[];
+  /** The disk faults that the scenario's nodes handle. */
+  readonly diskFaults: readonly DiskFault[];
+  readonly client?: ClientInfo;
   /** The range of one-way network latency. */
   readonly latencyMs: readonly [min: number, max: number];
   /** Where playback begins, after the nodes have started. */
@@ -32,7 +46,9 @@ export interface ScenarioInfo {
 }
 
 const RAFT_LEGEND =
-  'Boxes are log entries, coloured by term and filled once committed. Terms may skip numbers.';
+  'Boxes are log entries, coloured by term and filled once committed. The bar is the election timer.';
+const READ_WRITE = { write: 'Write', read: 'Read' };
+const EVERY_DISK_FAULT: readonly DiskFault[] = ['slow', 'full', 'failing'];
 
 export const CATALOG: Readonly<Record<ScenarioId, ScenarioInfo>> = {
   raft: {
@@ -41,9 +57,12 @@ export const CATALOG: Readonly<Record<ScenarioId, ScenarioInfo>> = {
     summary:
       'The servers elect a leader, which copies each write into their logs. A write is committed once a majority has it, so any two servers can fail.',
     legend: RAFT_LEGEND,
-    challenge: 'Crash three servers. Writes stop, but no committed write is lost.',
+    challenge:
+      "Fill the leader's disk, or crash three servers and write. No committed write is lost.",
     packages: ['raft'],
     nodes: ['a', 'b', 'c', 'd', 'e'],
+    diskFaults: EVERY_DISK_FAULT,
+    client: { nodes: ['a', 'b', 'c', 'd', 'e'], buttons: READ_WRITE },
     latencyMs: [40, 70],
     startMs: 700,
     repairMs: 12_000,
@@ -58,6 +77,8 @@ export const CATALOG: Readonly<Record<ScenarioId, ScenarioInfo>> = {
       'Crash a proposer between its prepare and its accept. The next one is free to choose.',
     packages: ['paxos'],
     nodes: ['a', 'b', 'c', 'd', 'e'],
+    diskFaults: ['slow'],
+    client: { nodes: ['a', 'b', 'c', 'd', 'e'], buttons: { propose: 'Propose' } },
     latencyMs: [55, 80],
     startMs: 650,
     repairMs: 9_000,
@@ -71,6 +92,8 @@ export const CATALOG: Readonly<Record<ScenarioId, ScenarioInfo>> = {
     challenge: 'Crash the monitor and then the leader. Nothing promotes a follower.',
     packages: ['replication'],
     nodes: ['monitor', 'a', 'b', 'c'],
+    diskFaults: EVERY_DISK_FAULT,
+    client: { nodes: ['a', 'b', 'c'], buttons: READ_WRITE },
     latencyMs: [30, 50],
     startMs: 850,
     repairMs: 10_000,
@@ -84,6 +107,8 @@ export const CATALOG: Readonly<Record<ScenarioId, ScenarioInfo>> = {
     challenge: 'Crash any one replica: there is no failover pause. Then crash a second.',
     packages: ['replication'],
     nodes: ['a', 'b', 'c'],
+    diskFaults: EVERY_DISK_FAULT,
+    client: { nodes: ['a', 'b', 'c'], buttons: READ_WRITE },
     latencyMs: [40, 70],
     startMs: 950,
     repairMs: 11_000,
@@ -97,6 +122,7 @@ export const CATALOG: Readonly<Record<ScenarioId, ScenarioInfo>> = {
     challenge: 'Cut a node off, and reconnect it as soon as it is suspected. It refutes the rumor.',
     packages: ['gossip'],
     nodes: ['a', 'b', 'c', 'd', 'e'],
+    diskFaults: [],
     latencyMs: [40, 60],
     startMs: 600,
     repairMs: 12_000,
@@ -110,6 +136,8 @@ export const CATALOG: Readonly<Record<ScenarioId, ScenarioInfo>> = {
     challenge: 'Crash the mover while keys are frozen. Another router finishes the move.',
     packages: ['shard', 'kv'],
     nodes: ['map', 'mover', 's2', 's1', 'app'],
+    diskFaults: ['slow'],
+    client: { nodes: ['app'], buttons: READ_WRITE },
     latencyMs: [20, 30],
     startMs: 1_900,
     repairMs: 7_000,
@@ -123,6 +151,8 @@ export const CATALOG: Readonly<Record<ScenarioId, ScenarioInfo>> = {
     challenge: 'Step to a "commit" message, and crash the teller just before or just after it.',
     packages: ['txn', 'shard'],
     nodes: ['teller', 's2', 'auditor', 's1'],
+    diskFaults: ['slow'],
+    client: { nodes: ['auditor'], buttons: { audit: 'Audit' } },
     latencyMs: [20, 30],
     startMs: 1_800,
     repairMs: 8_000,
@@ -136,6 +166,8 @@ export const CATALOG: Readonly<Record<ScenarioId, ScenarioInfo>> = {
     challenge: 'Cut the link to payment while a charge is answered. The retry charges only once.',
     packages: ['saga'],
     nodes: ['shop', 'shipping', 'payment', 'stock'],
+    diskFaults: ['slow'],
+    client: { nodes: ['shop'], buttons: { order: 'Order' } },
     latencyMs: [70, 100],
     startMs: 250,
     repairMs: 10_000,
@@ -149,6 +181,8 @@ export const CATALOG: Readonly<Record<ScenarioId, ScenarioInfo>> = {
     challenge: 'Cut only the link between alice and bob. Their edits travel through carol.',
     packages: ['crdt'],
     nodes: ['alice', 'bob', 'carol'],
+    diskFaults: ['slow'],
+    client: { nodes: ['alice', 'bob', 'carol'], buttons: { add: 'Add word' } },
     latencyMs: [90, 150],
     startMs: 250,
     repairMs: 8_000,
@@ -162,6 +196,8 @@ export const CATALOG: Readonly<Record<ScenarioId, ScenarioInfo>> = {
     challenge: 'Set any clock ahead. Messages seem to arrive before they were sent.',
     packages: ['clock'],
     nodes: ['a', 'b', 'c'],
+    diskFaults: ['slow'],
+    client: { nodes: ['a', 'b', 'c'], buttons: { send: 'Send' } },
     latencyMs: [150, 350],
     startMs: 150,
     repairMs: 8_000,
@@ -175,6 +211,8 @@ export const CATALOG: Readonly<Record<ScenarioId, ScenarioInfo>> = {
     challenge: 'Remove a fault, or switch the bug off. The violation disappears.',
     packages: ['sim', 'raft'],
     nodes: ['a', 'b', 'c'],
+    diskFaults: EVERY_DISK_FAULT,
+    client: { nodes: ['a', 'b', 'c'], buttons: READ_WRITE },
     latencyMs: [40, 40],
     startMs: 700,
     repairMs: 7_000,

@@ -1,4 +1,5 @@
 /** Names for the frames that several protocols share. Only the display depends on them. */
+import { fieldsOf } from './contents.ts';
 import type { Label } from './recording.ts';
 
 export const routine = (text: string): Label => ({ text, tone: 'quiet' });
@@ -13,12 +14,15 @@ export function requestLabels<Request, Response>(
     const [type, id, ...rest] = frame as [number, string, ...unknown[]];
     if (type === 0) {
       requests.set(id, rest[1] as Request);
-      return ofRequest(rest[1] as Request);
+      return { ...ofRequest(rest[1] as Request), fields: fieldsOf(rest[1], 'request') };
     }
     const request = requests.get(id);
     if (type === 3 || request === undefined) return routine('cancel');
-    if (ofRequest(request).tone === 'quiet') return routine('reply');
-    if (type !== 1) return { text: 'error', tone: 'warn' };
-    return { text: ofResponse(rest[0] as Response, request), tone: 'good' };
+    const { text, tone } = ofRequest(request);
+    const meaning = `The answer to "${text}".`;
+    const fields = type === 1 ? fieldsOf(rest[0], 'response') : fieldsOf(rest, 'error');
+    if (tone === 'quiet') return { text: 'reply', tone, meaning, fields };
+    if (type !== 1) return { text: 'error', tone: 'warn', meaning, fields };
+    return { text: ofResponse(rest[0] as Response, request), tone: 'good', meaning, fields };
   };
 }

@@ -4,13 +4,23 @@
  * Invariant: a plan determines its run, so a link needs no recorded state.
  */
 import { CATALOG, SCENARIO_IDS, type ScenarioId, type ScenarioInfo } from './catalog.ts';
-import { CLOCKS, type ClockSetting, type Fault } from './faults.ts';
+import { CLOCKS, type ClockSetting, type DiskSetting, type Fault } from './faults.ts';
+
+/** A visitor's request. It is sent after all events and faults up to `atMs`. */
+export interface Call {
+  readonly atMs: number;
+  /** One of the scenario's `client.buttons`. */
+  readonly name: string;
+  readonly node: string;
+}
 
 export interface Plan {
   readonly scenario: ScenarioId;
   readonly seed: number;
   /** In order of time. Without them, the scenario runs its script, or searches for its bug. */
   readonly faults?: readonly Fault[] | undefined;
+  /** In order of time. They add to the scenario's own workload. */
+  readonly calls?: readonly Call[] | undefined;
   /** Of the planted bug: the numbers of the requests that remain after shrinking. @default all */
   readonly requests?: readonly number[] | undefined;
   /** Of the planted bug: runs the unchanged code instead. */
@@ -31,14 +41,15 @@ export const MAX_FAULTS = 200;
 export const MAX_SEED = 999_999_999;
 const MAX_REQUEST = 1_000;
 const MAX_POSITION_MS = 1_000_000;
-const KINDS = ['crash', 'restart', 'isolate', 'reconnect', 'cut', 'heal', 'clock'] as const;
+const KINDS = ['crash', 'restart', 'isolate', 'reconnect', 'cut', 'heal', 'clock', 'disk'] as const;
 
 export function formatLink({ plan, atMs }: Link): string {
-  const { scenario, seed, faults, requests, isBugRemoved } = plan;
+  const { scenario, seed, faults, calls, requests, isBugRemoved } = plan;
   const fields = {
     scenario,
     seed,
     faults: faults?.map(formatFault).join(','),
+    calls: calls?.map(({ atMs, name, node }) => `${atMs}.${name}.${node}`).join(','),
     requests: requests?.join(','),
     bug: isBugRemoved ? 'off' : undefined,
     at: atMs,
@@ -60,6 +71,7 @@ export function parseLink(text: string): Link {
   const fields = new URLSearchParams(text.slice(text.indexOf('#') + 1));
   const scenario = choice('scenario', fields.get('scenario') ?? 'raft', SCENARIO_IDS);
   const names = ['scenario', 'seed', 'faults', 'at'];
+  if (CATALOG[scenario].client) names.push('calls');
   if (scenario === 'planted-bug') names.push('requests', 'bug');
   for (const name of fields.keys()) {
     choice('a parameter', name, names);
@@ -75,6 +87,11 @@ export function parseLink(text: string): Link {
         .map((each) => parseFault(each, CATALOG[scenario]))
         .sort((a, b) => a.atMs - b.atMs),
     ),
+    calls: read('calls', (value) =>
+      list('calls', value)
+        .map((each) => parseCall(each, CATALOG[scenario]))
+        .sort((a, b) => a.atMs - b.atMs),
+    ),
     requests: read('requests', (value) =>
       list('requests', value).map((each) => integer('a request', each, MAX_REQUEST)),
     ),
@@ -83,16 +100,19 @@ export function parseLink(text: string): Link {
   if (plan.faults === undefined && (plan.requests !== undefined || plan.isBugRemoved)) {
     throw new LinkError('requests and bug=off must come with faults');
   }
+  if (scenario === 'planted-bug' && plan.faults === undefined && plan.calls !== undefined) {
+    throw new LinkError('calls must come with faults, because a search sends no calls');
+  }
   return { plan, atMs: read('at', (value) => integer('at', value, MAX_POSITION_MS)) };
 }
 
-function parseFault(text: string, { nodes, repairMs }: ScenarioInfo): Fault {
+function parseFault(text: string, { nodes, diskFaults, repairMs }: ScenarioInfo): Fault {
   const parts = text.split('.');
   const [time = '', givenKind = '', givenNode = '', detail = ''] = parts;
   const atMs = integer("a fault's time", time, repairMs - 1);
   const kind = choice("a fault's kind", givenKind, KINDS);
   const node = choice("a fault's node", givenNode, nodes);
-  const length = kind === 'cut' || kind === 'heal' || kind === 'clock' ? 4 : 3;
+  const length = ['cut', 'heal', 'clock', 'disk'].includes(kind) ? 4 : 3;
   if (parts.length !== length) {
     throw new LinkError(`a ${kind} fault must have ${length} parts, got ${quote(text)}`);
   }
@@ -100,9 +120,24 @@ function parseFault(text: string, { nodes, repairMs }: ScenarioInfo): Fault {
     const settings = Object.keys(CLOCKS) as ClockSetting[];
     return { atMs, kind, node, setting: choice('a clock setting', detail, settings) };
   }
+  if (kind === 'disk') {
+    const settings: DiskSetting[] = ['healthy', ...diskFaults];
+    return { atMs, kind, node, setting: choice('a disk setting', detail, settings) };
+  }
   if (kind !== 'cut' && kind !== 'heal') return { atMs, kind, node };
   const peers = nodes.filter((id) => id !== node);
   return { atMs, kind, node, peer: choice("a link's other end", detail, peers) };
+}
+
+function parseCall(text: string, { client, repairMs }: ScenarioInfo): Call {
+  const parts = text.split('.');
+  if (parts.length !== 3) throw new LinkError(`a call must have 3 parts, got ${quote(text)}`);
+  const [time = '', name = '', node = ''] = parts;
+  return {
+    atMs: integer("a call's time", time, repairMs - 1),
+    name: choice("a call's name", name, Object.keys(client!.buttons)),
+    node: choice("a call's node", node, client!.nodes),
+  };
 }
 
 function list(name: string, text: string): string[] {

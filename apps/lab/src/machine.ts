@@ -24,11 +24,20 @@ export async function save(store: KeyValueStore, key: string, value: Uint8Array)
   await store.write([{ type: 'put', key: bytesOf(key), value }], { durable: true });
 }
 
+/** Whether a full or failing disk caused the error. */
+export function isDiskError(error: unknown): boolean {
+  const { code, message, cause } = Object(error) as Record<string, unknown>;
+  if (code === 'STORAGE_IO' || code === 'STORAGE_FULL') return true;
+  // A stopped Raft node reports the simulated disk's error only as text.
+  if (code === 'RAFT_FAILED' && `${message}`.includes('the device failed')) return true;
+  return cause !== undefined && isDiskError(cause);
+}
+
 /** Returns the code of an error that faults can cause, and throws any other error. */
 export function codeOf(error: unknown): string {
   const { code } = Object(error) as { code?: unknown };
   const pattern = /^(KV|PAXOS|TXN|SHARD|REQUEST)_(?!CORRUPT|FAILED|UNSUPPORTED|FOREIGN|DATA_LOSS)/;
-  if (typeof code === 'string' && pattern.test(code)) return code;
+  if (typeof code === 'string' && (pattern.test(code) || isDiskError(error))) return code;
   throw error;
 }
 

@@ -16,15 +16,31 @@ export interface NodeView {
   readonly tone?: Tone;
   readonly detail?: string;
   readonly cells?: readonly Cell[];
+  readonly timer?: Countdown | undefined;
 }
+
+/** A running timer, such as Raft's election timer. */
+export interface Countdown {
+  readonly dueMs: number;
+  /** The longest time for which it is ever set. */
+  readonly maxMs: number;
+}
+
+/** A part of a message's contents. */
+export type Field = readonly [name: string, value: string];
 
 export interface Label {
   readonly text: string;
   /** `'quiet'` marks routine traffic, such as heartbeats, which stepping skips. */
   readonly tone: Tone;
+  /** What the message asks or tells, in a sentence. */
+  readonly meaning?: string | undefined;
+  /** @default the message as it is on the wire */
+  readonly fields?: readonly Field[];
 }
 
 export interface Message extends Label {
+  readonly fields: readonly Field[];
   readonly from: string;
   readonly to: string;
   readonly sentMs: number;

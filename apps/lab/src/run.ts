@@ -1,19 +1,22 @@
 /**
  * Runs a plan: the workload with its faults, a repair of all faults, recovery, and the checkers.
  *
- * Invariant: faults are injected between events and schedule none of their own. So a new fault
- * leaves the run before it unchanged, and a script equals the list of faults that it injected.
+ * Invariant: faults and calls are injected between events, and are not scheduled beforehand. So a
+ * new one leaves the run before it unchanged, and a script equals the list of faults that it injected.
  */
 import { SimulationError, type TraceEvent, type World } from '@ds/sim';
+import { fieldsOf } from './contents.ts';
 import {
   type Action,
   CLOCKS,
   conditionsAt,
+  DISKS,
   describeAction,
   type Fault,
+  isRepair,
   linkName,
 } from './faults.ts';
-import type { Plan } from './link.ts';
+import type { Call, Plan } from './link.ts';
 import type { Check, Message, Recording } from './recording.ts';
 import { SCENARIOS } from './scenarios/index.ts';
 import { type Director, type Setup, Stage } from './stage.ts';
@@ -32,7 +35,7 @@ export async function runPlan(plan: Plan, options: RunOptions = {}): Promise<Rec
   const { world } = stage;
   options.onWorld?.(world);
   const setup = SCENARIOS[plan.scenario](stage);
-  const injector = new Injector(stage);
+  const injector = new Injector(stage, setup);
   let checks: Check[];
   try {
     if (plan.faults === undefined) await setup.script(injector.director);
@@ -70,26 +73,26 @@ class Injector {
   readonly faults: Fault[] = [];
   readonly director: Director = {
     wait: (ms) => this.#runTo(this.#stage.world.now + ms),
-    until: async (holds) => {
-      const { world, info } = this.#stage;
-      await world.reaches(holds, { withinMs: info.repairMs - world.now });
-    },
+    until: (holds) => this.#runTo(this.#stage.info.repairMs, holds),
     inject: (action) => this.injectAt(Math.ceil(this.#stage.world.now), action),
   };
   readonly #stage: Stage;
+  readonly #setup: Setup;
+  /** The calls that have not been sent yet. */
+  readonly #calls: Call[];
 
-  constructor(stage: Stage) {
+  constructor(stage: Stage, setup: Setup) {
     this.#stage = stage;
+    this.#setup = setup;
+    this.#calls = [...(stage.plan.calls ?? [])];
   }
 
   async injectAt(atMs: number, action: Action): Promise<void> {
     await this.#runTo(atMs);
     if (this.#stage.isRepaired) return;
     this.faults.push({ ...action, atMs });
-    const isRepair =
-      ['restart', 'reconnect', 'heal'].includes(action.kind) ||
-      (action.kind === 'clock' && action.setting === 'correct');
-    this.#stage.note('fault', action.node, describeAction(action), isRepair ? 'good' : 'bad');
+    const tone = isRepair(action) ? 'good' : 'bad';
+    this.#stage.note('fault', action.node, describeAction(action), tone);
     this.#change(this.faults.slice(0, -1), this.faults);
   }
 
@@ -99,9 +102,24 @@ class Injector {
     this.#change(this.faults, []);
   }
 
-  #runTo(atMs: number): Promise<void> {
+  /** Runs up to `atMs`, or until `holds` returns true, and sends the calls that are due earlier. */
+  async #runTo(atMs: number, holds: () => boolean = () => false): Promise<void> {
     const { world, info } = this.#stage;
-    return world.runFor(Math.min(atMs, info.repairMs) - world.now);
+    const endMs = Math.min(atMs, info.repairMs);
+    const reaches = (byMs: number) => world.reaches(holds, { withinMs: byMs - world.now });
+    for (let call = this.#calls[0]; call && call.atMs < endMs; call = this.#calls[0]) {
+      if (await reaches(call.atMs)) return;
+      this.#calls.shift();
+      this.#send(call);
+    }
+    await reaches(endMs);
+  }
+
+  #send({ name, node }: Call): void {
+    const { world } = this.#stage;
+    world.record('call', name, node);
+    if (world.node(node).state === 'running') world.after(0, () => this.#setup.call?.(node, name));
+    else this.#stage.note('protocol', node, `${node} is not running, so the request fails`, 'warn');
   }
 
   /** Takes the world from the conditions after one list of faults to those after another. */
@@ -109,7 +127,7 @@ class Injector {
     const { world, info } = this.#stage;
     const before = conditionsAt(info, from, info.repairMs - 1);
     const after = conditionsAt(info, to, info.repairMs - 1);
-    for (const { id, clock } of world.nodes) {
+    for (const { id, clock, disk } of world.nodes) {
       const setting = after.clocks.get(id);
       if (setting !== before.clocks.get(id)) {
         const { offsetMs, driftPpm } = CLOCKS[setting ?? 'correct'];
@@ -117,6 +135,20 @@ class Injector {
         // Cancels the error that an earlier drift has accumulated.
         clock.setOffset(offsetMs + world.now - clock.elapsedMs);
         world.record('clock', setting, id);
+      }
+      const [oldDisk = 'healthy', newDisk = 'healthy'] = [
+        before.disks.get(id),
+        after.disks.get(id),
+      ];
+      if (newDisk !== oldDisk) {
+        disk.configure(DISKS[newDisk]);
+        world.record('disk', newDisk, id);
+        // A failed sync stops a store permanently, so only a restart lets the node use its disk again.
+        const needsRestart = oldDisk === 'failing' || this.#stage.unstarted.has(id);
+        if (needsRestart && !before.crashed.has(id)) {
+          this.#stage.note('protocol', id, `${id} restarts, now that its disk is ${newDisk}`);
+          world.restart(id);
+        }
       }
       for (const peer of info.nodes) {
         const link = linkName(id, peer);
@@ -146,12 +178,9 @@ function messagesOf(trace: readonly TraceEvent[], setup: Setup): Message[] {
     const { id, from, to, channel, message } = data as Packet;
     if (from === to) continue;
     if (kind === 'send') {
-      inFlight.set(id, {
-        from,
-        to,
-        sentMs: Math.ceil(atMs),
-        ...setup.label(message, channel, from),
-      });
+      const label = setup.label(message, channel, from);
+      const fields = label.fields ?? fieldsOf(message, channel);
+      inFlight.set(id, { ...label, fields, from, to, sentMs: Math.ceil(atMs) });
     } else {
       messages.push({ ...inFlight.get(id)!, dueMs: Math.ceil(atMs), isLost: kind === 'lose' });
     }

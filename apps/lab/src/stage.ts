@@ -3,10 +3,11 @@
  *
  * Invariant: a view only reads, so a run has the same trace hash whether or not it is recorded.
  */
-import { checkConvergence, type NodeFactory, World } from '@ds/sim';
+import { checkConvergence, type NodeEnvironment, type NodeFactory, World } from '@ds/sim';
 import { CATALOG, type ScenarioInfo } from './catalog.ts';
 import type { Action } from './faults.ts';
 import type { Plan } from './link.ts';
+import { isDiskError } from './machine.ts';
 import type { Check, Label, NodeView, Note, Tone } from './recording.ts';
 
 /** Adds the nodes and the workload to the stage. */
@@ -15,6 +16,8 @@ export type Scenario = (stage: Stage) => Setup;
 export interface Setup {
   /** Names a message. It is called once for each, in the order of sending. */
   label(message: unknown, channel: string, from: string): Label;
+  /** Sends a visitor's request to a running node. `name` is one of the catalog's `buttons`. */
+  call?(node: string, name: string): Promise<void>;
   /** The faults of a plan that lists none. */
   script(director: Director): Promise<void>;
   /** Whether the cluster has recovered from the faults, so that the run can end. */
@@ -42,6 +45,8 @@ export class Stage {
   readonly world: World;
   readonly notes: Note[] = [];
   readonly views: Record<string, (NodeView & { atMs: number })[]> = {};
+  /** The nodes whose latest start failed on a faulty disk. They wait for a restart. */
+  readonly unstarted = new Set<string>();
   readonly #isRecorded: boolean;
 
   constructor(plan: Plan, isRecorded: boolean) {
@@ -73,7 +78,8 @@ export class Stage {
     factory: NodeFactory<Handle>,
     view: View<Handle>,
   ): Handles<Handle> {
-    for (const id of ids) this.world.addNode(id, factory);
+    for (const id of ids)
+      this.world.addNode(id, (environment) => this.#start(factory, environment));
     const handles: Handles<Handle> = (id) => {
       const node = this.world.node<Handle>(id);
       return node.state === 'running' ? node.handle : undefined;
@@ -109,6 +115,22 @@ export class Stage {
       holds: violation === undefined,
       detail: violation?.message ?? `After the repair, all ${ids.length} nodes agree.`,
     };
+  }
+
+  async #start<Handle>(
+    factory: NodeFactory<Handle>,
+    environment: NodeEnvironment,
+  ): Promise<Handle> {
+    const { self } = environment;
+    this.unstarted.delete(self);
+    try {
+      return await factory(environment);
+    } catch (error) {
+      if (!isDiskError(error)) throw error;
+      this.unstarted.add(self);
+      this.note('protocol', self, `${self} cannot start, because it cannot write its disk`, 'warn');
+      return new Promise(() => {});
+    }
   }
 
   #record<Handle>(id: string, handles: Handles<Handle>, view: View<Handle>): void {

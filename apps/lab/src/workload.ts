@@ -2,7 +2,7 @@
 import type { Kv } from '@ds/kv';
 import { checkKv, drawOne, History, type KvInput, type KvOutput, recordKv } from '@ds/sim';
 import { codeOf, textOf } from './machine.ts';
-import type { Check } from './recording.ts';
+import type { Check, Note } from './recording.ts';
 import type { Stage } from './stage.ts';
 
 export interface WorkloadOptions {
@@ -10,6 +10,8 @@ export interface WorkloadOptions {
   readonly nodes: readonly string[];
   readonly kvOf: (id: string) => Kv | undefined;
   readonly keys: readonly string[];
+  /** The key of a visitor's requests. @default the first */
+  readonly visitorKey?: string;
   readonly firstMs: number;
   readonly intervalMs: number;
   /** The share of requests that write. */
@@ -24,6 +26,7 @@ export class Workload {
   readonly #unverified: Set<string>;
   /** The latest acknowledged value of each key. */
   readonly #acknowledged = new Map<string, number>();
+  #lastValue = 0;
   #guarantees: Kv['guarantees'] | undefined;
   /** The note of the first read that returned less than an acknowledged value. */
   #suspectRead: { readonly index: number; readonly missed: string } | undefined;
@@ -33,16 +36,15 @@ export class Workload {
     this.#options = options;
     this.#unverified = new Set(options.keys);
     const random = stage.world.fork('workload');
-    let value = 0;
     stage.every(options.firstMs, options.intervalMs, async (number) => {
       // Drawn even for an omitted request, so that the others stay the same.
       const [node, key] = [drawOne(random, options.nodes), drawOne(random, options.keys)];
       const isWrite = random() < options.writeShare || number === 1;
-      if (isWrite) value += 1;
+      if (isWrite) this.#lastValue += 1;
       if (stage.isRepaired) {
         await Promise.all([...this.#unverified].map((each) => this.#read(node, each)));
       } else if (stage.plan.requests?.includes(number) ?? true) {
-        await (isWrite ? this.write(node, key, value) : this.#read(node, key));
+        await (isWrite ? this.write(node, key, this.#lastValue) : this.#read(node, key));
       }
     });
   }
@@ -51,23 +53,37 @@ export class Workload {
     return this.#unverified.size === 0;
   }
 
-  write(node: string, key: string, value: number): Promise<void> {
-    return this.#request(node, `write ${key} = ${value}`, async (kv) => {
+  /** Sends a visitor's request, whose outcome is narrated as prominently as a protocol step. */
+  call(node: string, name: string): Promise<void> {
+    const { keys, visitorKey: key = keys[0]! } = this.#options;
+    const announce = (what: string): void =>
+      this.#stage.note('protocol', node, `You ask ${node} to ${what}`, 'violet');
+    if (name === 'read') {
+      announce(`read ${key}`);
+      return this.#read(node, key, 'protocol');
+    }
+    this.#lastValue += 1;
+    announce(`write ${key} = ${this.#lastValue}`);
+    return this.write(node, key, this.#lastValue, 'protocol');
+  }
+
+  write(node: string, key: string, value: number, kind: Note['kind'] = 'request'): Promise<void> {
+    return this.#request(node, `write ${key} = ${value}`, kind, async (kv) => {
       await kv.put(key, `${value}`);
       this.#acknowledged.set(key, Math.max(value, this.#acknowledged.get(key) ?? 0));
-      this.#stage.note('request', node, `${node} wrote ${key} = ${value}`, 'good');
+      this.#stage.note(kind, node, `${node} wrote ${key} = ${value}`, 'good');
     });
   }
 
-  #read(node: string, key: string): Promise<void> {
+  #read(node: string, key: string, kind: Note['kind'] = 'request'): Promise<void> {
     const isFinal = this.#stage.isRepaired;
     const acknowledged = this.#acknowledged.get(key) ?? 0;
-    return this.#request(node, `read ${key}`, async (kv) => {
+    return this.#request(node, `read ${key}`, kind, async (kv) => {
       const entry = await kv.get(key);
       if (isFinal) this.#unverified.delete(key);
       const value = entry && Number(textOf(entry.value));
       const text = `${node} read ${key} ${value === undefined ? 'as absent' : `= ${value}`}`;
-      this.#stage.note('request', node, text, 'good');
+      this.#stage.note(kind, node, text, 'good');
       if ((value ?? 0) < acknowledged) {
         const index = this.#stage.notes.length - 1;
         this.#suspectRead ??= { index, missed: `${key} = ${acknowledged}` };
@@ -75,7 +91,12 @@ export class Workload {
     });
   }
 
-  async #request(node: string, what: string, call: (kv: Kv) => Promise<void>): Promise<void> {
+  async #request(
+    node: string,
+    what: string,
+    kind: Note['kind'],
+    call: (kv: Kv) => Promise<void>,
+  ): Promise<void> {
     const kv = this.#options.kvOf(node);
     if (kv === undefined) return;
     this.#guarantees = kv.guarantees;
@@ -84,7 +105,7 @@ export class Workload {
     } catch (error) {
       const isUncertain = codeOf(error) === 'KV_UNCERTAIN';
       const text = isUncertain ? `cannot tell whether it could ${what}` : `could not ${what}`;
-      this.#stage.note('request', node, `${node} ${text}`, 'warn');
+      this.#stage.note(kind, node, `${node} ${text}`, 'warn');
     }
   }
 

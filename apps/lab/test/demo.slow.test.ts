@@ -60,10 +60,10 @@ describe.skipIf(executablePath === undefined)('the page', () => {
   });
 
   /** With reduced motion, the page starts paused. */
-  async function open(fragment: string, width = 1280): Promise<Page> {
+  async function open(fragment: string, width = 1280, height = 800): Promise<Page> {
     const page = await browser.newPage({
       reducedMotion: 'reduce',
-      viewport: { width, height: 800 },
+      viewport: { width, height },
     });
     const errors: string[] = [];
     page.setDefaultTimeout(WITHIN.timeout);
@@ -77,18 +77,22 @@ describe.skipIf(executablePath === undefined)('the page', () => {
   }
   const hashOf = (page: Page) => page.locator('[aria-busy=false] [data-hash]').textContent();
 
-  it('has the trace hash of Node in every scenario, and fits a phone', async () => {
+  it("has the trace hash of Node in every scenario, and its controls fit a phone's first screen", async () => {
     const demo = await headless();
     expect(await demo.exited, demo.output).toBe(0);
     const { runs } = demo.result<Result>();
     expect(runs.map(({ scenario }) => scenario)).toEqual(SCENARIO_IDS);
-    const page = await open('', 360);
+    const page = await open('', 360, 640);
     for (const { scenario, traceHash } of runs) {
       await page.locator(`nav [href="#scenario=${scenario}"]`).click();
       await page.locator(`nav [href="#scenario=${scenario}"][aria-current]`).waitFor();
       expect(await hashOf(page), scenario).toBe(traceHash);
       const width = await page.evaluate(() => document.documentElement.scrollWidth);
       expect(width, scenario).toBeLessThanOrEqual(360);
+      const bottom = await page
+        .locator('.fault-bar fieldset')
+        .evaluate((controls) => controls.getBoundingClientRect().bottom + scrollY);
+      expect(bottom, scenario).toBeLessThanOrEqual(640);
     }
     await page.getByText('✗ Linearizability').waitFor();
     await page.locator('.whole li').last().getByText('already acknowledged').waitFor();
@@ -122,6 +126,34 @@ describe.skipIf(executablePath === undefined)('the page', () => {
     expect(replay.result<Result>().runs).toMatchObject([{ traceHash: broken }]);
     await page.keyboard.press('Space');
     await expect.poll(time, WITHIN).toBeGreaterThan(atMs);
+  }, 600_000);
+
+  it('runs the election timers, and shows the contents of a message on a click', async () => {
+    const page = await open('#scenario=raft&at=300');
+    const timer = () => page.locator('[data-node=a] .timer .left').boundingBox();
+    const { width } = (await timer())!;
+    await page.getByLabel('Simulated time').fill('500');
+    await expect.poll(async () => (await timer())!.width, WITHIN).toBeLessThan(width);
+    const request = page.getByRole('button', { name: /^Read "vote\?"/ }).last();
+    while (!(await request.isVisible())) await page.getByLabel('Step forward').click();
+    await request.click();
+    const inspector = page.getByRole('region', { name: 'Message', exact: true });
+    expect(await inspector.textContent()).toMatch(/RequestVote.*term1.*last log index0/);
+    await page.keyboard.press('Escape');
+    await inspector.waitFor({ state: 'hidden' });
+  }, 600_000);
+
+  it('sends a request without ending the script, and breaks a disk', async () => {
+    const page = await open('#scenario=raft&at=2000');
+    await hashOf(page);
+    await page.getByRole('button', { name: 'Write', exact: true }).click();
+    await page.locator('.caption').getByText('You ask a to write').waitFor();
+    await page.waitForURL((url) => url.hash.endsWith('seed=1&calls=2000.write.a&at=2000'));
+    await page.getByRole('combobox', { name: 'Disk' }).selectOption('full');
+    await page.locator('[data-node=a]').getByText('disk full').waitFor();
+    await page.waitForURL((url) => url.hash.includes('faults=2000.disk.a.full&calls=2000.write.a'));
+    const replay = await headless('--link', page.url());
+    expect(replay.result<Result>().runs).toMatchObject([{ traceHash: await hashOf(page) }]);
   }, 600_000);
 
   it('follows a link although the former scenario updates the address just then', async () => {

@@ -37,6 +37,11 @@ it('a damaged link is parsed or rejected with a LinkError', () => {
   fc.assert(fc.property(links, fc.nat(120), fc.string({ maxLength: 3 }), survives), { seed: 1 });
 });
 
+it('a link keeps disk faults and calls', () => {
+  const text = '#scenario=raft&seed=1&faults=100.disk.a.full&calls=200.write.b,300.read.c';
+  expect(formatLink(parseLink(text))).toBe(text);
+});
+
 it('an absent list of faults means the script, and an empty one no faults', () => {
   expect(parseLink('').plan).toEqual({ scenario: 'raft', seed: 1 });
   expect(parseLink('#faults=').plan.faults).toEqual([]);
@@ -46,12 +51,21 @@ it.each([
   ['#scenario=constructor', /scenario must be one of raft, .* got 'constructor'/],
   ['#seed=1e3', /seed must be an integer from 0 to 999999999, got '1e3'/],
   ['#seed=1&seed=2', /seed must be given only once/],
-  ['#sede=1', /a parameter must be one of scenario, seed, faults, at, got 'sede'/],
+  ['#sede=1', /a parameter must be one of scenario, seed, faults, at, calls, got 'sede'/],
   ['#faults=100.crash.z', /node must be one of a, b, c, d, e, got 'z'/],
   ['#faults=99999.crash.a', /time must be an integer from 0 to 11999/],
   ['#faults=100.cut.a', /a cut fault must have 4 parts, got '100.cut.a'/],
   ['#faults=100.cut.a.a', /other end must be one of b, c, d, e/],
   ['#faults=100.clock.a.late', /clock setting must be one of correct/],
+  [
+    '#scenario=crdt&faults=100.disk.bob.full',
+    /disk setting must be one of healthy, slow, got 'full'/,
+  ],
+  ['#calls=100.write', /a call must have 3 parts, got '100.write'/],
+  ['#calls=100.order.a', /name must be one of write, read, got 'order'/],
+  ['#scenario=saga&calls=100.order.stock', /node must be one of shop, got 'stock'/],
+  ['#scenario=gossip&calls=100.write.a', /a parameter must be one of .* got 'calls'/],
+  ['#scenario=planted-bug&calls=100.write.a', /calls must come with faults/],
   ['#scenario=planted-bug&bug=off', /must come with faults/],
 ])('%s is rejected with its cause', (text, message) => {
   expect(() => parseLink(text)).toThrow(message);

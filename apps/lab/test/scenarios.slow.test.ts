@@ -1,7 +1,7 @@
 import { seededRandom } from '@ds/sim';
 import { describe, expect, it } from 'vitest';
 import { CATALOG, SCENARIO_IDS, type ScenarioId } from '../src/catalog.ts';
-import { randomFaults } from '../src/faults.ts';
+import { type DrawnKind, randomFaults } from '../src/faults.ts';
 import { formatLink, type Plan, parseLink } from '../src/link.ts';
 import { findBug } from '../src/planted/search.ts';
 import type { Check, Recording } from '../src/recording.ts';
@@ -38,15 +38,21 @@ describe.each(SCENARIO_IDS.filter((id) => id !== 'planted-bug'))('%s', (scenario
     expect(replayed.traceHash).toBe(run.traceHash);
   });
 
-  it('passes its checks under random faults', async () => {
-    for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed += 1) {
-      const faults = randomFaults(CATALOG[scenario], seededRandom(seed, scenario), 6);
+  async function expectToPass(seeds: number, kinds?: readonly DrawnKind[]): Promise<void> {
+    for (let seed = FIRST_SEED; seed < FIRST_SEED + seeds; seed += 1) {
+      const faults = randomFaults(CATALOG[scenario], seededRandom(seed, scenario), 6, kinds);
       const plan = { scenario, seed, faults };
-      expect(failures(await runPlan(plan, { isRecorded: false })), formatLink({ plan })).toEqual(
-        [],
-      );
+      const run = await runPlan(plan, { isRecorded: false });
+      expect(failures(run), formatLink({ plan })).toEqual([]);
     }
-  });
+  }
+
+  it('passes its checks under random faults', () => expectToPass(SEEDS));
+
+  if (CATALOG[scenario].diskFaults.length > 0) {
+    it('passes its checks under disk faults', () =>
+      expectToPass(Math.ceil(SEEDS / 3), ['disk', 'disk', 'crash', 'isolate']));
+  }
 });
 
 it('a new fault changes only what follows it', async () => {

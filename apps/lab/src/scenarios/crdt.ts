@@ -33,7 +33,9 @@ export const crdt: Scenario = (stage) => {
     role: 'replica',
     cells: wordsOf(text).map((word) => ({
       text: word,
-      tone: Object.values(AUTHORS).find(({ words }) => words.includes(word))?.tone ?? 'bad',
+      tone:
+        Object.values(AUTHORS).find(({ words }) => words.some((each) => word.startsWith(each)))
+          ?.tone ?? 'bad',
     })),
   }));
   const random = stage.world.fork('edits');
@@ -60,6 +62,7 @@ export const crdt: Scenario = (stage) => {
     if (isDeletion || !deleted.has(edited)) expected.set(edited, !isDeletion);
     stage.note('protocol', author, `${author} ${isDeletion ? 'deletes' : 'adds'} "${edited}"`);
   });
+  let added = 0;
   const stateOf = (id: string): string | undefined => replicas(id)?.text.toString();
   return {
     label(message) {
@@ -68,6 +71,16 @@ export const crdt: Scenario = (stage) => {
       return kind === 'update'
         ? { text: 'edits', tone: 'accent' }
         : { text: 'my version', tone: 'violet' };
+    },
+    async call(author) {
+      const { text, flush } = replicas(author)!;
+      added += 1;
+      // The number keeps it distinct from every other word, which the check relies on.
+      const word = `${AUTHORS[author]!.words[0]}${added}`;
+      text.insert(0, `${word} `);
+      stage.note('protocol', author, `You add "${word}" to the list of ${author}`, 'violet');
+      await flush();
+      if (!deleted.has(word)) expected.set(word, true);
     },
     async script({ wait, inject }) {
       await wait(2_000);

@@ -92,6 +92,7 @@ export const leaderless: Scenario = (stage) => {
   );
   return {
     label,
+    call: (node, name) => workload.call(node, name),
     async script({ wait, inject }) {
       await wait(2_200);
       await inject({ kind: 'crash', node: 'c' });

@@ -23,7 +23,9 @@ const PROPOSALS: readonly (readonly [atMs: number, node: string, day: string])[]
   [6_500, 'a', 'Thursday'],
   [6_900, 'd', 'Thursday'],
 ];
-const DAYS = [...new Set(PROPOSALS.map(([, , day]) => day))];
+/** Only the visitor proposes for this day. */
+const OPEN_DAY = 'Friday';
+const DAYS = [...new Set(PROPOSALS.map(([, , day]) => day)), OPEN_DAY];
 
 interface Message {
   readonly type: string;
@@ -111,31 +113,25 @@ export const paxos: Scenario = (stage) => {
   const proposed = new Set<string>();
   /** The distinct results of all calls about each day. */
   const answers = new Map(DAYS.map((day) => [day, new Set<string | undefined>()]));
-  for (const [atMs, id, day] of PROPOSALS) {
-    world.after(atMs, async () => {
-      const [member, dish] = [members(id), DISHES[id]!];
-      if (member === undefined) return;
-      proposed.add(`${day} ${dish}`);
-      stage.note('protocol', id, `${id} proposes ${dish} for ${day}`);
-      member.proposals += 1;
-      const result = await unlessFault(member.registers.propose(day, dish));
-      member.proposals -= 1;
-      if (result === undefined)
-        return stage.note(
-          'protocol',
-          id,
-          `${id} finds no majority, and gives up on ${day}`,
-          'warn',
-        );
-      const chosen = textOf(result);
-      answers.get(day)!.add(chosen);
-      const text =
-        chosen === dish
-          ? `${id} learns that ${day} is ${dish}`
-          : `${id} wanted ${dish}, but must adopt ${chosen} for ${day}`;
-      stage.note('protocol', id, text, 'good');
-    });
-  }
+  const propose = async (id: string, day: string): Promise<void> => {
+    const [member, dish] = [members(id), DISHES[id]!];
+    if (member === undefined) return;
+    proposed.add(`${day} ${dish}`);
+    stage.note('protocol', id, `${id} proposes ${dish} for ${day}`);
+    member.proposals += 1;
+    const result = await unlessFault(member.registers.propose(day, dish));
+    member.proposals -= 1;
+    if (result === undefined)
+      return stage.note('protocol', id, `${id} finds no majority, and gives up on ${day}`, 'warn');
+    const chosen = textOf(result);
+    answers.get(day)!.add(chosen);
+    const text =
+      chosen === dish
+        ? `${id} learns that ${day} is ${dish}`
+        : `${id} wanted ${dish}, but must adopt ${chosen} for ${day}`;
+    stage.note('protocol', id, text, 'good');
+  };
+  for (const [atMs, id, day] of PROPOSALS) world.after(atMs, () => propose(id, day));
   let finalReads = 0;
   world.after(info.repairMs + 500, () =>
     Promise.all(
@@ -152,6 +148,7 @@ export const paxos: Scenario = (stage) => {
   return {
     label: (message, channel) =>
       channel === 'paxos' ? labelOf(message as Message) : routine('hello'),
+    call: (node) => propose(node, OPEN_DAY),
     async script({ wait, inject }) {
       // By now c has sent its accepts, but cannot have heard the answers.
       await wait(4_190);

@@ -4,20 +4,23 @@ import type { RaftNode } from '@ds/raft';
 import { type CoordinationMachine, openCoordinationMachine } from '@ds/raft/coordination';
 import { createRaftKv } from '@ds/raft/kv';
 import { openReplica, type Replica } from '@ds/raft/server';
-import type { NodeEnvironment } from '@ds/sim';
+import type { NodeEnvironment, SimNode } from '@ds/sim';
 import { requestLabels, routine } from '../labels.ts';
 import { openStore, textOf } from '../machine.ts';
 import { plantBug } from '../planted/mutant.ts';
-import type { Cell, Label } from '../recording.ts';
+import type { Cell, Countdown } from '../recording.ts';
 import { agree, type Scenario, type Setup, type Stage, type View } from '../stage.ts';
 import { Workload } from '../workload.ts';
+import { raftLabel } from './raft-messages.ts';
 
 export const PLANTED_REQUESTS = 28;
+const ELECTION_TIMEOUT_MS = 600;
 const SHOWN_ENTRIES = 6;
 const TERM_TONES = ['good', 'accent', 'violet', 'warn'] as const;
 
 interface Member extends Replica<CoordinationMachine> {
   readonly kv: Kv;
+  readonly clock: NodeEnvironment['clock'];
 }
 
 type Mutation = (node: RaftNode) => RaftNode;
@@ -33,7 +36,6 @@ async function openMember(
   mutate: Mutation,
   onProblem: (problem: string) => void,
 ): Promise<Member> {
-  const timing = { electionTimeoutMs: 600, heartbeatIntervalMs: 250 };
   const replica = await openReplica({
     self,
     clusterId: 'lab',
@@ -43,11 +45,20 @@ async function openMember(
     random,
     openStore: (location) => openStore({ fileSystem }, location.directory),
     openMachine: (store) => openCoordinationMachine({ store }),
-    raft: { transport, members, clock, onProblem, ...timing },
+    raft: {
+      transport,
+      members,
+      clock,
+      onProblem,
+      electionTimeoutMs: ELECTION_TIMEOUT_MS,
+      heartbeatIntervalMs: 250,
+      // The lab never restores a disk from a copy, which is what skipped terms help to detect.
+      consecutiveTerms: true,
+    },
   });
   const [node, machine] = [mutate(replica.node), replica.machine];
   const kv = createRaftKv({ node, machine, transport, clock, random, timeoutMs: 1_500 });
-  return { ...replica, kv };
+  return { ...replica, kv, clock };
 }
 
 function raftGroup(stage: Stage, intervalMs: number, mutate: Mutation): Setup {
@@ -64,7 +75,7 @@ function raftGroup(stage: Stage, intervalMs: number, mutate: Mutation): Setup {
       });
       return member;
     },
-    view,
+    (member, id) => ({ ...view(member, id), timer: electionTimer(member, stage.world.node(id)) }),
   );
   const kvOf = (id: string): Kv | undefined => members(id)?.kv;
   const load = { nodes, kvOf, keys: ['x'], firstMs: 1_500, intervalMs, writeShare: 0.55 };
@@ -75,12 +86,17 @@ function raftGroup(stage: Stage, intervalMs: number, mutate: Mutation): Setup {
     const member = members(id);
     return member && `${registerOf(member)} at index ${member.node.status().appliedIndex}`;
   };
-  const forwarded = requestLabels(() => ({ text: 'forward', tone: 'violet' }));
+  const forwarded = requestLabels(() => ({
+    text: 'forward',
+    tone: 'violet',
+    meaning: "Only the leader appends to the log, so a follower passes its client's write on.",
+  }));
   return {
     label: (message, channel) => {
       if (channel === 'raft-kv') return forwarded(message);
-      return channel === 'raft' ? labelOf(message as unknown[]) : routine('disk space');
+      return channel === 'raft' ? raftLabel(message as unknown[]) : routine('disk space');
     },
+    call: (node, name) => workload.call(node, name),
     async script({ wait, until, inject }) {
       await wait(3_000);
       await until(() => leader() !== undefined);
@@ -114,8 +130,17 @@ function registerOf({ machine }: Member): string {
   return record ? `x = ${textOf(record.value)}` : 'x is absent';
 }
 
+/** Converts the deadline from the member's own clock, which may drift, to the world's time. */
+function electionTimer({ node, clock }: Member, machine: SimNode): Countdown | undefined {
+  const deadlineMs = node.electionDeadlineMs;
+  if (deadlineMs === undefined) return undefined;
+  const bootMs = machine.clock.elapsedMs - clock.monotonic();
+  const dueMs = Math.ceil(machine.clock.virtualTime(bootMs + deadlineMs));
+  return { dueMs, maxMs: 2 * ELECTION_TIMEOUT_MS };
+}
+
 const view: View<Member> = (member, id) => {
-  const { role, term, firstIndex, lastIndex, commitIndex } = member.node.status();
+  const { state, role, term, firstIndex, lastIndex, commitIndex } = member.node.status();
   const { terms } = member.log.recovered();
   const cells: Cell[] = [];
   const firstShown = Math.max(firstIndex, lastIndex - SHOWN_ENTRIES + 1);
@@ -126,33 +151,16 @@ const view: View<Member> = (member, id) => {
   }
   const news: Partial<Record<typeof role, string>> = {
     leader: `${id} has a majority of the votes, and leads term ${term}`,
-    candidate: `${id} gets no heartbeat, and requests votes in term ${term}`,
+    'pre-candidate': `The election timer of ${id} expires, and it asks who would vote for it`,
+    candidate: `${id} starts term ${term}, and requests votes`,
   };
+  const detail = `term ${term} · ${registerOf(member)}`;
+  if (state === 'failed') return { role: 'stopped', tone: 'bad', detail, cells, news: '' };
   return {
     role,
     tone: role === 'leader' ? 'accent' : role === 'follower' ? 'quiet' : 'warn',
-    detail: `term ${term} · ${registerOf(member)}`,
+    detail,
     cells,
-    news: news[role],
+    news: news[role] ?? '',
   };
 };
-
-/** By the code in a message's first field. */
-const LABELS: readonly Label[] = [
-  { text: 'pre-vote?', tone: 'warn' },
-  { text: 'yes', tone: 'good' },
-  { text: 'vote?', tone: 'warn' },
-  { text: 'vote', tone: 'good' },
-  { text: 'append', tone: 'accent' },
-  { text: 'ack', tone: 'good' },
-  { text: 'log differs', tone: 'warn' },
-  routine('heartbeat'),
-  routine('heartbeat reply'),
-  { text: 'read index?', tone: 'violet' },
-  { text: 'read index', tone: 'violet' },
-];
-
-function labelOf([code, , isGranted]: readonly unknown[]): Label {
-  if ((code === 1 || code === 3) && !isGranted) return { text: 'no', tone: 'bad' };
-  return LABELS[code as number] ?? routine('hello');
-}

@@ -140,14 +140,15 @@ export const checkoutSaga: Scenario = (stage) => {
     }
   });
   let placed = 0;
-  stage.every(300, 1_300, async () => {
+  const placeOrder = async (): Promise<void> => {
     const running = shop('shop');
     if (running === undefined || stage.isRepaired) return;
     const order = ++placed;
     await running.start(order);
     orders.push(order);
     stage.note('protocol', 'shop', `Order ${order} is placed`);
-  });
+  };
+  stage.every(300, 1_300, placeOrder);
   const servedBy = (order: number): Service[] =>
     SERVICES.filter((id) => stateIn(services(id), order) === 'run');
   return {
@@ -158,6 +159,7 @@ export const checkoutSaga: Scenario = (stage) => {
       }),
       (answer) => answer,
     ),
+    call: placeOrder,
     async script({ wait, until, inject }) {
       await until(() => servedBy(3).includes('payment'));
       await wait(10);

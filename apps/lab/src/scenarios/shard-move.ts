@@ -107,7 +107,7 @@ export const shardMove: Scenario = (stage) => {
     },
     ({ phase }) => ({ role: phase, tone: phase === 'moving' ? 'accent' : 'quiet' }),
   );
-  const load = { keys: KEYS, firstMs: 1_900, intervalMs: 220, writeShare: 0.7 };
+  const load = { keys: KEYS, visitorKey: 'e', firstMs: 1_900, intervalMs: 220, writeShare: 0.7 };
   const workload = new Workload(stage, { nodes: ['app'], kvOf: app, ...load });
   let isFilled = false;
   stage.every(0, 50, async () => {
@@ -119,6 +119,7 @@ export const shardMove: Scenario = (stage) => {
     ['s1', 's2'].filter((id) => serves(shards(id)?.() ?? [], key));
   return {
     label: kvLabels(describe),
+    call: (node, name) => workload.call(node, name),
     async script({ wait, inject }) {
       await wait(5_000);
       await inject({ kind: 'crash', node: 's1' });

@@ -48,7 +48,7 @@ type Call = [id: number, request: [kind: number, ...unknown[]]];
 type Result = [id: number, response: [isOk: boolean, body: unknown] | null];
 
 /**
- * Labels the frames of `connectKv` (see docs/remote.md of `@ds/kv`) by the first access that
+ * Labels the frames of `connectKv` (see docs/remote-protocol.md of `@ds/kv`) by the first access that
  * `describe` names. The others are routine, and so are their results.
  */
 export function kvLabels(

@@ -1,10 +1,12 @@
 /** Semi-synchronous replication, and a monitor that promotes a follower when the leader is silent. */
 import { sleep } from '@ds/clock';
+import { KvError } from '@ds/kv';
 import { openSingleLeader, type SingleLeader } from '@ds/replication';
 import type { NodeEnvironment } from '@ds/sim';
 import { Requests } from '@ds/transport';
 import { requestLabels, routine } from '../labels.ts';
 import { openStore, poll, textOf, unlessFault } from '../machine.ts';
+import type { Cell } from '../recording.ts';
 import { agree, type Scenario, type Setup, type Stage, type View } from '../stage.ts';
 import { Workload } from '../workload.ts';
 
@@ -14,7 +16,11 @@ const MISSED_PROBES = 2;
 const SHOWN_ENTRIES = 5;
 
 type Command = 'status' | 'promote';
-type Report = Pick<ReturnType<SingleLeader['status']>, 'role' | 'epoch' | 'position'>;
+
+interface Report extends Pick<ReturnType<SingleLeader['status']>, 'role' | 'epoch' | 'position'> {
+  /** A replica whose disk has failed still answers, but can neither lead nor vote. */
+  readonly isStopped: boolean;
+}
 
 interface Replica {
   readonly kv: SingleLeader;
@@ -32,6 +38,11 @@ function monitorChannel({ transport, clock, random }: NodeEnvironment): Requests
   });
 }
 
+function isStopped(kv: SingleLeader): boolean {
+  const { error } = kv.status();
+  return error instanceof KvError && error.code === 'KV_FAILED';
+}
+
 async function openReplica(environment: NodeEnvironment): Promise<Replica> {
   const { transport, clock, random } = environment;
   const kv = await openSingleLeader({
@@ -47,7 +58,7 @@ async function openReplica(environment: NodeEnvironment): Promise<Replica> {
   monitorChannel(environment).serve(async (_from, command) => {
     if (command === 'promote') await unlessFault(kv.promote());
     const { role, epoch, position } = kv.status();
-    return { role, epoch, position };
+    return { role, epoch, position, isStopped: isStopped(kv) };
   });
   const register = poll(clock, async () => {
     const entry = await kv.get('x', { consistency: 'stale' });
@@ -65,7 +76,7 @@ function startMonitor(environment: NodeEnvironment, stage: Stage): { belief: str
       const answers = await Promise.all(
         REPLICAS.map(async (id) => {
           const report = await unlessFault(requests.request(id, 'status', { timeoutMs: PROBE_MS }));
-          return report ? [{ id, ...report }] : [];
+          return report && !report.isStopped ? [{ id, ...report }] : [];
         }),
       );
       const reports = answers.flat().sort((a, b) => b.epoch - a.epoch || b.position - a.position);
@@ -94,11 +105,16 @@ const view: View<Replica> = ({ kv, register }, id) => {
     leader: `${id} leads epoch ${epoch}`,
     follower: following,
   };
+  const detail = `epoch ${epoch} · ${register() ?? 'x is absent'}`;
+  const cells = positions.map(
+    (at): Cell => ({ text: `${at}`, tone: 'good', isTentative: at > committed }),
+  );
+  if (isStopped(kv)) return { role: 'stopped', tone: 'bad', detail, cells, news: '' };
   return {
     role,
     tone: role === 'leader' ? 'accent' : role === 'follower' ? 'quiet' : 'warn',
-    detail: `epoch ${epoch} · ${register() ?? 'x is absent'}`,
-    cells: positions.map((at) => ({ text: `${at}`, tone: 'good', isTentative: at > committed })),
+    detail,
+    cells,
     news: news[role],
   };
 };
@@ -150,6 +166,7 @@ export const singleLeader: Scenario = (stage) => {
   };
   return {
     label: labels(),
+    call: (node, name) => workload.call(node, name),
     async script({ wait, inject }) {
       await wait(2_500);
       await inject({ kind: 'isolate', node: 'a' });

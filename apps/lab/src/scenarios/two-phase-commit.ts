@@ -91,19 +91,23 @@ export const twoPhaseCommit: Scenario = (stage) => {
       [id],
       async (environment) => {
         const [bank, state] = [await openBank(environment), { doing: 'idle' }];
+        const runOnce = async (): Promise<void> => {
+          await work(bank, state).catch((error: unknown) => {
+            const outcome = codeOf(error) === 'TXN_UNCERTAIN' ? 'has an unknown outcome' : 'fails';
+            stage.note('request', id, `The ${id}'s transaction ${outcome}`, 'warn');
+          });
+          state.doing = 'idle';
+        };
         environment.clock.setTimer(pauseMs / 4, async () => {
-          for (; ; await sleep(environment.clock, pauseMs)) {
-            await work(bank, state).catch((error: unknown) => {
-              const outcome =
-                codeOf(error) === 'TXN_UNCERTAIN' ? 'has an unknown outcome' : 'fails';
-              stage.note('request', id, `The ${id}'s transaction ${outcome}`, 'warn');
-            });
-            state.doing = 'idle';
-          }
+          for (; ; await sleep(environment.clock, pauseMs)) await runOnce();
         });
-        return state;
+        return { state, runOnce };
       },
-      ({ doing }) => ({ role, tone: doing === 'idle' ? 'quiet' : 'accent', detail: doing }),
+      ({ state: { doing } }) => ({
+        role,
+        tone: doing === 'idle' ? 'quiet' : 'accent',
+        detail: doing,
+      }),
     );
 
   let transfers = 0;
@@ -124,7 +128,7 @@ export const twoPhaseCommit: Scenario = (stage) => {
     call.returned({});
     stage.note('protocol', 'teller', `The transfer of ${amount} is committed`, 'good');
   });
-  addClient('auditor', 'reader', 800, async (bank, state) => {
+  const auditors = addClient('auditor', 'reader', 800, async (bank, state) => {
     const isFinal = stage.isRepaired;
     state.doing = 'reading both accounts';
     const call = history.call({ kind: 'read' }, 'auditor');
@@ -138,6 +142,10 @@ export const twoPhaseCommit: Scenario = (stage) => {
   const isPrepared = (id: string): boolean => accountOn(id)?.type === 'intent';
   return {
     label: kvLabels(describe),
+    call(node) {
+      stage.note('protocol', node, 'You ask the auditor to read both accounts', 'violet');
+      return auditors(node)!.runOnce();
+    },
     async script({ wait, until, inject }) {
       await until(() => transfers === 2);
       await until(() => isPrepared('s1') && isPrepared('s2'));

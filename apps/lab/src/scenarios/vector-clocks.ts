@@ -115,6 +115,11 @@ export const vectorClocks: Scenario = (stage) => {
   });
   return {
     label: (message) => ({ text: show(vectorOf(message as Stamp), nodes), tone: 'accent' }),
+    async call(from) {
+      const to = nodes[(nodes.indexOf(from) + 1) % nodes.length]!;
+      stage.note('protocol', from, `You ask ${from} to send a message to ${to}`, 'violet');
+      await processes(from)?.send(to);
+    },
     async script({ wait, inject }) {
       await wait(2_500);
       await inject({ kind: 'clock', node: 'b', setting: 'behind' });

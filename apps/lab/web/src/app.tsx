@@ -45,8 +45,11 @@ export function App() {
               <span aria-hidden="true">← </span>Documentation
             </a>
           )}
-          <b>Distributed systems lab.</b> The real <code>@ds</code> packages run here, in your
-          browser, on a simulated network. Try to break them.
+          <b>Distributed systems lab.</b>{' '}
+          <span class="tagline">
+            The real <code>@ds</code> packages run here, in your browser, on a simulated network.
+            Try to break them.
+          </span>
         </p>
         <nav aria-label="Scenarios" ref={nav}>
           {SCENARIO_IDS.map((id) => (

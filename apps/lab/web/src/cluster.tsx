@@ -1,8 +1,8 @@
 /** The nodes at one instant, with their links and the messages in flight. */
 import type { ScenarioInfo } from '../../src/catalog.ts';
 import { type Action, CLOCKS, type Conditions, linkName } from '../../src/faults.ts';
-import type { Message, NodeView, Recording } from '../../src/recording.ts';
-import { useWidth } from './width.ts';
+import type { Countdown, Message, NodeView, Recording } from '../../src/recording.ts';
+import { useSize } from './size.ts';
 
 type Point = readonly [x: number, y: number];
 
@@ -15,6 +15,8 @@ const LAYOUTS: Readonly<Record<number, readonly Point[]>> = {
 };
 /** Messages in opposite directions pass each other at twice this distance. */
 const LANE_PX = 9;
+/** Between close cards a message starts inside its sender, so that it visibly moves. */
+const MAX_EDGE = 0.36;
 
 interface Props {
   readonly info: ScenarioInfo;
@@ -22,16 +24,28 @@ interface Props {
   readonly atMs: number;
   readonly conditions: Conditions;
   readonly selected: string;
+  readonly inspected: Message | undefined;
   select(node: string): void;
+  inspect(message: Message): void;
   inject(action: Action): void;
 }
 
-export function Cluster({ info, recording, atMs, conditions, selected, select, inject }: Props) {
-  const [element, width] = useWidth<HTMLDivElement>();
+/** A bar that empties as the timer runs. */
+function Timer({ timer: { dueMs, maxMs }, atMs }: { timer: Countdown; atMs: number }) {
+  const leftMs = Math.max(0, Math.round(dueMs - atMs));
+  return (
+    <span class="timer" title={`The election timer expires in ${leftMs} ms`}>
+      <span class="left" style={{ width: `${100 * Math.min(1, leftMs / maxMs)}%` }} />
+    </span>
+  );
+}
+
+export function Cluster(props: Props) {
+  const { info, recording, atMs, conditions, selected, inspected, select, inspect, inject } = props;
+  const [element, width, height] = useSize<HTMLDivElement>();
   const { nodes } = info;
   const isNarrow = width < 560;
-  const [cardWidth, cardHeight] = isNarrow ? [124, 92] : [190, 78];
-  const height = isNarrow ? 400 : 350;
+  const [cardWidth, cardHeight] = isNarrow ? [116, 68] : [190, 84];
   const spread = Math.min(width, nodes.length === 3 ? 680 : 820) - cardWidth;
   const placeOf = (id: string): Point => {
     const [x, y] = LAYOUTS[nodes.length]![nodes.indexOf(id)]!;
@@ -42,7 +56,11 @@ export function Cluster({ info, recording, atMs, conditions, selected, select, i
   const positionOf = ({ from, to, sentMs, dueMs, isLost }: Message): Point => {
     const [[x, y], [toX, toY]] = [placeOf(from), placeOf(to)];
     const [dx, dy] = [toX - x, toY - y];
-    const edge = Math.min((cardWidth / 2 + 8) / Math.abs(dx), (cardHeight / 2 + 8) / Math.abs(dy));
+    const edge = Math.min(
+      (cardWidth / 2 + 8) / Math.abs(dx),
+      (cardHeight / 2 + 8) / Math.abs(dy),
+      MAX_EDGE,
+    );
     const flown = Math.min((atMs - sentMs) / (dueMs - sentMs), isLost ? 0.5 : 1);
     const share = edge + flown * (1 - 2 * edge);
     const aside = LANE_PX / Math.hypot(dx, dy);
@@ -56,11 +74,7 @@ export function Cluster({ info, recording, atMs, conditions, selected, select, i
   );
 
   return (
-    <div
-      class={`cluster ${isNarrow ? 'narrow' : ''}`}
-      ref={element}
-      style={{ height: `${height}px` }}
-    >
+    <div class={`cluster ${isNarrow ? 'narrow' : ''}`} ref={element}>
       <svg aria-hidden="true">
         {links.map(({ node, peer }) => {
           const [[x1, y1], [x2, y2]] = [placeOf(node), placeOf(peer)];
@@ -83,6 +97,7 @@ export function Cluster({ info, recording, atMs, conditions, selected, select, i
         );
         const isCrashed = conditions.crashed.has(id);
         const clock = conditions.clocks.get(id);
+        const disk = conditions.disks.get(id);
         const box = {
           left: `${x}px`,
           top: `${y}px`,
@@ -110,22 +125,33 @@ export function Cluster({ info, recording, atMs, conditions, selected, select, i
                 </i>
               ))}
             </span>
-            {clock && <span class="skew">clock {CLOCKS[clock].label}</span>}
+            {view?.timer && !isCrashed && <Timer timer={view.timer} atMs={atMs} />}
+            <span class="badges">
+              {clock && <span class="badge">clock {CLOCKS[clock].label}</span>}
+              {disk && <span class="badge">disk {disk}</span>}
+            </span>
           </button>
         );
       })}
-      <div aria-hidden="true">
+      <div>
         {inFlight?.map((message) => {
-          const { text, tone, isLost, sentMs, dueMs } = message;
+          const { text, tone, from, to, isLost, sentMs, dueMs } = message;
           const [x, y] = positionOf(message);
           const hasFailed = isLost && atMs >= (sentMs + dueMs) / 2;
           return (
-            <span
+            <button
+              key={recording!.messages.indexOf(message)}
+              type="button"
+              aria-label={`Read "${text}" from ${from} to ${to}`}
+              aria-pressed={message === inspected}
+              // A message may move away before the pointer is released.
+              onPointerDown={() => inspect(message)}
+              onClick={() => inspect(message)}
               class={`message ${tone} ${hasFailed ? 'lost' : ''}`}
               style={{ left: `${x}px`, top: `${y}px` }}
             >
               {tone !== 'quiet' && `${hasFailed ? '✕ ' : ''}${text}`}
-            </span>
+            </button>
           );
         })}
       </div>

@@ -1,14 +1,15 @@
-/** Injecting a fault at the current position, and editing the faults of the run. */
+/** Injecting a fault or a request at the current position, and editing those of the run. */
 import type { ScenarioInfo } from '../../src/catalog.ts';
 import {
   type Action,
   CLOCKS,
   type ClockSetting,
   type Conditions,
+  type DiskSetting,
   describeAction,
   linkName,
 } from '../../src/faults.ts';
-import { MAX_SEED, type Plan } from '../../src/link.ts';
+import { type Call, MAX_SEED, type Plan } from '../../src/link.ts';
 import { seconds } from './playback.ts';
 
 interface BarProps {
@@ -19,19 +20,28 @@ interface BarProps {
   readonly obstacle: string | undefined;
   select(node: string): void;
   inject(action: Action): void;
+  send(node: string, name: string): void;
 }
 
-export function FaultBar({ info, conditions, selected: node, obstacle, select, inject }: BarProps) {
+export function FaultBar(props: BarProps) {
+  const { info, conditions, selected: node, obstacle, select, inject, send } = props;
+  const { client, diskFaults } = info;
+  // Where only some nodes take requests, the buttons still work while another is selected.
+  const server = client?.nodes.includes(node) ? node : client?.nodes[0];
   const peers = info.nodes.filter((id) => id !== node);
   const isCut = (peer: string): boolean => conditions.cut.has(linkName(node, peer));
   const isCrashed = conditions.crashed.has(node);
   const isIsolated = peers.every(isCut);
   return (
     <div class="fault-bar">
-      <fieldset disabled={obstacle !== undefined} aria-label="Inject a fault">
+      <fieldset disabled={obstacle !== undefined} aria-label="Inject a fault or a request">
         <label>
-          <b>Break</b>{' '}
-          <select value={node} onChange={({ currentTarget }) => select(currentTarget.value)}>
+          <b>Node</b>{' '}
+          <select
+            aria-label="Node"
+            value={node}
+            onChange={({ currentTarget }) => select(currentTarget.value)}
+          >
             {info.nodes.map((id) => (
               <option key={id} value={id}>
                 {id}
@@ -53,8 +63,19 @@ export function FaultBar({ info, conditions, selected: node, obstacle, select, i
         >
           {isIsolated ? 'Reconnect' : 'Cut off'}
         </button>
+        {Object.entries(client?.buttons ?? {}).map(([name, text]) => (
+          <button
+            key={name}
+            type="button"
+            class="violet"
+            title={`Send this request to ${server}`}
+            onClick={() => send(server!, name)}
+          >
+            {text}
+          </button>
+        ))}
         <span class="peers">
-          Cut link to
+          <span>Cut link to</span>
           {peers.map((peer) => (
             <button
               key={peer}
@@ -67,8 +88,8 @@ export function FaultBar({ info, conditions, selected: node, obstacle, select, i
             </button>
           ))}
         </span>
-        <label>
-          Clock{' '}
+        <label class="setting">
+          <span>Clock</span>
           <select
             value={conditions.clocks.get(node) ?? 'correct'}
             onChange={({ currentTarget }) =>
@@ -82,6 +103,23 @@ export function FaultBar({ info, conditions, selected: node, obstacle, select, i
             ))}
           </select>
         </label>
+        {diskFaults.length > 0 && (
+          <label class="setting">
+            <span>Disk</span>
+            <select
+              value={conditions.disks.get(node) ?? 'healthy'}
+              onChange={({ currentTarget }) =>
+                inject({ kind: 'disk', node, setting: currentTarget.value as DiskSetting })
+              }
+            >
+              {['healthy', ...diskFaults].map((setting) => (
+                <option key={setting} value={setting}>
+                  {setting}
+                </option>
+              ))}
+            </select>
+          </label>
+        )}
       </fieldset>
       <small>
         {obstacle ?? (
@@ -99,12 +137,34 @@ interface ListProps {
   readonly isScripted: boolean;
   readonly atMs: number;
   edit(plan: Plan): void;
+  setCalls(calls: readonly Call[]): void;
   replay(plan: Plan): void;
   seek(atMs: number): void;
 }
 
-export function FaultList({ plan, isScripted, atMs, edit, replay, seek }: ListProps) {
-  const { scenario, seed, faults = [] } = plan;
+interface ItemProps {
+  readonly text: string;
+  readonly atMs: number;
+  readonly isFuture: boolean;
+  seek(atMs: number): void;
+  remove(): void;
+}
+
+function Item({ text, atMs, isFuture, seek, remove }: ItemProps) {
+  return (
+    <li class={isFuture ? 'future' : ''}>
+      <button type="button" onClick={() => seek(atMs)}>
+        <time>{seconds(atMs)}</time> {text}
+      </button>
+      <button type="button" aria-label={`Remove: ${text}`} title="Remove" onClick={remove}>
+        ✕
+      </button>
+    </li>
+  );
+}
+
+export function FaultList({ plan, isScripted, atMs, edit, setCalls, replay, seek }: ListProps) {
+  const { scenario, seed, faults = [], calls = [] } = plan;
   const nextSeed = (seed + 1) % (MAX_SEED + 1);
   return (
     <section class="card">
@@ -112,22 +172,30 @@ export function FaultList({ plan, isScripted, atMs, edit, replay, seek }: ListPr
       {isScripted && <small>A script injects these until you inject one yourself.</small>}
       <ol class="events faults">
         {faults.map((fault, index) => (
-          <li key={index} class={fault.atMs > atMs ? 'future' : ''}>
-            <button type="button" onClick={() => seek(fault.atMs)}>
-              <time>{seconds(fault.atMs)}</time> {describeAction(fault)}
-            </button>
-            <button
-              type="button"
-              aria-label={`Remove: ${describeAction(fault)}`}
-              title="Remove"
-              onClick={() => edit({ ...plan, faults: faults.toSpliced(index, 1) })}
-            >
-              ✕
-            </button>
-          </li>
+          <Item
+            key={index}
+            text={describeAction(fault)}
+            atMs={fault.atMs}
+            isFuture={fault.atMs > atMs}
+            seek={seek}
+            remove={() => edit({ ...plan, faults: faults.toSpliced(index, 1) })}
+          />
         ))}
       </ol>
       {faults.length === 0 && <p class="empty">None. Select a node and break it.</p>}
+      {calls.length > 0 && <h2>Your requests</h2>}
+      <ol class="events faults">
+        {calls.map((call, index) => (
+          <Item
+            key={index}
+            text={`${call.name} at ${call.node}`}
+            atMs={call.atMs}
+            isFuture={call.atMs > atMs}
+            seek={seek}
+            remove={() => setCalls(calls.toSpliced(index, 1))}
+          />
+        ))}
+      </ol>
       {scenario !== 'planted-bug' && (
         <div class="actions">
           <button type="button" onClick={() => replay({ scenario, seed, faults: [] })}>
@@ -140,7 +208,7 @@ export function FaultList({ plan, isScripted, atMs, edit, replay, seek }: ListPr
             type="button"
             title="Other latencies, timeouts and requests"
             onClick={() =>
-              replay({ scenario, seed: nextSeed, faults: isScripted ? undefined : faults })
+              replay({ ...plan, seed: nextSeed, faults: isScripted ? undefined : faults })
             }
           >
             Next seed

@@ -2,12 +2,14 @@
 import { useEffect, useState } from 'preact/hooks';
 import { CATALOG } from '../../src/catalog.ts';
 import { type Action, conditionsAt } from '../../src/faults.ts';
-import { formatLink, type Link, MAX_FAULTS, type Plan } from '../../src/link.ts';
+import { type Call, formatLink, type Link, MAX_FAULTS, type Plan } from '../../src/link.ts';
 import type { Hunt } from '../../src/planted/search.ts';
+import type { Message } from '../../src/recording.ts';
 import { BugCard } from './bug-card.tsx';
 import { Cluster } from './cluster.tsx';
 import { Controls } from './controls.tsx';
 import { FaultBar, FaultList } from './fault-controls.tsx';
+import { Inspector } from './inspector.tsx';
 import { Caption, Log, ShrunkTrace } from './narration.tsx';
 import { usePlayback } from './playback.ts';
 import { useSimulation } from './simulation.ts';
@@ -32,6 +34,7 @@ export function Lab({ link }: { link: Link }) {
   const info = CATALOG[plan.scenario];
   const [selected, setSelected] = useState(info.nodes[0]!);
   const [hunt, setHunt] = useState<Hunt>();
+  const [inspected, setInspected] = useState<Message>();
   const { outcome, progress, problem } = useSimulation(plan);
   const isPlanted = plan.scenario === 'planted-bug';
   const isSearching = isPlanted && plan.faults === undefined && progress !== undefined;
@@ -41,6 +44,7 @@ export function Lab({ link }: { link: Link }) {
   // A script or a search has chosen the faults of the recording.
   const played = plan.faults === undefined && recording ? recording.plan : plan;
   const faults = played.faults ?? [];
+  const calls = plan.calls ?? [];
   const isScripted = plan.faults === undefined && !isPlanted;
   const isShrunk = played.requests !== undefined && played.requests.length <= MAX_SHRUNK_REQUESTS;
   const Events = isShrunk ? ShrunkTrace : Log;
@@ -52,6 +56,9 @@ export function Lab({ link }: { link: Link }) {
     if (link.atMs === undefined) playback.playFrom(openingOf(outcome.hunt.shrunk));
   }, [outcome]);
 
+  // The message belongs to one recording.
+  useEffect(() => setInspected(undefined), [recording]);
+
   const position = isPlaying ? undefined : Math.floor(atMs);
   const address = formatLink({ plan: isScripted ? plan : played, atMs: position });
   useEffect(() => {
@@ -62,15 +69,27 @@ export function Lab({ link }: { link: Link }) {
   const obstacle =
     atMs >= info.repairMs
       ? 'The run is over. Go back in time to inject a fault.'
-      : faults.length >= MAX_FAULTS
-        ? `A run has at most ${MAX_FAULTS} faults.`
+      : Math.max(faults.length, calls.length) >= MAX_FAULTS
+        ? `A run has at most ${MAX_FAULTS} faults, and as many requests of yours.`
         : undefined;
   const inject = (action: Action): void => {
     if (obstacle !== undefined || recording === undefined) return;
     // The visitor takes over, so the rest of the script is dropped.
     const kept = isScripted ? faults.filter((fault) => fault.atMs <= atMs) : faults;
     const added = [...kept, { ...action, atMs: Math.floor(atMs) }];
-    setPlan({ ...played, faults: added.sort((a, b) => a.atMs - b.atMs) });
+    setPlan({ ...played, calls: plan.calls, faults: added.sort((a, b) => a.atMs - b.atMs) });
+  };
+  /** Unlike a fault, a request leaves the script in charge. */
+  const setCalls = (next: readonly Call[]): void => {
+    const sorted = next.toSorted((a, b) => a.atMs - b.atMs);
+    setPlan({ ...(isScripted ? plan : played), calls: sorted.length > 0 ? sorted : undefined });
+  };
+  const send = (node: string, name: string): void => {
+    if (recording !== undefined) setCalls([...calls, { atMs: Math.floor(atMs), name, node }]);
+  };
+  const inspect = (message: Message): void => {
+    playback.pause();
+    setInspected(message);
   };
   const replay = (next: Plan): void => {
     setPlan(next);
@@ -94,25 +113,33 @@ export function Lab({ link }: { link: Link }) {
             </p>
           )}
           <Cluster
-            {...{ info, recording, atMs, conditions, selected, inject }}
+            {...{ info, recording, atMs, conditions, selected, inspected, inspect, inject }}
             select={setSelected}
           />
-          <small class="legend">{info.legend} Grey dots are routine messages.</small>
+          <small class="legend">
+            {info.legend} Grey dots are routine messages. Click any message to read it.
+          </small>
           <Controls {...{ playback, recording }} />
-          <FaultBar {...{ info, conditions, selected, obstacle, inject }} select={setSelected} />
+          <FaultBar
+            {...{ info, conditions, selected, obstacle, inject, send }}
+            select={setSelected}
+          />
         </section>
         <div class="stack">
+          {inspected && <Inspector message={inspected} close={() => setInspected(undefined)} />}
           {isPlanted && <BugCard {...{ hunt, isSearching, replay }} plan={played} />}
           <Verdict {...{ recording, info, atMs }} isStale={progress !== undefined} />
           <Events {...{ recording, atMs }} seek={playback.seek} />
           <FaultList
-            {...{ isScripted, atMs, replay }}
+            {...{ isScripted, atMs, replay, setCalls }}
             plan={played}
             edit={setPlan}
             seek={playback.seek}
           />
         </div>
-        <div class="stack wide">{recording && <SpaceTime {...{ info, recording, atMs }} />}</div>
+        <div class="stack wide">
+          {recording && <SpaceTime {...{ info, recording, atMs, inspect }} />}
+        </div>
       </div>
     </>
   );

@@ -14,6 +14,7 @@ export interface Playback {
   readonly speed: number;
   setSpeed(speed: number): void;
   toggle(): void;
+  pause(): void;
   /** Pauses at this position. */
   seek(atMs: number): void;
   /** Plays from this position, unless the visitor prefers reduced motion. */
@@ -68,6 +69,7 @@ export function usePlayback(
     speed,
     setSpeed,
     toggle: () => moveTo(atMs < endMs ? Math.floor(atMs) : info.startMs, !isPlaying),
+    pause: () => setWantsPlay(false),
     seek: (toMs) => moveTo(toMs, false),
     playFrom: (toMs) => moveTo(toMs, mayAutoplay()),
     step(direction) {

@@ -1,7 +1,7 @@
 /** A space-time diagram of the recent past: one line per node, and one arrow per message. */
 import { meanLatencyMs, type ScenarioInfo } from '../../src/catalog.ts';
-import type { Recording } from '../../src/recording.ts';
-import { useWidth } from './width.ts';
+import type { Message, Recording } from '../../src/recording.ts';
+import { useSize } from './size.ts';
 
 const [LEFT, RIGHT, TOP, ROW, BOTTOM] = [64, 44, 16, 44, 30];
 /** The horizontal length of an average message. */
@@ -13,11 +13,12 @@ interface Props {
   readonly info: ScenarioInfo;
   readonly recording: Recording;
   readonly atMs: number;
+  inspect(message: Message): void;
 }
 
-export function SpaceTime({ info, recording, atMs }: Props) {
+export function SpaceTime({ info, recording, atMs, inspect }: Props) {
   const { nodes, repairMs } = info;
-  const [element, width] = useWidth<HTMLDivElement>();
+  const [element, width] = useSize<HTMLDivElement>();
   const msPerPx = meanLatencyMs(info) / FLIGHT_PX;
   const fromMs = Math.max(0, atMs - (width - LEFT - RIGHT) * msPerPx);
   const x = (ms: number): number => LEFT + (ms - fromMs) / msPerPx;
@@ -28,7 +29,8 @@ export function SpaceTime({ info, recording, atMs }: Props) {
   const labels: { x: number; y: number; right: number }[] = [];
   const arrows = recording.messages
     .filter(({ sentMs, dueMs }) => dueMs >= fromMs && sentMs <= atMs)
-    .map(({ from, to, sentMs, dueMs, text, tone, isLost }) => {
+    .map((message) => {
+      const { from, to, sentMs, dueMs, text, tone, isLost } = message;
       const flown = Math.min((atMs - sentMs) / (dueMs - sentMs), isLost ? 0.6 : 1);
       const [x1, y1] = [x(sentMs), y(from)];
       const [x2, y2] = [x1 + flown * (x(dueMs) - x1), y1 + flown * (y(to) - y1)];
@@ -47,7 +49,13 @@ export function SpaceTime({ info, recording, atMs }: Props) {
         );
       if (isLabelled) labels.push(label);
       return (
-        <g key={`${from} ${to} ${sentMs} ${dueMs} ${text}`} class={tone}>
+        // biome-ignore lint/a11y/noStaticElementInteractions: each message is a button in the cluster
+        <g
+          key={`${from} ${to} ${sentMs} ${dueMs} ${text}`}
+          class={tone}
+          onClick={() => inspect(message)}
+        >
+          <line {...{ x1, y1, x2, y2 }} class="target" />
           <line {...{ x1, y1, x2, y2 }} />
           {isLost && flown === 0.6 ? (
             <path class="bad" d={`M${x2 - 3} ${y2 - 3}l6 6m0 -6l-6 6`} />
@@ -81,7 +89,10 @@ export function SpaceTime({ info, recording, atMs }: Props) {
   return (
     <section class="card">
       <h2>Messages over time</h2>
-      <small>Time runs to the right. A message ends in a dot, or in a cross if it is lost.</small>
+      <small>
+        Time runs to the right. A message ends in a dot, or in a cross if it is lost. Click one to
+        read it.
+      </small>
       <div ref={element}>
         <svg
           class="space-time"
