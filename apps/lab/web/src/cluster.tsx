@@ -84,8 +84,8 @@ export function Cluster(props: Props) {
             // biome-ignore lint/a11y/noStaticElementInteractions: the fault bar has the same buttons
             <g key={linkName(node, peer)} class={isCut ? 'link cut' : 'link'} onClick={toggle}>
               <title>{`${isCut ? 'Restore' : 'Cut'} the link ${node}–${peer}`}</title>
-              <line {...{ x1, y1, x2, y2 }} class="target" />
-              <line {...{ x1, y1, x2, y2 }} />
+              <line x1={x1} y1={y1} x2={x2} y2={y2} class="target" />
+              <line x1={x1} y1={y1} x2={x2} y2={y2} />
             </g>
           );
         })}

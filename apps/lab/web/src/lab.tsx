@@ -104,7 +104,9 @@ export function Lab({ link }: { link: Link }) {
         <section class="card theatre" aria-label="The cluster">
           {problem === undefined ? (
             <Caption
-              {...{ recording, atMs, isPlaying }}
+              recording={recording}
+              atMs={atMs}
+              isPlaying={isPlaying}
               progress={recording ? undefined : progress}
             />
           ) : (
@@ -113,32 +115,51 @@ export function Lab({ link }: { link: Link }) {
             </p>
           )}
           <Cluster
-            {...{ info, recording, atMs, conditions, selected, inspected, inspect, inject }}
+            info={info}
+            recording={recording}
+            atMs={atMs}
+            conditions={conditions}
+            selected={selected}
+            inspected={inspected}
+            inspect={inspect}
+            inject={inject}
             select={setSelected}
           />
           <small class="legend">
             {info.legend} Grey dots are routine messages. Click any message to read it.
           </small>
-          <Controls {...{ playback, recording }} />
+          <Controls playback={playback} recording={recording} />
           <FaultBar
-            {...{ info, conditions, selected, obstacle, inject, send }}
+            info={info}
+            conditions={conditions}
+            selected={selected}
+            obstacle={obstacle}
+            inject={inject}
+            send={send}
             select={setSelected}
           />
         </section>
         <div class="stack">
           {inspected && <Inspector message={inspected} close={() => setInspected(undefined)} />}
-          {isPlanted && <BugCard {...{ hunt, isSearching, replay }} plan={played} />}
-          <Verdict {...{ recording, info, atMs }} isStale={progress !== undefined} />
-          <Events {...{ recording, atMs }} seek={playback.seek} />
+          {isPlanted && (
+            <BugCard hunt={hunt} isSearching={isSearching} replay={replay} plan={played} />
+          )}
+          <Verdict recording={recording} info={info} atMs={atMs} isStale={progress !== undefined} />
+          <Events recording={recording} atMs={atMs} seek={playback.seek} />
           <FaultList
-            {...{ isScripted, atMs, replay, setCalls }}
+            isScripted={isScripted}
+            atMs={atMs}
+            replay={replay}
+            setCalls={setCalls}
             plan={played}
             edit={setPlan}
             seek={playback.seek}
           />
         </div>
         <div class="stack wide">
-          {recording && <SpaceTime {...{ info, recording, atMs, inspect }} />}
+          {recording && (
+            <SpaceTime info={info} recording={recording} atMs={atMs} inspect={inspect} />
+          )}
         </div>
       </div>
     </>

@@ -55,8 +55,8 @@ export function SpaceTime({ info, recording, atMs, inspect }: Props) {
           class={tone}
           onClick={() => inspect(message)}
         >
-          <line {...{ x1, y1, x2, y2 }} class="target" />
-          <line {...{ x1, y1, x2, y2 }} />
+          <line x1={x1} y1={y1} x2={x2} y2={y2} class="target" />
+          <line x1={x1} y1={y1} x2={x2} y2={y2} />
           {isLost && flown === 0.6 ? (
             <path class="bad" d={`M${x2 - 3} ${y2 - 3}l6 6m0 -6l-6 6`} />
           ) : (
@@ -96,7 +96,8 @@ export function SpaceTime({ info, recording, atMs, inspect }: Props) {
       <div ref={element}>
         <svg
           class="space-time"
-          {...{ width, height }}
+          width={width}
+          height={height}
           role="img"
           aria-label="A space-time diagram of the latest messages"
         >
@@ -104,7 +105,7 @@ export function SpaceTime({ info, recording, atMs, inspect }: Props) {
             <line key={id} class="lifeline" x1={LEFT} x2={width} y1={y(id)} y2={y(id)} />
           ))}
           {outages.map(({ node, x1, x2 }, index) => (
-            <line key={index} class="outage" {...{ x1, x2 }} y1={y(node)} y2={y(node)} />
+            <line key={index} class="outage" x1={x1} x2={x2} y1={y(node)} y2={y(node)} />
           ))}
           {ticks.map((ms) => (
             <text key={ms} class="quiet" x={x(ms)} y={height - 4}>{`${ms / 1_000} s`}</text>
