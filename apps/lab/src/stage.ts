@@ -46,7 +46,7 @@ export class Stage {
   readonly notes: Note[] = [];
   readonly views: Record<string, (NodeView & { atMs: number })[]> = {};
   /** The nodes whose latest start failed on a faulty disk. They wait for a restart. */
-  readonly unstarted = new Set<string>();
+  readonly unstarted: Set<string> = new Set();
   readonly #isRecorded: boolean;
 
   constructor(plan: Plan, isRecorded: boolean) {
