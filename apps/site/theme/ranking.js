@@ -7,7 +7,9 @@ const WEIGHTS = { guide: 1, reference: 0.6, internals: 0.6, changelog: 1 };
  * Returns Pagefind's results, best first. Changelogs follow all other pages. Within each of the two,
  * the pages that have the words as a phrase come first.
  */
-export async function find(pagefind, query) {
+export async function find(pagefind, text) {
+  // Pagefind would join `Promise<void>` into one word, which no page has.
+  const query = text.replace(/[<>()[\]{},]+/g, ' ').trim();
   const isPhrase = /\s/.test(query) && !query.includes('"');
   const phrases = isPhrase ? (await pagefind.search(`"${query}"`)).results : [];
   const withPhrase = new Set(phrases.map(({ id }) => id));
