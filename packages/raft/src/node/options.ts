@@ -78,6 +78,7 @@ const FIELDS: Fields<CurrentOptions> = {
 export function resolveOptions(passed: RaftNodeOptions): ResolvedOptions {
   const renamed = renameOptions('openRaftNode', passed, { foundAlone: 'bootstrapAlone' });
   const options = checkOptions('openRaftNode', renamed, FIELDS);
+  const { random = Math.random } = options;
   const maxMessageBytes = Math.min(Math.floor(options.transport.maxMessageBytes), MAX_COUNT);
   const room = maxMessageBytes - MESSAGE_OVERHEAD_BYTES;
   const resolved = withDefaults(options, {
@@ -86,7 +87,7 @@ export function resolveOptions(passed: RaftNodeOptions): ResolvedOptions {
     bootstrapAlone: false,
     onProblem: (problem: string) => console.warn(`@ds/raft: ${options.self}: ${problem}`),
     mayJoin: () => true,
-    random: Math.random,
+    random,
     electionTimeoutMs: 500,
     heartbeatIntervalMs: 50,
     idleHeartbeatIntervalMs: 0,

@@ -111,7 +111,7 @@ const FIELDS: Fields<ChainOptions> = {
 
 export function settingsOf(options: ChainOptions): Settings {
   const given = checkOptions('openChain', options, FIELDS);
-  const { cluster, transport, authority, nodes, leaseMs = 1000 } = given;
+  const { cluster, transport, authority, nodes, leaseMs = 1000, random = Math.random } = given;
   const settings = withDefaults(given, {
     viewKey: `ds.chain/${cluster}`,
     leaseMs,
@@ -122,7 +122,7 @@ export function settingsOf(options: ChainOptions): Settings {
     timeoutMs: 10_000,
     name: 'ds.chain',
     clock: systemClock,
-    random: Math.random,
+    random,
   });
   const { minNodes, failureTimeoutMs, timeoutMs } = settings;
   if (nodes.length === 0 || nodes.length > MAX_NODES || new Set(nodes).size < nodes.length) {

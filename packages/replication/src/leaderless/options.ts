@@ -137,10 +137,12 @@ const FIELDS: Fields<LeaderlessOptions> = {
 };
 
 export function settingsOf(options: LeaderlessOptions): Settings {
-  const given = withDefaults(checkOptions('openLeaderless', options, FIELDS), {
+  const checked = checkOptions('openLeaderless', options, FIELDS);
+  const { random = Math.random } = checked;
+  const given = withDefaults(checked, {
     bootstrap: true,
     clock: systemClock,
-    random: Math.random,
+    random,
     name: 'ds.leaderless',
     replicas: 3,
     conflicts: 'siblings',

@@ -109,7 +109,9 @@ const FIELDS: Fields<MultiLeaderOptions> = {
 };
 
 export function settingsOf(options: MultiLeaderOptions): Settings {
-  const given = withDefaults(checkOptions('openMultiLeader', options, FIELDS), {
+  const checked = checkOptions('openMultiLeader', options, FIELDS);
+  const { random = Math.random } = checked;
+  const given = withDefaults(checked, {
     conflicts: 'siblings',
     home: () => undefined,
     maxLogBytes: 64 * 2 ** 20,
@@ -118,7 +120,7 @@ export function settingsOf(options: MultiLeaderOptions): Settings {
     timeoutMs: 5000,
     name: 'ds.multi-leader',
     clock: systemClock,
-    random: Math.random,
+    random,
   });
   const { cluster, transport, store, conflicts, timeoutMs } = given;
   const roomBytes = Math.min(2 ** 20, transport.maxMessageBytes, store.maxValueBytes);

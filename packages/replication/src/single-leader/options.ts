@@ -50,13 +50,15 @@ const FIELDS: Fields<SingleLeaderOptions> = {
 };
 
 export function settingsOf(options: SingleLeaderOptions): Settings {
-  const given = withDefaults(checkOptions('openSingleLeader', options, FIELDS), {
+  const checked = checkOptions('openSingleLeader', options, FIELDS);
+  const { random = Math.random } = checked;
+  const given = withDefaults(checked, {
     mode: 'semi-synchronous',
     maxLogBytes: 64 * 2 ** 20,
     timeoutMs: 5000,
     name: 'ds.single-leader',
     clock: systemClock,
-    random: Math.random,
+    random,
   });
   const { transport, leader, mode, writeQuorum, timeoutMs } = given;
   if (writeQuorum !== undefined && mode !== 'semi-synchronous') {
