@@ -4,7 +4,7 @@
  * Invariants: readings change only in `advance` and `setWall`. During a timer's callback,
  * `monotonic()` equals its deadline exactly. Cost: O(log n) per timer.
  */
-import { assertArgument, checkNames, got, MinHeap } from '@ds/internal';
+import { assertArgument, checkNames, got } from '@ds/internal';
 import { type Clock, checkDelay, checkTimer, type Timer } from './clock.ts';
 import { systemClock } from './system.ts';
 
@@ -32,7 +32,7 @@ interface Pending extends Timer {
  * ```
  */
 export class ManualClock implements Clock {
-  readonly #heap = new MinHeap<Pending>(compareTimers);
+  readonly #heap: Pending[] = [];
   #monotonicMs = 0;
   #wallMs = 0;
   #order = 0;
@@ -60,7 +60,7 @@ export class ManualClock implements Clock {
   /** Monotonic time of the next timer, or `Infinity` if there is none. */
   get nextDeadline(): number {
     this.#dropCancelled();
-    return this.#heap.peek()?.deadline ?? Number.POSITIVE_INFINITY;
+    return this.#heap[0]?.deadline ?? Number.POSITIVE_INFINITY;
   }
 
   setTimer(delayMs: number, fire: () => void): Timer {
@@ -77,7 +77,7 @@ export class ManualClock implements Clock {
       },
     };
     this.#live += 1;
-    this.#heap.push(pending);
+    push(this.#heap, pending);
     return pending;
   }
 
@@ -93,7 +93,7 @@ export class ManualClock implements Clock {
     const errors: unknown[] = [];
     this.#advancing = true;
     while (this.nextDeadline <= target) {
-      const due = this.#heap.pop()!;
+      const due = pop(this.#heap);
       this.#moveTo(due.deadline);
       due.cancelled = true;
       this.#live -= 1;
@@ -136,7 +136,7 @@ export class ManualClock implements Clock {
   }
 
   #dropCancelled(): void {
-    while (this.#heap.peek()?.cancelled) this.#heap.pop();
+    while (this.#heap[0]?.cancelled) pop(this.#heap);
   }
 }
 
@@ -147,6 +147,34 @@ function hostTurn(): Promise<void> {
   });
 }
 
-function compareTimers(a: Pending, b: Pending): number {
-  return a.deadline - b.deadline || a.order - b.order;
+function before(a: Pending, b: Pending): boolean {
+  return a.deadline < b.deadline || (a.deadline === b.deadline && a.order < b.order);
+}
+
+function push(heap: Pending[], item: Pending): void {
+  let at = heap.length;
+  while (at > 0) {
+    const parent = (at - 1) >> 1;
+    if (before(heap[parent]!, item)) break;
+    heap[at] = heap[parent]!;
+    at = parent;
+  }
+  heap[at] = item;
+}
+
+function pop(heap: Pending[]): Pending {
+  const top = heap[0]!;
+  const last = heap.pop()!;
+  if (heap.length === 0) return top;
+  let at = 0;
+  for (;;) {
+    let child = 2 * at + 1;
+    if (child >= heap.length) break;
+    if (child + 1 < heap.length && before(heap[child + 1]!, heap[child]!)) child += 1;
+    if (before(last, heap[child]!)) break;
+    heap[at] = heap[child]!;
+    at = child;
+  }
+  heap[at] = last;
+  return top;
 }
