@@ -256,6 +256,18 @@ describe('a command', () => {
     expect(survivor.stores.localStatus()).toMatchObject([{ isServing: true }]);
   });
 
+  it('reports a transient failure with the same code for a local and a remote replica', async () => {
+    await using cluster = new SimulatedCluster();
+    const a = await cluster.member('a');
+    await cluster.run(a.store('s', { topology: 'leaderless' }));
+    const { calls, catalog, closed } = await storeHostOf(a);
+    for (const member of ['a', 'b']) {
+      const unopened = [member, catalog.stores.get('s')!.id, 1] as const;
+      const repairing = cluster.run(calls.operate('repair', unopened, closed));
+      await expect(repairing).rejects.toMatchObject({ code: 'KV_UNAVAILABLE' });
+    }
+  });
+
   it('ends when the voters lose their majority', async () => {
     await using cluster = new SimulatedCluster();
     await fill(cluster, await cluster.member('a'), 'raft');

@@ -83,7 +83,14 @@ export class MemberCalls {
     [member, id, shard]: readonly [member: string, id: string, shard: number],
     signal: AbortSignal,
   ): Promise<void> {
-    await this.#ask(member, [action, id, shard], OPERATION_TIMEOUT_MS, signal);
+    try {
+      await this.#ask(member, [action, id, shard], OPERATION_TIMEOUT_MS, signal);
+    } catch (cause) {
+      // Whether a retry can succeed must not depend on which member holds the replica.
+      const { remoteCode, message } = Object(cause);
+      const isTransient = remoteCode === 'KV_UNAVAILABLE' || remoteCode === 'KV_UNCERTAIN';
+      throw isTransient ? new KvError(remoteCode, message, { cause }) : cause;
+    }
   }
 
   close(): void {
