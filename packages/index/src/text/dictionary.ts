@@ -11,7 +11,7 @@ import { LiveDocuments } from './live-documents.ts';
 import type { Manifest } from './manifest.ts';
 import type { Matches } from './matches.ts';
 import type { PageDirectories } from './page-directory.ts';
-import { RunCursor } from './pages.ts';
+import { PAGE_BYTES, RunCursor } from './pages.ts';
 import { bytesOfTerm, FIRST_WORD } from './terms.ts';
 
 interface Snapshot {
@@ -102,7 +102,9 @@ export class Dictionary {
         let hasRun = run.seek(bytesOfTerm(partition + gte));
         while (hasRun && run.compareTerm(end, 0, end.length) < 0) {
           visit(run.term.subarray(partition.length));
-          hasRun = skipTo(run, Number.POSITIVE_INFINITY);
+          // A seek ends the read-ahead, which only a term of several pages repays.
+          const isFrequent = run.end - run.postingsAt > PAGE_BYTES / 2;
+          hasRun = isFrequent ? skipTo(run, Number.POSITIVE_INFINITY) : run.next();
         }
       });
     }
