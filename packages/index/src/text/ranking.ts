@@ -11,6 +11,7 @@ import {
   arrayOf,
   type Fields,
   integer,
+  MinHeap,
   number,
   oneOf,
   plainObject,
@@ -20,7 +21,6 @@ import {
 } from '@ds/internal';
 import { compareText } from '../encoding.ts';
 import type { Filter } from '../filter.ts';
-import { MinHeap } from '../min-heap.ts';
 import type { FacetCount } from './keywords.ts';
 import { combine, type Matches } from './matches.ts';
 import type { Phrase, QueryNode } from './query.ts';

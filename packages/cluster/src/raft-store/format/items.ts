@@ -1,6 +1,6 @@
 /** The stored form of a value or index entry, and of a record in the change log. */
 import { ByteReader, pooledBytes, varintBytes, writeVarint } from '@ds/internal';
-import { type Decoder, type Encoder, NOTHING, ON_HEAP_BYTES } from './codec.ts';
+import { type Decoder, type Encoder, ON_HEAP_BYTES } from './codec.ts';
 import type { Key } from './keys.ts';
 
 export interface Item {
@@ -69,8 +69,4 @@ export function writeChange(out: Encoder, change: LoggedChange): void {
 
 export function readChange(input: Decoder): LoggedChange {
   return { timeMs: input.integer(), key: input.key(), stored: input.field() };
-}
-
-export function storedOf(item: Item | undefined): Uint8Array {
-  return item === undefined ? NOTHING : encodeItem(item);
 }

@@ -1,1 +1,0 @@
-export { MinHeap } from '@ds/internal';
