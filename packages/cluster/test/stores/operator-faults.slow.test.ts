@@ -268,6 +268,23 @@ describe('a command', () => {
     }
   });
 
+  it('forces a synchronous store that has lost its leader during a move', async () => {
+    await using cluster = new SimulatedCluster({ members: [...'abcd'] });
+    const a = await cluster.member('a');
+    await fill(cluster, a, 'synchronous');
+    const { members } = (await cluster.run(a.stores.list()))[0]!.shards[0]!;
+    const [leader, drained, survivor] = members as [string, string, string];
+    const spare = await cluster.member([...'abcd'].find((id) => !members.includes(id))!);
+    void Promise.allSettled([spare.stores.drain(drained)]);
+    await cluster.until(() => spare.stores.localStatus().some(({ role }) => role === 'follower'));
+    cluster.world.crash(leader, { disk: 'lost' });
+    await cluster.world.runFor(5_000);
+    const forced = { store: 'synchronous', member: survivor, force: true };
+    await new Operator(cluster, survivor).run('promote', forced);
+    await cluster.world.runFor(3_000);
+    await expectServing(cluster, survivor, 'synchronous');
+  });
+
   it('ends when the voters lose their majority', async () => {
     await using cluster = new SimulatedCluster();
     await fill(cluster, await cluster.member('a'), 'raft');

@@ -450,8 +450,16 @@ export class Administration implements StoresHandle {
     const replicas = reports
       .flatMap((report) => report.replicas)
       .filter((each) => each.store === store.name && each.shard === index);
-    const { length } = store.shards[index]!.settled;
-    return replicas.filter(isIntact).length < quorumOf(store.definition, length);
+    const { settled } = store.shards[index]!;
+    const intact = replicas.filter(isIntact).map(({ member }) => member);
+    if (
+      store.definition.mode === 'synchronous' &&
+      !replicas.some(({ role }) => role === 'leader')
+    ) {
+      // An election needs every voter, so a replica that is joining makes up for none.
+      return !settled.every((member) => intact.includes(member));
+    }
+    return intact.length < quorumOf(store.definition, settled.length);
   }
 
   #setState(member: string, state: HostRecord['state'], signal: AbortSignal): Promise<void> {

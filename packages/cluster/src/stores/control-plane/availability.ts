@@ -69,7 +69,9 @@ export function diagnose(view: ShardView): Diagnosis | undefined {
     const isLost = mayReturn < quorumOf(definition, settled.length);
     // The leader of a synchronous store drops a removed replica automatically.
     const lasting = isLost && leader === undefined ? 'loss' : 'outage';
-    const cause = isStarting ? 'transient' : lasting;
+    const isDropping =
+      definition.mode === 'synchronous' && leader !== undefined && missing.every(view.isRemoved);
+    const cause = isStarting || isDropping ? 'transient' : lasting;
     const up = settled.length - missing.length;
     const text = `cannot serve with ${up} of its replicas on ${settled.join(', ')}`;
     return found(`${text}; ${recoveryOf(view, missing, intact)}`, cause, true);
