@@ -151,7 +151,9 @@ export async function openRaftReplica(context: ReplicaContext): Promise<Replica>
     },
     isDue(shard) {
       if (forcing !== undefined) return false;
-      if (isStale()) return withoutMember(shard, self) !== shard;
+      // A new shard bootstraps only with all its members, and has no data to lose. Its alert may
+      // come from a removed shard of the same number, and ends with the bootstrap.
+      if (isStale()) return !shard.isNew && withoutMember(shard, self) !== shard;
       const { role, members: present, configuration } = node.status();
       const isExact = [present, configuration.voters].every((ids) =>
         hasSameMembers(ids, shard.members),
