@@ -47,7 +47,7 @@ export class MemberChanges {
       decodeRequest,
       decodeResponse: (plain) => (Number.isSafeInteger(plain) ? (plain as number) : null),
       respond: (change, { signal }) =>
-        change.id === RELEASE_PROBE.id ? RELEASE : this.#changeAsLeader(change, signal),
+        change.id === RELEASE_PROBE.id ? RELEASE : this.#changeForPeer(change, signal),
       isTransient,
     });
     this.#admit(options.nonVoters, options.clock);
@@ -102,6 +102,16 @@ export class MemberChanges {
     // After a failure the node is still waiting, and is tried again.
     if (id !== undefined) this.#node.changeMembers([{ type: 'learner', id }]).catch(() => {});
     this.#admission = clock.setTimer(ADMISSION_INTERVAL_MS, () => this.#admit(waiting, clock));
+  }
+
+  /** Only the code of an error reaches the peer, so it must say that a retry will succeed. */
+  async #changeForPeer(change: MemberChange, signal: AbortSignal): Promise<null> {
+    try {
+      return await this.#changeAsLeader(change, signal);
+    } catch (cause) {
+      if (!(cause instanceof RaftError) || cause.refusal !== 'new-leader') throw cause;
+      throw new RaftError('RAFT_NOT_LEADER', cause.message, { cause });
+    }
   }
 
   async #changeAsLeader(change: MemberChange, signal: AbortSignal): Promise<null> {
