@@ -86,10 +86,9 @@ export class MemberCalls {
     try {
       await this.#ask(member, [action, id, shard], OPERATION_TIMEOUT_MS, signal);
     } catch (cause) {
-      // Whether a retry can succeed must not depend on which member holds the replica.
+      // The code must not depend on which member holds the replica.
       const { remoteCode, message } = Object(cause);
-      const isTransient = remoteCode === 'KV_UNAVAILABLE' || remoteCode === 'KV_UNCERTAIN';
-      throw isTransient ? new KvError(remoteCode, message, { cause }) : cause;
+      throw remoteCode?.startsWith('KV_') ? new KvError(remoteCode, message, { cause }) : cause;
     }
   }
 
