@@ -178,10 +178,10 @@ export interface Dataset<Row = unknown> {
       readonly descending?: boolean | undefined;
     },
   ): Dataset<Row>;
-  /** Pairs these rows with those of the dataset `right` that have an equal key. The hash joins keep `right` in memory. */
+  /** Pairs rows with equal keys. The hash joins keep `right` in memory. */
   join<Right, Kind extends JoinKind = 'inner'>(
-    // Any `Dataset<Right>`. Naming only these members lets datasets gain methods without a break.
-    right: { readonly lineage: unknown; filter(keep: (row: Right) => unknown): unknown },
+    // The members that a dataset had in 0.4.0, so that every argument of that release still fits.
+    right: Omit<Dataset<Right>, 'union' | 'distinct' | 'limit'>,
     options: DatasetJoinOptions<Row, Right, Kind>,
   ): Dataset<JoinedRow<Row, Right, Kind>>;
   /** These rows, and then those of `other`. Like SQL's `UNION ALL`, it keeps duplicates. */
