@@ -180,8 +180,7 @@ export interface Dataset<Row = unknown> {
   ): Dataset<Row>;
   /** Pairs rows with equal keys. The hash joins keep `right` in memory. */
   join<Right, Kind extends JoinKind = 'inner'>(
-    // The members that a dataset had in 0.4.0, so that every argument of that release still fits.
-    right: Omit<Dataset<Right>, 'union' | 'distinct' | 'limit'>,
+    right: Dataset<Right>,
     options: DatasetJoinOptions<Row, Right, Kind>,
   ): Dataset<JoinedRow<Row, Right, Kind>>;
   /** These rows, and then those of `other`. Like SQL's `UNION ALL`, it keeps duplicates. */
