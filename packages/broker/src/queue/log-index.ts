@@ -116,7 +116,9 @@ export class LogIndex {
     const { format, runs } = (record.data ?? {}) as { format?: unknown; runs?: Run[] };
     // An index of another format is as good as none: the log has everything.
     const isKnown = record.type === 'manifest' && format === 1 && Array.isArray(runs);
-    return { version: record.version, runs: isKnown ? runs : [] };
+    // So is one whose runs do not order their jobs by state.
+    const isUsable = isKnown && runs.every(({ directory }) => directory !== undefined);
+    return { version: record.version, runs: isUsable ? runs : [] };
   }
 
   /** Returns the last version of each term that the runs have. */

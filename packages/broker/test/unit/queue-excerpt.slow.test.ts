@@ -234,9 +234,9 @@ it.each([1, 2, 3, 4])('an excerpt agrees with the whole backlog (seed %i)', asyn
   expect(await fixture.journal.head(INDEX)).toBeGreaterThan(100);
 });
 
-it('opens a stored index', async () => {
+it.each(['queue-index-1.json', 'queue-index-1-states.json'])('opens %s', async (file) => {
   const fixture = await setUp();
-  const golden = readFileSync(new URL('../golden/queue-index-1.json', import.meta.url), 'utf8');
+  const golden = readFileSync(new URL(`../golden/${file}`, import.meta.url), 'utf8');
   const writes = JSON.parse(golden) as StreamWrite[];
   await fixture.journal.append(writes);
   const { queue } = await fixture.start();
