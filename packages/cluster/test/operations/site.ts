@@ -76,7 +76,10 @@ export class Site {
       await this.operator.run(name, given, signal);
       return 'done';
     } catch (error) {
-      const { code, message } = wireError(error);
+      const { code: ownCode, message } = wireError(error);
+      // A store's failure on another member is judged like one on this member.
+      const { remoteCode } = Object(error);
+      const code: string = remoteCode?.startsWith('KV_') ? remoteCode : ownCode;
       if (error !== INTERRUPT && !EXPLAINED.test(code)) throw error;
       this.#lastFailure = `${code}: ${message}`;
       this.note(this.#lastFailure);

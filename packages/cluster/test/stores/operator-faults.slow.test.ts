@@ -3,6 +3,7 @@ import { deadline } from '@ds/clock';
 import { describe, expect, it } from 'vitest';
 import { backupStores, restoreStores, verifyBackup } from '../../src/admin.ts';
 import { forceNewClusterOn } from '../../src/backup/force-new-cluster.ts';
+import { explain } from '../../src/bin/failure.ts';
 import type { Cluster, StoreDefinition } from '../../src/index.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { collect } from '../backup/contents.ts';
@@ -256,17 +257,22 @@ describe('a command', () => {
     expect(survivor.stores.localStatus()).toMatchObject([{ isServing: true }]);
   });
 
-  it('reports a transient failure with the same code for a local and a remote replica', async () => {
-    await using cluster = new SimulatedCluster();
-    const a = await cluster.member('a');
-    await cluster.run(a.store('s', { topology: 'leaderless' }));
-    const { calls, catalog, closed } = await storeHostOf(a);
-    for (const member of ['a', 'b']) {
+  it.each([
+    ['a', { code: 'KV_UNAVAILABLE' }, 3],
+    ['b', { code: 'REQUEST_FAILED', remoteCode: 'KV_UNAVAILABLE' }, 4],
+  ])(
+    'reports a transient failure on %s with the codes of 0.4.0',
+    async (member, codes, exitCode) => {
+      await using cluster = new SimulatedCluster();
+      const a = await cluster.member('a');
+      await cluster.run(a.store('s', { topology: 'leaderless' }));
+      const { calls, catalog, closed } = await storeHostOf(a);
       const unopened = [member, catalog.stores.get('s')!.id, 1] as const;
       const repairing = cluster.run(calls.operate('repair', unopened, closed));
-      await expect(repairing).rejects.toMatchObject({ code: 'KV_UNAVAILABLE' });
-    }
-  });
+      await expect(repairing).rejects.toMatchObject(codes);
+      expect(await repairing.catch(explain)).toMatchObject({ exitCode });
+    },
+  );
 
   it('forces a synchronous store that has lost its leader during a move', async () => {
     await using cluster = new SimulatedCluster({ members: [...'abcd'] });

@@ -78,18 +78,13 @@ export class MemberCalls {
     });
   }
 
+  /** A failure on another member is a `REQUEST_FAILED`, with its own code as the `remoteCode`. */
   async operate(
     action: 'force' | 'repair' | 'hand-off',
     [member, id, shard]: readonly [member: string, id: string, shard: number],
     signal: AbortSignal,
   ): Promise<void> {
-    try {
-      await this.#ask(member, [action, id, shard], OPERATION_TIMEOUT_MS, signal);
-    } catch (cause) {
-      // The code must not depend on which member holds the replica.
-      const { remoteCode, message } = Object(cause);
-      throw remoteCode?.startsWith('KV_') ? new KvError(remoteCode, message, { cause }) : cause;
-    }
+    await this.#ask(member, [action, id, shard], OPERATION_TIMEOUT_MS, signal);
   }
 
   close(): void {
