@@ -14,7 +14,7 @@ if (process.argv[2] === 'demo') {
   process.argv.splice(2, 1);
   await import(beside('./demo.js').href);
 } else {
-  const program = createProgram('ds', 'Starts a project, or runs the demo.');
+  const program = createProgram('ds', 'Starts a project, or runs the demo.', 'commander');
   program
     .command('new <directory>')
     .description('Writes a small TypeScript service for one node or three, with a simulation test.')

@@ -50,6 +50,7 @@ export function createProgram(): Command {
   const program = emptyProgram(
     'dskv',
     'Reads and writes a linearizable, replicated key-value store.',
+    'commander',
   )
     .helpCommand(true)
     .addOption(

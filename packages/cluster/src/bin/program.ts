@@ -31,6 +31,7 @@ export function createProgram(): Command {
   const program = emptyProgram(
     'ds-cluster',
     'Runs a member of a cluster, and operates a running cluster.',
+    'commander',
   )
     .addOption(
       new Option('-e, --endpoints <urls>', 'comma-separated HTTP addresses of any members')

@@ -139,3 +139,12 @@ it('stores alter sends its flags as changes, and shows the progress that status 
   expect(requests.at(-1)).toEqual(['cancel-alteration', { store: 's' }]);
   await expect(run('stores alter s')).rejects.toThrow('pass a change');
 });
+
+it('takes the name of an option as a value', async () => {
+  await expect(run('--token-file --json status')).rejects.toThrow(/ENOENT.*--json/);
+});
+
+it('prints the help after an unknown option', async () => {
+  await expect(run('status --fast --help')).rejects.toMatchObject({ exitCode: 0 });
+  expect(output).toContain('Usage: ds-cluster status');
+});

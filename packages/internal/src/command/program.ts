@@ -2,10 +2,9 @@
  * The conventions of every command, on top of commander.
  *
  * - `--help` prints to standard output, and exits with 0.
- * - Options may stand before or after the subcommand.
  * - A failure prints its message to standard error. A usage error adds the usage line.
  * - A reader that closes standard output early, as `head` does, is not a failure.
- * - Exit codes and the form of errors have been released, so each command chooses its own.
+ * - Syntax, exit codes and the form of errors have been released, so each command chooses its own.
  */
 import {
   Command,
@@ -45,18 +44,21 @@ export interface Failure {
   readonly code?: string;
 }
 
+/**
+ * - `'parseArgs'`, as `util.parseArgs`: any option may precede the subcommand, a value that starts
+ *   with a dash needs the form `--option=value`, and an unknown option fails even beside `--help`.
+ * - `'commander'`: an option takes any next word as its value, and `--help` ignores unknown options.
+ */
+type Syntax = 'parseArgs' | 'commander';
+
+const HELP_FLAGS = ['-h', '--help'];
+
 /** Commander's sentence for a rejected value, which is reworded like our other errors. */
 const INVALID_VALUE = /^option '.*?(--[\w-]+).*?' argument '(.*)' is invalid\. It must be (.*)\.$/s;
 
 class Program extends Command {
   override createCommand(name?: string): Command {
     return new Program(name);
-  }
-
-  override parseOptions(args: string[]): ParseOptionsResult {
-    if (this.parent !== null) return super.parseOptions(args);
-    rejectMissingValue(this, args);
-    return super.parseOptions(subcommandFirst(this, args));
   }
 
   override error(message: string, options?: { code?: string }): never {
@@ -68,21 +70,40 @@ class Program extends Command {
   }
 }
 
+class ParseArgsProgram extends Program {
+  override parseOptions(args: string[]): ParseOptionsResult {
+    const { flags, subcommandAt } = scanArguments(this, args);
+    const others = [...args];
+    // Commander recognizes the options of a subcommand only after its name.
+    const subcommand = subcommandAt === undefined ? [] : others.splice(subcommandAt, 1);
+    if (!flags.some((flag) => HELP_FLAGS.includes(flag))) {
+      return super.parseOptions([...subcommand, ...others]);
+    }
+    // A script can test for an option with `COMMAND --option VALUE --help`, whatever the value.
+    const unknown = flags.find((flag) => !HELP_FLAGS.includes(flag) && !findOption(this, flag));
+    if (unknown) this.error(`unknown option '${unknown}'`, { code: 'commander.unknownOption' });
+    return super.parseOptions([...subcommand, '--help']);
+  }
+}
+
 /** Returns a program that throws its errors, and never exits the process. */
-export function createProgram(name: string, description: string): Command {
-  const program: Command = new Program(name)
+export function createProgram(
+  name: string,
+  description: string,
+  syntax: Syntax = 'parseArgs',
+): Command {
+  const program = syntax === 'parseArgs' ? new ParseArgsProgram(name) : new Program(name);
+  return program
     .description(description)
     .helpOption('-h, --help', 'print this text')
     .helpCommand(false)
     .configureHelp({ showGlobalOptions: true })
-    .addHelpText('beforeAll', ({ command }) => rejectUnknownOption(command))
     .configureOutput({ writeErr: (text) => isJson(program) || process.stderr.write(text) })
     .exitOverride(({ exitCode, code }) => {
       // All other errors pass through `Program.error`.
       if (exitCode !== 0) throw new UsageError('missing command', program, code);
       throw new CommanderError(0, code, '');
     });
-  return program;
 }
 
 /** Runs `program` with the arguments of this process, and sets the exit code. Never rejects. */
@@ -124,36 +145,44 @@ function isJson(program: Command): boolean {
 }
 
 /** Finds an option of the command, or of any command below it. */
-function findOption(command: Command, flag: string | undefined): Option | undefined {
-  if (flag === undefined) return undefined;
+function findOption(command: Command, flag: string): Option | undefined {
   const own = command.options.find(({ long, short }) => flag === long || flag === short);
   return own ?? command.commands.map((below) => findOption(below, flag)).find(Boolean);
 }
 
-/** In `--data $UNSET --bootstrap`, commander would take `--bootstrap` for the directory. */
-function rejectMissingValue(program: Command, args: readonly string[]): void {
+/** Finds the options' names and the subcommand. @throws {UsageError} if an option lacks its value */
+function scanArguments(
+  program: Command,
+  args: readonly string[],
+): { flags: string[]; subcommandAt: number | undefined } {
+  const flags: string[] = [];
+  let operandAt: number | undefined;
   for (let at = 0; at < args.length && args[at] !== '--'; at += 1) {
-    if (!findOption(program, args[at])?.required) continue;
-    const [flag, value] = [args[at], args[++at]];
-    if (value?.startsWith('--') && findOption(program, value)) {
-      program.error(`${flag} must have a value, got the option ${value}`);
+    const word = args[at]!;
+    if (!looksLikeOption(word)) {
+      operandAt ??= at;
+      continue;
+    }
+    flags.push(word.split('=')[0]!);
+    if (!findOption(program, word)?.required) continue;
+    at += 1;
+    const value = args[at];
+    if (value === undefined) program.error(`${word} must have a value`);
+    // In `--data $UNSET --bootstrap`, commander would take `--bootstrap` for the directory.
+    if (looksLikeOption(value)) {
+      program.error(
+        `${word} must have a value, got the option ${value}; if that is the value, write ${word}=${value}`,
+      );
     }
   }
+  const operand = operandAt === undefined ? undefined : args[operandAt];
+  const isSubcommand = program.commands.some((command) => command.name() === operand);
+  return { flags, subcommandAt: isSubcommand ? operandAt : undefined };
 }
 
-/** Commander recognizes the options of a subcommand only after its name. */
-function subcommandFirst(program: Command, args: string[]): string[] {
-  let at = 0;
-  while (args[at]?.startsWith('-')) at += findOption(program, args[at])?.required ? 2 : 1;
-  const isSubcommand = program.commands.some((command) => command.name() === args[at]);
-  return isSubcommand ? [args[at]!, ...args.toSpliced(at, 1)] : args;
-}
-
-/** Lets a script test for an option with `COMMAND --option --help`. */
-function rejectUnknownOption(command: Command): string {
-  const first = command.args.find((arg) => /^--?[a-z]/i.test(arg));
-  if (first === undefined || first === '--help' || first === '-h') return '';
-  return command.error(`unknown option '${first}'`, { code: 'commander.unknownOption' });
+/** A single dash is an operand, which usually means standard input. */
+function looksLikeOption(word: string): boolean {
+  return word.startsWith('-') && word !== '-';
 }
 
 /** Parses the value of an option as an integer in an inclusive range. */

@@ -2,8 +2,9 @@ import { expect, it } from 'vitest';
 import { createProgram, integerFrom, UsageError } from '../../src/command/index.ts';
 
 /** Returns the arguments and options that the subcommand received. */
-function parse(line: string): unknown[] {
-  const program = createProgram('tool', '').option('--schema <name>');
+function parse(line: string, syntax?: 'commander'): unknown[] {
+  const program = createProgram('tool', '', syntax).option('--schema <name>');
+  program.configureOutput({ writeOut: () => {} }).command('list');
   const tail = program
     .command('tail <topic>')
     .option('--limit <N>', '', integerFrom(0, 99))
@@ -21,8 +22,21 @@ it.each([
   expect(parse(line)).toEqual(['orders', { limit: 5, schema: 'tail' }]);
 });
 
+it.each(['--a', '--follow'])("takes %s as a separate value in commander's syntax", (prefix) => {
+  expect(parse(`tail orders --prefix ${prefix}`, 'commander')).toEqual(['orders', { prefix }]);
+});
+
+it.each([
+  ['tail --fast --help', 'commander'],
+  ['tail --limit many --help', undefined],
+  ['--limit 5 --help', undefined],
+  ['list --follow -h', undefined],
+] as const)('prints the help: %s', (line, syntax) => {
+  expect(() => parse(line, syntax)).toThrow(expect.objectContaining({ exitCode: 0 }));
+});
+
 it('accepts a value that only looks like an option', () => {
-  expect(parse('tail orders --prefix --a')).toEqual(['orders', { prefix: '--a' }]);
+  expect(parse('tail orders --prefix -')).toEqual(['orders', { prefix: '-' }]);
   expect(parse('tail orders --prefix=--follow')).toEqual(['orders', { prefix: '--follow' }]);
 });
 
@@ -32,6 +46,9 @@ it.each([
   ['tail orders --schema --follow', '--schema must have a value, got the option --follow'],
   ['tail orders --folow', "unknown option '--folow' (did you mean --follow?)"],
   ['tail --fast --help', "unknown option '--fast'"],
+  ['tail --help --fast', "unknown option '--fast'"],
+  ['tail orders --schema --limit=5', 'write --schema=--limit=5'],
+  ['tail --help --schema', '--schema must have a value'],
   ['tail', "missing required argument 'topic'"],
 ])('throws a usage error instead of exiting: %s', (line, message) => {
   expect(() => parse(line)).toThrow(UsageError);
