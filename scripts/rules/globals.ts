@@ -19,6 +19,8 @@ const ALLOWED = [
   /^packages\/clock\/src\/ntp\/udp-socket\.ts$/,
   // The file system of Node.
   /^packages\/storage\/src\/node([-/][\w/-]+)?\.ts$/,
+  // Its lock, apart from the protocol.
+  /^packages\/storage\/src\/directory-lock\/(?!protocol)[\w-]+\.ts$/,
   // IndexedDB persistence of documents.
   /^packages\/crdt\/src\/browser\/indexed-db\.ts$/,
   // The socket file of a transport.

@@ -14,7 +14,7 @@ describe('only the listed files touch the world', () => {
 
   it('and the list names files, not packages', () => {
     expect(mayTouchGlobals('packages/clock/src/system.ts')).toBe(true);
-    expect(mayTouchGlobals('packages/storage/src/node-lock.ts')).toBe(true);
+    expect(mayTouchGlobals('packages/storage/src/directory-lock/lock.ts')).toBe(true);
     expect(mayTouchGlobals('packages/transport-ws/src/node/socket.ts')).toBe(true);
     expect(mayTouchGlobals('packages/clock/src/clock.ts')).toBe(false);
     expect(mayTouchGlobals('packages/raft/src/node.ts')).toBe(false);

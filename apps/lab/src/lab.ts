@@ -1,6 +1,7 @@
 /** The entry point that the page's worker and the command line share. */
+
+import { findBug, type Hunt } from './bug-search.ts';
 import type { Plan } from './link.ts';
-import { findBug, type Hunt } from './planted/search.ts';
 import type { Recording } from './recording.ts';
 import { runPlan } from './run.ts';
 

@@ -1,9 +1,9 @@
 import { seededRandom } from '@ds/sim';
 import { describe, expect, it } from 'vitest';
+import { findBug } from '../src/bug-search.ts';
 import { CATALOG, SCENARIO_IDS, type ScenarioId } from '../src/catalog.ts';
 import { type DrawnKind, randomFaults } from '../src/faults.ts';
 import { formatLink, type Plan, parseLink } from '../src/link.ts';
-import { findBug } from '../src/planted/search.ts';
 import type { Check, Recording } from '../src/recording.ts';
 import { runPlan } from '../src/run.ts';
 

@@ -8,10 +8,10 @@
  * call; the removal listener runs only when the state is consistent.
  */
 import { show } from '@ds/internal';
+import { createPolicy, type PolicyName } from './eviction/create.ts';
+import { grown } from './eviction/lists.ts';
+import type { Policy } from './eviction/policy.ts';
 import { KeyIndex } from './key-index.ts';
-import { createPolicy, type PolicyName } from './policies/create.ts';
-import { grown } from './policies/lists.ts';
-import type { Policy } from './policies/policy.ts';
 import { Tags } from './tags.ts';
 
 /** Why an entry was removed. */

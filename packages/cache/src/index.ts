@@ -10,7 +10,7 @@ export {
 export type { DumpedEntry } from './dump.ts';
 export type { RemovalCause, RemovalListener } from './entries.ts';
 export { CacheError, type CacheErrorCode } from './errors.ts';
+export type { PolicyName } from './eviction/create.ts';
 export { type Memoized, type MemoizeOptions, memoize } from './memoize.ts';
 export type { CacheOptions } from './options.ts';
-export type { PolicyName } from './policies/create.ts';
 export { type Write, type Writer, writeAround, writeThrough } from './write-through.ts';

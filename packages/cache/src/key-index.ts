@@ -11,8 +11,8 @@
  *
  * Invariant: key equality is that of a `Map`. Cost: O(1); 16 to 32 bytes per entry plus the key.
  */
-import { hashKey } from './policies/hash-key.ts';
-import { grown } from './policies/lists.ts';
+import { hashKey } from './eviction/hash-key.ts';
+import { grown } from './eviction/lists.ts';
 
 const SAMPLED = 6;
 /** Six digits distinguish only a million keys, so larger or colliding tables sample more. */

@@ -10,7 +10,7 @@ import {
   positive,
 } from '@ds/internal';
 import type { RemovalListener } from './entries.ts';
-import { POLICY_NAMES, type PolicyName } from './policies/create.ts';
+import { POLICY_NAMES, type PolicyName } from './eviction/create.ts';
 
 /** The options of `new Cache`, which needs `maxEntries`, or `maxWeight` with `weigh`. */
 export interface CacheOptions<K, V> {

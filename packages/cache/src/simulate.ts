@@ -7,8 +7,8 @@
  * Source: Belady, "A study of replacement algorithms for a virtual-storage computer", 1966.
  */
 import { argument, integer, MinHeap, oneOf, validator } from '@ds/internal';
-import { createPolicy, POLICY_NAMES, type PolicyName } from './policies/create.ts';
-import { hashKey } from './policies/hash-key.ts';
+import { createPolicy, POLICY_NAMES, type PolicyName } from './eviction/create.ts';
+import { hashKey } from './eviction/hash-key.ts';
 
 /** `'belady'` is an upper bound rather than a usable policy, because it needs future requests. */
 export type SimulatedPolicy = PolicyName | 'belady';

@@ -14,9 +14,9 @@
  * and 4.1.2; F. Cristian, 1989, for measurement over a network.
  */
 import { assertArgument, checkNames } from '@ds/internal';
-import { BOTH, type Causality, causalityOf, LESS, MORE } from './causality.ts';
 import { type Clock, checkClock } from './clock.ts';
 import { ClockError } from './errors.ts';
+import { BOTH, type Causality, causalityOf, LESS, MORE } from './logical/causality.ts';
 import { systemClock } from './system.ts';
 import { checkSignal, sleep } from './wait.ts';
 

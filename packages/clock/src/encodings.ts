@@ -8,13 +8,18 @@
  */
 import { assertArgument } from '@ds/internal';
 import { ClockReader, ClockWriter } from './bytes.ts';
-import { CausalContext, checkContext, MAX_LOOSE_DOTS } from './causal-context.ts';
-import { compareDots, type Dot } from './dot.ts';
-import { checkVersion, DottedVersionVector } from './dotted-version-vector.ts';
-import { checkLamport, type LamportTimestamp } from './lamport-clock.ts';
+import { CausalContext, checkContext, MAX_LOOSE_DOTS } from './logical/causal-context.ts';
+import { compareDots, type Dot } from './logical/dot.ts';
+import { checkVersion, DottedVersionVector } from './logical/dotted-version-vector.ts';
+import { checkLamport, type LamportTimestamp } from './logical/lamport-clock.ts';
+import {
+  checkSiblings,
+  MAX_SIBLINGS,
+  type SiblingEntry,
+  SiblingSet,
+} from './logical/sibling-set.ts';
+import { checkVector, VersionVector } from './logical/version-vector.ts';
 import { checkCounter, checkReplicaId, MAX_ID_BYTES, MAX_REPLICAS } from './replica-id.ts';
-import { checkSiblings, MAX_SIBLINGS, type SiblingEntry, SiblingSet } from './sibling-set.ts';
-import { checkVector, VersionVector } from './version-vector.ts';
 
 const VERSION_VECTOR = 0x11;
 const LAMPORT_TIMESTAMP = 0x21;

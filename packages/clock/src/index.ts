@@ -5,13 +5,7 @@ export {
   type TimeInterval,
   type TimeMeasurement,
 } from './bounded-clock.ts';
-export { CausalContext } from './causal-context.ts';
-export { CausalDelivery, type CausalDeliveryOptions, type Receipt } from './causal-delivery.ts';
-export { CausalStability } from './causal-stability.ts';
-export type { Causality } from './causality.ts';
 export { type Clock, checkDelay, type Timer } from './clock.ts';
-export { compareDots, type Dot, equalDots } from './dot.ts';
-export { DottedVersionVector } from './dotted-version-vector.ts';
 export {
   decodeCausalContext,
   decodeDottedVersionVector,
@@ -29,7 +23,7 @@ export {
   HybridLogicalClock,
   type HybridLogicalClockOptions,
   type HybridLogicalClockStatus,
-} from './hybrid-logical-clock.ts';
+} from './hybrid/hybrid-logical-clock.ts';
 export {
   compareTimestamps,
   earlierTimestamp,
@@ -44,25 +38,35 @@ export {
   timestampFromBigInt,
   timestampToBigInt,
   writeTimestamp,
-} from './hybrid-timestamp.ts';
-export { IntervalTreeClock } from './interval-tree-clock.ts';
-export { decodeIntervalTreeClock, encodeIntervalTreeClock } from './interval-tree-codec.ts';
-export {
-  compareLamport,
-  LamportClock,
-  type LamportClockOptions,
-  type LamportTimestamp,
-} from './lamport-clock.ts';
-export { type SiblingEntry, SiblingSet } from './sibling-set.ts';
-export { SortableIds, type SortableIdsOptions, timestampOfId } from './sortable-ids.ts';
-export { systemClock } from './system.ts';
+} from './hybrid/hybrid-timestamp.ts';
+export { SortableIds, type SortableIdsOptions, timestampOfId } from './hybrid/sortable-ids.ts';
 export {
   formatDecimalTimestamp,
   formatTimestamp,
   parseDecimalTimestamp,
   parseTimestamp,
   type WallUnit,
-} from './timestamp-text.ts';
-export { VectorClock, type VectorClockOptions } from './vector-clock.ts';
-export { type DotRange, VersionVector } from './version-vector.ts';
+} from './hybrid/timestamp-text.ts';
+export { CausalContext } from './logical/causal-context.ts';
+export {
+  CausalDelivery,
+  type CausalDeliveryOptions,
+  type Receipt,
+} from './logical/causal-delivery.ts';
+export { CausalStability } from './logical/causal-stability.ts';
+export type { Causality } from './logical/causality.ts';
+export { compareDots, type Dot, equalDots } from './logical/dot.ts';
+export { DottedVersionVector } from './logical/dotted-version-vector.ts';
+export { IntervalTreeClock } from './logical/interval-tree-clock.ts';
+export { decodeIntervalTreeClock, encodeIntervalTreeClock } from './logical/interval-tree-codec.ts';
+export {
+  compareLamport,
+  LamportClock,
+  type LamportClockOptions,
+  type LamportTimestamp,
+} from './logical/lamport-clock.ts';
+export { type SiblingEntry, SiblingSet } from './logical/sibling-set.ts';
+export { VectorClock, type VectorClockOptions } from './logical/vector-clock.ts';
+export { type DotRange, VersionVector } from './logical/version-vector.ts';
+export { systemClock } from './system.ts';
 export { type Deadline, deadline, sleep } from './wait.ts';

@@ -17,7 +17,6 @@ import {
   type NodeId,
   type Unsubscribe,
 } from '@ds/transport';
-import { type Effect, GossipCore, MAX_QUEUED_BROADCASTS } from './core.ts';
 import { memberChanged, problemFound } from './diagnostics.ts';
 import { GossipError, type GossipErrorCode } from './errors.ts';
 import type { Broadcast, Gossip, GossipStatus, Member, MemberChange } from './gossip.ts';
@@ -29,6 +28,7 @@ import {
   type ResolvedOptions,
   resolveOptions,
 } from './options.ts';
+import { type Effect, GossipCore, MAX_QUEUED_BROADCASTS } from './swim.ts';
 
 const PROBLEM_INTERVAL_MS = 60_000;
 

@@ -21,11 +21,11 @@ import {
   word,
 } from '@ds/internal';
 import { checkNodeId, type NodeId, type Transport } from '@ds/transport';
-import type { CoreOptions } from './core.ts';
 import { GossipError } from './errors.ts';
 import { MAX_METADATA_BYTES, type Metadata, metadataShape } from './member-record.ts';
 import { addressText, MAX_MESSAGE_BYTES } from './messages.ts';
 import { type GossipPreset, type GossipSettings, PRESETS } from './settings.ts';
+import type { CoreOptions } from './swim.ts';
 
 /**
  * Options of {@link openGossip}. Each of the {@link GossipSettings} overrides the preset's value.

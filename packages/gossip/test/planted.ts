@@ -1,8 +1,8 @@
 /** Mutation tests: the simulation must detect each bug. `npm run planted -- gossip`. */
 import { type CaughtBug, findPlantedBug, type SoakOptions } from '@ds/sim';
 import type { Transport } from '@ds/transport';
-import { GossipCore } from '../src/core.ts';
 import { type MemberRecord, supersedes } from '../src/member-record.ts';
+import { GossipCore } from '../src/swim.ts';
 import { type Mutant, runCluster, Violation } from './simulation/scenario.ts';
 
 export const plantedBugs: Readonly<Record<string, Mutant>> = {

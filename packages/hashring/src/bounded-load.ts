@@ -13,8 +13,8 @@
  * Source: V. Mirrokni, M. Thorup, M. Zadimoghaddam, "Consistent Hashing with Bounded Loads", 2018.
  */
 import { number } from '@ds/internal';
-import { Balancer, type BalancerOptions } from './balancer.ts';
 import type { Key } from './hash/key.ts';
+import { Balancer, type BalancerOptions } from './load-balancing/balancer.ts';
 import { Rendezvous } from './rendezvous.ts';
 import type { IsOut } from './view.ts';
 

@@ -1,10 +1,3 @@
-export type {
-  Balancer,
-  BalancerOptions,
-  Outcome,
-  Request,
-  Server,
-} from './balancer.ts';
 export { BoundedLoad, type BoundedLoadOptions } from './bounded-load.ts';
 export { newer, next, plan } from './deprecated.ts';
 export { Directory, type DirectoryOptions } from './directory.ts';
@@ -16,11 +9,21 @@ export { murmur3 } from './hash/murmur3.ts';
 export { xxh32 } from './hash/xxh32.ts';
 export { IncrementalXxh64, xxh64, xxh64Halves } from './hash/xxh64.ts';
 export { HashRing, type HashRingOptions } from './hash-ring.ts';
+export { Slots, type SlotsOptions } from './hash-slots.ts';
 export { Jump, type JumpOptions } from './jump.ts';
 export { Ketama, type KetamaOptions } from './ketama.ts';
 export { KeyRanges, type KeyRangesOptions } from './key-ranges.ts';
-export { LeastOutstanding } from './least-outstanding.ts';
-export { LeastResponseTime } from './least-response-time.ts';
+export type {
+  Balancer,
+  BalancerOptions,
+  Outcome,
+  Request,
+  Server,
+} from './load-balancing/balancer.ts';
+export { LeastOutstanding } from './load-balancing/least-outstanding.ts';
+export { LeastResponseTime } from './load-balancing/least-response-time.ts';
+export { RoundRobin } from './load-balancing/round-robin.ts';
+export { TwoChoices, type TwoChoicesOptions } from './load-balancing/two-choices.ts';
 export { Maglev, type MaglevOptions } from './maglev.ts';
 export { type Move, type PlanOptions, planMigration, type Region } from './migration-plan.ts';
 export { Modulo } from './modulo.ts';
@@ -29,8 +32,5 @@ export type { GivenNode, Node } from './nodes.ts';
 export type { Owned } from './owners.ts';
 export { preferenceList } from './preference-list.ts';
 export { Rendezvous } from './rendezvous.ts';
-export { RoundRobin } from './round-robin.ts';
-export { Slots, type SlotsOptions } from './slots.ts';
-export { TwoChoices, type TwoChoicesOptions } from './two-choices.ts';
 export type { Owner, View, ViewOptions } from './view.ts';
 export { type Change, holderOf, newerView, nextView, ownerSince } from './view-changes.ts';

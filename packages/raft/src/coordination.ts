@@ -23,15 +23,15 @@ export {
   LeaseClock,
   type LeaseClockOptions,
 } from './coordination/deprecated.ts';
-export { type Execute, type Lease, type LeaseOptions, openLease } from './coordination/lease.ts';
-export type { SecondAllowance } from './coordination/lease-table.ts';
 export {
   acquireLock,
   type HeldLock,
   type LockAttempt,
   type LockOptions,
   tryAcquireLock,
-} from './coordination/lock.ts';
+} from './coordination/fenced-lock.ts';
+export { type Execute, type Lease, type LeaseOptions, openLease } from './coordination/lease.ts';
+export type { SecondAllowance } from './coordination/lease-table.ts';
 export type { CoordinationEvent } from './coordination/map.ts';
 export type { CoordinationReader, EntriesOptions } from './coordination/reader.ts';
 export type { CoordinationRecord } from './coordination/records.ts';

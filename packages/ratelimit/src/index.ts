@@ -8,8 +8,13 @@ export {
 } from './concurrency/concurrency-limiter.ts';
 export type { Priority } from './concurrency/wait-queue.ts';
 export { RateLimitError, type RateLimitErrorCode } from './errors.ts';
+export {
+  Shaper,
+  type ShaperOptions,
+  type ShaperStatus,
+  type WaitOptions,
+} from './leaky-bucket-shaper.ts';
 export type { AsyncLimiter, Decision, Limiter } from './limiter.ts';
 export type { AlgorithmName, Period, RateLimiterOptions } from './policy.ts';
 export { Quota, type QuotaOptions, type QuotaStatus } from './quota.ts';
 export { RateLimiter, type RateLimiterStatus } from './rate-limiter.ts';
-export { Shaper, type ShaperOptions, type ShaperStatus, type WaitOptions } from './shaper.ts';

@@ -8,8 +8,13 @@ export { type Leaderless, type LeaderlessStatus, openLeaderless } from './leader
 export type { LeaderlessOptions } from './leaderless/options.ts';
 export type { LeaderlessLostWrite } from './leaderless/set-aside.ts';
 export type { SetViewOptions } from './leaderless/view-changes.ts';
-export type { ChangeEvent, ChangeSource, ChangesOptions, ResetReason } from './log/capture.ts';
 export { type CaptureOptions, captureChanges, decodeChange } from './log/capture-journal.ts';
+export type {
+  ChangeEvent,
+  ChangeSource,
+  ChangesOptions,
+  ResetReason,
+} from './log/change-data-capture.ts';
 export type { LostWrite } from './log/problems.ts';
 export { allToAll, ring, star } from './multi-leader/layouts.ts';
 export {

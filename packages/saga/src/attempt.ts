@@ -7,9 +7,9 @@
  */
 import type { Timer } from '@ds/clock';
 import type { RunningOperation, TraceContext } from '@ds/internal';
-import type { Effect } from './core/actions.ts';
 import { resultFor } from './core/internal-transitions.ts';
 import type { RunCore } from './core/run-core.ts';
+import type { Effect } from './core/steps-and-compensation.ts';
 import { startAttempt } from './diagnostics.ts';
 import type { Deadlines } from './driver/deadlines.ts';
 

@@ -11,10 +11,10 @@ import {
   type RunningOperation,
   startOperation,
 } from '@ds/internal';
-import type { Effect } from './core/actions.ts';
 import type { Ending, SagaEvent } from './core/history.ts';
 import { withoutIndexes } from './core/internal-transitions.ts';
 import type { RunCore } from './core/run-core.ts';
+import type { Effect } from './core/steps-and-compensation.ts';
 
 interface SagaFacts {
   /** The name of the definition. */

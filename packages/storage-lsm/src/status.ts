@@ -1,6 +1,6 @@
 /** The result of `LsmStore.status()`. */
 import type { StoreStatus } from '@ds/storage';
-import { type CompactionLimits, debtBytes } from './compaction/compaction.ts';
+import { type CompactionLimits, debtBytes } from './compaction/leveled.ts';
 import { totalBytes } from './levels/version.ts';
 import type { Recovered } from './recovery.ts';
 import type { ReadStatistics } from './table/read-statistics.ts';

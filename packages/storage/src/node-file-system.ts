@@ -10,12 +10,12 @@ import { dirname, resolve, sep } from 'node:path';
 import * as zlib from 'node:zlib';
 import { systemClock } from '@ds/clock';
 import { useHostCrc32 } from './checksum.ts';
+import { acquireNodeLock } from './directory-lock/lock.ts';
+import { LockedDirectories } from './directory-lock/locked-directories.ts';
 import { StorageError, type StorageErrorCode } from './errors.ts';
 import { checkOpening, checkPath, checkTransfer } from './file-arguments.ts';
 import type { File, FileSystem, Lock, OpenOptions } from './file-system.ts';
 import { checkInteger } from './limits.ts';
-import { acquireNodeLock } from './node-lock.ts';
-import { LockedDirectories } from './node-locked-directories.ts';
 import { isRemoved, removalCheck } from './node-removal.ts';
 
 const CODES: Readonly<Record<string, StorageErrorCode>> = {

@@ -7,7 +7,7 @@ import { openReplica, type Replica } from '@ds/raft/server';
 import type { NodeEnvironment, SimNode } from '@ds/sim';
 import { requestLabels, routine } from '../labels.ts';
 import { openStore, textOf } from '../machine.ts';
-import { plantBug } from '../planted/mutant.ts';
+import { plantBug } from '../planted-bug.ts';
 import type { Cell, Countdown } from '../recording.ts';
 import { agree, type Scenario, type Setup, type Stage, type View } from '../stage.ts';
 import { Workload } from '../workload.ts';

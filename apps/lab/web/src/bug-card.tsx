@@ -1,7 +1,8 @@
 /** The planted bug: its switch, its source, and the result of the search. */
+
+import type { Hunt } from '../../src/bug-search.ts';
 import { formatLink, MAX_SEED, type Plan, sizeOf } from '../../src/link.ts';
-import source from '../../src/planted/mutant.ts?raw';
-import type { Hunt } from '../../src/planted/search.ts';
+import source from '../../src/planted-bug.ts?raw';
 
 interface Props {
   readonly plan: Plan;

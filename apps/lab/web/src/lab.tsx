@@ -1,9 +1,9 @@
 /** One scenario. A change of the plan runs it again from the start, and the position is kept. */
 import { useEffect, useState } from 'preact/hooks';
+import type { Hunt } from '../../src/bug-search.ts';
 import { CATALOG } from '../../src/catalog.ts';
 import { type Action, conditionsAt } from '../../src/faults.ts';
 import { type Call, formatLink, type Link, MAX_FAULTS, type Plan } from '../../src/link.ts';
-import type { Hunt } from '../../src/planted/search.ts';
 import type { Message } from '../../src/recording.ts';
 import { BugCard } from './bug-card.tsx';
 import { Cluster } from './cluster.tsx';

@@ -2,9 +2,9 @@
 // @boundaries-ignore a mutant replaces a method that the package does not export
 import { LocalIndexes } from '../../../../packages/shard/src/indexes/local.ts';
 // @boundaries-ignore as above
-import { Commit } from '../../../../packages/txn/src/distributed/commit.ts';
-// @boundaries-ignore as above
 import { ReadSet } from '../../../../packages/txn/src/distributed/read-set.ts';
+// @boundaries-ignore as above
+import { Commit } from '../../../../packages/txn/src/distributed/two-phase-commit.ts';
 // @boundaries-ignore the tests of @ds/txn own the search for planted bugs
 import { type Mutants, replacing } from '../../../../packages/txn/test/mutants.ts';
 import { runIndexes } from './indexes.ts';

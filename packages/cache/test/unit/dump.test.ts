@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { POLICY_NAMES } from '../../src/policies/create.ts';
+import { POLICY_NAMES } from '../../src/eviction/create.ts';
 import { create } from './small-cache.ts';
 
 describe('iteration', () => {

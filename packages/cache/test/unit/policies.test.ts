@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { POLICY_NAMES, type PolicyName } from '../../src/eviction/create.ts';
 import { Cache } from '../../src/index.ts';
-import { POLICY_NAMES, type PolicyName } from '../../src/policies/create.ts';
 import { naiveHits } from './naive.ts';
 
 /** A seeded random number generator. */

@@ -6,10 +6,10 @@
  * framing          400   framing.ts
  * authentication   401   by the X-Api-Key header, unless the route needs none
  * routing          404   by host and path prefix (route-table.ts)
- * rate limit       429   shared by all gateways (limits.ts)
+ * rate limit       429   shared by all gateways (shared-rate-limits.ts)
  * body             413   framing.ts
  * cache            200   per route (cache/)
- * proxying         5xx   to one backend (route.ts, service.ts)
+ * proxying         5xx   to one backend (route.ts, load-balancer.ts)
  * ```
  */
 import { createHash } from 'node:crypto';

@@ -3,7 +3,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import type { LeastOutstanding } from '@ds/hashring';
 import type { Backend } from '../backends/backend.ts';
 import { dial } from '../backends/dial.ts';
-import { ATTEMPTS, beginElsewhere, rebalance } from '../balancing/service.ts';
+import { ATTEMPTS, beginElsewhere, rebalance } from '../balancing/load-balancer.ts';
 import { MAX_CONNECTIONS } from '../listeners/http-listener.ts';
 import { Listening } from '../listeners/listening.ts';
 import { tunnel } from '../listeners/tunnel.ts';

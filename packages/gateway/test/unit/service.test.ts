@@ -2,7 +2,7 @@
 import { PassThrough } from 'node:stream';
 import { expect, it } from 'vitest';
 import type { Backend, BackendClient } from '../../src/backends/backend.ts';
-import { Service } from '../../src/balancing/service.ts';
+import { Service } from '../../src/balancing/load-balancer.ts';
 import { NO_BODY } from '../../src/http/exchange.ts';
 
 /** Returns a function that sends a GET to a service with the backends `a` and `b`. */

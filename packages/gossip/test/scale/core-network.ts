@@ -1,9 +1,9 @@
 /** A discrete-event network of pure cores, without transports or copies: cheap at 1,000 nodes. */
 import { seededRandom } from '@ds/sim';
-import { GossipCore } from '../../src/core.ts';
 import type { MemberRecord } from '../../src/member-record.ts';
 import type { Message } from '../../src/messages.ts';
 import { type GossipSettings, PRESETS } from '../../src/settings.ts';
+import { GossipCore } from '../../src/swim.ts';
 
 export const LATENCY_MS = 1;
 

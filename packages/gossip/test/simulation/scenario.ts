@@ -8,10 +8,10 @@
 import type { Clock } from '@ds/clock';
 import { chaos, skewClocks, World } from '@ds/sim';
 import type { Transport } from '@ds/transport';
-import { GossipCore } from '../../src/core.ts';
 import { GossipDriver } from '../../src/driver.ts';
 import type { Gossip, GossipOptions } from '../../src/index.ts';
 import { resolveOptions } from '../../src/options.ts';
+import { GossipCore } from '../../src/swim.ts';
 
 export interface Mutant {
   readonly Core?: typeof GossipCore;

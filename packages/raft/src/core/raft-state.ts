@@ -23,7 +23,7 @@ import {
   type IndexedConfiguration,
 } from '../members/configuration-history.ts';
 import type { Outgoing, Ready, SequencedWrite } from './events.ts';
-import { Lease } from './lease.ts';
+import { Lease } from './leader-lease.ts';
 import { LogView } from './log-view.ts';
 import { MESSAGE_OVERHEAD_BYTES, type RaftMessage } from './message.ts';
 import type { Progress } from './progress.ts';

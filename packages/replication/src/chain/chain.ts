@@ -1,7 +1,7 @@
 /** The public interface of a chain node. */
 import type { BackendSnapshot, Kv, KvProblem } from '@ds/kv';
 import type { NodeId } from '@ds/transport';
-import type { ChangeSource } from '../log/capture.ts';
+import type { ChangeSource } from '../log/change-data-capture.ts';
 import type { LostWrite } from '../log/problems.ts';
 
 /** The only node of a chain is its `'head'`. A node that has read no view yet is `'joining'`. */

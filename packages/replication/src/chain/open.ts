@@ -2,7 +2,7 @@
 import { argument, checkOptions, flag, signal as signalKind, word } from '@ds/internal';
 import { createKv } from '@ds/kv';
 import type { NodeId } from '@ds/transport';
-import { type ChangesOptions, followChanges } from '../log/capture.ts';
+import { type ChangesOptions, followChanges } from '../log/change-data-capture.ts';
 import { checkMessageSize, limitsOf } from '../log/limits.ts';
 import { iterateLostWrites } from '../log/problems.ts';
 import { openReplicaLog } from '../log/replica-log.ts';

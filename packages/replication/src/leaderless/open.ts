@@ -28,7 +28,7 @@ import { LocalNode, type NodeState } from './node.ts';
 import { type LeaderlessOptions, MAX_KEY_BYTES, settingsOf } from './options.ts';
 import { Peers } from './peers.ts';
 import { problemsOf } from './problems.ts';
-import { Reads } from './reads.ts';
+import { Reads } from './reads-and-repair.ts';
 import { type LeaderlessLostWrite, SetAside } from './set-aside.ts';
 import { TombstoneCollector } from './tombstones.ts';
 import { type SetViewOptions, ViewChanges } from './view-changes.ts';

@@ -27,7 +27,7 @@ import { DIGEST_BYTES, digestOf } from './merkle-tree.ts';
 import { APPLIED } from './messages.ts';
 import type { LocalNode } from './node.ts';
 import type { Peers } from './peers.ts';
-import type { Reads } from './reads.ts';
+import type { Reads } from './reads-and-repair.ts';
 import { DATA, HINT, INDEX, SET_ASIDE } from './replica.ts';
 import type { ViewChanges } from './view-changes.ts';
 

@@ -22,7 +22,7 @@ import type { Argument, Result } from './messages.ts';
 import { exceedsLimits, type Mutation, mutate, uncertain } from './mutation.ts';
 import type { LocalNode } from './node.ts';
 import { NotExecuted, type Peers } from './peers.ts';
-import type { Reads } from './reads.ts';
+import type { Reads } from './reads-and-repair.ts';
 import { DATA } from './replica.ts';
 import { isBloated, stableWriter } from './version-vectors.ts';
 import { satisfies, WriteQuorum } from './write-quorum.ts';

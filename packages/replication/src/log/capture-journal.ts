@@ -22,7 +22,7 @@ import type { Journal, JournalRecord, NewRecord } from '@ds/journal';
 import { KvError } from '@ds/kv';
 import { committedEvents } from '@ds/kv/intents';
 import { publish } from '../diagnostics.ts';
-import type { ChangeEvent, ChangeSource } from './capture.ts';
+import type { ChangeEvent, ChangeSource } from './change-data-capture.ts';
 
 /** Options of {@link captureChanges}. */
 export interface CaptureOptions {

@@ -3,7 +3,7 @@ import type { Clock } from '@ds/clock';
 import type { BackendSnapshot, Kv, KvProblem } from '@ds/kv';
 import type { KeyValueStore } from '@ds/storage';
 import type { NodeId, Transport } from '@ds/transport';
-import type { ChangeSource } from '../log/capture.ts';
+import type { ChangeSource } from '../log/change-data-capture.ts';
 import type { LostWrite } from '../log/problems.ts';
 
 /**

@@ -11,7 +11,7 @@ import {
 } from '@ds/internal';
 import { createKv, type Guarantees, KvError } from '@ds/kv';
 import type { NodeId } from '@ds/transport';
-import { type ChangesOptions, followChanges } from '../log/capture.ts';
+import { type ChangesOptions, followChanges } from '../log/change-data-capture.ts';
 import { checkMessageSize, limitsOf } from '../log/limits.ts';
 import { diskFull, iterateLostWrites, type LostWrite, problemsOfLog } from '../log/problems.ts';
 import { openReplicaLog } from '../log/replica-log.ts';

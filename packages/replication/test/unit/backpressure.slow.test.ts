@@ -6,7 +6,7 @@ import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { openChain, openSingleLeader } from '../../src/index.ts';
 import { Peers } from '../../src/leaderless/peers.ts';
-import { Reads } from '../../src/leaderless/reads.ts';
+import { Reads } from '../../src/leaderless/reads-and-repair.ts';
 import { Cluster } from './cluster.ts';
 
 const VALUE = new Uint8Array(500_000);

@@ -16,7 +16,7 @@ import {
   openSingleLeader,
   type SingleLeader,
 } from '../../src/index.ts';
-import { followChanges } from '../../src/log/capture.ts';
+import { followChanges } from '../../src/log/change-data-capture.ts';
 import { openReplicaLog } from '../../src/log/stored-log.ts';
 
 const stream = 'changes/shop';

@@ -4,7 +4,7 @@ import { Bookmark } from '@ds/kv';
 import { seededRandom } from '@ds/sim';
 import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
-import { followChanges } from '../../src/log/capture.ts';
+import { followChanges } from '../../src/log/change-data-capture.ts';
 import { KEPT_EPOCHS } from '../../src/log/epoch-table.ts';
 import { commonPrefix, openReplicaLog, type ReplicaLog } from '../../src/log/replica-log.ts';
 import { decodeExtent, decodeShipping, encodeExtent } from '../../src/log/shipping-messages.ts';

@@ -3,8 +3,8 @@ import { show } from '@ds/internal';
 import { exponentialMs, fullJitterMs } from '@ds/resilience';
 import type { RetryPolicy } from '../definition/steps.ts';
 import { NonRetryableError } from '../non-retryable-error.ts';
-import type { Action, Effect } from './actions.ts';
 import type { Consequence, RecordedError } from './history.ts';
+import type { Action, Effect } from './steps-and-compensation.ts';
 
 /** Default attempts before the pivot. Few, because the saga can still compensate. */
 const ATTEMPTS = 5;

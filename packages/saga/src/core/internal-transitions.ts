@@ -5,11 +5,11 @@
 import { argument, requireSync, show } from '@ds/internal';
 import { duration } from '../definition/builder.ts';
 import type { Context, Node, SagaIdentity, Sequence, SignalNode } from '../definition/steps.ts';
-import type { Action, Effect, Scope } from './actions.ts';
 import { decideOnFailure, recorded } from './failure-policy.ts';
 import type { SagaEvent } from './history.ts';
 import { recordable } from './history.ts';
 import { neverStarted, type RunCore } from './run-core.ts';
+import type { Action, Effect, Scope } from './steps-and-compensation.ts';
 
 type Begin = Extract<Action, { readonly do: 'begin' }>;
 

@@ -19,6 +19,8 @@
 import type { TraceContext } from '@ds/internal';
 import { type Definition, isEndless } from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
+import type { Consequence, Ending, RecordedError, SagaEvent } from './history.ts';
+import { type SagaRules, sagaRules } from './safety-rules.ts';
 import {
   type Action,
   type Attempts,
@@ -28,9 +30,7 @@ import {
   newScope,
   type Scope,
   type StepState,
-} from './actions.ts';
-import type { Consequence, Ending, RecordedError, SagaEvent } from './history.ts';
-import { type SagaRules, sagaRules } from './safety-rules.ts';
+} from './steps-and-compensation.ts';
 
 type Event<Type extends SagaEvent['type']> = Extract<SagaEvent, { readonly type: Type }>;
 type Found<Does extends Action['do']> = Extract<Action, { readonly do: Does }>;

@@ -29,7 +29,6 @@ import type { Clock, Timer } from '@ds/clock';
 import { requireSync } from '@ds/internal';
 import type { StreamWrite } from '@ds/journal';
 import { Attempt, type AttemptListener } from '../attempt.ts';
-import type { Action, Effect } from '../core/actions.ts';
 import {
   decideOnFailure,
   maxAttempts,
@@ -41,6 +40,7 @@ import { recordable, type SagaEvent } from '../core/history.ts';
 import { type IndexState, indexStateOf, isSameIndexState } from '../core/index-entry.ts';
 import { advance, contextOf } from '../core/internal-transitions.ts';
 import { neverStarted, type RunCore } from '../core/run-core.ts';
+import type { Action, Effect } from '../core/steps-and-compensation.ts';
 import { hasEventSubscribers, publishEvents, startAttempt } from '../diagnostics.ts';
 import { isConflict } from '../journal-conflict.ts';
 import { NonRetryableError } from '../non-retryable-error.ts';

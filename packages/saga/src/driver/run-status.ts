@@ -1,9 +1,9 @@
 /** The public status of a saga, and offline replay of a history. */
 import { argument, validator } from '@ds/internal';
-import type { Action } from '../core/actions.ts';
 import type { Ending, RecordedError, SagaEvent } from '../core/history.ts';
 import { indexStateOf, type State } from '../core/index-entry.ts';
 import { RunCore } from '../core/run-core.ts';
+import type { Action } from '../core/steps-and-compensation.ts';
 import { sagaKind } from '../definition/builder.ts';
 import type { Definition } from '../definition/steps.ts';
 import type { StepProgress } from '../mermaid.ts';

@@ -4,10 +4,10 @@
  * The step is synchronous in an embedded store, and may be asynchronous on a remote database.
  */
 import { type RunningOperation, requireSync } from '@ds/internal';
-import type { Effect } from '../core/actions.ts';
 import { recordable } from '../core/history.ts';
 import { contextOf, resultFor } from '../core/internal-transitions.ts';
 import type { RunCore } from '../core/run-core.ts';
+import type { Effect } from '../core/steps-and-compensation.ts';
 import { detached } from './async-context.ts';
 
 export interface Transacting<Tx> {

@@ -1,10 +1,10 @@
 import { seededRandom } from '@ds/sim';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import type { Action } from '../../src/core/actions.ts';
 import type { SagaEvent } from '../../src/core/history.ts';
 import { advance } from '../../src/core/internal-transitions.ts';
 import { RunCore } from '../../src/core/run-core.ts';
+import type { Action } from '../../src/core/steps-and-compensation.ts';
 import { build, drawPlan, wayOf } from '../simulation/plan.ts';
 
 const step = { run: (): void => {} };

@@ -12,7 +12,7 @@
 import type { StorageError } from '@ds/storage';
 import { totalBytes, type Version } from '../levels/version.ts';
 import type { ResolvedOptions } from '../options.ts';
-import { type Compaction, sourcesOf } from './compaction.ts';
+import { type Compaction, sourcesOf } from './leveled.ts';
 
 const MAX_SKIPS = 64;
 /** With less free space, an attempt is cheap, and also finds the blocks that only root may use. */

@@ -9,7 +9,7 @@ import { compareBytes } from '@ds/storage';
 import { LEVELS, type Version } from '../levels/version.ts';
 import { compareEnds, endsBefore, extentOf, type KeyExtent } from '../table/key-range.ts';
 import type { TableFile } from '../table/table-file.ts';
-import { type Compaction, compactionOf } from './compaction.ts';
+import { type Compaction, compactionOf } from './leveled.ts';
 
 /** Progress of a manual compaction. */
 export interface CompactRangeProgress {

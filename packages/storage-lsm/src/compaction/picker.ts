@@ -13,7 +13,7 @@ import {
   pickCompaction,
   pickLevelRemoval,
   sourcesOf,
-} from './compaction.ts';
+} from './leveled.ts';
 import type { ManualCompactions } from './manual-compaction.ts';
 import { pickTiered } from './tiered.ts';
 

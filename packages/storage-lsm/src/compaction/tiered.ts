@@ -18,7 +18,7 @@
  */
 import { LEVELS, type Version } from '../levels/version.ts';
 import { extentOf } from '../table/key-range.ts';
-import type { Compaction, CompactionLimits } from './compaction.ts';
+import type { Compaction, CompactionLimits } from './leveled.ts';
 
 const LAST_LEVEL = LEVELS - 1;
 const MAX_DELETED_SHARE = 1 / 4;

@@ -11,7 +11,7 @@
  */
 import type { Batch, StorageError } from '@ds/storage';
 import { FifoQueue, isDeletion } from '@ds/storage/engine';
-import { debtBytes } from '../compaction/compaction.ts';
+import { debtBytes } from '../compaction/leveled.ts';
 import type { ResolvedOptions } from '../options.ts';
 import type { Layers } from '../read/read-view.ts';
 import type { CompactionStatus } from '../status.ts';

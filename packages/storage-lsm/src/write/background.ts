@@ -21,6 +21,9 @@ import {
   type WriteAheadLog,
 } from '@ds/storage/engine';
 import { AbandonedJobs } from '../compaction/abandoned-jobs.ts';
+import { CompactionBackoff } from '../compaction/compaction-backoff.ts';
+import { type CompactionJob, jobEntries, runCompactionJob } from '../compaction/compaction-job.ts';
+import type { Compactor } from '../compaction/compactor.ts';
 import {
   type Compaction,
   compactionEdit,
@@ -28,10 +31,7 @@ import {
   isMove,
   jobOf,
   sourcesOf,
-} from '../compaction/compaction.ts';
-import { CompactionBackoff } from '../compaction/compaction-backoff.ts';
-import { type CompactionJob, jobEntries, runCompactionJob } from '../compaction/compaction-job.ts';
-import type { Compactor } from '../compaction/compactor.ts';
+} from '../compaction/leveled.ts';
 import type { ManualCompactions } from '../compaction/manual-compaction.ts';
 import { CompactionPicker } from '../compaction/picker.ts';
 import { type JobOutcome, RemoteJob } from '../compaction/remote-job.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { acquireSteps, type LockMedium } from '../../src/lock-protocol.ts';
+import { acquireSteps, type LockMedium } from '../../src/directory-lock/protocol.ts';
 import { type Protocol, runLockWorld } from './lock-world.ts';
 
 const RUNS = 4_000;

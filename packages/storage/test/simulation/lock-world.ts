@@ -7,7 +7,11 @@
  * all contenders die, and a new one must be able to acquire the lock.
  */
 import { seeded } from '../../src/conformance/observe.ts';
-import { acquireSteps, type LockMedium, type LockOutcome } from '../../src/lock-protocol.ts';
+import {
+  acquireSteps,
+  type LockMedium,
+  type LockOutcome,
+} from '../../src/directory-lock/protocol.ts';
 
 interface Owner {
   dead: boolean;

@@ -17,7 +17,7 @@ import { Worker } from 'node:worker_threads';
 import { StorageError } from '@ds/storage';
 import { nodeFileSystem } from '@ds/storage/node';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { Owner } from '../../src/node-lock-owner.ts';
+import type { Owner } from '../../src/directory-lock/owner.ts';
 import { compile } from './compiled.ts';
 import { container, hasContainers } from './containers.ts';
 import { Contender, type ContenderOptions } from './contender.ts';

@@ -1,7 +1,7 @@
 /** Stream names and record layouts of a job. docs/format.md describes them. */
 import type { JournalRecord, NewRecord } from '@ds/journal';
 import { StreamsError } from '../errors.ts';
-import type { ClockHistory } from './credible-time.ts';
+import type { ClockHistory } from './watermark-bound.ts';
 
 /** The format of new jobs. A job of format 1 keeps it, so that workers of 0.3.0 can share it. */
 export const FORMAT = 2;

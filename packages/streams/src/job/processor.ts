@@ -16,7 +16,6 @@ import { StreamsError } from '../errors.ts';
 import type { Emit, GraphNode, Reject } from '../graph.ts';
 import { eventTime, isTimestamp, Task } from '../task.ts';
 import { checkInput } from '../test-driver.ts';
-import { judgeTime } from './credible-time.ts';
 import type { Rejected, SinkBuffer } from './dead-letters.ts';
 import {
   type Barrier,
@@ -32,6 +31,7 @@ import { type Edge, inputsOf, isTimeless, partitionOf, type Stage } from './plan
 import type { SourceMessage } from './ports.ts';
 import { Prefetch } from './prefetch.ts';
 import type { SavepointRequest } from './savepoint.ts';
+import { judgeTime } from './watermark-bound.ts';
 
 /** An item and the cursor after it. */
 export interface Located {

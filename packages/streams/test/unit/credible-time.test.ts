@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type ClockHistory, judgeTime } from '../../src/job/credible-time.ts';
+import { type ClockHistory, judgeTime } from '../../src/job/watermark-bound.ts';
 
 const HOUR = 3_600;
 const repeat = (count: number, time: number): number[] => Array(count).fill(time);

@@ -15,8 +15,6 @@ import {
 import type { Codec } from '@ds/internal/frames';
 import { Backoff, type BackoffOptions } from '@ds/resilience';
 import { checkNodeId, type HandlerErrorListener, type NodeId } from '@ds/transport';
-import type { ProblemListener } from '../connection/connection-errors.ts';
-import type { FrameSocket } from '../connection/frame-socket.ts';
 import {
   addresses,
   COMMON_FIELDS,
@@ -24,7 +22,9 @@ import {
   RENAMED_OPTIONS,
   type ResolvedCommonOptions,
   resolveCommonOptions,
-} from '../connection/limits.ts';
+} from '../connection/common-options.ts';
+import type { ProblemListener } from '../connection/connection-errors.ts';
+import type { FrameSocket } from '../connection/frame-socket.ts';
 import { browserCodec } from './browser-codec.ts';
 import {
   type DialOptions,

@@ -15,8 +15,8 @@ import type {
 } from '@ds/transport';
 import { CLIENT_INSTANCE_BYTES } from '../authentication/client-handshake.ts';
 import { RefusalCounts, type RefusalReason } from '../connection/close-reason.ts';
+import { checkPeer } from '../connection/common-options.ts';
 import { ConnectionErrors, notConnected } from '../connection/connection-errors.ts';
-import { checkPeer } from '../connection/limits.ts';
 import { LoopbackTable } from '../connection/loopback.ts';
 import {
   type BrowserTransportOptions,

@@ -3,7 +3,7 @@ import { argument } from '@ds/internal';
 import { nodeCodec } from '@ds/internal/node-codec';
 import { WebSocket } from 'ws';
 import { pemOf } from '../authentication/tls-options.ts';
-import { pem } from '../connection/limits.ts';
+import { pem } from '../connection/common-options.ts';
 import { NodeSocket, wsOptions } from '../node/node-socket.ts';
 import { type BrowserTransportOptions, resolveBrowserOptions } from './browser-options.ts';
 import type { DialOptions, WebSocketConstructor } from './browser-socket.ts';

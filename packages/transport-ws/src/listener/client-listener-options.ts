@@ -14,13 +14,13 @@ import {
   text,
 } from '@ds/internal';
 import { checkNodeId, type HandlerErrorListener, type NodeId } from '@ds/transport';
-import type { ProblemListener } from '../connection/connection-errors.ts';
 import {
   COMMON_FIELDS,
   limit,
   RENAMED_OPTIONS,
   resolveCommonOptions,
-} from '../connection/limits.ts';
+} from '../connection/common-options.ts';
+import type { ProblemListener } from '../connection/connection-errors.ts';
 import { type ListenOn, type ResolvedListenOn, resolveListenOn } from '../node/listen-options.ts';
 import type { UpgradeRequest } from '../node/upgrade-request.ts';
 

@@ -16,7 +16,6 @@ import {
 import { Backoff, type BackoffOptions } from '@ds/resilience';
 import { checkNodeId, type HandlerErrorListener, type NodeId } from '@ds/transport';
 import type { DialTls } from '../authentication/tls-options.ts';
-import type { ProblemListener } from '../connection/connection-errors.ts';
 import {
   addresses,
   COMMON_FIELDS,
@@ -26,7 +25,8 @@ import {
   RENAMED_OPTIONS,
   type ResolvedCommonOptions,
   resolveCommonOptions,
-} from '../connection/limits.ts';
+} from '../connection/common-options.ts';
+import type { ProblemListener } from '../connection/connection-errors.ts';
 import { type ListenOn, type ResolvedListenOn, resolveListenOn } from '../node/listen-options.ts';
 
 /** Options of {@link openWebSocketTransport}. */

@@ -16,7 +16,7 @@ import {
 } from '@ds/transport';
 import { MAX_UNAUTHENTICATED_BYTES } from '../authentication/handshake.ts';
 import type { RefusalReason } from '../connection/close-reason.ts';
-import { checkPeer } from '../connection/limits.ts';
+import { checkPeer } from '../connection/common-options.ts';
 import { LoopbackTable } from '../connection/loopback.ts';
 import type { UpgradingServer } from '../node/listen-options.ts';
 import type { Listening } from '../node/server-socket.ts';

@@ -1,6 +1,6 @@
 /**
  * One attempt of a distributed transaction. It reads optimistically (read-set.ts), buffers its
- * writes, and tries to commit (commit.ts). Its contender decides when it may run (contender.ts).
+ * writes, and tries to commit (two-phase-commit.ts). Its contender decides when it may run (contender.ts).
  *
  * A try that meets a changed version is rolled back. The attempt then waits for that key's intent,
  * if it has one, and tries again unless a value that it has read is different. So a blind write, an
@@ -22,13 +22,13 @@ import {
 import { TxnError } from '../errors.ts';
 import { ALL_KEYS, bytesOfKey, type Key } from '../keys.ts';
 import { SortedKeys } from '../sorted-keys.ts';
-import { Commit } from './commit.ts';
 import { Contender, type Contention } from './contender.ts';
 import type { Protocol } from './context.ts';
 import { isReserved } from './format.ts';
 import { add, remove } from './locks.ts';
 import { Changed, conflict, Disturbed, isSameValue, ReadSet } from './read-set.ts';
 import { inParallel, translate } from './store.ts';
+import { Commit } from './two-phase-commit.ts';
 
 /** What the attempts of one process share. */
 export interface Shared extends Protocol {

@@ -12,7 +12,7 @@ import { TxnError } from '../errors.ts';
 import { RESOLVED } from '../execution.ts';
 import { bytesOfKey, type Key } from '../keys.ts';
 import type { StartQueue } from '../start-queue.ts';
-import type { Versions } from './versions.ts';
+import type { Versions } from './mvcc.ts';
 
 /** Waits for a sync. */
 export interface Waiter {

@@ -24,14 +24,14 @@ import {
   type Value,
   writesWithin,
 } from '../attempt.ts';
-import { type ConflictGraph, ReadSet } from '../conflict-graph.ts';
 import { TxnError } from '../errors.ts';
 import { ALL_KEYS, bytesOfKey, type Key, keyError } from '../keys.ts';
 import { SortedKeys } from '../sorted-keys.ts';
+import { type ConflictGraph, ReadSet } from '../ssi-conflict-graph.ts';
 import type { Isolation } from '../transactions.ts';
 import type { CommitPipeline, Waiter } from './commit-pipeline.ts';
 import type { Locks } from './concurrency-control.ts';
-import type { Versions } from './versions.ts';
+import type { Versions } from './mvcc.ts';
 
 /** The state that all attempts on one store share. */
 export interface Engine {

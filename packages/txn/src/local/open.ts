@@ -2,16 +2,16 @@
 import { checkOptions, keyValueStore, required } from '@ds/internal';
 import type { KeyValueStore } from '@ds/storage';
 import type { Backend } from '../attempt.ts';
-import { ConflictGraph } from '../conflict-graph.ts';
 import { TxnError } from '../errors.ts';
 import { LockWaits } from '../locks/lock-waits.ts';
 import { COMMON_FIELDS, settingsOf } from '../options.ts';
 import { Runner } from '../runner.ts';
+import { ConflictGraph } from '../ssi-conflict-graph.ts';
 import { StartQueue } from '../start-queue.ts';
 import type { Encoding, LocalOptions, LocalTransactions } from '../transactions.ts';
 import { CommitPipeline } from './commit-pipeline.ts';
 import { type Engine, LocalAttempt } from './local-attempt.ts';
-import { Versions } from './versions.ts';
+import { Versions } from './mvcc.ts';
 
 /** The stores with open transactions. Global, so that the ESM and CommonJS builds share it. */
 function claimedStores(): WeakSet<KeyValueStore> {

@@ -1,7 +1,7 @@
 /** Connects the {@link LockTable} to promises and errors. */
 import { type Key, keyError, type Span } from '../keys.ts';
 import type { LockOwner as Attempt, LockMode, Locks } from '../local/concurrency-control.ts';
-import { LockOwner, type LockRequest, type LockResult, LockTable } from './lock-table.ts';
+import { LockOwner, type LockRequest, type LockResult, LockTable } from './two-phase-locking.ts';
 
 interface Waiter {
   readonly promise: Promise<void>;

@@ -1,7 +1,7 @@
 /** Random schedules: the conflict graph against its definition, and mixed levels against a search. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { ConflictGraph, ReadSet } from '../../src/conflict-graph.ts';
+import { ConflictGraph, ReadSet } from '../../src/ssi-conflict-graph.ts';
 import { execute, LEVELS, parse, SERIALIZABLE, serialOrder } from '../known/schedule.ts';
 
 const { DS_SEEDS = '1', DS_FIRST_SEED = '0' } = process.env;

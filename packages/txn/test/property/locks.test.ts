@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { IntervalTree } from '../../src/locks/interval-tree.ts';
-import { LockOwner, type LockRequest, LockTable } from '../../src/locks/lock-table.ts';
 import { LockWaits } from '../../src/locks/lock-waits.ts';
+import { LockOwner, type LockRequest, LockTable } from '../../src/locks/two-phase-locking.ts';
 
 const SEEDED = { seed: 20_261_226, numRuns: 600 };
 const KEYS = ['a', 'b', 'c', 'd'];

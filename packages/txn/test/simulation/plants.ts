@@ -1,18 +1,19 @@
 /** Planted bugs on one store and across shards. */
-import { ConflictGraph, ReadSet } from '../../src/conflict-graph.ts';
-import { Commit } from '../../src/distributed/commit.ts';
+
 import { Contender } from '../../src/distributed/contender.ts';
 import { Intents } from '../../src/distributed/intents.ts';
 import { Locks } from '../../src/distributed/locks.ts';
 import { Queue } from '../../src/distributed/queue.ts';
 import { ReadSet as DistributedReads } from '../../src/distributed/read-set.ts';
 import { Records } from '../../src/distributed/records.ts';
+import { Commit } from '../../src/distributed/two-phase-commit.ts';
 import { Execution } from '../../src/execution.ts';
 import { CommitPipeline } from '../../src/local/commit-pipeline.ts';
 import { LocalAttempt } from '../../src/local/local-attempt.ts';
-import { Versions } from '../../src/local/versions.ts';
-import { LockTable } from '../../src/locks/lock-table.ts';
+import { Versions } from '../../src/local/mvcc.ts';
 import { LockWaits } from '../../src/locks/lock-waits.ts';
+import { LockTable } from '../../src/locks/two-phase-locking.ts';
+import { ConflictGraph, ReadSet } from '../../src/ssi-conflict-graph.ts';
 import { type Mutants, replacing } from '../mutants.ts';
 import { runContention } from './contention.ts';
 import { runModelShards } from './model-shards.ts';

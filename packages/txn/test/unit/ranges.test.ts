@@ -2,7 +2,7 @@ import { MemoryStore } from '@ds/storage/memory';
 import { expect, it, vi } from 'vitest';
 import { openTransactions } from '../../src/index.ts';
 import { inSpan } from '../../src/keys.ts';
-import { Versions } from '../../src/local/versions.ts';
+import { Versions } from '../../src/local/mvcc.ts';
 import { SortedKeys } from '../../src/sorted-keys.ts';
 
 const keyOf = (n: number): string => String(n).padStart(4, '0');

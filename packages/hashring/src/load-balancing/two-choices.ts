@@ -5,8 +5,8 @@
  * Source: M. Mitzenmacher, "The Power of Two Choices in Randomized Load Balancing", 2001.
  */
 import { callable } from '@ds/internal';
+import type { IsOut } from '../view.ts';
 import { Balancer, type BalancerOptions, load } from './balancer.ts';
-import type { IsOut } from './view.ts';
 
 /** Options of {@link TwoChoices}. */
 export interface TwoChoicesOptions extends BalancerOptions {

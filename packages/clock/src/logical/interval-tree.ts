@@ -7,9 +7,10 @@
  * Invariants: normal form (see interval-tree-clock.ts), and a depth of at most 256, which bounds
  * recursion. Source: P. S. Almeida, C. Baquero, V. Fonte, 2008, section 5.
  */
+
+import { ClockError } from '../errors.ts';
+import { nextCounter } from '../replica-id.ts';
 import { BOTH, LESS, MORE } from './causality.ts';
-import { ClockError } from './errors.ts';
-import { nextCounter } from './replica-id.ts';
 
 /** Maximum depth of a tree. */
 export const MAX_DEPTH = 256;

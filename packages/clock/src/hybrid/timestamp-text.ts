@@ -4,7 +4,7 @@
  * DECIMAL columns.
  */
 import { assertArgument } from '@ds/internal';
-import { ClockError } from './errors.ts';
+import { ClockError } from '../errors.ts';
 import { checkTimestamp, type HybridTimestamp, MAX_LOGICAL } from './hybrid-timestamp.ts';
 
 /**

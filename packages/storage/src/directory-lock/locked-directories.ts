@@ -7,7 +7,7 @@
  */
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
-import { StorageError } from './errors.ts';
+import { StorageError } from '../errors.ts';
 
 interface PinnedDirectory {
   locks: number;

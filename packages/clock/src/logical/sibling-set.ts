@@ -13,9 +13,9 @@
  * "Concise Server-Wide Causality Management for Eventually Consistent Data Stores", 2015.
  */
 import { assertArgument, assertSameCopy, checkList } from '@ds/internal';
+import { ClockError } from '../errors.ts';
+import { checkCounter, checkReplicaId, MAX_REPLICAS, nextCounter } from '../replica-id.ts';
 import { type Causality, causalityOf, LESS, MORE } from './causality.ts';
-import { ClockError } from './errors.ts';
-import { checkCounter, checkReplicaId, MAX_REPLICAS, nextCounter } from './replica-id.ts';
 import { checkVector, VersionVector } from './version-vector.ts';
 
 /** Maximum siblings per value. Without a limit, blind writes would add siblings indefinitely. */

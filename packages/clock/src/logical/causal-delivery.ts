@@ -14,7 +14,7 @@
  * 1991.
  */
 import { assertArgument, checkNames } from '@ds/internal';
-import { MAX_REPLICAS } from './replica-id.ts';
+import { MAX_REPLICAS } from '../replica-id.ts';
 import type { DotRange } from './version-vector.ts';
 import { checkVector, VersionVector } from './version-vector.ts';
 

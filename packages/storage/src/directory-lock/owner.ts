@@ -14,7 +14,7 @@
 import { execFileSync } from 'node:child_process';
 import { fstatSync, readFileSync, readlinkSync, statfsSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { flock } from './node-flock.ts';
+import { flock } from './flock.ts';
 
 /** The owner stored in a lock record. A field is `null` if the host does not provide it. */
 export interface Owner {

@@ -22,10 +22,10 @@ import {
   number,
   required,
 } from '@ds/internal';
-import { HashringError } from './errors.ts';
-import type { Key } from './hash/key.ts';
-import { type GivenNode, NODES, readNodes } from './nodes.ts';
-import type { IsOut, Owner } from './view.ts';
+import { HashringError } from '../errors.ts';
+import type { Key } from '../hash/key.ts';
+import { type GivenNode, NODES, readNodes } from '../nodes.ts';
+import type { IsOut, Owner } from '../view.ts';
 
 /** The membership of a {@link Balancer}. */
 export interface BalancerOptions {

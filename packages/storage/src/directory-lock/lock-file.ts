@@ -2,7 +2,7 @@
  * Locks in the layout of release 0.1.0: the file `P` holds the floor, and the records are the
  * files `P.<generation>` beside it.
  *
- * Such a lock is not converted to a directory. Both releases run {@link ./lock-protocol.ts} over
+ * Such a lock is not converted to a directory. Both releases run {@link ./protocol.ts} over
  * the same files, so its proof covers an old process that holds or contends for the lock, and the
  * old release can take the lock again. New locks never get this layout: it needs hard links, and
  * reserves no space for a full disk.
@@ -10,7 +10,7 @@
 import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { basename, dirname } from 'node:path';
-import { acquire, type LockMedium } from './lock-protocol.ts';
+import { acquire, type LockMedium } from './protocol.ts';
 import {
   ignoreMissing,
   isHeld,
@@ -19,7 +19,7 @@ import {
   readRecord,
   releaseRecord,
   writeOwner,
-} from './node-lock-record.ts';
+} from './record.ts';
 
 const FLOOR = /^generation (\d{1,15})\n$/;
 const MAX_FLOOR_BYTES = 27;

@@ -11,10 +11,10 @@
  */
 
 import { assertArgument, assertSameCopy } from '@ds/internal';
+import { ClockError } from '../errors.ts';
+import { checkCounter, checkReplicaId, nextCounter } from '../replica-id.ts';
 import type { Causality } from './causality.ts';
 import { type Dot, equalDots } from './dot.ts';
-import { ClockError } from './errors.ts';
-import { checkCounter, checkReplicaId, nextCounter } from './replica-id.ts';
 import type { VersionVector } from './version-vector.ts';
 
 /**

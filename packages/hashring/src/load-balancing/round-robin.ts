@@ -7,8 +7,9 @@
  *
  * Source: the smooth weighted balancing of nginx (I. Sysoev and M. Dounin, 2012).
  */
+
+import type { IsOut } from '../view.ts';
 import { Balancer, type BalancerOptions, type Server } from './balancer.ts';
-import type { IsOut } from './view.ts';
 
 /** Chooses each node in turn, in proportion to its weight. */
 export class RoundRobin extends Balancer {

@@ -12,7 +12,7 @@
  * Distributed Databases", 2014; CockroachDB's hlc package for the next and previous operations.
  */
 import { assertArgument, got } from '@ds/internal';
-import { ClockError } from './errors.ts';
+import { ClockError } from '../errors.ts';
 
 /** A timestamp of a {@link HybridLogicalClock}, ordered by `wallMs` and then by `logical`. */
 export interface HybridTimestamp {

@@ -1,6 +1,6 @@
 /**
- * Directory locks on Node: runs {@link ./lock-protocol.ts}, which contains the proof of mutual
- * exclusion, over real files. {@link ./node-lock-owner.ts} checks owner liveness.
+ * Directory locks on Node: runs {@link ./protocol.ts}, which contains the proof of mutual
+ * exclusion, over real files. {@link ./owner.ts} checks owner liveness.
  *
  * The lock `P` is a directory that contains the file `floor` and one or two records. A record is a
  * directory, named after its generation, that contains the file `owner`. Renaming a directory
@@ -9,16 +9,16 @@
  * `room` reserves space and is removed on a full disk, so that the store can still be opened to
  * free space.
  *
- * If `P` is a lock file of an earlier release, it keeps that layout: see node-lock-file.ts.
+ * If `P` is a lock file of an earlier release, it keeps that layout: see lock-file.ts.
  *
- * Cost: about twenty system calls and one or two process spawns (node-flock.ts) per acquisition.
+ * Cost: about twenty system calls and one or two process spawns (flock.ts) per acquisition.
  */
 import { randomInt, randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
-import { StorageError } from './errors.ts';
-import type { Lock } from './file-system.ts';
-import { acquire, type LockMedium } from './lock-protocol.ts';
-import { acquireLockFile, isLockFile } from './node-lock-file.ts';
+import { StorageError } from '../errors.ts';
+import type { Lock } from '../file-system.ts';
+import { acquireLockFile, isLockFile } from './lock-file.ts';
+import { acquire, type LockMedium } from './protocol.ts';
 import {
   ignoreMissing,
   isHeld,
@@ -27,7 +27,7 @@ import {
   readRecord,
   releaseRecord,
   writeOwner,
-} from './node-lock-record.ts';
+} from './record.ts';
 
 /** Reserves enough disk blocks for one record and the floor. */
 const RESERVE = new Uint8Array(16 * 1024);

@@ -13,9 +13,9 @@
  * Source: D. S. Parker et al., "Detection of Mutual Inconsistency in Distributed Systems", 1983.
  */
 import { assertSameCopy, checkList } from '@ds/internal';
+import { ClockError } from '../errors.ts';
+import { checkCounter, checkReplicaId, MAX_REPLICAS, nextCounter } from '../replica-id.ts';
 import { BOTH, type Causality, causalityOf, LESS, MORE } from './causality.ts';
-import { ClockError } from './errors.ts';
-import { checkCounter, checkReplicaId, MAX_REPLICAS, nextCounter } from './replica-id.ts';
 
 /** The id array shared by all empty vectors. */
 const NO_IDS: readonly string[] = [];

@@ -6,11 +6,11 @@ import { nodeFileSystem } from '@ds/storage/node';
 import type { Transport } from '@ds/transport';
 import { openNatsTransport } from '@ds/transport-nats';
 import { openWebSocketTransport } from '@ds/transport-ws';
-import { TOPOLOGIES } from '../topologies/index.ts';
-import { Carts, itemsOf } from './carts.ts';
-import { faultyTransport, type LinkFaults } from './faulty-transport.ts';
-import type { Call, NodeCalls, NodeSettings, Reply } from './protocol.ts';
-import { openTeller, type TellerCalls } from './teller.ts';
+import { Carts, itemsOf } from './node/carts.ts';
+import { faultyTransport, type LinkFaults } from './node/faulty-transport.ts';
+import type { Call, NodeCalls, NodeSettings, Reply } from './node/protocol.ts';
+import { openTeller, type TellerCalls } from './node/teller.ts';
+import { TOPOLOGIES } from './topologies/index.ts';
 
 let opened: ReturnType<NodeCalls['open']> | undefined;
 let faults: LinkFaults = {};

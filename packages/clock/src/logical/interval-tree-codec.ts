@@ -8,7 +8,7 @@
  * Source: P. S. Almeida, C. Baquero, V. Fonte, "Interval Tree Clocks", 2008.
  */
 import { assertArgument } from '@ds/internal';
-import { ClockError } from './errors.ts';
+import { ClockError } from '../errors.ts';
 import { type EventNode, type Events, type Id, type IdPair, MAX_DEPTH } from './interval-tree.ts';
 import { checkStamp, IntervalTreeClock } from './interval-tree-clock.ts';
 

@@ -12,8 +12,8 @@
  * Source: RFC 9562, sections 5.7 and 6.2 (method 1, with a 16-bit counter).
  */
 import { assertArgument, checkNames } from '@ds/internal';
-import type { Clock } from './clock.ts';
-import { ClockError } from './errors.ts';
+import type { Clock } from '../clock.ts';
+import { ClockError } from '../errors.ts';
 import { HybridLogicalClock } from './hybrid-logical-clock.ts';
 import type { HybridTimestamp } from './hybrid-timestamp.ts';
 

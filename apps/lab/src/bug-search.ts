@@ -1,10 +1,10 @@
 /** Tries seeds with random faults until a check fails, and shrinks that run by delta debugging. */
 import { Schedule, seededRandom, shrink, type World } from '@ds/sim';
-import { CATALOG } from '../catalog.ts';
-import { randomFaults } from '../faults.ts';
-import { MAX_SEED, type Plan, sizeOf } from '../link.ts';
-import { runPlan } from '../run.ts';
-import { PLANTED_REQUESTS } from '../scenarios/raft.ts';
+import { CATALOG } from './catalog.ts';
+import { randomFaults } from './faults.ts';
+import { MAX_SEED, type Plan, sizeOf } from './link.ts';
+import { runPlan } from './run.ts';
+import { PLANTED_REQUESTS } from './scenarios/raft.ts';
 
 const MAX_SEEDS = 300;
 const FAULTS_PER_RUN = 4;

@@ -9,8 +9,8 @@
  * Clocks, and the Ordering of Events in a Distributed System", 1978.
  */
 import { assertArgument, checkNames } from '@ds/internal';
-import { ClockError } from './errors.ts';
-import { checkCounter, checkReplicaId, nextCounter } from './replica-id.ts';
+import { ClockError } from '../errors.ts';
+import { checkCounter, checkReplicaId, nextCounter } from '../replica-id.ts';
 
 const DEFAULT_MAX_ADVANCE = 2 ** 40;
 

@@ -8,8 +8,8 @@
  * Mattern, "Virtual Time and Global States of Distributed Systems", 1989.
  */
 import { checkNames } from '@ds/internal';
-import { ClockError } from './errors.ts';
-import { checkReplicaId } from './replica-id.ts';
+import { ClockError } from '../errors.ts';
+import { checkReplicaId } from '../replica-id.ts';
 import { checkVector, VersionVector } from './version-vector.ts';
 
 /** Options of {@link VectorClock}. */

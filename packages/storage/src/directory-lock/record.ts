@@ -1,7 +1,7 @@
 /** The file that names the owner of one generation of a lock: one line of JSON. */
 import * as fs from 'node:fs';
-import { StorageError } from './errors.ts';
-import { type Liveness, livenessOf, type Owner, ownerOf } from './node-lock-owner.ts';
+import { StorageError } from '../errors.ts';
+import { type Liveness, livenessOf, type Owner, ownerOf } from './owner.ts';
 
 /** Prefix of a held record. Release overwrites the `1` with `0`. */
 const HELD = '{"held":1,';

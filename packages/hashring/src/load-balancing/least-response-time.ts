@@ -4,8 +4,9 @@
  * An idle node's average decays with every request, so a node that was slow once is tried again. An
  * excluded node's average does not decay, or it would return as the fastest.
  */
+
+import type { IsOut } from '../view.ts';
 import { Balancer, type BalancerOptions, load } from './balancer.ts';
-import type { IsOut } from './view.ts';
 
 /** Rounds of all nodes in which an idle node's average decays to about a third. */
 const DECAY_ROUNDS = 32;

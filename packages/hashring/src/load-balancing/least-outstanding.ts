@@ -1,6 +1,7 @@
 /** Chooses the node with the fewest requests in flight per weight. Suits variable request costs. */
+
+import type { IsOut } from '../view.ts';
 import { Balancer, type BalancerOptions, load } from './balancer.ts';
-import type { IsOut } from './view.ts';
 
 /**
  * Chooses the node with the fewest requests in flight. With one request at a time, the heaviest

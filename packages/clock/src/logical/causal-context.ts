@@ -10,10 +10,10 @@
  * Shoker, C. Baquero, "Delta State Replicated Data Types", 2018, section 7.2.
  */
 import { assertSameCopy } from '@ds/internal';
+import { ClockError } from '../errors.ts';
+import { checkCounter, checkReplicaId } from '../replica-id.ts';
 import { type Causality, causalityOf, LESS, MORE } from './causality.ts';
 import type { Dot } from './dot.ts';
-import { ClockError } from './errors.ts';
-import { checkCounter, checkReplicaId } from './replica-id.ts';
 import { checkVector, VersionVector } from './version-vector.ts';
 
 /** Maximum size of the dot cloud. */

@@ -14,8 +14,8 @@
  * 2014, section 4; G. Wuu, A. Bernstein, 1984, for matrix clocks.
  */
 import { checkList } from '@ds/internal';
-import { ClockError } from './errors.ts';
-import { checkReplicaId, MAX_REPLICAS } from './replica-id.ts';
+import { ClockError } from '../errors.ts';
+import { checkReplicaId, MAX_REPLICAS } from '../replica-id.ts';
 import { checkVector, VersionVector } from './version-vector.ts';
 
 /**

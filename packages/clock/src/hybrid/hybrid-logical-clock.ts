@@ -22,15 +22,15 @@
  * al., 2014, figure 5; CockroachDB's hlc package for the rules on offsets, jumps and bounds.
  */
 import { assertArgument, checkNames, got } from '@ds/internal';
-import { type Clock, checkClock } from './clock.ts';
-import { ClockError } from './errors.ts';
+import { type Clock, checkClock } from '../clock.ts';
+import { ClockError } from '../errors.ts';
+import { systemClock } from '../system.ts';
 import {
   checkTimestamp,
   type HybridTimestamp,
   MAX_LOGICAL,
   MAX_LOGICAL_IN_64_BITS,
 } from './hybrid-timestamp.ts';
-import { systemClock } from './system.ts';
 
 /** Options of {@link HybridLogicalClock}. */
 export interface HybridLogicalClockOptions {

@@ -9,6 +9,7 @@
  * its own incarnation; a rumor is queued only when it is new, so every rumor dies out.
  */
 import type { NodeId } from '@ds/transport';
+import { Prober } from './failure-detector.ts';
 import { isLive, type MemberRecord, recordBytes, supersedes } from './member-record.ts';
 import { MemberTable } from './member-table.ts';
 import {
@@ -20,7 +21,6 @@ import {
   PROTOCOL_VERSION,
   SYNC_PAGE_BYTES,
 } from './messages.ts';
-import { Prober } from './prober.ts';
 import { ReplayWindow } from './replay-window.ts';
 import { RumorQueue } from './rumor-queue.ts';
 import {
