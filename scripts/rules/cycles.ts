@@ -1,7 +1,6 @@
 /**
  * Finds import cycles within a package: between files, and between the entries of any folder.
- * Imports of types alone do not count, because they are gone when the program runs. Neither
- * does `import()`, by which a small file loads a large part on demand.
+ * Imports of types alone do not count, because they are gone when the program runs.
  */
 import { posix } from 'node:path';
 import { importsOf } from './imports.ts';
@@ -10,8 +9,8 @@ import type { Fault, Source } from './sources.ts';
 export function cycleFaults(sources: readonly Source[]): Fault[] {
   const graph = new Map<string, Set<string>>();
   for (const source of sources) {
-    for (const { specifier, typeOnly, isCall } of importsOf(source)) {
-      if (typeOnly || isCall || !specifier.startsWith('.')) continue;
+    for (const { specifier, typeOnly } of importsOf(source)) {
+      if (typeOnly || !specifier.startsWith('.')) continue;
       const imported = posix.join(posix.dirname(source.file), specifier);
       const [from, to] = siblingsOf(source.file, imported);
       graph.set(from, (graph.get(from) ?? new Set<string>()).add(to));

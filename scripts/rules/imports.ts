@@ -11,8 +11,6 @@ export interface Import {
    * `import()`.
    */
   readonly names: readonly string[] | undefined;
-  /** A call of `import()` or `require()`, which runs after the module has loaded. */
-  readonly isCall: boolean;
   readonly position: number;
 }
 
@@ -27,8 +25,7 @@ export function importsOf({ file, text }: Source): Import[] {
     if (asked) {
       const { specifier, typeOnly } = asked;
       const position = specifier.getStart(source);
-      const isCall = ts.isCallExpression(node);
-      found.push({ specifier: specifier.text, typeOnly, names: namesIn(node), isCall, position });
+      found.push({ specifier: specifier.text, typeOnly, names: namesIn(node), position });
     }
     ts.forEachChild(node, visit);
   };

@@ -13,7 +13,7 @@ describe('imports follow the layers in', () => {
     const sources = sourcesUnder(ROOT, join(member.folder, 'src'));
     expect(sources.length).toBeGreaterThan(0);
     expect(sources.flatMap((source) => layerViolations(source, member, all))).toEqual([]);
-    if (member.layer !== 'app') expect(cycleFaults(sources)).toEqual([]);
+    expect(cycleFaults(sources)).toEqual([]);
   });
 });
 
@@ -29,6 +29,11 @@ describe('an import cycle', () => {
   it('is detected between folders whose files form none', () => {
     const files = { 'a/x.ts': `import '../b/y.ts';`, 'b/z.ts': `import '../a/w.ts';` };
     expect(faults(files)).toEqual(['import cycle: a -> b -> a']);
+  });
+
+  it('is detected if a lazy import closes it', () => {
+    const files = { 'a.ts': `await import('./b.ts');`, 'b.ts': `import './a.ts';` };
+    expect(faults(files)).toEqual(['import cycle: a.ts -> b.ts -> a.ts']);
   });
 
   it('may consist of types', () => {

@@ -17,7 +17,7 @@ import { type File, type FileSystem, StorageError } from '@ds/storage';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
 import { readBackup, verifyBackup } from '../backup-format.ts';
-import { AUTHORITIES, OBJECTS, RECORDS } from '../stores/lazy-stores.ts';
+import { AUTHORITIES, OBJECTS, RECORDS } from '../stores/keys-and-channels.ts';
 
 /** Every object has at least two records. */
 const DELETIONS_PER_WRITE = 10_000;

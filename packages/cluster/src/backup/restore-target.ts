@@ -10,7 +10,8 @@ import type { Cluster } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
 import { bytesOfRecord, entryOfRecord, type StoreRecord } from '../stores/backup-source/records.ts';
 import { checkRequest } from '../stores/definition.ts';
-import { markOf, storeHostOf } from '../stores/lazy-stores.ts';
+import { markOf } from '../stores/keys-and-channels.ts';
+import { storeHostOf } from '../stores/lazy-stores.ts';
 import type { Store, StoreDefinition, StoreInfo } from '../stores/store.ts';
 
 export interface StorePlan {

@@ -32,9 +32,6 @@ export interface LeaderServerParts extends Ports {
   readonly sharedStateModule?: typeof import('./shared-state.ts') | undefined;
 }
 
-/** The service with which a leader copies state to its followers. */
-export const MIRROR = 'mirror';
-
 const RETRY_MS = 50;
 /** The caller's own timeout cancels a forwarded call earlier. */
 const FORWARD_MS = 60_000;
@@ -80,8 +77,8 @@ export class LeaderServer implements LeaderCaller {
 
   async #answer(call: LeaderCall, signal: AbortSignal): Promise<unknown> {
     if (this.#isClosed) throw new RaftError('RAFT_NOT_LEADER', 'this member is closed');
-    const send = (to: string, copy: LeaderCall): Promise<unknown> =>
-      this.#members.request(to, [MIRROR, ...copy], { timeoutMs: FORWARD_MS });
+    const send = (to: string, request: LeaderCall): Promise<unknown> =>
+      this.#members.request(to, request, { timeoutMs: FORWARD_MS });
     const { sharedStateModule } = this.#parts;
     this.#state ??= Promise.resolve(sharedStateModule ?? import('./shared-state.ts')).then(
       ({ SharedState }) => new SharedState(this.#parts, send),

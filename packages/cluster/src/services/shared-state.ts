@@ -4,8 +4,11 @@ import { argument } from '@ds/internal';
 import { RaftError } from '@ds/raft';
 import { NAME } from '../validators.ts';
 import { CacheServer } from './cache-server.ts';
-import { type LeaderCall, type LeaderServerParts, MIRROR } from './leader-calls.ts';
-import { LimiterServer, type Send } from './limiter-server.ts';
+import type { LeaderCall, LeaderServerParts } from './leader-calls.ts';
+import { LimiterServer } from './limiter-server.ts';
+
+/** The service with which a leader copies state to its followers. */
+const MIRROR = 'mirror';
 
 /** Beyond it, the least recently used cache is emptied. */
 const MAX_CACHES = 100;
@@ -18,9 +21,9 @@ export class SharedState {
   /** The term in which the caches were filled. */
   #term = 0;
 
-  constructor(parts: LeaderServerParts, send: Send) {
+  constructor(parts: LeaderServerParts, send: (to: string, call: LeaderCall) => Promise<unknown>) {
     this.#parts = parts;
-    this.#limiters = new LimiterServer(parts, send);
+    this.#limiters = new LimiterServer(parts, (to, copy) => send(to, [MIRROR, ...copy]));
     this.#unsubscribe = parts.node.onChange(({ role }) => {
       if (role !== 'leader') this.#caches.clear();
     });

@@ -13,6 +13,7 @@ import { auxiliary, type Channel, Requests, type Transport } from '@ds/transport
 import type { Cluster } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
 import type { StoreHost } from './host/host.ts';
+import { CLIENT_CHANNEL, decodeText } from './keys-and-channels.ts';
 import type { MergeFunction, Stores, StoresHandle } from './store.ts';
 
 type HostModule = typeof import('./host/host.ts');
@@ -48,24 +49,6 @@ export interface HostParts extends StoreSettings {
   readonly clock: Clock;
   readonly random: () => number;
   readonly onProblem: (problem: string) => void;
-}
-
-/** The catalog's keys in the state machine, beside the prefixes of values.ts. */
-export const RECORDS = 'sc/';
-export const AUTHORITIES = 'sx/';
-/** The definitions and name-node records of object stores. */
-export const OBJECTS = 'so/';
-
-/** The key that marks a store during a restore. Clients cannot write it, and it goes with the store. */
-export function markOf({ id }: { readonly id: string }): string {
-  return `${AUTHORITIES}${id}/restoring`;
-}
-
-export const CLIENT_CHANNEL = 'cluster-store-records';
-
-export function decodeText(plain: unknown): string {
-  if (typeof plain !== 'string') throw new TypeError('malformed message about stores');
-  return plain;
 }
 
 function decodeFlags(plain: unknown): number {

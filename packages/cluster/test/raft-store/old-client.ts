@@ -2,7 +2,7 @@
 import type { Transport } from '@ds/transport';
 import type { ClusterHandle } from '../../src/index.ts';
 import * as clientModule from '../../src/stores/client/client-stores.ts';
-import { CLIENT_CHANNEL } from '../../src/stores/lazy-stores.ts';
+import { CLIENT_CHANNEL } from '../../src/stores/keys-and-channels.ts';
 import { RAFT_STORE_FORMAT } from '../../src/stores/records.ts';
 import { connectSimulated } from '../simulated-member.ts';
 import type { SimulatedCluster } from '../stores/simulated-cluster.ts';

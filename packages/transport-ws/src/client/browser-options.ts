@@ -33,7 +33,8 @@ import {
   sendRequest,
   type WebSocketConstructor,
 } from './browser-socket.ts';
-import { CARRIERS, type Carrier, carrierList, type SendRequest } from './carriers.ts';
+import { CARRIERS, type Carrier, carrierList } from './carriers.ts';
+import type { SendRequest } from './http-request.ts';
 
 /** Options of {@link openBrowserTransport}. */
 export interface BrowserTransportOptions {

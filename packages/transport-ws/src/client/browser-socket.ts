@@ -13,7 +13,7 @@
 import type { Clock, Timer } from '@ds/clock';
 import { CLOSE_CODES, type RefusalReason } from '../connection/close-reason.ts';
 import type { FrameSocket, SocketEvents } from '../connection/frame-socket.ts';
-import type { SendRequest } from './carriers.ts';
+import type { SendRequest } from './http-request.ts';
 
 const POLL_INTERVAL_MS = 20;
 const CLOSE_TIMEOUT_MS = 1_000;

@@ -13,6 +13,7 @@ import { type Validator, validator } from '@ds/internal';
 import type { FrameSocket, SocketEvents } from '../connection/frame-socket.ts';
 import type { ResolvedBrowserOptions } from './browser-options.ts';
 import { defer } from './browser-socket.ts';
+import { fallbackUrl } from './http-request.ts';
 
 /** What carries a client's messages: a WebSocket, server-sent events or long polling. */
 export type Carrier = 'websocket' | 'sse' | 'polling';
@@ -24,25 +25,6 @@ export const carrierList: Validator<readonly Carrier[]> = /* @__PURE__ */ valida
   (value) =>
     Array.isArray(value) && value.length > 0 && value.every((one) => CARRIERS.includes(one)),
 );
-
-export interface HttpRequest {
-  readonly method: 'GET' | 'POST';
-  readonly signal: AbortSignal;
-  readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: Uint8Array | undefined;
-  /** Receives the body of a 200 response as it arrives. */
-  readonly onData?: (bytes: Uint8Array) => void;
-}
-
-/** Resolves with the status once the whole response has arrived. */
-export type SendRequest = (url: string, request: HttpRequest) => Promise<number>;
-
-/** The HTTP URL of a listener. Its last query parameter marks the request as a carrier's. */
-export function fallbackUrl(url: string, key: string): string {
-  const http = new URL(url);
-  http.search += `${http.search && '&'}ds_fallback=${key}`;
-  return http.href.replace('ws', 'http');
-}
 
 export class CarrierChoice {
   readonly #url: string;

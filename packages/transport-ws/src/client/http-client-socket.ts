@@ -20,7 +20,7 @@ import {
 } from '../connection/http-records.ts';
 import type { ResolvedBrowserOptions } from './browser-options.ts';
 import { defer, randomBytes } from './browser-socket.ts';
-import { fallbackUrl, type HttpRequest } from './carriers.ts';
+import { fallbackUrl, type HttpRequest } from './http-request.ts';
 
 const MAX_LINE_LENGTH = 2 * MAX_BODY_BYTES;
 const PROXY_PAUSE_MS = 250;

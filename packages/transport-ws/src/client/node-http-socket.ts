@@ -2,7 +2,7 @@
 import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { offAbort, onAbort } from '@ds/internal';
-import type { SendRequest } from './carriers.ts';
+import type { SendRequest } from './http-request.ts';
 
 export function nodeRequests(tls: Record<string, string | Buffer>): SendRequest {
   return (url, { method, signal, headers = {}, body, onData }) =>

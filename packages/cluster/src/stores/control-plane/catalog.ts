@@ -12,7 +12,8 @@ import { type Kv, KvError, scan, type Write } from '@ds/kv';
 import { createRaftKv } from '@ds/raft/kv';
 import { ClusterError } from '../../errors.ts';
 import { isTransient, messageOf, pause } from '../../waiting.ts';
-import { AUTHORITIES, type HostParts, RECORDS } from '../lazy-stores.ts';
+import { AUTHORITIES, RECORDS } from '../keys-and-channels.ts';
+import type { HostParts } from '../lazy-stores.ts';
 import {
   checkHostRecord,
   checkStoreRecord,

@@ -25,7 +25,7 @@ import { pause } from '../../waiting.ts';
 import { changesShards } from '../alteration.ts';
 import type { StoreHost } from '../host/host.ts';
 import type { HostedStore } from '../host/hosted-store.ts';
-import { markOf } from '../lazy-stores.ts';
+import { markOf } from '../keys-and-channels.ts';
 import {
   canHostRaftStores,
   hasSameMembers,

@@ -22,7 +22,7 @@ import { ClusterError } from '../../errors.ts';
 import { codeOf, isTransient, messageOf, pause, until, within } from '../../waiting.ts';
 import { delegate } from '../client/shard-route.ts';
 import { OBJECT_STORES_SHIFT } from '../control-plane/heartbeats.ts';
-import { OBJECTS } from '../lazy-stores.ts';
+import { OBJECTS } from '../keys-and-channels.ts';
 import type { StoreHost } from './host.ts';
 
 interface Definition {

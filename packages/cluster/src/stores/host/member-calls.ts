@@ -3,7 +3,7 @@ import { integer, oneOf } from '@ds/internal';
 import { type Guarantees, KvError } from '@ds/kv';
 import { Requests } from '@ds/transport';
 import { hasLeader } from '../definition.ts';
-import { decodeText } from '../lazy-stores.ts';
+import { decodeText } from '../keys-and-channels.ts';
 import { isStoreId, type StoreRecord } from '../records.ts';
 import type { ReplicaStatus } from '../store.ts';
 import type { StoreHost } from './host.ts';

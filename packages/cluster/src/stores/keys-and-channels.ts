@@ -1,0 +1,19 @@
+/** What lazy-stores.ts shares with the code that it loads. Every member loads this file. */
+
+/** The catalog's keys in the state machine, beside the prefixes of values.ts. */
+export const RECORDS = 'sc/';
+export const AUTHORITIES = 'sx/';
+/** The definitions and name-node records of object stores. */
+export const OBJECTS = 'so/';
+
+/** The key that marks a store during a restore. Clients cannot write it, and it goes with the store. */
+export function markOf({ id }: { readonly id: string }): string {
+  return `${AUTHORITIES}${id}/restoring`;
+}
+
+export const CLIENT_CHANNEL = 'cluster-store-records';
+
+export function decodeText(plain: unknown): string {
+  if (typeof plain !== 'string') throw new TypeError('malformed message about stores');
+  return plain;
+}
