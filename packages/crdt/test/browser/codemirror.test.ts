@@ -33,7 +33,8 @@ const PROGRAM = `
     const extensions = [sharedText(document, ['notes', 0, 'note'], { room })];
     const view = new EditorView({ parent, extensions });
     const note = () => document.value.notes.at(-1).note;
-    return { document, room, view, shown: () => view.state.sliceDoc(), note };
+    const caret = () => view.state.selection.main.head;
+    return { document, room, view, shown: () => view.state.sliceDoc(), note, caret };
   });`;
 
 interface Somebody {
@@ -47,6 +48,7 @@ interface Somebody {
   };
   shown(): string;
   note(): string;
+  caret(): number;
 }
 declare const people: readonly [Somebody, Somebody];
 
@@ -61,7 +63,12 @@ describe.skipIf(!hasChromium)('an editor in Chromium', { timeout: 120_000 }, () 
   };
   const type = async (name: string, keys: string, text: string): Promise<void> => {
     await page.locator(`#${name} .cm-content`).click();
-    await page.keyboard.press(keys);
+    const nth = name === 'alice' ? 0 : 1;
+    const length = await page.evaluate((which) => people[which]?.shown().length, nth);
+    const wanted = keys === 'Control+Home' ? 0 : length;
+    // Without a keymap the browser moves the caret, and reports that in a later task.
+    do await page.keyboard.press(keys);
+    while ((await page.evaluate((which) => people[which]?.caret(), nth)) !== wanted);
     // Insert the text in one event, because undo grouping depends on pauses.
     await page.keyboard.insertText(text);
   };
@@ -105,11 +112,13 @@ describe.skipIf(!hasChromium)('an editor in Chromium', { timeout: 120_000 }, () 
 
   it('shows remote cursors until their editor closes', async () => {
     await type('alice', 'Control+Home', '');
-    await page.keyboard.press('Shift+End');
+    do await page.keyboard.press('Shift+End');
+    while ((await page.evaluate(() => people[0].caret())) === 0);
     const flag = page.locator('#ben .cm-otherName');
     await flag.waitFor({ state: 'attached' });
     expect(await flag.textContent()).toBe('alice');
-    expect(await page.locator('#ben .cm-otherSelection').textContent()).toBe('> Hello Ben!');
+    const selected = () => page.locator('#ben .cm-otherSelection').allTextContents();
+    await expect.poll(selected, { timeout: 60_000 }).toEqual(['> Hello Ben!']);
     await page.evaluate(() => people[0].view.destroy());
     await flag.waitFor({ state: 'detached' });
     expect(pages.complaints).toEqual([]);

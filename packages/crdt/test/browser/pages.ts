@@ -15,6 +15,21 @@ if (!hasChromium && process.env.CI === 'true') {
   throw new Error('The browser tests need Chromium: install it, or set CHROMIUM_PATH.');
 }
 
+/** Withholds `selectionchange` events during `act`, as a busy browser does in favour of input. */
+export async function withLateSelection(page: Page, act: () => Promise<void>): Promise<void> {
+  const withholding = await page.evaluateHandle(() => {
+    const controller = new AbortController();
+    const options = { capture: true, signal: controller.signal };
+    addEventListener('selectionchange', (event) => event.stopImmediatePropagation(), options);
+    return controller;
+  });
+  await act();
+  await withholding.evaluate((controller) => {
+    controller.abort();
+    document.dispatchEvent(new Event('selectionchange'));
+  });
+}
+
 export class Pages {
   readonly complaints: string[] = [];
   readonly #browser: Browser;

@@ -1,7 +1,11 @@
 /** Two users in one page, each with ProseMirror, a replica and a connection. */
+import { createRequire } from 'node:module';
 import type { Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { hasChromium, Pages } from './pages.ts';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { hasChromium, Pages, withLateSelection } from './pages.ts';
+
+/** Without it, a space typed after a remote cursor becomes a no-break space. */
+const STYLES = createRequire(import.meta.url).resolve('prosemirror-view/style/prosemirror.css');
 
 const PROGRAM = `
   import { Schema } from 'prosemirror-model';
@@ -37,11 +41,14 @@ const PROGRAM = `
     const view = new EditorView(parent, { state });
     const shown = () => view.state.doc.children.map((each) => each.textContent).join('|');
     const offset = () => view.state.selection.$head.parentOffset;
-    return { view, shown, offset };
+    const insert = (text, at) => view.dispatch(view.state.tr.insertText(text, 1 + at));
+    return { view, room, shown, offset, insert };
   });`;
 
 interface Somebody {
   readonly view: { destroy(): void };
+  readonly room: { setPresence(presence: { name: string }): void };
+  insert(text: string, at: number): void;
   shown(): string;
   offset(): number;
 }
@@ -52,13 +59,13 @@ describe.skipIf(!hasChromium)('ProseMirror in Chromium', { timeout: 120_000 }, (
   let page: Page;
 
   const both = async (text: string): Promise<void> => {
-    const agree = (wanted: string): boolean => people.every((each) => each.shown() === wanted);
-    await page.waitForFunction(agree, text, { polling: 20 });
+    const shown = () => page.evaluate(() => people.map((each) => each.shown()));
+    await expect.poll(shown, { timeout: 60_000, interval: 20 }).toEqual([text, text]);
   };
   const type = async (name: string, keys: 'Home' | 'End', text: string): Promise<void> => {
     await page.locator(`#${name} .ProseMirror`).click();
     const nth = name === 'alice' ? 0 : 1;
-    // ProseMirror briefly ignores DOM selection changes after a transaction.
+    // Soon after a focus, ProseMirror takes a move to the start for the browser's, and undoes it.
     for (let isThere = false; !isThere; ) {
       await page.keyboard.press(keys);
       const offset = await page.evaluate((which) => people[which]?.offset(), nth);
@@ -71,7 +78,12 @@ describe.skipIf(!hasChromium)('ProseMirror in Chromium', { timeout: 120_000 }, (
 
   beforeAll(async () => {
     pages = await Pages.open(PROGRAM);
+  });
+
+  beforeEach(async () => {
     page = await pages.visit(await pages.context());
+    await page.addStyleTag({ path: STYLES });
+    return () => page.close();
   });
 
   afterAll(() => pages?.close());
@@ -92,6 +104,28 @@ describe.skipIf(!hasChromium)('ProseMirror in Chromium', { timeout: 120_000 }, (
     await both('> Hello Alice');
     await page.evaluate(() => people[1]?.view.destroy());
     await flag.waitFor({ state: 'detached' });
+    expect(pages.complaints).toEqual([]);
+  });
+
+  it('types at a caret that the browser has not reported yet, whatever arrives meanwhile', async () => {
+    await type('alice', 'End', 'Hello');
+    await page.locator('#ben').getByText('alice').waitFor({ state: 'attached' });
+    await withLateSelection(page, async () => {
+      await type('ben', 'End', ' Ann');
+      await both('Hello Ann');
+
+      await page.keyboard.press('ArrowLeft');
+      await page.evaluate(() => people[0]?.insert('> ', 0));
+      await both('> Hello Ann');
+      await page.keyboard.insertText('to');
+      await both('> Hello Anton');
+
+      await page.keyboard.press('ArrowRight');
+      await page.evaluate(() => people[0]?.room.setPresence({ name: 'alicia' }));
+      await page.locator('#ben').getByText('alicia').waitFor({ state: 'attached' });
+      await page.keyboard.insertText('!');
+      await both('> Hello Anton!');
+    });
     expect(pages.complaints).toEqual([]);
   });
 });

@@ -47,6 +47,11 @@ export interface Rendering {
 /** prosemirror-state has no public method that applies a transaction without the filters. */
 type UnfilteredState = EditorState & { applyInner(change: Transaction): EditorState };
 
+/** Nor has prosemirror-view one that reads the DOM selection. A headless view has no observer. */
+type ObservingView = EditorView & {
+  readonly domObserver?: { pendingRecords?(): unknown[]; flush(): void; flushSoon(): void };
+};
+
 const REMOVED: Entry = {
   record: undefined,
   data: NO_DATA,
@@ -211,9 +216,13 @@ export class Binding {
   /** Renders the document in the editor. With `follows`, moves the cursor to the change. */
   #show(follows = false): void {
     if (this.#doc === undefined || this.#isBusy) return;
-    const { doc, tr, selection, storedMarks } = this.#view.state;
     const root = this.#render();
-    const isSame = root.node.content.size === doc.content.size && root.node.eq(doc);
+    const shown = this.#view.state.doc;
+    const wasSame = root.node.content.size === shown.content.size && root.node.eq(shown);
+    const haveOthersChanged = this.#room !== undefined && this.#room.status.others !== this.#others;
+    const hasCaretMoved = (!wasSame || haveOthersChanged) && this.#readDomSelection();
+    const { doc, tr, selection, storedMarks } = this.#view.state;
+    const isSame = wasSame && doc === shown;
     const isEqual = isSame || stepTo(tr, root.node);
     this.#settle(root, tr.doc, isEqual);
     let isAnchored = false;
@@ -238,9 +247,7 @@ export class Binding {
     this.#others = this.#room?.status.others ?? [];
     const cursors = cursorsOf(this.#others, (each) => this.#positionOf(each));
     const looks = JSON.stringify(cursors);
-    // Skip an empty dispatch: it would reset the DOM selection to a possibly stale editor
-    // selection.
-    if (isSame && looks === this.#looks) return;
+    if (isSame && looks === this.#looks && !hasCaretMoved) return;
     this.#looks = looks;
     const rendering: Rendering = { others: drawn(tr.doc, cursors), isDispatching: !follows };
     tr.setMeta(this.#key, rendering).setMeta('addToHistory', false);
@@ -253,6 +260,23 @@ export class Binding {
     if (causes.has(this.#view.state.doc)) this.#write();
     // Anchors of a selection that was restored from them are still valid.
     if (!isAnchored || this.#view.state.doc !== tr.doc) this.#look();
+  }
+
+  /**
+   * The browser reports a moved caret in a later task, and any dispatch before that would move it
+   * back. Returns whether it had moved.
+   */
+  #readDomSelection(): boolean {
+    const view: ObservingView = this.#view;
+    const { domObserver, state } = view;
+    if (!domObserver?.pendingRecords || view.composing || !view.hasFocus()) return false;
+    // Unread typing must wait until the editor shows the document, or it could not be written.
+    if (domObserver.pendingRecords().length > 0) domObserver.flushSoon();
+    else this.#quietly(() => domObserver.flush());
+    if (view.state.selection.eq(state.selection)) return false;
+    // The editor's offsets may be behind the document, so steps map them instead of anchors.
+    this.#places = [];
+    return true;
   }
 
   /**
