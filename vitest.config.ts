@@ -112,6 +112,18 @@ const hasWorkersFlag = process.argv.some((argument) => /^--max-?workers/i.test(a
 
 const SETUP = 'scripts/testing/setup.ts';
 
+/** Simulations allocate fast, and most of it is garbage by the next collection. */
+const SHARED_HEAP = ['--min-semi-space-size=32', '--max-semi-space-size=32'];
+
+/**
+ * Most code in a test ends before optimizing it has paid off, and no core is idle for the compiler.
+ * With its defaults, V8 spends a quarter of a quick worker's time there. The budget is a flag of Node 20.
+ */
+const LATE_OPTIMIZATION = [
+  '--max-inlined-bytecode-size-cumulative=200',
+  ...(process.version.startsWith('v20.') ? ['--interrupt-budget=500000'] : []),
+];
+
 /** Node imports the modules itself, which loads and runs them faster than Vite's module runner. */
 const nativeImports = {
   experimental: { viteModuleRunner: false, nodeLoader: false },
@@ -154,13 +166,21 @@ export default defineConfig({
           ...nativeImports,
           name: 'shared',
           isolate: false,
-          // Simulations allocate fast, and most of it is garbage by the next collection.
-          execArgv: ['--max-semi-space-size=32'],
+          execArgv: [...SHARED_HEAP, ...(tier === 'quick' ? LATE_OPTIMIZATION : [])],
           include: shared,
           exclude: [...exclude, ...isolated, ...MOCKING],
         },
       },
-      { extends: true, test: { ...nativeImports, name: 'isolated', include: isolated, exclude } },
+      {
+        extends: true,
+        test: {
+          ...nativeImports,
+          name: 'isolated',
+          execArgv: tier === 'quick' ? LATE_OPTIMIZATION : [],
+          include: isolated,
+          exclude,
+        },
+      },
       {
         extends: true,
         test: { name: 'mocking', setupFiles: [SETUP], include: tier === 'release' ? [] : MOCKING },

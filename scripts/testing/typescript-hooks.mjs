@@ -9,6 +9,9 @@ import { fileURLToPath } from 'node:url';
 
 const require = createRequire(import.meta.url);
 const CACHE = new URL('../../node_modules/.cache/ds-typescript/', import.meta.url);
+const ROOT_URL = new URL('../../', import.meta.url).href;
+const MEMBER_FOLDER = /^(packages|apps)\/[^/]+\/(?=src\/|test\/)/;
+const COMMON_IMPORT = /^(@ds\/|node:|vitest$|fast-check$)/;
 const ESBUILD_VERSION = require('esbuild/package.json').version;
 
 /** @type {import('esbuild').TransformOptions} */
@@ -22,6 +25,8 @@ const OPTIONS = {
 };
 
 let isWatching = false;
+/** @type {Map<string, import('node:module').ResolveFnOutput>} by folder and specifier */
+const resolutions = new Map();
 
 /** @type {import('node:module').InitializeHook<{ isWatching: boolean }>} */
 export function initialize(data) {
@@ -30,13 +35,20 @@ export function initialize(data) {
 }
 
 /** @type {import('node:module').ResolveHook} */
-export function resolve(specifier, context, nextResolve) {
+export async function resolve(specifier, context, nextResolve) {
+  const { parentURL = '' } = context;
   // vitest's own hook reports every import to the main process, which only watch mode needs.
-  if (!isWatching && /^\.\.?\/.*\.ts$/.test(specifier)) {
-    const url = new URL(specifier, context.parentURL);
+  if (isWatching || !parentURL.startsWith('file:')) return nextResolve(specifier, context);
+  if (/^\.\.?\/.*\.ts$/.test(specifier)) {
+    const url = new URL(specifier, parentURL);
     if (existsSync(url)) return { url: url.href, shortCircuit: true };
   }
-  return nextResolve(specifier, context);
+  // Finding a package searches the disk, and most files of a member import the same ones.
+  const folder = MEMBER_FOLDER.exec(parentURL.replace(ROOT_URL, ''))?.[0];
+  if (!folder || !COMMON_IMPORT.test(specifier)) return nextResolve(specifier, context);
+  const key = folder + specifier;
+  if (!resolutions.has(key)) resolutions.set(key, await nextResolve(specifier, context));
+  return { ...resolutions.get(key), shortCircuit: true };
 }
 
 /** @type {import('node:module').LoadHook} */
