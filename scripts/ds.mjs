@@ -6,7 +6,18 @@
 // of stdout is the JSON document of `--json`.
 
 const OLDEST_NODE = [20, 19];
-const COMMANDS = ['demo', 'docs', 'pack', 'release', 'test', 'bench', 'compare', 'soak', 'planted'];
+const COMMANDS = [
+  'demo',
+  'docs',
+  'pack',
+  'bump',
+  'release',
+  'test',
+  'bench',
+  'compare',
+  'soak',
+  'planted',
+];
 
 const [major, minor] = process.versions.node.split('.').map(Number);
 if (major < OLDEST_NODE[0] || (major === OLDEST_NODE[0] && minor < OLDEST_NODE[1])) {

@@ -24,16 +24,19 @@ jobs:
       pull-requests: write
       id-token: write
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           fetch-depth: 0
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v6
         with:
           # Trusted publishing needs npm 11.5.1 or later.
           node-version: "24"
+          package-manager-cache: false
       - run: npx --yes "$(node -p "require('./package.json').packageManager")" install --frozen-lockfile
+      # v2 needs Changesets 3.
       - uses: changesets/action@v1
         with:
+          version: npm run bump
           publish: npm run release
         env:
           GITHUB_TOKEN: ${{ secrets.GITHUB_TOKEN }}

@@ -34,10 +34,10 @@ export async function packForRegistry(folder, repository) {
   for (const name of ['package.json', 'README.md', 'LICENSE', 'dist']) {
     cpSync(join(ROOT, name), join(staging, 'package', name), { recursive: true });
   }
-  // The root is private, so that only this function publishes it. Changesets does not version it.
-  const { version } = packages[0].manifest;
+  // The root is private, so that only this function publishes it.
+  const { version } = readJson(join(ROOT, 'package.json'));
   const kit = join(folder, `ds-kit-${version}.tgz`);
-  const changes = { version, private: undefined, scripts: undefined };
+  const changes = { private: undefined, scripts: undefined };
   await repack(staging, kit, { repository, commit, folder: '' }, changes);
   return tarballs.set('@ds/kit', kit);
 }

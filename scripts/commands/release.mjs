@@ -28,9 +28,7 @@ export async function run(args) {
   }
   const pending = readdirSync(join(ROOT, '.changeset')).filter((name) => name.endsWith('.md'));
   if (pending.length > 0) {
-    throw new Stop(
-      `${pending.length} changesets are in no version yet: run npx changeset version.`,
-    );
+    throw new Stop(`${pending.length} changesets are in no version yet: run npm run bump.`);
   }
   await build(publicPackages().map(({ manifest }) => manifest.name));
   const folder = join(SCRATCH, 'release');

@@ -9,13 +9,18 @@ import {
   kitMembers,
 } from '../build/kit-contents.mjs';
 import { projectDependencies } from '../checks/project-dependencies.mjs';
-import { ROOT, readJson } from '../setup/workspace.mjs';
+import { publicPackages, ROOT, readJson } from '../setup/workspace.mjs';
 
 describe('the root package.json, as the manifest of @ds/kit,', () => {
   const root = readJson(join(ROOT, 'package.json'));
 
   it.each(Object.entries(kitManifestFields()))('has the %s of all packages', (field, expected) => {
     expect(root[field]).toEqual(expected);
+  });
+
+  it('has the version of all packages', () => {
+    const versions = new Set(publicPackages().map(({ manifest }) => manifest.version));
+    expect([...versions], 'run npm run bump').toEqual([root.version]);
   });
 
   it('pins the version that each package pins', () => {
