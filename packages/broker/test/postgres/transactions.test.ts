@@ -1,7 +1,7 @@
 /** Jobs that are added in the application's own transactions. */
 import { drizzle } from 'drizzle-orm/node-postgres';
-import knex from 'knex';
-import { Kysely, PostgresDialect } from 'kysely';
+import knex, { type Knex } from 'knex';
+import { Kysely, PostgresDialect, sql } from 'kysely';
 import pg from 'pg';
 import { beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 // @boundaries-ignore the journal's tests own the private server
@@ -199,6 +199,14 @@ describeWithPostgres("a job in the caller's transaction", () => {
   });
 
   const libraries: Record<string, () => [outside: object, transact: Transact]> = {
+    pg() {
+      const transact: Transact = async (use) => {
+        const client = await begin();
+        await use(client);
+        await client.query('COMMIT');
+      };
+      return [pool, transact];
+    },
     Drizzle() {
       const db = drizzle(pool);
       return [db, (use) => db.transaction(use, { isolationLevel: 'serializable' })];
@@ -246,9 +254,44 @@ describeWithPostgres("a job in the caller's transaction", () => {
     const transaction = await begin();
     const adds = Promise.allSettled([1, 2].map((data) => queue.add(data, { transaction })));
     await transaction.query(end);
-    for (const add of await adds) expect(add).toMatchObject({ reason: expect.any(TypeError) });
+    await adds;
     await transaction.query('COMMIT');
     expect(await waiting(queue)).toEqual([]);
+  });
+
+  it('is refused outside a transaction, also while the commit is under way', async () => {
+    const { queue } = await open('outside');
+    const transaction = await begin();
+    await queue.add('inside', { transaction });
+    const committed = transaction.query('COMMIT');
+    for (const outside of [transaction, transaction, pool]) {
+      await expect(queue.add(0, { transaction: outside })).rejects.toThrow(/no open transaction/);
+    }
+    await committed;
+    expect(await waiting(queue)).toEqual(['inside']);
+  });
+
+  type Run = (transaction: object, text: string) => PromiseLike<unknown>;
+  const statements: Record<string, Run> = {
+    pg: (client, text) => (client as pg.Client).query(text),
+    Drizzle: (tx, text) => (tx as ReturnType<typeof drizzle>).execute(text),
+    Kysely: (trx, text) => sql.raw(text).execute(trx as Kysely<unknown>),
+    Knex: (trx, text) => (trx as Knex).raw(text),
+  };
+
+  it.each(Object.keys(statements))('belongs to the savepoint of its call with %s', async (name) => {
+    const { queue } = await open(`savepoint ${name}`);
+    const [, transact] = libraries[name]!();
+    const run = statements[name]!;
+    await transact(async (transaction) => {
+      const add = (data: string) => queue.add(data, { transaction });
+      const before = ['kept 1', 'kept 2'].map(add);
+      await run(transaction, 'SAVEPOINT nested');
+      const within = ['undone 1', 'undone 2'].map(add);
+      await run(transaction, 'ROLLBACK TO SAVEPOINT nested');
+      await Promise.all([...before, ...within, add('kept 3')]);
+    });
+    expect(await waiting(queue)).toEqual(['kept 1', 'kept 2', 'kept 3']);
   });
 
   it.each(['Drizzle', 'Kysely', 'Knex'])('is not added after %s has rolled back', async (name) => {

@@ -3,18 +3,36 @@
  * Kysely, Knex or Prisma. Each is recognized by its methods, so none is a dependency. Their errors
  * pass through, so that the caller's own retries recognize them.
  *
- * The transaction may end during a call, as when another promise of a `Promise.all` rejects. `pg`
- * and Drizzle then run the call's next statement on its own, or in the next transaction of the
- * connection. A call therefore starts by reading the transaction's id, and writes only under it.
+ * The caller may go on before a call has finished, as when another promise of a `Promise.all`
+ * rejects. `pg` and Drizzle would then run the call's next statement after a rollback to a savepoint,
+ * on its own, or in the next transaction of the connection. There are two defences:
+ *
+ * 1. A single write is submitted before its call returns, so it has the same place among the
+ *    caller's statements as one of their own. The statement before it assigns a transaction id.
+ *    Outside a transaction that id is gone again, and the write does nothing.
+ * 2. A call that needs several round trips starts by reading the id, and writes only under it.
  */
 import { appendAll } from './append.ts';
 import { type PostgresClient, unquoted } from './client.ts';
 import { History } from './history.ts';
 import type { PreparedRows } from './prepared-rows.ts';
 
+const ASSIGN_XID = 'SELECT txid_current()::text AS xid';
+const HAS_XID = 'txid_current_if_assigned() IS NOT NULL';
+
+/** Returns the rows of a statement that uses `$1`, `$2` and so on once each, in order. */
+type Query = (text: string, values: string[]) => Promise<readonly object[]>;
+
+/** Runs a statement that writes only where `guard` holds, which it does inside the transaction. */
+export type GuardedWrite = (
+  statement: (guard: string) => string,
+  values: string[],
+) => Promise<readonly object[]>;
+
 interface Adapter {
-  /** Returns the rows of a statement that uses `$1`, `$2` and so on once each, in order. */
-  query(text: string, values: string[]): Promise<readonly object[]>;
+  readonly query: Query;
+  /** Runs `ASSIGN_XID` and then the statement, if the library has its own way to keep them together. */
+  readonly queryWithXid?: Query;
   /** Set if the transaction is that of a `pg` client. */
   readonly client?: PostgresClient;
 }
@@ -22,6 +40,7 @@ interface Adapter {
 export interface CallerTransaction extends Adapter {
   /** Its `txid_current()`, which is that of the top level also within a savepoint. */
   readonly xid: string;
+  readonly write: GuardedWrite;
 }
 
 /** Drivers return either the rows or an object with them. */
@@ -36,6 +55,7 @@ interface Members {
   /** Kysely and Knex. */
   readonly isTransaction?: boolean;
   executeQuery?(compiled: object): Result;
+  getExecutor?(): { provideConnection<T>(use: (connection: Members) => Promise<T>): Promise<T> };
   raw?(text: string, values: string[]): Result;
   /** Drizzle. Only a transaction has `rollback`. */
   readonly _?: { readonly session?: { prepareQuery?(query: object): { execute(): Result } } };
@@ -49,8 +69,20 @@ interface Turns {
 }
 
 const inProgress = new WeakMap<object, Turns>();
+const kyselyXids = new WeakMap<object, string>();
 
-/** Concurrent calls for one transaction take turns, which keeps their order. */
+/** Defence 1. */
+export function immediateWrite(given: object): GuardedWrite {
+  const { query, queryWithXid } = adapt(given);
+  return async (statement, values) => {
+    const text = statement(HAS_XID);
+    if (queryWithXid) return queryWithXid(text, values);
+    const [, rows] = await Promise.all([query(ASSIGN_XID, []), query(text, values)]);
+    return rows;
+  };
+}
+
+/** Defence 2. Concurrent calls for one transaction take turns, which keeps their order. */
 export async function inCallerTransaction(
   given: object,
   use: (transaction: CallerTransaction) => Promise<void>,
@@ -71,8 +103,14 @@ export async function inCallerTransaction(
 
 async function identify(given: object): Promise<CallerTransaction> {
   const adapter = adapt(given);
-  const [row] = await adapter.query('SELECT txid_current()::text AS xid', []);
-  return { ...adapter, xid: (row as { xid: string }).xid };
+  const xid = await xidOf(adapter.query);
+  const guard = `txid_current() = ${BigInt(xid)}`;
+  return { ...adapter, xid, write: (statement, values) => adapter.query(statement(guard), values) };
+}
+
+async function xidOf(query: Query): Promise<string> {
+  const [row] = await query(ASSIGN_XID, []);
+  return (row as { xid: string }).xid;
 }
 
 function adapt(given: Members): Adapter {
@@ -82,7 +120,7 @@ function adapt(given: Members): Adapter {
   }
   if (typeof given.executeQuery === 'function') {
     if (!given.isTransaction) throw notOpen('pass the trx of db.transaction().execute');
-    return { query: (text, values) => rowsOf(given.executeQuery!(kyselyQuery(text, values))) };
+    return adaptKysely(given);
   }
   if (typeof given.raw === 'function' && typeof given === 'function') {
     const knex: Members = given;
@@ -103,15 +141,35 @@ function adapt(given: Members): Adapter {
   );
 }
 
+/**
+ * Kysely queues statements itself, and in older versions a rollback overtakes that queue. A write
+ * therefore compares the id with that of the first one.
+ */
+function adaptKysely(transaction: Members): Adapter {
+  const queryOn =
+    (target: Members): Query =>
+    (text, values) =>
+      rowsOf(target.executeQuery!(kyselyQuery(text, values)));
+  const queryWithXid: Query = (text, values) =>
+    transaction.getExecutor!().provideConnection(async (connection) => {
+      const query = queryOn(connection);
+      const xid = await xidOf(query);
+      if ((kyselyXids.get(transaction) ?? xid) !== xid) throw hasEnded();
+      kyselyXids.set(transaction, xid);
+      return query(text, values);
+    });
+  return { query: queryOn(transaction), queryWithXid };
+}
+
 /** What Kysely's `CompiledQuery.raw` returns. */
 function kyselyQuery(sql: string, parameters: string[]): object {
   const query = { kind: 'RawNode', sqlFragments: [sql], parameters: [] };
   return { sql, parameters, query, queryId: { queryId: 'ds-journal' } };
 }
 
-async function rowsOf(pending: Result): Promise<readonly object[]> {
-  const result = await pending;
-  return 'rows' in result ? result.rows : result;
+/** Knex and Prisma start a statement when its `then` is called, which `await` would postpone. */
+function rowsOf(pending: Result): Promise<readonly object[]> {
+  return pending.then((result) => ('rows' in result ? result.rows : result));
 }
 
 function notOpen(remedy: string): TypeError {
@@ -130,7 +188,7 @@ export function hasEnded(): TypeError {
  * transaction ends, or until the server ends the session for being idle.
  */
 export async function appendWithoutOutbox(
-  { client, xid }: CallerTransaction,
+  { client, query, xid }: CallerTransaction,
   schema: string,
   history: History,
   writes: readonly PreparedRows[],
@@ -141,8 +199,7 @@ export async function appendWithoutOutbox(
     );
   }
   // If the transaction ends later, the values that the append has staged end with it.
-  const [current] = (await client.query('SELECT txid_current()::text AS xid')).rows;
-  if ((current as { xid: string }).xid !== xid) throw hasEnded();
+  if ((await xidOf(query)) !== xid) throw hasEnded();
   // The transaction sees its own earlier appends, which the handle must not take for committed.
   const uncommitted = new History(() => {});
   uncommitted.seen = history.seen;

@@ -38,7 +38,7 @@ import {
 import { type LockLimits, lockStream, type Unlock } from './advisory-lock.ts';
 import { appendAll, isUnconditional, readStreams, stageWrites, type Written } from './append.ts';
 import { AppendPlanner } from './append-planner.ts';
-import { appendWithoutOutbox, inCallerTransaction } from './caller-transaction.ts';
+import { appendWithoutOutbox, immediateWrite, inCallerTransaction } from './caller-transaction.ts';
 import { moveCheckpoint } from './checkpoints.ts';
 import {
   CallerError,
@@ -211,10 +211,16 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
     checkWrites(writes);
     this.#checkOpen();
     const prepared = writes.map(prepareRows);
+    const fits = writes.every(fitsOutbox);
+    if (fits && this.#outbox.wasAvailable) {
+      this.#history.assertIntact();
+      await Promise.all(writes.map((write) => this.#outbox.insert(immediateWrite(given), write)));
+      return;
+    }
     return inCallerTransaction(given, async (transaction) => {
       this.#history.assertIntact();
-      if (writes.every(fitsOutbox) && (await this.#outbox.isAvailable())) {
-        for (const write of writes) await this.#outbox.insert(transaction, write);
+      if (fits && (await this.#outbox.isAvailable())) {
+        for (const write of writes) await this.#outbox.insert(transaction.write, write);
       } else await appendWithoutOutbox(transaction, this.#schema, this.#history, prepared);
     });
   }

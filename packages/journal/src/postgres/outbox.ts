@@ -20,7 +20,7 @@ import { backoffMs, runPolling } from '@ds/internal';
 import { integers } from '@ds/internal/postgres';
 import type { NewRecord, StreamWrite } from '../journal.ts';
 import { appendAll } from './append.ts';
-import { type CallerTransaction, hasEnded } from './caller-transaction.ts';
+import { type GuardedWrite, hasEnded } from './caller-transaction.ts';
 import { query, RolledBack, transact } from './client.ts';
 import type { Database } from './connection.ts';
 import type { History } from './history.ts';
@@ -76,6 +76,11 @@ export class Outbox {
     this.#isAvailable = isAvailable;
   }
 
+  /** The last answer of `isAvailable`. */
+  get wasAvailable(): boolean {
+    return this.#isAvailable;
+  }
+
   /** False if the table is missing, or this role may not use it. */
   async isAvailable(): Promise<boolean> {
     if (!this.#isAvailable && systemClock.monotonic() >= this.#checkedAtMs + RECHECK_MS) {
@@ -120,14 +125,14 @@ export class Outbox {
   }
 
   /** Step 1. */
-  async insert(transaction: CallerTransaction, { stream, records }: StreamWrite): Promise<void> {
-    const [inserted] = await transaction.query(
-      `INSERT INTO ${this.#schema}.ds_outbox (stream, records) SELECT $1::text, $2::text
-       WHERE txid_current()::text = $3::text RETURNING stream`,
-      [stream, JSON.stringify(records), transaction.xid],
+  async insert(write: GuardedWrite, { stream, records }: StreamWrite): Promise<void> {
+    const [inserted] = await write(
+      (guard) => `INSERT INTO ${this.#schema}.ds_outbox (stream, records) SELECT $1::text, $2::text
+       WHERE ${guard} RETURNING txid_current()::text AS xid`,
+      [stream, JSON.stringify(records)],
     );
     if (inserted === undefined) throw hasEnded();
-    const xid = Number(transaction.xid);
+    const xid = Number((inserted as { xid: string }).xid);
     this.#open.set(xid, (this.#open.get(xid) ?? new Set<string>()).add(stream));
     if (this.#pollsSinceInsert > 0) {
       this.#timer?.cancel();
