@@ -71,6 +71,7 @@ export function dashboard<Tx>(
     page: PAGE,
     token,
     hosts,
+    authenticatesFirst: true,
     answerType: 'application/json; charset=utf-8',
     answer: (text, parsedBody) => answer(calls, text, parsedBody),
   });

@@ -78,6 +78,13 @@ it('with a token, Host and Origin are still checked', async () => {
   expect(await post({ authorization, origin: 'https://other.test' })).toBe(403);
 });
 
+it('a request needs the token before its method is judged', async () => {
+  const { url } = await serve({ token });
+  const put = async (headers = {}) => (await fetch(url, { method: 'PUT', headers })).status;
+  expect(await put()).toBe(401);
+  expect(await put({ authorization: `Bearer ${token}` })).toBe(405);
+});
+
 it("it creates no queue, rejects invalid calls, and leaves a queue's options to the application", async () => {
   const { post, broker, other } = await serve();
   await other.queue('mail');

@@ -29,6 +29,8 @@ export interface Site {
    * checked, as a site that may run without a token requires.
    */
   readonly hosts?: readonly string[];
+  /** Whether a request with neither the token nor an allowed method gets 401 instead of 405. */
+  readonly authenticatesFirst?: boolean;
   /** The `Content-Type` of answers. */
   readonly answerType: string;
   /** Must not reject. */
@@ -66,7 +68,10 @@ export async function replyTo(site: Site, request: PageRequest): Promise<Reply> 
   return replyOf(status, site.answerType, JSON.stringify(body));
 }
 
-function refusalOf({ hosts, token }: Site, request: PageRequest): Answer | undefined {
+function refusalOf(
+  { hosts, token, authenticatesFirst }: Site,
+  request: PageRequest,
+): Answer | undefined {
   const foreign = hosts && whyForeign(request, hosts);
   if (foreign) return [403, { error: foreign }];
   if (token === undefined && !isLocal(request)) {
@@ -74,12 +79,11 @@ function refusalOf({ hosts, token }: Site, request: PageRequest): Answer | undef
   }
   // The page contains no data, and prompts for the token.
   if (isForPage(request)) return undefined;
-  if (request.method !== 'POST') {
+  const isAuthenticated = token === undefined || hasToken(request, token);
+  if (request.method !== 'POST' && (isAuthenticated || !authenticatesFirst)) {
     return [405, { error: 'method not allowed: GET the page, or POST a call' }];
   }
-  if (token !== undefined && !hasToken(request, token)) {
-    return [401, { error: 'authentication failed: wrong token' }];
-  }
+  if (!isAuthenticated) return [401, { error: 'authentication failed: wrong token' }];
   // A form of another site cannot send this type.
   const isJson = /^application\/json(;|$)/i.test(String(request.headers['content-type']));
   return hosts && !isJson ? [415, { error: 'Content-Type must be application/json' }] : undefined;
