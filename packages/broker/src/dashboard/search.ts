@@ -20,13 +20,14 @@ export async function searchJobs(
   search: string,
   after: string | undefined,
 ): Promise<JobPage> {
-  if (search === '') return queue.list({ state, after, limit: PAGE_JOBS });
+  const listing = { state, limit: PAGE_JOBS, order: 'priority' } as const;
+  if (search === '') return queue.list({ ...listing, after });
   const exact = /^[\w@.-]{1,128}$/.test(search) ? await queue.get(search) : undefined;
   if (exact) return { jobs: [exact], next: undefined };
   const jobs: JobInfo[] = [];
   let next = after;
   for (let pages = 0; pages < MAX_SCANNED_PAGES && jobs.length < PAGE_JOBS; pages += 1) {
-    const page = await queue.list({ state, after: next, limit: PAGE_JOBS });
+    const page = await queue.list({ ...listing, after: next });
     jobs.push(...page.jobs.filter((job) => matches(job, search)));
     next = page.next;
     if (next === undefined) break;

@@ -228,6 +228,13 @@ export interface JobListOptions {
   readonly limit?: number | undefined;
   /** The `next` of the previous page. */
   readonly after?: string | undefined;
+  /**
+   * Where a listing of waiting jobs has those that are behind another of their key. `'ready-first'`
+   * puts them last, grouped by key, for which a process without workers may have to replay the
+   * backlog. `'priority'` lists them among the others, by priority and age.
+   * @default 'ready-first'
+   */
+  readonly order?: 'ready-first' | 'priority' | undefined;
 }
 
 /** The result of {@link Queue.list}. */

@@ -177,6 +177,11 @@ export class Backlog {
     return this.jobs.get(sequence) as Entry;
   }
 
+  /** Whether an unfinished job may have this key. An excerpt cannot rule it out. */
+  mayHoldKey(key: string): boolean {
+    return this.isExcerpt || this.#keys.get(key) !== undefined;
+  }
+
   /** Requires `indexIds`. */
   find(id: string): Entry | undefined {
     const sequence = this.#ids?.get(id);

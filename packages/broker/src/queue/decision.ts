@@ -388,11 +388,15 @@ export class Decision {
       countOut(tally, place);
       countIn(tally, job, state, wallMs);
     }
+    const addedKeys = new Set<string>();
     for (const { sequence, job, state } of this.#put) {
       const isCopy = sequence <= backlog.counters.sequence;
       if (isCopy) continue;
       if (isKeyedAndDelayed(job)) return undefined;
       countIn(tally, job, state, wallMs);
+      if (job.key === undefined || !tally.isNoneBlocked) continue;
+      if (addedKeys.has(job.key) || backlog.mayHoldKey(job.key)) tally.isNoneBlocked = undefined;
+      addedKeys.add(job.key);
     }
     return tally;
   }

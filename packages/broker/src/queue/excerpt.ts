@@ -13,7 +13,13 @@
 import type { Clock } from '@ds/clock';
 import { codeOf } from '../session.ts';
 import type { Place } from './backlog.ts';
-import { hasLocalOrder, type PageRequest, PLACES, partsOf } from './inspection.ts';
+import {
+  hasLocalOrder,
+  listsBlockedLast,
+  type PageRequest,
+  PLACES,
+  partsOf,
+} from './inspection.ts';
 import type { QueueLog } from './log.ts';
 import { LogIndex, type Run, sequenceTerm, termsOf } from './log-index.ts';
 import {
@@ -121,10 +127,10 @@ export class Excerpt {
   /** Step 2 for a listing. The excerpt may have further jobs in that state, which sort correctly. */
   async loadPage(request: PageRequest): Promise<void> {
     const { backlog } = this.#log;
-    const { state, cursor } = request;
+    const { state } = request;
     const isEmpty = tallyOf(backlog, this.#clock.now())?.[state] === 0;
     if (isEmpty || partsOf(backlog, request).length === 0) return;
-    if (hasLocalOrder(state, cursor)) throw new ExcerptMiss();
+    if (hasLocalOrder(request)) throw new ExcerptMiss();
     // Without a tally, a job with a delay may be waiting behind one that the excerpt lacks.
     if (!backlog.tally && (state === 'waiting' || state === 'delayed')) throw new ExcerptMiss();
     await this.#includePage(request).catch(missIfTrimmed);
@@ -162,8 +168,17 @@ export class Excerpt {
     const recordAt = this.#recordReader();
     const now = log.now();
     let [count, size] = [0, 0];
+    // Only the whole backlog knows which of the jobs with a key are blocked.
+    const mayMeetBlocked = listsBlockedLast(request) && !backlog.tally?.isNoneBlocked;
     for (const [at, place] of partsOf(backlog, request)) {
-      const after = cursor?.[0] === at ? ([cursor[1], cursor[2]] as const) : undefined;
+      if (place === 'blocked') {
+        // Without a cursor, the scan has seen all waiting jobs, and none had a key.
+        if (mayMeetBlocked && cursor) throw new ExcerptMiss();
+        return;
+      }
+      // The index does not order leases by expiry. Their number is bounded by the workers' slots.
+      const needsAll = place === 'leased';
+      const after = cursor?.[0] === at && !needsAll ? ([cursor[1], cursor[2]] as const) : undefined;
       for await (const indexed of this.#scan(runs, { ...scanOf(place, now.wallMs), after })) {
         const [, sequence, , copyVersion] = indexed;
         if (!backlog.jobs.get(sequence)) {
@@ -176,7 +191,8 @@ export class Excerpt {
         }
         // A job that the excerpt had before may be on the other side of its delay.
         const entry = backlog.entry(sequence);
-        if (!PLACES[state].includes(entry.place)) continue;
+        if (needsAll || !PLACES[state].includes(entry.place)) continue;
+        if (mayMeetBlocked && entry.job.key !== undefined) throw new ExcerptMiss();
         if (count === limit || size >= maxSize) return;
         count += 1;
         size += sizeOf(entry.job) + stateSizeOf(entry.state);
@@ -210,10 +226,7 @@ export class Excerpt {
     const log = this.#log;
     const { replayFrom, version } = log.backlog;
     if (replayFrom === undefined) throw new ExcerptMiss();
-    const runs: StateRun[] = [];
-    for (const { directory } of this.#runsFrom(replayFrom)) {
-      runs.push(await this.#index.openStates(directory));
-    }
+    const runs = await this.#index.statesOf(this.#runsFrom(replayFrom));
     const recent = new StateIndexBuilder();
     const after = this.#runs.at(-1)!.through;
     for await (const page of after < version ? log.read(log.stream, after) : []) {
@@ -221,6 +234,7 @@ export class Excerpt {
         if (record.version <= version) recent.add(record.version, readChanges(record));
       }
     }
+    await recent.placeBareUpdates(runs, replayFrom, this.#recordReader());
     const { changed, blocks, contents } = recent.build();
     runs.push({ changed, blocks, read: async (block) => contents[block]! });
     for await (const _ of this.#scan(runs, { section: 'unknown' })) throw new ExcerptMiss();
@@ -281,13 +295,9 @@ export class Excerpt {
   #recordReader(): (version: number) => Promise<Changes> {
     const log = this.#log;
     const cache = new Map<number, Changes>();
-    const read = async (version: number): Promise<Changes> => {
-      const record = await log.record({ stream: log.stream, after: version - 1 });
-      if (record?.version !== version) throw new ExcerptMiss();
-      return readChanges(record);
-    };
     return async (version) => {
-      const changes = cache.get(version) ?? (await read(version));
+      const changes = cache.get(version) ?? (await log.changesAt(version));
+      if (!changes) throw new ExcerptMiss();
       cache.delete(version);
       cache.set(version, changes);
       if (cache.size > CACHED_RECORDS) cache.delete(cache.keys().next().value!);

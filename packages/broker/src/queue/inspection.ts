@@ -1,5 +1,13 @@
 /** Describes the backlog to callers. */
-import type { DeadLetter, JobInfo, JobPage, JobStatus, QueueCounts, ScheduleInfo } from './api.ts';
+import type {
+  DeadLetter,
+  JobInfo,
+  JobListOptions,
+  JobPage,
+  JobStatus,
+  QueueCounts,
+  ScheduleInfo,
+} from './api.ts';
 import type { Archive } from './archive.ts';
 import type { Backlog, Place } from './backlog.ts';
 import { dueAtOf, type StoredJob, sizeOf, startedAtOf, stateSizeOf } from './records.ts';
@@ -20,17 +28,14 @@ type Part = readonly [at: number, place: Place];
 
 /**
  * The stored index knows neither which jobs are blocked nor when a lease ends on this process's
- * clock. In a large backlog, blocked jobs are therefore listed among the ready ones, and leased jobs
- * by sequence number.
+ * clock. This part needs neither: it has the ready and the blocked jobs by priority, or the leased
+ * ones by their expiry on the clocks of their holders.
  */
 const INDEX_ORDER = 3;
-const INDEXED_PARTS: Readonly<Partial<Record<JobStatus, readonly Part[]>>> = {
-  waiting: [
-    [0, 'suspects'],
-    [INDEX_ORDER, 'ready'],
-  ],
-  leased: [[INDEX_ORDER, 'leased']],
-};
+const BY_PRIORITY: readonly Part[] = [
+  [0, 'suspects'],
+  [INDEX_ORDER, 'ready'],
+];
 
 /** A page ends early at this size, so that large jobs cannot exhaust the heap. */
 export const MAX_PAGE_SIZE: number = 4 * 2 ** 20;
@@ -45,6 +50,7 @@ export interface PageRequest {
   readonly state: JobStatus;
   readonly limit: number;
   readonly cursor: Cursor | undefined;
+  readonly order?: JobListOptions['order'];
   readonly maxSize: number;
 }
 
@@ -92,18 +98,25 @@ export function describeDeadLetter<Data>(job: JobInfo<Data>): DeadLetter<Data> {
 }
 
 /** The parts of a listing from its cursor on. One that has begun keeps its order. */
-export function partsOf({ isLarge }: Backlog, { state, cursor }: PageRequest): Part[] {
+export function partsOf({ isLarge }: Backlog, request: PageRequest): Part[] {
+  const { state, cursor } = request;
   const from = cursor?.[0] ?? 0;
-  const isIndexOrder = from === INDEX_ORDER || (isLarge && !hasLocalOrder(state, cursor));
-  const parts = (isIndexOrder && INDEXED_PARTS[state]) || PLACES[state].entries();
-  return [...parts].filter(([at]) => at >= from);
+  if (state === 'leased' && (cursor ? from === INDEX_ORDER : isLarge))
+    return [[INDEX_ORDER, state]];
+  const isByPriority = state === 'waiting' && !listsBlockedLast(request);
+  const parts = isByPriority ? BY_PRIORITY : [...PLACES[state].entries()];
+  return parts.filter(([at]) => at >= from);
 }
 
-/** Whether a cursor is in a part whose order only the whole backlog knows. */
-export function hasLocalOrder(state: JobStatus, cursor: Cursor | undefined): boolean {
-  const indexed = INDEXED_PARTS[state];
-  if (cursor === undefined || indexed === undefined) return false;
-  return indexed.every(([at]) => at !== cursor[0]);
+/** Whether a listing must tell blocked jobs from ready ones. */
+export function listsBlockedLast({ state, cursor, order }: PageRequest): boolean {
+  const from = cursor?.[0] ?? 0;
+  return state === 'waiting' && (from === 0 ? order !== 'priority' : from !== INDEX_ORDER);
+}
+
+/** Whether a cursor is a time on the monotonic clock, which only the whole backlog has for all leases. */
+export function hasLocalOrder({ state, cursor }: PageRequest): boolean {
+  return state === 'leased' && cursor !== undefined && cursor[0] !== INDEX_ORDER;
 }
 
 const byRank = (a: Ranked, b: Ranked): number => a.rank - b.rank || a.sequence - b.sequence;
@@ -122,7 +135,10 @@ function itemsOf(backlog: Backlog, [at, place]: Part, count: number, cursor?: Cu
   // The number of leases is bounded by the workers' slots.
   return backlog.leased
     .first(backlog.leased.size)
-    .map(({ sequence }) => ({ rank: 0, sequence }))
+    .map(({ sequence }) => {
+      const { at, ms } = backlog.entry(sequence).state.lease!;
+      return { rank: at + ms, sequence };
+    })
     .filter((item) => after === undefined || byRank(item, after) > 0)
     .sort(byRank)
     .slice(0, count);

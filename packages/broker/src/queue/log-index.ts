@@ -143,12 +143,16 @@ export class LogIndex {
   async append(manifest: Manifest, built: RunBuilder, replayFrom: number): Promise<Manifest> {
     const runs = manifest.runs.filter(({ through }) => through >= replayFrom);
     const { versions, schedules, states, through } = built;
+    if (states.hasBareUpdates) {
+      const older = await this.statesOf(runs);
+      await states.placeBareUpdates(older, replayFrom, (version) => this.#log.changesAt(version));
+    }
     for (let last = runs.at(-1); last; last = runs.at(-1)) {
       if (last.terms > 2 * versions.size || last.terms + versions.size > MAX_RUN_TERMS) break;
       for (const [hash, version] of await this.#read(last.first, last.buckets)) {
         if (!versions.has(hash)) versions.set(hash, version);
       }
-      await states.absorb(await this.openStates(last.directory, APPEND_BLOCKS));
+      await states.absorb(await this.#openStates(last.directory, APPEND_BLOCKS));
       schedules.unshift(...last.schedules);
       runs.pop();
     }
@@ -163,11 +167,17 @@ export class LogIndex {
     return this.#replace(extended, runs, records);
   }
 
+  async statesOf(runs: readonly Run[]): Promise<StateRun[]> {
+    const states: StateRun[] = [];
+    for (const { directory } of runs) states.push(await this.#openStates(directory));
+    return states;
+  }
+
   /**
    * Reads the directory of a run.
    * @param readAhead how many blocks to fetch with one read
    */
-  async openStates(directory: number, readAhead = 1): Promise<StateRun> {
+  async #openStates(directory: number, readAhead = 1): Promise<StateRun> {
     const [stored] = await this.#records('directory', directory, 1);
     const { changed, blocks } = stored as Directory;
     let fetched = { from: 0, blocks: [] as unknown[] };

@@ -317,6 +317,12 @@ export class QueueLog {
     return undefined;
   }
 
+  /** Reads one record of the log. */
+  async changesAt(version: number): Promise<Changes | undefined> {
+    const record = await this.record({ stream: this.stream, after: version - 1 });
+    return record?.version === version ? readChanges(record) : undefined;
+  }
+
   head(stream: string): Promise<number> {
     return this.#bounded(this.#ports.journal.head(stream));
   }

@@ -95,6 +95,7 @@ export const DEAD_LETTERS: Fields<DeadLetterOptions> = {
 export const LIST: Fields<JobListOptions> = {
   state: required(oneOf('waiting', 'delayed', 'leased', 'dead', 'completed')),
   limit: integer(1, 10_000),
+  order: oneOf('ready-first', 'priority'),
   after: validator(
     "the previous page's next",
     (value) => typeof value === 'string' && parseCursor(value) !== undefined,

@@ -208,9 +208,9 @@ class WorkQueue<Data> implements Queue<Data> {
   }
 
   async list(options: JobListOptions): Promise<JobPage<Data>> {
-    const { state, limit = 100, after } = checkOptions('list', options, LIST);
+    const { state, limit = 100, after, order } = checkOptions('list', options, LIST);
     const cursor = after === undefined ? undefined : parseCursor(after);
-    const request = { state, limit, cursor, maxSize: MAX_PAGE_SIZE };
+    const request = { state, limit, cursor, order, maxSize: MAX_PAGE_SIZE };
     const page = await this.#read((_, backlog) => listJobs<Data>(backlog, request), {
       terms: [],
       pageIn: () => request,

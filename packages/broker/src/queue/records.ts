@@ -160,6 +160,8 @@ export interface Tally {
   completed: number;
   /** No delay ends before this wall-clock time. */
   nextDueAt?: number | undefined;
+  /** Set if it is known that no job waits behind another of its key. */
+  isNoneBlocked?: true | undefined;
 }
 
 /**

@@ -13,7 +13,7 @@ import { type Changes, dueAtOf, type JobState, priorityRank } from './records.ts
 
 /**
  * A delay ends without a record, so a job in `delayed` is also in `queued`. `unknown` has the jobs
- * that an earlier release has updated, without saying where their copies are.
+ * whose copies the index cannot locate.
  */
 export type Section =
   | 'suspects'
@@ -58,6 +58,13 @@ export interface StateRun extends Directory {
   read(block: number): Promise<readonly IndexEntry[]>;
 }
 
+/** An update by release 0.4.0, which names neither the job's copy nor its priority. */
+interface BareUpdate {
+  readonly version: number;
+  readonly state: JobState;
+  copyVersion: number | undefined;
+}
+
 const BLOCK_ENTRIES = 128;
 
 export const compareKeys = (a: SortKey, b: SortKey): number => a[0] - b[0] || a[1] - b[1];
@@ -66,29 +73,65 @@ export const compareKeys = (a: SortKey, b: SortKey): number => a[0] - b[0] || a[
 export class StateIndexBuilder {
   /** The current entries of each job that the run changes. A removed job has none. */
   readonly #jobs = new Map<number, (readonly [Section, IndexEntry])[]>();
+  /** The jobs whose last change is a bare update. They are in `unknown` until they are placed. */
+  readonly #bare = new Map<number, BareUpdate>();
   #absorbed: readonly Range[] = [];
 
   add(version: number, { remove, update, put }: Changes): void {
     for (const [sequence, state, copyVersion, priority] of update) {
-      if (copyVersion === undefined) {
-        this.#jobs.set(sequence, [['unknown', [0, sequence, 0, version, version]]]);
-      } else if (copyVersion > 0) {
-        const entry = [
-          priorityRank({ priority }),
+      if (copyVersion === undefined) this.#addBare(sequence, version, state);
+      else if (copyVersion === 0) this.#set(sequence, []);
+      else {
+        const rank = priorityRank({ priority });
+        this.#set(
           sequence,
-          state.dueAt ?? 0,
-          copyVersion,
-          version,
-        ] as const;
-        this.#jobs.set(sequence, entriesOf(entry, state));
-      } else this.#jobs.set(sequence, []);
+          entriesOf([rank, sequence, state.dueAt ?? 0, copyVersion, version], state),
+        );
+      }
     }
     // A job that one record both updates and removes is gone.
-    for (const sequence of remove) this.#jobs.set(sequence, []);
+    for (const sequence of remove) this.#set(sequence, []);
     for (const { sequence, job, state } of put) {
       const dueAt = dueAtOf(job, state) ?? 0;
       const entry = [priorityRank(job), sequence, dueAt, version, version] as const;
-      this.#jobs.set(sequence, job.schedule ? [] : entriesOf(entry, state));
+      this.#set(sequence, job.schedule ? [] : entriesOf(entry, state));
+    }
+  }
+
+  get hasBareUpdates(): boolean {
+    return this.#bare.size > 0;
+  }
+
+  /**
+   * Completes the bare updates: a job's previous entry names its copy, and the copy has its priority.
+   * @param older the runs before this one, from `replayFrom` on
+   */
+  async placeBareUpdates(
+    older: readonly StateRun[],
+    replayFrom: number,
+    recordAt: (version: number) => Promise<Changes | undefined>,
+  ): Promise<void> {
+    for (const run of [...older].reverse()) await this.#locateCopiesIn(run);
+    const byCopy = [...this.#bare].sort(
+      ([, a], [, b]) => (a.copyVersion ?? 0) - (b.copyVersion ?? 0),
+    );
+    let read: { version: number; changes: Changes | undefined } | undefined;
+    for (const [sequence, { version, state, copyVersion }] of byCopy) {
+      // It is a schedule, or a later record removes or copies the job.
+      if (copyVersion === undefined || copyVersion < replayFrom) {
+        this.#set(sequence, []);
+        continue;
+      }
+      if (read?.version !== copyVersion)
+        read = { version: copyVersion, changes: await recordAt(copyVersion) };
+      const job = read.changes?.put.find((each) => each.sequence === sequence)?.job;
+      // The previous entry was in `unknown` too.
+      if (!job) continue;
+      const dueAt = dueAtOf(job, state) ?? 0;
+      this.#set(
+        sequence,
+        entriesOf([priorityRank(job), sequence, dueAt, copyVersion, version], state),
+      );
     }
   }
 
@@ -126,6 +169,32 @@ export class StateIndexBuilder {
       }
     }
     return { changed: this.#changed(), blocks, contents };
+  }
+
+  #set(sequence: number, entries: (readonly [Section, IndexEntry])[]): void {
+    this.#jobs.set(sequence, entries);
+    this.#bare.delete(sequence);
+  }
+
+  #addBare(sequence: number, version: number, state: JobState): void {
+    const earlier = this.#bare.get(sequence);
+    const [, entry] = this.#jobs.get(sequence)?.[0] ?? [];
+    const copyVersion = earlier ? earlier.copyVersion : entry?.[3];
+    this.#set(sequence, [['unknown', [0, sequence, 0, version, version]]]);
+    this.#bare.set(sequence, { version, state, copyVersion });
+  }
+
+  async #locateCopiesIn(run: StateRun): Promise<void> {
+    const missing = [...this.#bare].filter(([, { copyVersion }]) => copyVersion === undefined);
+    const wanted = union(missing.map(([sequence]) => [sequence, sequence]));
+    for (const [at, { sequences }] of run.blocks.entries()) {
+      const [min, max] = sequences;
+      if (endOfRange(wanted, max) < min) continue;
+      for (const [, sequence, , copyVersion] of await run.read(at)) {
+        const update = this.#bare.get(sequence);
+        if (update) update.copyVersion ??= copyVersion;
+      }
+    }
   }
 
   #changed(): Range[] {

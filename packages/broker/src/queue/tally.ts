@@ -9,7 +9,7 @@
 import type { Backlog, Place } from './backlog.ts';
 import { dueAtOf, type JobState, type Submission, type Tally } from './records.ts';
 
-type Count = Exclude<keyof Tally, 'nextDueAt'>;
+type Count = Exclude<keyof Tally, 'nextDueAt' | 'isNoneBlocked'>;
 
 const COUNT_OF: Readonly<Record<Place, Count | undefined>> = {
   ready: 'waiting',
@@ -36,6 +36,7 @@ export function tallyOf(backlog: Backlog, wallMs: number): Tally | undefined {
     dead: dead.size,
     completed: completed.size,
     nextDueAt: delayed.first(1)[0]?.rank,
+    isNoneBlocked: blocked.size === 0 || undefined,
   };
 }
 

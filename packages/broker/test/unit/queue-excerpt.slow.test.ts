@@ -30,10 +30,15 @@ async function startMetered({ journal, clock }: Fixture, options?: QueueOptions)
 const STATES: readonly JobStatus[] = ['waiting', 'delayed', 'leased', 'dead', 'completed'];
 
 /** Lists all jobs in a state. The queues take turns, so each continues the cursor of another. */
-async function listAll(queues: readonly Queue[], state: JobStatus, limit: number) {
+async function listAll(
+  queues: readonly Queue[],
+  state: JobStatus,
+  limit: number,
+  order?: 'priority',
+) {
   const jobs = [];
   for (let turn = 0, after: string | undefined; turn === 0 || after !== undefined; turn += 1) {
-    const page = await queues[turn % queues.length]!.list({ state, limit, after });
+    const page = await queues[turn % queues.length]!.list({ state, limit, after, order });
     jobs.push(...page.jobs);
     after = page.next;
   }
@@ -122,11 +127,13 @@ it('pages through runs whose blocks take several appends', async () => {
   await producer.pause();
   await producer.close();
   const { queue, meter } = await startMetered(fixture);
-  const [first] = (await queue.list({ state: 'waiting', limit: 1 })).jobs;
+  const [first] = (await queue.list({ state: 'waiting', limit: 1, order: 'priority' })).jobs;
   expect(meter.bytes).toBeLessThan(300_000);
   expect(first).toMatchObject({ data: 2 });
   const expected = jobs.toSorted((a, b) => b.priority - a.priority).map(({ data }) => data);
-  expect((await listAll([queue], 'waiting', 1_000)).map(({ data }) => data)).toEqual(expected);
+  expect((await listAll([queue], 'waiting', 1_000, 'priority')).map(({ data }) => data)).toEqual(
+    expected,
+  );
 });
 
 it('lists the jobs that an earlier release has updated, or updated and removed', async () => {
@@ -152,6 +159,71 @@ it('lists the jobs that an earlier release has updated, or updated and removed',
   const { queue } = await fixture.start();
   expect(await queue.get(gone!)).toBe(undefined);
   expect(await queue.deadLetters()).toMatchObject([{ id: dead }]);
+});
+
+it.each([
+  ['the end of the log', 0],
+  ['the stored index', 100_000],
+])('lists without a replay when %s has updates of an earlier release', async (_, laterBytes) => {
+  const fixture = await setUp();
+  const producer = (await fixture.start()).queue;
+  const job = { data: 'x'.repeat(2_000), priority: 1 };
+  const ids = await producer.addMany(Array.from({ length: 1_000 }, () => job));
+  await producer.schedule('hourly', { everyMs: 3_600_000, data: 0 });
+  await fixture.clock.run(100);
+  const last = (await fixture.records('ds-queue/q')).at(-1)!.data as Changes;
+  const update = [
+    [1, { attempts: 1, error: 'bad' }],
+    [2, { attempts: 1 }],
+    [1_001, { attempts: 0, dueAt: fixture.clock.now() + 1e6 }],
+  ];
+  const data = { format: 2, counters: last.counters, remove: [], update, put: [] };
+  const record = { type: 'changes', data };
+  await fixture.journal.append([{ stream: 'ds-queue/q', records: [record, record] }]);
+  await producer.add('x'.repeat(laterBytes), { deduplicationId: 'later' });
+  await producer.close();
+  const { queue, meter } = await startMetered(fixture);
+  expect(await queue.deadLetters()).toMatchObject([{ id: ids[0] }]);
+  const { jobs } = await queue.list({ state: 'waiting', limit: 2 });
+  expect(jobs).toMatchObject([{ id: ids[1], attempts: 1 }, { id: ids[2] }]);
+  expect(meter.bytes).toBeLessThan(700_000);
+});
+
+it.each([1, 2_000])('lists jobs of %i bytes in the order of release 0.4.0', async (bytes) => {
+  const fixture = await setUp({ cacheBytes: 20_000 });
+  const { queue: whole } = await fixture.start();
+  const add = (key?: string, priority = 0) => whole.add('x'.repeat(bytes), { key, priority });
+  const [leasedLast, leasedFirst] = [await add(), await add(undefined, 1)];
+  for (let workers = 0; workers < 2; workers += 1) {
+    whole.work(hang, QUIET);
+    await fixture.clock.run(10);
+  }
+  const [plain, a1, b1] = [await add(), await add('a'), await add('b')];
+  const [b2, a2, last] = [await add('b', 1), await add('a'), await add()];
+  await fixture.clock.run(10);
+  for (const queue of [whole, (await fixture.start()).queue]) {
+    const idsIn = async (state: JobStatus) =>
+      (await listAll([queue], state, 1)).map(({ id }) => id);
+    // A replay takes no time on this clock, so all its leases would expire together.
+    const replays = queue !== whole && bytes === 1;
+    if (!replays) expect(await idsIn('leased')).toEqual([leasedFirst, leasedLast]);
+    expect(await idsIn('waiting')).toEqual([plain, a1, b1, last, a2, b2]);
+  }
+});
+
+it('lists jobs with distinct keys without a replay', async () => {
+  const fixture = await setUp();
+  const producer = (await fixture.start()).queue;
+  const jobs = Array.from({ length: 1_000 }, (_, at) => ({
+    data: 'x'.repeat(2_000),
+    key: `${at}`,
+  }));
+  const [id] = await producer.addMany(jobs);
+  await producer.pause();
+  await producer.close();
+  const { queue, meter } = await startMetered(fixture);
+  expect((await queue.list({ state: 'waiting', limit: 1 })).jobs).toMatchObject([{ id }]);
+  expect(meter.bytes).toBeLessThan(300_000);
 });
 
 it('a process that has used an excerpt works all jobs, and then removes the index', async () => {
@@ -221,14 +293,21 @@ it.each([1, 2, 3, 4])('an excerpt agrees with the whole backlog (seed %i)', asyn
     const state = drawOne(random, STATES);
     const readers = drawOne(random, [[queue], [queue, whole], [whole, queue]]);
     const [listed, expected] = [
-      await listAll(readers, state, 3),
-      await listAll([whole], state, 99),
+      await listAll(readers, state, 3, 'priority'),
+      await listAll([whole], state, 99, 'priority'),
     ];
-    // A backlog that has shrunk keeps its index for a while, and the orders of the two may differ.
+    // Each process times the leases on its own clock.
     const byId = (a: { id: string }, b: { id: string }) => a.id.localeCompare(b.id);
-    if (state === 'waiting' || state === 'leased')
-      for (const jobs of [listed, expected]) jobs.sort(byId);
+    if (state === 'leased') for (const jobs of [listed, expected]) jobs.sort(byId);
     expect(listed).toEqual(expected);
+    // The order of the keys among blocked jobs depends on where a replay starts.
+    const [own, all] = [
+      await listAll([queue], 'waiting', 3),
+      await listAll([whole], 'waiting', 99),
+    ];
+    const unkeyed = (jobs: typeof all) => jobs.map(({ id, key }) => key === undefined && id);
+    expect(unkeyed(own)).toEqual(unkeyed(all));
+    expect(own.sort(byId)).toEqual(all.sort(byId));
     expect(await queue.deadLetters()).toEqual(await whole.deadLetters());
   }
   expect(await fixture.journal.head(INDEX)).toBeGreaterThan(100);
