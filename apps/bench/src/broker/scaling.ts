@@ -10,7 +10,7 @@ import { withServer } from './server.ts';
 
 /** Without a duration, the journal is the only limit, and a run is short enough to need repeating. */
 const LOADS = [
-  { jobMs: 0, rounds: 3 },
+  { jobMs: 0, rounds: 9 },
   { jobMs: 50, rounds: 1 },
 ];
 const JOBS = 1_000;
@@ -98,7 +98,10 @@ export function scaling({ folder, progress }: RunContext): Promise<object> {
       const [two, twenty] = [median(twos), median(twenties)];
       const queries = twenty.queriesPerJob / two.queriesPerJob;
       const throughput = twenty.jobsPerSecond / two.jobsPerSecond;
-      rows.push({ jobMs, two, twenty, queries, throughput, met: queries <= 2 && throughput >= 1 });
+      const ratios = twenties.map((each, at) => each.jobsPerSecond / twos[at]!.jobsPerSecond);
+      const spread = [Math.min(...ratios), Math.max(...ratios)];
+      const met = queries <= 2 && throughput >= 1;
+      rows.push({ jobMs, two, twenty, queries, throughput, spread, met });
     }
     return { rows };
   });

@@ -6,7 +6,8 @@
  * 1. A process whose handlers have all succeeded within half a commit, and that leaves jobs ready,
  *    names itself in `counters.owner`. It withdraws in the first commit for which that is not true,
  *    unless a long series of short jobs suggests a pause of the process instead.
- * 2. The others take no jobs. They read only the last record, at a growing interval.
+ * 2. The others take no jobs. They read only the last record, at a growing interval, which starts
+ *    at its limit beside an owner with a long series of commits.
  * 3. They compete again if the owner withdraws or commits too rarely, as after a crash or with a
  *    slow job. A process with far more slots than the owner always competes.
  * 4. A burst of jobs wakes all idle processes. Except for the log's last writer they wait a random
@@ -111,7 +112,8 @@ export class Ownership {
   /** The time until a deferring process looks again. */
   pollMs(): number {
     const maxMs = Math.min(MAX_POLL_MS, this.#maxWaitMs);
-    const intervalMs = backoffMs(this.#polls, MIN_POLL_MS, maxMs);
+    const isEstablished = (this.#sample?.owner.commits ?? 0) > STREAK_TO_TOLERATE;
+    const intervalMs = isEstablished ? maxMs : backoffMs(this.#polls, MIN_POLL_MS, maxMs);
     this.#polls += 1;
     return (intervalMs / 2) * (1 + this.#random());
   }

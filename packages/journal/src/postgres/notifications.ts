@@ -18,10 +18,12 @@ import { crc32, runPolling } from '@ds/internal';
 import { type Connection, connect, type Database } from './connection.ts';
 import type { PoolSemaphore } from './pool-semaphore.ts';
 
-const POLL_INTERVAL_MS = 1_000;
+export const POLL_INTERVAL_MS = 1_000;
 const FAST_POLL_INTERVAL_MS = 200;
 /** Notifications that no reader waits for, after which the connection stops listening. */
 const MAX_UNHEEDED = 16;
+/** The same once the last reader has ended, as opposed to being busy with its page. */
+const MAX_UNHEEDED_AFTER_END = 2;
 const BUCKETS = 1_024;
 const MAX_LISTED_STREAMS = 128;
 const BUCKET_LIST = /^\d{1,4}(,\d{1,4})*$/;
@@ -103,6 +105,11 @@ export class Notifications {
       if (ending.aborted) wake();
     });
     ending.throwIfAborted();
+  }
+
+  /** Records that the last waiting reader has ended. The next one to wait undoes it. */
+  readersEnded(): void {
+    if (this.#waiting.size === 0) this.#unheeded = MAX_UNHEEDED - MAX_UNHEEDED_AFTER_END;
   }
 
   async close(): Promise<void> {

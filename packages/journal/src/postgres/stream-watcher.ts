@@ -1,11 +1,13 @@
 /**
  * Wakes the live readers of single streams. When a notification may concern one of them, and at
  * each poll, one query checks them all. Otherwise an append would cost one query per waiting reader.
+ * Between polls, a notification that concerns only one reader wakes it without that query.
  */
+import { systemClock } from '@ds/clock';
 import { runPolling } from '@ds/internal';
 import { query } from './client.ts';
 import type { Database } from './connection.ts';
-import { bucketOf, type Notifications } from './notifications.ts';
+import { bucketOf, type Notifications, POLL_INTERVAL_MS } from './notifications.ts';
 import type { Outbox } from './outbox.ts';
 import { streamRow } from './row-versions.ts';
 
@@ -30,6 +32,8 @@ export class StreamWatcher {
   readonly #waiting = new Set<Waiter>();
   /** The notification count up to which every waiter has been checked. */
   #checked = 0;
+  /** When all waiters must be checked again, since a row in the outbox sends no notification. */
+  #pollAtMs = systemClock.monotonic() + POLL_INTERVAL_MS;
   /** Ends the wait for the next notification. Undefined while the loop is not running. */
   #interrupt: AbortController | undefined;
 
@@ -51,6 +55,7 @@ export class StreamWatcher {
         this.#waiting.delete(waiter);
         ending.removeEventListener('abort', wake);
         if (this.#waiting.size === 0) this.#interrupt?.abort();
+        if (this.#waiting.size === 0 && ending.aborted) this.#notifications.readersEnded();
         resolve();
       };
       const waiter = { ...seen, bucket: bucketOf(seen.stream), wake };
@@ -79,10 +84,22 @@ export class StreamWatcher {
       this.#interrupt = new AbortController();
       // Rejects only when it is interrupted.
       await this.#notifications.until(this.#isDue, this.#interrupt.signal).catch(() => {});
+      const candidates = this.#candidates();
       this.#checked = this.#notifications.count;
-      for (const { wake } of await runPolling(() => this.#outdated([...this.#waiting]))) wake();
+      for (const { wake } of await runPolling(() => this.#outdated(candidates))) wake();
     }
     this.#interrupt = undefined;
+  }
+
+  #candidates(): Waiter[] {
+    const all = [...this.#waiting];
+    const matched = all.filter(({ bucket }) =>
+      this.#notifications.hasMatched(bucket, this.#checked),
+    );
+    const nowMs = systemClock.monotonic();
+    if (matched.length === 1 && nowMs < this.#pollAtMs) return matched;
+    this.#pollAtMs = nowMs + POLL_INTERVAL_MS;
+    return all;
   }
 
   async #outdated(waiters: readonly Waiter[]): Promise<readonly Waiter[]> {
