@@ -1,5 +1,5 @@
 /** The calls of the dashboard's page. None creates a queue, and only the actions write. */
-import { checkOptions, type Fields, oneOf, required, text } from '@ds/internal';
+import { checkOptions, type Fields, messageOf, oneOf, required, text } from '@ds/internal';
 import type { Broker } from '../broker.ts';
 import type { JobInfo, JobStatus, Queue } from '../queue/api.ts';
 import { retryAll, searchJobs } from './search.ts';
@@ -43,10 +43,6 @@ const CALL: Fields<Call> = {
   search: text,
 };
 const MAX_SHOWN_LENGTH = 2_000;
-
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
 
 export class DashboardCalls {
   readonly #broker: Broker<never>;

@@ -1,8 +1,16 @@
 /** The dashboard's options, and its request handler. */
-import { arrayOf, checkOptions, type Fields, object, required, validator } from '@ds/internal';
+import {
+  arrayOf,
+  checkOptions,
+  type Fields,
+  messageOf,
+  object,
+  required,
+  validator,
+} from '@ds/internal';
 import { type Answer, isLoopback, listenerOf, secret } from '@ds/internal/operator-pages';
 import type { Broker } from '../broker.ts';
-import { DashboardCalls, messageOf } from './calls.ts';
+import { DashboardCalls } from './calls.ts';
 import { PAGE } from './page.ts';
 
 /** The options of {@link dashboard}. */

@@ -6,6 +6,7 @@ import {
   backoffMs,
   callable,
   checkOptions,
+  eitherSignal,
   isPlainObject,
   offAbort,
   onAbort,
@@ -19,7 +20,6 @@ import {
 import type { StreamWrite } from '@ds/journal';
 import { type SendFacts, sent } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
-import { link } from '../session.ts';
 import { deferredSend } from '../stored-contexts.ts';
 import type {
   AddOptions,
@@ -222,18 +222,13 @@ class WorkQueue<Data> implements Queue<Data> {
 
   async waitFor(id: string, options?: JobWaitOptions): Promise<JobInfo<Data> | undefined> {
     argument('waitFor: the id', id, identifier);
-    const stop = new AbortController();
     const given = checkOptions('waitFor', options, { signal });
-    const unlinks = [link(given.signal, stop), link(this.#closed.signal, stop)];
-    try {
-      for (let round = 0; ; round += 1) {
-        stop.signal.throwIfAborted();
-        const job = await orAborted(this.get(id), stop.signal);
-        if (!job || job.state === 'completed' || job.state === 'dead') return job;
-        await sleep(this.#dispatcher.clock, backoffMs(round, 5, MAX_WAIT_POLL_MS), stop.signal);
-      }
-    } finally {
-      for (const unlink of unlinks) unlink();
+    const stop = eitherSignal(given.signal, this.#closed.signal);
+    for (let round = 0; ; round += 1) {
+      stop.throwIfAborted();
+      const job = await orAborted(this.get(id), stop);
+      if (!job || job.state === 'completed' || job.state === 'dead') return job;
+      await sleep(this.#dispatcher.clock, backoffMs(round, 5, MAX_WAIT_POLL_MS), stop);
     }
   }
 

@@ -9,6 +9,7 @@
  * Invariant: an entry is current unless a newer run changes its job. Jobs are mostly processed in
  * the order of their sequence numbers, so a reader skips most obsolete blocks without reading them.
  */
+import { countWhile } from '@ds/internal';
 import { type Changes, dueAtOf, type JobState, priorityRank } from './records.ts';
 
 /**
@@ -248,13 +249,7 @@ function covers(lists: readonly (readonly Range[])[], [min, max]: Range): boolea
 
 /** The end of the last range that starts at or before `sequence`, or 0. */
 function endOfRange(ranges: readonly Range[], sequence: number): number {
-  let [low, high] = [0, ranges.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (ranges[middle]![0] <= sequence) low = middle + 1;
-    else high = middle;
-  }
-  return low === 0 ? 0 : ranges[low - 1]![1];
+  return ranges[countWhile(ranges, ([min]) => min <= sequence) - 1]?.[1] ?? 0;
 }
 
 export interface Scan {

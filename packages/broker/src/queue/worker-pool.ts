@@ -1,5 +1,6 @@
 /** The workers of one queue in one process: their part of each decision, and their errors. */
 import type { Clock } from '@ds/clock';
+import { messageOf } from '@ds/internal';
 import { emit } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
 import type { Backlog, Instant } from './backlog.ts';
@@ -170,7 +171,7 @@ export class WorkerPool {
   }
 
   readonly report = (error: unknown): void => {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = messageOf(error);
     const nowMs = this.#clock.monotonic();
     // An outage fails several retries per second.
     if (message !== this.lastError || nowMs >= this.#reportedAtMs + REPEAT_ERROR_MS) {
