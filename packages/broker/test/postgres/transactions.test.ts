@@ -101,6 +101,27 @@ describeWithPostgres("a job in the caller's transaction", () => {
     await vi.waitFor(() => expect(seen).toEqual(['a\u0000\ud800']), PATIENT);
   });
 
+  it('reaches a follower while notifications keep waking another', async () => {
+    const producer = await open('quiet');
+    const { journal } = (await open('quiet')).broker;
+    const transaction = await begin();
+    await producer.queue.add('job', { transaction });
+    await producer.broker.close();
+    const followUntil = async (stream: string, last: string) => {
+      for await (const page of journal.read({ stream, follow: true })) {
+        if (page.some(({ type }) => type === last)) return;
+      }
+    };
+    let hasArrived = false;
+    const arrived = followUntil('ds-inbox/quiet', 'jobs').finally(() => (hasArrived = true));
+    const busy = followUntil('busy', 'end');
+    const append = (type: string) => journal.append([{ stream: 'busy', records: [{ type }] }]);
+    for (let count = 0; count < 10; count += 1) await append('tick');
+    await transaction.query('COMMIT');
+    await vi.waitUntil(() => append('tick').then(() => hasArrived), PATIENT);
+    await Promise.all([append('end'), arrived, busy]);
+  });
+
   it('is relayed once and in order by competing readers, past the size of a batch', async () => {
     const producer = await open('many');
     const readers = await Promise.all([1, 2, 3].map(() => open('many')));

@@ -31,9 +31,8 @@ describe.each([1, undefined])('with cacheBytes %s', (cacheBytes) => {
     await journal.append(queue.writes([1, 2].map((data) => ({ data, deduplicationId: 'd' }))));
     const before = await records();
     expect(await reader.counts()).toEqual({ ...EMPTY, waiting: 4, delayed: 1 });
-    // A small backlog lists the jobs that wait for their key last.
-    const order = cacheBytes === 1 ? ['c', 'a', 'b', 1] : ['c', 'a', 1, 'b'];
-    expect(await listed(reader, 'waiting')).toEqual(order);
+    // The job that waits for its key is last.
+    expect(await listed(reader, 'waiting')).toEqual(['c', 'a', 1, 'b']);
     expect(await reader.get(first!)).toMatchObject({ state: 'waiting', data: 'a', attempts: 0 });
     expect(await records()).toEqual(before);
     queue.work(({ data }) => data === 'b' && hang(), { concurrency: 9 });
