@@ -24,6 +24,23 @@ export interface CommitOptions {
 
 export const STORE: Validator = keyValueStore('sync');
 
+/** Knows whether its batch only removes data, which must succeed on a full disk. */
+class Batch extends WriteSet {
+  addsData = false;
+
+  override put(key: Uint8Array, value: Uint8Array): void {
+    this.addsData = true;
+    super.put(key, value);
+  }
+}
+
+/** Removing an entry also rewrites records, which the engine would otherwise take for growth. */
+export function asRemoval(tx: Transaction, remove: () => void): void {
+  const addedData = tx instanceof Batch && tx.addsData;
+  remove();
+  if (tx instanceof Batch) tx.addsData = addedData;
+}
+
 /** Runs `task` after all earlier tasks and journal commits of the store have settled. */
 export async function inTurn<T>(store: KeyValueStore, task: () => Promise<T>): Promise<T> {
   const lock = writeLockOf(store);
@@ -60,21 +77,17 @@ export async function commit(
   });
 }
 
-/**
- * @param copy `borrow` if the change never modifies a buffer that it has passed or received
- * @param useReserve whether the change only removes entries, and so must succeed on a full disk
- */
+/** @param copy `borrow` if the change never modifies a buffer that it has passed or received */
 export async function commitWrites(
   store: KeyValueStore,
   durable: boolean,
   change: (tx: Transaction) => void,
   copy?: (bytes: Uint8Array) => Uint8Array,
-  useReserve = false,
 ): Promise<void> {
   await inTurn(store, async () => {
-    const writes = new WriteSet(store, copy);
+    const writes = new Batch(store, copy);
     change(writes);
-    if (writes.size > 0) await store.write(writes.operations(), { useReserve });
+    if (writes.size > 0) await store.write(writes.operations(), { useReserve: !writes.addsData });
   });
   if (durable) await store.sync();
 }

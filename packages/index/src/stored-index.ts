@@ -16,7 +16,7 @@ import {
   word,
 } from '@ds/internal';
 import type { KeyValueStore, Transaction } from '@ds/storage';
-import { borrow, type CommitOptions, commitWrites, inTurn, STORE } from './commit.ts';
+import { asRemoval, borrow, type CommitOptions, commitWrites, inTurn, STORE } from './commit.ts';
 import { decodeJson, encodeJson, Keys, SPACE } from './encoding.ts';
 import { IndexError, invalidValue } from './errors.ts';
 
@@ -153,11 +153,9 @@ export abstract class StoredIndex<Value, Id, Entry> implements Index<Value, Id> 
     const prepared = this.prepare(changes);
     const change = (tx: Transaction): void => {
       this.checkNotDropped();
-      this.apply(tx, prepared);
+      this.#applyChanges(tx, prepared);
     };
-    // Removing an entry also rewrites records, which the engine would take for growth.
-    const isDeletion = prepared.every(({ entry }) => entry === undefined);
-    await commitWrites(this.store, durable, change, borrow, isDeletion);
+    await commitWrites(this.store, durable, change, borrow);
   }
 
   update(tx: Transaction, changes: Iterable<IndexChange<Value, Id>>): void {
@@ -167,7 +165,13 @@ export abstract class StoredIndex<Value, Id, Entry> implements Index<Value, Id> 
     if (tx.get(this.keys.of(SPACE.header)) === undefined) {
       throw new TypeError(`update: the transaction is not on the store of index '${this.name}'`);
     }
-    this.apply(tx, prepared);
+    this.#applyChanges(tx, prepared);
+  }
+
+  #applyChanges(tx: Transaction, changes: readonly Prepared<Id, Entry>[]): void {
+    const isRemoval = changes.every(({ entry }) => entry === undefined);
+    if (isRemoval) asRemoval(tx, () => this.apply(tx, changes));
+    else this.apply(tx, changes);
   }
 
   prepare(changes: Iterable<IndexChange<Value, Id>>): Prepared<Id, Entry>[] {
