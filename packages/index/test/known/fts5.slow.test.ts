@@ -4,6 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { drawInteger, drawOne, seededRandom } from '@ds/sim';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
+import { NOT_ASCII } from '../../src/text/words.ts';
 import { openTextIndex, tokenize } from '../../src/text.ts';
 
 const isAbsent = spawnSync('sqlite3', ['--version']).status !== 0;
@@ -16,7 +17,8 @@ function comments(): { title: string; body: string }[] {
   );
   return files.sort().flatMap((title) => {
     const found = readFileSync(new URL(title, folder), 'utf8').match(/\/\*\*.*?\*\//gs) ?? [];
-    return found.map((body) => ({ title, body }));
+    // FTS5 splits other scripts differently, and one such comment would shift every score.
+    return found.filter((body) => !NOT_ASCII.test(body)).map((body) => ({ title, body }));
   });
 }
 
