@@ -20,7 +20,6 @@ export const bench: Bench = {
   package: 'index',
   ours: 'ours',
   peers: ['minisearch', 'fts5', 'geokdbush', 'graphology', 'hyparquet'],
-  rounds: 3,
   measures: [
     { name: ROWS.indexing, ...lower('ms'), target: 'ratio >= 1', against: 'minisearch' },
     { name: ROWS.query, ...lower('µs'), target: 'ratio >= 1', against: 'minisearch' },

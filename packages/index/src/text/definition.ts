@@ -12,7 +12,7 @@ import { IndexError } from '../errors.ts';
 import type { Analyzer, AnalyzerOptions } from './analyzer.ts';
 import { afterPrefix, type Dictionary } from './dictionary.ts';
 import { PhraseReader } from './phrase-reader.ts';
-import { FIRST_WORD, PART_END, STEMMED, termOfBytes, wordOf } from './terms.ts';
+import { FIRST_WORD, PART_END, STEMMED, wordOf } from './terms.ts';
 
 interface DefinedOptions extends AnalyzerOptions {
   readonly fields: Readonly<Record<string, number>>;
@@ -21,8 +21,6 @@ interface DefinedOptions extends AnalyzerOptions {
   readonly analyzerVersion?: string | undefined;
 }
 
-/** Bounds the memory of the stemmer's check to about 15 MB. */
-const MAX_VERIFIED_TERMS = 250_000;
 const STEM_PROBES = 'running generously studies organization chevaux hausern canciones'.split(' ');
 const PRINTABLE_ASCII = Array.from({ length: 95 }, (_, at) => String.fromCharCode(32 + at));
 const TOKENIZER_PROBE = [
@@ -65,12 +63,7 @@ export function checkStems(name: string, dictionary: Dictionary, analyzer: Analy
     checkFormat1Stems(name, dictionary, analyzer);
     return;
   }
-  // A word recurs in many segments and partitions.
-  const verified = new Set<string>();
-  dictionary.visitTerms(STEMMED, afterPrefix(STEMMED), (bytes) => {
-    const term = termOfBytes(bytes);
-    if (verified.has(term)) return;
-    if (verified.size < MAX_VERIFIED_TERMS) verified.add(term);
+  dictionary.visitTerms(STEMMED, afterPrefix(STEMMED), (term) => {
     const stored = term.slice(0, term.indexOf(PART_END) + 1);
     const word = wordOf(term.slice(stored.length));
     const current = analyzer.stemPrefix(word);
@@ -83,10 +76,9 @@ export function checkStems(name: string, dictionary: Dictionary, analyzer: Analy
 /** Format 1 does not link words to stems, but the stem of each live word must be in the index. */
 function checkFormat1Stems(name: string, dictionary: Dictionary, analyzer: Analyzer): void {
   const stems = new Set<string>();
-  dictionary.visitTerms(STEMMED, afterPrefix(STEMMED), (bytes) => stems.add(termOfBytes(bytes)));
+  dictionary.visitTerms(STEMMED, afterPrefix(STEMMED), (term) => stems.add(term));
   const reader = new PhraseReader(dictionary, []);
-  dictionary.visitTerms(FIRST_WORD, afterPrefix(''), (bytes) => {
-    const term = termOfBytes(bytes);
+  dictionary.visitTerms(FIRST_WORD, afterPrefix(''), (term) => {
     if (stems.has(analyzer.stemPrefix(wordOf(term)))) return;
     // A merge drops the stems of a deleted document before its words.
     if (reader.read([[[{ match: 'exact', term }]]], undefined).size === 0) return;

@@ -4,7 +4,7 @@
  */
 import type { Reader } from '@ds/storage';
 import type { Budget } from '../budget.ts';
-import type { Keys } from '../encoding.ts';
+import { type Keys, textOf } from '../encoding.ts';
 import type { Pattern } from './analyzer.ts';
 import { FuzzyWord } from './fuzzy.ts';
 import { LiveDocuments } from './live-documents.ts';
@@ -12,7 +12,8 @@ import type { Manifest } from './manifest.ts';
 import type { Matches } from './matches.ts';
 import type { PageDirectories } from './page-directory.ts';
 import { PAGE_BYTES, RunCursor } from './pages.ts';
-import { bytesOfTerm, FIRST_WORD } from './terms.ts';
+import { SeenTerms } from './seen-terms.ts';
+import { bytesOfTerm, FIRST_WORD, termOfBytes } from './terms.ts';
 
 interface Snapshot {
   readonly store: Reader;
@@ -34,7 +35,7 @@ export type Visit = (run: RunCursor, visible: DocumentSet | undefined, edits: nu
 
 /** What finding a run and testing a fuzzy term cost, relative to decoding one posting. */
 const RUN_COST = 4;
-const FUZZY_COST = 50;
+const FUZZY_COST = 15;
 /** Without `partitionBy`, terms have no prefix. */
 const UNPARTITIONED = [''];
 
@@ -74,6 +75,7 @@ export class Dictionary {
   visitRange(gte: string, lt: string, visit: Visit): void {
     const among = this.#among;
     if (among?.size === 0) return;
+    const isOneTerm = lt === justAfter(gte);
     for (const partition of this.#partitions) {
       const first = bytesOfTerm(partition + gte);
       const end = bytesOfTerm(partition + lt);
@@ -88,21 +90,28 @@ export class Dictionary {
           }
           this.budget.spend(run.count);
           visit(run, visible, 0);
-          hasRun = run.next();
+          // A short run rarely continues, and the directory finds its next page without a range.
+          const isShort = isOneTerm && run.end - run.postingsAt < PAGE_BYTES / 2;
+          hasRun = isShort ? skipTo(run, run.lastDocument + 1) : run.next();
         }
       });
     }
   }
 
   /** Visits each term from `gte` up to `lt` at least once, also those of deleted documents. */
-  visitTerms(gte: string, lt: string, visit: (term: Uint8Array) => void): void {
+  visitTerms(gte: string, lt: string, visit: (term: string) => void): void {
+    // A term recurs in many segments and partitions.
+    const seen = new SeenTerms();
     for (const partition of this.#partitions) {
       const end = bytesOfTerm(partition + lt);
       this.#eachCursor((run) => {
+        run.expectScan(end);
         let hasRun = run.seek(bytesOfTerm(partition + gte));
         while (hasRun && run.compareTerm(end, 0, end.length) < 0) {
-          visit(run.term.subarray(partition.length));
-          // A seek ends the read-ahead, which only a term of several pages repays.
+          const start = run.termAt + partition.length;
+          const isNew = seen.add(run.page, start, run.termEnd);
+          if (isNew) visit(termOfBytes(run.page.subarray(start, run.termEnd)));
+          // Only a term of several pages repays a seek.
           const isFrequent = run.end - run.postingsAt > PAGE_BYTES / 2;
           hasRun = isFrequent ? skipTo(run, Number.POSITIVE_INFINITY) : run.next();
         }
@@ -116,11 +125,13 @@ export class Dictionary {
       const prefix = bytesOfTerm(partition);
       const first = bytesOfTerm(partition + FIRST_WORD);
       this.#eachCursor((run, visible) => {
+        // The small pages of a partition are cheaper to read in order than one by one.
+        if (partition !== '') run.expectScan(bytesOfTerm(afterPrefix(partition)));
         for (let hasRun = run.seek(first); hasRun && run.startsWith(prefix); ) {
-          const verdict = fuzzy.test(run.term.subarray(prefix.length));
+          const verdict = fuzzy.test(textOf(run.page, run.termAt + prefix.length, run.termEnd));
           this.budget.spend(FUZZY_COST);
           if (typeof verdict !== 'number') {
-            hasRun = run.seek(Uint8Array.of(...prefix, ...verdict));
+            hasRun = run.next() && run.seek(bytesOfTerm(partition + verdict));
             continue;
           }
           this.budget.spend(RUN_COST + run.count);

@@ -2,49 +2,67 @@
  * Intersects the sorted dictionary with the words within an edit distance. An edit inserts, deletes
  * or replaces a code point, or swaps two adjacent ones (optimal string alignment).
  *
- * Each row of the distance matrix belongs to a prefix of the term. Once a whole row exceeds the
- * limit, no term with that prefix matches, and the search seeks past all of them.
+ * Each row of the distance matrix belongs to a prefix of the term, so consecutive terms share their
+ * first rows. Once a whole row exceeds the limit, no term with that prefix matches, and the search
+ * seeks to the next prefix that can.
  */
-import { textOf, utf8 } from '../encoding.ts';
-
-const codePoints = (text: string): number[] => Array.from(text, (each) => each.codePointAt(0)!);
+import { termOf } from './terms.ts';
 
 export class FuzzyWord {
   readonly #word: readonly number[];
   readonly #ascending: readonly number[];
   readonly #maxEdits: number;
+  /** Row i has the distances between the first i code points of `#prefix` and each prefix of the word. */
+  readonly #rows: Uint16Array[];
+  readonly #prefix: number[] = [];
+  /** The number of code points in `#prefix` whose rows are current, and within the limit. */
+  #depth = 0;
 
   constructor(word: string, maxEdits: number) {
-    this.#word = codePoints(word);
-    this.#ascending = this.#word.toSorted((a, b) => a - b);
+    this.#word = Array.from(word, (each) => each.codePointAt(0)!);
+    this.#ascending = [...new Set(this.#word)].sort((a, b) => a - b);
     this.#maxEdits = maxEdits;
+    this.#rows = [Uint16Array.from({ length: this.#word.length + 1 }, (_, at) => at)];
   }
 
-  /** Returns the term's distance if it matches, or else a greater term at which to continue. */
-  test(bytes: Uint8Array): number | Uint8Array {
-    const word = this.#word;
-    const term = codePoints(textOf(bytes));
-    let older: number[] = [];
-    let above = [0, ...word.map((_, at) => at + 1)];
-    for (let i = 0; i < term.length; i += 1) {
-      const row = [i + 1];
-      for (let j = 0; j < word.length; j += 1) {
-        const replaced = above[j]! + (term[i] === word[j] ? 0 : 1);
-        const isSwap = i > 0 && j > 0 && term[i] === word[j - 1] && term[i - 1] === word[j];
-        const swapped = isSwap ? older[j - 1]! + 1 : replaced;
-        row.push(Math.min(replaced, swapped, above[j + 1]! + 1, row[j]! + 1));
-      }
-      if (Math.min(...row) > this.#maxEdits) return this.#skip(term.slice(0, i), term[i]!);
-      [older, above] = [above, row];
+  /** Returns the distance of `candidate` if it matches, or else a greater term at which to continue. */
+  test(candidate: string): number | string {
+    let depth = 0;
+    for (let at = 0; at < candidate.length; depth += 1) {
+      const point = candidate.codePointAt(at)!;
+      const isKnown = depth < this.#depth && this.#prefix[depth] === point;
+      if (!isKnown && !this.#extend(depth, point))
+        return this.#skip(candidate.slice(0, at), depth, point);
+      at += point > 0xffff ? 2 : 1;
     }
-    const distance = above[word.length]!;
-    return distance <= this.#maxEdits ? distance : Uint8Array.of(...bytes, 1);
+    const distance = this.#rows[depth]![this.#word.length]!;
+    return distance <= this.#maxEdits ? distance : `${termOf(candidate)}\x01`;
+  }
+
+  /** Computes the row for `point` after `depth` code points. Returns whether it is within the limit. */
+  #extend(depth: number, point: number): boolean {
+    const word = this.#word;
+    const above = this.#rows[depth]!;
+    const row = (this.#rows[depth + 1] ??= new Uint16Array(word.length + 1));
+    const previous = depth > 0 ? this.#prefix[depth - 1]! : -1;
+    let least = (row[0] = depth + 1);
+    for (let at = 0; at < word.length; at += 1) {
+      const replaced = above[at]! + (point === word[at] ? 0 : 1);
+      const isSwap = at > 0 && point === word[at - 1] && previous === word[at];
+      const swapped = isSwap ? this.#rows[depth - 1]![at - 1]! + 1 : replaced;
+      row[at + 1] = Math.min(replaced, swapped, above[at + 1]! + 1, row[at]! + 1);
+      least = Math.min(least, row[at + 1]!);
+    }
+    const isWithinLimit = least <= this.#maxEdits;
+    this.#prefix[depth] = point;
+    this.#depth = isWithinLimit ? depth + 1 : depth;
+    return isWithinLimit;
   }
 
   /** If `failed` cannot follow `prefix`, only a code point of the word itself can do better. */
-  #skip(prefix: readonly number[], failed: number): Uint8Array {
-    const next = this.#ascending.find((point) => point > failed);
-    if (next !== undefined) return utf8(String.fromCodePoint(...prefix, next));
-    return Uint8Array.of(...utf8(String.fromCodePoint(...prefix)), 0xff);
+  #skip(prefix: string, depth: number, failed: number): string {
+    const next = this.#ascending.find((point) => point > failed && this.#extend(depth, point));
+    if (next === undefined) return `${termOf(prefix)}\xff`;
+    return termOf(prefix + String.fromCodePoint(next));
   }
 }

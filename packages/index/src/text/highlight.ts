@@ -6,7 +6,7 @@ import { type Analyzer, bigramTerm, type Pattern } from './analyzer.ts';
 import { FuzzyWord } from './fuzzy.ts';
 import type { Phrase, QueryNode } from './query.ts';
 import { unitsOf } from './subwords.ts';
-import { BIGRAM, bytesOfTerm, FIRST_WORD } from './terms.ts';
+import { BIGRAM, FIRST_WORD, wordOf } from './terms.ts';
 import { INVISIBLE, NOT_ASCII, type Tokenizer } from './words.ts';
 
 /** One occurrence of a query's word or phrase in a document. */
@@ -93,7 +93,7 @@ function testOf(pattern: Pattern): (term: string) => boolean {
     return (term) => (match === 'exact' ? term === wanted : term.startsWith(wanted));
   }
   const fuzzy = new FuzzyWord(pattern.word, pattern.maxEdits);
-  return (term) => term >= FIRST_WORD && typeof fuzzy.test(bytesOfTerm(term)) === 'number';
+  return (term) => term >= FIRST_WORD && typeof fuzzy.test(wordOf(term)) === 'number';
 }
 
 function findRanges(analyzer: Analyzer, text: string, matchers: readonly Matcher[]): Range[] {

@@ -44,7 +44,10 @@ export interface Manifest {
 }
 
 export function readManifest(store: Reader, keys: Keys): Manifest {
-  const stored = store.get(keys.of(TEXT.manifest));
+  return decodeManifest(store.get(keys.of(TEXT.manifest)));
+}
+
+export function decodeManifest(stored: Uint8Array | undefined): Manifest {
   if (stored === undefined) {
     return { nextDocument: 0, nextSegment: 0, documents: 0, words: 0, segments: [] };
   }

@@ -1,5 +1,9 @@
 /** Lists of documents with a number each, and their set operations. */
 
+const SMALL_CAPACITY = 8;
+/** Spares a rare word from growing its list several times. */
+const MIN_GROWN_CAPACITY = 128;
+
 /** Columns in typed arrays, which keep a large result off the JavaScript heap. */
 export class Matches {
   size = 0;
@@ -9,7 +13,7 @@ export class Matches {
   /** The documents' lengths in words. */
   lengths: Float64Array;
 
-  constructor(capacity = 8) {
+  constructor(capacity: number = SMALL_CAPACITY) {
     [this.documents, this.values, this.lengths] = columns(capacity);
   }
 
@@ -29,7 +33,9 @@ export class Matches {
 
   reserve(count: number): void {
     if (this.size + count <= this.documents.length) return;
-    const [documents, values, lengths] = columns(Math.max(this.size + count, 2 * this.size));
+    const [documents, values, lengths] = columns(
+      Math.max(this.size + count, 2 * this.size, MIN_GROWN_CAPACITY),
+    );
     documents.set(this.documents);
     values.set(this.values);
     lengths.set(this.lengths);
@@ -109,6 +115,10 @@ export class Matches {
 }
 
 function columns(capacity: number): [Float64Array, Float64Array, Float64Array] {
+  // V8 keeps up to 64 bytes on its heap. A larger array, or any view, costs a native allocation.
+  if (capacity <= SMALL_CAPACITY) {
+    return [new Float64Array(capacity), new Float64Array(capacity), new Float64Array(capacity)];
+  }
   const all = new Float64Array(3 * capacity);
   return [
     all.subarray(0, capacity),

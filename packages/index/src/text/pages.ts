@@ -5,7 +5,13 @@
  * Invariant: runs are ordered by term and then by document, and a page's key ends with its last
  * term and document. One forward seek therefore finds the first page that can hold a posting.
  */
-import { compareBytes, type Entry, type Reader, type Transaction } from '@ds/storage';
+import {
+  compareBytes,
+  type Entry,
+  type KeyRange,
+  type Reader,
+  type Transaction,
+} from '@ds/storage';
 import { type Keys, RecordWriter } from '../encoding.ts';
 import { corrupt } from '../errors.ts';
 import { type Position, TEXT } from './manifest.ts';
@@ -16,6 +22,8 @@ import { PARTITION } from './terms.ts';
 export const PAGE_BYTES = 4_000;
 /** A partition has little of each segment, so a full page would mostly hold other partitions. */
 const PARTITION_PAGE_BYTES = 256;
+/** What a scan reads at a time. */
+const SCAN_BYTES = 48_000;
 const PARTITION_BYTE = PARTITION.charCodeAt(0);
 export const MAX_FIELDS = 16;
 const SEPARATOR = Uint8Array.of(0);
@@ -170,6 +178,7 @@ export class RunCursor {
   /** Pages that were read ahead, last first. */
   #ahead: Entry[] = [];
   #readAhead = 1;
+  #scanEnd: Position | undefined;
   /** The offset of the current run. */
   #start = 0;
 
@@ -192,6 +201,11 @@ export class RunCursor {
     return this.page.subarray(this.termAt, this.termEnd);
   }
 
+  /** Announces that most pages before the term `end` will be needed, so that few ranges read them. */
+  expectScan(end: Uint8Array): void {
+    this.#scanEnd = { term: end, document: 0 };
+  }
+
   /** Moves forward to the first run that reaches this term and document. Returns false at the end. */
   seek(term: Uint8Array, document = 0): boolean {
     const after = this.#after;
@@ -202,12 +216,15 @@ export class RunCursor {
       : { term, document };
     let runs: readonly number[] | undefined;
     if (this.key === undefined || endsBefore(this.#keys, this.key, target)) {
-      const listed = this.#directory?.find(target);
+      const ahead = this.#ahead;
+      while (ahead.length > 0 && endsBefore(this.#keys, ahead.at(-1)!.key, target)) ahead.pop();
+      const isLookup = ahead.length === 0 && this.#scanEnd === undefined;
+      const listed = isLookup ? this.#directory?.find(target) : undefined;
+      if (listed) ahead.push(listed);
       runs = listed?.runs;
-      this.#ahead = listed ? [listed] : [];
       this.#readAhead = 1;
-      if (!this.#load(listed ? {} : { gte: pageKey(this.#keys, this.#segment, target) }))
-        return false;
+      const from = ahead.length > 0 ? {} : { gte: pageKey(this.#keys, this.#segment, target) };
+      if (!this.#load(from)) return false;
     }
     if (this.compareTerm(target.term, 0, target.term.length) < 0) {
       const { page } = this;
@@ -245,20 +262,32 @@ export class RunCursor {
     return prefix.every((byte, at) => this.page[this.termAt + at] === byte);
   }
 
-  /** Reads ahead exponentially, so that a long list takes few seeks and a short one no waste. */
-  #load(from: { readonly gt?: Uint8Array | undefined; readonly gte?: Uint8Array }): boolean {
-    if (this.#ahead.length === 0) {
-      const prefix = this.#keys.of(TEXT.page, this.#segment);
-      const bounds = { gt: from.gt, gte: from.gte, prefix, limit: this.#readAhead };
-      this.#ahead = [...this.#reader.range(bounds)].reverse();
-      this.#readAhead = Math.min(2 * this.#readAhead, 16);
-    }
+  #load(from: KeyRange): boolean {
+    if (this.#ahead.length === 0) this.#ahead = this.#readPages(from).reverse();
     const entry = this.#ahead.pop();
     this.key = entry?.key;
     if (entry === undefined) return false;
     this.page = entry.value;
     this.#parse(0);
     return true;
+  }
+
+  #readPages({ gt, gte }: KeyRange): Entry[] {
+    const prefix = this.#keys.of(TEXT.page, this.#segment);
+    if (this.#scanEnd === undefined) {
+      // Reads ahead exponentially, so that a long list takes few seeks and a short one no waste.
+      const limit = this.#readAhead;
+      this.#readAhead = Math.min(2 * limit, 16);
+      return [...this.#reader.range({ gt, gte, prefix, limit })];
+    }
+    const pages: Entry[] = [];
+    let bytes = 0;
+    for (const page of this.#reader.range({ gt, gte, prefix })) {
+      pages.push(page);
+      bytes += page.value.length;
+      if (bytes >= SCAN_BYTES || !endsBefore(this.#keys, page.key, this.#scanEnd)) break;
+    }
+    return pages;
   }
 
   #parse(start: number): void {

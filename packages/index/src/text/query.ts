@@ -9,12 +9,14 @@
  * Text is split into words as documents are, so `O'Hare` is a phrase of two.
  */
 import { IndexError, invalidQuery } from '../errors.ts';
-import type { Tokenizer, Word } from './words.ts';
+import { STANDARD, type Tokenizer, type Word } from './words.ts';
 
 const MAX_QUERY_LENGTH = 1_024;
 const MAX_WORDS = 64;
 const MAX_FUZZY_WORDS = 8;
 const MAX_DEPTH = 16;
+/** Most queries have no operator, and need no parser. */
+const PLAIN_WORDS = /^[a-z0-9 ]*$/;
 
 /** Consecutive words, which BM25 scores as one term. `match` applies to the last word. */
 export interface Phrase {
@@ -46,11 +48,12 @@ export function parseQuery(
 ): Query {
   if (text.length > MAX_QUERY_LENGTH) throw tooMany('characters', MAX_QUERY_LENGTH);
   const query =
-    syntax === 'query'
+    syntax === 'query' && !(tokenizer === STANDARD && PLAIN_WORDS.test(text))
       ? new Parser(text, fields, tokenizer).parse()
       : parsePlain(tokenizer.words(text), syntax);
   const { phrases } = query;
-  if (phrases.flatMap(({ words }) => words).length > MAX_WORDS) throw tooMany('words', MAX_WORDS);
+  if (phrases.reduce((sum, { words }) => sum + words.length, 0) > MAX_WORDS)
+    throw tooMany('words', MAX_WORDS);
   if (phrases.filter(({ match }) => match === 'fuzzy').length > MAX_FUZZY_WORDS) {
     throw tooMany('fuzzy words', MAX_FUZZY_WORDS);
   }

@@ -9,6 +9,7 @@ import {
   argument,
   arrayOf,
   checkOptions,
+  equalBytes,
   flag,
   integer,
   number,
@@ -43,7 +44,7 @@ import { withOtherEndings } from './format-1.ts';
 import { highlight, type TextMatch } from './highlight.ts';
 import { Keywords } from './keywords.ts';
 import { LiveDocuments } from './live-documents.ts';
-import { encodeManifest, type Manifest, readManifest, TEXT } from './manifest.ts';
+import { decodeManifest, encodeManifest, type Manifest, readManifest, TEXT } from './manifest.ts';
 import { Matches } from './matches.ts';
 import { Merger } from './merge.ts';
 import { directoriesOf, type PageDirectories } from './page-directory.ts';
@@ -151,6 +152,13 @@ export interface HighlightingTextIndex extends TextIndex {
   ): TextMatch[];
 }
 
+/** A stored manifest, and what queries derive from it. */
+interface Segments {
+  readonly stored: Uint8Array | undefined;
+  readonly manifest: Manifest;
+  readonly directories: PageDirectories;
+}
+
 const FORMAT = 3;
 /** Format 2 has all its postings outside the partitions too, and only those are used. */
 const FIRST_PARTITIONED_FORMAT = 3;
@@ -221,7 +229,8 @@ class InvertedIndex
   #analyzer!: Analyzer;
   #keywords!: Keywords;
   #isPartitioned = false;
-  #directories: PageDirectories = new Map();
+  readonly #manifestKey = this.keys.of(TEXT.manifest);
+  #lastRead: Segments | undefined;
 
   constructor(options: TextIndexOptions) {
     super(options);
@@ -303,14 +312,25 @@ class InvertedIndex
 
   #snapshot(maxPostings: number): { manifest: Manifest; dictionary: Dictionary } {
     const { store, keys } = this;
-    const manifest = readManifest(store, keys);
+    const { manifest, directories } = this.#readSegments();
     const budget = new Budget('maxPostings', maxPostings);
     const partitions = this.#isPartitioned ? PARTITIONS : undefined;
-    const partitionCount = partitions?.length ?? 1;
-    const directories = directoriesOf(store, keys, manifest, this.#directories, partitionCount);
-    this.#directories = directories;
     const snapshot = { store, keys, manifest, directories, budget };
     return { manifest, dictionary: new Dictionary(snapshot, partitions) };
+  }
+
+  /** Any handle or transaction may have changed the manifest, so only its decoding is cached. */
+  #readSegments(): Segments {
+    const { store, keys } = this;
+    const last = this.#lastRead;
+    const stored = store.get(this.#manifestKey);
+    if (stored && last?.stored && equalBytes(stored, last.stored)) return last;
+    const manifest = decodeManifest(stored);
+    const partitions = this.#isPartitioned ? PARTITIONS.length : 1;
+    const former = last?.directories ?? new Map();
+    const directories = directoriesOf(store, keys, manifest, former, partitions);
+    this.#lastRead = { stored, manifest, directories };
+    return this.#lastRead;
   }
 
   #read(query: string, options: SearchOptions) {

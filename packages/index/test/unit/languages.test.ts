@@ -148,6 +148,19 @@ it('opening stems a word once, however many segments have it', async () => {
   expect(stem.mock.calls.filter(([word]) => word === 'pear')).toHaveLength(1);
 });
 
+it('opening stems every word, also those whose hashes collide', async () => {
+  const stemmed = new Set<string>();
+  const stem = (word: string): string => {
+    stemmed.add(word);
+    return 'w';
+  };
+  const words = Array.from({ length: 5_000 }, (_, at) => `w${at}`);
+  const { store } = await open(words, { stem });
+  stemmed.clear();
+  await reopen({ store, stem });
+  expect(words.filter((word) => !stemmed.has(word))).toEqual([]);
+});
+
 it('a tokenizer is replaceable, and a changed one is detected', async () => {
   const tokenize = (text: string): string[] => text.split(/[ ,]/);
   const index = await open('C++, Café', { tokenize });
