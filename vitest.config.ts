@@ -75,6 +75,7 @@ const RELEASE_ONLY = [...SLOW, ...HEAVY];
 
 /** Unless listed above, these run in both tiers, with more seeds in the release tier. */
 const SIMULATIONS = ['**/test/simulation/**/*.test.ts', '**/simulation.test.ts'];
+const LONG_SIMULATIONS = ['**/planted*.test.ts', '**/*simulation.slow.test.ts'];
 
 /**
  * Quick tests that change or observe global state, and so get their own process. All other quick
@@ -92,10 +93,10 @@ const { DS_TIER: tier, DS_SEEDS, DS_FIRST_SEED } = process.env;
 const anywhere = (patterns: string[]) => patterns.map((each) => `{packages,apps,scripts}/${each}`);
 const exclude = ['**/{node_modules,dist,.ds}/**', ...(tier === 'quick' ? RELEASE_ONLY : [])];
 // Every file of the release tier runs for long enough to pay for a process of its own.
-const isolated =
-  tier === 'release'
-    ? [...anywhere([...SLOW, ...SIMULATIONS]), ...HEAVY]
-    : [...anywhere(SLOW), ...QUICK_ISOLATED];
+const isolated = [...anywhere(SLOW), ...(tier === 'release' ? [] : QUICK_ISOLATED)];
+/** The release tests that only compute. The others keep V8's defaults, which their programs inherit. */
+const computing =
+  tier === 'release' ? [...anywhere([...SIMULATIONS, ...LONG_SIMULATIONS]), ...HEAVY] : [];
 const shared = tier === 'release' ? [] : anywhere(['**/*.test.ts']);
 
 // Packages are tested from their sources, so no build has to come first.
@@ -113,7 +114,7 @@ const hasWorkersFlag = process.argv.some((argument) => /^--max-?workers/i.test(a
 const SETUP = 'scripts/testing/setup.ts';
 
 /** Simulations allocate fast, and most of it is garbage by the next collection. */
-const SHARED_HEAP = ['--min-semi-space-size=32', '--max-semi-space-size=32'];
+const LARGE_NURSERY = '--max-semi-space-size=32';
 
 /**
  * Most code in a test ends before optimizing it has paid off, and no core is idle for the compiler.
@@ -139,7 +140,9 @@ class ByMember extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const keyOf = ({ project, moduleId }: TestSpecification): string => {
       const path = moduleId.slice(this.ctx.config.root.length);
-      return `${project.name} ${path.startsWith('/scripts/') ? 0 : 1} ${path}`;
+      // Tests that compute fill the time in which their neighbours wait.
+      const group = project.name === 'computing' ? 'isolated' : project.name;
+      return `${group} ${path.startsWith('/scripts/') ? 0 : 1} ${path}`;
     };
     return files.toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
   }
@@ -166,7 +169,7 @@ export default defineConfig({
           ...nativeImports,
           name: 'shared',
           isolate: false,
-          execArgv: [...SHARED_HEAP, ...(tier === 'quick' ? LATE_OPTIMIZATION : [])],
+          execArgv: [LARGE_NURSERY, ...(tier === 'quick' ? LATE_OPTIMIZATION : [])],
           include: shared,
           exclude: [...exclude, ...isolated, ...MOCKING],
         },
@@ -178,6 +181,16 @@ export default defineConfig({
           name: 'isolated',
           execArgv: tier === 'quick' ? LATE_OPTIMIZATION : [],
           include: isolated,
+          exclude: [...exclude, ...computing],
+        },
+      },
+      {
+        extends: true,
+        test: {
+          ...nativeImports,
+          name: 'computing',
+          execArgv: [LARGE_NURSERY, ...LATE_OPTIMIZATION],
+          include: computing,
           exclude,
         },
       },
