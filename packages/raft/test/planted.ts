@@ -93,6 +93,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'a new leader serves reads before it has committed',
     rules: { knowsCommitIndex: () => true },
   },
+  { name: 'a minority confirms the read of a follower', rules: { confirmsLeader: () => true } },
   { name: 'a retried write is applied twice', Machine: NoDeduplicationMachine },
   { name: 'session results are lost on snapshot', Machine: LossySnapshotMachine },
   {

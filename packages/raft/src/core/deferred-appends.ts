@@ -4,8 +4,8 @@
  *
  * If a follower of the quorum fails or slows down, a deferred one acknowledges first when its
  * interval ends. All followers then get every entry immediately, until the quorum has caught up or
- * is chosen again. Nothing else waits for the interval: not a read, a leadership transfer, a backlog,
- * or the first entry after a pause.
+ * is chosen again. Nothing else waits for the interval: not a follower's read, a leadership transfer,
+ * a backlog, or the first entry after a pause.
  *
  * Invariant: deferring only delays messages, like a slow network. Commitment does not depend on it.
  */
@@ -69,8 +69,7 @@ export function isWithheld(raft: RaftState, progress: Progress): boolean {
     progress.isDeferred &&
     raft.nowMs < progress.deferredUntilMs &&
     raft.missedCommits === 0 &&
-    raft.transfer === undefined &&
-    raft.reads.waiting.length === 0
+    raft.transfer === undefined
   );
 }
 

@@ -52,6 +52,7 @@ export function periodicHeartbeat(raft: RaftState): void {
   const followers: Progress[] = [];
   for (const progress of raft.progress.values()) {
     progress.probeSent = false;
+    progress.skipsReadRounds = false;
     if (!maySkip(raft, progress)) followers.push(progress);
     progress.tickMatchIndex = progress.matchIndex;
   }

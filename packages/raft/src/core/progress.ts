@@ -47,6 +47,8 @@ export class Progress {
   answered = false;
   /** The latest read round that the follower has confirmed. */
   round = 0;
+  /** Whether a quorum has confirmed a read without it, since the last periodic heartbeat. */
+  skipsReadRounds = false;
   /** In `snapshot`: index of the snapshot being sent. */
   snapshotIndex = 0;
   readonly #inFlight: InFlight[] = [];

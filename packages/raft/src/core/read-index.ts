@@ -3,6 +3,14 @@
  * index, confirms its leadership with one heartbeat round, and serves the read once that index is
  * applied. Concurrent reads share a round. A follower requests the index from the leader.
  *
+ * Two rules save messages, and neither relies on a clock:
+ *
+ *  - A follower's request proves what its heartbeat response would: that it was still in the
+ *    leader's term after the read began. If those two are a quorum, as among three voters, the
+ *    leader answers without a round.
+ *  - Where appends are deferred, a stream of rounds goes only to the fastest quorum. The periodic
+ *    heartbeat repeats the round to all followers, so a failure delays a read by one interval.
+ *
  * A leader change fails no read: local reads are retried with the next leader.
  */
 import type { NodeId } from '@ds/transport';
@@ -18,14 +26,22 @@ export function receiveRead(raft: RaftState, id: number): void {
   raft.reads.waiting.push({ from: undefined, id });
 }
 
-/** Queues a follower's read request. Dropping it is safe, because the follower retries. */
+/** Answers or queues a request of the current term. Dropping it is safe, because the follower retries. */
 export function receiveReadRequest(
   raft: RaftState,
   from: NodeId,
   { context }: Message<'read'>,
 ): void {
   if (raft.role !== 'leader' || raft.reads.remote >= MAX_REMOTE_READS) return;
-  raft.reads.waiting.push({ from, id: context });
+  const { rules, configuration, self, log, commitIndex, term } = raft;
+  const read = { from, id: context };
+  const isQuorum = rules.confirmsLeader(configuration, self, from);
+  if (isQuorum && rules.knowsCommitIndex(log.term(commitIndex), term)) {
+    answer(raft, commitIndex, [read]);
+  } else raft.reads.waiting.push(read);
+  // The follower needs the entries up to the read index.
+  const progress = raft.progress.get(from);
+  if (progress !== undefined) progress.deferredUntilMs = Number.NEGATIVE_INFINITY;
 }
 
 export function receiveReadResponse(
@@ -87,7 +103,9 @@ function startRound(raft: RaftState): void {
   reads.round += 1;
   reads.rounds.push({ round: reads.round, index: commitIndex, reads: reads.waiting });
   reads.waiting = [];
-  if (raft.progress.size > 0) broadcastHeartbeat(raft);
+  if (raft.progress.size === 0) return;
+  const followers = [...raft.progress.values()].filter((each) => !each.skipsReadRounds);
+  broadcastHeartbeat(raft, undefined, followers);
 }
 
 function confirmRounds(raft: RaftState): void {
@@ -98,6 +116,9 @@ function confirmRounds(raft: RaftState): void {
     if (!raft.rules.stillLeads(confirmed, round)) return;
     reads.rounds.shift();
     answer(raft, index, members);
+    if (!raft.options.deferredAppendIntervalMs) continue;
+    for (const follower of raft.progress.values())
+      follower.skipsReadRounds = follower.round < round;
   }
 }
 

@@ -97,6 +97,8 @@ export interface Rules {
     commitIndex: number,
     knowsCommitIndex: boolean,
   ): boolean;
+  /** Whether the read request of `follower` confirms the leadership by itself. */
+  confirmsLeader(configuration: Configuration, leader: string, follower: string): boolean;
   /** Whether a leader may leave the joint configuration at `jointIndex`. */
   mayLeaveJoint(jointIndex: number, commitIndex: number): boolean;
 }
@@ -145,6 +147,10 @@ export const raftRules: Rules = {
 
   // Thesis 6.4, step 3: a deposed leader gets no quorum for a round that began after the read.
   stillLeads: (confirmed, round) => confirmed >= round,
+
+  // Both were in this term after the read began, so no quorum had elected a later leader by then.
+  confirmsLeader: (configuration, leader, follower) =>
+    quorumIndex(configuration, (id) => Number(id === leader || id === follower)) > 0,
 
   // Thesis 6.4.1: the member has granted its leader a lease. Equal terms count too, because a
   // delayed response to its own pre-vote may already have raised its term to the candidate's.

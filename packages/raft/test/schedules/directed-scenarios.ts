@@ -73,7 +73,28 @@ export function figure8(_context: ScenarioContext, { leader, successor, nodes }:
 export function learnerQuorum(context: ScenarioContext, roles: Roles): Step[] {
   const outsiders = nonMembers(context, roles.leader);
   const changes = outsiders.map((id) => ({ type: 'learner', id }) as const);
-  return outsiders.length < 2 ? [] : withoutTheOld(context, roles, changes);
+  return outsiders.length < 2
+    ? minorityRead(context, roles)
+    : withoutTheOld(context, roles, changes);
+}
+
+/** A deposed leader and one follower are two of five, so the follower's read must wait. */
+function minorityRead(context: ScenarioContext, { leader, successor }: Roles): Step[] {
+  const voters = votersOf(context, leader).filter((id) => id !== leader && id !== successor);
+  const [reader, ...others] = voters;
+  if (reader === undefined || others.length < 2) return [];
+  return [
+    wake(leader),
+    ...rounds(leader, [reader]),
+    ...cut(leader, reader),
+    ...takeOver(successor, others),
+    ...rounds(successor, others, 2),
+    once({ do: 'propose', node: successor }),
+    ...rounds(successor, others, 2),
+    ...join(leader, reader),
+    once({ do: 'read', node: reader }),
+    ...rounds(reader, [leader], 2),
+  ];
 }
 
 /** Replaces all voters but the leader. The old voters count until the change is complete. */

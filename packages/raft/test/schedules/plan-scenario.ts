@@ -41,7 +41,7 @@ export type ScenarioKind =
   | 'split-vote'
   /** Figure 8 of the paper: an older term's entry on a majority is overwritten. */
   | 'figure-8'
-  /** Learners have entries that the voters lack, and the voters elect another leader. */
+  /** A leader keeps only learners or a minority, and the other voters elect another leader. */
   | 'learner-quorum'
   /** A leader and the incoming voters decide without the outgoing voters. */
   | 'replaced-voters'

@@ -10,6 +10,7 @@ const KNOWN: Readonly<Record<string, number>> = {
   'an append is acknowledged before it is on disk': 30,
   'a deposed leader serves reads': 205,
   'a new leader serves reads before it has committed': 185,
+  'a minority confirms the read of a follower': 236,
   'a retried write is applied twice': 2,
   'session results are lost on snapshot': 1354,
   'a stale append truncates the log': 67,

@@ -114,6 +114,21 @@ it('a read does not wait for the interval after waiting for flow control', async
   expect(clock.monotonic() - startMs).toBeLessThan(INTERVAL_MS / 4);
 });
 
+it('a read on the leader sends the spare voter no entries', async () => {
+  const { leader, deferred, run, lagOf } = await start();
+  await run(leader.readIndex());
+  expect(lagOf(deferred)).toBe(9);
+});
+
+it.each([0, 1])('reads wait for at most one heartbeat when follower %i stops', async (nth) => {
+  const { clock, leader, followers, run } = await start({ heartbeatIntervalMs: 20 });
+  for (let i = 0; i < 3; i += 1) await run(leader.readIndex());
+  await followers[nth].close();
+  const startMs = clock.monotonic();
+  for (let i = 0; i < 10; i += 1) await run(leader.readIndex());
+  expect(clock.monotonic() - startMs).toBeLessThan(30);
+});
+
 const EAGER_COMPACTION = { snapshotEveryEntries: 5, compactionTailEntries: 2 };
 
 it.each([{}, { maxBatchBytes: 1, maxInFlightMessages: 1, maxCacheBytes: 1 }])(
