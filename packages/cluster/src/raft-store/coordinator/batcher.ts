@@ -7,7 +7,8 @@
  * its operations return to the queue, where they can still be withdrawn.
  *
  * A cleanup is deferred: it joins the front of the next batch, and gets a batch of its own only if
- * none comes in time, or if this process reads a key that it unlocks.
+ * none comes in time, or if this process reads a key that it unlocks. Shortly before it is due, that
+ * batch joins a round of other shards, so that no call waits for a round of cleanups alone.
  */
 import { DeadlineTimer, offAbort, onAbort } from '@ds/internal';
 import { Decoder, encode, NOTHING, textOf } from '../format/codec.ts';
@@ -51,7 +52,9 @@ const MAX_BYTES_IN_FLIGHT = 2 ** 22;
 /** How long a cleanup that blocks no call may wait for a batch to join. */
 const DEFERRED_MS = 500;
 /** The same for one that releases locks, for which another process may be waiting. */
-export const DEFERRED_UNLOCK_MS = 10;
+export const DEFERRED_UNLOCK_MS = 20;
+/** A cleanup that is due this soon leaves with the batches of other shards. */
+const JOINING_MS = 7;
 
 export class Batcher implements Sender {
   /** What the shard had applied after the latest batch. */
@@ -106,6 +109,7 @@ export class Batcher implements Sender {
   /** For an operation that releases the locks of `writes`. It fails as `submit` does. */
   deferUnlock(operation: Operation, writes: readonly { readonly key: Key }[]): Promise<Outcome> {
     for (const { key } of writes) this.#lockedKeys.add(key);
+    this.#rounds.join(this);
     return new Promise((resolve, reject) =>
       this.#defer(operation, DEFERRED_UNLOCK_MS, resolve, reject),
     );
@@ -158,10 +162,12 @@ export class Batcher implements Sender {
   }
 
   flush(round: Round): void {
+    if (this.#deferredDueMs <= round.startMs + JOINING_MS) this.#enqueueDeferred();
     while (this.#queue.length > 0 && this.#maySend()) {
       if (this.#session === undefined) void this.#register();
       else this.#sendBatch(this.#session, round);
     }
+    if (this.#lockedKeys.size > 0) this.#rounds.join(this);
   }
 
   #schedule(): void {

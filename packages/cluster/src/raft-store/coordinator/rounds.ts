@@ -30,6 +30,7 @@ const DONE = Promise.resolve();
 export class Rounds {
   readonly #clock: Clock;
   readonly #due = new Set<Sender>();
+  readonly #joining = new Set<Sender>();
   #current: Round | undefined;
   #usualMs = MIN_WAIT_MS;
   #timer: Timer | undefined;
@@ -50,6 +51,11 @@ export class Rounds {
       const leftMs = Math.max(0, round.startMs + limitMs - this.#clock.monotonic());
       this.#timer = this.#clock.setTimer(leftMs, () => this.#start());
     }
+  }
+
+  /** `sender` takes part in the next round, without asking for one. */
+  join(sender: Sender): void {
+    this.#joining.add(sender);
   }
 
   returned(round: Round): void {
@@ -80,7 +86,8 @@ export class Rounds {
     this.#timer?.cancel();
     this.#timer = undefined;
     const round: Round = { startMs: this.#clock.monotonic(), inFlight: 0 };
-    const senders = [...this.#due];
+    const senders = [...this.#due, ...this.#joining];
+    this.#joining.clear();
     this.#due.clear();
     for (const sender of senders) sender.flush(round);
     this.#current = round.inFlight > 0 ? round : undefined;
