@@ -25,6 +25,7 @@ import {
   type Fields,
   flag,
   integer,
+  number,
   object,
   required,
 } from '@ds/internal';
@@ -84,6 +85,8 @@ export interface CoordinationMachineOptions {
   readonly maxKeyBytes?: number;
   /** Adds `grownBytes` to events, at the cost of one read per put. @default false */
   readonly countsBytes?: boolean;
+  /** As in `openKvStateMachine`. @default 0 */
+  readonly writeBackMs?: number;
   /**
    * Handles commands of kind `'apply'`, to keep other state (such as a journal) beside the keys.
    * Same contract as in `openKvStateMachine`. Keys that it writes must start with a zero byte.
@@ -129,6 +132,7 @@ const FIELDS: Fields<CoordinationMachineOptions> = {
   secondAllowance: object('{ prefix, enabledBy }'),
   maxKeyBytes: integer(1, MAX_KEY_BYTES),
   countsBytes: flag,
+  writeBackMs: number(0),
   apply: callable,
 };
 
@@ -145,6 +149,7 @@ class Coordinator extends KeyValueMachine implements CoordinationMachine {
       store,
       maxSessions,
       maxKeyBytes: Math.max(maxKeyBytes + KEY_OVERHEAD_BYTES, EXPIRY_KEY_BYTES),
+      writeBackMs: options.writeBackMs ?? 0,
       apply: apply ?? (() => NOTHING),
     });
     const secondAllowance = options.secondAllowance && {
@@ -161,7 +166,8 @@ class Coordinator extends KeyValueMachine implements CoordinationMachine {
     this.#hasApply = apply !== undefined;
   }
 
-  opened(node: RaftNode, clock: Clock): void {
+  override opened(node: RaftNode, clock: Clock): void {
+    super.opened(node, clock);
     this.#leaseClock = new LeaseClock({ node, clock, leases: () => this.leases });
   }
 

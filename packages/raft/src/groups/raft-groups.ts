@@ -146,6 +146,8 @@ const MACHINE_FIELDS: Fields<MachineGroupOptions<StateMachine>> = {
 const UNTIL_NEXT_TICK = 0.9;
 /** The groups per sync from which leaders hold proposals back; see driver.ts. */
 const CROWDED_GROUPS = 8;
+/** Each of many groups applies only a few entries at a time. */
+const WRITE_BACK_MS = 200;
 const QUORUM_CHOICE_INTERVAL_MS = 2_000;
 /** Lower case only, because some file systems would give `a` and `A` the same directory. */
 const GROUP_NAME = matching("1 to 48 lower-case letters, digits, '-' or '_'", /^[a-z0-9_-]{1,48}$/);
@@ -270,7 +272,8 @@ export function createGroupsWith(
 
   async function openKvGroup(group: string, members: readonly NodeId[]): Promise<RaftGroup> {
     const transport = transportOf(group);
-    const openMachine = (store: KeyValueStore) => openCoordinationMachine({ store });
+    const openMachine = (store: KeyValueStore) =>
+      openCoordinationMachine({ store, writeBackMs: WRITE_BACK_MS });
     const opened = await openMachineGroup(group, { members, openMachine }, transport);
     const { node, machine } = opened;
     let kv: Kv;

@@ -234,7 +234,7 @@ export class SharedLog implements SegmentHost {
       this.#detachRequests = [];
       try {
         if (this.#failure !== undefined) throw this.#failure.cause;
-        await this.#round(requests);
+        await (requests.length === 1 ? syncAlone(requests[0]!) : this.#round(requests));
         const isLarge =
           this.#bytesSinceCheckpoint >= CHECKPOINT_SEGMENTS * this.#options.segmentBytes;
         if (isLarge || detachRequests.length > 0) await this.#checkpoint();
@@ -368,6 +368,10 @@ export class SharedLog implements SegmentHost {
     this.#lastIndex = log.recovered().lastIndex;
     return log;
   }
+}
+
+function syncAlone({ segment, resolve, reject }: SyncRequest): Promise<void> {
+  return segment.syncFile().then(resolve, reject);
 }
 
 function sharableOf(requests: readonly SyncRequest[]): Set<SharedSegment> {

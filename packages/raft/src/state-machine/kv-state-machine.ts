@@ -20,6 +20,7 @@
  * A restore first durably marks the store as incomplete; an incomplete store opens as empty.
  * Cost per command: one map entry per key written, plus two small records with a session.
  */
+import type { Clock } from '@ds/clock';
 import {
   argument,
   bytes,
@@ -27,6 +28,7 @@ import {
   checkOptions,
   type Fields,
   integer,
+  number,
   prefixedKey,
   required,
 } from '@ds/internal';
@@ -45,12 +47,14 @@ import { Listeners, type Unsubscribe } from '@ds/transport';
 import { readU64 } from '../big-endian.ts';
 import { RaftError } from '../errors.ts';
 import { type CommittedEntry, entryBytes } from '../log/entry.ts';
+import type { RaftNode } from '../node/node.ts';
 import { store as storeKind } from '../validators.ts';
 import { readSnapshot, type SnapshotRecord, writeSnapshot } from './machine-snapshot.ts';
 import { type Answer, type Session, SessionTable } from './sessions.ts';
 import type { ApplyResult, MachineSnapshot, StateMachine } from './state-machine.ts';
 import { decodePosition, encodePosition, POSITION_KEY, SPACE } from './store-keys.ts';
-import { ownCopy, type RecordLimits, userBounds, WriteSet } from './write-set.ts';
+import { WriteBackCache } from './write-back-cache.ts';
+import { type KeyChange, ownCopy, type RecordLimits, userBounds, WriteSet } from './write-set.ts';
 
 /** Options of {@link openKvStateMachine}. */
 export interface KvStateMachineOptions {
@@ -91,6 +95,12 @@ export interface KvStateMachineOptions {
   readonly maxKeyBytes?: number;
   /** Maximum length of a value or result. Must be equal on all members. @default 16 MiB */
   readonly maxValueBytes?: number;
+  /**
+   * How long a stream of small batches may stay in memory, to reach the store as one write. Read
+   * through the machine, since the store lags. After a crash the log restores those changes, once
+   * the group has a leader. @default 0
+   */
+  readonly writeBackMs?: number;
 }
 
 /**
@@ -158,12 +168,13 @@ const FIELDS: Fields<KvStateMachineOptions> = {
   maxAnswerBytes: integer(1),
   maxKeyBytes: integer(1),
   maxValueBytes: integer(0),
+  writeBackMs: number(0),
 };
 
 /** Results and store operations of a batch that has run but is not yet written. */
 interface Unwritten {
   readonly results: readonly ApplyResult[];
-  readonly operations: readonly Operation[];
+  readonly operations: readonly KeyChange[];
 }
 
 export class KeyValueMachine implements KvStateMachine {
@@ -175,6 +186,8 @@ export class KeyValueMachine implements KvStateMachine {
   readonly #isDeletion: KvStateMachineOptions['isDeletion'];
   readonly #limits: RecordLimits;
   readonly #space: DiskSpace;
+  /** The applied state: the store, and the changes that have not reached it. */
+  readonly #cache: WriteBackCache;
   #reservedPutBytes = 0;
   readonly #listeners = new Listeners<[]>();
   #unwritten: Unwritten | undefined;
@@ -194,6 +207,7 @@ export class KeyValueMachine implements KvStateMachine {
       clock: NO_TIMERS,
       onChange: () => (this.#reservedPutBytes = 0),
     });
+    this.#cache = new WriteBackCache(store, this.#space, options.writeBackMs ?? 0);
     this.#apply = apply;
     this.#isDeletion = options.isDeletion;
     this.table = new SessionTable({ maxSessions, maxAnswerBytes });
@@ -209,6 +223,10 @@ export class KeyValueMachine implements KvStateMachine {
 
   get isLowOnSpace(): boolean {
     return this.#space.isFull;
+  }
+
+  opened(_node: RaftNode, clock: Clock): void {
+    this.#cache.start(clock);
   }
 
   health(): KvHealth {
@@ -242,29 +260,32 @@ export class KeyValueMachine implements KvStateMachine {
   }
 
   #loadTable(): void {
-    this.table.load(loadSessions(this.#store));
+    this.table.load(loadSessions(this.#cache));
     this.#isTableValid = true;
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
     this.#checkNotRestoring();
-    return readKey(this.#store, key);
+    return readKey(this.#cache, key);
   }
 
   range(bounds?: Bounds): Iterable<Entry> {
     this.#checkNotRestoring();
-    return readRange(this.#store, bounds);
+    return readRange(this.#cache, bounds);
   }
 
   async apply(entries: readonly CommittedEntry[], areOwn = false): Promise<readonly ApplyResult[]> {
     // On a retry after a full disk, the commands have already run and only the write is repeated.
     this.#unwritten ??= this.#run(areOwn ? entries : entries.map(copied));
     const { results, operations } = this.#unwritten;
-    try {
-      await this.#space.write(operations, {});
-    } catch (error) {
-      if (!isResourceExhausted(error) || !this.#space.isFull) throw error;
-      await this.#writeInReserve(entries, operations, error);
+    if (!this.#cache.tryAdd(operations)) {
+      if (!this.#cache.isEmpty) await this.#cache.flush();
+      try {
+        await this.#space.write(operations, {});
+      } catch (error) {
+        if (!isResourceExhausted(error) || !this.#space.isFull) throw error;
+        await this.#writeInReserve(entries, operations, error);
+      }
     }
     this.#unwritten = undefined;
     this.#setApplied(entries[entries.length - 1]!);
@@ -292,7 +313,7 @@ export class KeyValueMachine implements KvStateMachine {
 
   #run(entries: readonly CommittedEntry[]): Unwritten {
     if (!this.#isTableValid) this.#loadTable();
-    const changes = new WriteSet(this.#store, this.#limits);
+    const changes = new WriteSet(this.#cache, this.#limits);
     const results = entries.map((entry) => this.applyEntry(entry, changes));
     changes.close();
     if (changes.failure !== undefined) {
@@ -313,12 +334,13 @@ export class KeyValueMachine implements KvStateMachine {
 
   async sync(): Promise<number> {
     const index = this.appliedIndex;
+    await this.#cache.flush();
     await this.#store.sync();
     return index;
   }
 
   snapshot(): KvStateMachineSnapshot {
-    const snapshot = this.#store.snapshot();
+    const snapshot = this.#cache.snapshot();
     const position = decodePosition(snapshot.get(POSITION_KEY));
     const whole = (): Reader => {
       if (position === 'incomplete') throw restoring();
@@ -343,6 +365,7 @@ export class KeyValueMachine implements KvStateMachine {
   ): Promise<void> {
     this.#restoring = true;
     this.startOver();
+    if (!this.#cache.isEmpty) await this.#cache.flush();
     await this.#store.write(
       [{ type: 'put', key: POSITION_KEY, value: encodePosition('incomplete') }],
       {
@@ -370,6 +393,7 @@ export class KeyValueMachine implements KvStateMachine {
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
+    await this.#cache.close();
     await this.#store.sync();
   }
 

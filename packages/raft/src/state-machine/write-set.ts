@@ -16,7 +16,6 @@ import {
   checkBounds,
   type Entry,
   halfOpen,
-  type KeyValueStore,
   type Operation,
   WriteSet as PendingWrites,
   type Reader,
@@ -30,6 +29,8 @@ export interface RecordLimits {
   readonly maxKeyBytes: number;
   readonly maxValueBytes: number;
 }
+
+export type KeyChange = Extract<Operation, { type: 'put' | 'delete' }>;
 
 const NOTHING = new Uint8Array(0);
 
@@ -66,13 +67,13 @@ export class WriteSet implements Transaction, SessionRecords {
   readonly #pending: PendingWrites;
   readonly #limits: RecordLimits;
   /** Deletes of the sessions and results that the store holds. */
-  readonly #sessionDeletes: Operation[] = [];
+  readonly #sessionDeletes: KeyChange[] = [];
   /** The results that this batch has cached and not discarded, by session and sequence. */
   readonly #newAnswers = new Map<number, Map<number, Answer>>();
   readonly #changedSessions = new Map<number, Session>();
   #open = true;
 
-  constructor(store: KeyValueStore, limits: RecordLimits) {
+  constructor(store: Reader, limits: RecordLimits) {
     this.#stored = new MonitoredReader(store);
     this.#pending = new PendingWrites(this.#stored, ownCopy);
     this.#limits = limits;
@@ -155,7 +156,7 @@ export class WriteSet implements Transaction, SessionRecords {
     this.#open = false;
   }
 
-  operations(): Operation[] {
+  operations(): KeyChange[] {
     const operations = this.#sessionDeletes.concat(this.#pending.operations());
     this.#changedSessions.forEach(({ lastUsed, acknowledged }, id) => {
       const value = u64Pair(lastUsed, acknowledged);

@@ -254,7 +254,8 @@ class Scenario {
       this.#directories.set(self, directory);
     }
     const store = await this.#disks.get(self)!.open(clock, random);
-    const machine = new KeyValueMachine({ store, apply: applyCommand, maxSessions });
+    const writeBackMs = self === 'b' ? 0 : 50;
+    const machine = new KeyValueMachine({ store, apply: applyCommand, maxSessions, writeBackMs });
     await machine.recover();
     const apply = machine.apply.bind(machine);
     machine.apply = (entries, areOwn) => {

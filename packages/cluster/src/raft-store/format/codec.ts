@@ -1,5 +1,5 @@
 /** The fields of commands, records and messages: varints, and bytes behind their length. */
-import { ByteReader, ByteWriter, byteString } from '@ds/internal';
+import { ByteReader, ByteWriter, byteString, pooledCopy } from '@ds/internal';
 import { type Key, MAX_KEY_BYTES } from './keys.ts';
 
 export const NOTHING: Uint8Array = new Uint8Array(0);
@@ -58,7 +58,7 @@ let scratch = new Encoder(2 ** 16);
 export function encode<T>(write: (out: Encoder, value: T) => void, value: T): Uint8Array {
   scratch.clear();
   write(scratch, value);
-  const bytes = scratch.take();
+  const bytes = pooledCopy(scratch.view());
   if (bytes.length > 2 ** 16) scratch = new Encoder(2 ** 16);
   return bytes;
 }

@@ -6,12 +6,14 @@
  * A batch changes the memory first and the engine a moment later. `isSettled` is false in between
  * if a reader could notice: a lock is gone but its write is not there yet, or the layout has changed.
  */
+import type { Clock } from '@ds/clock';
 import {
   type ApplyResult,
   type CommittedEntry,
   type KvStateMachine,
   type KvStateMachineSnapshot,
   openKvStateMachine,
+  type RaftNode,
   type StateMachine,
 } from '@ds/raft';
 import type { KeyValueStore, Reader, Transaction } from '@ds/storage';
@@ -30,6 +32,8 @@ import { configure, importItems, sweep } from './maintenance.ts';
 import { type ShardEvent, ShardState } from './shard-state.ts';
 
 const CONTENDED = outcome('contended');
+/** Longer than the records of a transaction usually live. */
+const WRITE_BACK_MS = 100;
 
 export class ShardMachine implements StateMachine {
   readonly state: ShardState;
@@ -54,6 +58,7 @@ export class ShardMachine implements StateMachine {
     machine.#inner = await openKvStateMachine({
       store,
       maxKeyBytes: MAX_KEY_BYTES,
+      writeBackMs: WRITE_BACK_MS,
       isDeletion: (command) => machine.isDeletion(command),
       apply: (changes, command, { index }) => machine.#run(changes, command, index),
     });
@@ -77,6 +82,10 @@ export class ShardMachine implements StateMachine {
 
   get isLowOnSpace(): boolean {
     return this.#inner.isLowOnSpace === true;
+  }
+
+  opened(node: RaftNode, clock: Clock): void {
+    this.#inner.opened?.(node, clock);
   }
 
   probeSpace(): void {

@@ -10,7 +10,7 @@
  * Every wait is bounded. A coordinator that still needs the answer asks again.
  */
 import type { Clock } from '@ds/clock';
-import { Waiters } from '@ds/internal';
+import { onAbort, Waiters } from '@ds/internal';
 import { RaftError, type RaftNode } from '@ds/raft';
 import { Decoder, decode, encode, NOTHING, utf8 } from '../format/codec.ts';
 import { UnindexableError } from '../format/index-entries.ts';
@@ -383,6 +383,8 @@ export class ShardServer {
     const controller = new AbortController();
     this.#limits.push({ controller, endsAtMs: this.#clock.monotonic() + QUORUM_MS });
     this.#limit = controller.signal;
+    // Keeps the host's listener attached, which each request would otherwise add and remove.
+    onAbort(this.#limit, () => {});
     return this.#limit;
   }
 }
