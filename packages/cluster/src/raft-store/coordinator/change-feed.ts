@@ -127,8 +127,8 @@ export class ChangeFeed {
       const { layout, feed } = router.config;
       if (feed === undefined) throw this.#isOff();
       const shards = Array.from({ length: layout.shards }, async (_, shard) => {
-        // A listing would wait for the same transactions.
-        if (startsNow) await fetchChanges(router, shard, PAST_THE_END, 0, true);
+        // A transaction that is acknowledged but unresolved would appear as a later change.
+        await fetchChanges(router, shard, PAST_THE_END, 0, true);
         return router.describe(shard);
       });
       const described = await orAborted(Promise.all(shards), this.#signal);
