@@ -13,6 +13,7 @@ import { encodeRecord, KIND } from './encode-record.ts';
 import { lastNumber, numberKey, SPACE } from './keys.ts';
 
 const TWO_TO_32 = 0x1_0000_0000;
+const [COMMA, QUOTE] = [0x2c, 0x22];
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
@@ -106,10 +107,26 @@ export class Batch {
     return records;
   }
 
+  /** The id of a record. Unless metadata follows it, the record's data is not parsed. */
+  idAt(index: number): string | undefined {
+    const value = this.#value;
+    const kind = value[HEAD_BYTES + index * ENTRY_BYTES + 2]!;
+    if ((kind & KIND.hasId) === 0) return undefined;
+    if ((kind & KIND.hasMetadata) !== 0) return this.read(index, index)[0]!.id;
+    const [start, end] = [this.#texts + this.#textStart(index), this.#texts + this.#textEnd(index)];
+    // The id is the last field. A quote within it follows a backslash, never a comma.
+    for (let at = end - 2; at > start; at -= 1) {
+      if (value[at] === QUOTE && value[at - 1] === COMMA) return this.#parse(at, end)[0] as string;
+    }
+    throw this.#corrupt();
+  }
+
   /** Re-encodes the batch without the given records; `undefined` if none remains. */
   without(positions: ReadonlySet<number>): Uint8Array | undefined {
-    const kept = this.read(0, this.count - 1).filter(({ position }) => !positions.has(position));
-    if (kept.length === 0) return undefined;
+    let from = 0;
+    while (from < this.count && positions.has(this.positionAt(from))) from += 1;
+    if (from === this.count) return undefined;
+    const kept = this.read(from, this.count - 1).filter(({ position }) => !positions.has(position));
     const entries = kept.map((record) => ({
       stream: record.stream,
       record: encodeRecord(record),

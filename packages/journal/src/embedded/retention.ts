@@ -3,7 +3,7 @@
  * consumer has yet to read. The newest record always stays, so that the stream keeps its version.
  */
 import type { Operation, Reader } from '@ds/storage';
-import type { JournalRecord, Retention } from '../journal.ts';
+import type { Retention } from '../journal.ts';
 import { categoryOf } from '../validate.ts';
 import { addressOf, runsAt } from './batch.ts';
 import { leastCheckpoint } from './checkpoints.ts';
@@ -45,7 +45,7 @@ export function removeOldest(
       addresses.push(addressOf(position, batch.first));
       list.removed += 1;
       list.bytes -= batch.sizeAt(index);
-      const [{ id }] = batch.read(index, index) as [JournalRecord];
+      const id = batch.idAt(index);
       if (id !== undefined) operations.push({ type: 'delete', key: idKey(list.id, id) });
     }
   }

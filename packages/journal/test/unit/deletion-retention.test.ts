@@ -95,3 +95,19 @@ it('an emptied category can be reused, also by its consumers', async () => {
   expect(await streamsIn(journal, { category: 'cart', after: 6 })).toEqual(['cart/2']);
   expect(await streamsIn(journal, { category: 'cart', after: 0 })).toEqual(['cart/2']);
 });
+
+it('retention frees the ids of the records that it removes, whatever they contain', async () => {
+  const journal = await openJournal({ store: new MemoryStore(), clock });
+  const records = ['a', 'a,', ',"', '","b', '\\', 'é,\\"'].flatMap((id) => [
+    { type: 't', id, data: ['x', 'kept'] },
+    { type: 't', id: `bytes${id}`, data: Uint8Array.of(0x2c, 0x22) },
+    { type: 't', id: `metadata${id}`, metadata: { a: 'x', kept: 'x' } },
+  ]);
+  const kept = { type: 't', id: 'kept' };
+  await journal.append([{ stream: 's', records: [...records, kept] }]);
+  expect(await journal.retain('s', { maxRecords: 1 })).toBe(records.length);
+  for (const record of [...records, kept]) {
+    const { added } = await journal.append([{ stream: 's', records: [record] }]);
+    expect(added).toBe(record === kept ? 0 : 1);
+  }
+});
