@@ -93,7 +93,8 @@ export class Ownership {
     if (!owner || owner.instance === this.#instance || slots > SLOTS_TO_DISPLACE * owner.slots) {
       this.isDeferring = false;
       this.#sample = undefined;
-    } else if (sample?.owner.instance !== owner.instance) {
+    } else if (sample?.owner.instance !== owner.instance || owner.commits < sample.owner.commits) {
+      // An owner that has withdrawn in between counts its commits from 1 again.
       this.isDeferring = true;
       this.#sample = { owner, atMs };
     } else {

@@ -24,8 +24,7 @@ export interface Run {
   /** Monotonic times of the next automatic renewal, and of the end of the last one. */
   renewAtMs: number;
   readonly limitMs: number;
-  readonly deliveredAtMs: number;
-  /** From the delivery to the handler's success; infinite until then. */
+  /** From the start of its commit's first handler to its success; infinite until then. */
   succeededInMs: number;
   isStarted: boolean;
   outcome: Outcome | undefined;
@@ -96,6 +95,8 @@ export class Worker {
   readonly #host: WorkerHost;
   readonly #onError: WorkOptions['onError'];
   readonly #timer: DeadlineTimer;
+  /** When the first of the last delivered jobs started. Until then, the queue applied its commit. */
+  #batchStartMs: number | undefined;
   #resolve!: () => void;
   #reject!: (error: unknown) => void;
 
@@ -121,14 +122,13 @@ export class Worker {
   /** Takes a committed lease. The handler starts in a microtask. */
   deliver(grant: Grant, deadlineMs: number): void {
     const { leaseMs, maxLeaseMs } = this.#host.policy;
-    const deliveredAtMs = this.#host.clock.monotonic();
+    this.#batchStartMs = undefined;
     const run: Run = {
       grant,
       worker: this,
       deadlineMs,
       renewAtMs: maxLeaseMs > leaseMs ? deadlineMs - leaseMs / 2 : Number.POSITIVE_INFINITY,
       limitMs: deadlineMs - leaseMs + maxLeaseMs,
-      deliveredAtMs,
       succeededInMs: Number.POSITIVE_INFINITY,
       isStarted: false,
       outcome: undefined,
@@ -259,6 +259,8 @@ export class Worker {
       this.#submit(run, RELEASE);
       return;
     }
+    this.#batchStartMs ??= startMs;
+    const waitedMs = startMs - this.#batchStartMs;
     let outcome: Outcome;
     try {
       const result = this.#callHandler(run);
@@ -267,7 +269,7 @@ export class Worker {
     } catch (error) {
       outcome = this.#failure(run, error);
     }
-    this.#conclude(run, outcome, startMs);
+    this.#conclude(run, outcome, startMs, waitedMs);
   }
 
   #callHandler(run: Run): unknown {
@@ -305,11 +307,11 @@ export class Worker {
   }
 
   /** Submits the outcome of a handler that has ended, unless its lease ended first. */
-  #conclude(run: Run, outcome: Outcome, startMs: number): void {
+  #conclude(run: Run, outcome: Outcome, startMs: number, waitedMs: number): void {
     const { clock, name, totals } = this.#host;
     const endMs = clock.monotonic();
     this.handlerMs = (3 * (this.handlerMs ?? endMs - startMs) + endMs - startMs) / 4;
-    if (outcome.type === 'complete') run.succeededInMs = endMs - run.deliveredAtMs;
+    if (outcome.type === 'complete') run.succeededInMs = waitedMs + endMs - startMs;
     // A handler that blocked the thread finishes before the timer can fire.
     if (run.abortReason === undefined && endMs >= run.deadlineMs) this.#abandon(run);
     run.operation?.end();

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { Ownership } from '../../src/queue/ownership.ts';
 import { setUp } from './queue-fixture.ts';
 
 it('an owner that crashed with a high commit latency is replaced within a lease', async () => {
@@ -12,4 +13,19 @@ it('an owner that crashed with a high commit latency is replaced within a lease'
   queue.work(() => {});
   await clock.run(1_000);
   expect(await queue.counts()).toMatchObject({ waiting: 0, completed: 1 });
+});
+
+it('an owner that withdrew for a moment does not count as stalled, until it stalls', async () => {
+  const { clock } = await setUp();
+  const ownership = new Ownership('idle', clock, () => 0, 30_000);
+  const defersAt = async (commits: number): Promise<boolean> => {
+    await clock.run(500);
+    ownership.observe({ instance: 'busy', slots: 2, commitMs: 1, commits }, 2);
+    return ownership.isDeferring;
+  };
+  expect([await defersAt(1_400), await defersAt(90), await defersAt(90)]).toEqual([
+    true,
+    true,
+    false,
+  ]);
 });
