@@ -4,7 +4,15 @@ import { simulation } from '@ds/sim/vitest';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it } from 'vitest';
 import { findIndexBug } from './index-plants.ts';
-import { abandon, evasivePlainToken, overwrittenIntent, runPlainCalls } from './plain-calls.ts';
+import {
+  abandon,
+  announcesDelete,
+  deleteAfterMove,
+  type Evasion,
+  evasivePlainToken,
+  overwrittenIntent,
+  runPlainCalls,
+} from './plain-calls.ts';
 import { PLAIN_MUTANTS } from './plain-plants.ts';
 import { longReader, type Report, steadyPlainWriter, uniqueClaims } from './progress.ts';
 import { type Process, Scene } from './scene.ts';
@@ -16,7 +24,6 @@ simulation(
 );
 
 it('a transaction runs again if a put has overwritten its intent', overwrittenIntent);
-it('a transaction notices plain deletes during its validation', evasivePlainToken);
 it('steady plain puts do not starve a transaction', () => steadyPlainWriter(2));
 
 it.each<Report>([
@@ -147,5 +154,50 @@ it('a plain delete does not need the shard of the reserved keys', async () => {
       code: 'KV_CONFLICT',
     });
     await kv.put('x', 'new', { if: 'absent' });
+  });
+});
+
+describe('a validation notices plain deletes', () => {
+  const inFullBatch: Evasion['remove'] = (kv, key) => {
+    const others = Array.from({ length: kv.guarantees.maxBatchWrites - 1 }, (_, i) => key + i);
+    return kv.batch([key, ...others].map((each) => ({ type: 'delete', key: each })));
+  };
+  const ifExists: Evasion['remove'] = async (kv, key) =>
+    (await kv.get(key)) && kv.delete(key, { if: 'exists' });
+  const indexes = { first: { keys: (value: Uint8Array) => [value[0]!] } };
+
+  it.each<[string, Evasion]>([
+    ['of a process with transactions', { isAware: true }],
+    ['of a router that has seen no transaction', {}],
+    ['in a store with an index', { layout: { by: 'hash', slots: 2, indexes } }],
+    ['with a condition', { remove: ifExists }],
+    ['in a batch that has no room for another condition', { remove: inFullBatch }],
+  ])('%s', async (_, evasion) => {
+    await evasivePlainToken(evasion);
+  });
+
+  it('of a key that has moved since it was read', deleteAfterMove);
+
+  it('after its coordinator has failed over to another served router', async () => {
+    await using scene = new Scene(1);
+    const [a, b, other] = [await scene.start('a'), await scene.start('b'), await scene.start('c')];
+    await scene.run(async () => {
+      const { clock, random } = a;
+      const network = new MemoryNetwork({ clock });
+      const first = serveKv(a.router, { transport: network.join('a'), clock, random });
+      serveKv(b.router, { transport: network.join('b'), clock, random });
+      const transport = network.join('client');
+      const remote = await connectKv({ transport, servers: ['a', 'b'], clock, random });
+      const db = await a.transactions(remote);
+      await Promise.all([first.drain(), db.run((tx) => tx.get('x'))]);
+      expect(remote.status().server).toBe('b');
+      expect(await announcesDelete(other, 'x')).toBe(true);
+    });
+  });
+
+  it('but a store without transactions announces none', async () => {
+    await using scene = new Scene(1);
+    const process = await scene.start('a');
+    expect(await scene.run(() => announcesDelete(process, 'x'))).toBe(false);
   });
 });

@@ -6,9 +6,11 @@
  * 2. A plain read returns only values of writes that may have committed, and never a reserved key.
  * 3. A watcher ends with the final state.
  */
+
 import assert from 'node:assert/strict';
 import { sleep } from '@ds/clock';
 import type { Kv } from '@ds/kv';
+import type { ShardedOptions } from '@ds/shard';
 import { drawOne } from '@ds/sim';
 import type { DistributedTransactions } from '@ds/txn';
 import { type Process, Scene } from './scene.ts';
@@ -97,7 +99,7 @@ export async function runPlainCalls(seed: number): Promise<{ events: number; cra
     );
   }
 
-  async function plain({ kv, random, self }: Process): Promise<void> {
+  async function plain({ kv, random }: Process): Promise<void> {
     const key = drawOne(random, KEYS);
     const value = `${++serial}`;
     const kind = drawOne(random, ['put', 'put', 'put', 'swap', 'delete', 'range']);
@@ -110,8 +112,7 @@ export async function runPlainCalls(seed: number): Promise<{ events: number; cra
     const entry = kind === 'swap' ? await kv.get(key) : undefined;
     plainReads.add(entry?.value);
     await record((operation) => {
-      // Only a router that knows of transactions announces its deletes.
-      const deletes = kind === 'delete' && self !== 'c';
+      const deletes = kind === 'delete';
       operation.writes = { [key]: deletes ? undefined : value };
       if (kind !== 'swap') return deletes ? kv.delete(key) : kv.put(key, value);
       operation.reads = { [key]: entry?.value };
@@ -193,9 +194,17 @@ export async function overwrittenIntent(): Promise<{ events: number }> {
   return { events: scene.world.counts().events };
 }
 
+export interface Evasion {
+  readonly layout?: Partial<ShardedOptions>;
+  /** Whether the process that deletes has opened transactions. */
+  readonly isAware?: boolean;
+  readonly remove?: (kv: Process['kv'], key: string) => Promise<unknown>;
+}
+
 /** Plain calls keep one of two keys present, but never the one that a transaction is about to read. */
-export async function evasivePlainToken(): Promise<{ events: number }> {
-  await using scene = new Scene(1);
+export async function evasivePlainToken(evasion: Evasion = {}): Promise<{ events: number }> {
+  const { layout, isAware, remove = (kv, key) => kv.delete(key) } = evasion;
+  await using scene = new Scene(1, layout);
   const [reader, mover] = [await scene.start('reader'), await scene.start('mover')];
   let moves = 0;
   let previous: Promise<unknown> = Promise.resolve();
@@ -204,16 +213,36 @@ export async function evasivePlainToken(): Promise<{ events: number }> {
     if (!KEYS.includes(name) || moves++ >= 6) return reader.router.get(key, options);
     const entry = previous
       .then(() => mover.kv.put(name === 'a' ? 'x' : 'a', 'token'))
-      .then(() => mover.kv.delete(name))
+      .then(() => remove(mover.kv, name))
       .then(() => reader.router.get(key, options));
     previous = entry;
     return entry;
   };
   await scene.run(async () => {
-    await mover.transactions();
+    if (isAware) await mover.transactions();
     const db = await reader.transactions({ ...reader.router, get });
     const found = await db.run(async (tx) => [await tx.get('a'), await tx.get('x')]);
     assert(found.includes('token'), 'the transaction found no token');
+  });
+  return { events: scene.world.counts().events };
+}
+
+/** Whether a router that has seen no transaction announces the delete of a key. */
+export async function announcesDelete({ router }: Process, key: string): Promise<boolean> {
+  await router.put(key, 'short-lived');
+  await router.delete(key);
+  return (await router.get('\0txn/deletions')) !== undefined;
+}
+
+/** A key that a transaction has read moves to a shard that no transaction has used. */
+export async function deleteAfterMove(): Promise<{ events: number }> {
+  await using scene = new Scene(1);
+  const [reader, other] = [await scene.start('reader'), await scene.start('other')];
+  await scene.run(async () => {
+    const db = await reader.transactions();
+    await db.run((tx) => tx.get('g'));
+    await other.router.move({ gte: 'f', lt: 'm' }, 'right');
+    assert(await announcesDelete(other, 'g'), 'the delete was not announced');
   });
   return { events: scene.world.counts().events };
 }

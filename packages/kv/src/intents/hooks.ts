@@ -61,6 +61,8 @@ export interface TransactionHooks {
   pinnedPrefixes(): ReadonlyMap<string, string>;
   /** From now on no call hides an intent, because the caller handles them for all its users. */
   showIntents?(): void;
+  /** Reports a remote coordinator, which may have opened on another router of the store. */
+  noteCoordinator?(): void;
   /** @param bounds `eq`, `prefix`, `gt`, `gte`, `lt` and `lte` of an index query */
   scanIndex?(index: string, bounds: object, signal: AbortSignal): Promise<IndexScan>;
   /** The keys that a value would have in the local indexes. An index that rejects it adds none. */

@@ -1,4 +1,5 @@
 /** A `Kv` whose calls run on the servers of `serveKv`. */
+
 import { systemClock } from '@ds/clock';
 import {
   arrayOf,
@@ -16,12 +17,14 @@ import type { CheckedWrite, KvBackend, PageRequest, ReadCall, WriteCall } from '
 import { createKv } from '../create-kv.ts';
 import { KvError } from '../errors.ts';
 import { isAsStored } from '../intents/as-stored.ts';
+import { isReservedKey } from '../intents/format.ts';
 import type { Change, Entry, Guarantees, Kv, Version } from '../kv.ts';
 import { checkGuarantees } from '../validate.ts';
 import { Failover, type RemoteCall } from './failover.ts';
 import { encodeFences } from './fences.ts';
 import { ENDPOINT_FIELDS, type EndpointOptions, messageBytesOf, randomId } from './options.ts';
 import {
+  COORDINATOR,
   DEFAULT_CHANNEL,
   decodeChanges,
   decodeFound,
@@ -31,6 +34,7 @@ import {
   encodeWrite,
   GET,
   OPTIONAL_GUARANTEES,
+  PLAIN,
   POLL,
   RANGE,
   RESERVE_WRITE,
@@ -39,6 +43,7 @@ import {
   type WatchPage,
   type Welcome,
   WRITE,
+  type Wrapper,
 } from './protocol.ts';
 
 interface ClientOptions extends EndpointOptions {
@@ -148,8 +153,9 @@ class Client {
   readonly #timeoutMs: number;
   readonly #maxMessageBytes: number;
   #guarantees: Guarantees | undefined;
-  /** Whether every call must see intents; see `#isPlain`. */
+  /** Whether every call must see intents; see `#wrapperOf`. */
   #showsIntents = false;
+  #hasCoordinator = false;
 
   constructor(who: string, options: ClientOptions) {
     const { transport, name = DEFAULT_CHANNEL, clock = systemClock, servers: given } = options;
@@ -184,7 +190,7 @@ class Client {
       write: (writes, call) => this.#write(writes, call),
       ...(this.#guarantees.watch && {
         watch: (prefix: Uint8Array, signal: AbortSignal, isMarked = false) =>
-          this.#watch(prefix, signal, this.#isPlain(isMarked, prefix)),
+          this.#watch(prefix, signal, this.#wrapperOf(isMarked, prefix)),
       }),
       health: (signal) => this.failover.health(signal),
       close: async () => this.failover.close(),
@@ -226,10 +232,14 @@ class Client {
    * top of this client sets none. Both read a key that starts with a zero byte before any other, so
    * after an unmarked call with such a key, no call is plain.
    */
-  #isPlain(isMarked: boolean, key: Uint8Array): boolean {
-    if (isMarked) return false;
-    this.#showsIntents ||= key[0] === 0;
-    return !this.#showsIntents;
+  #wrapperOf(isMarked: boolean, key: Uint8Array): Wrapper | undefined {
+    if (key[0] === 0) {
+      this.#showsIntents ||= !isMarked;
+      // A router on top escapes its coordinator's keys, and handles their transactions itself.
+      this.#hasCoordinator ||= key[1] !== 0xff && isReservedKey(key);
+    }
+    if (!isMarked && !this.#showsIntents) return PLAIN;
+    return this.#hasCoordinator ? COORDINATOR : undefined;
   }
 
   #get(key: Uint8Array, call: ReadCall): Promise<Entry | undefined> {
@@ -248,7 +258,7 @@ class Client {
       signal,
       bookmark,
       sentBookmark: text,
-      isPlain: this.#isPlain(isAsStored(call), key),
+      wrapper: this.#wrapperOf(isAsStored(call), key),
       request,
       decode: decodeFound,
     });
@@ -272,7 +282,7 @@ class Client {
       signal,
       bookmark,
       sentBookmark: common[2],
-      isPlain: this.#isPlain(isAsStored(call), gte),
+      wrapper: this.#wrapperOf(isAsStored(call), gte),
       request,
       decode: decodePage,
     });
@@ -292,19 +302,23 @@ class Client {
       signal,
       bookmark,
       sentBookmark: text,
-      isPlain: this.#isPlain(isAsStored(call), writes[0]!.key),
+      wrapper: this.#wrapperOf(isAsStored(call), writes[0]!.key),
       request,
       decode: decodeVersion,
     });
   }
 
   /** Restarts on another server, with a `reset`, for as long as the caller keeps watching. */
-  async *#watch(prefix: Uint8Array, signal: AbortSignal, isPlain: boolean): AsyncGenerator<Change> {
+  async *#watch(
+    prefix: Uint8Array,
+    signal: AbortSignal,
+    wrapper: Wrapper | undefined,
+  ): AsyncGenerator<Change> {
     let needsReset = false;
     for (let round = 0; ; round += 1) {
       let isFirst = true;
       try {
-        for await (const change of this.#watchOneServer(prefix, signal, isPlain)) {
+        for await (const change of this.#watchOneServer(prefix, signal, wrapper)) {
           if (isFirst && needsReset) yield { type: 'reset' };
           isFirst = false;
           needsReset = true;
@@ -325,7 +339,7 @@ class Client {
   async *#watchOneServer(
     prefix: Uint8Array,
     signal: AbortSignal,
-    isPlain: boolean,
+    wrapper: Wrapper | undefined,
   ): AsyncGenerator<Change> {
     const id = randomId(this.#random);
     const waitMs = Math.ceil(Math.min(MAX_POLL_MS, this.#timeoutMs / 6));
@@ -333,7 +347,7 @@ class Client {
       isWrite: false,
       signal,
       bookmark: undefined,
-      isPlain,
+      wrapper,
       request: () => [POLL, id, page, prefix, this.#maxMessageBytes, waitMs],
       decode: (body, server) => ({ server, found: decodeChanges(body) }),
     });

@@ -33,12 +33,12 @@ import {
   HEALTH,
   HELLO,
   PIECE,
-  PLAIN,
   PROTOCOL_VERSION,
   type Request,
   type Response,
   type UnwrappedRequest,
   type Welcome,
+  type Wrapper,
 } from './protocol.ts';
 
 export interface FailoverOptions {
@@ -58,8 +58,8 @@ export interface RemoteCall<T> {
   readonly bookmark: Bookmark | undefined;
   /** The text of `bookmark` in the request. Set for reads and writes, which may be framed. */
   readonly sentBookmark?: string | null;
-  /** Whether a served router must hide intents from it. */
-  readonly isPlain?: boolean;
+  /** Tells a served router who is calling. */
+  readonly wrapper?: Wrapper | undefined;
   /** Called once per attempt. */
   request(session: string, sequence: number, welcome?: Welcome): UnwrappedRequest;
   decode(body: unknown, server: NodeId): T;
@@ -377,7 +377,7 @@ function requestOf(
   welcome: Welcome | undefined,
 ): Request {
   const request = call.request(session, sequence, welcome);
-  return call.isPlain && welcome?.hidesIntents ? [PLAIN, request] : request;
+  return call.wrapper && welcome?.hidesIntents ? [call.wrapper, request] : request;
 }
 
 /** The server's bookmark implies the one that was sent, including the sources that it has dropped. */

@@ -63,6 +63,9 @@ export const PIECE = 7;
 export const RESERVE_WRITE = 8;
 /** Wraps a request from which a served router must hide the intents of transactions. */
 export const PLAIN = 9;
+/** Wraps a request of a coordinator of transactions, for a router that may not have seen it open. */
+export const COORDINATOR = 10;
+export type Wrapper = typeof PLAIN | typeof COORDINATOR;
 
 /**
  * Ends the id of a client that understands an extended welcome. Peers of 0.3.0 reject unknown
@@ -122,7 +125,10 @@ export type UnwrappedRequest =
   | readonly [kind: typeof HEALTH]
   | readonly [kind: typeof PIECE, entry: string, offset: number, maxMessageBytes: number]
   | readonly [kind: typeof UNWATCH, watch: string];
-export type Request = UnwrappedRequest | readonly [kind: typeof PLAIN, request: UnwrappedRequest];
+export type Request =
+  | UnwrappedRequest
+  | readonly [kind: typeof PLAIN, request: UnwrappedRequest]
+  | readonly [kind: typeof COORDINATOR, request: UnwrappedRequest];
 
 export type Response =
   | readonly [ok: true, body: unknown, bookmark: string | null]
@@ -145,6 +151,7 @@ const isWrite = either(
 );
 const BOUNDS = [bytes, optional(bytes), natural, flag];
 const isWriteRequest = tuple(anything, isAck, ...CALL, isId, natural, list(isWrite));
+const isWrapped = tuple(anything, (inner) => Object(inner)[0] < PLAIN && isRequest(inner));
 /** By request kind. */
 const REQUESTS: readonly Shape[] = [
   tuple(anything, natural, isId),
@@ -156,7 +163,8 @@ const REQUESTS: readonly Shape[] = [
   tuple(anything),
   tuple(anything, isId, natural, isMessageSize),
   isWriteRequest,
-  tuple(anything, (inner) => Object(inner)[0] !== PLAIN && isRequest(inner)),
+  isWrapped,
+  isWrapped,
 ];
 const isResponse = either(
   tuple(among(true), anything, optional(text)),

@@ -26,6 +26,7 @@ import { Bookmark } from '../bookmark.ts';
 import { KvError } from '../errors.ts';
 import { asStored } from '../intents/as-stored.ts';
 import { isReservedKey } from '../intents/format.ts';
+import type { TransactionHooks } from '../intents/hooks.ts';
 import type { Entry, Kv, ReadOptions, Write } from '../kv.ts';
 import { FenceDecoder } from './fences.ts';
 import { LargeEntries } from './large-entries.ts';
@@ -37,6 +38,7 @@ import {
   randomId,
 } from './options.ts';
 import {
+  COORDINATOR,
   DEFAULT_CHANNEL,
   decodeHealth,
   decodeWrite,
@@ -126,7 +128,7 @@ export function serveKv(kv: Kv, options: ServeKvOptions): KvServer {
 }
 
 class Server implements KvServer {
-  readonly #kv: Kv;
+  readonly #kv: Kv & { readonly transactionHooks?: TransactionHooks };
   readonly #maxMessageBytes: number;
   readonly #requests: Requests<Request, Response>;
   readonly #watches: ServedWatches;
@@ -247,6 +249,7 @@ class Server implements KvServer {
     const request = unwrap(received);
     // Any other request may come from a coordinator of transactions, which must see intents.
     const isPlain = received[0] === PLAIN;
+    if (received[0] === COORDINATOR) this.#kv.transactionHooks?.noteCoordinator?.();
     const kind = request[0];
     const dataCalls = kind === POLL || kind === HELLO ? 0 : 1;
     this.#calls += 1;
@@ -359,7 +362,7 @@ class Server implements KvServer {
 }
 
 function unwrap(request: Request): UnwrappedRequest {
-  return request[0] === PLAIN ? request[1] : request;
+  return request[0] === PLAIN || request[0] === COORDINATOR ? request[1] : request;
 }
 
 /** Coordinators of transactions write blindly only to delete their records. */

@@ -22,6 +22,7 @@ export const TAG = {
   loss: 10,
   pinned: 16,
   removal: 17,
+  transactions: 18,
 } as const;
 /**
  * The smallest placement key, and the start of the first range of every map.

@@ -23,6 +23,7 @@ export function transactionHooks(
 ): TransactionHooks {
   return {
     pinnedPrefixes: () => pinnedPrefixes(router),
+    noteCoordinator: () => router.transactionFlags.noteCoordinator(),
     showIntents() {
       router.showsIntents = true;
     },

@@ -10,6 +10,7 @@
  *
  * Memory: one piece. A partition larger than that is streamed, and compared with the target's copy.
  */
+
 import type { Entry, Version } from '@ds/kv';
 import {
   type Attachment,
@@ -17,10 +18,11 @@ import {
   decodeRecord,
   encodeEnvelope,
 } from '../format/envelope.ts';
-import { compare, compareEnds, type Span } from '../format/keys.ts';
+import { compare, compareEnds, EMPTY, type Span } from '../format/keys.ts';
 import type { MapRange } from '../format/map.ts';
 import { ownershipKey } from '../format/ownership.ts';
 import { encodeCounter, SEAL_KEY } from '../loss-detection/evidence.ts';
+import { FLAG_KEY, hasFlag } from '../routing/transaction-flag.ts';
 import type { Shard } from '../shards.ts';
 import { type Attempt, removal } from './attempt.ts';
 import type { Change } from './batcher.ts';
@@ -188,9 +190,16 @@ export class PieceMove {
       }
     }
     await removeUpTo(undefined);
+    await batcher.add(await this.transactionFlag());
     const seal = encodeCounter({ number: this.#target.number, value: this.#seal });
     await batcher.add([{ type: 'put', key: SEAL_KEY, value: seal }]);
     await batcher.flush();
+  }
+
+  /** A validation that has read the piece in the source may still be running. */
+  async transactionFlag(): Promise<Change[]> {
+    const isSet = await this.attempt.call((signal) => hasFlag(this.#source.kv, signal));
+    return isSet ? [{ type: 'put', key: FLAG_KEY, value: EMPTY }] : [];
   }
 
   /** The target's range after the commit: the piece, coalesced with its neighbour. */

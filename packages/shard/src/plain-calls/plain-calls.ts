@@ -6,11 +6,12 @@
  *   its intents while it validates. So it either runs again, or precedes the put in the serial order.
  * - A write whose condition or index entries depend on an intent waits for its outcome.
  * - A delete first changes the guard by which transactions validate absent keys, once this router
- *   knows that the store has transactions.
+ *   knows that the store has transactions. A shard tells it in time (routing/transaction-flag.ts).
  * - A write waits for the claims of starving transactions (claimed-keys.ts).
  *
  * A coordinator's own calls are marked `asStored`, and pass through.
  */
+
 import { sleep } from '@ds/clock';
 import { backoffMs, byteString } from '@ds/internal';
 import {
@@ -38,7 +39,8 @@ import { showKey, successor } from '../format/keys.ts';
 import type { Calls } from '../routing/pinned.ts';
 import { failed } from '../routing/reads.ts';
 import type { Router } from '../routing/router.ts';
-import { holds, MetTransaction } from '../routing/writes.ts';
+import { MetTransaction, NeedsVersions } from '../routing/transaction-flag.ts';
+import { holds } from '../routing/writes.ts';
 import { ClaimedKeys } from './claimed-keys.ts';
 import { IntentResolver, TOMBSTONE } from './intent-resolver.ts';
 
@@ -129,16 +131,17 @@ export class PlainCalls {
    * of an intent for a settled value, so from then on this router hides nothing.
    */
   #noteCoordinator(call: ReadCall | WriteCall): void {
-    this.#router.hasTransactions = true;
+    this.#router.transactionFlags.noteCoordinator();
     if (!isAsStored(call)) this.#router.showsIntents = true;
   }
 
   #send(writes: readonly CheckedWrite[], call: WriteCall): Promise<Version> {
     if (writes.some((write) => this.mustReadFirst(write)))
       return this.#writeAfterReading(writes, call);
-    return this.#stored.write(writes, call).catch((error) => {
-      if (!(error instanceof MetTransaction)) throw error;
-      this.#router.hasTransactions = true;
+    const sent = writes.some(removesKey) ? { ...call, unannounced: 'blind' as const } : call;
+    return this.#stored.write(writes, sent).catch((error) => {
+      if (error instanceof MetTransaction) this.#router.hasTransactions = true;
+      else if (!(error instanceof NeedsVersions)) throw error;
       return this.#writeAfterReading(writes, call);
     });
   }
@@ -160,9 +163,9 @@ export class PlainCalls {
         writes.map(({ key }) => this.intents.settled(key, { fence, bookmark, signal }, untilMs)),
       );
       let steps = writes.map((write, index) => conditionalOn(found[index], write, index));
-      const removesKey = ({ type, if: condition }: CheckedWrite): boolean =>
-        type === 'delete' && condition !== 'absent';
-      const mustAnnounce = this.#router.hasTransactions && steps.some(removesKey);
+      const removes = steps.some(removesKey);
+      const mustAnnounce = removes && this.#router.hasTransactions;
+      const unannounced = removes && !mustAnnounce ? 'versioned' : undefined;
       if (mustAnnounce && !(await this.intents.announceDeletion(signal))) {
         steps = steps.map((step) =>
           removesKey(step) ? { ...step, type: 'put', value: TOMBSTONE } : step,
@@ -170,9 +173,10 @@ export class PlainCalls {
       }
       const useReserve = call.useReserve || writes.every(({ type }) => type !== 'put');
       try {
-        return await this.#stored.write(steps, asStored({ ...call, useReserve }));
+        return await this.#stored.write(steps, asStored({ ...call, useReserve, unannounced }));
       } catch (error) {
-        if (!hasCode(error, 'KV_CONFLICT')) throw error;
+        if (error instanceof MetTransaction) this.#router.hasTransactions = true;
+        else if (!hasCode(error, 'KV_CONFLICT')) throw error;
         if (clock.monotonic() >= untilMs) {
           const message = `other writers kept changing ${showKey(writes[0]!.key)} for ${options.timeoutMs} ms; the call had no effect; retry, or use a transaction, which queues`;
           throw new KvError('KV_UNAVAILABLE', message, { cause: error });
@@ -182,6 +186,10 @@ export class PlainCalls {
         await sleep(clock, options.random() * backoffMs(attempt, 1, MAX_BACKOFF_MS), signal);
     }
   }
+}
+
+function removesKey({ type, if: condition }: CheckedWrite): boolean {
+  return type === 'delete' && condition !== 'absent';
 }
 
 /** Wraps a value that could be mistaken for an envelope. */

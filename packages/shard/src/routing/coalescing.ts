@@ -6,8 +6,10 @@
  * its consistency level promises. It never joins a read in flight, which may have been served
  * already. Reads with a bookmark or a fence depend on their caller, and are not shared.
  */
+
 import { orAborted, xxh32 } from '@ds/internal';
 import type { Entry, ReadCall } from '@ds/kv';
+import { isAsStored } from '@ds/kv/intents';
 
 /**
  * The first reads of a key are only counted, by its hash, which costs far less than an entry in a
@@ -62,7 +64,9 @@ export function coalescing(get: Get): Get {
       result.then(ended, ended);
       return result;
     }
-    const id = call.consistency + Reflect.apply(String.fromCharCode, undefined, key);
+    // Only a coordinator's read sets the shard's flag (transaction-flag.ts).
+    const kind = isAsStored(call) ? `stored ${call.consistency}` : call.consistency;
+    const id = kind + Reflect.apply(String.fromCharCode, undefined, key);
     let readers = byKey.get(id);
     if (readers === undefined) byKey.set(id, (readers = { inFlight: 0, next: undefined }));
     if (readers.inFlight < MAX_TRACKED) return start(id, readers, key, call);

@@ -5,6 +5,7 @@
  * They are stored as system keys, so no move copies them, and no listing, watch or index sees them.
  * A shard's number is never reused, so a pinned key is only ever looked up in one store.
  */
+
 import {
   type CheckedWrite,
   type Entry,
@@ -17,6 +18,7 @@ import { concat, startsWith, toBytes, toText } from '../format/keys.ts';
 import { systemKey } from '../format/layout.ts';
 import { reserveOption, type Shard } from '../shards.ts';
 import type { Router } from './router.ts';
+import type { UnannouncedDeletes } from './transaction-flag.ts';
 
 const PREFIX = '\0txn/@';
 const PREFIX_BYTES = /* @__PURE__ */ toBytes('the prefix', PREFIX);
@@ -25,6 +27,7 @@ const STORED_PREFIX = /* @__PURE__ */ systemKey('pinned');
 /** A write call, with the writes of pinned keys that must join its batch. */
 export interface PinnedCall extends WriteCall {
   readonly pinned?: readonly CheckedWrite[];
+  readonly unannounced?: UnannouncedDeletes | undefined;
 }
 
 export type Calls = Pick<KvBackend, 'get' | 'range'> & {

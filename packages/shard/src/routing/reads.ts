@@ -22,7 +22,8 @@ export function get(router: Router, key: Uint8Array, call: ReadCall): Promise<En
   const nowMs = router.clock.monotonic();
   const route =
     call.bookmark || call.fence.length > 0 ? undefined : router.cachedRoute(placed, call, nowMs);
-  if (!route) return router.run(call, () => attemptGet(router, placed, call));
+  if (!route || router.transactionFlags.isDue(route.shard, call))
+    return router.run(call, () => attemptGet(router, placed, call));
   const { shard, fence } = route;
   const { epoch } = router.map;
   count(router, placed, shard, nowMs);
@@ -107,9 +108,12 @@ export function read<T>(
   extra: readonly Fence[] = [],
 ): Promise<T> {
   const { consistency = 'linearizable', signal } = call;
-  return send(router, routes, call, (fence, bookmark) =>
-    run({ consistency, signal, bookmark, fence: [...fence, ...extra] }),
-  );
+  const { shard } = routes[0]!;
+  return send(router, routes, call, async (fence, bookmark) => {
+    if (router.transactionFlags.isDue(shard, call))
+      await router.transactionFlags.set(shard, signal);
+    return run({ consistency, signal, bookmark, fence: [...fence, ...extra] });
+  });
 }
 
 export async function readRecord(

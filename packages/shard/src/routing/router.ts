@@ -5,6 +5,7 @@
  * read from. A rejection makes the router read the map and the key again, once for all calls. A
  * restore would bring an old key back, so routes also need the trust of the {@link Monitor}.
  */
+
 import { sleep } from '@ds/clock';
 import { backoffMs, eitherSignal, orAborted } from '@ds/internal';
 import {
@@ -38,6 +39,7 @@ import { claimInitialShard, openMap } from './create.ts';
 import { connectTo, identityOf, MapStore, type StoredMap } from './map-store.ts';
 import { Monitor } from './monitor.ts';
 import { sessionEpoch } from './session.ts';
+import { TransactionFlags } from './transaction-flag.ts';
 
 const MAX_BACKOFF_MS = 50;
 const GONE = ['KV_UNAVAILABLE', 'KV_CLOSED', 'KV_FAILED', 'SHARD_UNKNOWN', 'SHARD_FOREIGN'];
@@ -94,6 +96,7 @@ export class Router {
   readonly mapStore: MapStore;
   readonly monitor: Monitor;
   readonly backpressure: Backpressure = new Backpressure(this);
+  readonly transactionFlags: TransactionFlags = new TransactionFlags(this);
   /** The guarantees that every shard has. */
   limits!: Guarantees;
   /** The attempts that were repeated because a range had moved or was frozen. */

@@ -45,9 +45,7 @@ import {
   withUserKey,
 } from './reads.ts';
 import { type Failure, Rerouted, type Route, type Router } from './router.ts';
-
-/** A plain write, which had no effect, depends on a key that holds an intent or a tombstone. */
-export class MetTransaction extends Error {}
+import { isFlagConflict, MetTransaction } from './transaction-flag.ts';
 
 export function write(
   router: Router,
@@ -90,7 +88,7 @@ export function write(
 function routeWrite(
   router: Router,
   given: readonly CheckedWrite[],
-  call: WriteCall,
+  call: PinnedCall,
   failure?: Failure,
 ): Promise<Version> {
   const writes = given.map((each) => ({ ...each, key: router.layout.place(each.key) }));
@@ -113,13 +111,18 @@ function routeWrite(
     }
     for (const { key } of writes) count(router, key, shard);
     const apply = async (batch: readonly Write[], own: readonly Fence[]): Promise<Version> => {
-      const { ack, signal } = call;
+      const { ack, signal, unannounced } = call;
       router.signal.throwIfAborted();
       const reserve = reserveOption(shard.kv, usesReserve);
       const all = [...batch, ...pinnedWrites(shard, call)];
-      const version = await send(router, routes, call, (owners, bookmark) =>
-        shard.kv.batch(all, { ack, signal, bookmark, fence: [...owners, ...own], ...reserve }),
-      );
+      const version = await send(router, routes, call, async (owners, bookmark) => {
+        const options = { ack, signal, bookmark, fence: [...owners, ...own], ...reserve };
+        if (!unannounced) return shard.kv.batch(all, options);
+        const guarded = await router.transactionFlags.guard(shard, all, unannounced, signal);
+        return shard.kv.batch(guarded, options).catch((error) => {
+          throw isFlagConflict(error) ? new MetTransaction() : error;
+        });
+      });
       shard.state.engineFailure = undefined;
       const isConfirmed = router.options.watermarkIntervalMs === 0 && !router.map.fixed;
       if (isConfirmed) await router.monitor.confirmWrite(shard);
