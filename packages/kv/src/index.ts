@@ -11,7 +11,15 @@ export {
 export { Bookmark, type Position } from './bookmark.ts';
 export { createKv } from './create-kv.ts';
 export { DiskSpace, type DiskSpaceOptions } from './disk-space.ts';
-export { KvError, type KvErrorCode, type KvErrorOptions } from './errors.ts';
+export {
+  conflict,
+  fenced,
+  hasCode,
+  holds,
+  KvError,
+  type KvErrorCode,
+  type KvErrorOptions,
+} from './errors.ts';
 export { expectGuarantees, type Needs } from './expect-guarantees.ts';
 export { forwardGet, forwardPut } from './forward.ts';
 export type {

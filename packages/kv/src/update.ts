@@ -1,4 +1,5 @@
 /** Read-modify-write by compare-and-set, or by replacing the siblings that were read. */
+
 import { type Clock, sleep, systemClock } from '@ds/clock';
 import {
   signal as abortSignal,
@@ -11,7 +12,7 @@ import {
   number,
 } from '@ds/internal';
 import { toBytes } from './bytes.ts';
-import { KvError } from './errors.ts';
+import { hasCode, KvError } from './errors.ts';
 import type { BatchOptions, Input, Kv, ReadOptions, WriteOptions, Written } from './kv.ts';
 import { UpdateQueue } from './update-queue.ts';
 import { ackLevel, anyKv, consistencyLevel, unsupported } from './validate.ts';
@@ -178,8 +179,4 @@ async function combine<V, R>(
     `the key has ${siblings.length} concurrent values, and the callback of update() did not read ` +
       'them; combine its second argument, or overwrite them with put() and `replaces`',
   );
-}
-
-function hasCode(error: unknown, code: KvError['code']): error is KvError {
-  return error instanceof KvError && error.code === code;
 }

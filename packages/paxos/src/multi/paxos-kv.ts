@@ -3,13 +3,16 @@
  * linearizable ones first catch up with the leader, and session reads do so only if this member is
  * behind their bookmark, which holds the installation id and a slot.
  */
-import { checkOptions, type Fields, integer, showKey } from '@ds/internal';
+
+import { checkOptions, type Fields, integer } from '@ds/internal';
 import {
   type Bookmark,
   type Change,
   type CheckedWrite,
+  conflict,
   createKv,
   type Entry,
+  fenced,
   type Guarantees,
   type Kv,
   type KvBackend,
@@ -253,17 +256,7 @@ class Backend implements KvBackend {
       const [kind, index, current] = result;
       const { key } = (kind === 'conflict' ? writes : fence)[index] ?? { key: new Uint8Array(0) };
       const version = current ?? undefined;
-      const state = `key ${showKey(key)} ${current === null ? 'is absent' : `has version ${current}`}`;
-      return kind === 'conflict'
-        ? new KvError('KV_CONFLICT', `condition failed: ${state}; read the key again and retry`, {
-            key,
-            version,
-            index,
-          })
-        : new KvError('KV_FENCED', `fence failed: ${state}; the call had no effect`, {
-            key,
-            version,
-          });
+      return kind === 'conflict' ? conflict(key, version, index) : fenced(key, version);
     }
     const message =
       'the write may have been applied, because the call ended before its slot was decided; ' +

@@ -3,11 +3,12 @@
  *
  * Invariant: `apply` is deterministic, so members that apply the same batches hold the same entries.
  */
+
 import { pooledBytes } from '@ds/internal';
 import {
-  type Condition,
   type Entry,
   type Fence,
+  holds,
   MAX_PAGE_BYTES,
   type Page,
   type PageRequest,
@@ -74,8 +75,8 @@ export class StateMachine {
     if (broken) return broken;
     for (const [index, write] of writes.entries()) {
       if (write.if === undefined) continue;
-      const current = this.get(write.key)?.version ?? null;
-      if (!holds(write.if, current)) return ['conflict', index, current];
+      const current = this.get(write.key)?.version;
+      if (!holds(write.if, current)) return ['conflict', index, current ?? null];
     }
     return undefined;
   }
@@ -112,9 +113,4 @@ export function decodeEntry(key: Uint8Array, record: Uint8Array): Entry {
 /** The random id keeps versions from recurring even after all members are restored from backups. */
 function versionOf([slot, position, batch]: Stamp): Version {
   return `${slot}-${position}-${batch}`;
-}
-
-function holds(condition: Condition, current: Version | null): boolean {
-  if (condition === 'exists') return current !== null;
-  return current === (condition === 'absent' ? null : condition.version);
 }

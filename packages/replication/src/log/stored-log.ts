@@ -8,15 +8,19 @@
  *
  * Cost: one engine read and one write per changed key, and two writes and one sync per group.
  */
+
 import { sleep } from '@ds/clock';
-import { invokeSafely, showKey, Waiters } from '@ds/internal';
+import { invokeSafely, Waiters } from '@ds/internal';
 import {
   type BackendSnapshot,
   type Bookmark,
   type Change,
   type CheckedWrite,
+  conflict,
   type Entry,
   type Fence,
+  fenced,
+  holds,
   KvError,
   MAX_PAGE_BYTES,
   type Page,
@@ -284,10 +288,7 @@ export class StoredLog implements ReplicaLog {
       }
       if (condition === undefined) continue;
       const version = this.#versionOf(position, key);
-      const expected = typeof condition === 'string' ? undefined : condition.version;
-      if (condition === 'exists' ? version !== undefined : version === expected) continue;
-      const message = `condition failed: ${describe(key, version)}; read the key again and retry`;
-      throw new KvError('KV_CONFLICT', message, { key, version, index });
+      if (!holds(condition, version)) throw conflict(key, version, index);
     }
     const id = this.#appendOwn(epoch, changes);
     return { id, version: this.versionAt(id.position) };
@@ -368,12 +369,12 @@ export class StoredLog implements ReplicaLog {
   }
 
   async until(predicate: () => boolean, signal?: AbortSignal): Promise<void> {
-    const holds = (): boolean => {
+    const isMet = (): boolean => {
       if (predicate()) return true;
       if (this.failure) throw this.failure;
       return false;
     };
-    await this.#waiters.until(holds, { signal });
+    await this.#waiters.until(isMet, { signal });
   }
 
   get(key: Uint8Array, fence: readonly Fence[]): Entry | undefined {
@@ -429,9 +430,7 @@ export class StoredLog implements ReplicaLog {
   checkFence(position: number, fence: readonly Fence[]): void {
     for (const { key, version: expected } of fence) {
       const version = this.#versionOf(position, key);
-      if (version === expected) continue;
-      const message = `fence failed: ${describe(key, version)}; the call had no effect`;
-      throw new KvError('KV_FENCED', message, { key, version });
+      if (version !== expected) throw fenced(key, version);
     }
   }
 
@@ -830,10 +829,6 @@ export class StoredLog implements ReplicaLog {
 
 function closed(): KvError {
   return new KvError('KV_CLOSED', 'the store is closed');
-}
-
-function describe(key: Uint8Array, version: Version | undefined): string {
-  return `key ${showKey(key)} ${version ? `has version ${version}` : 'is absent'}`;
 }
 
 function engineError(cause: unknown): KvError {

@@ -9,6 +9,7 @@ import {
   type BackendSnapshot,
   type Bookmark,
   type CheckedWrite,
+  hasCode,
   type KvBackend,
   KvError,
   type ReadCall,
@@ -20,7 +21,6 @@ import { awaitBacklog, isBacklogged } from '../log/backpressure.ts';
 import { covers } from '../log/epochs.ts';
 import { Forwarding } from '../log/forwarding.ts';
 import { diskFull } from '../log/problems.ts';
-import { hasCode } from './failover.ts';
 import type { Leadership } from './leadership.ts';
 import type { Limit, LocalNode } from './node.ts';
 
@@ -135,7 +135,7 @@ export class Calls {
     try {
       appended = log.append(writes, call.fence);
     } catch (error) {
-      if (hasCode(error, 'KV_CONFLICT') || hasCode(error, 'KV_FENCED')) {
+      if (hasCode(error, 'KV_CONFLICT', 'KV_FENCED')) {
         await this.confirm(leadership, log.last.position, limit);
       }
       throw error;
@@ -216,7 +216,7 @@ export class Calls {
       } catch (error) {
         // KV_CLOSED and KV_FAILED from the leader concern that node, not this one.
         const isRemote = leader !== self && !node.closing.signal.aborted && !node.log.failure;
-        if (isRemote && (hasCode(error, 'KV_CLOSED') || hasCode(error, 'KV_FAILED'))) {
+        if (isRemote && hasCode(error, 'KV_CLOSED', 'KV_FAILED')) {
           failure = node.unavailable(`the leader ${leader} has stopped`);
         } else if (hasCode(error, 'KV_UNAVAILABLE')) failure = error;
         else throw error;

@@ -4,7 +4,7 @@
  *
  * Invariant: one campaign or handover runs at a time, and only an operator's call forces one.
  */
-import { KvError } from '@ds/kv';
+import { hasCode, KvError } from '@ds/kv';
 import type { NodeId } from '@ds/transport';
 import type { LeaderLock } from './api.ts';
 import type { Candidacy, Election } from './election.ts';
@@ -241,7 +241,7 @@ export class Failover {
         this.#win(candidacy, limit, reports, node.limit(signal, node.settings.silenceMs)),
       );
     } catch (error) {
-      if (!hasCode(error, 'KV_UNAVAILABLE') && !hasCode(error, 'KV_REJECTED')) throw error;
+      if (!hasCode(error, 'KV_UNAVAILABLE', 'KV_REJECTED')) throw error;
       // A recorded KV_REJECTED would fail this node's reads and writes, which a lost election must not.
       if (!hasCode(node.error, 'KV_REJECTED')) {
         node.fail(
@@ -291,8 +291,4 @@ export class Failover {
       node.waiters.wake();
     }
   }
-}
-
-export function hasCode(error: unknown, code: KvError['code']): boolean {
-  return error instanceof KvError && error.code === code;
 }

@@ -16,7 +16,9 @@ import { sleep } from '@ds/clock';
 import { backoffMs, byteString } from '@ds/internal';
 import {
   type CheckedWrite,
+  conflict,
   type Entry,
+  holds,
   KvError,
   MAX_PAGE_BYTES,
   type Page,
@@ -37,10 +39,8 @@ import {
 import { hasCode } from '../errors.ts';
 import { showKey, successor } from '../format/keys.ts';
 import type { Calls } from '../routing/pinned.ts';
-import { failed } from '../routing/reads.ts';
 import type { Router } from '../routing/router.ts';
 import { MetTransaction, NeedsVersions } from '../routing/transaction-flag.ts';
-import { holds } from '../routing/writes.ts';
 import { ClaimedKeys } from './claimed-keys.ts';
 import { IntentResolver, TOMBSTONE } from './intent-resolver.ts';
 
@@ -202,6 +202,6 @@ function escaped(write: CheckedWrite): CheckedWrite {
 function conditionalOn(entry: Entry | undefined, write: CheckedWrite, index: number): CheckedWrite {
   const exists = entry !== undefined && peekStored(entry.key, entry.value).type !== 'tombstone';
   const version = exists ? entry.version : undefined;
-  if (write.if && !holds(write.if, version)) throw failed('KV_CONFLICT', write.key, version, index);
+  if (write.if && !holds(write.if, version)) throw conflict(write.key, version, index);
   return { ...write, if: entry ? { version: entry.version } : 'absent' };
 }

@@ -1,8 +1,10 @@
 /** Routing of `get`, and the fenced reads that ranges and writes build on. */
 import {
   type Bookmark,
+  conflict,
   type Entry,
   type Fence,
+  fenced,
   forwardGet,
   KvError,
   type ReadCall,
@@ -169,7 +171,7 @@ export async function resolveFence(
   return fence.map(({ key, version }, i) => {
     const current = versionOf(records[i]);
     if (current === version) return { key, version: records[i]!.storedVersion };
-    throw failed('KV_FENCED', router.layout.userKey(key), current);
+    throw fenced(router.layout.userKey(key), current);
   });
 }
 
@@ -178,23 +180,10 @@ export function versionOf(record: StoredRecord | undefined): Version | undefined
   return record?.value && record.version;
 }
 
-export function failed(
-  code: 'KV_FENCED' | 'KV_CONFLICT',
-  key: Uint8Array,
-  version: Version | undefined,
-  index?: number,
-): KvError {
-  const state = `key ${showKey(key)} ${version === undefined ? 'is absent' : `has version ${version}`}`;
-  const message =
-    code === 'KV_FENCED'
-      ? `fence failed: ${state}; the call had no effect`
-      : `condition failed: ${state}; read the key again and retry`;
-  return new KvError(code, message, { key, version, index });
-}
-
 /** Under a fixed map: restates a shard's failed condition or fence with the user's key. */
 export function withUserKey(router: Router, error: unknown): unknown {
   const { code, key, version, index } = error as KvError;
   if (!key || (code !== 'KV_FENCED' && code !== 'KV_CONFLICT')) return error;
-  return failed(code, router.layout.userKey(key), version, index);
+  const userKey = router.layout.userKey(key);
+  return code === 'KV_FENCED' ? fenced(userKey, version) : conflict(userKey, version, index);
 }

@@ -11,8 +11,10 @@ import { toHex } from '@ds/internal';
 import {
   type CheckedWrite,
   type Condition,
+  conflict,
   type Fence,
   forwardPut,
+  holds,
   KvError,
   type Version,
   type Write,
@@ -35,7 +37,6 @@ import { MOVE_RESERVE_BYTES, reserveOption, type Shard } from '../shards.ts';
 import { type PinnedCall, pinnedWrites, rethrowPinnedConflict } from './pinned.ts';
 import {
   count,
-  failed,
   placeFence,
   readRecord,
   resolveFence,
@@ -221,7 +222,7 @@ async function evaluate(
   for (const [index, { key, if: condition }] of writes.entries()) {
     const version = versionOf(records[index]);
     if (!condition || holds(condition, version)) continue;
-    throw failed('KV_CONFLICT', router.layout.userKey(key), version, index);
+    throw conflict(router.layout.userKey(key), version, index);
   }
   const missing = map.indexes.find(
     ({ name, state }) => state !== 'dropping' && !router.options.definitions.has(name),
@@ -256,11 +257,6 @@ async function evaluate(
 
 function isOfTransaction(record: StoredRecord | undefined): boolean {
   return record?.value !== undefined && peekStored(record.key, record.value).type !== 'value';
-}
-
-export function holds(condition: Condition, version: Version | undefined): boolean {
-  if (condition === 'exists') return version !== undefined;
-  return version === (condition === 'absent' ? undefined : condition.version);
 }
 
 /** The condition that a stored record is as it was read. */

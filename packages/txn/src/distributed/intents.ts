@@ -7,9 +7,11 @@
  *
  * A coordinator never waits for another while it has intents, so these waits cannot deadlock.
  */
+
 import { deadline, sleep } from '@ds/clock';
 import { backoffMs, orAborted } from '@ds/internal';
 import type { Entry, Version } from '@ds/kv';
+import { hasCode } from '@ds/kv';
 import { encodeEnvelope, type Intent } from '@ds/kv/intents';
 import type { Value } from '../attempt.ts';
 import { publish } from '../diagnostics.ts';
@@ -17,7 +19,7 @@ import { keyOfBytes } from '../keys.ts';
 import type { Context } from './context.ts';
 import { corrupt, decode, publicId, type RecordName, recordOf } from './format.ts';
 import type { Outcome, Records, TransactionRecord } from './records.ts';
-import { hasCode, inParallel, plainStep, type Step, type Store } from './store.ts';
+import { inParallel, plainStep, type Step, type Store } from './store.ts';
 
 /** A key's committed value, and the version of the key; undefined if the store lacks it. */
 export interface Cell {

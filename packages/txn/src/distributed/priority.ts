@@ -4,13 +4,14 @@
  *
  * The lock has no heartbeats, so a writer waits for at most `recoveryMs`. Safety does not rely on it.
  */
+
 import { sleep } from '@ds/clock';
 import { eitherSignal } from '@ds/internal';
+import { hasCode } from '@ds/kv';
 import { encodeStored, type Intent } from '@ds/kv/intents';
 import { bytesOfKey } from '../keys.ts';
 import type { Protocol } from './context.ts';
 import { DEFAULT_HOME, PRIORITY } from './format.ts';
-import { hasCode } from './store.ts';
 
 const KEY = /* @__PURE__ */ bytesOfKey(PRIORITY);
 /** No transaction of release 0.3.0 ranks lower, so none aborts the lock early. */

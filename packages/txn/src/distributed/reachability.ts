@@ -3,10 +3,11 @@
  * shard can do without the key. The first failure costs one transaction up to `recoveryMs`. Until a
  * background probe succeeds, later ones do not try.
  */
+
 import { deadline } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
+import { hasCode } from '@ds/kv';
 import type { Context } from './context.ts';
-import { hasCode } from './store.ts';
 
 export const UNREACHABLE: unique symbol = Symbol('unreachable');
 

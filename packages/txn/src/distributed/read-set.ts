@@ -9,7 +9,9 @@
  * A changed version is not yet a conflict. The key may hold an intent that will be rolled back, or
  * have the same value again. Validation throws `Changed`, and `refresh` compares the values.
  */
+
 import type { Entry } from '@ds/kv';
+import { hasCode } from '@ds/kv';
 import { type IndexPosition, type IndexScan, LockNames } from '@ds/kv/intents';
 import {
   type Change,
@@ -33,7 +35,7 @@ import {
 import type { Protocol } from './context.ts';
 import { isReserved } from './format.ts';
 import type { Cell, SentIntent } from './intents.ts';
-import { hasCode, inParallel } from './store.ts';
+import { inParallel } from './store.ts';
 
 /** The key no longer has the version that the attempt knows. */
 export class Changed extends Error {

@@ -13,8 +13,10 @@
  *
  * Records that are pinned to a shard have a horizon of their own there.
  */
+
 import type { Timer } from '@ds/clock';
 import type { Condition, Version } from '@ds/kv';
+import { hasCode } from '@ds/kv';
 import { encodeStored } from '@ds/kv/intents';
 import { TxnError } from '../errors.ts';
 import { bytesOfKey, type Key } from '../keys.ts';
@@ -28,7 +30,7 @@ import {
   type RecordName,
   timeOfId,
 } from './format.ts';
-import { at, hasCode, inParallel, type Step, type Store } from './store.ts';
+import { at, inParallel, type Step, type Store } from './store.ts';
 
 export type Outcome = 'committed' | 'aborted';
 export interface TransactionRecord {

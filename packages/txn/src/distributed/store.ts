@@ -1,12 +1,13 @@
 /** The `Kv` as the protocol uses it: linearizable reads, durable conditional writes, batch limits. */
+
 import { orAborted } from '@ds/internal';
 import {
   type Ack,
   type Condition,
   type Entry,
+  hasCode,
   type Kv,
   KvError,
-  type KvErrorCode,
   type Version,
 } from '@ds/kv';
 import { asStored, encodeStored, type TransactionHooks } from '@ds/kv/intents';
@@ -26,8 +27,6 @@ const MAX_RESERVE_BYTES = 1024 * 1024;
 
 export const at = (version: Version | undefined): Condition =>
   version === undefined ? 'absent' : { version };
-export const hasCode = (error: unknown, ...codes: KvErrorCode[]): error is KvError =>
-  error instanceof KvError && codes.includes(error.code);
 
 const bytesOf = (step: Step): number =>
   step.key.length + (step.type === 'put' ? step.value.length : 0);

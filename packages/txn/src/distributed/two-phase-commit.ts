@@ -12,9 +12,10 @@
  *
  * No step waits for another transaction. An obstacle ends the try with `Changed`.
  */
+
 import { deadline, type Timer } from '@ds/clock';
 import { orAborted } from '@ds/internal';
-import { KvError, type Version } from '@ds/kv';
+import { hasCode, KvError, type Version } from '@ds/kv';
 import { encodeStored, type IndexScan, type Intent } from '@ds/kv/intents';
 import type { Value } from '../attempt.ts';
 import { TxnError } from '../errors.ts';
@@ -26,7 +27,7 @@ import type { SentIntent } from './intents.ts';
 import { UNREACHABLE } from './reachability.ts';
 import { Changed, conflict, type ReadSet } from './read-set.ts';
 import type { Outcome } from './records.ts';
-import { at, hasCode, inParallel, plainStep, type Step } from './store.ts';
+import { at, inParallel, plainStep, type Step } from './store.ts';
 
 /** Bounds the search for an id whose record is on a given shard. */
 const MAX_DRAWN_IDS = 1000;
