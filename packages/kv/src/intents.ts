@@ -14,4 +14,11 @@ export {
   type Stored,
 } from './intents/format.ts';
 export type { IndexedAs, IndexPosition, IndexScan, TransactionHooks } from './intents/hooks.ts';
+export {
+  committedPage,
+  conditionalOn,
+  escaped,
+  mayBeInternal,
+  TOMBSTONE,
+} from './intents/plain-calls.ts';
 export { type Committed, readThrough } from './intents/read-through.ts';

@@ -167,5 +167,9 @@ sweepValidation(intents, {
   recordKey: 'receives only a decoded intent',
   asStored: 'receives only options that its caller has built',
   isAsStored: 'receives only options that a store has checked',
+  committedPage: 'receives only a page that a store has returned',
+  mayBeInternal: 'as readThrough',
+  escaped: 'receives only a write that createKv has validated',
+  conditionalOn: 'as escaped',
   readThrough: 'receives only an entry that a store has returned',
 });

@@ -5,13 +5,14 @@
  * write is overdue, the watcher finishes the transaction itself. A listing yields the committed side
  * of an intent. So does an intent that follows another, since the value between them was missed.
  */
+
 import { sleep } from '@ds/clock';
 import { byteString, eitherSignal } from '@ds/internal';
 import type { Change } from '@ds/kv';
-import { isReservedKey, peekStored } from '@ds/kv/intents';
+import { isReservedKey, mayBeInternal, peekStored } from '@ds/kv/intents';
 import type { Router } from '../routing/router.ts';
 import { retry } from '../watch/watch.ts';
-import { mayBeInternal, type PlainCalls } from './plain-calls.ts';
+import type { PlainCalls } from './plain-calls.ts';
 
 export async function* committedChanges(
   router: Router,

@@ -4,6 +4,7 @@
  *
  * Invariant: an intent is replaced, and a pending record deleted, only conditional on its version.
  */
+
 import { deadline, sleep } from '@ds/clock';
 import { backoffMs, eitherSignal } from '@ds/internal';
 import { type CheckedWrite, type Entry, KvError, type ReadCall, type Version } from '@ds/kv';
@@ -15,13 +16,13 @@ import {
   peekStored,
   RESERVED_PREFIX,
   recordKey,
+  TOMBSTONE,
 } from '@ds/kv/intents';
 import { hasCode } from '../errors.ts';
 import { showKey, toBytes } from '../format/keys.ts';
 import type { Calls } from '../routing/pinned.ts';
 import type { Router } from '../routing/router.ts';
 
-export const TOMBSTONE: Uint8Array = /* @__PURE__ */ encodeStored({ type: 'tombstone' });
 const DELETIONS = /* @__PURE__ */ toBytes('the key', `${RESERVED_PREFIX}deletions`);
 /** The default `recoveryMs` of transactions. A wrong guess at a coordinator's death only aborts it. */
 const RECOVERY_MS = 2000;

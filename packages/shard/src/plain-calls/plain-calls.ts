@@ -16,11 +16,8 @@ import { sleep } from '@ds/clock';
 import { backoffMs, byteString } from '@ds/internal';
 import {
   type CheckedWrite,
-  conflict,
   type Entry,
-  holds,
   KvError,
-  MAX_PAGE_BYTES,
   type Page,
   type PageRequest,
   type ReadCall,
@@ -29,12 +26,15 @@ import {
 } from '@ds/kv';
 import {
   asStored,
-  encodeStored,
+  committedPage,
+  conditionalOn,
+  escaped,
   isAsStored,
   isReservedKey,
-  peekStored,
+  mayBeInternal,
   RESERVED_PREFIX,
   readThrough,
+  TOMBSTONE,
 } from '@ds/kv/intents';
 import { hasCode } from '../errors.ts';
 import { showKey, successor } from '../format/keys.ts';
@@ -42,17 +42,11 @@ import type { Calls } from '../routing/pinned.ts';
 import type { Router } from '../routing/router.ts';
 import { MetTransaction, NeedsVersions } from '../routing/transaction-flag.ts';
 import { ClaimedKeys } from './claimed-keys.ts';
-import { IntentResolver, TOMBSTONE } from './intent-resolver.ts';
+import { IntentResolver } from './intent-resolver.ts';
 
 /** Every coordinator reads this key when it opens. */
 const HORIZON = `${RESERVED_PREFIX}horizon`;
-const MIN_REFILL_ENTRIES = 100;
 const MAX_BACKOFF_MS = 50;
-
-/** A cheap test that every envelope and every reserved key passes. */
-export function mayBeInternal({ key, value }: Entry): boolean {
-  return value[0] === TOMBSTONE[0] || key[0] === 0;
-}
 
 const isProtocolKey = (key: Uint8Array): boolean => key[0] === 0 && isReservedKey(key);
 
@@ -82,30 +76,14 @@ export class PlainCalls {
   }
 
   async range(request: PageRequest, call: ReadCall): Promise<Page> {
-    let page = await this.#stored.range(request, call);
+    const page = await this.#stored.range(request, call);
     if (this.#router.showsIntents || isAsStored(call)) return page;
     if (!page.entries.some(mayBeInternal)) return page;
-    const { limit, reverse } = request;
-    const entries: Entry[] = [];
-    let bytes = 0;
-    // Hidden keys do not count towards the limit, so further pages fill it up.
-    for (;;) {
-      const found = await Promise.all(
-        page.entries.map((each) => this.committed(each, call.signal)),
-      );
-      for (const entry of found) {
-        if (entry === undefined) continue;
-        if (entries.length === limit) return { entries, more: true };
-        entries.push(entry);
-        bytes += entry.key.length + entry.value.length;
-      }
-      const isFull = entries.length === limit || bytes >= MAX_PAGE_BYTES;
-      if (isFull || !page.more) return { entries, more: page.more };
-      const { key } = page.entries.at(-1)!;
-      const rest = reverse ? { ...request, lt: key } : { ...request, gte: successor(key) };
-      const wanted = Math.max(limit - entries.length, MIN_REFILL_ENTRIES);
-      page = await this.#stored.range({ ...rest, limit: wanted }, call);
-    }
+    const committed = (entry: Entry) => this.committed(entry, call.signal);
+    return committedPage(page, request.limit, committed, (key, limit) => {
+      const rest = request.reverse ? { lt: key } : { gte: successor(key) };
+      return this.#stored.range({ ...request, ...rest, limit }, call);
+    });
   }
 
   write(given: readonly CheckedWrite[], call: WriteCall): Promise<Version> {
@@ -190,18 +168,4 @@ export class PlainCalls {
 
 function removesKey({ type, if: condition }: CheckedWrite): boolean {
   return type === 'delete' && condition !== 'absent';
-}
-
-/** Wraps a value that could be mistaken for an envelope. */
-function escaped(write: CheckedWrite): CheckedWrite {
-  if (write.type !== 'put' || write.value[0] !== TOMBSTONE[0]) return write;
-  return { ...write, value: encodeStored({ type: 'value', value: write.value }) };
-}
-
-/** Evaluates the caller's condition, and replaces it by the version of `entry`. */
-function conditionalOn(entry: Entry | undefined, write: CheckedWrite, index: number): CheckedWrite {
-  const exists = entry !== undefined && peekStored(entry.key, entry.value).type !== 'tombstone';
-  const version = exists ? entry.version : undefined;
-  if (write.if && !holds(write.if, version)) throw conflict(write.key, version, index);
-  return { ...write, if: entry ? { version: entry.version } : 'absent' };
 }

@@ -8,6 +8,7 @@
  *
  * Invariant: plain calls and transactions are strictly serializable together.
  */
+
 import { backoffMs, orAborted, show } from '@ds/internal';
 import {
   type Bounds,
@@ -17,14 +18,22 @@ import {
   type Input,
   type Kv,
   KvError,
-  MAX_PAGE_BYTES,
   type Page,
   type ReadOptions,
   type Version,
   type Write,
   type WriteCall,
 } from '@ds/kv';
-import { encodeStored, isReservedKey, peekStored, readThrough } from '@ds/kv/intents';
+import {
+  committedPage,
+  conditionalOn,
+  escaped,
+  isReservedKey,
+  mayBeInternal,
+  peekStored,
+  readThrough,
+  TOMBSTONE,
+} from '@ds/kv/intents';
 import { type DistributedTransactions, type Encoding, openTransactions, TxnError } from '@ds/txn';
 import { codeOf, isTransient, messageOf, pause } from '../../waiting.ts';
 import type { StoreLostWrite } from '../store.ts';
@@ -38,12 +47,6 @@ const DEFAULT_LIMIT = 1_000;
 const WRITE_TIMEOUT_MS = 10_000;
 const STARVING_AFTER_MS = 300;
 const MAX_BACKOFF_MS = 50;
-const TOMBSTONE = encodeStored({ type: 'tombstone' });
-
-/** A cheap test that every envelope and every reserved key passes. */
-function mayBeInternal({ key, value }: Entry): boolean {
-  return value[0] === TOMBSTONE[0] || key[0] === 0;
-}
 
 export class OrderedStore {
   readonly #kv: Kv;
@@ -73,33 +76,17 @@ export class OrderedStore {
   }
 
   async range(given: Bounds = {}, options?: ReadOptions): Promise<Page> {
-    let page = await this.#kv.range(given, options);
+    const page = await this.#kv.range(given, options);
     if (!page.entries.some(mayBeInternal)) return page;
-    const { limit = DEFAULT_LIMIT, reverse } = given;
-    const entries: Entry[] = [];
-    let bytes = 0;
-    // Hidden keys do not count towards the limit, so further pages fill it up.
-    for (;;) {
-      const found = await Promise.all(page.entries.map((each) => this.#committed(each, options)));
-      for (const entry of found) {
-        if (entry === undefined) continue;
-        if (entries.length === limit) return { entries, more: true };
-        entries.push(entry);
-        bytes += entry.key.length + entry.value.length;
-      }
-      const isFull = entries.length === limit || bytes >= MAX_PAGE_BYTES;
-      if (isFull || !page.more) return { entries, more: page.more };
-      const { key } = page.entries.at(-1)!;
-      const rest = { ...given, ...(reverse ? { lt: key } : { gt: key }) };
-      page = await this.#kv.range(
-        { ...rest, limit: Math.max(limit - entries.length, 100) },
-        options,
-      );
-    }
+    const committed = (entry: Entry) => this.#committed(entry, options);
+    return committedPage(page, given.limit ?? DEFAULT_LIMIT, committed, (key, limit) => {
+      const rest = given.reverse ? { lt: key } : { gt: key };
+      return this.#kv.range({ ...given, ...rest, limit }, options);
+    });
   }
 
   async write(given: readonly CheckedWrite[], call: WriteCall): Promise<Version> {
-    const writes = given.map(escaped);
+    const writes = given.map(admitted);
     const gate = this.#gate;
     if (gate.isOpen) {
       gate.enter();
@@ -179,7 +166,7 @@ export class OrderedStore {
     for (let attempt = 0; ; attempt += 1) {
       for (const { key } of writes) this.#yields.noteAttempt(key, attempt > 0);
       const found = await Promise.all(writes.map(({ key }) => this.#settled(key, signal)));
-      const steps = writes.map((write, index) => conditionalOn(found[index], write, index));
+      const steps = writes.map((write, index) => stepOf(found[index], write, index));
       // A tombstone frees more space than it takes.
       const useReserve = call.useReserve || writes.every(({ type }) => type !== 'put');
       try {
@@ -235,36 +222,22 @@ export function userWriteOf(
   return { key, value: stored?.type === 'value' ? stored.value : undefined };
 }
 
-/** Wraps a value that could be mistaken for an envelope. */
-function escaped(write: CheckedWrite): CheckedWrite {
+function admitted(write: CheckedWrite): CheckedWrite {
   if (isReservedKey(write.key)) {
     const key = show(new TextDecoder('utf-8', { ignoreBOM: true }).decode(write.key));
     throw new RangeError(`the key ${key} is reserved for transactions; choose another`);
   }
-  if (write.type !== 'put' || write.value[0] !== TOMBSTONE[0]) return write;
-  return { ...write, value: encodeStored({ type: 'value', value: write.value }) };
+  return escaped(write);
 }
 
 /**
  * Evaluates the caller's condition, and replaces it by the version of `entry`. A delete leaves a
  * tombstone, or a transaction could miss a key that was created and deleted while it validated.
  */
-function conditionalOn(entry: Entry | undefined, write: CheckedWrite, index: number): Write {
-  const { key, if: wanted } = write;
-  const exists = entry !== undefined && peekStored(key, entry.value).type === 'value';
-  const version = exists ? entry.version : undefined;
-  const holds =
-    wanted === undefined ||
-    (typeof wanted === 'object' ? wanted.version === version : exists === (wanted === 'exists'));
-  if (!holds) {
-    const state = exists ? `has version ${version}` : 'is absent';
-    const message = `condition failed: the key ${state}; read the key again and retry`;
-    throw new KvError('KV_CONFLICT', message, { key, version, index });
-  }
-  const condition = entry ? { version: entry.version } : 'absent';
-  if (write.type === 'delete' && entry)
-    return { type: 'put', key, value: TOMBSTONE, if: condition };
-  return { ...write, if: condition };
+function stepOf(entry: Entry | undefined, write: CheckedWrite, index: number): Write {
+  const step = conditionalOn(entry, write, index);
+  if (step.type !== 'delete' || entry === undefined) return step;
+  return { type: 'put', key: step.key, value: TOMBSTONE, if: step.if };
 }
 
 function asKvError(cause: unknown): never {
