@@ -1,36 +1,26 @@
 /** The options of a chain node and their defaults. */
-import { type Clock, systemClock } from '@ds/clock';
+
+import type { Clock } from '@ds/clock';
 import {
   arrayOf,
-  CLOCK,
-  callable,
-  checkOptions,
   type Fields,
   integer,
-  keyValueStore,
   number,
   object,
   positive,
   required,
-  TRANSPORT,
   withDefaults,
   word,
 } from '@ds/internal';
 import { type Guarantees, type Kv, KvError } from '@ds/kv';
-import type { KeyValueStore } from '@ds/storage';
-import type { NodeId, Transport } from '@ds/transport';
+import type { NodeId } from '@ds/transport';
+import { checkReplicaOptions, REPLICA_FIELDS, type ReplicaOptions } from '../replica-options.ts';
 
 /**
  * Options of {@link openChain}. The heartbeat interval is a quarter of the least of `leaseMs`,
  * `failureTimeoutMs` and `timeoutMs`, and each node reads the view once per heartbeat.
  */
-export interface ChainOptions {
-  /** The cluster's name. Nodes and stored data of another cluster are rejected. */
-  readonly cluster: string;
-  /** This node's transport, whose `self` is its id. It is not closed with the store. */
-  readonly transport: Transport;
-  /** An engine for this replica alone. It is not closed with the store. */
-  readonly store: KeyValueStore;
+export interface ChainOptions extends ReplicaOptions {
   /**
    * Holds the view. Needs linearizable reads and conditions, and writes that survive its failovers.
    * It is not closed with the store.
@@ -79,8 +69,6 @@ export interface ChainOptions {
   readonly name?: string;
   /** Times leases and heartbeats. Wall-clock time does not matter. @default systemClock */
   readonly clock?: Clock;
-  /** Returns a number in [0, 1), for ids. Must not repeat after a restart. @default Math.random */
-  readonly random?: () => number;
 }
 
 export interface Settings extends Required<ChainOptions> {
@@ -92,9 +80,7 @@ export interface Settings extends Required<ChainOptions> {
 export const MAX_NODES = 32;
 
 const FIELDS: Fields<ChainOptions> = {
-  cluster: required(word(128)),
-  transport: required(TRANSPORT),
-  store: required(keyValueStore()),
+  ...REPLICA_FIELDS,
   authority: required(object<Kv>('a Kv', 'get', 'put', 'batch')),
   nodes: required(arrayOf(word(128))),
   viewKey: word(512),
@@ -103,15 +89,12 @@ const FIELDS: Fields<ChainOptions> = {
   failureTimeoutMs: positive,
   minNodes: integer(1, MAX_NODES),
   maxLogBytes: integer(1),
-  timeoutMs: positive,
   name: word(48),
-  clock: CLOCK,
-  random: callable,
 };
 
 export function settingsOf(options: ChainOptions): Settings {
-  const given = checkOptions('openChain', options, FIELDS);
-  const { cluster, transport, authority, nodes, leaseMs = 1000, random = Math.random } = given;
+  const given = checkReplicaOptions('openChain', options, FIELDS);
+  const { cluster, authority, nodes, leaseMs = 1000 } = given;
   const settings = withDefaults(given, {
     viewKey: `ds.chain/${cluster}`,
     leaseMs,
@@ -121,8 +104,6 @@ export function settingsOf(options: ChainOptions): Settings {
     maxLogBytes: 64 * 2 ** 20,
     timeoutMs: 10_000,
     name: 'ds.chain',
-    clock: systemClock,
-    random,
   });
   const { minNodes, failureTimeoutMs, timeoutMs } = settings;
   if (nodes.length === 0 || nodes.length > MAX_NODES || new Set(nodes).size < nodes.length) {
@@ -138,5 +119,5 @@ export function settingsOf(options: ChainOptions): Settings {
     throw new KvError('KV_UNSUPPORTED', message);
   }
   const tickMs = Math.min(leaseMs, failureTimeoutMs, timeoutMs) / 4;
-  return { ...settings, self: transport.self, nodes: [...nodes], tickMs };
+  return { ...settings, nodes: [...nodes], tickMs };
 }

@@ -1,40 +1,32 @@
 /** The options of a leaderless store, their defaults and the limits that follow from them. */
-import { type Clock, systemClock } from '@ds/clock';
+
+import type { Clock } from '@ds/clock';
 import {
-  CLOCK,
-  callable,
-  checkOptions,
   type Fields,
   flag,
   integer,
-  keyValueStore,
   object,
   positive,
   required,
   syncFunction,
-  TRANSPORT,
   withDefaults,
   word,
 } from '@ds/internal';
-import type { KeyValueStore } from '@ds/storage';
 import type { Transport } from '@ds/transport';
 import { CONFLICTS, type Conflicts } from '../conflicts/resolution.ts';
+import { checkReplicaOptions, REPLICA_FIELDS, type ReplicaOptions } from '../replica-options.ts';
 import { type ClusterView, checkView } from './membership.ts';
 
 /**
  * Options of {@link openLeaderless}. `cluster`, N, R, W, the kind of `conflicts` and the size limit
  * are fixed when a cluster is founded. A peer or engine with other values is rejected.
  */
-export interface LeaderlessOptions {
-  /** The cluster's name. Nodes and stored data of another cluster are rejected. */
-  readonly cluster: string;
+export interface LeaderlessOptions extends ReplicaOptions {
   /**
    * This node's transport, whose `self` is its id. It must be able to reach every node, and is not
    * closed with the store.
    */
   readonly transport: Transport;
-  /** An engine for this replica alone. It is not closed with the store. */
-  readonly store: KeyValueStore;
   /**
    * The nodes that hold data, at least `minReplicas`. An older view than the cluster's is ignored,
    * and a newer one starts a change, like `setView`.
@@ -47,8 +39,6 @@ export interface LeaderlessOptions {
   readonly bootstrap?: boolean;
   /** The source of hybrid timestamps and timers. @default systemClock */
   readonly clock?: Clock;
-  /** Returns a number in [0, 1), for ids. Must not repeat after a restart. @default Math.random */
-  readonly random?: () => number;
   /**
    * The transport channel. Stores that share a transport need different names.
    *
@@ -115,13 +105,9 @@ const MIN_ENGINE_KEY_BYTES = MAX_KEY_BYTES + 130;
 const MIN_MESSAGE_BYTES = 2 ** 16;
 
 const FIELDS: Fields<LeaderlessOptions> = {
-  cluster: required(word(128)),
-  transport: required(TRANSPORT),
-  store: required(keyValueStore()),
+  ...REPLICA_FIELDS,
   view: required(object<ClusterView>('a view, { epoch, nodes }')),
   bootstrap: flag,
-  clock: CLOCK,
-  random: callable,
   name: word(64),
   replicas: integer(1, 15),
   minReplicas: integer(1, 15),
@@ -129,7 +115,6 @@ const FIELDS: Fields<LeaderlessOptions> = {
   writeQuorum: integer(1),
   conflicts: CONFLICTS,
   isAlive: syncFunction,
-  timeoutMs: positive,
   antiEntropyIntervalMs: positive,
   maxHintBytes: integer(0),
   maxSiblings: integer(1, 1024),
@@ -137,12 +122,9 @@ const FIELDS: Fields<LeaderlessOptions> = {
 };
 
 export function settingsOf(options: LeaderlessOptions): Settings {
-  const checked = checkOptions('openLeaderless', options, FIELDS);
-  const { random = Math.random } = checked;
+  const checked = checkReplicaOptions('openLeaderless', options, FIELDS);
   const given = withDefaults(checked, {
     bootstrap: true,
-    clock: systemClock,
-    random,
     name: 'ds.leaderless',
     replicas: 3,
     conflicts: 'siblings',
@@ -177,7 +159,6 @@ export function settingsOf(options: LeaderlessOptions): Settings {
     minReplicas,
     readQuorum,
     writeQuorum,
-    self: transport.self,
     view: checkView(given.view, minReplicas),
     // Each replica and a hint may reach the limit independently, and their join must fit a message.
     maxStateBytes: Math.floor((roomBytes * 15) / 16 / (replicas + 1)),

@@ -1,38 +1,28 @@
 /** The options of a multi-leader store, their defaults and the limits that follow from them. */
-import { type Clock, systemClock } from '@ds/clock';
+
+import type { Clock } from '@ds/clock';
 import {
   arrayOf,
-  CLOCK,
-  callable,
-  checkOptions,
   type Fields,
   integer,
-  keyValueStore,
   positive,
   required,
   syncFunction,
-  TRANSPORT,
   type Validator,
   withDefaults,
   word,
 } from '@ds/internal';
-import type { KeyValueStore } from '@ds/storage';
-import type { NodeId, Transport } from '@ds/transport';
+import type { NodeId } from '@ds/transport';
 import { CONFLICTS, type Conflicts } from '../conflicts/resolution.ts';
+import { checkReplicaOptions, REPLICA_FIELDS, type ReplicaOptions } from '../replica-options.ts';
 
 /** Options of {@link openMultiLeader}. */
-export interface MultiLeaderOptions {
-  /** The cluster's name. Nodes and stored data of another cluster are rejected. */
-  readonly cluster: string;
+export interface MultiLeaderOptions extends ReplicaOptions {
   /**
    * Tells installations with the same cluster name apart, such as staging and production. It is
    * stored with the data, and an engine or peer with another id is rejected. @default none
    */
   readonly installationId?: string | undefined;
-  /** This node's transport, whose `self` is its id. It is not closed with the store. */
-  readonly transport: Transport;
-  /** An engine for this leader alone. It is not closed with the store. */
-  readonly store: KeyValueStore;
   /** The leaders to exchange changes with. A link works both ways if either end lists the other. */
   readonly neighbors: readonly NodeId[];
   /**
@@ -71,8 +61,6 @@ export interface MultiLeaderOptions {
   readonly name?: string;
   /** The source of hybrid timestamps and timers. @default systemClock */
   readonly clock?: Clock;
-  /** Returns a number in [0, 1), for ids. Must not repeat after a restart. @default Math.random */
-  readonly random?: () => number;
 }
 
 export interface Settings extends Required<MultiLeaderOptions> {
@@ -92,25 +80,19 @@ export const nodeId: Validator<NodeId> = /* @__PURE__ */ word(128);
 export const nodeIds: Validator<readonly NodeId[]> = /* @__PURE__ */ arrayOf(nodeId);
 
 const FIELDS: Fields<MultiLeaderOptions> = {
-  cluster: required(word(128)),
+  ...REPLICA_FIELDS,
   installationId: word(128),
-  transport: required(TRANSPORT),
-  store: required(keyValueStore()),
   neighbors: required(nodeIds),
   conflicts: CONFLICTS,
   home: syncFunction,
   maxLogBytes: integer(1),
   maxSiblings: integer(1, 1024),
   maxClockOffsetMs: positive,
-  timeoutMs: positive,
   name: word(64),
-  clock: CLOCK,
-  random: callable,
 };
 
 export function settingsOf(options: MultiLeaderOptions): Settings {
-  const checked = checkOptions('openMultiLeader', options, FIELDS);
-  const { random = Math.random } = checked;
+  const checked = checkReplicaOptions('openMultiLeader', options, FIELDS);
   const given = withDefaults(checked, {
     conflicts: 'siblings',
     home: () => undefined,
@@ -119,8 +101,6 @@ export function settingsOf(options: MultiLeaderOptions): Settings {
     maxClockOffsetMs: 3_600_000,
     timeoutMs: 5000,
     name: 'ds.multi-leader',
-    clock: systemClock,
-    random,
   });
   const { cluster, transport, store, conflicts, timeoutMs } = given;
   const roomBytes = Math.min(2 ** 20, transport.maxMessageBytes, store.maxValueBytes);
@@ -135,7 +115,6 @@ export function settingsOf(options: MultiLeaderOptions): Settings {
   return {
     ...given,
     batchBytes,
-    self: transport.self,
     installationId: given.installationId,
     neighbors: [...given.neighbors],
     configuration: JSON.stringify({ cluster, conflicts: kind, batchBytes }),

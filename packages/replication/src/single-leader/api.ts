@@ -1,10 +1,11 @@
 /** The public types of a single-leader store. */
+
 import type { Clock } from '@ds/clock';
 import type { BackendSnapshot, Kv, KvProblem } from '@ds/kv';
-import type { KeyValueStore } from '@ds/storage';
-import type { NodeId, Transport } from '@ds/transport';
+import type { NodeId } from '@ds/transport';
 import type { ChangeSource } from '../log/change-data-capture.ts';
 import type { LostWrite } from '../log/problems.ts';
+import type { ReplicaOptions } from '../replica-options.ts';
 
 /**
  * The voters that sync a write before it is acknowledged: `writeQuorum` of them, all, or the leader
@@ -13,13 +14,7 @@ import type { LostWrite } from '../log/problems.ts';
 export type ReplicationMode = 'semi-synchronous' | 'synchronous' | 'asynchronous';
 
 /** Options of {@link openSingleLeader}. */
-export interface SingleLeaderOptions {
-  /** The cluster's name. Nodes and stored data of another cluster are rejected. */
-  readonly cluster: string;
-  /** This node's transport, whose `self` is its id. It is not closed with the store. */
-  readonly transport: Transport;
-  /** An engine for this replica alone. It is not closed with the store. */
-  readonly store: KeyValueStore;
+export interface SingleLeaderOptions extends ReplicaOptions {
   /**
    * The 1 to 15 voters of a new cluster. Afterwards the log holds the list, and this one only helps
    * to find the leader. A node outside the list is an asynchronous read replica.
@@ -56,8 +51,6 @@ export interface SingleLeaderOptions {
    * @default systemClock
    */
   readonly clock?: Clock;
-  /** Returns a number in [0, 1), for ids. Must not repeat after a restart. @default Math.random */
-  readonly random?: () => number;
 }
 
 /** The options of a single-leader store's operations. */

@@ -1,22 +1,17 @@
 /** Validation of the options of a single-leader store, and their defaults. */
-import { systemClock } from '@ds/clock';
+
 import {
   argument,
   arrayOf,
-  CLOCK,
-  callable,
-  checkOptions,
   type Fields,
   integer,
-  keyValueStore,
   oneOf,
-  positive,
   required,
-  TRANSPORT,
   withDefaults,
   word,
 } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
+import { checkReplicaOptions, REPLICA_FIELDS } from '../replica-options.ts';
 import type { SingleLeaderOptions } from './api.ts';
 import { Quorums } from './quorums.ts';
 
@@ -35,32 +30,24 @@ export const MAX_VOTERS = 15;
 
 const NODE = word(256);
 const FIELDS: Fields<SingleLeaderOptions> = {
-  cluster: required(word(128)),
-  transport: required(TRANSPORT),
-  store: required(keyValueStore()),
+  ...REPLICA_FIELDS,
   replicas: required(arrayOf(NODE)),
   mode: oneOf('semi-synchronous', 'synchronous', 'asynchronous'),
   writeQuorum: integer(1, MAX_VOTERS),
   leader: NODE,
   maxLogBytes: integer(1),
-  timeoutMs: positive,
   name: word(48),
-  clock: CLOCK,
-  random: callable,
 };
 
 export function settingsOf(options: SingleLeaderOptions): Settings {
-  const checked = checkOptions('openSingleLeader', options, FIELDS);
-  const { random = Math.random } = checked;
+  const checked = checkReplicaOptions('openSingleLeader', options, FIELDS);
   const given = withDefaults(checked, {
     mode: 'semi-synchronous',
     maxLogBytes: 64 * 2 ** 20,
     timeoutMs: 5000,
     name: 'ds.single-leader',
-    clock: systemClock,
-    random,
   });
-  const { transport, leader, mode, writeQuorum, timeoutMs } = given;
+  const { leader, mode, writeQuorum, timeoutMs } = given;
   if (writeQuorum !== undefined && mode !== 'semi-synchronous') {
     throw new RangeError(`writeQuorum requires the mode 'semi-synchronous', got '${mode}'`);
   }
@@ -72,7 +59,6 @@ export function settingsOf(options: SingleLeaderOptions): Settings {
     ...given,
     replicas,
     leader,
-    self: transport.self,
     quorums: new Quorums(mode, writeQuorum),
     tickMs: Math.min(200, timeoutMs / 8),
     silenceMs: Math.min(1000, timeoutMs / 2),

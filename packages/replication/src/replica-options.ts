@@ -1,0 +1,49 @@
+/** The options that every topology has. */
+import { type Clock, systemClock } from '@ds/clock';
+import {
+  CLOCK,
+  callable,
+  checkOptions,
+  type Fields,
+  keyValueStore,
+  positive,
+  required,
+  TRANSPORT,
+  word,
+} from '@ds/internal';
+import type { KeyValueStore } from '@ds/storage';
+import type { NodeId, Transport } from '@ds/transport';
+
+export interface ReplicaOptions {
+  /** The cluster's name. Nodes and stored data of another cluster are rejected. */
+  readonly cluster: string;
+  /** This node's transport, whose `self` is its id. It is not closed with the store. */
+  readonly transport: Transport;
+  /** An engine for this replica alone. It is not closed with the store. */
+  readonly store: KeyValueStore;
+  /** Returns a number in [0, 1), for ids. Must not repeat after a restart. @default Math.random */
+  readonly random?: () => number;
+}
+
+/** Each topology documents its own use of time. */
+type Common = ReplicaOptions & { readonly clock?: Clock; readonly timeoutMs?: number };
+
+export const REPLICA_FIELDS: Fields<Common> = {
+  cluster: required(word(128)),
+  transport: required(TRANSPORT),
+  store: required(keyValueStore()),
+  timeoutMs: positive,
+  clock: CLOCK,
+  random: callable,
+};
+
+/** Validates the options, and adds the node's id and the default ports. */
+export function checkReplicaOptions<Options extends Common>(
+  who: string,
+  options: Options,
+  fields: Fields<Options>,
+): Options & { self: NodeId; clock: Clock; random: () => number } {
+  const given = checkOptions(who, options, fields);
+  const { transport, clock = systemClock, random = Math.random } = given;
+  return { ...given, self: transport.self, clock, random };
+}
