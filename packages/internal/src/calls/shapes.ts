@@ -29,6 +29,14 @@ export function optional(shape: Shape): Shape {
   return (value) => value === null || shape(value);
 }
 
+export function absentOr(shape: Shape): Shape {
+  return (value) => value === undefined || shape(value);
+}
+
+export function matching(pattern: RegExp): Shape {
+  return (value) => typeof value === 'string' && pattern.test(value);
+}
+
 export function either(...shapes: Shape[]): Shape {
   return (value) => shapes.some((shape) => shape(value));
 }

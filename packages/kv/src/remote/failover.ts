@@ -13,23 +13,21 @@
 
 import { type Clock, sleep } from '@ds/clock';
 import { backoffMs, eitherSignal, isTracing, jitterMs, orAborted } from '@ds/internal';
-import { CallChannel } from '@ds/internal/calls';
+import type { CallChannel } from '@ds/internal/calls';
 import { type NodeId, type Requests, type Transport, TransportError } from '@ds/transport';
 import { Bookmark } from '../bookmark.ts';
 import { failedOver } from '../diagnostics.ts';
 import { KvError } from '../errors.ts';
 import type { KvHealth } from '../kv.ts';
 import { hasReference, resolveReferences } from './large-entries.ts';
-import { messageBytesOf, openRequests, randomId } from './options.ts';
+import { messageBytesOf, openFrames, openRequests, randomId } from './options.ts';
 import {
   decodeError,
   decodeHealth,
   decodeWelcome,
   EXTENDED,
-  FRAME_FORMAT,
   type FramedCall,
   type FramedResult,
-  framesChannel,
   HEALTH,
   HELLO,
   PIECE,
@@ -95,23 +93,16 @@ export class Failover {
     this.#options = options;
     this.#client = randomId(random) + EXTENDED;
     this.#server = this.#preferred = servers()[0]!;
-    this.#requests = openRequests({ transport, name, clock, random });
-    const framesName = framesChannel(name);
-    this.#frames =
-      framesName === undefined
-        ? undefined
-        : new CallChannel({
-            transport,
-            clock,
-            random,
-            name: framesName,
-            ...FRAME_FORMAT,
-            client: {
-              maxPending: MAX_PENDING,
-              tickMs: 100,
-              errorOf: ({ code, message }) => new TransportError(code, message),
-            },
-          });
+    const endpoint = { transport, name, clock, random };
+    this.#requests = openRequests(endpoint);
+    this.#frames = openFrames({
+      ...endpoint,
+      client: {
+        maxPending: MAX_PENDING,
+        tickMs: 100,
+        errorOf: ({ code, message }) => new TransportError(code, message),
+      },
+    });
     this.#unsubscribe = transport.onPeer(({ peer }) => this.#welcomes.delete(peer));
   }
 

@@ -1,10 +1,22 @@
 /** The options that `serveKv` and `connectKv` share. */
+
 import type { Clock } from '@ds/clock';
 import { CLOCK, callable, type Fields, name, required, TRANSPORT } from '@ds/internal';
-import { Requests, type RequestsOptions, type Transport, TransportError } from '@ds/transport';
+import { CallChannel, type CallChannelOptions } from '@ds/internal/calls';
 import {
+  auxiliary,
+  measurePlain,
+  Requests,
+  type RequestsOptions,
+  type Transport,
+  TransportError,
+} from '@ds/transport';
+import {
+  decodeFrame,
   decodeRequest,
   decodeResponse,
+  type FramedCall,
+  type FramedResult,
   MIN_MESSAGE_BYTES,
   type Request,
   type Response,
@@ -59,4 +71,19 @@ export function openRequests(
 
 export function randomId(random: () => number): string {
   return Math.floor(random() * 2 ** 52).toString(36);
+}
+
+/** Opens the `CallChannel` beside the channel `name`, unless its name would be too long. */
+export function openFrames(
+  options: Omit<CallChannelOptions<FramedCall, FramedResult>, 'decode' | 'measure'>,
+): CallChannel<FramedCall, FramedResult> | undefined {
+  if (new TextEncoder().encode(options.name).length > 58) return undefined;
+  return new CallChannel({
+    ...options,
+    name: `${options.name}/calls`,
+    decode: auxiliary(decodeFrame),
+    measure: measurePlain,
+    // The two sides may have different message limits, so calls share only what every peer accepts.
+    maxSharedBytes: MIN_MESSAGE_BYTES,
+  });
 }

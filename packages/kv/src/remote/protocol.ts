@@ -9,7 +9,6 @@ import {
   among,
   anything,
   bytes,
-  type CallChannelOptions,
   type CallMessage,
   callDecoder,
   checked,
@@ -31,7 +30,6 @@ import {
   wireError,
   within,
 } from '@ds/internal/calls';
-import { auxiliary, measurePlain } from '@ds/transport';
 import { KvError, type KvErrorCode } from '../errors.ts';
 import type {
   Ack,
@@ -185,25 +183,10 @@ const isWelcome = tuple(
 const isRequest: Shape = (value) =>
   Array.isArray(value) && natural(value[0]) && !!REQUESTS[value[0]]?.(value);
 
-const decodeFrame: (plain: unknown) => CallMessage<FramedCall, FramedResult> = callDecoder(
+export const decodeFrame: (plain: unknown) => CallMessage<FramedCall, FramedResult> = callDecoder(
   tuple(positive, isRequest),
   tuple(positive, optional(isResponse)),
 );
-
-/** The two sides may have different message limits, so calls share only what every peer accepts. */
-export const FRAME_FORMAT: Pick<
-  CallChannelOptions<FramedCall, FramedResult>,
-  'decode' | 'measure' | 'maxSharedBytes'
-> = {
-  decode: /* @__PURE__ */ auxiliary(decodeFrame),
-  measure: measurePlain,
-  maxSharedBytes: MIN_MESSAGE_BYTES,
-};
-
-/** The name of the `CallChannel` beside the channel `name`, unless it would be too long. */
-export function framesChannel(name: string): string | undefined {
-  return new TextEncoder().encode(name).length <= 58 ? `${name}/calls` : undefined;
-}
 
 export function decodeRequest(plain: unknown): Request {
   const [kind, version] = checked<unknown[]>('request', plain, Array.isArray);

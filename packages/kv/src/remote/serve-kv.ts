@@ -19,7 +19,7 @@ import {
   positive,
   signal as signalKind,
 } from '@ds/internal';
-import { CallChannel, Sessions } from '@ds/internal/calls';
+import { type CallChannel, Sessions } from '@ds/internal/calls';
 import { measurePlain, type NodeId, type Requests } from '@ds/transport';
 import type { Fence } from '../backend.ts';
 import { Bookmark } from '../bookmark.ts';
@@ -34,6 +34,7 @@ import {
   ENDPOINT_FIELDS,
   type EndpointOptions,
   messageBytesOf,
+  openFrames,
   openRequests,
   randomId,
 } from './options.ts';
@@ -48,10 +49,8 @@ import {
   encodeError,
   encodeWelcome,
   entryTooLarge,
-  FRAME_FORMAT,
   type FramedCall,
   type FramedResult,
-  framesChannel,
   GET,
   type GetRequest,
   HEALTH,
@@ -158,31 +157,20 @@ class Server implements KvServer {
     const instance = randomId(random);
     this.#large = new LargeEntries(clock, instance);
     this.#watches = new ServedWatches(kv, clock, instance);
+    const endpoint = { transport, name, clock, random };
     this.#requests = openRequests({
-      transport,
-      name,
-      clock,
-      random,
+      ...endpoint,
       // `MAX_CALLS` is enforced after deduplication, so that a rejected write stays rejected.
       maxServing: Number.MAX_SAFE_INTEGER,
     });
     this.#requests.serve((from, request) => this.#serveOne(from, request));
-    const framesName = framesChannel(name);
-    this.#frames =
-      framesName === undefined
-        ? undefined
-        : new CallChannel({
-            transport,
-            clock,
-            random,
-            name: framesName,
-            ...FRAME_FORMAT,
-            server: {
-              serve: (from, [id, request]) =>
-                this.#handle(from, request).then((each) => [id, each]),
-              substitute: ([id], error) => [id, error ? encodeError(new Error(`${error}`)) : null],
-            },
-          });
+    this.#frames = openFrames({
+      ...endpoint,
+      server: {
+        serve: (from, [id, request]) => this.#handle(from, request).then((each) => [id, each]),
+        substitute: ([id], error) => [id, error ? encodeError(new Error(`${error}`)) : null],
+      },
+    });
     this.#sessions = this.#frames?.sessions ?? new Sessions(random);
     this.#unsubscribe = transport.onPeer(({ kind, peer }) => {
       if (kind !== 'down') return;

@@ -1,18 +1,19 @@
 /** The requests that data nodes serve. Each carries the store's id, and another id is rejected. */
+import {
+  absentOr,
+  bytes,
+  checked,
+  flag,
+  list,
+  matching,
+  natural,
+  record,
+  type Shape,
+  text,
+} from '@ds/internal/calls';
 import { BLOCK_BYTES } from '../files/block-file.ts';
 import { SHARD } from '../files/file-tree.ts';
-import {
-  BLOB_ID,
-  COPY_NAME,
-  hasShape,
-  isCount,
-  isFlag,
-  isText,
-  listOf,
-  matching,
-  optional,
-  type Shape,
-} from './records.ts';
+import { BLOB_ID, COPY_NAME } from './records.ts';
 
 export const MAX_CHUNK_BYTES: number = 64 * 2 ** 20;
 export const MAX_PIECE_BYTES: number = 8 * BLOCK_BYTES;
@@ -68,44 +69,44 @@ export interface Responses {
 export type Response = Responses[keyof Responses];
 export type Envelope = Request & { readonly store: string };
 
-const isBytes = (value: unknown): boolean => value instanceof Uint8Array;
+const isEnvelope = record({ type: text, store: text });
 const isCopy = matching(COPY_NAME);
 
 const REQUESTS: Readonly<Record<Request['type'], Shape>> = {
-  write: {
+  write: record({
     name: isCopy,
     transfer: matching(BLOB_ID),
-    size: isCount,
-    offset: isCount,
-    data: isBytes,
-    crc: isCount,
-    forward: listOf(isText),
-  },
-  read: { name: isCopy, start: isCount, end: isCount },
-  verify: { name: isCopy, sync: optional(isFlag) },
-  status: {},
-  inventory: { shard: matching(SHARD), after: isText },
-  remove: { names: listOf((name) => isCopy(name) || matching(BLOB_ID)(name)) },
+    size: natural,
+    offset: natural,
+    data: bytes,
+    crc: natural,
+    forward: list(text),
+  }),
+  read: record({ name: isCopy, start: natural, end: natural }),
+  verify: record({ name: isCopy, sync: absentOr(flag) }),
+  status: record({}),
+  inventory: record({ shard: matching(SHARD), after: text }),
+  remove: record({ names: list((name) => isCopy(name) || matching(BLOB_ID)(name)) }),
 };
 
 const RESPONSES: Readonly<Record<Request['type'], Shape>> = {
-  write: {
-    stored: listOf(isText),
-    failures: listOf((each) => hasShape(each, { node: isText, code: isText, message: isText })),
-  },
-  read: { data: isBytes },
-  verify: { isIntact: isFlag },
-  status: { shards: listOf(matching(SHARD)), corrupt: listOf(isCopy), repairs: isFlag },
-  inventory: { names: listOf(isCopy), more: isFlag },
-  remove: { removed: isCount },
+  write: record({
+    stored: list(text),
+    failures: list(record({ node: text, code: text, message: text })),
+  }),
+  read: record({ data: bytes }),
+  verify: record({ isIntact: flag }),
+  status: record({ shards: list(matching(SHARD)), corrupt: list(isCopy), repairs: flag }),
+  inventory: record({ names: list(isCopy), more: flag }),
+  remove: record({ removed: natural }),
 };
 
 export function decodeRequest(plain: unknown): Envelope {
   const request = plain as Envelope;
   const isValid =
-    hasShape(plain, { type: isText, store: isText }) &&
+    isEnvelope(plain) &&
     Object.hasOwn(REQUESTS, request.type) &&
-    hasShape(plain, REQUESTS[request.type]) &&
+    REQUESTS[request.type](plain) &&
     isWithinBounds(request);
   if (!isValid) throw new TypeError('malformed request to a data node');
   return request;
@@ -127,6 +128,5 @@ export function decodeResponse<Type extends Request['type']>(
   type: Type,
   plain: unknown,
 ): Responses[Type] {
-  if (!hasShape(plain, RESPONSES[type])) throw new TypeError(`malformed response to '${type}'`);
-  return plain as Responses[Type];
+  return checked(`response to '${type}'`, plain, RESPONSES[type]);
 }

@@ -4,6 +4,17 @@
  * Each put creates a blob with a random id, which is never reused. A blob is a sequence of chunks,
  * and a copy of a chunk is named by its chunk and its generation.
  */
+import {
+  absentOr,
+  flag,
+  list,
+  matching,
+  natural,
+  positive,
+  record,
+  type Shape,
+  text,
+} from '@ds/internal/calls';
 import { ObjectsError } from '../errors.ts';
 import { parseRecord } from '../files/block-file.ts';
 import type { ObjectInfo } from '../object-store.ts';
@@ -72,55 +83,30 @@ function hex(value: number): string {
   return value.toString(16).padStart(8, '0');
 }
 
-export type Shape = Readonly<Record<string, (value: unknown) => boolean>>;
-
-export const isText = (value: unknown): boolean => typeof value === 'string';
-export const isFlag = (value: unknown): boolean => typeof value === 'boolean';
-export const isCount = (value: unknown): boolean =>
-  Number.isSafeInteger(value) && (value as number) >= 0;
-
-export function matching(pattern: RegExp): (value: unknown) => boolean {
-  return (value) => typeof value === 'string' && pattern.test(value);
-}
-
-export function optional(accepts: (value: unknown) => boolean): (value: unknown) => boolean {
-  return (value) => value === undefined || accepts(value);
-}
-
-export function listOf(isItem: (value: unknown) => boolean): (value: unknown) => boolean {
-  return (value) => Array.isArray(value) && value.every(isItem);
-}
-
-/** Further fields are ignored, so that a later release can add some. */
-export function hasShape(value: unknown, shape: Shape): boolean {
-  if (typeof value !== 'object' || value === null) return false;
-  const fields = value as Record<string, unknown>;
-  return Object.entries(shape).every(([name, accepts]) => accepts(fields[name]));
-}
-
-export const IDENTITY: Shape = { format: isCount, id: matching(BLOB_ID) };
-export const TOMBSTONE: Shape = { published: isFlag };
-export const MANIFEST: Shape = {
+// A record's further fields are ignored, so that a later release can add some.
+export const IDENTITY: Shape = record({ format: natural, id: matching(BLOB_ID) });
+export const TOMBSTONE: Shape = record({ published: flag });
+export const MANIFEST: Shape = record({
   blob: matching(BLOB_ID),
-  chunkBytes: (value) => isCount(value) && value !== 0,
-  size: isCount,
-  version: isText,
+  chunkBytes: positive,
+  size: natural,
+  version: text,
   modifiedMs: Number.isFinite,
-  contentType: isText,
+  contentType: text,
   metadata: METADATA.accepts,
-  annotation: optional(isText),
-};
-export const CHUNK: Shape = {
-  key: isText,
-  size: isCount,
-  crc: isCount,
-  generation: isCount,
-  replicas: listOf((replica) => hasShape(replica, { node: isText, generation: isCount })),
-};
+  annotation: absentOr(text),
+});
+export const CHUNK: Shape = record({
+  key: text,
+  size: natural,
+  crc: natural,
+  generation: natural,
+  replicas: list(record({ node: text, generation: natural })),
+});
 
 export function decodeRecord<T>(entry: { key: Uint8Array; value: Uint8Array }, shape: Shape): T {
-  const record = parseRecord(entry.value);
-  if (hasShape(record, shape)) return record as T;
+  const parsed = parseRecord(entry.value);
+  if (shape(parsed)) return parsed as T;
   const key = JSON.stringify(Buffer.from(entry.key).toString());
   const message = `the Kv key ${key} is not a valid record; only the object store may write it`;
   throw new ObjectsError('OBJECTS_CORRUPT', message);

@@ -9,6 +9,7 @@
  *
  * Source: J. Terrace and M. Freedman, "Object Storage on CRAQ", USENIX ATC 2009.
  */
+
 import { deadline } from '@ds/clock';
 import {
   type BackendSnapshot,
@@ -22,10 +23,11 @@ import {
   type Version,
   type WriteCall,
 } from '@ds/kv';
-import { type NodeId, Requests } from '@ds/transport';
+import type { NodeId, Requests } from '@ds/transport';
 import { publish } from '../diagnostics.ts';
 import { awaitBacklog, isBacklogged } from '../log/backpressure.ts';
 import { Forwarding } from '../log/forwarding.ts';
+import { openRequests } from '../peer-requests.ts';
 import { decodeCount } from './heartbeats.ts';
 import type { ChainNode } from './node.ts';
 import { problemsOf } from './problems.ts';
@@ -48,29 +50,17 @@ export class Calls {
   #nextQuery: { position: number } | undefined;
 
   constructor(node: ChainNode) {
-    const { transport, cluster, clock, random, timeoutMs, name } = node.settings;
+    const { settings } = node;
     this.#node = node;
     this.#forwarding = new Forwarding({
-      transport,
-      cluster,
-      clock,
-      random,
-      timeoutMs,
-      name,
+      ...settings,
       serve: {
         get: (key, call) => this.get(key, call, false),
         range: (page, call) => this.range(page, call, false),
         write: (writes, call) => this.write(writes, call, false),
       },
     });
-    this.#queries = new Requests({
-      transport,
-      clock,
-      random,
-      name: `${name}/tail`,
-      decodeRequest: decodeCount,
-      decodeResponse: decodeCount,
-    });
+    this.#queries = openRequests(settings, `${settings.name}/tail`, decodeCount, decodeCount);
     this.#queries.serve((_, epoch) => {
       if (epoch === node.view?.epoch && node.isLeased && node.isCommitting()) {
         return node.log.committed;

@@ -87,7 +87,7 @@ export class ChainNode {
   #authorityError: Error | undefined;
 
   constructor(settings: Settings, log: ReplicaLog) {
-    const { self, transport, cluster, clock, random, name, tickMs } = settings;
+    const { self, clock, random, tickMs } = settings;
     this.settings = settings;
     this.log = log;
     this.lease = new Lease(settings);
@@ -103,12 +103,8 @@ export class ChainNode {
       },
     });
     this.#shipping = new Shipping({
+      ...settings,
       log,
-      transport,
-      cluster,
-      clock,
-      random,
-      name,
       accepts: (from, epoch) => this.accepts(from, epoch),
       epoch: () => this.view?.epoch ?? 0,
       followsCommit: false,

@@ -9,11 +9,13 @@
  * Invariant: without `acceptDataLoss`, the source holds every acknowledged write. Each is on
  * `minNodes` disks, and fewer than that may be unreachable or empty.
  */
+
 import { argument, arrayOf, flag, orAborted, text, word } from '@ds/internal';
 import { KvError } from '@ds/kv';
-import { type NodeId, Requests } from '@ds/transport';
+import type { NodeId, Requests } from '@ds/transport';
 import { compareLogs } from '../log/epochs.ts';
 import type { LogId } from '../log/replica-log.ts';
+import { openRequests } from '../peer-requests.ts';
 import { decodeCount, decodeLogId } from './heartbeats.ts';
 import { awaitView } from './membership.ts';
 import type { ChainNode } from './node.ts';
@@ -62,16 +64,9 @@ export class Recovery {
   readonly #requests: Requests<number, NodeReport>;
 
   constructor(node: ChainNode) {
-    const { transport, clock, random, name } = node.settings;
+    const name = `${node.settings.name}/recovery`;
     this.#node = node;
-    this.#requests = new Requests({
-      transport,
-      clock,
-      random,
-      name: `${name}/recovery`,
-      decodeRequest: decodeCount,
-      decodeResponse: decodeNodeReport,
-    });
+    this.#requests = openRequests(node.settings, name, decodeCount, decodeNodeReport);
     this.#requests.serve(() => this.#report());
   }
 

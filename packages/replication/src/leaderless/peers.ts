@@ -14,7 +14,8 @@ import type { Timer } from '@ds/clock';
 import { captureTraceScope, type TraceScope } from '@ds/internal';
 import { Sessions } from '@ds/internal/calls';
 import { KvError } from '@ds/kv';
-import { Requests } from '@ds/transport';
+import type { Requests } from '@ds/transport';
+import { openRequests } from '../peer-requests.ts';
 import {
   type Argument,
   decodeRequest,
@@ -92,18 +93,11 @@ export class Peers {
   #promptness = 0;
 
   constructor(node: LocalNode) {
-    const { transport, clock, name, random } = node.settings;
+    const { settings } = node;
     this.#node = node;
-    this.#sessions = new Sessions(random);
-    this.#requests = new Requests({
-      transport,
-      clock,
-      name,
-      random,
-      decodeRequest,
-      decodeResponse,
-    });
-    this.#unsubscribe = transport.onPeer(({ kind, peer }) => {
+    this.#sessions = new Sessions(settings.random);
+    this.#requests = openRequests(settings, settings.name, decodeRequest, decodeResponse);
+    this.#unsubscribe = settings.transport.onPeer(({ kind, peer }) => {
       const known = this.#peers.get(peer);
       if (known !== undefined) known.token = 0;
       const isMember = node.placement.nodes.includes(peer);

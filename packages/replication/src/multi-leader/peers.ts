@@ -4,9 +4,11 @@
  * Invariants: `Peer.vector` is a lower bound on what the peer has stored in its current session.
  * Leaders with different installation ids exchange nothing but those ids.
  */
+
 import { KvError } from '@ds/kv';
-import { type NodeId, Requests } from '@ds/transport';
+import type { NodeId, Requests } from '@ds/transport';
 import type { Dot } from '../conflicts/key-state.ts';
+import { openRequests } from '../peer-requests.ts';
 import { areForeign } from '../recovery/installation.ts';
 import { covers, extend, type Origin, originOf, vectorOf } from './causality.ts';
 import {
@@ -72,16 +74,9 @@ export class Peers {
   readonly #requests: Requests<Request, Response>;
 
   constructor(replica: Replica) {
-    const { transport, clock, name, random } = replica.settings;
+    const { settings } = replica;
     this.#replica = replica;
-    this.#requests = new Requests({
-      transport,
-      clock,
-      name,
-      random,
-      decodeRequest,
-      decodeResponse,
-    });
+    this.#requests = openRequests(settings, settings.name, decodeRequest, decodeResponse);
   }
 
   get isClosed(): boolean {

@@ -31,15 +31,9 @@ export class Calls {
   readonly #node: LocalNode;
 
   constructor(node: LocalNode) {
-    const { transport, cluster, clock, random, timeoutMs, name } = node.settings;
     this.#node = node;
     this.forwarding = new Forwarding({
-      transport,
-      cluster,
-      clock,
-      random,
-      timeoutMs,
-      name,
+      ...node.settings,
       serve: this.backend(false),
       // The caller may read its write next, so its node learns of the commit without delay.
       onWritten: (from) => node.leadership?.feeds.get(from)?.wake(),

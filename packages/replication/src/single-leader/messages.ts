@@ -1,6 +1,7 @@
 /** The control messages between nodes, and the records that a node stores in its log. */
 
 import {
+  absentOr,
   among,
   anything,
   checked,
@@ -90,10 +91,6 @@ export type Request = [
   history: string | null,
   command: unknown,
 ];
-
-function absentOr(shape: Shape): Shape {
-  return (value) => value === undefined || shape(value);
-}
 
 const voters: Shape = (value) => {
   if (!list(text)(value)) return false;

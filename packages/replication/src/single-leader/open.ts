@@ -50,7 +50,7 @@ const SIGNAL = { signal: signalKind };
  */
 export async function openSingleLeader(options: SingleLeaderOptions): Promise<SingleLeader> {
   const settings = settingsOf(options);
-  const { cluster, transport, store, clock, random, name, maxLogBytes, quorums, tickMs } = settings;
+  const { cluster, transport, store, clock, random, maxLogBytes, quorums, tickMs } = settings;
   // Rejects a transport with small messages before the store is modified.
   checkMessageSize(transport);
   const log = await openReplicaLog({
@@ -72,12 +72,8 @@ export async function openSingleLeader(options: SingleLeaderOptions): Promise<Si
   }
   const follower = new Follower(node);
   const shipping = new Shipping({
+    ...settings,
     log,
-    transport,
-    cluster,
-    clock,
-    random,
-    name,
     heartbeatIntervalMs: tickMs,
     timeoutMs: settings.silenceMs,
     accepts: (from, epoch) => follower.accepts(from, epoch),

@@ -5,17 +5,10 @@
  * An object without one, or with too many details to fit, has one part or no checksums. That is
  * always consistent, because S3 returns either only if it has them.
  */
+import { absentOr, list, matching, natural, record, type Shape, tuple } from '@ds/internal/calls';
 import type { ByteRange } from '../../create-store.ts';
 import { parseRecord } from '../../files/block-file.ts';
 import type { ObjectInfo } from '../../object-store.ts';
-import {
-  hasShape,
-  isCount,
-  listOf,
-  matching,
-  optional,
-  type Shape,
-} from '../../replicated/records.ts';
 import { MAX_ANNOTATION_BYTES } from '../../validate.ts';
 import type { XmlFields } from '../encoding.ts';
 import { algorithmOf, CHECKSUM_PREFIX, isAlgorithm } from './checksums.ts';
@@ -37,13 +30,13 @@ export interface Layout {
 const FORMAT = 1;
 export const MAX_PARTS = 10_000;
 const isChecksum = matching(/^[A-Za-z0-9+/=]+(-\d+)?$/);
-const isRun = (run: unknown): boolean => listOf(isCount)(run) && (run as number[]).length === 2;
-const LAYOUT: Shape = {
+const isRun = tuple(natural, natural);
+const LAYOUT: Shape = record({
   s3: (format) => format === FORMAT,
-  checksum: optional((each) => hasShape(each, { algorithm: isAlgorithm, value: isChecksum })),
-  parts: optional(listOf(isRun)),
-  partChecksums: optional(listOf(isChecksum)),
-};
+  checksum: absentOr(record({ algorithm: isAlgorithm, value: isChecksum })),
+  parts: absentOr(list(isRun)),
+  partChecksums: absentOr(list(isChecksum)),
+});
 
 /** Leaves out the least useful details until the rest fits. */
 export function annotationOf({ checksum, parts, partChecksums }: Layout): string | undefined {
@@ -62,7 +55,7 @@ export function annotationOfBody(checksums: ReadonlyMap<string, string>): string
 /** Ignores an annotation that another program has written. */
 export function layoutOf({ annotation, size }: Pick<ObjectInfo, 'annotation' | 'size'>): Layout {
   const layout = annotation === undefined ? undefined : parseRecord(Buffer.from(annotation));
-  if (!hasShape(layout, LAYOUT)) return {};
+  if (!LAYOUT(layout)) return {};
   const { parts = [[size, 1]] } = layout as Layout;
   const count = parts.reduce((sum, run) => sum + run[1], 0);
   const bytes = parts.reduce((sum, run) => sum + run[0] * run[1], 0);
