@@ -1,10 +1,10 @@
 /** A chain node's public surface: the `Kv`, membership changes and status. */
+
 import { argument, checkOptions, flag, signal as signalKind, word } from '@ds/internal';
 import { createKv } from '@ds/kv';
 import type { NodeId } from '@ds/transport';
-import { type ChangesOptions, followChanges } from '../log/change-data-capture.ts';
 import { checkMessageSize, limitsOf } from '../log/limits.ts';
-import { iterateLostWrites } from '../log/problems.ts';
+import { logMethods } from '../log/log-store.ts';
 import { openReplicaLog } from '../log/replica-log.ts';
 import { Calls } from './calls.ts';
 import type { Chain, ChainStatus, RecoverViewOptions } from './chain.ts';
@@ -30,17 +30,13 @@ interface ChangeOptions {
  */
 export async function openChain(options: ChainOptions): Promise<Chain> {
   const settings = settingsOf(options);
-  const { store, transport, cluster, clock, random, maxLogBytes } = settings;
+  const { store, transport } = settings;
   // Rejects a transport with small messages before the store is modified.
   checkMessageSize(transport);
   let node!: ChainNode;
   const log = await openReplicaLog({
-    store,
-    cluster,
+    ...settings,
     kind: 'chain',
-    clock,
-    random,
-    maxLogBytes,
     isUnacknowledged: (epoch) => node.isUnacknowledged(epoch),
   });
   let recovery: Recovery;
@@ -100,19 +96,7 @@ export async function openChain(options: ChainOptions): Promise<Chain> {
       const { acceptDataLoss = false, signal } = checkOptions('recoverView', options, fields);
       await recovery.recoverView(acceptDataLoss, signal);
     },
-    async *lostWrites(options?: ChangeOptions) {
-      const signal = signalOf('lostWrites', options);
-      yield* iterateLostWrites(log, () => {
-        node.checkOpen();
-        signal?.throwIfAborted();
-      });
-    },
-    async clearLostWrites() {
-      node.checkOpen();
-      await log.clearLostWrites();
-    },
-    salvage: () => log.snapshot(log.last.position),
-    changes: (options?: ChangesOptions) => followChanges(log, options, node.closing.signal),
+    ...logMethods(log, node.closing.signal),
     status(): ChainStatus {
       const { view, role, error } = node;
       return {

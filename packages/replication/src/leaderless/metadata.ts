@@ -3,8 +3,13 @@
  *
  * Invariant: they are stored with every commit, so they always describe the data beside them.
  */
-import { KvError } from '@ds/kv';
-import { crc32, type KeyValueStore } from '@ds/storage';
+
+import type { KeyValueStore } from '@ds/storage';
+import {
+  encodeMetadataRecord,
+  foreignEngine,
+  readMetadataRecord,
+} from '../recovery/metadata-record.ts';
 
 const FORMAT = 2;
 export const METADATA_KEY: Uint8Array = /* @__PURE__ */ new TextEncoder().encode('\0ds.leaderless');
@@ -64,13 +69,8 @@ export function emptyMetadata(): Omit<
   };
 }
 
-const encoder = /* @__PURE__ */ new TextEncoder();
-
 export function encodeMetadata(metadata: Metadata): Uint8Array {
-  const bytes = encoder.encode(`     ${JSON.stringify(metadata)}`);
-  bytes[0] = FORMAT;
-  new DataView(bytes.buffer, bytes.byteOffset).setUint32(1, crc32(bytes.subarray(5)));
-  return bytes;
+  return encodeMetadataRecord(FORMAT, metadata);
 }
 
 /**
@@ -82,31 +82,17 @@ export function readMetadata(
   configuration: string,
   node: string,
 ): Metadata | undefined {
-  const reject = (holds: string): KvError =>
-    new KvError('KV_REJECTED', `the engine holds ${holds}; use its settings or an empty engine`);
-  const bytes = store.get(METADATA_KEY);
-  if (bytes === undefined) {
-    if ([...store.range({ limit: 1 })].length > 0) throw reject('another kind of store');
-    return undefined;
-  }
-  const text = bytes.subarray(5);
-  if (
-    text.length === 0 ||
-    new DataView(bytes.buffer, bytes.byteOffset).getUint32(1) !== crc32(text)
-  ) {
-    throw new KvError('KV_CORRUPT', 'the metadata fails its checksum; rebuild on an empty engine');
-  }
-  if (bytes[0] !== 1 && bytes[0] !== FORMAT) throw reject(`format ${bytes[0]}, not 1 or ${FORMAT}`);
-  const json = new TextDecoder('utf-8', { ignoreBOM: true }).decode(text);
-  const metadata: Metadata = { ...emptyMetadata(), ...JSON.parse(json) };
+  const stored = readMetadataRecord<Partial<Metadata>>(store, METADATA_KEY, FORMAT);
+  if (stored === undefined) return undefined;
+  const metadata = { ...emptyMetadata(), ...stored } as Metadata;
   // A node that never joined a cluster holds nothing, so its settings may still be corrected.
   const isUnused = metadata.membership.startsWith('[""') && metadata.joining === '';
   if (isUnused && (metadata.configuration !== configuration || metadata.node !== node)) {
     return undefined;
   }
   if (metadata.configuration !== configuration) {
-    throw reject(`data of ${metadata.configuration}, not of ${configuration}`);
+    throw foreignEngine(`data of ${metadata.configuration}, not of ${configuration}`);
   }
-  if (metadata.node !== node) throw reject(`data of node ${metadata.node}, not of ${node}`);
+  if (metadata.node !== node) throw foreignEngine(`data of node ${metadata.node}, not of ${node}`);
   return metadata;
 }

@@ -29,17 +29,3 @@ export function problemsOfLog({ failure, isFull, lostCount }: ReplicaLog): KvPro
     'read them with lostWrites(), repeat those that matter, and call clearLostWrites()';
   return [...problems, { kind: 'lost-writes', message, remedy }];
 }
-
-/** Reads the list a page at a time. `check` throws if the caller may not continue. */
-export async function* iterateLostWrites(
-  log: ReplicaLog,
-  check: () => void,
-): AsyncGenerator<LostWrite> {
-  for (let after: LostWrite | undefined; ; ) {
-    check();
-    const page = log.lostWrites({ after });
-    if (page.length === 0) return;
-    after = { ...page.at(-1)! };
-    yield* page;
-  }
-}

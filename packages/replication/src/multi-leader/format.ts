@@ -1,9 +1,15 @@
 /** The engine's tables and the encodings of their records. See docs/format.md. */
+
 import { ByteReader, ByteWriter, crc32, prefixedKey } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import type { KeyValueStore, Operation } from '@ds/storage';
 import { type Dot, decodeState, encodeState, type KeyState } from '../conflicts/key-state.ts';
 import { areForeign } from '../recovery/installation.ts';
+import {
+  encodeMetadataRecord,
+  foreignEngine,
+  readMetadataRecord,
+} from '../recovery/metadata-record.ts';
 import type { Change, Origin, Value } from './causality.ts';
 import { MAX_KEY_BYTES, type Settings } from './options.ts';
 import type { VectorEntry } from './version-vector.ts';
@@ -187,10 +193,7 @@ export function readRows(store: KeyValueStore, table: number): VectorEntry[] {
 }
 
 export function encodeMetadata(metadata: Metadata): Uint8Array {
-  const bytes = new TextEncoder().encode(`     ${JSON.stringify(metadata)}`);
-  bytes[0] = FORMAT;
-  new DataView(bytes.buffer, bytes.byteOffset).setUint32(1, crc32(bytes.subarray(5)));
-  return bytes;
+  return encodeMetadataRecord(FORMAT, metadata);
 }
 
 /**
@@ -199,26 +202,16 @@ export function encodeMetadata(metadata: Metadata): Uint8Array {
  */
 export function readMetadata(settings: Settings): StoredMetadata | undefined {
   const { store, configuration, self, installationId } = settings;
-  const reject = (holds: string): KvError =>
-    new KvError('KV_REJECTED', `the engine holds ${holds}; use its settings or an empty engine`);
-  const bytes = store.get(METADATA_KEY);
-  if (bytes === undefined) {
-    if ([...store.range({ limit: 1 })].length > 0) throw reject('another kind of store');
-    return undefined;
-  }
-  const text = bytes.subarray(5);
-  const view = new DataView(bytes.buffer, bytes.byteOffset);
-  if (text.length === 0 || view.getUint32(1) !== crc32(text)) {
-    throw corrupt('the metadata fails its checksum');
-  }
-  if (bytes[0] !== FORMAT && bytes[0] !== 1) throw reject(`format ${bytes[0]}, not ${FORMAT}`);
-  const metadata: Metadata = JSON.parse(new TextDecoder('utf-8', { ignoreBOM: true }).decode(text));
+  const metadata = readMetadataRecord<Metadata>(store, METADATA_KEY, FORMAT);
+  if (metadata === undefined) return undefined;
   if (metadata.configuration !== configuration) {
-    throw reject(`data of ${metadata.configuration}, not of ${configuration}`);
+    throw foreignEngine(`data of ${metadata.configuration}, not of ${configuration}`);
   }
-  if (metadata.node !== self) throw reject(`data of node ${metadata.node}, not of ${self}`);
+  if (metadata.node !== self) throw foreignEngine(`data of node ${metadata.node}, not of ${self}`);
   if (areForeign(installationId, metadata.installationId)) {
-    throw reject(`data of installation ${metadata.installationId}, not of ${installationId}`);
+    throw foreignEngine(
+      `data of installation ${metadata.installationId}, not of ${installationId}`,
+    );
   }
   return metadata;
 }

@@ -1,4 +1,5 @@
 /** A single-leader store: connects the roles of a node to its log and to the ports. */
+
 import type { Timer } from '@ds/clock';
 import {
   argument,
@@ -11,9 +12,9 @@ import {
 } from '@ds/internal';
 import { createKv, type Guarantees, KvError } from '@ds/kv';
 import type { NodeId } from '@ds/transport';
-import { type ChangesOptions, followChanges } from '../log/change-data-capture.ts';
 import { checkMessageSize, limitsOf } from '../log/limits.ts';
-import { diskFull, iterateLostWrites, type LostWrite, problemsOfLog } from '../log/problems.ts';
+import { logMethods } from '../log/log-store.ts';
+import { diskFull, problemsOfLog } from '../log/problems.ts';
 import { openReplicaLog } from '../log/replica-log.ts';
 import { Shipping } from '../log/shipping.ts';
 import type {
@@ -50,17 +51,10 @@ const SIGNAL = { signal: signalKind };
  */
 export async function openSingleLeader(options: SingleLeaderOptions): Promise<SingleLeader> {
   const settings = settingsOf(options);
-  const { cluster, transport, store, clock, random, maxLogBytes, quorums, tickMs } = settings;
+  const { cluster, transport, store, clock, quorums, tickMs } = settings;
   // Rejects a transport with small messages before the store is modified.
   checkMessageSize(transport);
-  const log = await openReplicaLog({
-    store,
-    cluster,
-    kind: 'single-leader',
-    clock,
-    random,
-    maxLogBytes,
-  });
+  const log = await openReplicaLog({ ...settings, kind: 'single-leader' });
   let node: LocalNode;
   let limits: ReturnType<typeof limitsOf>;
   try {
@@ -208,19 +202,7 @@ export async function openSingleLeader(options: SingleLeaderOptions): Promise<Si
     async cancelReplicaChange(given?: OperationOptions) {
       return membership.cancel(limitOf('cancelReplicaChange', given));
     },
-    async *lostWrites(given?: OperationOptions): AsyncGenerator<LostWrite> {
-      const { signal } = limitOf('lostWrites', given);
-      yield* iterateLostWrites(log, () => {
-        node.check();
-        signal?.throwIfAborted();
-      });
-    },
-    async clearLostWrites() {
-      node.check();
-      await log.clearLostWrites();
-    },
-    salvage: () => log.snapshot(log.last.position),
-    changes: (given?: ChangesOptions) => followChanges(log, given, node.closing.signal),
+    ...logMethods(log, node.closing.signal),
     status: () => statusOf(node, shipping),
   });
 }
