@@ -9,7 +9,7 @@ import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import type { TLSSocket } from 'node:tls';
 import { offAbort, onAbort } from '@ds/internal';
 import { type Failure, GatewayError } from './failure.ts';
-import { Grpc } from './grpc.ts';
+import { Grpc, type MemberCall } from './grpc.ts';
 
 /** Certificates and keys in PEM format. */
 export interface EtcdTls {
@@ -54,41 +54,26 @@ export class Gateway {
       this.#grpc = new Grpc({ origin: this.origin, tls, maxResponseBytes, onDisconnect });
   }
 
-  async call<T>(
-    path: string,
-    body: object,
-    token: string | undefined,
-    signal: AbortSignal,
-  ): Promise<T> {
+  async call<T>(call: MemberCall): Promise<T> {
     if (!this.#usesGrpc) {
-      const response = await this.#send(this.#calls, path, body, token, signal);
+      const response = await this.#send(this.#calls, call);
       const text = await this.#text(response);
       // etcd refuses the certificate in plain text, before the request reaches the gateway.
       const isRefused = response.statusCode === 400 && !text.startsWith('{');
       if (!isRefused || this.#grpc === undefined) return this.#parse<T>(text, response);
       this.#usesGrpc = true;
     }
-    return this.#grpc!.call<T>(path, body, token, signal);
+    return this.#grpc!.call<T>(call);
   }
 
   /** The socket is read only as fast as the caller consumes the messages. */
-  async *stream<T>(
-    path: string,
-    body: object,
-    token: string | undefined,
-    signal: AbortSignal,
-  ): AsyncGenerator<T> {
-    if (this.#usesGrpc) yield* this.#grpc!.stream<T>(path, body, token, signal);
-    else yield* this.#lines<T>(path, body, token, signal);
+  async *stream<T>(call: MemberCall): AsyncGenerator<T> {
+    if (this.#usesGrpc) yield* this.#grpc!.stream<T>(call);
+    else yield* this.#lines<T>(call);
   }
 
-  async *#lines<T>(
-    path: string,
-    body: object,
-    token: string | undefined,
-    signal: AbortSignal,
-  ): AsyncGenerator<T> {
-    const response = await this.#send(this.#streams, path, body, token, signal);
+  async *#lines<T>(call: MemberCall): AsyncGenerator<T> {
+    const response = await this.#send(this.#streams, call);
     let line = '';
     for await (const chunk of this.#chunks(response)) {
       const [rest, ...further] = chunk.split('\n');
@@ -108,13 +93,7 @@ export class Gateway {
     this.#grpc?.close();
   }
 
-  #send(
-    agent: HttpAgent,
-    path: string,
-    body: object,
-    token: string | undefined,
-    signal: AbortSignal,
-  ): Promise<IncomingMessage> {
+  #send(agent: HttpAgent, { path, body, token, signal }: MemberCall): Promise<IncomingMessage> {
     return new Promise((resolve, reject) => {
       let isConnected = false;
       const fail = (cause: unknown): void => {

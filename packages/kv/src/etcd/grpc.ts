@@ -13,6 +13,14 @@ import { decode, encode, METHODS } from './protobuf.ts';
 /** A message is preceded by a compression flag and its length. */
 const PREFIX_BYTES = 5;
 
+/** A request, in the terms of the JSON gateway. */
+export interface MemberCall {
+  readonly path: string;
+  readonly body: object;
+  readonly token: string | undefined;
+  readonly signal: AbortSignal;
+}
+
 export interface GrpcOptions {
   readonly origin: string;
   readonly tls: object;
@@ -37,25 +45,15 @@ export class Grpc {
     this.#options = options;
   }
 
-  async call<T>(
-    path: string,
-    body: object,
-    token: string | undefined,
-    signal: AbortSignal,
-  ): Promise<T> {
+  async call<T>(call: MemberCall): Promise<T> {
     let response: T | undefined;
-    for await (const message of this.stream<T>(path, body, token, signal)) response = message;
+    for await (const message of this.stream<T>(call)) response = message;
     if (response === undefined) throw this.#error('lost', new Error('the response is empty'));
     return response;
   }
 
   /** The stream is read only as fast as the caller consumes its messages. */
-  async *stream<T>(
-    path: string,
-    body: object,
-    token: string | undefined,
-    signal: AbortSignal,
-  ): AsyncGenerator<T> {
+  async *stream<T>({ path, body, token, signal }: MemberCall): AsyncGenerator<T> {
     if (signal.aborted) throw this.#error('unsent', signal.reason);
     const { name, request, response } = METHODS[path]!;
     const connection = this.#connect();

@@ -104,7 +104,7 @@ export class Members {
           if (kind === 'read') return await this.#read<T>(link, path, body, limit.signal);
           return this.#checked(
             link,
-            await link.gateway.call<T>(path, body, link.token, limit.signal),
+            await link.gateway.call<T>({ path, body, token: link.token, signal: limit.signal }),
           );
         } catch (error) {
           if (!(error instanceof GatewayError)) throw error;
@@ -281,7 +281,8 @@ export class Members {
   ): Promise<T> {
     const limit = deadline(systemClock, this.#attemptMs, signal);
     try {
-      return this.#checked(link, await link.gateway.call<T>(path, body, link.token, limit.signal));
+      const call = { path, body, token: link.token, signal: limit.signal };
+      return this.#checked(link, await link.gateway.call<T>(call));
     } finally {
       limit[Symbol.dispose]();
     }

@@ -76,7 +76,8 @@ async function* follow(
       // the deletes of R, but etcd still accepts a watch that starts at R.
       const body = { create_request: { ...keyspace.span(prefix, lt), start_revision: `${seen}` } };
       const start = seen;
-      const stream = link.gateway.stream<WatchResponse>('/v3/watch', body, link.token, ending);
+      const call = { path: '/v3/watch', body, token: link.token, signal: ending };
+      const stream = link.gateway.stream<WatchResponse>(call);
       for await (const { header, canceled, compact_revision = '0', events = [] } of stream) {
         if (compact_revision !== '0') return;
         if (canceled) break;
