@@ -8,9 +8,10 @@
  * Invariant: two nodes merge memberships, vouch for disks or exchange keys only if they share a
  * founder. A node stops serving while a majority of its view belongs to one other installation.
  */
+
 import { xxh64 } from '@ds/hashring';
 import { KvError, type KvProblem } from '@ds/kv';
-import { foreignDisk, foreignPeer } from '../recovery/installation.ts';
+import { foreignDisk, foreignPeer, outdatedPeer } from '../recovery/installation.ts';
 import { isLegacyMembership, type Membership, parseMembership } from './membership.ts';
 import type { LocalNode } from './node.ts';
 import { explain } from './problems.ts';
@@ -51,10 +52,7 @@ export class Installation {
   check(peer: string, text: string): Membership {
     const { membership: ours, replica, settings } = this.#node;
     const theirs = parseMembership(text, settings.minReplicas);
-    if (isLegacyMembership(text)) {
-      const message = `${peer} runs release 0.3.0, which ${settings.self} cannot replicate with; upgrade all nodes to 0.4.0 first, or stop them all and upgrade them together`;
-      throw new KvError('KV_REJECTED', message);
-    }
+    if (isLegacyMembership(text)) throw new KvError('KV_REJECTED', outdatedPeer(peer));
     const { joining } = replica.metadata;
     const id = installationIdOf(theirs);
     const isAcceptable =

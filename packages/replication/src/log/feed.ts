@@ -137,8 +137,7 @@ export class Feed {
     if (!log.ready || log.failure) return;
     this.#session = this.#link.randomId();
     const history = log.history ?? null;
-    const protocol = log.horizon > 0 ? SHIPPING_PROTOCOL : 1;
-    this.#greet(['probe', this.#session, this.epoch, protocol, cluster, history]);
+    this.#greet(['probe', this.#session, this.epoch, SHIPPING_PROTOCOL, cluster, history]);
   }
 
   /** Sends the group that the log has just sealed. */

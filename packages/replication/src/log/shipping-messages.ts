@@ -15,7 +15,7 @@ import {
 } from '@ds/internal/calls';
 import type { LogSummary, SnapshotCursor } from './replica-log.ts';
 
-/** A sender announces 2 only once it has trimmed its epoch table, so 0.3.0 can follow until then. */
+/** A sender of 0.4.0 announces 1 until it has trimmed its epoch table, so receivers accept both. */
 export const SHIPPING_PROTOCOL = 2;
 
 type WireEpoch = [epoch: number, position: number, nonce: number];

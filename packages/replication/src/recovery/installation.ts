@@ -36,3 +36,8 @@ export function foreignDisk(self: string, ours: string, theirs: string): KvProbl
     remedy: `restart ${self} on its own disk or on an empty one; if it has the right data, keep its disk and restore the peers instead; ${KEEP_DISKS}`,
   };
 }
+
+/** Why a peer from before the previous release is rejected, with the upgrade path. */
+export function outdatedPeer(peer: string): string {
+  return `${peer} runs release 0.3.0, which this release cannot replicate with; upgrade all nodes to 0.4.0 first, or stop them all and upgrade them together`;
+}

@@ -109,7 +109,8 @@ const report = record({
   position: natural,
   token: natural,
   role: among('manual', 'lock', 'appointed', 'candidate', 'follower'),
-  disk: among('ok', 'full', 'stalled'),
+  // Release 0.3.0 reports none. It passes, so that it can be rejected by name.
+  disk: absentOr(among('ok', 'full', 'stalled')),
 });
 const request = tuple(natural, text, text, optional(text), anything);
 

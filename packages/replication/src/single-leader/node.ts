@@ -3,11 +3,13 @@
  *
  * Invariant: `promised` never decreases on one disk, and is at least the epoch of the last entry.
  */
+
 import { Waiters } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import { type NodeId, Requests } from '@ds/transport';
 import { publish } from '../diagnostics.ts';
 import type { ReplicaLog } from '../log/replica-log.ts';
+import { outdatedPeer } from '../recovery/installation.ts';
 import { Installation } from './installation.ts';
 import type { Leadership } from './leadership.ts';
 import {
@@ -233,6 +235,10 @@ export class LocalNode {
       if (reply[0] === 'rejected') {
         this.fail(new KvError('KV_REJECTED', reply[1]));
         await this.identify(to);
+      }
+      if (reply[0] === 'report' && reply[1].disk === undefined) {
+        this.fail(new KvError('KV_REJECTED', outdatedPeer(to)));
+        return ['rejected', outdatedPeer(to)];
       }
       if (reply[0] === 'report') {
         this.highestSeen = Math.max(this.highestSeen, reply[1].promised);

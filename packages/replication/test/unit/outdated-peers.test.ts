@@ -1,4 +1,11 @@
+import { ManualClock } from '@ds/clock/memory';
+import { KvError } from '@ds/kv';
+import { MemoryStore } from '@ds/storage/memory';
+import { Requests } from '@ds/transport';
+import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it } from 'vitest';
+import { decodeHeartbeat } from '../../src/chain/heartbeats.ts';
+import { openMultiLeader, openSingleLeader } from '../../src/index.ts';
 import { Installation } from '../../src/leaderless/installation.ts';
 import { formatMembership, parseMembership } from '../../src/leaderless/membership.ts';
 import type { LocalNode } from '../../src/leaderless/node.ts';
@@ -11,4 +18,57 @@ it('a leaderless membership of 0.3.0 is read from disk, and rejected from a peer
   const installation = new Installation(node as unknown as LocalNode);
   expect(installation.check('b', formatMembership(membership))).toEqual(membership);
   expect(() => installation.check('b', released)).toThrow(/b runs release 0\.3\.0.*upgrade/);
+});
+
+const UPGRADE_PATH = /runs release 0\.3\.0.*upgrade all nodes to 0\.4\.0/;
+
+/** The options of a node `a`, whose peer `b` answers every request with `answer`. */
+function besideOldPeer(answer: () => unknown) {
+  const clock = new ManualClock();
+  const network = new MemoryNetwork({ clock });
+  const decoders = { decodeRequest: Object, decodeResponse: Object };
+  new Requests({ transport: network.join('b'), clock, name: 'shop', ...decoders }).serve(answer);
+  return {
+    cluster: 'shop',
+    name: 'shop',
+    transport: network.join('a'),
+    store: new MemoryStore(),
+    clock,
+  };
+}
+
+it('a single-leader node rejects a report of 0.3.0 with the upgrade path', async () => {
+  const voters = ['a', 'b'];
+  const report = {
+    voters,
+    resumes: 'a',
+    replicaId: 'r',
+    history: null,
+    promised: 0,
+    ready: true,
+    voting: false,
+    epoch: 0,
+    position: 0,
+    role: 'follower',
+    token: 0,
+  };
+  const options = besideOldPeer(() => ['report', report]);
+  await using node = await openSingleLeader({ ...options, replicas: voters, leader: 'a' });
+  await options.clock.run(2000);
+  expect(node.status().role).not.toBe('leader');
+  expect(node.status().error?.message).toMatch(UPGRADE_PATH);
+});
+
+it('a multi-leader node explains the refusal of a leader of 0.3.0', async () => {
+  const options = besideOldPeer(() => {
+    throw new KvError('KV_REJECTED', 'b runs protocol 1 with {}, but a runs protocol 2 with {}');
+  });
+  await using node = await openMultiLeader({ ...options, neighbors: ['b'] });
+  await options.clock.run(2000);
+  expect(node.status().error?.message).toMatch(UPGRADE_PATH);
+});
+
+it('a chain rejects a heartbeat of 0.3.0 with the upgrade path', () => {
+  const released = { chain: 'c', epoch: 1, history: '', leased: false, position: 0, committed: 0 };
+  expect(() => decodeHeartbeat(released)).toThrow(UPGRADE_PATH);
 });
