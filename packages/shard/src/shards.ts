@@ -231,3 +231,10 @@ export async function claimShard(
     if (!mayExist || !(await hasIdentity(kv, map, entry, signal))) throw error;
   }
 }
+
+/** Present in a shard that a transaction has read (routing/transaction-flag.ts). */
+export const FLAG_KEY: Uint8Array = /* @__PURE__ */ systemKey('transactions');
+
+export async function hasFlag(kv: Kv, signal: AbortSignal | undefined): Promise<boolean> {
+  return (await kv.get(FLAG_KEY, { consistency: 'linearizable', signal })) !== undefined;
+}

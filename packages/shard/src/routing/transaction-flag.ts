@@ -15,11 +15,9 @@ import { type Kv, KvError, type Write } from '@ds/kv';
 import { isAsStored } from '@ds/kv/intents';
 import { hasCode } from '../errors.ts';
 import { EMPTY } from '../format/keys.ts';
-import { systemKey } from '../format/layout.ts';
-import { putControl, type Shard } from '../shards.ts';
+import { FLAG_KEY, hasFlag, putControl, type Shard } from '../shards.ts';
 import type { RoutedCall, Router } from './router.ts';
 
-export const FLAG_KEY: Uint8Array = /* @__PURE__ */ systemKey('transactions');
 const NO_FLAG: Write = { type: 'check', key: FLAG_KEY, if: 'absent' };
 
 /** A plain write, which had no effect, has met an intent, a tombstone or the flag. */
@@ -30,10 +28,6 @@ export class NeedsVersions extends Error {}
 
 /** Deletes that were not announced. `'versioned'` ones are conditional on what was just read. */
 export type UnannouncedDeletes = 'blind' | 'versioned';
-
-export async function hasFlag(kv: Kv, signal: AbortSignal | undefined): Promise<boolean> {
-  return (await kv.get(FLAG_KEY, { consistency: 'linearizable', signal })) !== undefined;
-}
 
 export function isFlagConflict(error: unknown): boolean {
   return hasCode(error, 'KV_CONFLICT') && equalBytes((error as KvError).key ?? EMPTY, FLAG_KEY);
