@@ -46,7 +46,7 @@ export const PLAIN_MUTANTS: Mutants = {
     [LOST_FLAG]: deleteAfterMove,
     [IGNORED_CLAIMS]: () => steadyPlainWriter(1),
     [NO_PAUSE]: () =>
-      longReader(1, { reads: 'range', writers: 'transactions', isContended: false }),
+      longReader(2, { reads: 'range', writers: 'transactions', isContended: false }),
     [WIDE_CLAIM]: () =>
       longReader(1, { reads: 'query', writers: 'transactions', isContended: true }),
     [NO_LOCK_NAMES]: () => uniqueClaims(1, 1, 30),
