@@ -4,6 +4,7 @@ import { type Fault, fault, type Source } from './sources.ts';
 const VAGUE_NAME = /(^|\/)(utils?|helpers?|types|common|misc|shared)(\/|\.[a-z]+$)/;
 const UNFINISHED = /\b(TODO|FIXME|XXX|HACK)\b|@ts-nocheck\b|\b(it|test|describe)\.(todo|fails)\b/g;
 const SIGNAL_ANY = /\bAbortSignal\.any\(/g;
+const TRUTHY_CI = /\bprocess\.env\.CI\b(?!\s+[!=]==\s+'true')/g;
 const DEFAULT_DECODER = /new TextDecoder\(('utf-8')?\)/g;
 
 export function styleFaults(source: Source): Fault[] {
@@ -14,6 +15,7 @@ export function styleFaults(source: Source): Fault[] {
   return [
     ...(VAGUE_NAME.test(source.file) ? [`${source.file}: name the file after its job`] : []),
     ...matches(UNFINISHED, 'finish the work, or file an issue'),
+    ...matches(TRUTHY_CI, "the workflows set it to 'false'; compare it with 'true'"),
     ...(source.file.includes('/src/')
       ? matches(SIGNAL_ANY, 'unsafe on Node 20; use eitherSignal')
       : []),

@@ -18,6 +18,7 @@ describe('the style rules', () => {
   it.each([
     '// TODO: the rest',
     '// @ts-nocheck',
+    'const leftOut = !process.env.CI;',
     'AbortSignal.any([a, b]);',
     'const decoder = new TextDecoder();',
     `test.fails('works', () => {});`,

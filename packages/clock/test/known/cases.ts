@@ -9,7 +9,7 @@ const file = `${process.env.DS_DATA ?? `${root}../shared/data`}/clocks/README.md
 export const present: boolean = existsSync(file);
 
 /** Whether the tests that need the file are skipped. */
-export const leftOut: boolean = !present && !process.env.CI;
+export const leftOut: boolean = !present && process.env.CI !== 'true';
 
 /** The text from a heading up to the next one of any level. */
 export function section(heading: string): string {

@@ -120,7 +120,7 @@ async function startNginx(origin: string): Promise<string> {
   return url;
 }
 
-it.skipIf(!existsSync(NGINX) && !process.env.CI)(
+it.skipIf(!existsSync(NGINX) && process.env.CI !== 'true')(
   'the gateway changes only what its manual lists',
   async () => {
     let current: Exchange = {};

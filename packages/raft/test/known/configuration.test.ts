@@ -76,10 +76,13 @@ function run(file: string): void {
   }
 }
 
-describe.skipIf(!present && !process.env.CI)('membership changes agree with etcd-raft', () => {
-  it('has its 58 commands', () => {
-    expect(scriptsIn('confchange').flatMap(readScript)).toHaveLength(58);
-  });
+describe.skipIf(!present && process.env.CI !== 'true')(
+  'membership changes agree with etcd-raft',
+  () => {
+    it('has its 58 commands', () => {
+      expect(scriptsIn('confchange').flatMap(readScript)).toHaveLength(58);
+    });
 
-  it.each(scriptsIn('confchange'))('%s', run);
-});
+    it.each(scriptsIn('confchange'))('%s', run);
+  },
+);

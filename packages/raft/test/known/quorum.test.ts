@@ -45,7 +45,7 @@ function drawing(ids: readonly string[], known: ReadonlyMap<string, number>): st
   return [`${' '.repeat(ids.length)}    idx`, ...lines];
 }
 
-describe.skipIf(!present && !process.env.CI)('majorities agree with etcd-raft', () => {
+describe.skipIf(!present && process.env.CI !== 'true')('majorities agree with etcd-raft', () => {
   it('has its 127 commands', () => {
     expect(scriptsIn('quorum').flatMap(readScript)).toHaveLength(127);
   });

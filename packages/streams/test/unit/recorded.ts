@@ -7,7 +7,7 @@ const root = fileURLToPath(new URL('../../../../', import.meta.url));
 const folder = `${process.env.DS_DATA ?? `${root}../shared/data`}/streams`;
 
 /** Whether the tests that need the files are skipped. */
-export const leftOut: boolean = !existsSync(folder) && !process.env.CI;
+export const leftOut: boolean = !existsSync(folder) && process.env.CI !== 'true';
 
 export function readText(path: string): string {
   const bytes = readFileSync(`${folder}/${path}`);

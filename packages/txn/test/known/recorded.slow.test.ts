@@ -16,7 +16,7 @@ type Row = { schedule: string } & Record<'rc' | 'rr' | 'ser', Recorded>;
 
 const root = fileURLToPath(new URL('../../../../', import.meta.url));
 const folder = `${process.env.DS_DATA ?? `${root}../shared/data`}/transactions`;
-const leftOut = !existsSync(folder) && !process.env.CI;
+const leftOut = !existsSync(folder) && process.env.CI !== 'true';
 
 const allCommit = (row: Row, { committed }: { committed: number[] }) =>
   committed.length === row.schedule.match(/c/g)?.length;
