@@ -1,4 +1,8 @@
-/** The `inspect DIRECTORY [--entries]` command line, shared by the packages that offer it. */
+/**
+ * The `inspect DIRECTORY [--entries]` command line, shared by the packages that offer it.
+ *
+ * It does not use commander, because every program that imports `nodeFileSystem` would load that.
+ */
 import { parseArgs } from 'node:util';
 import type { FileSystem } from './file-system.ts';
 import { nodeFileSystem } from './node-file-system.ts';

@@ -72,6 +72,7 @@ it.each([
 
 it('help is not an error', () => {
   expect(parseServerOptions(['--help'])).toBeUndefined();
+  expect(() => parseServerOptions(['start', '--help'])).toThrow('too many arguments');
 });
 
 it.each([

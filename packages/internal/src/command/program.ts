@@ -76,13 +76,17 @@ class ParseArgsProgram extends Program {
     const others = [...args];
     // Commander recognizes the options of a subcommand only after its name.
     const subcommand = subcommandAt === undefined ? [] : others.splice(subcommandAt, 1);
-    if (!flags.some((flag) => HELP_FLAGS.includes(flag))) {
-      return super.parseOptions([...subcommand, ...others]);
+    // A program that declares `--help` as an ordinary option handles it itself.
+    const undeclared = flags.filter((flag) => !findOption(this, flag));
+    const wantsHelp = undeclared.some((flag) => HELP_FLAGS.includes(flag));
+    const lacksSubcommand = this.commands.length > 0 && subcommandAt === undefined;
+    const unknown = undeclared.find((flag) => !HELP_FLAGS.includes(flag));
+    // In all other cases commander reports it, with a suggestion.
+    if (unknown && (wantsHelp || lacksSubcommand)) {
+      this.error(`unknown option '${unknown}'`, { code: 'commander.unknownOption' });
     }
     // A script can test for an option with `COMMAND --option VALUE --help`, whatever the value.
-    const unknown = flags.find((flag) => !HELP_FLAGS.includes(flag) && !findOption(this, flag));
-    if (unknown) this.error(`unknown option '${unknown}'`, { code: 'commander.unknownOption' });
-    return super.parseOptions([...subcommand, '--help']);
+    return super.parseOptions([...subcommand, ...(wantsHelp ? ['--help'] : others)]);
   }
 }
 

@@ -49,6 +49,7 @@ it.each([
   ['tail --help --fast', "unknown option '--fast'"],
   ['tail orders --schema --limit=5', 'write --schema=--limit=5'],
   ['tail --help --schema', '--schema must have a value'],
+  ['head --fast', "unknown option '--fast'"],
   ['tail', "missing required argument 'topic'"],
 ])('throws a usage error instead of exiting: %s', (line, message) => {
   expect(() => parse(line)).toThrow(UsageError);
