@@ -22,6 +22,7 @@ import { OVERFLOW, type Page } from './pages/page.ts';
 import { Pager } from './pages/pager.ts';
 import { META_SLOT_BYTES, TreeFile } from './pages/tree-file.ts';
 import type { TreeReference } from './pages/tree-reference.ts';
+import { readSlot } from './persistence/data-file.ts';
 import { type Meta, readMeta } from './persistence/meta.ts';
 import { SAFE_DECISIONS } from './safety-rules.ts';
 
@@ -157,10 +158,4 @@ function* recordsOf(memtable: Memtable): Generator<string, void> {
   for (const { start, end, sequences } of memtable.tombstones.view()) {
     yield `  from ${showBytes(start)} up to ${showBytes(end)} deleted @${sequences.join(', @')}`;
   }
-}
-
-function readSlot(file: File, position: number): Uint8Array {
-  const bytes = new Uint8Array(META_SLOT_BYTES);
-  file.read(position, bytes);
-  return bytes;
 }

@@ -25,11 +25,11 @@ import {
 } from '@ds/storage';
 import {
   asDeletion,
-  type BoundedBatch,
   bounded,
   DeletedRangeCache,
   GroupCommit,
   ignoreResourceExhaustion,
+  insertBatch,
   isDeletion,
   isFull,
   type LogSegment,
@@ -531,23 +531,4 @@ function needsReserveFirst(
 ): boolean {
   if (versions.current.bytes < memtableBytes) return false;
   return (fileSystem.freeBytes?.(directory) ?? Number.POSITIVE_INFINITY) < 2 * reserveBytes;
-}
-
-/**
- * Inserts a batch into the memtable. Operation `i` gets sequence `firstSequence + i`.
- * `newestSnapshot` is the sequence of the newest open snapshot, or 0.
- */
-function insertBatch(
-  memtable: Memtable,
-  batch: BoundedBatch,
-  firstSequence: number,
-  newestSnapshot: number,
-): void {
-  for (let i = 0; i < batch.length; i += 1) {
-    const operation = batch[i]!;
-    const sequence = firstSequence + i;
-    if (operation.type === 'put') memtable.insert(sequence, operation.key, operation.value);
-    else if (operation.type === 'delete') memtable.insert(sequence, operation.key, undefined);
-    else memtable.deleteRange(sequence, operation.gte, operation.lt, newestSnapshot);
-  }
 }

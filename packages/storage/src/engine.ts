@@ -11,6 +11,7 @@ export {
   type BoundedRange,
   bounded,
   FIRST_KEY,
+  insertBatch,
 } from './engine/bounded-batch.ts';
 export { ByteReader, corrupt } from './engine/byte-reader.ts';
 export {

@@ -2,7 +2,7 @@
  * Key ranges, specified by bounds, a prefix or both. {@link halfOpen} normalizes them, so a store
  * needs to handle only one form.
  */
-import { argument, bytes } from '@ds/internal';
+import { argument, bytes, prefixEnd } from '@ds/internal';
 import { compareBytes, laterKey, successor } from './bytes.ts';
 import type { Bounds, KeyRange } from './key-value-store.ts';
 
@@ -24,7 +24,7 @@ export function halfOpen({ gt, gte, lt, lte, prefix }: KeyRange): HalfOpen {
   const upper = lte ? successor(lte) : lt && new Uint8Array(lt);
   if (prefix === undefined) return { lower, upper };
   const first = new Uint8Array(prefix);
-  const behind = endOfPrefix(prefix);
+  const behind = prefixEnd(prefix);
   return {
     lower: lower ? laterKey(lower, first) : first,
     upper: upper && behind && compareBytes(upper, behind) > 0 ? behind : (upper ?? behind),
@@ -33,7 +33,7 @@ export function halfOpen({ gt, gte, lt, lte, prefix }: KeyRange): HalfOpen {
 
 /** The bounds of all keys that begin with `prefix`: from it to the first key after them. */
 export function prefixBounds(prefix: Uint8Array): KeyRange {
-  const lt = endOfPrefix(argument('prefixBounds: the prefix', prefix, bytes));
+  const lt = prefixEnd(argument('prefixBounds: the prefix', prefix, bytes));
   return lt === undefined ? { gte: prefix } : { gte: prefix, lt };
 }
 
@@ -46,16 +46,4 @@ export function withinBounds(key: Uint8Array, { gt, gte, lt, lte, prefix }: Boun
     (lte === undefined || compareBytes(key, lte) <= 0) &&
     (prefix === undefined || prefix.every((byte, i) => key[i] === byte))
   );
-}
-
-/**
- * The smallest key after all that begin with `prefix`; undefined if all bytes of `prefix` are 255.
- */
-function endOfPrefix(prefix: Uint8Array): Uint8Array | undefined {
-  let length = prefix.length;
-  while (length > 0 && prefix[length - 1] === 0xff) length -= 1;
-  if (length === 0) return undefined;
-  const end = new Uint8Array(prefix.subarray(0, length));
-  end[length - 1]! += 1;
-  return end;
 }

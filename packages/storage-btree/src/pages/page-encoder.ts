@@ -8,7 +8,7 @@ import {
   TREE_PAGE,
   tagBytes,
 } from './page.ts';
-import { cellsIn, containsOverflow, copyKey, type Segment } from './segment.ts';
+import { cellsIn, containsOverflow, type Segment } from './segment.ts';
 
 export interface EncodedPage {
   readonly entries: number;
@@ -155,9 +155,4 @@ function put(
   if (length > 64) bytes.set(source.subarray(start, end), at);
   else for (let i = 0; i < length; i += 1) bytes[at + i] = source[start + i]!;
   return at + length;
-}
-
-/** Copies the segment's last key into `target` and returns its length. */
-export function lastKey(segment: Segment, target: Uint8Array): number {
-  return copyKey(segment, segment.to - 1, target);
 }

@@ -246,7 +246,7 @@ function readPages(
 }
 
 /** A short read leaves zeros, which do not form a valid meta page. */
-function readSlot(file: File, position: number): Uint8Array {
+export function readSlot(file: File, position: number): Uint8Array {
   const bytes = new Uint8Array(META_SLOT_BYTES);
   file.read(position, bytes);
   return bytes;

@@ -13,9 +13,9 @@
  */
 import { type Batch, isResourceExhausted } from '@ds/storage';
 import {
-  type BoundedBatch,
   bounded,
   DeletedRangeCache,
+  insertBatch,
   type LogSegment,
   laterKey,
   Memtable,
@@ -111,7 +111,7 @@ export class WriteBuffer {
     // A durable batch is flushed by its group commit.
     if (!durable) log.flushIfDue();
     const wasEmpty = this.#active.isEmpty;
-    this.#insert(operations, sequence);
+    insertBatch(this.#active, operations, sequence, this.#options.newestSnapshot());
     this.#lastSequence += batch.length;
     this.#gaps.written(operations, this.#lastSequence);
     if (wasEmpty) onChange();
@@ -184,20 +184,6 @@ export class WriteBuffer {
     // One large value may have grown the arrays far beyond the usual size.
     if (data.length + nodes.byteLength <= MAX_SPARE_SHARE_OF_BUFFER * bufferBytes) {
       this.#spare = { data, nodes };
-    }
-  }
-
-  #insert(batch: BoundedBatch, firstSequence: number): void {
-    const active = this.#active;
-    for (let i = 0; i < batch.length; i += 1) {
-      const operation = batch[i]!;
-      const sequence = firstSequence + i;
-      if (operation.type === 'put') active.insert(sequence, operation.key, operation.value);
-      else if (operation.type === 'delete') active.insert(sequence, operation.key, undefined);
-      else {
-        const { gte, lt } = operation;
-        active.deleteRange(sequence, gte, lt, this.#options.newestSnapshot());
-      }
     }
   }
 }

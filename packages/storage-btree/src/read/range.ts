@@ -14,7 +14,7 @@ import {
   type EntryRange,
   halfOpen,
 } from '@ds/storage';
-import { type Yielder, YieldingIterator } from '@ds/storage/engine';
+import { compareRanges, type Yielder, YieldingIterator } from '@ds/storage/engine';
 import { BufferedCursor } from './buffered-cursor.ts';
 import { TreeCursor } from './tree-cursor.ts';
 import type { PageSource } from './tree-reader.ts';
@@ -120,7 +120,7 @@ class RangeIterator implements IterableIterator<Entry> {
     if (!cursor.valid) return false;
     const bound = this.#isReverse ? this.#lower : this.#upper;
     if (bound === undefined) return true;
-    const order = compareKey(cursor, bound);
+    const order = compareRanges(cursor.keyBytes, 0, cursor.keyEnd, bound, 0, bound.length);
     return this.#isReverse ? order >= 0 : order < 0;
   }
 
@@ -138,15 +138,6 @@ class RangeIterator implements IterableIterator<Entry> {
       ? { key: cursor.keyView(), value: cursor.valueView() }
       : { key: cursor.key(), value: cursor.value() };
   }
-}
-
-function compareKey({ keyBytes, keyEnd }: EntryCursor, bound: Uint8Array): number {
-  const shared = Math.min(keyEnd, bound.length);
-  for (let i = 0; i < shared; i += 1) {
-    const difference = keyBytes[i]! - bound[i]!;
-    if (difference !== 0) return difference;
-  }
-  return keyEnd - bound.length;
 }
 
 /**

@@ -8,6 +8,7 @@ import { laterKey, successor } from '../bytes.ts';
 import { halfOpen } from '../key-range.ts';
 import type { Batch, DeleteRange, Operation } from '../key-value-store.ts';
 import { asDeletion, isDeletion } from './deletion.ts';
+import type { Memtable } from './memtable.ts';
 
 /** The deletion of the keys in `[gte, lt)`. */
 export interface BoundedRange {
@@ -39,6 +40,25 @@ export function bounded(batch: Batch, endOfKeys: () => Uint8Array): BoundedBatch
     return isDeletion(batch) ? asDeletion(normalized) : normalized;
   }
   return batch as BoundedBatch;
+}
+
+/**
+ * Applies a batch to a memtable, with one sequence number for each operation.
+ * @private
+ */
+export function insertBatch(
+  memtable: Memtable,
+  batch: BoundedBatch,
+  firstSequence: number,
+  newestSnapshot: number,
+): void {
+  for (let i = 0; i < batch.length; i += 1) {
+    const operation = batch[i]!;
+    const sequence = firstSequence + i;
+    if (operation.type === 'put') memtable.insert(sequence, operation.key, operation.value);
+    else if (operation.type === 'delete') memtable.insert(sequence, operation.key, undefined);
+    else memtable.deleteRange(sequence, operation.gte, operation.lt, newestSnapshot);
+  }
 }
 
 function isBounded(operation: Operation): operation is BoundedOperation {
