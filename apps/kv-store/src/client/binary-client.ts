@@ -28,6 +28,7 @@ import { encodeBatch, type KvOperation } from '../formats/commands.ts';
 import type { KvEntry } from '../formats/scan.ts';
 import { readAnswer, type WriteResult } from '../formats/write-result.ts';
 import { discoverNodes } from './binary-discovery.ts';
+import type { CallOptions, ReadCallOptions } from './http-client.ts';
 import { ClientRetries } from './retries.ts';
 
 export { KvError, type KvErrorCode } from '../errors.ts';
@@ -67,15 +68,6 @@ export interface OpenBinaryClientOptions extends Omit<BinaryClientOptions, 'node
   readonly token: string;
   /** CA certificates for `wss://`, in PEM. @default Node's trust store */
   readonly ca?: string | undefined;
-}
-
-interface CallOptions {
-  readonly signal?: AbortSignal | undefined;
-}
-
-interface ReadCallOptions extends CallOptions {
-  /** `stale` reads the responding node's local state, without contacting a quorum. */
-  readonly consistency?: 'linearizable' | 'stale';
 }
 
 interface WriteCallOptions extends CallOptions {

@@ -7,6 +7,8 @@
  *
  * Decoding validates every field: a peer may run another version or be hostile.
  */
+
+import { among, bytes, checked, either, natural, optional, tuple } from '@ds/internal/calls';
 import { RaftError, type SessionTag } from '@ds/raft';
 import { isKvErrorCode, KvError, type KvErrorCode } from '../errors.ts';
 
@@ -73,35 +75,26 @@ export function failureOf([, code, retryAfterMs]: ForwardFailure): KvError {
   });
 }
 
+const REQUEST = either(
+  tuple(among(WRITE), bytes, natural, natural, natural),
+  tuple(among(WRITE), bytes),
+  tuple(among(REGISTER)),
+);
+
+const RESPONSE = either(
+  tuple(among(DONE), either(bytes, natural)),
+  tuple(among(NOT_LEADER)),
+  tuple(among(FAILED), isKvErrorCode, optional(natural)),
+);
+
 /** @throws {TypeError} if the request is malformed. */
 export function decodeRequest(plain: unknown): ForwardRequest {
-  if (!Array.isArray(plain)) throw new TypeError('malformed request');
-  const [kind, command, session, sequence, acknowledged] = plain;
-  if (kind === REGISTER && plain.length === 1) return [REGISTER];
-  if (kind !== WRITE || !(command instanceof Uint8Array)) throw new TypeError('malformed request');
-  if (plain.length === 2) return [WRITE, command];
-  if (plain.length !== 5) throw new TypeError('malformed request');
-  return [WRITE, command, integer(session), integer(sequence), integer(acknowledged)];
+  return checked('request', plain, REQUEST);
 }
 
 /** @throws {TypeError} if the response is malformed. */
 export function decodeResponse(plain: unknown): ForwardResponse {
-  if (!Array.isArray(plain)) throw new TypeError('malformed response');
-  const [kind, second, third] = plain;
-  if (kind === DONE && plain.length === 2) {
-    return [DONE, second instanceof Uint8Array ? second : integer(second)];
-  }
-  if (kind === NOT_LEADER && plain.length === 1) return [NOT_LEADER];
-  if (kind === FAILED && plain.length === 3 && isKvErrorCode(second)) {
-    return [FAILED, second, third === null ? null : integer(third)];
-  }
-  throw new TypeError('malformed response');
-}
-
-function integer(value: unknown): number {
-  if (!Number.isSafeInteger(value) || (value as number) < 0)
-    throw new TypeError('expected a non-negative integer');
-  return value as number;
+  return checked('response', plain, RESPONSE);
 }
 
 /** The state machine's encoded result, or throws the failure that the leader reports. */
