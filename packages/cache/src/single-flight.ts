@@ -15,7 +15,7 @@
  */
 
 import type { Clock, Timer } from '@ds/clock';
-import { offAbort, onAbort, show } from '@ds/internal';
+import { orAborted, show } from '@ds/internal';
 import { asyncStorage } from './diagnostics.ts';
 import { CacheError } from './errors.ts';
 import type { EntryOptions } from './loader.ts';
@@ -118,7 +118,7 @@ export class InFlightLoads<K, V> {
     );
     waiter?.needs.add(load as unknown as AnyLoad);
     try {
-      return await (signal === undefined ? load.promise : unlessAborted(load.promise, signal));
+      return await orAborted(load.promise, signal);
     } finally {
       waiter?.needs.delete(load as unknown as AnyLoad);
       load.waiting -= 1;
@@ -173,7 +173,7 @@ export class InFlightLoads<K, V> {
     const { controller } = load;
     try {
       const work = async (): Promise<V> => run(load);
-      const value = await unlessAborted(
+      const value = await orAborted(
         currentLoad.run(load as unknown as AnyLoad, work),
         controller.signal,
       );
@@ -227,13 +227,4 @@ function assertNoCycle(waiter: AnyLoad, wanted: AnyLoad): void {
     seen.add(load);
     for (const needed of load.needs) pending.push(needed);
   }
-}
-
-function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const abort = (): void => reject(signal.reason);
-    if (signal.aborted) abort();
-    onAbort(signal, abort);
-    work.finally(() => offAbort(signal, abort)).then(resolve, reject);
-  });
 }

@@ -8,6 +8,8 @@
  * Invariants: a member's record only ever grows in the order of `supersedes`; only a member raises
  * its own incarnation; a rumor is queued only when it is new, so every rumor dies out.
  */
+
+import { ReplayWindow } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
 import { Prober } from './failure-detector.ts';
 import { isLive, type MemberRecord, recordBytes, supersedes } from './member-record.ts';
@@ -21,7 +23,6 @@ import {
   PROTOCOL_VERSION,
   SYNC_PAGE_BYTES,
 } from './messages.ts';
-import { ReplayWindow } from './replay-window.ts';
 import { RumorQueue } from './rumor-queue.ts';
 import {
   CONFIRMATIONS,
@@ -30,6 +31,12 @@ import {
   suspicionMs,
   syncDelayMs,
 } from './settings.ts';
+
+/**
+ * A broadcast that has fallen out of the window counts as seen. A cache of recent ids would take it
+ * for new, and nodes would forward old broadcasts to each other forever.
+ */
+const REPLAY_WINDOW = 2_048;
 
 /** Applies separately to this node's broadcasts and to those that it forwards. */
 export const MAX_QUEUED_BROADCASTS = 1_024;
@@ -278,7 +285,7 @@ export class GossipCore {
       // Only the current run of a known member gets a window, so a discarded one never reopens.
       if (this.table.records.get(origin)?.boot !== boot) return false;
       windows ??= new Map();
-      this.#windows.set(origin, windows.set(boot, new ReplayWindow()));
+      this.#windows.set(origin, windows.set(boot, new ReplayWindow(REPLAY_WINDOW)));
       if (windows.size > MAX_BOOTS) windows.delete(windows.keys().next().value!);
     }
     return windows.get(boot)!.admit(sequence);

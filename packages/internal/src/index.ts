@@ -58,6 +58,7 @@ export { CodedError, messageOf } from './coded-error.ts';
 export { countWhile } from './collections/binary-search.ts';
 export { type Link, LinkedQueue } from './collections/linked-queue.ts';
 export { MinHeap } from './collections/min-heap.ts';
+export { ReplayWindow } from './collections/replay-window.ts';
 export { backoffMs, jitterMs } from './concurrency/backoff.ts';
 export { CommitQueue } from './concurrency/commit-queue.ts';
 export { DeadlineTimer } from './concurrency/deadline-timer.ts';

@@ -32,30 +32,8 @@ export class Lru<K> extends Policy<K> {
 }
 
 /** Evicts the oldest entry. A hit costs nothing. */
-export class Fifo<K> extends Policy<K> {
-  readonly #order = new Lists(1);
-
-  add(slot: number): void {
-    this.#order.push(0, slot);
-  }
-
-  hit(): void {}
-
-  victim(): number {
-    return this.#order.last(0);
-  }
-
-  remove(slot: number): void {
-    this.#order.remove(0, slot);
-  }
-
-  override order(): number[] {
-    return this.#order.fromLast(0);
-  }
-
-  override replace(slot: number): void {
-    this.#order.toFront(0, slot);
-  }
+export class Fifo<K> extends Lru<K> {
+  override hit(): void {}
 }
 
 /** Evicts a random entry. Mediocre in general, but beats LRU on a loop larger than the cache. */

@@ -1,3 +1,4 @@
+export { ReplayWindow } from '../collections/replay-window.ts';
 export {
   CallChannel,
   type CallChannelOptions,
@@ -7,5 +8,5 @@ export {
   fitting,
 } from './call-channel.ts';
 export * from './kv-errors.ts';
-export { ReplayWindow, type Session, Sessions } from './sessions.ts';
+export { type Session, Sessions } from './sessions.ts';
 export * from './shapes.ts';

@@ -8,33 +8,7 @@
  * Invariant: no pair of token and sequence number is admitted twice.
  * Cost: O(1) per call, and 8 KiB per session that has received one.
  */
-
-/** A call that this many later ones have overtaken is rejected like a duplicate. */
-const WINDOW = 8_192;
-
-/** A sliding window of the sequence numbers seen, as in the replay protection of IPsec. */
-export class ReplayWindow {
-  #highest = -1;
-  #sealed = -1;
-  #seen: Uint8Array | undefined;
-
-  /** Returns true at most once for each number. */
-  admit(sequence: number): boolean {
-    const seen = (this.#seen ??= new Uint8Array(WINDOW));
-    if (sequence <= this.#sealed || sequence <= this.#highest - WINDOW) return false;
-    const first = Math.max(this.#highest, sequence - WINDOW) + 1;
-    for (let next = first; next <= sequence; next += 1) seen[next % WINDOW] = 0;
-    this.#highest = Math.max(this.#highest, sequence);
-    if (seen[sequence % WINDOW] === 1) return false;
-    seen[sequence % WINDOW] = 1;
-    return true;
-  }
-
-  /** Rejects all numbers up to `sequence` from now on. */
-  seal(sequence: number): void {
-    this.#sealed = Math.max(this.#sealed, sequence);
-  }
-}
+import { ReplayWindow } from '../collections/replay-window.ts';
 
 export interface Session {
   /** Chosen by the caller, so that a repeated handshake finds the same session. */

@@ -5,6 +5,7 @@
  * Invariant: equal maps have equal hashes. Cost: an update copies two arrays (O(entries)) and
  * hashes the old and new value. A comparison inspects the entries only if the hashes match.
  */
+import { countWhile } from '@ds/internal';
 export interface ValueKind<V> {
   hash(value: V): number;
   equals(a: V, b: V): boolean;
@@ -80,13 +81,7 @@ export class StateMap<V> {
 
   /** Returns the index of `name`, or its insertion point. */
   #find(name: string): number {
-    let [low, high] = [0, this.#names.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (this.#names[middle]! < name) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return countWhile(this.#names, (each) => each < name);
   }
 
   #hashOf(name: string, value: V | undefined): number {

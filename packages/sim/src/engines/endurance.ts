@@ -24,7 +24,7 @@ import type { File, FileSystem, KeyValueStore, Operation } from '@ds/storage';
 import { SimulationError } from '../errors.ts';
 import { drawInteger, type Random, seededRandom } from '../kernel/random.ts';
 import { Violation } from './oracle.ts';
-import { alteredFileSystem } from './planted.ts';
+import { alteredFileSystem, alteredFiles } from './planted.ts';
 import { checkedStore } from './validators.ts';
 
 /** The options of {@link runEndurance}. */
@@ -139,7 +139,7 @@ class Meter {
     this.#inner = inner;
     this.#directory = directory;
     const { clock, memoryBytes } = inner;
-    const open: FileSystem['open'] = (path, options) => this.#watched(inner.open(path, options));
+    const { open } = alteredFiles(inner, (file) => this.#watched(file));
     this.fileSystem = alteredFileSystem(inner, { clock, memoryBytes, open });
   }
 
@@ -155,7 +155,7 @@ class Meter {
     return sum;
   }
 
-  #watched(file: File): File {
+  #watched(file: File): Partial<File> {
     let isOpen = true;
     this.openFiles += 1;
     return {
@@ -165,11 +165,6 @@ class Meter {
         this.bytesRead += read;
         return read;
       },
-      write: (position, data) => file.write(position, data),
-      truncate: (size) => file.truncate(size),
-      preallocate: (size) => file.preallocate(size),
-      size: () => file.size(),
-      datasync: () => file.datasync(),
       close: () => {
         if (isOpen) this.openFiles -= 1;
         isOpen = false;

@@ -5,8 +5,6 @@ import { type Node, Schema, type TagParseRule } from 'prosemirror-model';
 import type { LineKind, MarkName } from '../../../src/notebook.ts';
 import { safeAddress } from './link-address.ts';
 
-export const KINDS: readonly LineKind[] = ['text', 'heading', 'bullet', 'number', 'task'];
-
 const rule = (tag: string, kind: LineKind): TagParseRule => {
   return { tag, attrs: { kind, done: false }, preserveWhitespace: false };
 };
