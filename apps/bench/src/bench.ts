@@ -13,9 +13,9 @@ export interface Measure {
   readonly name: string;
   readonly unit: string;
   readonly better: 'higher' | 'lower';
-  readonly target?: Target;
+  readonly target?: Target | undefined;
   /** The program of the peer that the target applies to. @default every peer */
-  readonly against?: string;
+  readonly against?: string | undefined;
 }
 
 /** A part of each program that is run once more under strace. */

@@ -26,13 +26,18 @@ export async function runContender(
   { warmUpMs = 300, durationMs = 1_000 }: Pace = {},
 ): Promise<void> {
   const figures: Record<string, number> = {};
-  const prefixes = (process.env.DS_BENCH_ROWS ?? '').split(',');
   for (const [name, measure] of Object.entries(measurements)) {
-    if (!prefixes.some((prefix) => name.startsWith(prefix))) continue;
+    if (!isSelected(name)) continue;
     await measure(warmUpMs);
     figures[name] = await measure(durationMs);
   }
   console.log(JSON.stringify({ ...about, figures } satisfies RoundReport));
+}
+
+/** Whether `--rows` selects any of these rows. */
+export function isSelected(...names: readonly string[]): boolean {
+  const prefixes = (process.env.DS_BENCH_ROWS ?? '').split(',');
+  return names.some((name) => prefixes.some((prefix) => name.startsWith(prefix)));
 }
 
 // From dist/<package>/ or, bundled together, from dist/: both find apps/bench.

@@ -2,7 +2,7 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { inFolder } from './saga/load.ts';
+import { inFolder } from './folder.ts';
 
 export interface DurableRedis {
   /** The path of the socket. */

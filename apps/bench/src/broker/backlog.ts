@@ -6,7 +6,7 @@ import { openJournal } from '@ds/journal';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
 import { workerCompactor } from '@ds/storage-lsm/node';
-import { inFolder } from '../saga/load.ts';
+import { inFolder } from '../folder.ts';
 import type { Memory } from './names.ts';
 import { IN_FLIGHT, jobData, setting } from './workload.ts';
 

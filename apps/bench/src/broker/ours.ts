@@ -5,7 +5,7 @@ import { openPostgresJournal } from '@ds/journal/postgres';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
 import { type Measurements, ownVersion } from '../contender.ts';
-import { inFolder } from '../saga/load.ts';
+import { inFolder } from '../folder.ts';
 import { findPrograms } from '../saga/postgres.ts';
 import { withDatabase } from './database.ts';
 import { EMBEDDED, ON_POSTGRES, type RowNames } from './names.ts';

@@ -2,10 +2,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freePorts } from '@ds/demo';
 import { type Measurements, peer } from '../contender.ts';
+import { draws, zipfIndexes } from '../random.ts';
 
 const RECORDS = 100_000;
 /** The Zipf exponent, as in YCSB. */
@@ -25,10 +26,7 @@ export interface RedisServer extends Disposable {
 
 /** Starts a private server, and a client with auto-pipelining. */
 export async function startRedis(): Promise<RedisServer> {
-  const probe = createServer().listen(0, '127.0.0.1');
-  await once(probe, 'listening');
-  const { port } = probe.address() as AddressInfo;
-  probe.close();
+  const [port] = await freePorts(1);
   const folder = mkdtempSync(join(tmpdir(), 'ds-bench-redis-'));
   const settings = ['--port', `${port}`, '--bind', '127.0.0.1', '--dir', folder, '--save', ''];
   const server = spawn('redis-server', settings, { stdio: ['ignore', 'pipe', 'inherit'] });
@@ -65,24 +63,8 @@ export async function fill(put: (key: string) => Promise<unknown>): Promise<void
 const REQUESTS: readonly string[] = zipf(400_000);
 
 function zipf(count: number): string[] {
-  const sums = new Float64Array(RECORDS);
-  let sum = 0;
-  for (let rank = 0; rank < RECORDS; rank += 1) {
-    sum += 1 / (rank + 1) ** SKEW;
-    sums[rank] = sum;
-  }
-  let state = 1;
-  return Array.from({ length: count }, () => {
-    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
-    const drawn = (state / 2 ** 32) * sum;
-    let [low, high] = [0, RECORDS - 1];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (sums[middle]! < drawn) low = middle + 1;
-      else high = middle;
-    }
-    return keyOf(low);
-  });
+  const nextRecord = zipfIndexes(RECORDS, SKEW, draws(1));
+  return Array.from({ length: count }, () => keyOf(nextRecord()));
 }
 
 /** Gets per second with a fixed number of closed-loop callers. */

@@ -25,8 +25,7 @@ function measure(
   target?: Measure['target'],
   against?: string,
 ): Measure {
-  const common = { name, unit, better: 'lower' } as const;
-  return { ...common, ...(target && { target }), ...(against && { against }) };
+  return { name, unit, better: 'lower', target, against };
 }
 
 export const bench: Bench = {

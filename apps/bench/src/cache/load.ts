@@ -11,6 +11,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { RoundReport } from '../bench.ts';
 import { type Measurements, runContender } from '../contender.ts';
+import { draws, zipfIndexes } from '../random.ts';
 import { OPERATIONS } from './operations.ts';
 
 const { values: given } = parseArgs({
@@ -153,23 +154,8 @@ function readsOrWrites(cache: Store, keys: readonly Key[]): Measurements[string]
 
 /** Many requests, of which the key of rank r gets a share of 1 / r. */
 function zipf(all: readonly Key[], draw: () => number): Key[] {
-  const keys = all.length;
-  const sums = new Float64Array(keys);
-  let sum = 0;
-  for (let i = 0; i < keys; i += 1) {
-    sum += 1 / (i + 1);
-    sums[i] = sum;
-  }
-  return Array.from({ length: Math.max(16 * REQUESTS, 2 * CAPACITY) }, () => {
-    const wanted = draw() * sum;
-    let [low, high] = [0, keys - 1];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (sums[middle]! < wanted) low = middle + 1;
-      else high = middle;
-    }
-    return all[low]!;
-  });
+  const nextIndex = zipfIndexes(all.length, 1, draw);
+  return Array.from({ length: Math.max(16 * REQUESTS, 2 * CAPACITY) }, () => all[nextIndex()]!);
 }
 
 /** Runs `work` on successive ranges of the keys, for about `durationMs` of CPU time. */
@@ -216,13 +202,4 @@ function weigh(make: Variant): Measurements[string] {
     return (after - before) / ENTRIES_WEIGHED;
   })();
   return async () => measured;
-}
-
-/** Numbers in [0, 1), the same in each process. */
-function draws(seed: number): () => number {
-  let state = seed;
-  return () => {
-    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
-    return state / 2 ** 32;
-  };
 }

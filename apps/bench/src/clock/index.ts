@@ -7,8 +7,7 @@
 import type { Bench, Measure } from '../bench.ts';
 
 function rate(name: string, target?: Measure['target'], against?: string): Measure {
-  const measure = { name, unit: 'million/CPU s', better: 'higher' } as const;
-  return { ...measure, ...(target && { target }), ...(against && { against }) };
+  return { name, unit: 'million/CPU s', better: 'higher', target, against };
 }
 
 export const bench: Bench = {

@@ -1,4 +1,5 @@
 /** The shared workload. */
+import { cpuUsSince } from '../timing.ts';
 
 const MILLION = 1e6;
 
@@ -29,8 +30,7 @@ export async function millionsPerSecond(
   const start = process.cpuUsage();
   for (let done = count; ; done += count) {
     work();
-    const { user, system } = process.cpuUsage(start);
-    const seconds = (user + system) / MILLION;
+    const seconds = cpuUsSince(start) / MILLION;
     if (seconds * 1_000 >= durationMs && Number.isFinite(sink)) return done / MILLION / seconds;
   }
 }

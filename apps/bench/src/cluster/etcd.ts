@@ -1,5 +1,6 @@
 /** etcd's lock service (`v3lockpb.Lock`) over gRPC, with pre-encoded requests. */
-import { setTimeout as wait } from 'node:timers/promises';
+
+import { whenReady } from '../kv/load.ts';
 import { Connection } from '../kv-store/connection.ts';
 import { ask, etcdVersion, startEtcd } from '../kv-store/etcd-servers.ts';
 import { bytesField, grpc, grpcRequest } from '../kv-store/grpc.ts';
@@ -7,14 +8,15 @@ import { CONTENDERS, LOCK, runLockRound, type Turn } from './load.ts';
 
 /** Longer than a round, so that the leases need no renewal. */
 const LEASE_SECONDS = 600;
-const START_TIMEOUT_MS = 20_000;
 /** The tag of varint field 2. Lease ids below 128 take one byte. */
 const LEASE_FIELD = 0x10;
 
 const { servers, clients } = await startEtcd();
 const connections: Connection[] = [];
 try {
-  for (const port of clients) await untilReady(port);
+  for (const port of clients) {
+    await whenReady(servers, () => ask(port, '/v3/kv/range', { key: btoa(LOCK) }));
+  }
   const turns: Turn[] = [];
   for (let lease = 1; lease <= CONTENDERS; lease += 1) {
     turns.push(await contender(clients[lease % clients.length]!, lease));
@@ -30,17 +32,6 @@ try {
 } finally {
   for (const connection of connections) connection.close();
   await servers.stop();
-}
-
-async function untilReady(port: number): Promise<void> {
-  for (const endMs = performance.now() + START_TIMEOUT_MS; ; await wait(50)) {
-    try {
-      await ask(port, '/v3/kv/range', { key: btoa(LOCK) });
-      return;
-    } catch (error) {
-      if (performance.now() > endMs) throw error;
-    }
-  }
 }
 
 async function contender(port: number, lease: number): Promise<Turn> {

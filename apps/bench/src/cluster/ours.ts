@@ -3,8 +3,9 @@ import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { connectCluster } from '@ds/cluster';
+import { freePorts } from '@ds/demo';
 import { ownVersion } from '../contender.ts';
-import { freePorts, Servers } from '../kv-store/servers.ts';
+import { Servers } from '../kv-store/servers.ts';
 import { CONTENDERS, LOCK, runLockRound } from './load.ts';
 
 const MEMBER = fileURLToPath(new URL('member.js', import.meta.url));

@@ -1,6 +1,7 @@
 /** The shared todo-list workload. */
 import type { Measurements } from '../contender.ts';
 import { memoryHeld } from '../crdt/sessions.ts';
+import { cpuMs } from '../timing.ts';
 
 export interface Todo {
   readonly title: string;
@@ -58,10 +59,7 @@ function typical<Subject>(
   const end = performance.now() + durationMs;
   while (spent.length < 3 || performance.now() < end) {
     const subject = prepare();
-    const before = process.cpuUsage();
-    run(subject);
-    const { user, system } = process.cpuUsage(before);
-    spent.push((user + system) / 1000);
+    spent.push(cpuMs(() => run(subject)));
   }
   return spent.sort((a, b) => a - b)[spent.length >> 1] as number;
 }

@@ -1,6 +1,7 @@
 /** The load that both OT libraries get, and the trace that OT and the CRDT replay. */
 import type { Measurements } from '../contender.ts';
 import { type Patch, read } from '../crdt/sessions.ts';
+import { cpuUsSince } from '../timing.ts';
 
 export type Operation = (number | string | { d: number })[];
 
@@ -65,8 +66,7 @@ async function untilAllHave(editors: readonly Editor[], length: number): Promise
 export async function cpuMs(run: () => unknown): Promise<number> {
   const before = process.cpuUsage();
   await run();
-  const { user, system } = process.cpuUsage(before);
-  return (user + system) / 1_000;
+  return cpuUsSince(before) / 1_000;
 }
 
 /** One author writing a Svelte component. Each patch is one edit. */

@@ -4,6 +4,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { gunzipSync } from 'node:zlib';
 import type { Measurements } from '../contender.ts';
+import { cpuMs } from '../timing.ts';
 
 const ROOT = import.meta.url.replace(/\/apps\/bench\/.*$/, '');
 const FOLDER = process.env.DS_DATA ?? new URL(`${ROOT}/../shared/data`).pathname;
@@ -130,12 +131,7 @@ export function check(text: string, expected: string): void {
 
 /** The median of the CPU milliseconds of `times` runs. */
 export function repeat(run: () => void, times: number): number {
-  const spent = Array.from({ length: times }, () => {
-    const before = process.cpuUsage();
-    run();
-    const { user, system } = process.cpuUsage(before);
-    return (user + system) / 1000;
-  });
+  const spent = Array.from({ length: times }, () => cpuMs(run));
   return spent.sort((a, b) => a - b)[times >> 1] as number;
 }
 

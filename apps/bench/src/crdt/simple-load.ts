@@ -1,4 +1,5 @@
 /** The workload for counters and sets. */
+import { meanCpuMs } from '../timing.ts';
 export const REPLICAS = 16;
 export const ELEMENTS: readonly string[] = Array.from({ length: 10_000 }, (_, n) => `element ${n}`);
 
@@ -9,11 +10,6 @@ export async function millionPerSecond(
   durationMs: number,
   work: (count: number) => void,
 ): Promise<number> {
-  const before = process.cpuUsage();
-  for (let done = STEP; ; done += STEP) {
-    work(STEP);
-    const { user, system } = process.cpuUsage(before);
-    const spentMs = (user + system) / 1000;
-    if (spentMs >= durationMs) return done / spentMs / 1000;
-  }
+  const stepMs = await meanCpuMs(durationMs, () => work(STEP));
+  return STEP / stepMs / 1000;
 }

@@ -1,7 +1,8 @@
 /** Emmett on a private PostgreSQL, both with their defaults. */
 import { peer, peerVersion, runContender } from '../contender.ts';
+import { inFolder } from '../folder.ts';
 import { startPostgres } from '../saga/postgres.ts';
-import { commands, inFolder } from './load.ts';
+import { commands } from './load.ts';
 
 interface State {
   readonly balance: number;

@@ -4,7 +4,8 @@ import { aggregate, openEventStore, projection } from '@ds/eventstore';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
 import { ownVersion, runContender } from '../contender.ts';
-import { commands, inFolder } from './load.ts';
+import { inFolder } from '../folder.ts';
+import { commands } from './load.ts';
 import { openMillion } from './million.ts';
 
 const account = aggregate('account', {

@@ -1,6 +1,6 @@
 /** The journal alone: reads a million events, and does nothing with them. */
 import { ownVersion, runContender } from '../contender.ts';
-import { inFolder } from './load.ts';
+import { inFolder } from '../folder.ts';
 import { openMillion } from './million.ts';
 
 await inFolder(async (folder) => {

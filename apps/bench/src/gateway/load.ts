@@ -9,6 +9,7 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { freePorts } from '@ds/demo';
 import type { RoundReport } from '../bench.ts';
 import { MEASURES } from './measures.ts';
 
@@ -49,7 +50,7 @@ export async function measureProxy({ paths, command, ...about }: Proxy): Promise
   });
   await once(origin.listen(0, '127.0.0.1'), 'listening');
   const folder = mkdtempSync(join(tmpdir(), 'gateway-bench-'));
-  const port = await freePort();
+  const port = (await freePorts(1))[0]!;
   const [program, ...args] = command(port, (origin.address() as AddressInfo).port, folder);
   const child = spawn(program, args, { stdio: ['ignore', 'ignore', 'inherit'] });
   const exited = once(child, 'exit');
@@ -131,12 +132,4 @@ async function load(port: number, path: string, durationMs: number, pid: number)
 function cpuMicrosOf(pid: number): number {
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ');
   return 10_000 * (Number(fields[11]) + Number(fields[12]));
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  const { port } = server.address() as AddressInfo;
-  await once(server.close(), 'close');
-  return port;
 }

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
+import { freePorts } from '@ds/demo';
 import { ownVersion } from '../contender.ts';
-import { freePorts } from '../kv-store/servers.ts';
 import { IDS, runDetectionRound } from './load.ts';
 
 const MEMBER = fileURLToPath(new URL('member.js', import.meta.url));

@@ -1,5 +1,6 @@
 /** Serf's lan profile has the probe, suspicion and gossip settings of our lan preset. */
-import { freePorts } from '../kv-store/servers.ts';
+
+import { freePorts } from '@ds/demo';
 import { IDS, runDetectionRound, serfVersion } from './load.ts';
 
 const addresses = (await freePorts(2 * IDS.length)).map((port) => `127.0.0.1:${port}`);

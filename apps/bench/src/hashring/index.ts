@@ -7,8 +7,7 @@ import type { Bench, Measure } from '../bench.ts';
 import { growth } from './growth.ts';
 
 function cost(name: string, unit: string, target?: Measure['target'], against?: string): Measure {
-  const measure = { name, unit, better: 'lower' } as const;
-  return { ...measure, ...(target && { target }), ...(against && { against }) };
+  return { name, unit, better: 'lower', target, against };
 }
 
 export const bench: Bench = {

@@ -6,6 +6,7 @@
  */
 import { parseArgs } from 'node:util';
 import { type Measurements, runContender } from '../contender.ts';
+import { meanCpuMs } from '../timing.ts';
 
 const { values } = parseArgs({
   options: { nodes: { type: 'string', default: '100' }, only: { type: 'string' } },
@@ -35,7 +36,7 @@ export function lookUp<View>({ make, find }: Placement<View>): Measurements[stri
   const view = make(names(NODES));
   return async (durationMs) => {
     let letters = 0;
-    const ms = cpuMs(durationMs, () => {
+    const ms = await meanCpuMs(durationMs, () => {
       for (const key of KEYS) letters += find(view, key).length;
     });
     if (letters === 0) throw new Error('no key has an owner');
@@ -46,7 +47,7 @@ export function lookUp<View>({ make, find }: Placement<View>): Measurements[stri
 /** Milliseconds of CPU time to make a view of many nodes. */
 export function build<View>({ make }: Placement<View>): Measurements[string] {
   const nodes = names(MANY_NODES);
-  return async (durationMs) => cpuMs(durationMs, () => make(nodes));
+  return async (durationMs) => meanCpuMs(durationMs, () => make(nodes));
 }
 
 /** Milliseconds of CPU time to remove one of many nodes, each time another one. */
@@ -54,7 +55,7 @@ export function change<View>({ make, find, remove }: Placement<View>): Measureme
   const nodes = names(MANY_NODES);
   return async (durationMs) => {
     let view = make(nodes);
-    return cpuMs(durationMs, () => {
+    return meanCpuMs(durationMs, () => {
       if (nodes.length < MANY_NODES / 2) throw new Error('too few nodes are left to measure this');
       const node = nodes.pop()!;
       view = remove!(view, node, nodes);
@@ -73,15 +74,4 @@ export function run(
     ([name]) => values.only !== 'look-ups' || name.includes('look-up'),
   );
   return runContender(about, Object.fromEntries(chosen), { warmUpMs: 250, durationMs: 300 });
-}
-
-/** Calls `work` for about `durationMs` of CPU time, at least once; returns that of one call. */
-function cpuMs(durationMs: number, work: () => void): number {
-  const start = process.cpuUsage();
-  for (let calls = 1; ; calls += 1) {
-    work();
-    const { user, system } = process.cpuUsage(start);
-    const ms = (user + system) / 1_000;
-    if (ms >= durationMs) return ms / calls;
-  }
 }

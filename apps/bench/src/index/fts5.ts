@@ -1,5 +1,5 @@
 import { peerVersion } from '../contender.ts';
-import { inFolder } from '../saga/load.ts';
+import { inFolder } from '../folder.ts';
 import { definitions } from './datasets.ts';
 import { Fts5Table } from './fts5-table.ts';
 import { measureText, report } from './workload.ts';

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { peer, peerVersion } from '../contender.ts';
-import { inFolder } from '../saga/load.ts';
+import { inFolder } from '../folder.ts';
 import { definitions } from './datasets.ts';
 import { measureText, report } from './workload.ts';
 

@@ -7,7 +7,7 @@ import { openSeriesIndex } from '@ds/index/series';
 import { tokenize } from '@ds/index/text';
 import { nodeFileSystem } from '@ds/storage/node';
 import { peer, peerFile } from '../contender.ts';
-import { inFolder } from '../saga/load.ts';
+import { inFolder } from '../folder.ts';
 import { cities, definitions, FLIGHTS_FILE, zstd } from './datasets.ts';
 import { Fts5Table } from './fts5-table.ts';
 import { buildKdTree } from './kd-tree.ts';

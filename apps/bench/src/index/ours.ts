@@ -2,14 +2,13 @@ import { openGraphIndex } from '@ds/index/graph';
 import { openParquet } from '@ds/index/parquet';
 import { openPlaceIndex } from '@ds/index/places';
 import { nodeFileSystem } from '@ds/storage/node';
-import { ownVersion, peerFile } from '../contender.ts';
-import { inFolder } from '../saga/load.ts';
+import { isSelected, ownVersion, peerFile } from '../contender.ts';
+import { inFolder } from '../folder.ts';
 import { cities, definitions, FLIGHTS_FILE, routes, zstd } from './datasets.ts';
 import { inBatches, openStore, TextOnDisk } from './on-disk.ts';
 import {
   centers,
   elapsedMs,
-  isSelected,
   meanMicroseconds,
   measureText,
   ROWS,

@@ -1,6 +1,6 @@
 /** WordNet ten times over, under different ids. The harness limits this program's heap. */
 import { getHeapStatistics } from 'node:v8';
-import { inFolder } from '../saga/load.ts';
+import { inFolder } from '../folder.ts';
 import { type Definition, definitions } from './datasets.ts';
 import { inBatches, TextOnDisk } from './on-disk.ts';
 import { elapsedMs, meanMicroseconds, wordPairs } from './workload.ts';

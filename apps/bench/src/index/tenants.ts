@@ -5,7 +5,7 @@
  */
 import { openTextIndex } from '@ds/index/text';
 import type { Bounds, KeyValueStore } from '@ds/storage';
-import { inFolder } from '../saga/load.ts';
+import { inFolder } from '../folder.ts';
 import { definitions } from './datasets.ts';
 import { inBatches, openStore } from './on-disk.ts';
 import { meanMicroseconds, wordPairs } from './workload.ts';

@@ -1,6 +1,7 @@
 /** The same operations for every contender. Times are wall-clock, and include syncs. */
 import { drawOne, seededRandom } from '@ds/sim';
 import type { RoundReport } from '../bench.ts';
+import { isSelected } from '../contender.ts';
 import type { Definition } from './datasets.ts';
 
 export const ROWS = {
@@ -30,11 +31,6 @@ export interface TextSubject {
   open(): unknown;
   /** Not timed: leaves no log to replay. */
   compact?(): unknown;
-}
-
-export function isSelected(...names: readonly string[]): boolean {
-  const prefixes = (process.env.DS_BENCH_ROWS ?? '').split(',');
-  return names.some((name) => prefixes.some((prefix) => name.startsWith(prefix)));
 }
 
 export async function elapsedMs(run: () => unknown): Promise<number> {

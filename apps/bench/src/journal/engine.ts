@@ -2,7 +2,7 @@
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
 import { ownVersion } from '../contender.ts';
-import { inFolder } from '../saga/load.ts';
+import { inFolder } from '../folder.ts';
 import { measure } from './load.ts';
 
 const encoder = new TextEncoder();

@@ -1,6 +1,7 @@
 /** The shared workload: closed-loop callers with one append in flight each. */
 import type { RoundReport } from '../bench.ts';
 import { type Measurements, runContender } from '../contender.ts';
+import { cpuUsSince, perSecond } from '../timing.ts';
 
 export const COUNTED_APPENDS = 6_400;
 
@@ -73,16 +74,9 @@ export async function measure(
 
 function appends(log: EventLog, inFlight: number): Measurements[string] {
   return async (durationMs) => {
-    const startMs = performance.now();
-    let done = 0;
-    const follow = async (): Promise<void> => {
-      while (performance.now() - startMs < durationMs) {
-        await log.append('orders', eventOf(done));
-        done += 1;
-      }
-    };
-    await Promise.all(Array.from({ length: inFlight }, follow));
-    return done / (performance.now() - startMs);
+    let order = 0;
+    const append = (): unknown => log.append('orders', eventOf(order++));
+    return (await perSecond(inFlight, durationMs, append)) / 1_000;
   };
 }
 
@@ -129,8 +123,7 @@ function manyStreams(log: EventLog): Measurements[string] {
   const cpuOf = async (streamOf: (event: number) => string): Promise<number> => {
     const before = process.cpuUsage();
     await appendAll({ append: log.appendInGroup ?? log.append }, 1_024, streamOf, STREAMS);
-    const { user, system } = process.cpuUsage(before);
-    return user + system;
+    return cpuUsSince(before);
   };
   return async () => {
     calls += 1;

@@ -3,7 +3,7 @@ import { openJournal } from '@ds/journal';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
 import { ownVersion } from '../contender.ts';
-import { inFolder } from '../saga/load.ts';
+import { inFolder } from '../folder.ts';
 import { measure, type OrderEvent } from './load.ts';
 
 await inFolder(async (directory) => {

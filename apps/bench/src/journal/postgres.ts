@@ -1,6 +1,6 @@
 /** A table in a private PostgreSQL, with its own defaults: one INSERT for each event. */
 import { peer, peerVersion } from '../contender.ts';
-import { inFolder } from '../saga/load.ts';
+import { inFolder } from '../folder.ts';
 import { startPostgres } from '../saga/postgres.ts';
 import { measure } from './load.ts';
 

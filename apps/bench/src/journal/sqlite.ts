@@ -1,5 +1,6 @@
 /** A table in SQLite: a row and a commit for each event, and groups made by hand. */
-import { inFolder } from '../saga/load.ts';
+
+import { inFolder } from '../folder.ts';
 import { openSqlite } from '../sqlite.ts';
 import { measure, type OrderEvent } from './load.ts';
 

@@ -1,7 +1,8 @@
 /** Starts three etcd processes with their defaults. */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { freePorts, Servers } from './servers.ts';
+import { freePorts } from '@ds/demo';
+import { Servers } from './servers.ts';
 
 const IDS = ['e1', 'e2', 'e3'];
 

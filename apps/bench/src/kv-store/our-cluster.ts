@@ -2,8 +2,9 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { freePorts } from '@ds/demo';
 import { http1 } from './http1.ts';
-import { freePorts, Servers } from './servers.ts';
+import { Servers } from './servers.ts';
 import { type Interface, KEYS, requests, type Store, VALUE } from './store.ts';
 import { websocket, websocketRequest } from './websocket.ts';
 import { putUntilAnswered } from './write-gap.ts';

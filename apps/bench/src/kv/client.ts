@@ -2,9 +2,10 @@
 import { randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { connectCluster } from '@ds/cluster';
+import { freePorts } from '@ds/demo';
 import { connectKv } from '@ds/kv';
 import { openClientTransport } from '@ds/transport-ws';
-import { freePorts, Servers } from '../kv-store/servers.ts';
+import { Servers } from '../kv-store/servers.ts';
 import { VALUE } from '../kv-store/store.ts';
 import { measure, type Put, type Topology, whenReady } from './load.ts';
 import type { NodeSettings } from './node.ts';

@@ -3,7 +3,8 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { freePorts, Servers } from '../kv-store/servers.ts';
+import { freePorts } from '@ds/demo';
+import { Servers } from '../kv-store/servers.ts';
 import { VALUE } from '../kv-store/store.ts';
 import { measure, report, selected, whenReady } from './load.ts';
 

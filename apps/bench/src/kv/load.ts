@@ -1,8 +1,10 @@
 /** The workload of every contender: closed-loop callers that overwrite 10,000 keys. */
 import { setTimeout } from 'node:timers/promises';
 import type { RoundReport } from '../bench.ts';
+import { isSelected } from '../contender.ts';
 import type { Servers } from '../kv-store/servers.ts';
 import { keyName } from '../kv-store/store.ts';
+import { perSecond } from '../timing.ts';
 
 export const TOPOLOGIES = [
   'cluster.put',
@@ -30,8 +32,7 @@ export type Figures = Record<string, number>;
 
 /** The topologies that `--rows` selects. */
 export function selected(): Topology[] {
-  const prefixes = (process.env.DS_BENCH_ROWS ?? '').split(',');
-  return TOPOLOGIES.filter((name) => prefixes.some((prefix) => name.startsWith(prefix)));
+  return TOPOLOGIES.filter((name) => isSelected(name));
 }
 
 /** Repeats `attempt` while the servers are starting. */
@@ -80,13 +81,9 @@ async function run(
   callers: number,
   durationMs: number,
 ): Promise<{ rate: number; cpuUs: number }> {
-  const [startUs, startMs] = [servers.cpuUs(), performance.now()];
+  const startUs = servers.cpuUs();
   let puts = 0;
-  const call = async (): Promise<void> => {
-    while (performance.now() - startMs < durationMs) await put(keyName(puts++));
-  };
-  await Promise.all(Array.from({ length: callers }, call));
-  const rate = (puts * 1_000) / (performance.now() - startMs);
+  const rate = await perSecond(callers, durationMs, () => put(keyName(puts++)));
   servers.check();
   return { rate, cpuUs: (servers.cpuUs() - startUs) / puts };
 }

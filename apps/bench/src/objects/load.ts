@@ -6,6 +6,7 @@ import { createHash, createHmac, randomBytes } from 'node:crypto';
 import { Agent, request } from 'node:http';
 import { setTimeout } from 'node:timers/promises';
 import type { Measurements } from '../contender.ts';
+import { perSecond } from '../timing.ts';
 
 export const ROWS = {
   smallPut: 'a. put 4 KiB, unsynced',
@@ -73,13 +74,7 @@ async function rate(
   durationMs: number,
   call: (worker: number) => Promise<unknown>,
 ): Promise<number> {
-  const started = performance.now();
-  let count = 0;
-  const work = async (worker: number): Promise<void> => {
-    for (; performance.now() - started < durationMs; count += 1) await call(worker);
-  };
-  await Promise.all(Array.from({ length: inFlight }, (_, worker) => work(worker)));
-  return (1000 * count * unitsPerRequest) / (performance.now() - started);
+  return unitsPerRequest * (await perSecond(inFlight, durationMs, call));
 }
 
 /** Sends requests with an unsigned payload, and resolves with the length of the response. */

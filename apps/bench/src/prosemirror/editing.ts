@@ -1,6 +1,7 @@
 /** The measurements that each binding runs. */
 
 import type { Measurements } from '../contender.ts';
+import { cpuMs } from '../timing.ts';
 import type { Kit, Replica } from './editor-kit.ts';
 import { type Outcome, runSession } from './random-session.ts';
 
@@ -10,13 +11,6 @@ export { loadKit, type Replica } from './editor-kit.ts';
 const PARAGRAPHS = 1_000;
 const SENTENCE = 'The quick brown fox jumps over the lazy dog, too. ';
 const SESSIONS = 50;
-
-function cpuMs(act: () => void): number {
-  const start = process.cpuUsage();
-  act();
-  const { user, system } = process.cpuUsage(start);
-  return (user + system) / 1_000;
-}
 
 export async function editingMeasurements<R extends Replica>(
   kit: Kit,

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from '../kv-store/servers.ts';
+import { freePorts } from '@ds/demo';
 import type { Command, NodeSettings, Sample } from './node.ts';
 
 const IDS = ['n1', 'n2', 'n3'];

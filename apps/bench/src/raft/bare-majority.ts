@@ -2,7 +2,7 @@
 import type { Channel } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { ownVersion, runContender } from '../contender.ts';
-import { perSecond } from './load.ts';
+import { perSecond } from '../timing.ts';
 
 type Message = readonly (number | Uint8Array)[];
 

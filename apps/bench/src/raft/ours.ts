@@ -1,7 +1,7 @@
 /** Three members in one process. */
 import { openMemoryCluster } from '@ds/raft/memory';
 import { ownVersion, runContender } from '../contender.ts';
-import { perSecond } from './load.ts';
+import { perSecond } from '../timing.ts';
 
 const NOTHING = new Uint8Array(0);
 const command = new Uint8Array(16);

@@ -6,6 +6,7 @@ import { setTimeout } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { type Measurements, runContender } from '../contender.ts';
+import { meanCpuMs } from '../timing.ts';
 
 const MANY_KEYS = 1_000_000;
 
@@ -22,7 +23,7 @@ export const LONG_WINDOW_MS = 86_400_000;
 export function decisions(decide: (key: string) => boolean): Measurements[string] {
   return async (durationMs) => {
     let allowed = 0;
-    const ms = await cpuMs(durationMs, async () => {
+    const ms = await meanCpuMs(durationMs, async () => {
       for (const key of KEYS) if (decide(key)) allowed += 1;
     });
     return perKey(ms, allowed);
@@ -33,7 +34,7 @@ export function decisions(decide: (key: string) => boolean): Measurements[string
 export function awaited(decide: (key: string) => unknown): Measurements[string] {
   return async (durationMs) => {
     let answers = 0;
-    const ms = await cpuMs(durationMs, async () => {
+    const ms = await meanCpuMs(durationMs, async () => {
       for (const key of KEYS) if (await decide(key)) answers += 1;
     });
     return perKey(ms, answers);
@@ -81,15 +82,4 @@ export function run(
   measurements: Measurements,
 ): Promise<void> {
   return runContender(about, measurements, { warmUpMs: 300, durationMs: 400 });
-}
-
-/** Calls `work` for about `durationMs` of CPU time, at least once; returns that of one call. */
-async function cpuMs(durationMs: number, work: () => Promise<void>): Promise<number> {
-  const start = process.cpuUsage();
-  for (let calls = 1; ; calls += 1) {
-    await work();
-    const { user, system } = process.cpuUsage(start);
-    const ms = (user + system) / 1_000;
-    if (ms >= durationMs) return ms / calls;
-  }
 }

@@ -3,8 +3,9 @@
  * programs use the same client. Skipped if no server is installed.
  */
 import { spawn, spawnSync } from 'node:child_process';
-import { createServer } from 'node:net';
+import { freePorts } from '@ds/demo';
 import { type Measurements, peer } from '../contender.ts';
+import { perSecond } from '../timing.ts';
 import { KEYS } from './load.ts';
 
 const IN_FLIGHT = 100;
@@ -27,7 +28,7 @@ export async function overRedis<Connected extends Client>(
     (name) => spawnSync(name, ['--version']).status === 0,
   );
   if (!program) return { measurements: {}, close: () => {} };
-  const port = await freePort();
+  const port = (await freePorts(1))[0]!;
   const settings = ['--bind', '127.0.0.1', '--save', '', '--appendonly', 'no'];
   const server = spawn(program, ['--port', String(port), ...settings], { stdio: 'ignore' });
   const { Redis } = await peer<{
@@ -44,31 +45,15 @@ export async function overRedis<Connected extends Client>(
     client.disconnect();
     server.kill('SIGKILL');
   };
-  return { measurements: { 'd. through Redis, 100 in flight': perSecond(decide) }, close };
+  return { measurements: { 'd. through Redis, 100 in flight': decisions(decide) }, close };
 }
 
-function perSecond(decide: (key: string) => Promise<unknown>): Measurements[string] {
+function decisions(decide: (key: string) => Promise<unknown>): Measurements[string] {
   return async (durationMs) => {
-    const startMs = performance.now();
-    let [done, next] = [0, 0];
-    const work = async (): Promise<void> => {
-      while (performance.now() - startMs < durationMs) {
-        next = (next + 1) % KEYS.length;
-        await decide(KEYS[next]!);
-        done += 1;
-      }
-    };
-    await Promise.all(Array.from({ length: IN_FLIGHT }, work));
-    return (done * 1_000) / (performance.now() - startMs);
-  };
-}
-
-function freePort(): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const server = createServer().once('error', reject);
-    server.listen(0, '127.0.0.1', () => {
-      const address = server.address();
-      server.close(() => resolve(typeof address === 'object' && address ? address.port : 0));
+    let next = 0;
+    return perSecond(IN_FLIGHT, durationMs, () => {
+      next = (next + 1) % KEYS.length;
+      return decide(KEYS[next]!);
     });
-  });
+  };
 }

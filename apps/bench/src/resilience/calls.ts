@@ -1,5 +1,6 @@
 /** The shared workload: the CPU time of sequential protected calls. */
 import { type Measurements, runContender } from '../contender.ts';
+import { cpuUsSince } from '../timing.ts';
 
 const CALLS = 1_000;
 
@@ -12,8 +13,7 @@ export function calls(call: () => Promise<unknown>): Measurements[string] {
     const start = process.cpuUsage();
     for (let count = CALLS; ; count += CALLS) {
       for (let i = 0; i < CALLS; i += 1) await call();
-      const { user, system } = process.cpuUsage(start);
-      const ms = (user + system) / 1_000;
+      const ms = cpuUsSince(start) / 1_000;
       if (ms >= durationMs) return (ms * 1e6) / count;
       // Timers of calls that have ended are only cleared away between two turns of the event loop.
       await new Promise((resolve) => setImmediate(resolve));

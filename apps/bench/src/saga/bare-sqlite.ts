@@ -2,8 +2,10 @@
  * Plain rows in SQLite with group commit: no retries, recovery or compensation. Each saga writes
  * four times, as ours does.
  */
+
+import { inFolder } from '../folder.ts';
 import { openSqlite } from '../sqlite.ts';
-import { inFolder, measure } from './load.ts';
+import { measure } from './load.ts';
 
 await inFolder(async (folder) => {
   const { database, name, version, insertInGroup } = await openSqlite(folder, {

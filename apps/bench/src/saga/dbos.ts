@@ -1,6 +1,7 @@
 /** DBOS on a private PostgreSQL, both with their defaults. */
 import { peer, peerVersion } from '../contender.ts';
-import { inFolder, measure } from './load.ts';
+import { inFolder } from '../folder.ts';
+import { measure } from './load.ts';
 import { startPostgres } from './postgres.ts';
 
 interface Dbos {

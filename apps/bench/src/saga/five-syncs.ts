@@ -1,7 +1,8 @@
 /** Five small writes to a file, each synced before the next: the disk's own time. */
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { inFolder, measure } from './load.ts';
+import { inFolder } from '../folder.ts';
+import { measure } from './load.ts';
 
 await inFolder(async (folder) => {
   const file = await open(join(folder, 'log'), 'w');

@@ -5,7 +5,9 @@ import { MemoryStore } from '@ds/storage/memory';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
 import { ownVersion, peer } from '../contender.ts';
-import { inFolder, measure, type RunSaga } from './load.ts';
+import { inFolder } from '../folder.ts';
+import { cpuUsSince } from '../timing.ts';
+import { measure, type RunSaga } from './load.ts';
 import { findPrograms, startPostgres } from './postgres.ts';
 
 const step = { run: async () => 'done', compensate: () => {} };
@@ -29,8 +31,7 @@ async function costOf(steps: number): Promise<number> {
   const sagas = await openSagas({ store: new MemoryStore(), sagas: [long] });
   await (await sagas.start(long, 'long')).result();
   await sagas.close();
-  const { user, system } = process.cpuUsage(before);
-  return user + system;
+  return cpuUsSince(before);
 }
 
 /** The short saga is averaged over ten runs, so that both sides include garbage collection. */

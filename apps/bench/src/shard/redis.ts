@@ -7,8 +7,9 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
+import { freePorts } from '@ds/demo';
 import { peer } from '../contender.ts';
-import { type CommandLine, freePorts, Servers } from '../kv-store/servers.ts';
+import { type CommandLine, Servers } from '../kv-store/servers.ts';
 import { VALUE } from '../kv-store/store.ts';
 import { runProgram } from '../rounds.ts';
 import { exitUnlessSelected, report, setting } from './load.ts';

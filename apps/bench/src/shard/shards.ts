@@ -3,9 +3,10 @@ import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
+import { freePorts } from '@ds/demo';
 import { connectKv, type Kv } from '@ds/kv';
 import { openClientTransport } from '@ds/transport-ws';
-import { freePorts, Servers } from '../kv-store/servers.ts';
+import { Servers } from '../kv-store/servers.ts';
 
 const BATCH = 500;
 

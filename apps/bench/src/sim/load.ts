@@ -1,5 +1,6 @@
 /** The shared measurement: work per CPU second of this thread. */
 import type { Pace } from '../contender.ts';
+import { cpuUsSince } from '../timing.ts';
 
 /** A seed search runs for minutes, so start-up cost is excluded. */
 export const LONG_RUNS: Pace = { warmUpMs: 2_000, durationMs: 2_000 };
@@ -20,8 +21,7 @@ export async function perCpuSecond(
   let done = 0;
   for (;;) {
     done += await work();
-    const { user, system } = process.cpuUsage(start);
-    const seconds = (user + system) / 1e6;
+    const seconds = cpuUsSince(start) / 1e6;
     if (seconds * 1_000 >= durationMs) return done / seconds;
   }
 }

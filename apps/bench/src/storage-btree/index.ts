@@ -12,13 +12,11 @@ import { engines } from './engines.ts';
 const LMDB = 'lmdb';
 
 function cost(name: string, target?: Measure['target']): Measure {
-  const measure = { name: `${name}, CPU`, unit: 'us/op', better: 'lower', against: LMDB } as const;
-  return target ? { ...measure, target } : measure;
+  return { name: `${name}, CPU`, unit: 'us/op', better: 'lower', against: LMDB, target };
 }
 
 function rate(name: string, target: Measure['target']): Measure {
-  const measure = { name, unit: 'thousand/s', better: 'higher', against: LMDB } as const;
-  return target ? { ...measure, target } : measure;
+  return { name, unit: 'thousand/s', better: 'higher', against: LMDB, target };
 }
 
 export const bench: Bench = {

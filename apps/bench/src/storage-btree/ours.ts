@@ -2,7 +2,12 @@
 import { nodeFileSystem } from '@ds/storage/node';
 import { openBtreeStore } from '@ds/storage-btree';
 import { ownVersion } from '../contender.ts';
-import { type EngineOptions, type OpenEngine, runEngine } from '../storage-lsm/workload.ts';
+import {
+  type EngineOptions,
+  engineOf,
+  type OpenEngine,
+  runEngine,
+} from '../storage-lsm/workload.ts';
 
 await runEngine({
   name: '@ds/storage-btree',
@@ -21,17 +26,5 @@ async function open(
     fileSystem: nodeFileSystem(),
     ...(cached && { cacheBytes: 2 * 1024 * 1024 * 1024 }),
   });
-  const scan = async (views: boolean): Promise<number> => {
-    let bytes = 0;
-    for (const { key, value } of store.range({ views })) bytes += key.length + value.length;
-    return bytes;
-  };
-  return {
-    load: (batch) => store.write(batch.map(({ key, value }) => ({ type: 'put', key, value }))),
-    putDurable: (key, value) => store.write([{ type: 'put', key, value }], { durable: true }),
-    get: (key) => store.get(key),
-    scanCopies: () => scan(false),
-    scanViews: () => scan(true),
-    close: () => store.close(),
-  };
+  return engineOf(store);
 }

@@ -8,13 +8,11 @@ const LEVEL = 'classic-level';
 
 /** The targets are 0.6 times those of the bare engine. */
 function cost(name: string, target: Measure['target']): Measure {
-  const measure = { name: `${name}, CPU`, unit: 'us/op', better: 'lower', against: LEVEL } as const;
-  return target ? { ...measure, target } : measure;
+  return { name: `${name}, CPU`, unit: 'us/op', better: 'lower', against: LEVEL, target };
 }
 
 function rate(name: string, target: Measure['target']): Measure {
-  const measure = { name, unit: 'thousand/s', better: 'higher', against: LEVEL } as const;
-  return target ? { ...measure, target } : measure;
+  return { name, unit: 'thousand/s', better: 'higher', against: LEVEL, target };
 }
 
 export const bench: Bench = {

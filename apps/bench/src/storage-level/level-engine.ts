@@ -1,4 +1,6 @@
 /** A Level database as an engine of the workloads: only calls that every one of them has. */
+
+import { peer } from '../contender.ts';
 import type { OpenEngine } from '../storage-lsm/workload.ts';
 
 /** The subset of `abstract-level` that is used. */
@@ -40,5 +42,19 @@ export async function levelEngine(
     scanCopies: scan,
     scanViews: scan,
     close: () => database.close(),
+  };
+}
+
+interface Level extends LevelDatabase {
+  batch(operations: LevelPut[]): Promise<void>;
+}
+
+/** Resolves with a function that opens LevelDB, in its fastest encodings. */
+export async function loadClassicLevel(): Promise<(directory: string) => Promise<OpenEngine>> {
+  type Constructor = new (directory: string, options: object) => Level;
+  const { ClassicLevel } = await peer<{ ClassicLevel: Constructor }>('classic-level');
+  return (directory) => {
+    const database = new ClassicLevel(directory, { keyEncoding: 'view', valueEncoding: 'view' });
+    return levelEngine(database, (operations) => database.batch(operations));
   };
 }

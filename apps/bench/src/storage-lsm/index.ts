@@ -13,13 +13,11 @@ import { COUNTED_PUTS } from './workload.ts';
 const LEVEL = 'classic-level';
 
 function cost(name: string, target?: Measure['target']): Measure {
-  const measure = { name: `${name}, CPU`, unit: 'us/op', better: 'lower', against: LEVEL } as const;
-  return target ? { ...measure, target } : measure;
+  return { name: `${name}, CPU`, unit: 'us/op', better: 'lower', against: LEVEL, target };
 }
 
 function rate(name: string, target?: Measure['target']): Measure {
-  const measure = { name, unit: 'thousand/s', better: 'higher', against: LEVEL } as const;
-  return target ? { ...measure, target } : measure;
+  return { name, unit: 'thousand/s', better: 'higher', against: LEVEL, target };
 }
 
 export const bench: Bench = {

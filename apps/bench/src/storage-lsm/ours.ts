@@ -3,7 +3,7 @@ import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
 import { deflateCodec, workerCompactor } from '@ds/storage-lsm/node';
 import { ownVersion } from '../contender.ts';
-import { type EngineOptions, type OpenEngine, runEngine } from './workload.ts';
+import { type EngineOptions, engineOf, type OpenEngine, runEngine } from './workload.ts';
 
 await runEngine({
   name: '@ds/storage-lsm',
@@ -23,17 +23,5 @@ async function openOurs(
     compactor: workerCompactor(),
     ...(compressed && { compression: deflateCodec() }),
   });
-  const scan = async (views: boolean): Promise<number> => {
-    let bytes = 0;
-    for (const { key, value } of store.range({ views })) bytes += key.length + value.length;
-    return bytes;
-  };
-  return {
-    load: (batch) => store.write(batch.map(({ key, value }) => ({ type: 'put', key, value }))),
-    putDurable: (key, value) => store.write([{ type: 'put', key, value }], { durable: true }),
-    get: (key) => store.get(key),
-    scanCopies: () => scan(false),
-    scanViews: () => scan(true),
-    close: () => store.close(),
-  };
+  return engineOf(store);
 }

@@ -11,6 +11,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import type { KeyValueStore } from '@ds/storage';
 import type { RoundReport } from '../bench.ts';
 import { openRawFile, type RawFile } from './raw-file.ts';
 import { KEY_BYTES, type Put, Records, VALUE_BYTES, writeAbsentKey, writeKey } from './records.ts';
@@ -316,4 +317,21 @@ export function directoryBytes(directory: string): number {
   return readdirSync(directory, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .reduce((sum, entry) => sum + statSync(join(entry.parentPath, entry.name)).size, 0);
+}
+
+/** Adapts one of our own engines to the workload. */
+export function engineOf(store: KeyValueStore): OpenEngine {
+  const scan = async (views: boolean): Promise<number> => {
+    let bytes = 0;
+    for (const { key, value } of store.range({ views })) bytes += key.length + value.length;
+    return bytes;
+  };
+  return {
+    load: (batch) => store.write(batch.map(({ key, value }) => ({ type: 'put', key, value }))),
+    putDurable: (key, value) => store.write([{ type: 'put', key, value }], { durable: true }),
+    get: (key) => store.get(key),
+    scanCopies: () => scan(false),
+    scanViews: () => scan(true),
+    close: () => store.close(),
+  };
 }

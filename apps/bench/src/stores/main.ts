@@ -15,10 +15,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { connectCluster } from '@ds/cluster';
+import { freePorts } from '@ds/demo';
 import { connectKv, type Kv } from '@ds/kv';
 import { openSharded } from '@ds/shard';
 import { openClientTransport } from '@ds/transport-ws';
-import { freePorts } from '../kv-store/servers.ts';
 import {
   cpuMs,
   MEMBERS,

@@ -3,6 +3,7 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Measurements } from '../contender.ts';
+import { cpuUsSince } from '../timing.ts';
 
 /** A connection between two ends that are both here. */
 export interface Ends {
@@ -62,9 +63,4 @@ async function oneWay(
   while (ends.received() < already + sent) await nextTurn();
   const seconds = (performance.now() - startMs) / 1_000;
   return { perSecond: sent / seconds, cpuUs: cpuUsSince(before) / sent };
-}
-
-function cpuUsSince(before: NodeJS.CpuUsage): number {
-  const { user, system } = process.cpuUsage(before);
-  return user + system;
 }

@@ -5,6 +5,7 @@
  * or the delta of a history row.
  */
 import { parseArgs } from 'node:util';
+import { perSecond } from '../timing.ts';
 
 const { values } = parseArgs({
   options: {
@@ -153,12 +154,7 @@ export class Clients {
   }
 
   private async runFor(durationMs: number, commit: (transfer: Transfer) => Promise<unknown>) {
-    const [start, first] = [performance.now(), this.started];
-    const client = async (): Promise<void> => {
-      while (performance.now() - start < durationMs) await commit(this.next());
-    };
-    await Promise.all(Array.from({ length: CLIENTS }, client));
-    return ((this.started - first) * 1000) / (performance.now() - start);
+    return perSecond(CLIENTS, durationMs, () => commit(this.next()));
   }
 
   private next(): Transfer {
