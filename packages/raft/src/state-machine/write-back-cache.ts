@@ -60,8 +60,11 @@ export class WriteBackCache implements Reader {
     return (this.#changes ?? this.#store).get(key);
   }
 
+  /** Like the store, it reads the state at the start of the loop, which may follow a flush. */
   range(bounds?: Bounds): Iterable<Entry> {
-    return (this.#changes ?? this.#store).range(bounds);
+    if (this.#intervalMs === 0) return this.#store.range(bounds);
+    const scan = () => (this.#changes ?? this.#store).range(bounds)[Symbol.iterator]();
+    return { [Symbol.iterator]: scan };
   }
 
   /** Also flushes the cache, so that a series of snapshots copies each change once. */

@@ -114,3 +114,17 @@ it('on a full disk, cached changes go into the reserve, and deletes continue', a
   await apply([1, 0]);
   expect(dump(store, { prefix: Uint8Array.of(1) })).toBe('1,2=0');
 });
+
+it.each([0, INTERVAL_MS])('a range reads the state when its loop starts (%i ms)', async (ms) => {
+  const { machine, apply, pass } = await open(ms);
+  await apply([1, 1], [2, 1]);
+  const beforeCaching = machine.range();
+  await apply([1, 2]);
+  const beforeFlush = machine.range();
+  await pass();
+  await apply([1, 3], [2, 3]);
+  const lengths = (range) => Array.from(range, ({ value }) => value.length);
+  expect(lengths(beforeCaching)).toEqual([3, 3]);
+  await pass();
+  expect(lengths(beforeFlush)).toEqual([3, 3]);
+});
