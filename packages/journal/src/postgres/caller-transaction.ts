@@ -55,7 +55,7 @@ interface Members {
   /** Kysely and Knex. */
   readonly isTransaction?: boolean;
   executeQuery?(compiled: object): Result;
-  getExecutor?(): { provideConnection<T>(use: (connection: Members) => Promise<T>): Promise<T> };
+  getExecutor?(): KyselyProvider & { withConnectionProvider(provider: KyselyProvider): Members };
   raw?(text: string, values: string[]): Result;
   /** Drizzle. Only a transaction has `rollback`. */
   readonly _?: { readonly session?: { prepareQuery?(query: object): { execute(): Result } } };
@@ -66,6 +66,10 @@ interface Members {
 interface Turns {
   readonly transaction: Promise<CallerTransaction>;
   last: Promise<unknown>;
+}
+
+interface KyselyProvider {
+  provideConnection<T>(use: (connection: Members) => Promise<T>): Promise<T>;
 }
 
 const inProgress = new WeakMap<object, Turns>();
@@ -150,14 +154,18 @@ function adaptKysely(transaction: Members): Adapter {
     (target: Members): Query =>
     (text, values) =>
       rowsOf(target.executeQuery!(kyselyQuery(text, values)));
-  const queryWithXid: Query = (text, values) =>
-    transaction.getExecutor!().provideConnection(async (connection) => {
-      const query = queryOn(connection);
-      const xid = await xidOf(query);
-      if ((kyselyXids.get(transaction) ?? xid) !== xid) throw hasEnded();
-      kyselyXids.set(transaction, xid);
-      return query(text, values);
-    });
+  const executor = transaction.getExecutor!();
+  const withXid: KyselyProvider = {
+    provideConnection: (use) =>
+      executor.provideConnection(async (connection) => {
+        const xid = await xidOf(queryOn(connection));
+        if ((kyselyXids.get(transaction) ?? xid) !== xid) throw hasEnded();
+        kyselyXids.set(transaction, xid);
+        return use(connection);
+      }),
+  };
+  // Only `executeQuery` refuses an ended transaction, whose connection may now serve another one.
+  const queryWithXid = queryOn(executor.withConnectionProvider(withXid));
   return { query: queryOn(transaction), queryWithXid };
 }
 
