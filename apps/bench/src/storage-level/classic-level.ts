@@ -1,7 +1,7 @@
 /** LevelDB through classic-level. */
 import { peerVersion } from '../contender.ts';
+import { loadClassicLevel } from '../storage-lsm/level-engine.ts';
 import { runEngine } from '../storage-lsm/workload.ts';
-import { loadClassicLevel } from './level-engine.ts';
 
 await runEngine({
   name: 'classic-level',

@@ -3,8 +3,8 @@ import { nodeFileSystem } from '@ds/storage/node';
 import { StoreLevel } from '@ds/storage-level';
 import { openLsmStore } from '@ds/storage-lsm';
 import { ownVersion } from '../contender.ts';
+import { levelEngine } from '../storage-lsm/level-engine.ts';
 import { runEngine } from '../storage-lsm/workload.ts';
-import { levelEngine } from './level-engine.ts';
 
 await runEngine({
   name: '@ds/storage-level on the LSM tree',

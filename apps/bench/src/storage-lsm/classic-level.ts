@@ -1,6 +1,6 @@
 /** LevelDB through classic-level, in its fastest encodings. */
 import { peerVersion } from '../contender.ts';
-import { loadClassicLevel } from '../storage-level/level-engine.ts';
+import { loadClassicLevel } from './level-engine.ts';
 import { runEngine } from './workload.ts';
 
 await runEngine({

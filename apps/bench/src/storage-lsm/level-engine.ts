@@ -1,7 +1,7 @@
 /** A Level database as an engine of the workloads: only calls that every one of them has. */
 
 import { peer } from '../contender.ts';
-import type { OpenEngine } from '../storage-lsm/workload.ts';
+import type { OpenEngine } from './workload.ts';
 
 /** The subset of `abstract-level` that is used. */
 export interface LevelDatabase {
