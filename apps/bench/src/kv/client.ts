@@ -36,10 +36,13 @@ process.exit();
 
 async function connect(): Promise<Put> {
   const onProblem = (): void => {};
-  if (topology === 'cluster.put' || topology === 'cluster.kv') {
+  if (topology.startsWith('cluster.')) {
     const cluster = await connectCluster({ members, token, onProblem });
     if (topology === 'cluster.put') return (key) => cluster.put(key, TEXT);
-    return (key) => cluster.kv.put(key, VALUE);
+    if (topology === 'cluster.kv') return (key) => cluster.kv.put(key, VALUE);
+    const shards = topology === 'cluster.store' ? 1 : 8;
+    const store = await cluster.store('bench', { topology: 'raft', shards });
+    return (key) => store.put(key, VALUE);
   }
   // Bully election makes the last member the leader.
   const server = topology === 'multi-paxos' ? 'c' : 'a';

@@ -9,6 +9,8 @@ import { perSecond } from '../timing.ts';
 export const TOPOLOGIES = [
   'cluster.put',
   'cluster.kv',
+  'cluster.store',
+  'cluster.store x8',
   'multi-paxos',
   'single leader',
   'leaderless',

@@ -25,7 +25,7 @@ const HOST = '127.0.0.1';
 const settings = JSON.parse(process.argv[2]!) as NodeSettings;
 const { topology, self, folder, members, key, token, clientPort } = settings;
 const directory = join(folder, self);
-if (topology === 'cluster.put' || topology === 'cluster.kv') {
+if (topology !== 'multi-paxos' && topology !== 'single leader' && topology !== 'leaderless') {
   await openCluster({ name: 'bench', directory, self, members, key, token });
 } else {
   const transport = await openWebSocketTransport({
