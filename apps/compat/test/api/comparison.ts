@@ -118,7 +118,8 @@ export class Comparison {
     }
     // Only its package can make an instance of a nominal class. Any other type can be imitated.
     const isClass = was.symbol?.flags & SymbolFlags.Class && this.#isNominal(was);
-    const isSealed = SEALED.has(this.#names.get(was.symbol) ?? '');
+    // An input may widen to a union, whose matching variant is then compared as sealed.
+    const isSealed = !is.isUnion() && SEALED.has(this.#names.get(was.symbol) ?? '');
     const flow = isClass || isSealed ? 'out' : direction;
     // An unexported class is public only where the package hands out its instances.
     const isHidden = isClass && !this.#names.has(was.symbol) && direction === 'in';
