@@ -1,9 +1,9 @@
 import { ManualClock } from '@ds/clock/memory';
-import { StorageError } from '@ds/storage';
+import { type Bounds, type Entry, type Reader, StorageError } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
-import { openKvStateMachine } from '../../src/index.ts';
+import { openKvStateMachine, type RaftNode } from '../../src/index.ts';
 
 const INTERVAL_MS = 100;
 
@@ -15,7 +15,7 @@ async function open(writeBackMs = INTERVAL_MS) {
     store,
     writeBackMs,
     isDeletion: ([, length]) => length === 0,
-    apply(transaction, [name, length]) {
+    apply(transaction, [name = 0, length = 0]) {
       const key = Uint8Array.of(name);
       const former = transaction.get(key) ?? new Uint8Array();
       if (length === 0) transaction.delete(key);
@@ -23,8 +23,8 @@ async function open(writeBackMs = INTERVAL_MS) {
       return former;
     },
   });
-  machine.opened(undefined, clock);
-  const apply = (...commands) =>
+  machine.opened!({} as RaftNode, clock);
+  const apply = (...commands: (readonly number[])[]) =>
     machine.apply(
       commands.map((command, i) => ({
         index: machine.appliedIndex + 1 + i,
@@ -40,7 +40,7 @@ async function open(writeBackMs = INTERVAL_MS) {
   return { store, machine, apply, pass };
 }
 
-const dump = (reader, bounds = {}) =>
+const dump = (reader: Reader, bounds: Bounds = {}) =>
   Array.from(reader.range(bounds), ({ key, value }) => `${key}=${value}`).join(' ');
 
 it('reads as without a cache, and the store always holds the state after some batch', async () => {
@@ -56,7 +56,7 @@ it('reads as without a cache, and the store always holds the state after some ba
       if (step === 'pass') await cached.pass();
       else if (step === 'sync') await cached.machine.sync();
       else if (step === 'snapshot')
-        snapshots.push([cached, plain].map((each) => each.machine.snapshot()));
+        snapshots.push([cached.machine.snapshot(), plain.machine.snapshot()] as const);
       else if (step === 'restore') {
         await plain.apply([0, 4]);
         const snapshot = plain.machine.snapshot();
@@ -123,7 +123,7 @@ it.each([0, INTERVAL_MS])('a range reads the state when its loop starts (%i ms)'
   const beforeFlush = machine.range();
   await pass();
   await apply([1, 3], [2, 3]);
-  const lengths = (range) => Array.from(range, ({ value }) => value.length);
+  const lengths = (range: Iterable<Entry>) => Array.from(range, ({ value }) => value.length);
   expect(lengths(beforeCaching)).toEqual([3, 3]);
   await pass();
   expect(lengths(beforeFlush)).toEqual([3, 3]);
