@@ -15,6 +15,13 @@ export interface ClusterView {
   readonly epoch: number;
   /** The ids of the nodes that hold data. */
   readonly nodes: readonly string[];
+  /**
+   * N in this view, from 1 to 15. W is then a majority of it, and R is N - W + 1. Every node must
+   * run release 0.5.0 or later.
+   *
+   * @default the N, R and W that the store was founded with
+   */
+  readonly replicas?: number | undefined;
 }
 
 export interface Membership {
@@ -52,6 +59,7 @@ export function partitionOf(key: Uint8Array): number {
 const VIEW: Fields<ClusterView> = {
   epoch: required(integer(0)),
   nodes: required(arrayOf(word(128))),
+  replicas: integer(1, 15),
 };
 
 /** Validates a view and returns a copy with sorted nodes. */
@@ -63,13 +71,15 @@ export function checkView(view: ClusterView, minReplicas: number): ClusterView {
       `a view must list at least ${minReplicas} nodes (replicas, or minReplicas), each once, got [${view.nodes}]`,
     );
   }
-  return { epoch: view.epoch, nodes };
+  const { epoch, replicas } = view;
+  return replicas === undefined ? { epoch, nodes } : { epoch, nodes, replicas };
 }
 
 /** A total order, so that nodes agree even if two views were given the same epoch. */
 export function compareViews(a: ClusterView, b: ClusterView): number {
   const [left, right] = [a.nodes.join('\0'), b.nodes.join('\0')];
-  return a.epoch - b.epoch || (left < right ? -1 : left > right ? 1 : 0);
+  const byNodes = left < right ? -1 : left > right ? 1 : 0;
+  return a.epoch - b.epoch || byNodes || (a.replicas ?? 0) - (b.replicas ?? 0);
 }
 
 export function joinMemberships(a: Membership, b: Membership): Membership {
@@ -95,7 +105,8 @@ export function joinMemberships(a: Membership, b: Membership): Membership {
 
 export function formatMembership(membership: Membership): string {
   const { origin, views, collected, founders, prepared, abandoned } = membership;
-  const list = views.map(({ epoch, nodes }) => [epoch, nodes]);
+  // Release 0.4.0 would ignore a third element, and use wrong quorums. It rejects an object.
+  const list = views.map((view) => (view.replicas === undefined ? [view.epoch, view.nodes] : view));
   return JSON.stringify([origin, collected, list, founders, prepared, abandoned]);
 }
 
@@ -109,12 +120,14 @@ export function parseMembership(text: string, minReplicas: number): Membership {
   const [origin, collected, list, founders, prepared = [], abandoned = []] = JSON.parse(text) as [
     string,
     number,
-    [number, string[]][],
+    ([number, string[]] | ClusterView)[],
     string[],
     number[]?,
     [number, string][]?,
   ];
-  const views = list.map(([epoch, nodes]) => checkView({ epoch, nodes }, minReplicas));
+  const views = list.map((view) =>
+    checkView(Array.isArray(view) ? { epoch: view[0], nodes: view[1] } : view, minReplicas),
+  );
   const isValid =
     typeof origin === 'string' &&
     views.length > 0 &&
@@ -127,10 +140,40 @@ export function parseMembership(text: string, minReplicas: number): Membership {
   return { origin, collected, founders, views: views.sort(compareViews), prepared, abandoned };
 }
 
+/** N, R and W. */
+export interface Quorums {
+  readonly replicas: number;
+  readonly readQuorum: number;
+  readonly writeQuorum: number;
+}
+
+/** The replicas of one partition in one view, with the quorums of that view. */
+export type PreferenceList = readonly string[] & { readonly quorums: Quorums };
+
+/** In a view of fewer than N nodes, a quorum of N means all of them, and any smaller one a majority. */
+function quorumsOf(view: ClusterView, founded: Quorums): Quorums {
+  const wanted = view.replicas === undefined ? founded : defaultQuorums(view.replicas);
+  const replicas = Math.min(wanted.replicas, view.nodes.length);
+  const scaled = (quorum: number): number => {
+    if (replicas === wanted.replicas) return quorum;
+    return quorum === wanted.replicas ? replicas : Math.floor(replicas / 2) + 1;
+  };
+  return {
+    replicas,
+    readQuorum: scaled(wanted.readQuorum),
+    writeQuorum: scaled(wanted.writeQuorum),
+  };
+}
+
+function defaultQuorums(replicas: number): Quorums {
+  const writeQuorum = Math.floor(replicas / 2) + 1;
+  return { replicas, readQuorum: replicas - writeQuorum + 1, writeQuorum };
+}
+
 /** The home replicas of one partition. */
 export interface Homes {
   /** The preference list in each active view. */
-  readonly lists: readonly (readonly string[])[];
+  readonly lists: readonly PreferenceList[];
   readonly all: readonly string[];
 }
 
@@ -139,22 +182,29 @@ export class Placement {
   readonly nodes: readonly string[];
   /** Identifies the active views. */
   readonly id: string;
+  /** Of each active view. */
+  readonly quorums: readonly Quorums[];
+  /** The highest N of the active views and of the founding one. */
+  readonly maxReplicas: number;
   readonly #rings: readonly Rendezvous[];
-  readonly #replicas: number;
   readonly #homes: Homes[] = [];
   #partitions: readonly Homes[] | undefined;
 
-  constructor(views: readonly ClusterView[], replicas: number) {
+  constructor(views: readonly ClusterView[], founded: Quorums) {
     this.nodes = [...new Set(views.flatMap(({ nodes }) => nodes))];
     this.id = JSON.stringify(views);
-    this.#rings = views.map((view) => new Rendezvous(view));
-    this.#replicas = replicas;
+    this.#rings = views.map(({ epoch, nodes }) => new Rendezvous({ epoch, nodes }));
+    this.quorums = views.map((view) => quorumsOf(view, founded));
+    this.maxReplicas = Math.max(founded.replicas, ...this.quorums.map(({ replicas }) => replicas));
   }
 
   homes(partition: number): Homes {
     let homes = this.#homes[partition];
     if (homes === undefined) {
-      const lists = this.#rings.map((ring) => preferenceList(ring, `${partition}`, this.#replicas));
+      const lists = this.quorums.map((quorums, at) => {
+        const nodes = preferenceList(this.#rings[at]!, `${partition}`, quorums.replicas);
+        return Object.assign(nodes, { quorums });
+      });
       homes = { lists, all: [...new Set(lists.flat())] };
       this.#homes[partition] = homes;
     }

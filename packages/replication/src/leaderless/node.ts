@@ -84,7 +84,7 @@ export class LocalNode {
       this.waiting.values().reduce((next, call) => Math.min(next, call.poll(now)), Infinity),
     );
     this.resolution = new Resolution(settings.conflicts);
-    this.safety = new Safety(settings);
+    this.safety = new Safety();
     this.time = new HybridTime(settings.clock, settings.maxClockOffsetMs);
     this.writer = this.randomId();
     const conflicts = this.resolution.kind;
@@ -94,7 +94,7 @@ export class LocalNode {
     const joined = stored && parseMembership(stored.membership, settings.minReplicas);
     const replicaId = stored?.replicaId ?? this.randomId().toString(36);
     this.membership = joined?.origin ? joined : unjoined(view, replicaId);
-    this.placement = new Placement(this.membership.views, replicas);
+    this.placement = new Placement(this.membership.views, settings);
     const metadata = {
       configuration: this.configuration,
       node: self,
@@ -320,7 +320,7 @@ export class LocalNode {
     metadata.membership = text;
     this.membership = membership;
     if (JSON.stringify(membership.views) !== this.placement.id) {
-      this.placement = new Placement(membership.views, this.settings.replicas);
+      this.placement = new Placement(membership.views, this.settings);
       publish('view', { node: this.settings.self, views: JSON.parse(this.placement.id) });
     }
     if (this.hasMissedCollection && !hadMissedCollection) {

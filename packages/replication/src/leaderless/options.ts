@@ -19,7 +19,8 @@ import { type ClusterView, checkView } from './membership.ts';
 
 /**
  * Options of {@link openLeaderless}. `cluster`, N, R, W, the kind of `conflicts` and the size limit
- * are fixed when a cluster is founded. A peer or engine with other values is rejected.
+ * are fixed when a cluster is founded. A peer or engine with other values is rejected. A
+ * later view may set its own `replicas`.
  */
 export interface LeaderlessOptions extends ReplicaOptions {
   /**

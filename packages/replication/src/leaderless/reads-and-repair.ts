@@ -185,7 +185,7 @@ export class Reads {
   /** Asks the targets until all partitions have enough replies. */
   async #gather<T>(call: Call, level: Level, query: Query<T>): Promise<Map<string, T>> {
     const node = this.#node;
-    const { self, readQuorum } = node.settings;
+    const { self } = node.settings;
     const replies = new Map<string, T>();
     const asked = new Map<string, 'pending' | 'failed'>();
     const has = (id: string): boolean => replies.has(id);
@@ -196,7 +196,7 @@ export class Reads {
         .every((homes) =>
           level === 'stale'
             ? homes.lists[0]!.some(counts)
-            : node.safety.hasQuorum(homes, readQuorum, counts),
+            : node.safety.hasQuorum(homes, 'readQuorum', counts),
         );
     const leave = node.enter();
     let { incarnation, placement } = node;

@@ -4,16 +4,9 @@
  * Invariant: every set of replicas that is trusted to know the acknowledged writes of a partition
  * intersects every write quorum, unless the decision is named as lossy and reported.
  */
-import type { Homes, Membership } from './membership.ts';
-
-export interface Quorums {
-  readonly replicas: number;
-  readonly readQuorum: number;
-  readonly writeQuorum: number;
-}
+import type { Homes, PreferenceList as List, Membership, Quorums } from './membership.ts';
 
 type Has = (node: string) => boolean;
-type List = readonly string[];
 
 /** Above any count of rounds, and below any timestamp after January 1970. */
 const LEGACY_ROUNDS = 2 ** 40;
@@ -25,15 +18,9 @@ function count(nodes: readonly string[], has: Has): number {
 }
 
 export class Safety {
-  readonly quorums: Quorums;
-
-  constructor(quorums: Quorums) {
-    this.quorums = quorums;
-  }
-
-  /** Whether `needed` home replicas of every active view have answered. */
-  hasQuorum(homes: Homes, needed: number, has: Has): boolean {
-    return homes.lists.every((list) => count(list, has) >= this.#quorumIn(list, needed));
+  /** Whether R, W or all N home replicas of every active view have answered. */
+  hasQuorum(homes: Homes, level: keyof Quorums, has: Has): boolean {
+    return homes.lists.every((list) => count(list, has) >= list.quorums[level]);
   }
 
   /**
@@ -92,7 +79,7 @@ export class Safety {
     return count(list, copiedReady) > Math.max(this.#mayLack(list), Math.floor(list.length / 2));
   }
 
-  isMajority(list: List, has: Has): boolean {
+  isMajority(list: readonly string[], has: Has): boolean {
     return count(list, has) > list.length / 2;
   }
 
@@ -101,15 +88,8 @@ export class Safety {
     return node.ready && node.hints === 0 && !node.strayKeys;
   }
 
-  /** In a view of fewer than N nodes, N means all of them, and any smaller quorum a majority. */
-  #quorumIn({ length }: List, needed: number): number {
-    const { replicas } = this.quorums;
-    if (length === replicas) return needed;
-    return needed === replicas ? length : Math.floor(length / 2) + 1;
-  }
-
   /** How many replicas may lack an acknowledged write. */
   #mayLack(list: List): number {
-    return list.length - this.#quorumIn(list, this.quorums.writeQuorum);
+    return list.length - list.quorums.writeQuorum;
   }
 }

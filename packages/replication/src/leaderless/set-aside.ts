@@ -210,7 +210,7 @@ export class SetAside {
 
   /** Stores the state on a write quorum of its home replicas. */
   async #push({ key, bytes }: Held): Promise<undefined> {
-    const { safety, settings } = this.#node;
+    const { safety } = this.#node;
     const homes = this.#node.homesOf(key);
     const stored = new Set<string>();
     const reachable = homes.all.filter((id) => this.#peers.isReachable(id));
@@ -220,7 +220,7 @@ export class SetAside {
         if ((await this.#peers.apply(id, [key, bytes])).result >= APPLIED) stored.add(id);
       }),
     );
-    if (safety.hasQuorum(homes, settings.writeQuorum, (id) => stored.has(id))) return undefined;
+    if (safety.hasQuorum(homes, 'writeQuorum', (id) => stored.has(id))) return undefined;
     throw new Error(`too few of [${homes.all}] accepted a key that has moved to them`);
   }
 

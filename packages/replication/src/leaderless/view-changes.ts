@@ -17,7 +17,12 @@
 import { KvError } from '@ds/kv';
 import type { AntiEntropy } from './anti-entropy.ts';
 import { Call } from './call.ts';
-import { type ClusterView, compareViews, type Homes } from './membership.ts';
+import {
+  type ClusterView,
+  compareViews,
+  type Homes,
+  type PreferenceList as List,
+} from './membership.ts';
 import type { LocalNode } from './node.ts';
 import type { Peers } from './peers.ts';
 
@@ -34,8 +39,6 @@ export interface SetViewOptions {
    */
   readonly acceptDataLoss?: boolean | undefined;
 }
-
-type List = readonly string[];
 
 export class ViewChanges {
   readonly #node: LocalNode;
@@ -71,7 +74,7 @@ export class ViewChanges {
     const settled = node.membership.views[0]!;
     // Best effort: heartbeats inform the nodes that this does not reach.
     await this.#pingAll(this.#peers.others().filter((id) => this.#peers.isReachable(id)));
-    if (hasSameNodes(settled, views[0]!) && !hasSameNodes(settled, view)) {
+    if (hasSamePlacement(settled, views[0]!) && !hasSamePlacement(settled, view)) {
       throw new KvError(
         'KV_REJECTED',
         `the change to epoch ${view.epoch} was cancelled by epoch ${settled.epoch}; ` +
@@ -87,8 +90,12 @@ export class ViewChanges {
     await this.#pingAll(this.#peers.others().filter((id) => this.#peers.isReachable(id)));
     const { views } = this.#node.membership;
     const [settled, newest] = [views[0]!, views.at(-1)!];
-    const isUndone = hasSameNodes(settled, newest);
-    const view = { epoch: newest.epoch + (isUndone ? 0 : 1), nodes: [...settled.nodes] };
+    const isUndone = hasSamePlacement(settled, newest);
+    const view = {
+      ...settled,
+      epoch: newest.epoch + (isUndone ? 0 : 1),
+      nodes: [...settled.nodes],
+    };
     await this.set({ ...view, nodes: settled.nodes }, { signal });
     return view;
   }
@@ -224,6 +231,7 @@ export class ViewChanges {
   }
 }
 
-function hasSameNodes(a: ClusterView, b: ClusterView): boolean {
+function hasSamePlacement(a: ClusterView, b: ClusterView): boolean {
+  if (a.replicas !== b.replicas) return false;
   return a.nodes.length === b.nodes.length && a.nodes.every((id) => b.nodes.includes(id));
 }

@@ -22,12 +22,12 @@ type Progress = 'pending' | 'failed' | 'refused' | 'stored' | 'counted';
 
 /** Whether the replicas for which `has` holds satisfy the level of a write. */
 export function satisfies(
-  { safety, settings }: LocalNode,
+  { safety }: LocalNode,
   ack: 'quorum' | 'all',
   homes: Homes,
   has: (id: string) => boolean,
 ): boolean {
-  return safety.hasQuorum(homes, ack === 'all' ? settings.replicas : settings.writeQuorum, has);
+  return safety.hasQuorum(homes, ack === 'all' ? 'replicas' : 'writeQuorum', has);
 }
 
 export class WriteQuorum {
@@ -110,7 +110,7 @@ export class WriteQuorum {
   #send(homes: Homes, retry: boolean, mayLag: boolean): void {
     const node = this.#node;
     const { key } = this.#mutation;
-    let missing = node.settings.writeQuorum;
+    let missing = node.placement.quorums[0]!.writeQuorum;
     for (const id of mayLag ? this.#peers.byPromptness(homes.all) : homes.all) {
       const lags = mayLag && missing <= 0;
       if (mayLag && this.#peers.isReady(id)) missing -= 1;
@@ -142,7 +142,8 @@ export class WriteQuorum {
   }
 
   #record(id: string, reply: Reply<number> | undefined): void {
-    const { self, readQuorum, writeQuorum } = this.#node.settings;
+    const { self } = this.#node.settings;
+    const { readQuorum, writeQuorum } = this.#node.placement.quorums[0]!;
     if (reply !== undefined && reply.result >= APPLIED) {
       this.#progress.set(id, reply.ready ? 'counted' : 'stored');
       this.#isDurable = true;

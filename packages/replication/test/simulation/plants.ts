@@ -18,8 +18,12 @@ const PLANTS: Mutants['plants'] = {
     Safety,
     'hasQuorum',
     (sound) =>
-      function (this: Safety, homes, needed, has) {
-        return sound.call(this, homes, Math.max(1, needed - 1), has);
+      function (this: Safety, homes, level, has) {
+        const lists = homes.lists.map((list) => {
+          const quorums = { ...list.quorums, [level]: Math.max(1, list.quorums[level] - 1) };
+          return Object.assign([...list], { quorums });
+        });
+        return sound.call(this, { ...homes, lists }, level, has);
       },
   ),
   'a replica acknowledges before its sync': replacing(Replica, 'flushed', () => async () => {}),

@@ -55,6 +55,25 @@ describe('a leaderless store', () => {
       expect((await c.text('a').get('k'))?.value).toBe('v');
     }));
 
+  it('takes its replicas and quorums from a view, also after a restart', () =>
+    new Cluster('abcde', { replicas: 1 }).run('abcde', async (c) => {
+      const nodes = [...'abcde'];
+      const copies = (): number => nodes.reduce((sum, id) => sum + c.node(id).status().keys, 0);
+      for (const key of keys) await c.text('a').put(key, 'v');
+      await c.node('a').setView({ epoch: 2, nodes, replicas: 5 });
+      expect(copies()).toBe(5 * keys.length);
+      const large = c.text('a').put('large', 'x'.repeat(c.node('a').guarantees.maxBatchBytes - 99));
+      await expect(large).rejects.toMatchObject({ code: 'KV_TOO_LARGE' });
+      for (const id of 'abc') await c.stop(id);
+      await expect(c.text('d').get(keys[0]!)).rejects.toMatchObject({ code: 'KV_UNAVAILABLE' });
+      await c.start('c');
+      await c.text('c').put('late', 'v');
+      for (const id of 'ab') await c.start(id);
+      await c.node('e').setView({ epoch: 3, nodes, replicas: 2 });
+      expect((await c.text('a').range()).entries).toHaveLength(keys.length + 1);
+      await c.until(() => copies() === 2 * (keys.length + 1));
+    }));
+
   it('bounds siblings', () =>
     new Cluster('abc', { maxSiblings: 2 }).run('abc', async (c) => {
       for (const value of 'xy') await c.text('a').put('k', value);
