@@ -27,9 +27,23 @@ export interface Alteration {
   readonly obstacle?: string | undefined;
   /** The pass over the keys that is in progress, and its next key. */
   readonly resume?: { readonly pass: readonly number[]; readonly key: string } | undefined;
+  /** By shard: how far a conversion has filled the store's successor. */
+  readonly copied?: readonly CopyPosition[] | undefined;
   /** By shard: the offset of the change log from which a move replays. */
   readonly offsets?: readonly number[] | undefined;
 }
+
+/** The successor has every entry up to `key` whose version is at most `version`. */
+export interface CopyPosition {
+  /** The epoch of the old shard. In a later one, a forced promotion may have reused versions. */
+  readonly epoch: number;
+  readonly version: number;
+  /** In base64. */
+  readonly key: string;
+}
+
+/** Where the next driver continues. */
+export type ResumePoint = Pick<Alteration, 'resume' | 'copied'>;
 
 /** How the last alteration ended. */
 export interface AlterationResult {

@@ -1,7 +1,7 @@
 import type { Kv } from '@ds/kv';
 import { simulation } from '@ds/sim/vitest';
 import type { ValueOf } from '@ds/txn';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type {
   AlterationInfo,
   ClusterHandle,
@@ -10,6 +10,8 @@ import type {
   StoreHandle,
   StoreInfo,
 } from '../../src/index.ts';
+import { ShardWork } from '../../src/raft-store/alter/shard-work.ts';
+import { OldShardCopy } from '../../src/stores/conversion/old-shard-copy.ts';
 import { LOCK, SEAL } from '../../src/stores/conversion/seal.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { replicaFiles, SimulatedCluster } from '../stores/simulated-cluster.ts';
@@ -87,6 +89,39 @@ test.for<StoreDefinition>([
   await cluster.world.runFor(3_000);
   await expect(old.get('k1/1')).rejects.toMatchObject({ code: 'KV_CLOSED' });
 });
+
+test.for<StoreDefinition>([
+  { topology: 'raft' },
+  { topology: 'raft', shards: 3 },
+  { topology: 'raft', splitAt: ['k3'] },
+])(
+  'the conversion of %j resumes without its driver, and copies only what has changed',
+  async (given) => {
+    await using cluster = new SimulatedCluster();
+    const old = await cluster.run((await connectAsOldClient(cluster, 'o')).store('s', given));
+    const keys = ['\0', ...Array.from({ length: 40 }, (_, i) => `k${i}`)];
+    await cluster.run(Promise.all(keys.map((key) => old.put(key, 'first'))));
+    const b = await cluster.member('b');
+    using catchUp = vi
+      .spyOn(OldShardCopy.prototype, 'catchUp')
+      .mockReturnValue(new Promise(() => {}));
+    const converting = b.stores.alter('s', { convert: true });
+    await cluster.until(() => catchUp.mock.calls.length > 0);
+    catchUp.mockRestore();
+    for (const key of ['\0', 'k1', 'k20', 'k9']) await cluster.run(old.delete(key));
+    for (const key of ['a', 'k2', 'z']) await cluster.run(old.put(key, 'second'));
+    const before = await cluster.run(listing(old));
+
+    using fill = vi.spyOn(ShardWork.prototype, 'fill');
+    cluster.world.crash('a');
+    await cluster.run(converting);
+    expect(await cluster.run(listing(await cluster.run(b.store('s'))))).toEqual(before);
+    const imported = fill.mock.calls.flatMap(([, items]) => items.map(({ key }) => key.slice(1)));
+    expect(new Set(imported.filter((key) => !key.startsWith('\0txn/')))).toEqual(
+      new Set(['\0', 'k1', 'k20', 'k9', 'a', 'k2', 'z']),
+    );
+  },
+);
 
 test('an alteration converts the store if it needs to, and open handles get the result', async () => {
   await using cluster = new SimulatedCluster();

@@ -16,7 +16,7 @@
  *
  * Invariant: no key is served by two shards. Step 7 starts only after every shard has done step 6.
  */
-import type { Alteration, AlterationPhase } from '../../stores/alteration.ts';
+import type { Alteration, AlterationPhase, ResumePoint } from '../../stores/alteration.ts';
 import type { StoreRecord } from '../../stores/records.ts';
 import type { Config, Layout } from '../format/config.ts';
 import type { RaftStore } from '../raft-store.ts';
@@ -36,7 +36,7 @@ export interface AlteredRecord {
   /** `edit` must be idempotent. Rejects if another driver has taken over, or after a cancel. */
   update(edit: (record: StoreRecord, alteration: Alteration) => StoreRecord): Promise<void>;
   /** Saves progress at most once a second, unless the phase has changed. */
-  report(phase: AlterationPhase, keys?: number, resume?: Alteration['resume']): Promise<void>;
+  report(phase: AlterationPhase, keys?: number, point?: ResumePoint): Promise<void>;
 }
 
 /** Below this many changes in a round, the cutover is short. */
@@ -205,7 +205,7 @@ export class Driver {
     const order = differences.find((difference) => difference !== 0) ?? 0;
     if (order < 0) return;
     await run(order === 0 ? resume!.key : '', (keys, key) =>
-      this.#record.report(phase, keys, { pass, key }),
+      this.#record.report(phase, keys, { resume: { pass, key } }),
     );
   }
 }

@@ -9,7 +9,12 @@ import { eitherSignal } from '@ds/internal';
 import { type AlteredRecord, Driver } from '../../raft-store/alter/driver.ts';
 import { UnindexableError } from '../../raft-store/format/index-entries.ts';
 import { codeOf, messageOf, pause } from '../../waiting.ts';
-import { type Alteration, type AlterationPhase, changesShards } from '../alteration.ts';
+import {
+  type Alteration,
+  type AlterationPhase,
+  changesShards,
+  type ResumePoint,
+} from '../alteration.ts';
 import { Conversion } from '../conversion/conversion.ts';
 import type { StoreHost } from '../host/host.ts';
 import {
@@ -106,19 +111,20 @@ class Run implements AlteredRecord {
     });
   }
 
-  async report(phase: AlterationPhase, keys = 0, resume?: Alteration['resume']): Promise<void> {
+  async report(phase: AlterationPhase, keys = 0, point?: ResumePoint): Promise<void> {
     const nowMs = this.#host.parts.clock.monotonic();
     const isNewPhase = phase !== this.#progress.phase;
     const progress = { phase, keys: keys + (isNewPhase ? 0 : this.#progress.keys) };
     this.#progress = progress;
-    if (!isNewPhase && nowMs - this.#reportedMs < REPORT_MS) return;
+    const isFirstCopy = point?.copied && !this.current.alteration.copied;
+    if (!isNewPhase && !isFirstCopy && nowMs - this.#reportedMs < REPORT_MS) return;
     this.#reportedMs = nowMs;
     await this.update((record, alteration) => ({
       ...record,
       alteration: {
         ...alteration,
         ...progress,
-        resume: resume ?? alteration.resume,
+        ...point,
         obstacle: undefined,
       },
     }));
@@ -153,7 +159,7 @@ class Run implements AlteredRecord {
       signal: this.#signal,
       awaitLeader: (member, id, shard) => this.#awaitLeader(member, id, shard),
     });
-    await conversion.undo();
+    await conversion.recover();
     if (isCancelled) return this.update((record, alteration) => this.#finished(record, alteration));
     if (target.replicas !== former.replicas) await this.#awaitReplicas();
     await conversion.run();

@@ -10,8 +10,9 @@
  * 6. Switch, by one write of the record. The old shards' data is then deleted, and their calls are
  *    served from the successor (old-shard-view.ts).
  *
- * Until step 6 the old shards have all the data. So a cancel only lifts the seals, and after any
- * failure the next attempt also drops the successor, which fences the imports of the one before.
+ * Until step 6 the old shards have all the data, so a cancel only lifts the seals and drops the
+ * successor. After a failure, the next driver lifts them too, and resumes step 3 under a new epoch,
+ * which fences the imports of the one before. Only after a replica has moved does it start over.
  *
  * Invariant: the successor serves only after every old shard is sealed, and copied up to its seal.
  */
@@ -19,8 +20,11 @@ import { eitherSignal, orAborted } from '@ds/internal';
 import { initialConfig } from '../../raft-store/alter/configuration.ts';
 import type { AlteredRecord } from '../../raft-store/alter/driver.ts';
 import { ShardWork } from '../../raft-store/alter/shard-work.ts';
-import type { Config } from '../../raft-store/format/config.ts';
+import type { Config, Layout } from '../../raft-store/format/config.ts';
 import type { StoredItem } from '../../raft-store/format/items.ts';
+import { after, restOf, SPACE, spanOf, userKeyOf } from '../../raft-store/format/keys.ts';
+import { shardSpansOf } from '../../raft-store/format/placement.ts';
+import type { RaftStore } from '../../raft-store/raft-store.ts';
 import { pause } from '../../waiting.ts';
 import { changesShards } from '../alteration.ts';
 import type { StoreHost } from '../host/host.ts';
@@ -48,6 +52,8 @@ const CAUGHT_UP_MS = 250;
 /** If writes outrun the copy, the seals hold them back. */
 const MAX_ROUNDS = 8;
 const MAX_REST_MS = 250;
+const COMPARED_ROWS = 5_000;
+const COMPARED_BYTES = 2 ** 22;
 
 export class Conversion {
   readonly #parts: ConversionParts;
@@ -55,7 +61,7 @@ export class Conversion {
   readonly #signal: AbortSignal;
   readonly #old: HostedStore;
   readonly #copies: readonly OldShardCopy[];
-  readonly #config: Config;
+  #config: Config;
   #work: ShardWork | undefined;
 
   constructor(parts: ConversionParts) {
@@ -79,12 +85,12 @@ export class Conversion {
     );
   }
 
-  /** Lifts the seals and drops the successor. Without one, no shard is sealed. */
-  async undo(): Promise<void> {
+  /** Lifts the seals, and drops a successor that is of no more use. Without one, no shard is sealed. */
+  async recover(): Promise<void> {
     const { record } = this.#parts;
     if (record.current.successor === undefined) return;
     await this.#takeOver();
-    await record.update((store) => ({ ...store, successor: undefined }));
+    if (!canResume(record.current)) await record.update((store) => withSuccessor(store, undefined));
   }
 
   async run(): Promise<void> {
@@ -92,17 +98,25 @@ export class Conversion {
     try {
       await this.#takeOver();
       await record.report('converting');
-      this.#checkReady();
+      this.#checkNotRestoring();
       const { ordered } = await orAborted(this.#old.openLayered(), this.#signal);
-      await ordered!.recover(this.#signal);
-      await this.#startSuccessor();
-      await this.#copy();
+      const { shards } = record.current;
+      if (canResume(record.current)) await this.#fenceSuccessor();
+      else {
+        this.#checkMembersUp();
+        await ordered!.recover(this.#signal);
+        await this.#startSuccessor();
+      }
+      this.#work = new ShardWork(this.#successor, this.#signal);
+      await this.#configure(this.#config);
+      await this.#copy(shards.map(({ epoch }) => epoch));
       // Marks every shard, which the seals rely on.
       await ordered!.transactions('bytes');
       this.#checkPlacement(record.current);
       await Promise.all(this.#copies.map((copy) => copy.seal()));
       const minVersion = this.highestVersion(this.#copies);
-      const config = { ...this.#config, epoch: 2, isFilling: undefined, minVersion };
+      const epoch = this.#config.epoch + 1;
+      const config = { ...this.#config, epoch, isFilling: undefined, minVersion };
       await this.#configure(config);
       await record.update((store) => this.#switched(store, config));
     } finally {
@@ -121,14 +135,22 @@ export class Conversion {
     for (const result of results) if (result.status === 'rejected') throw result.reason;
   }
 
-  #checkReady(): void {
+  get #successor(): RaftStore {
     const { host, record } = this.#parts;
-    const { current } = record;
+    return host.hosted(record.current.successor!.id)!.raft!.store;
+  }
+
+  #checkNotRestoring(): void {
+    const { host, record } = this.#parts;
     // The mark belongs to the store's id.
-    if (host.parts.machine.lookup(markOf(current)) !== undefined) {
+    if (host.parts.machine.lookup(markOf(record.current)) !== undefined) {
       throw new Error('a restore into the store is unfinished; finish it first');
     }
-    const members = new Set(current.shards.flatMap((shard) => shard.members));
+  }
+
+  #checkMembersUp(): void {
+    const { host, record } = this.#parts;
+    const members = new Set(record.current.shards.flatMap((shard) => shard.members));
     const down = [...members].filter((member) => !host.heartbeats.isAlive(member));
     if (down.length > 0) {
       throw new Error(
@@ -149,30 +171,42 @@ export class Conversion {
       guarantees: guarantees!,
       config: this.#config,
     };
-    await record.update((store) => ({ ...store, successor }));
+    await record.update((store) => withSuccessor(store, successor));
     await Promise.all(
       successor.shards.map(({ members }, shard) => awaitLeader(members[0]!, successor.id, shard)),
     );
     await record.update((store) => ({ ...store, successor: { ...successor, isReady: true } }));
-    this.#work = new ShardWork(host.hosted(successor.id)!.raft!.store, this.#signal);
-    await this.#configure(this.#config);
+  }
+
+  /** Skips an epoch, which the earlier driver may have used for its final configuration. */
+  async #fenceSuccessor(): Promise<void> {
+    const { record } = this.#parts;
+    const successor = record.current.successor!;
+    const config = { ...this.#config, epoch: successor.config!.epoch + 2 };
+    await record.update((store) => ({ ...store, successor: { ...successor, config } }));
+    this.#config = config;
   }
 
   async #configure(config: Config): Promise<void> {
     await Promise.all(this.#copies.map((_, shard) => this.#work!.configure(shard, config)));
   }
 
-  async #copy(): Promise<void> {
+  /** @param epochs those of the old shards */
+  async #copy(epochs: readonly number[]): Promise<void> {
     const { host, record } = this.#parts;
     const { clock } = host.parts;
-    await Promise.all(this.#copies.map((copy) => copy.startFollowing()));
+    const resumed = record.current.alteration.copied;
+    await Promise.all(this.#copies.map((copy, shard) => copy.startFollowing(resumed?.[shard])));
+    if (resumed) await this.#dropDeleted();
     while (this.#copies.some(({ hasMorePages }) => hasMorePages)) {
       const startMs = clock.monotonic();
       const counts = await Promise.all(this.#copies.map((copy) => copy.step()));
-      await record.report(
-        'converting',
-        counts.reduce((sum, count) => sum + count),
-      );
+      const keys = counts.reduce((sum, count) => sum + count);
+      const copied = this.#copies.map(({ position }, shard) => ({
+        ...position,
+        epoch: epochs[shard]!,
+      }));
+      await record.report('converting', keys, { copied });
       this.#checkPlacement(record.current);
       // Rests as long as it has worked, so that the store keeps serving.
       await pause(clock, this.#signal, Math.min(MAX_REST_MS, clock.monotonic() - startMs));
@@ -184,12 +218,26 @@ export class Conversion {
     }
   }
 
+  /** Deletes the copies of the keys that were deleted while no driver followed the old shards. */
+  async #dropDeleted(): Promise<void> {
+    const { items, router } = this.#successor;
+    let span = spanOf(SPACE.data);
+    const spans = (layout: Layout) => shardSpansOf(layout, span);
+    const scan = { spans, limit: COMPARED_ROWS, maxBytes: COMPARED_BYTES, reverse: false };
+    for (;;) {
+      const { rows } = await items.scan(scan, 'linearizable', router.begin(this.#signal));
+      if (rows.length === 0) return;
+      const keys = rows.map(({ key }) => userKeyOf(key));
+      await Promise.all(this.#copies.map((copy) => copy.dropDeleted(keys)));
+      await this.#parts.record.report('converting', rows.length);
+      span = restOf(span, after(rows.at(-1)!.key));
+    }
+  }
+
   /** Only the old shards move. A drain that has seen them leave must not be undone by the switch. */
-  #checkPlacement({ shards, successor }: StoreRecord): void {
-    const isSame = shards.every(({ members }, shard) =>
-      hasSameMembers(members, successor!.shards[shard]!.members),
-    );
-    if (!isSame) throw new Error('a replica has moved during the conversion; copying again');
+  #checkPlacement(store: StoreRecord): void {
+    if (isPlacedAlike(store)) return;
+    throw new Error('a replica has moved during the conversion; copying again');
   }
 
   #switched(store: StoreRecord, config: Config): StoreRecord {
@@ -205,7 +253,7 @@ export class Conversion {
         return { ...shard, members, isPinned };
       }),
       config,
-      alteration: { ...alteration!, isCommitted: !changesShards(alteration!) },
+      alteration: { ...alteration!, copied: undefined, isCommitted: !changesShards(alteration!) },
       formerDefinitions: store.formerDefinitions,
       predecessor: {
         id,
@@ -217,4 +265,20 @@ export class Conversion {
       },
     };
   }
+}
+
+function canResume(store: StoreRecord): boolean {
+  const { copied, isCancelled } = store.alteration!;
+  if (isCancelled || copied === undefined || !isPlacedAlike(store)) return false;
+  return store.shards.every(({ epoch }, shard) => epoch === copied[shard]!.epoch);
+}
+
+function isPlacedAlike({ shards, successor }: StoreRecord): boolean {
+  return shards.every(({ members }, shard) =>
+    hasSameMembers(members, successor!.shards[shard]!.members),
+  );
+}
+
+function withSuccessor(store: StoreRecord, successor: StoreRecord | undefined): StoreRecord {
+  return { ...store, successor, alteration: { ...store.alteration!, copied: undefined } };
 }

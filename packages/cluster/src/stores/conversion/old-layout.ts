@@ -40,6 +40,8 @@ export interface Section extends Bounds {
 
 export interface OldShard {
   keyOf(stored: Uint8Array): Uint8Array;
+  /** The inverse of `keyOf`. Undefined for a key of another shard, or of all. */
+  storedKeyOf(key: Uint8Array): Uint8Array | undefined;
   valueOf(storedKey: Uint8Array, stored: Uint8Array): Uint8Array;
   storedValueOf(storedKey: Uint8Array, value: Uint8Array): Uint8Array;
   isSystemKey(stored: Uint8Array): boolean;
@@ -53,6 +55,7 @@ const SYSTEM = `${RESERVED_PREFIX}shard/`;
 
 const UNROUTED: OldShard = {
   keyOf: (stored) => stored,
+  storedKeyOf: (key) => key,
   valueOf: (_, stored) => stored,
   storedValueOf: (_, value) => value,
   isSystemKey: () => false,
@@ -69,6 +72,7 @@ class RoutedShard implements OldShard {
   /** By range, both formats assign a key to the same shard. */
   readonly #ranges: NewLayout | undefined;
   readonly #systemPrefix: Uint8Array;
+  readonly #pinnedPrefix: Uint8Array;
 
   constructor(definition: Definition, shard: number) {
     const { splitAt, shards, partitionDelimiter } = definition;
@@ -80,6 +84,8 @@ class RoutedShard implements OldShard {
     });
     this.#ranges = splitAt && layoutOf(definition, 1, []);
     this.#systemPrefix = utf8(`${SYSTEM}${shard}/`);
+    // A router numbers its shards from 1.
+    this.#pinnedPrefix = concat(PINNED, utf8(`${shard + 1}/`));
   }
 
   keyOf(stored: Uint8Array): Uint8Array {
@@ -88,6 +94,12 @@ class RoutedShard implements OldShard {
     return startsWith(stored, STORED_PINNED)
       ? concat(PINNED, stored.subarray(STORED_PINNED.length))
       : concat(this.#systemPrefix, stored);
+  }
+
+  storedKeyOf(key: Uint8Array): Uint8Array | undefined {
+    if (startsWith(key, this.#systemPrefix)) return key.subarray(this.#systemPrefix.length);
+    if (!startsWith(key, this.#pinnedPrefix)) return this.#placed(key);
+    return concat(STORED_PINNED, key.subarray(PINNED.length));
   }
 
   /** Keys never moved and had no indexes, so an envelope only escapes a value. */

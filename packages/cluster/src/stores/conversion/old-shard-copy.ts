@@ -5,16 +5,30 @@
  * in turn, so a page is never older than a change before it. A change may be older than a page, but
  * is then followed by a newer one.
  *
+ * An old shard has no change log. So a driver that resumes reads the copied part again, and imports
+ * only what has changed: the entries with later versions, and the deletes of the keys that are gone.
+ *
  * Every write of a driver is a compare-and-set of the shard's lock. That fences the late writes of
  * an earlier driver, and when the watch has shown it, it has shown all changes before it.
  */
 import type { Clock } from '@ds/clock';
-import { Bookmark, type Condition, type KeyChange, type Kv, KvError, type Write } from '@ds/kv';
+import { byteString, fromBase64, toBase64 } from '@ds/internal';
+import {
+  Bookmark,
+  type Condition,
+  type Entry,
+  type KeyChange,
+  type Kv,
+  KvError,
+  type Write,
+} from '@ds/kv';
+import { compareBytes } from '@ds/storage';
 import { NOTHING } from '../../raft-store/format/codec.ts';
 import { encodeItem, type StoredItem } from '../../raft-store/format/items.ts';
 import { dataKey, type Key } from '../../raft-store/format/keys.ts';
 import { LEGACY } from '../../raft-store/legacy/client-view.ts';
 import { pause } from '../../waiting.ts';
+import type { CopyPosition } from '../alteration.ts';
 import type { OldShard } from './old-layout.ts';
 import { isKey, LOCK, SEAL } from './seal.ts';
 
@@ -38,6 +52,8 @@ export class OldShardCopy {
   hasMorePages = true;
   readonly #parts: CopyParts;
   #lastKey: Uint8Array | undefined;
+  /** See `CopyPosition`. */
+  #copied: { version: number; key: Uint8Array } = { version: 0, key: NOTHING };
   readonly #changes = new Map<Key, StoredItem>();
   /** The latest version of the lock that the watch has shown. Undefined until it has begun. */
   #watchedVersion: number | undefined;
@@ -59,12 +75,43 @@ export class OldShardCopy {
     await this.#write({ type: 'delete', key: SEAL });
   }
 
-  /** Resolves when no later change can be missed. */
-  startFollowing(): Promise<void> {
+  get position(): Omit<CopyPosition, 'epoch'> {
+    return { version: this.#copied.version, key: toBase64(this.#copied.key) };
+  }
+
+  /**
+   * Resolves when no later change can be missed.
+   * @param from where an earlier driver has stopped
+   */
+  async startFollowing(from: CopyPosition | undefined): Promise<void> {
     this.#follow().catch((error) => {
       this.#failure = { error };
     });
-    return this.#watched(0);
+    await this.#watched(0);
+    await this.#write();
+    await this.#watched(this.lockVersion);
+    // The pages will show these. From a lagging replica, one could overwrite a copied entry.
+    this.#changes.clear();
+    this.#copied = from
+      ? { version: from.version, key: fromBase64(from.key) }
+      : { version: this.lockVersion, key: NOTHING };
+  }
+
+  /** Of these keys of the successor, deletes those that this shard no longer has. */
+  async dropDeleted(keys: readonly Uint8Array[]): Promise<void> {
+    const { kv, layout, signal, importItems } = this.#parts;
+    await this.#importChanges();
+    let unchecked = keys.flatMap((key) => layout.storedKeyOf(key) ?? []).sort(compareBytes);
+    while (unchecked.length > 0) {
+      const bounds = { gte: unchecked[0]!, lte: unchecked.at(-1)! };
+      const { entries, more } = await kv.range(bounds, { signal });
+      const last = more ? entries.at(-1)!.key : bounds.lte;
+      const checked = unchecked.filter((key) => compareBytes(key, last) <= 0);
+      const present = new Set(entries.map(({ key }) => byteString(key)));
+      const deleted = checked.filter((key) => !present.has(byteString(key)));
+      await importItems(deleted.flatMap((key) => this.#itemOf({ type: 'delete', key }) ?? []));
+      unchecked = unchecked.slice(checked.length);
+    }
   }
 
   /** Imports the changes so far, and then the next page, if any. Returns the number of its keys. */
@@ -73,8 +120,12 @@ export class OldShardCopy {
     await this.#importChanges();
     if (!this.hasMorePages) return 0;
     const { entries, more } = await kv.range({ gt: this.#lastKey }, { signal });
-    await importItems(entries.flatMap((entry) => this.#itemOf({ type: 'put', ...entry }) ?? []));
+    const missing = entries.filter((entry) => !this.#isCopied(entry));
+    await importItems(missing.flatMap((entry) => this.#itemOf({ type: 'put', ...entry }) ?? []));
     this.#lastKey = entries.at(-1)?.key;
+    if (this.#lastKey && compareBytes(this.#lastKey, this.#copied.key) > 0) {
+      this.#copied.key = this.#lastKey;
+    }
     this.hasMorePages = more;
     return entries.length;
   }
@@ -91,6 +142,10 @@ export class OldShardCopy {
     await this.#write({ type: 'put', key: SEAL, value: NOTHING });
     await this.#watched(this.lockVersion);
     await this.#importChanges();
+  }
+
+  #isCopied({ key, version }: Entry): boolean {
+    return Number(version) <= this.#copied.version && compareBytes(key, this.#copied.key) <= 0;
   }
 
   async #importChanges(): Promise<void> {
@@ -152,5 +207,5 @@ export class OldShardCopy {
 }
 
 function interrupted(): KvError {
-  return new KvError('KV_UNAVAILABLE', 'the changes of a shard were interrupted; copying it again');
+  return new KvError('KV_UNAVAILABLE', 'the changes of a shard were interrupted; resuming');
 }
