@@ -92,6 +92,11 @@ export interface RaftGroup extends AsyncDisposable {
 export interface MachineGroupOptions<Machine extends StateMachine> extends RaftGroupOptions {
   /** Opens the group's state machine in the group's store. */
   readonly openMachine: (store: KeyValueStore) => Promise<Machine>;
+  /**
+   * For a group that reuses the name of a deleted one: a number that no predecessor had, the same
+   * on all members. Its channel is `<group>.<incarnation>/raft`, which their messages do not reach.
+   */
+  readonly incarnation?: number | undefined;
 }
 
 /** This node's member of a group that runs the caller's state machine. */
@@ -141,6 +146,7 @@ const GROUP_FIELDS: Fields<RaftGroupOptions> = { members: required(arrayOf(nodeI
 const MACHINE_FIELDS: Fields<MachineGroupOptions<StateMachine>> = {
   ...GROUP_FIELDS,
   openMachine: required(callable),
+  incarnation: integer(0),
 };
 /** A timer that is set on one tick for this share of the interval fires on the next tick. */
 const UNTIL_NEXT_TICK = 0.9;
@@ -322,7 +328,9 @@ export function createGroupsWith(
     async openMachine(group, groupOptions) {
       argument('openMachine: the group', group, GROUP_NAME);
       checkOptions<MachineGroupOptions<StateMachine>>('openMachine', groupOptions, MACHINE_FIELDS);
-      return register(group, () => openMachineGroup(group, groupOptions, transportOf(group)));
+      const { incarnation } = groupOptions;
+      const prefix = incarnation === undefined ? group : `${group}.${incarnation}`;
+      return register(group, () => openMachineGroup(group, groupOptions, transportOf(prefix)));
     },
     status: () => Object.fromEntries([...nodes].map(([group, node]) => [group, node.status()])),
     close,

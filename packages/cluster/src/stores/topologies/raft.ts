@@ -79,6 +79,8 @@ async function openGroup(
   }
   const group = await groups.openMachine(String(index), {
     members,
+    // Replicas of a removed shard of the same number may still be running.
+    incarnation: context.shard().createdEpoch,
     openMachine: (store) => ShardMachine.open(store, index),
   });
   const { node, machine } = group;
@@ -151,8 +153,7 @@ export async function openRaftReplica(context: ReplicaContext): Promise<Replica>
     },
     isDue(shard) {
       if (forcing !== undefined) return false;
-      // A new shard bootstraps only with all its members, and has no data to lose. Its alert may
-      // come from a removed shard of the same number, and ends with the bootstrap.
+      // A new shard bootstraps only with all its members, and has no data to lose.
       if (isStale()) return !shard.isNew && withoutMember(shard, self) !== shard;
       const { role, members: present, configuration } = node.status();
       const isExact = [present, configuration.voters].every((ids) =>
