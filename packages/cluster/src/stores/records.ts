@@ -165,6 +165,11 @@ export function definitionsOf({
   ];
 }
 
+/** The definition that the store was created with. */
+export function firstDefinitionOf(store: StoreRecord): Definition {
+  return store.formerDefinitions?.[0] ?? store.alteration?.former ?? store.definition;
+}
+
 /** Removes shards that own no key. */
 export function withoutShardsFrom(store: StoreRecord, count: number): StoreRecord {
   if (store.shards.length <= count) return store;

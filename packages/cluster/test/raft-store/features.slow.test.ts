@@ -419,10 +419,6 @@ describe('alterations', () => {
     await expect(run(a.store('l', { topology: 'leaderless', changes: true }))).rejects.toThrow(
       'changes is for',
     );
-    await run(a.store('l', { topology: 'leaderless', replicas: 2 }));
-    await expect(run(a.stores.alter('l', { replicas: 3 }))).rejects.toThrow(
-      'a leaderless store cannot change its replicas',
-    );
   });
 
   it('can be cancelled while a member of a new shard is down', async () => {

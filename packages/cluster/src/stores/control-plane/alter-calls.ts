@@ -130,15 +130,6 @@ function checkFeasible(
     );
   }
   if (target.replicas !== former.replicas) {
-    // Its engines record the replication factor and the quorums, and do not open with others.
-    if (former.topology === 'leaderless') {
-      const backUp = `ds-cluster backup FILE --store ${name}`;
-      const restore = `ds-cluster restore FILE --rename ${name}=NEW --define '${name}=${JSON.stringify(target)}'`;
-      throw unsafe(
-        name,
-        `a leaderless store cannot change its replicas; stop its writers, and copy it to a new store with \`${backUp}\` and \`${restore}\``,
-      );
-    }
     const available = eligibleFor(record, layout).filter(layout.isAlive).length;
     const grows =
       target.replicas !== 'all' &&

@@ -56,7 +56,7 @@ export function eligibleFor(
   });
 }
 
-/** A leaderless store gains replicas as the cluster grows, but gives none up without a successor. */
+/** A leaderless store gains replicas as the cluster grows, but only an alteration takes any away. */
 export function neverShrinks({ topology }: Definition): boolean {
   return topology === 'leaderless';
 }
@@ -168,7 +168,11 @@ class Step {
       if (state === 'active' && !hasFailed) continue;
       const others = members.filter((other) => other !== member);
       // Cancelling a move returns the replica to a member that still has it.
-      const former = hasFailed ? settled.filter((each) => layout.members.includes(each)) : [];
+      const former = settled.filter((each) => {
+        if (!layout.members.includes(each)) return false;
+        const isActive = layout.hosts.get(each)?.state === 'active';
+        return hasFailed || (isActive && neverShrinks(this.#definition));
+      });
       const successor =
         this.#load.best(this.#candidates, members, others) ??
         this.#load.best(former, members, others);
@@ -195,8 +199,7 @@ class Step {
   /** Step 2, after an alteration. One replica goes at a time: one that is down, or else the costliest. */
   #shrunk(members: readonly string[]): readonly string[] {
     const { replicas } = this.#definition;
-    if (replicas === 'all' || members.length <= replicas || neverShrinks(this.#definition))
-      return members;
+    if (replicas === 'all' || members.length <= replicas) return members;
     const costOf = (member: string): number[] => [
       Number(!this.#layout.isAlive(member)),
       Number(member !== members[0]),

@@ -1,20 +1,24 @@
 /** A shard as a leaderless store, whose views have the shard's epochs. */
 import { orAborted } from '@ds/internal';
-import { openLeaderless } from '@ds/replication';
-import { isMoving, serversOf } from '../records.ts';
+import { type ClusterView, openLeaderless } from '@ds/replication';
+import { firstDefinitionOf, isMoving, serversOf } from '../records.ts';
 import { isCoordinator, type Replica, type ReplicaContext } from './replica.ts';
 
 export async function openLeaderlessReplica(context: ReplicaContext): Promise<Replica> {
   const { self, common } = context;
   const conflicts = context.conflicts();
   const { settled, settledEpoch } = context.shard();
+  // Not the number of members, so that the limits of a value do not depend on the cluster's size.
+  const replicas = firstDefinitionOf(context.store()).replicas as number;
+  /** Every member of a shard has all its keys, also after an alteration has added some. */
+  const viewOf = (epoch: number, nodes: readonly string[]): ClusterView =>
+    nodes.length > replicas ? { epoch, nodes, replicas: nodes.length } : { epoch, nodes };
   const kv = await openLeaderless({
     ...common,
     conflicts,
     store: await context.openEngine(),
-    view: { epoch: settledEpoch, nodes: settled },
-    // The definition's number, so that the limits of a value do not depend on the cluster's size.
-    replicas: context.store().definition.replicas as number,
+    view: viewOf(settledEpoch, settled),
+    replicas,
     minReplicas: 1,
     bootstrap: !context.store().isReady,
   });
@@ -34,7 +38,7 @@ export async function openLeaderlessReplica(context: ReplicaContext): Promise<Re
     },
     isDue: (shard) => isMoving(shard) && isCoordinator(context, serversOf(shard)),
     async converge({ epoch, members }, signal) {
-      await kv.setView({ epoch, nodes: members }, { signal });
+      await kv.setView(viewOf(epoch, members), { signal });
       return true;
     },
     /** It may hold the only copy of a write with `ack: 'one'`, as a key or as a hint. */
@@ -45,7 +49,7 @@ export async function openLeaderlessReplica(context: ReplicaContext): Promise<Re
     },
     async force(signal) {
       const { epoch, members } = context.shard();
-      await kv.setView({ epoch, nodes: members }, { acceptDataLoss: true, signal });
+      await kv.setView(viewOf(epoch, members), { acceptDataLoss: true, signal });
     },
     repair: (signal) => orAborted(kv.repair(), signal),
     lostWrites: (signal) => kv.lostWrites({ signal }),

@@ -1,0 +1,59 @@
+import { describe, expect, it } from 'vitest';
+import { storeHostOf } from '../../src/stores/lazy-stores.ts';
+import { Operator } from './operator.ts';
+import { SimulatedCluster } from './simulated-cluster.ts';
+
+const TEXT = { encoding: 'text' } as const;
+
+describe('a shard that takes the number of a removed one', () => {
+  const SPLIT = { splitAt: ['m'] };
+  const MERGED = { shards: 1, splitAt: null };
+
+  it('hears nothing from a replica of its predecessor that still runs', async () => {
+    await using cluster = new SimulatedCluster();
+    const [a, c] = [await cluster.member('a'), await cluster.member('c')];
+    const store = await cluster.run(a.store('s', { topology: 'raft', ...SPLIT }, TEXT));
+    await cluster.run(a.stores.promote('s', 'c', { shard: 1 }));
+    await cluster.run(store.put('z', 'v'));
+    const host = await storeHostOf(c);
+    const lagging = host.hosted(host.catalog.stores.get('s')!.id)!;
+    const { tick } = lagging;
+    lagging.tick = () => {};
+    await cluster.run(a.stores.alter('s', MERGED));
+    const splitting = a.stores.alter('s', SPLIT);
+    await cluster.world.runFor(3_000);
+    expect(a.stores.localStatus()).toMatchObject([{ problems: [] }, { problems: [] }]);
+    lagging.tick = tick;
+    await cluster.run(splitting);
+    expect((await cluster.run(store.get('z')))?.value).toBe('v');
+  });
+});
+
+it.each([1, 3])(
+  'a leaderless store goes from %i replicas to five, and then to two',
+  async (replicas) => {
+    await using cluster = new SimulatedCluster({ members: [...'abcde'] });
+    const { world } = cluster;
+    const operator = new Operator(cluster, 'a');
+    const client = await cluster.connect('x');
+    const store = await cluster.run(client.store('s', { topology: 'leaderless', replicas }, TEXT));
+    const holders = async () =>
+      (await cluster.run((await cluster.member('a')).stores.list()))[0]!.shards[0]!.members;
+    const keys = Array.from({ length: 20 }, (_, at) => `k${at}`);
+    await cluster.run(Promise.all(keys.map((key) => store.put(key, 'v'))));
+
+    await operator.run('alter', { store: 's', changes: { replicas: 5 } });
+    const founders = (await holders()).slice(0, 2);
+    for (const id of founders) world.crash(id);
+    await world.runFor(1_000);
+    await cluster.run(store.put('late', 'v'));
+    expect((await cluster.run(store.range())).entries).toHaveLength(keys.length + 1);
+
+    for (const id of 'abcde') world.restart(id);
+    await world.runFor(3_000);
+    await operator.run('alter', { store: 's', changes: { replicas: 2 } });
+    expect(await holders()).toHaveLength(2);
+    expect((await cluster.run(store.range())).entries).toHaveLength(keys.length + 1);
+    expect(await operator.problems()).toEqual([]);
+  },
+);
