@@ -35,5 +35,7 @@ it('a store is altered under transactions and kills, and loses nothing', {
   if (!IS_FULL) return;
   console.log(output);
   const [before] = report.stages;
-  for (const { name, rate } of report.stages) expect(rate, name).toBeGreaterThan(before!.rate / 2);
+  for (const { name, lowestRate } of report.stages) {
+expect(lowestRate, name).toBeGreaterThan(before!.rate / 2);
+}
 });

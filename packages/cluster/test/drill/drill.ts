@@ -110,6 +110,7 @@ async function alter(members: Members, bank: Bank, scale: number): Promise<Stage
     await work();
     const figures = figuresOf(bank.commitTimesMs, startMs, performance.now());
     stages.push({ name, kills: members.kills - kills, ...figures });
+    log(`transfers in each second: ${countsBySecond(bank.commitTimesMs, startMs).join(' ')}`);
     log(`${JSON.stringify(stages.at(-1))}; peak heap ${members.peakHeapBytes}`);
   };
   const victims = NAMES.filter((name) => name !== OPERATOR);
@@ -125,9 +126,9 @@ async function alter(members: Members, bank: Bank, scale: number): Promise<Stage
       await members.start(victim);
     } while (scale >= 1 && (await pause(KILL_INTERVAL_MS)) !== 'done');
   };
-  // The client finds the leaders first.
-  await wait(2_000 * scale);
-  await stage('before', () => wait(5_000 * scale));
+  // The client finds the leaders, and the code warms up.
+  await wait(5_000 * scale);
+  await stage('before', () => wait(WINDOW_MS * scale));
   for (const [name, changes] of Object.entries(ALTERATIONS)) {
     const begun = once(members, 'phase');
     const altering = stage(name, () => members.alter(OPERATOR, changes));
@@ -154,6 +155,14 @@ function figuresOf(allTimesMs: readonly number[], startMs: number, endMs: number
   const gapsMs = [...timesMs, endMs].map((timeMs, i) => timeMs - (timesMs[i - 1] ?? startMs));
   const longestGapMs = Math.round(gapsMs.reduce((a, b) => Math.max(a, b)));
   return { seconds: Math.round((endMs - startMs) / 100) / 10, rate, lowestRate, longestGapMs };
+}
+
+function countsBySecond(timesMs: readonly number[], startMs: number): Uint32Array {
+  const counts = new Uint32Array(Math.ceil((performance.now() - startMs) / 1_000));
+  for (const timeMs of timesMs) {
+    if (timeMs >= startMs) counts[Math.floor((timeMs - startMs) / 1_000)]! += 1;
+  }
+  return counts;
 }
 
 function log(text: string): void {
