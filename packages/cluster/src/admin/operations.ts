@@ -22,7 +22,7 @@ import { ClusterError } from '../errors.ts';
 import { creationProblem } from '../stores/control-plane/status.ts';
 import type { StoreHost } from '../stores/host/host.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
-import { infoOf, leaversOf } from '../stores/records.ts';
+import { infoOf, isMoving, leaversOf } from '../stores/records.ts';
 import type { StoreChanges, StoreDefinition, StoreInfo } from '../stores/store.ts';
 import { type ClusterReport, reportOf } from './health.ts';
 import type { Call } from './protocol.ts';
@@ -288,8 +288,13 @@ function needsStore(name: string, isForced = false): Needs {
 
 function needsAlteration(name: string, aftermath: string): Needs {
   return {
-    shard: ({ store, isUnavailable, blocksMove }) =>
-      store === name && (isUnavailable || blocksMove),
+    shard: ({ store, isUnavailable, blocksMove }, { catalog }) => {
+      if (store === name) return isUnavailable || blocksMove;
+      // Only a few shards move at a time, so its own may be queued behind those of other stores.
+      const { alteration, shards = [] } = catalog.stores.get(name) ?? {};
+      const isQueued = alteration?.phase === 'replicating' && !shards.some(isMoving);
+      return isQueued && blocksMove && !isUnavailable;
+    },
     obstacle: ({ catalog }) => catalog.stores.get(name)?.alteration?.obstacle,
     aftermath,
   };

@@ -3,7 +3,8 @@
  * they have no timeout. Instead each is ended when the cluster cannot make progress on it:
  *
  * - immediately, if a shard that it needs has lost its quorum to removed members;
- * - after the stall timeout, if a member or a quorum that it needs stays unavailable.
+ * - after the stall timeout, if a member or a quorum that it needs stays unavailable, or if a
+ *   replica or the planner has stopped making progress.
  *
  * Meanwhile the caller is told what the operation waits for.
  */
@@ -11,7 +12,7 @@ import { sleep } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
 import { ClusterError } from '../errors.ts';
 import { type Diagnosis, describeDiagnoses } from '../stores/control-plane/availability.ts';
-import { surveyOf } from '../stores/control-plane/status.ts';
+import { plannerProblem, surveyOf } from '../stores/control-plane/status.ts';
 import type { StoreHost } from '../stores/host/host.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
 import { within } from '../waiting.ts';
@@ -93,8 +94,15 @@ async function obstacleOf(
   const survey = await surveyOf(host, signal);
   const diagnoses = survey.diagnoses.filter((diagnosis) => isNeeded(diagnosis, host));
   const first = diagnoses.find(({ cause }) => cause === 'loss') ?? diagnoses[0];
-  if (first === undefined) return { waitingFor: obstacle?.(host) };
+  if (first === undefined) {
+    return { waitingFor: obstacle?.(host) ?? (isLocal ? undefined : whyNotPlanned(host)) };
+  }
   const alike = diagnoses.filter(({ store, text }) => store === first.store && text === first.text);
   const waitingFor = `${first.store}: ${describeDiagnoses(alike)[0]}`;
   return { waitingFor, isHopeless: first.cause === 'loss' };
+}
+
+function whyNotPlanned(host: StoreHost): string | undefined {
+  const [store] = host.moves.unplanned();
+  return store === undefined ? undefined : `${store}: ${plannerProblem(host)}`;
 }

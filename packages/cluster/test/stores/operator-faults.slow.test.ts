@@ -1,6 +1,8 @@
 /** The operator's mistakes and disasters, handled as the operations guide and `status` say. */
 import { deadline } from '@ds/clock';
-import { describe, expect, it } from 'vitest';
+import { KvError } from '@ds/kv';
+import { RaftError } from '@ds/raft';
+import { describe, expect, it, vi } from 'vitest';
 import { backupStores, restoreStores, verifyBackup } from '../../src/admin.ts';
 import { forceNewClusterOn } from '../../src/backup/force-new-cluster.ts';
 import { explain } from '../../src/bin/failure.ts';
@@ -273,6 +275,55 @@ describe('a command', () => {
       expect(await repairing.catch(explain)).toMatchObject({ exitCode });
     },
   );
+
+  it('reports a final failure of a remote replica with its own code', async () => {
+    await using cluster = new SimulatedCluster();
+    await fill(cluster, await cluster.member('a'), 'multi');
+    const host = await storeHostOf(await cluster.member('b'));
+    const replica = host.localReplica(host.catalog.stores.get('multi')!.id, 0)!;
+    replica.repair = () => Promise.reject(new KvError('KV_REJECTED', 'the disk is full'));
+    const repairing = new Operator(cluster, 'a').run('repair', { store: 'multi' });
+    await expect(repairing).rejects.toMatchObject({ code: 'KV_REJECTED' });
+  });
+
+  it('repeats a change of members that it has forwarded to a newly elected leader', async () => {
+    await using cluster = new SimulatedCluster();
+    const a = await cluster.member('a');
+    await cluster.run(a.put('k', 'v'));
+    const leader = await cluster.member(a.status().leader!);
+    const follower = await cluster.member(leader.self === 'a' ? 'b' : 'a');
+    const { node } = (await storeHostOf(leader)).parts;
+    const early = new RaftError('RAFT_UNSAFE_CHANGE', 'just elected', { refusal: 'new-leader' });
+    using changeMembers = vi.spyOn(node, 'changeMembers').mockRejectedValueOnce(early);
+    await cluster.add('d', follower);
+    expect(changeMembers).toHaveBeenCalledTimes(2);
+  });
+
+  it('ends if the planner hangs, and status names the remedy', async () => {
+    await using cluster = new SimulatedCluster({ members: [...'abcd'] });
+    const b = await cluster.member('b');
+    await fill(cluster, b, 'raft');
+    (await storeHostOf(await cluster.member('a'))).planner.tick = () => {};
+    const operator = new Operator(cluster, 'b', 2_000);
+    const alter = () => operator.run('alter', { store: 'raft', changes: { shards: 3 } });
+    const stalled = /raft: the planner 'a' has made no progress.*stop it/;
+    await expect(alter()).rejects.toThrow(stalled);
+    await expect(operator.run('drain', { member: 'c' })).rejects.toThrow(stalled);
+    expect((await operator.problems()).join()).toMatch(stalled);
+    cluster.world.restart('a');
+    await cluster.world.runFor(3_000);
+    expect(await alter()).toMatchObject({ shards: 3 });
+  });
+
+  it('ends if a replica cannot hand its data over, although every member is up', async () => {
+    await using cluster = new SimulatedCluster();
+    await fill(cluster, await cluster.member('a'), 'multi');
+    const host = await storeHostOf(await cluster.member('b'));
+    const replica = host.localReplica(host.catalog.stores.get('multi')!.id, 0)!;
+    replica.retire = () => Promise.reject(new Error('a disk is full'));
+    const draining = new Operator(cluster, 'a', 2_000).run('drain', { member: 'b' });
+    await expect(draining).rejects.toThrow(/cannot leave 'b'.*a disk is full/);
+  });
 
   it('forces a synchronous store that has lost its leader during a move', async () => {
     await using cluster = new SimulatedCluster({ members: [...'abcd'] });

@@ -13,6 +13,8 @@ export interface ShardView {
   readonly isMoving: boolean;
   /** Whether its move has made no progress for a minute. */
   readonly isIdle: boolean;
+  /** A former member whose handover has made none. */
+  readonly idleLeaver: string | undefined;
   /** The reports of the members that answered. */
   readonly replicas: readonly ReplicaStatus[];
   readonly hasAnswered: (member: string) => boolean;
@@ -31,6 +33,7 @@ export interface Diagnosis {
   readonly cause: 'transient' | 'outage' | 'loss';
 }
 
+const IDLE_REMEDY = 'start or remove the members that are down, and free the disks that are full';
 const EMPTY_ROLES = ['opening', 'starting', 'bootstrapping', 'rebuilding', 'joining', 'failed'];
 
 /** Whether the replica has the shard's data, and counts towards its quorum. */
@@ -80,7 +83,7 @@ export function diagnose(view: ShardView): Diagnosis | undefined {
     const remedy = 'check the connections between its members, and that most voters are up';
     return found(`cannot serve, because no leader is elected; ${remedy}`, 'transient', true);
   }
-  if (!isMoving) return undefined;
+  if (!isMoving) return diagnoseHandover(view);
   const silent = members.find((id) => !settled.includes(id) && !view.hasAnswered(id));
   if (silent !== undefined) {
     const remedy = `start it, or run \`ds-cluster members remove ${silent}\``;
@@ -89,12 +92,24 @@ export function diagnose(view: ShardView): Diagnosis | undefined {
   if (!view.isIdle) return undefined;
   const failed = replicas.find(({ error }) => error !== undefined);
   const why = failed ? ` ('${failed.member}': ${failed.error})` : '';
-  const remedy = 'start or remove the members that are down, and free the disks that are full';
   return found(
-    `cannot move: it has made no progress for a minute${why}; ${remedy}`,
+    `cannot move: it has made no progress for a minute${why}; ${IDLE_REMEDY}`,
     'outage',
     false,
   );
+}
+
+function diagnoseHandover({
+  store,
+  shard,
+  idleLeaver,
+  replicas,
+}: ShardView): Diagnosis | undefined {
+  if (idleLeaver === undefined) return undefined;
+  const error = replicas.find(({ member }) => member === idleLeaver)?.error;
+  const why = error === undefined ? '' : ` (${error})`;
+  const text = `cannot leave '${idleLeaver}': its handover has made no progress for a minute${why}; ${IDLE_REMEDY}`;
+  return { store, shard, text, cause: 'outage', isUnavailable: false, blocksMove: true };
 }
 
 function recoveryOf(

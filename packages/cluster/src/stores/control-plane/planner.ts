@@ -15,7 +15,7 @@ import { createRouter } from '../layered/router.ts';
 import { randomId, type StoreRecord, withoutShardsFrom } from '../records.ts';
 import { AlterationRunner } from './alter-runner.ts';
 import { CAN_PLAN } from './heartbeats.ts';
-import { nextPlacement, placeStore } from './placement.ts';
+import { type Layout, nextPlacement, placeStore } from './placement.ts';
 
 export class Planner {
   /** By store id: why its creation has not finished. */
@@ -31,11 +31,15 @@ export class Planner {
     this.#alterations = new AlterationRunner(host);
   }
 
+  /** The member that plans, as this one sees it. */
+  memberIn({ members }: Layout): string | undefined {
+    return members.find((member) => this.#host.heartbeats.has(member, CAN_PLAN));
+  }
+
   tick(): void {
-    const { catalog, heartbeats, parts, closed } = this.#host;
+    const { catalog, parts, closed } = this.#host;
     const layout = this.#host.layout();
-    const planner = layout.members.find((member) => heartbeats.has(member, CAN_PLAN));
-    const isPlanner = planner === parts.node.self && catalog.isConfirmed;
+    const isPlanner = this.memberIn(layout) === parts.node.self && catalog.isConfirmed;
     this.#alterations.tick(isPlanner);
     if (!isPlanner) return;
     for (const store of catalog.stores.values()) {

@@ -3,7 +3,7 @@
 import { pause } from '../../waiting.ts';
 import type { StoreHost } from '../host/host.ts';
 import type { MemberReport } from '../host/member-calls.ts';
-import { infoOf, isMoving, type StoreRecord } from '../records.ts';
+import { infoOf, isMoving, leaversOf, type StoreRecord } from '../records.ts';
 import type { MemberStatus, ReplicaStatus, StoresStatus } from '../store.ts';
 import { type Diagnosis, describeDiagnoses, diagnose } from './availability.ts';
 import { shardKey } from './move-progress.ts';
@@ -67,6 +67,7 @@ export async function surveyOf(host: StoreHost, signal: AbortSignal): Promise<Su
     diagnoses.push(...own);
     const problems = [
       ...(store.isReady ? describeDiagnoses(own) : [creationProblem(host, store)]),
+      ...(host.moves.unplanned().includes(store.name) ? [plannerProblem(host)] : []),
       ...problemsOf(store, replicas, layout, (member) => reports.has(member)),
     ];
     return { ...infoOf(store), replicas, problems };
@@ -78,6 +79,15 @@ export function creationProblem({ planner }: StoreHost, { id, name }: StoreRecor
   const obstacle = planner.obstacles.get(id) ?? 'its replicas are starting';
   const remedy = `if this lasts, start its members or run \`ds-cluster stores drop ${name}\``;
   return `its creation has not finished (${obstacle}); ${remedy}`;
+}
+
+/** For a store whose next step the planner has not taken. */
+export function plannerProblem(host: StoreHost): string {
+  const planner = host.planner.memberIn(host.layout());
+  if (planner === undefined)
+    return 'no member can plan its next step; start a majority of the voters';
+  const remedy = 'see its log and its disk, or stop it so that another member takes over';
+  return `the planner '${planner}' has made no progress on it for a minute; ${remedy}`;
 }
 
 function diagnosesOf(
@@ -92,7 +102,7 @@ function diagnosesOf(
     const joining = members.filter((member) => !settled.includes(member));
     const watched = (joining.length > 0 ? joining : members).filter((id) => reports.has(id));
     const isIdleOn = (member: string): boolean =>
-      reports.get(member)!.idleMoves?.includes(shardKey(name, shard)) === true;
+      reports.get(member)?.idleMoves?.includes(shardKey(name, shard)) === true;
     const diagnosis = diagnose({
       store: name,
       definition,
@@ -101,6 +111,7 @@ function diagnosesOf(
       settled,
       isMoving: isMoving(record),
       isIdle: watched.length > 0 && watched.every(isIdleOn),
+      idleLeaver: leaversOf(record).find(isIdleOn),
       replicas: replicas.filter((replica) => replica.shard === shard),
       hasAnswered: (member) => reports.has(member),
       isRemoved: (member) => !layout.members.includes(member),

@@ -328,7 +328,10 @@ export class StoreHost {
       this.#replicas().some(({ replica }) => isFull(replica?.state().problems ?? []));
     this.objects.tick();
     this.heartbeats.tick();
-    this.moves.tick(catalog.stores, () => this.localStatus());
+    this.moves.tick(
+      () => this.layout(),
+      () => this.localStatus(),
+    );
     this.#handOverIfRemoved();
     this.#register();
     this.#sweep();
