@@ -37,7 +37,10 @@ export function takeApply(raft: RaftState): Apply | undefined {
 
 /** Records that the state machine has applied all entries up to `index`. */
 export function receiveApplied(raft: RaftState, index: number): void {
-  if (raft.role === 'leader') raft.unappliedBytes -= raft.applying?.bytes ?? 0;
+  if (raft.role === 'leader') {
+    // The entries after a costly command are handed over again, and may be counted twice.
+    raft.unappliedBytes = Math.max(0, raft.unappliedBytes - (raft.applying?.bytes ?? 0));
+  }
   raft.applying = undefined;
   if (index <= raft.appliedIndex) return;
   raft.appliedIndex = index;

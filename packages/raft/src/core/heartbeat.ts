@@ -29,7 +29,7 @@ export function broadcastHeartbeat(
     // As with an append, the follower commits only entries that it has matched with the leader's,
     // so pipelined entries need not be acknowledged first.
     const limit = progress.state === 'replicate' ? sentIndex : progress.matchIndex;
-    const mayNeedSnapshot = progress.matchIndex < raft.log.baseIndex;
+    const mayNeedSnapshot = progress.matchIndex < raft.replayBaseIndex;
     raft.send(progress.peer, {
       kind: 'heartbeat',
       term: raft.term,

@@ -56,6 +56,8 @@ export interface CoreOptions {
   readonly deferredAppendIntervalMs?: number | undefined;
   /** How often the quorum of deferred-appends.ts is chosen afresh; absent for never. */
   readonly quorumChoiceIntervalMs?: number | undefined;
+  /** An empty follower gets a snapshot in place of a longer log, even if that is complete. */
+  readonly maxReplayEntries?: number | undefined;
   readonly electionPriority: number;
   /** Whether a candidate never skips terms; see `skippedTerms` in election.ts. */
   readonly consecutiveTerms?: boolean | undefined;
@@ -276,6 +278,12 @@ export class RaftState {
   /** Counts a message that violates the protocol. */
   refuse(): void {
     this.messagesRefused += 1;
+  }
+
+  /** A follower that lacks this entry gets a snapshot. */
+  get replayBaseIndex(): number {
+    const { maxReplayEntries = Number.POSITIVE_INFINITY } = this.options;
+    return Math.max(this.log.baseIndex, this.appliedIndex > maxReplayEntries ? 1 : 0);
   }
 
   /** Rejects a leader that could only have been elected if a member lost acknowledged data. */

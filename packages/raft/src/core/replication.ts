@@ -77,7 +77,7 @@ function replicateTo(raft: RaftState, progress: Progress, made: AppendMessage[])
       if (progress.inFlightBytes >= maxInFlightBytes) return;
     }
     const first = progress.nextIndex;
-    if (first <= log.baseIndex) {
+    if (first <= raft.replayBaseIndex) {
       wantSnapshot(raft, progress);
       return;
     }
@@ -147,7 +147,7 @@ function wantSnapshot(raft: RaftState, progress: Progress): void {
   // The leader cannot take a snapshot while its own state machine is being restored.
   if (raft.restoring !== undefined) return;
   progress.become('snapshot', progress.nextIndex);
-  progress.snapshotIndex = raft.log.baseIndex;
+  progress.snapshotIndex = raft.replayBaseIndex;
   raft.effects.snapshotsWanted = [...raft.effects.snapshotsWanted, progress.peer];
 }
 
@@ -219,7 +219,7 @@ function noteContact(raft: RaftState, progress: Progress): void {
 function noteMatch(raft: RaftState, progress: Progress, matchIndex: number): void {
   if (progress.matched(matchIndex)) raft.commitMayAdvance = true;
   // If the log has been compacted further meanwhile, the probe triggers another snapshot.
-  const reached = Math.min(progress.snapshotIndex, raft.log.baseIndex);
+  const reached = Math.min(progress.snapshotIndex, raft.replayBaseIndex);
   if (progress.state === 'snapshot' && progress.matchIndex >= reached) {
     progress.become('probe', progress.matchIndex + 1);
   }

@@ -65,6 +65,7 @@ export interface GroupHost {
   /** Whether so many groups are busy that their CPU time, and not the disk, limits them. */
   isCrowded(): boolean;
   readonly quorumChoiceIntervalMs: number;
+  readonly maxReplayEntries: number;
 }
 
 export class RaftDriver {
@@ -113,6 +114,7 @@ export class RaftDriver {
       {
         ...options,
         quorumChoiceIntervalMs: host?.quorumChoiceIntervalMs,
+        maxReplayEntries: host?.maxReplayEntries,
         recovered: log.recovered(),
         appliedIndex: machine.appliedIndex,
         nowMs: clock.monotonic(),

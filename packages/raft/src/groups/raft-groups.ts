@@ -155,6 +155,8 @@ const CROWDED_GROUPS = 8;
 /** Each of many groups applies only a few entries at a time. */
 const WRITE_BACK_MS = 200;
 const QUORUM_CHOICE_INTERVAL_MS = 2_000;
+/** A new member that repeated a long history would take the CPU from the other groups of its node. */
+const MAX_REPLAY_ENTRIES = 200;
 /** Lower case only, because some file systems would give `a` and `A` the same directory. */
 const GROUP_NAME = matching("1 to 48 lower-case letters, digits, '-' or '_'", /^[a-z0-9_-]{1,48}$/);
 
@@ -230,6 +232,7 @@ export function createGroupsWith(
     const host = {
       isCrowded: () => log.usualRequests >= CROWDED_GROUPS,
       quorumChoiceIntervalMs: QUORUM_CHOICE_INTERVAL_MS,
+      maxReplayEntries: MAX_REPLAY_ENTRIES,
     };
     const replica: OpenReplicaOptions<Machine> = {
       self,

@@ -129,8 +129,8 @@ const MIB = 2 ** 20;
 /** Key range of all records except the position. */
 const RECORDS = { gte: Uint8Array.of(SPACE.user), lt: Uint8Array.of(SPACE.refusal + 1) } as const;
 
-/** Approximate size of one write batch during a restore or wipe. */
-const RESTORE_BATCH_BYTES = 2 ** 18;
+/** Approximate size of one write batch during a restore or wipe. It blocks the process meanwhile. */
+const RESTORE_BATCH_BYTES = 2 ** 16;
 /** The committed puts that may use the engine's reserve while the disk is full. */
 const MAX_RESERVED_PUT_BYTES = 2 * MIB;
 /** The driver calls `probeSpace` on its own timer. */

@@ -9,6 +9,7 @@
  * all preceding bytes. On corruption the reader throws before it finishes, and the records yielded
  * so far must be discarded.
  */
+import { pooledCopy } from '@ds/internal';
 import { crc32 } from '@ds/storage';
 import { readU64, writeU64 } from '../big-endian.ts';
 import { RaftError } from '../errors.ts';
@@ -21,46 +22,50 @@ export interface SnapshotRecord {
 const MAGIC = new TextEncoder().encode('DSRAFTMS');
 const VERSION = 2;
 const HEADER_BYTES = 12;
+const LENGTHS_BYTES = 8;
+const END_BYTES = 12;
 const CHUNK_BYTES = 2 ** 16;
 
 /** Encodes `records` in chunks of about 64 KiB, or larger if one record is. */
 export function* writeSnapshot(records: Iterable<SnapshotRecord>): Generator<Uint8Array> {
-  const header = new Uint8Array(HEADER_BYTES);
-  header.set(MAGIC);
-  new DataView(header.buffer).setUint32(8, VERSION);
-  let parts: Uint8Array[] = [header];
-  let bytes = header.length;
+  let chunk = new Uint8Array(HEADER_BYTES);
+  let view = new DataView(chunk.buffer);
+  let length = 0;
   let count = 0;
   let crc = 0;
-  const join = (): Uint8Array => {
-    const piece = new Uint8Array(bytes);
-    let at = 0;
-    for (const part of parts) {
-      piece.set(part, at);
-      at += part.length;
+  /** Returns the offset of `bytes` new bytes in the chunk. */
+  const reserve = (bytes: number): number => {
+    if (length + bytes > chunk.length) {
+      const former = chunk;
+      chunk = new Uint8Array(Math.max(length + bytes, 2 * length));
+      chunk.set(former);
+      view = new DataView(chunk.buffer);
     }
-    parts = [];
-    bytes = 0;
-    crc = crc32(piece, 0, piece.length, crc);
-    return piece;
+    length += bytes;
+    return length - bytes;
   };
+  const takeChunk = (): Uint8Array => {
+    const taken = chunk.slice(0, length);
+    crc = crc32(taken, 0, length, crc);
+    length = 0;
+    return taken;
+  };
+  reserve(HEADER_BYTES);
+  chunk.set(MAGIC);
+  view.setUint32(MAGIC.length, VERSION);
   for (const { key, value } of records) {
-    const record = new Uint8Array(8 + key.length + value.length);
-    const view = new DataView(record.buffer);
-    view.setUint32(0, key.length);
-    view.setUint32(4, value.length);
-    record.set(key, 8);
-    record.set(value, 8 + key.length);
-    parts.push(record);
-    bytes += record.length;
+    const at = reserve(LENGTHS_BYTES + key.length + value.length);
+    view.setUint32(at, key.length);
+    view.setUint32(at + 4, value.length);
+    chunk.set(key, at + LENGTHS_BYTES);
+    chunk.set(value, at + LENGTHS_BYTES + key.length);
     count += 1;
-    if (bytes >= CHUNK_BYTES) yield join();
+    if (length >= CHUNK_BYTES) yield takeChunk();
   }
-  const end = new Uint8Array(12);
-  writeU64(end, 4, count);
-  parts.push(end);
-  bytes += end.length;
-  yield join();
+  const end = reserve(END_BYTES);
+  view.setUint32(end, 0);
+  writeU64(chunk, end + 4, count);
+  yield takeChunk();
   const checksum = new Uint8Array(4);
   new DataView(checksum.buffer).setUint32(0, crc);
   yield checksum;
@@ -84,13 +89,10 @@ export async function* readSnapshot(
   }
   let count = 0;
   for (;;) {
-    const keyLength = u32(await source.take(4), 0);
-    if (keyLength === 0) break;
-    const valueLength = u32(await source.take(4), 0);
-    const key = await source.take(keyLength);
-    const value = await source.take(valueLength);
+    const record = source.recordInChunk() ?? (await source.recordAcrossChunks());
+    if (record === undefined) break;
     count += 1;
-    yield { key, value };
+    yield record;
   }
   const expectedCount = readU64(await source.take(8), 0);
   const crc = source.crc;
@@ -110,6 +112,28 @@ class Buffered {
   constructor(chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>) {
     this.#chunks =
       Symbol.asyncIterator in chunks ? chunks[Symbol.asyncIterator]() : chunks[Symbol.iterator]();
+  }
+
+  /** The next record, if the current chunk has all of it. Most have, and need no `await`. */
+  recordInChunk(): SnapshotRecord | undefined {
+    const chunk = this.#current;
+    const keyStart = this.#at + LENGTHS_BYTES;
+    if (keyStart > chunk.length) return undefined;
+    const valueStart = keyStart + u32(chunk, this.#at);
+    const end = valueStart + u32(chunk, this.#at + 4);
+    if (valueStart === keyStart || end > chunk.length) return undefined;
+    this.crc = crc32(chunk, this.#at, end, this.crc);
+    this.#at = end;
+    const key = pooledCopy(chunk.subarray(keyStart, valueStart));
+    return { key, value: pooledCopy(chunk.subarray(valueStart, end)) };
+  }
+
+  /** Undefined at the end of the records. */
+  async recordAcrossChunks(): Promise<SnapshotRecord | undefined> {
+    const keyLength = u32(await this.take(4), 0);
+    if (keyLength === 0) return undefined;
+    const valueLength = u32(await this.take(4), 0);
+    return { key: await this.take(keyLength), value: await this.take(valueLength) };
   }
 
   async take(bytes: number): Promise<Uint8Array> {
@@ -150,5 +174,5 @@ class Buffered {
 }
 
 function u32(bytes: Uint8Array, at: number): number {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength).getUint32(at);
+  return bytes[at]! * 2 ** 24 + ((bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!);
 }

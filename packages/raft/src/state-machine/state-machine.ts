@@ -70,6 +70,11 @@ export interface StateMachine {
   apply(entries: readonly CommittedEntry[], areOwn?: boolean): Promise<readonly ApplyResult[]>;
   /** Whether `command` only deletes. While disks are full, the leader admits only such commands. */
   isDeletion?(command: Uint8Array): boolean;
+  /**
+   * Whether `command` does far more work than its size suggests. It ends its batch, which bounds
+   * the memory and the pauses of a member that is catching up.
+   */
+  isCostly?(command: Uint8Array): boolean;
   /** Whether the disk is full, so that `apply` uses up a reserve. */
   readonly isLowOnSpace?: boolean;
   /** Looks for free space in the background. Called every second while `isLowOnSpace`. */

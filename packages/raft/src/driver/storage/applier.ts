@@ -12,7 +12,7 @@ import { diagnostics } from '../../diagnostics.ts';
 import type { LogEntry } from '../../log/entry.ts';
 import type { LogPosition } from '../../log/raft-log.ts';
 import type { ResolvedOptions } from '../../node/options.ts';
-import type { ApplyResult } from '../../state-machine/state-machine.ts';
+import type { ApplyResult, StateMachine } from '../../state-machine/state-machine.ts';
 import type { DiskFullRetry } from './disk-full.ts';
 import { recoverMachine } from './recovery.ts';
 
@@ -46,8 +46,9 @@ export class Applier {
 
   apply({ firstIndex, lastIndex, entries: cached, areOwn }: Apply): void {
     const { options, applied, diskFull, step, fail } = this.#context;
-    const { self: node, log, machine } = options;
-    const entries = cached ?? log.read(firstIndex, lastIndex, READ_BYTES);
+    const { self: node, log, machine, clock } = options;
+    const committed = cached ?? log.read(firstIndex, lastIndex, READ_BYTES);
+    const entries = untilCostly(committed, machine);
     const last = firstIndex + entries.length - 1;
     const done = (results: readonly ApplyResult[]): void => {
       applied(entries, results);
@@ -61,8 +62,10 @@ export class Applier {
       else done(await machine.apply(log.read(firstIndex, last, Number.POSITIVE_INFINITY), true));
     };
     const retry = (error: unknown): Promise<void> => diskFull.retry(error, again).catch(fail);
-    // Deferred by a microtask, so that the sync of the latest log write starts first.
-    this.#busy = DONE.then(() => machine.apply(entries, areOwn)).then(done, retry);
+    // Deferred by a microtask, so that the sync of the latest log write starts first. In a
+    // backlog of costly commands, timers and messages get a turn too.
+    const turn = entries === committed ? DONE : sleep(clock, 0);
+    this.#busy = turn.then(() => machine.apply(entries, areOwn)).then(done, retry);
   }
 
   restore(position: LogPosition): void {
@@ -81,4 +84,14 @@ export class Applier {
     // Queue behind any apply in progress.
     this.#busy = this.#busy.then(restore).catch(fail);
   }
+}
+
+/** The entries up to and including the first costly command. */
+function untilCostly(entries: readonly LogEntry[], machine: StateMachine): readonly LogEntry[] {
+  if (machine.isCostly === undefined) return entries;
+  for (let count = 1; count < entries.length; count += 1) {
+    const { kind, command } = entries[count - 1]!;
+    if (kind === 'command' && machine.isCostly(command)) return entries.slice(0, count);
+  }
+  return entries;
 }
