@@ -86,8 +86,7 @@ export function statusOf(
 ): LsmStatus {
   const { levels, levelBytes } = versions.current;
   const tableBytes = levels.reduce((sum, each) => sum + totalBytes(each), 0);
-  return {
-    ...fields,
+  const derived = {
     bytes: tableBytes + log.bytes + versions.manifestBytes,
     writers,
     heldBatches,
@@ -100,6 +99,7 @@ export function statusOf(
     logBytesWritten: log.bytesWritten,
     tableBytesWritten: versions.tableBytesWritten,
     writeAmplification: 1 + versions.tableBytesWritten / log.bytesWritten,
-    ...tables.statistics,
   };
+  // Callers poll, and a spread of objects this large is many times slower.
+  return Object.assign(fields, derived, tables.statistics);
 }
