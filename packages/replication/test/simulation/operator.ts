@@ -106,7 +106,10 @@ export class Operator {
     const { epoch, nodes } = cluster.view;
     const removed = nodes.length > 3 && this.#random() < 0.7 ? this.#drawMember() : undefined;
     const added = removed === undefined || this.#random() < 0.3 ? [`m${epoch}`] : [];
-    const view = { epoch: epoch + 1, nodes: [...nodes.filter((id) => id !== removed), ...added] };
+    const next = [...nodes.filter((id) => id !== removed), ...added];
+    // Some changes raise N, and the following one lowers it again.
+    const replicas = (cluster.world.seed + epoch) % 3 === 0 ? next.length : undefined;
+    const view = { epoch: epoch + 1, nodes: next, replicas };
     for (const id of added) cluster.add(id);
     cluster.view = view;
     this.counts.joins += added.length;
@@ -134,7 +137,7 @@ export class Operator {
     void Promise.allSettled([
       cluster.node(first).setView({ epoch: epoch + 1, nodes: [...nodes.slice(2), ...added] }),
     ]);
-    const view = { epoch: epoch + 2, nodes };
+    const view = { ...cluster.view, epoch: epoch + 2 };
     cluster.view = view;
     const node = this.#drawMember();
     const atMs = cluster.world.now + 600 * random();
