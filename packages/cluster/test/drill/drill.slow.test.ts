@@ -36,6 +36,6 @@ it('a store is altered under transactions and kills, and loses nothing', {
   console.log(output);
   const [before] = report.stages;
   for (const { name, lowestRate } of report.stages) {
-expect(lowestRate, name).toBeGreaterThan(before!.rate / 2);
-}
+    expect(lowestRate, name).toBeGreaterThan(before!.rate / 2);
+  }
 });

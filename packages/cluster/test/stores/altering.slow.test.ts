@@ -1,4 +1,5 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
+import { ShardMachine } from '../../src/raft-store/replica/machine.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { Operator } from './operator.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
@@ -57,3 +58,39 @@ it.each([1, 3])(
     expect(await operator.problems()).toEqual([]);
   },
 );
+
+describe('a Raft replica that catches up', () => {
+  it('applies one sweep at a time', async () => {
+    await using cluster = new SimulatedCluster();
+    const a = await cluster.member('a');
+    const store = await cluster.run(a.store('s', { topology: 'raft' }, { encoding: 'json' }));
+    await cluster.run(store.put('k', { x: 1, y: 2, z: 3 }));
+    cluster.world.crash('c');
+    const indexes = { x: { fields: 'x' }, y: { fields: 'y' }, z: { fields: 'z' } };
+    await cluster.run(a.stores.alter('s', { indexes }));
+    await cluster.world.runFor(500);
+    using apply = vi.spyOn(ShardMachine.prototype, 'apply');
+    cluster.world.restart('c');
+    await cluster.world.runFor(3_000);
+    const { isCostly } = ShardMachine.prototype;
+    const sweeps = apply.mock.calls.map(
+      ([batch]) => batch.filter((each) => isCostly(each.command)).length,
+    );
+    expect(sweeps.filter((count) => count > 0)).toEqual([1, 1, 1]);
+  });
+
+  it('from nothing gets a snapshot in place of a long log', async () => {
+    await using cluster = new SimulatedCluster();
+    const a = await cluster.member('a');
+    const store = await cluster.run(a.store('s', { topology: 'raft', replicas: 1 }, TEXT));
+    for (let count = 1; count <= 210; count += 1) await cluster.run(store.put('k', `${count}`));
+    // Heartbeats must come and go during the transfer.
+    await cluster.run(store.put('large', 'x'.repeat(400_000)));
+    cluster.world.configureNetwork({ delay: { kind: 'constant', ms: 40 } });
+    using restore = vi.spyOn(ShardMachine.prototype, 'restore');
+    await cluster.run(a.stores.alter('s', { replicas: 3 }));
+    await cluster.run(a.stores.promote('s', 'c'));
+    expect(restore).toHaveBeenCalledTimes(2);
+    expect((await cluster.run(store.get('k')))?.value).toBe('210');
+  });
+});

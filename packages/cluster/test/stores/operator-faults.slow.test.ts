@@ -283,7 +283,10 @@ describe('a command', () => {
     const replica = host.localReplica(host.catalog.stores.get('multi')!.id, 0)!;
     replica.repair = () => Promise.reject(new KvError('KV_REJECTED', 'the disk is full'));
     const repairing = new Operator(cluster, 'a').run('repair', { store: 'multi' });
-    await expect(repairing).rejects.toMatchObject({ code: 'KV_REJECTED' });
+    await expect(repairing).rejects.toMatchObject({
+      code: 'REQUEST_FAILED',
+      remoteCode: 'KV_REJECTED',
+    });
   });
 
   it('repeats a change of members that it has forwarded to a newly elected leader', async () => {

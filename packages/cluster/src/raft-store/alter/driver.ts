@@ -174,9 +174,16 @@ export class Driver {
   }
 
   #replay(sources: Layout, target: Layout): Promise<number[]> {
+    const done = async (changes: number): Promise<void> => {
+      // Calls are waiting for the replay of a cutover.
+      if (this.#alteration.isCommitted) return;
+      await this.#record.report('copying', changes);
+    };
     return Promise.all(
       this.#alteration.offsets!.map((offset, shard) =>
-        shard < sources.shards ? this.#work.replay(shard, this.#config, target, offset) : offset,
+        shard < sources.shards
+          ? this.#work.replay(shard, this.#config, target, offset, done)
+          : offset,
       ),
     );
   }

@@ -1,7 +1,6 @@
 /**
  * The bulk work of an alteration: filling an index, and moving keys between shards. Every step is
- * small and idempotent. Between two steps of a pass is a rest of half a step's time, so the store
- * keeps serving.
+ * small and idempotent. Between two steps of a pass is a rest (pacer.ts), so the store keeps serving.
  *
  * The work has batchers of its own. A shard holds a new configuration back until its prepared parts
  * are resolved, and this process's resolves must not queue behind that, nor its writes behind imports.
@@ -9,6 +8,7 @@
 import { sleep } from '@ds/clock';
 import { eitherSignal } from '@ds/internal';
 import { KvError } from '@ds/kv';
+import { Pacer } from '../../pacer.ts';
 import { Batcher } from '../coordinator/batcher.ts';
 import { fetchChanges } from '../coordinator/change-feed.ts';
 import { ClaimHolder } from '../coordinator/claim-holder.ts';
@@ -28,11 +28,13 @@ import type { RaftStore } from '../raft-store.ts';
 /** Reports a finished step: its number of keys, and where a new driver would resume. */
 export type Checkpoint = (keys: number, next: Key) => Promise<void>;
 
-const COPY_ROWS = 5_000;
-const BACKFILL_ROWS = 2_500;
+const COPY_ROWS = 3_000;
+/** The chance that a step meets a write, and is repeated, grows with the square of its size. */
+const BACKFILL_ROWS = 1_500;
 const BACKFILL_SPLITS = 8;
 const BACKFILL_BYTES = 2 ** 20;
-const MAX_REST_MS = 250;
+/** A step blocks each replica's process in turn, and with it the other shards there. */
+const CLEANUP_ROWS = 1_000;
 const CONTENDED_MS = 250;
 const NO_SHARD = -1;
 /** The spaces whose keys are placed, and so move. A shard derives the others from those. */
@@ -78,9 +80,9 @@ export class ShardWork {
   /** A record that is created meanwhile gets its entries from its writer. */
   async backfillGlobal(index: IndexConfig, from: Key, done: Checkpoint): Promise<void> {
     const { router, reader } = this.#store;
+    const pacer = new Pacer(router.clock, this.#signal);
     let span = restOf(spanOf(recordPrefix(index)), from);
     for (let isLast = false; !isLast; ) {
-      const startMs = router.clock.monotonic();
       const spans = (layout: Layout) => shardSpansOf(layout, span);
       const scan = { spans, limit: BACKFILL_ROWS, reverse: false, maxBytes: BACKFILL_BYTES };
       const { rows, mayContinue } = await reader.scan(scan, 'linearizable', this.#call());
@@ -88,7 +90,7 @@ export class ShardWork {
       isLast = !mayContinue;
       if (rows.length > 0) span = restOf(span, after(rows.at(-1)!.key));
       await done(rows.length, span.lower);
-      if (!isLast) await this.#rest(startMs);
+      if (!isLast) await pacer.rest();
     }
   }
 
@@ -101,10 +103,10 @@ export class ShardWork {
     done: Checkpoint,
   ): Promise<void> {
     const { router, items } = this.#store;
+    const pacer = new Pacer(router.clock, this.#signal);
     for (const space of MOVED) {
       let unread: Span | undefined = restOf(space, from);
       while (unread !== undefined && unread.lower < unread.upper) {
-        const startMs = router.clock.monotonic();
         const request = {
           ...unread,
           layoutEpoch: config.layout.epoch,
@@ -117,13 +119,19 @@ export class ShardWork {
         await this.#import(source, config, target, rows);
         unread = result.unread;
         await done(rows.length, unread?.lower ?? space.upper);
-        if (unread !== undefined) await this.#rest(startMs);
+        if (unread !== undefined) await pacer.rest();
       }
     }
   }
 
   /** Applies the changes that `source` has logged so far to their new shards. Returns the next offset. */
-  async replay(source: number, config: Config, target: Layout, from: number): Promise<number> {
+  async replay(
+    source: number,
+    config: Config,
+    target: Layout,
+    from: number,
+    done: (changes: number) => Promise<void>,
+  ): Promise<number> {
     let offset = from;
     for (let end: number | undefined; end === undefined || offset < end; ) {
       this.#signal.throwIfAborted();
@@ -149,6 +157,7 @@ export class ShardWork {
         changes.filter(({ key }) => key !== SPACE.config),
       );
       offset += changes.length;
+      if (offset < end) await done(changes.length);
     }
     return offset;
   }
@@ -161,7 +170,7 @@ export class ShardWork {
   /** Deletes the keys that the shard does not own. */
   async purge(shard: number, { epoch }: Config, done: Checkpoint): Promise<void> {
     for (const span of MOVED)
-      await this.#sweep(shard, { task: 'purge', argument: 0, epoch }, span, done);
+      await this.#sweep(shard, { task: 'purge', argument: CLEANUP_ROWS, epoch }, span, done);
   }
 
   /** Deletes all entries but those of the configured indexes. */
@@ -173,7 +182,12 @@ export class ShardWork {
       const starts = [space.lower, ...kept.map(({ upper }) => upper)];
       for (const [position, lower] of starts.entries()) {
         const gap = { lower, upper: kept[position]?.lower ?? space.upper };
-        await this.#sweep(shard, { task: 'drop-entries', argument: 0, epoch }, gap, done);
+        await this.#sweep(
+          shard,
+          { task: 'drop-entries', argument: CLEANUP_ROWS, epoch },
+          gap,
+          done,
+        );
       }
     }
   }
@@ -239,8 +253,8 @@ export class ShardWork {
     done: Checkpoint,
   ): Promise<void> {
     const { router, committer } = this.#store;
+    const pacer = new Pacer(router.clock, this.#signal);
     for (let { lower } = span; lower < span.upper; ) {
-      const startMs = router.clock.monotonic();
       const { status, number, text } = await this.#submit(shard, {
         type: 'sweep',
         ...step,
@@ -254,7 +268,7 @@ export class ShardWork {
       }
       lower = text === '' ? span.upper : text;
       await done(number, lower);
-      if (lower < span.upper) await this.#rest(startMs);
+      if (lower < span.upper) await pacer.rest();
     }
   }
 
@@ -300,11 +314,6 @@ export class ShardWork {
     const result = await this.#batchers[shard].submit(operation, deadlineMs, signal);
     if (result.status === 'stale') throw deposed(shard);
     return result;
-  }
-
-  #rest(startMs: number): Promise<void> {
-    const { clock } = this.#store.router;
-    return sleep(clock, Math.min(MAX_REST_MS, (clock.monotonic() - startMs) / 2), this.#signal);
   }
 
   #call(): Call {

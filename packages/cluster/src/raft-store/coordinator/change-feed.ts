@@ -10,6 +10,7 @@
  * A feed without a position first takes the ends of the logs, and then lists the store. So a change
  * during the listing may be seen twice, but is never missed.
  */
+import { sleep } from '@ds/clock';
 import { byteString, eitherSignal, fromBase64, orAborted, toBase64Url } from '@ds/internal';
 import { KvError, MAX_PAGE_BYTES } from '@ds/kv';
 import { ClusterError } from '../../errors.ts';
@@ -60,6 +61,9 @@ interface Position {
 
 const POSITION_VERSION = 1;
 const POLL_MS = 1_000;
+/** A request costs its shard a round of heartbeats, so a feed that has caught up spaces them. */
+const INTERVAL_MS_PER_SHARD = 10;
+const MAX_INTERVAL_MS = 100;
 const LISTING_ROWS = 1_000;
 /** An offset for which no log has changes. */
 const PAST_THE_END = Number.MAX_SAFE_INTEGER;
@@ -188,7 +192,13 @@ export class ChangeFeed {
   async *#log(shard: number, stop: AbortSignal) {
     let offset = this.#position.offsets[shard]!;
     let firstEnd: number | undefined;
+    const { clock } = this.#router;
+    const intervalMs = Math.min(
+      MAX_INTERVAL_MS,
+      INTERVAL_MS_PER_SHARD * this.#position.offsets.length,
+    );
     for (;;) {
+      const nextRequestMs = clock.monotonic() + intervalMs;
       const needsEnd = this.#isCatchingUp && firstEnd === undefined;
       const waitMs = needsEnd ? 0 : POLL_MS;
       const fetch = () =>
@@ -203,6 +213,8 @@ export class ChangeFeed {
       const isAtEnd = this.#isCatchingUp && !endsLayout && offset >= firstEnd;
       if (changes.length > 0 || isAtEnd) yield { shard, changes, isAtEnd };
       if (endsLayout) await orAborted(new Promise(() => {}), stop);
+      const restMs = nextRequestMs - clock.monotonic();
+      if (offset === logEnd && restMs > 0) await sleep(clock, restMs, stop);
     }
   }
 

@@ -110,8 +110,8 @@ export interface Sweep extends Span {
   readonly type: 'sweep';
   /**
    * - `'backfill'`: adds the entries of the local index `argument`.
-   * - `'purge'`: deletes the keys that the shard does not own.
-   * - `'drop-entries'`: deletes the entries of the dropped index `argument`.
+   * - `'purge'`: deletes the keys that the shard does not own, among the first `argument`.
+   * - `'drop-entries'`: deletes the first `argument` entries. For both, 0 means 4,000.
    * - `'trim'`: deletes the changes from before the time `argument`.
    */
   readonly task: (typeof SWEEPS)[number];
@@ -443,11 +443,21 @@ export function writeHeader(out: Encoder, header: CommandHeader): void {
   out.list(header.refused, (each, position) => each.integer(position));
 }
 
-export function readCommand(input: Decoder): CommandHeader & { readonly operations: Operation[] } {
+function readHeader(input: Decoder): CommandHeader {
   if (input.byte() !== COMMAND_VERSION) throw new RangeError('unknown command version');
   const timeMs = readBounded(input);
   const mayAdminister = input.byte() === 1;
   const refused = input.list((each) => each.integer());
+  return { timeMs, mayAdminister, refused };
+}
+
+/** Reads no further than the type of the first operation. An alteration sends each sweep alone. */
+export function startsWithSweep(input: Decoder): boolean {
+  return readHeader(input).mayAdminister && input.integer() > 0 && input.choice(TYPES) === 'sweep';
+}
+
+export function readCommand(input: Decoder): CommandHeader & { readonly operations: Operation[] } {
+  const { timeMs, mayAdminister, refused } = readHeader(input);
   const operations = input.list((each) => readOperation(each, mayAdminister));
   return { timeMs, mayAdminister, refused, operations };
 }

@@ -17,7 +17,8 @@ import {
   type StateMachine,
 } from '@ds/raft';
 import type { KeyValueStore, Reader, Transaction } from '@ds/storage';
-import { decode, type Encoder, encode } from '../format/codec.ts';
+import { paced } from '../../pacer.ts';
+import { Decoder, decode, type Encoder, encode } from '../format/codec.ts';
 import { MAX_KEY_BYTES } from '../format/keys.ts';
 import {
   addsData,
@@ -25,6 +26,7 @@ import {
   type Outcome,
   outcome,
   readCommand,
+  startsWithSweep,
   writeOutcome,
 } from '../format/operations.ts';
 import { CommitProtocol } from './commit-protocol.ts';
@@ -45,6 +47,8 @@ export class ShardMachine implements StateMachine {
   onApplied: (events: readonly ShardEvent[]) => void = () => {};
   readonly #protocol: CommitProtocol;
   #inner!: KvStateMachine;
+  /** Undefined while the node recovers, which serves nothing yet. */
+  #clock: Clock | undefined;
   #lastRunIndex = 0;
   #isCacheValid = true;
 
@@ -86,6 +90,7 @@ export class ShardMachine implements StateMachine {
 
   opened(node: RaftNode, clock: Clock): void {
     this.#inner.opened?.(node, clock);
+    this.#clock = clock;
   }
 
   probeSpace(): void {
@@ -98,6 +103,17 @@ export class ShardMachine implements StateMachine {
     } catch (error) {
       // A malformed command changes nothing, and its proposer learns why when it is applied.
       if (error instanceof RangeError || error instanceof TypeError) return true;
+      throw error;
+    }
+  }
+
+  /** A sweep of a few bytes rewrites thousands of keys. */
+  isCostly(command: Uint8Array): boolean {
+    try {
+      return startsWithSweep(new Decoder(command));
+    } catch (error) {
+      // Applying a malformed command reports it.
+      if (error instanceof RangeError) return false;
       throw error;
     }
   }
@@ -119,10 +135,11 @@ export class ShardMachine implements StateMachine {
     return this.#inner.snapshot();
   }
 
-  async restore(...snapshot: Parameters<StateMachine['restore']>): Promise<void> {
+  /** Paced, because the member serves other shards meanwhile. */
+  async restore(...[position, chunks]: Parameters<StateMachine['restore']>): Promise<void> {
     this.isApplying = true;
     this.isSettled = false;
-    await this.#inner.restore(...snapshot);
+    await this.#inner.restore(position, this.#clock ? paced(chunks, this.#clock) : chunks);
     this.#load(this.#inner);
     this.state.events?.splice(0);
     this.#publish(['reset']);

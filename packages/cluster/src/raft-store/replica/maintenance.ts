@@ -59,11 +59,12 @@ export function sweep(state: ShardState, changes: Transaction, step: Sweep): Out
   const { config } = state;
   if (config?.epoch !== step.epoch) return STALE;
   if (step.task === 'trim') return trim(state, changes, step.argument);
+  const maxKeys = step.task === 'backfill' ? SWEEP_KEYS : step.argument || SWEEP_KEYS;
   const rows: Row[] = [];
   let next = '';
   let bytes = 0;
   for (const row of state.rows(changes, step)) {
-    if (rows.length === SWEEP_KEYS || bytes >= SWEEP_BYTES) {
+    if (rows.length === maxKeys || bytes >= SWEEP_BYTES) {
       next = row.key;
       break;
     }

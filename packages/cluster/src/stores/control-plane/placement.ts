@@ -42,6 +42,8 @@ type Placeable = Pick<StoreRecord, 'definition' | 'config'>;
 
 /** Copies compete with calls for the disks and the network. */
 const MAX_MOVES = 4;
+/** An alteration restores no lost redundancy, so it can take its time. */
+const MAX_ALTERING_MOVES = 1;
 
 /** The members that may receive replicas of a store, whether or not they are up. */
 export function eligibleFor(
@@ -106,11 +108,17 @@ export function nextPlacement(store: StoreRecord, layout: Layout): StoreRecord {
   const isActive = (shard: ShardRecord): boolean =>
     isMoving(shard) && shard.settled.filter(layout.isAlive).length * 2 > shard.settled.length;
   let moves = [...layout.stores.values()].flatMap(({ shards }) => shards).filter(isActive).length;
+  const isResizing = store.alteration && store.alteration.former.replicas !== definition.replicas;
+  const maxOwnMoves = isResizing ? MAX_ALTERING_MOVES : MAX_MOVES;
+  let ownMoves = store.shards.filter(isActive).length;
   const shards = store.shards.map((before) => {
     if (before.isNew) return before;
     const step = new Step(store, before, layout, load);
-    const after = step.next(moves < MAX_MOVES);
-    if (isActive(after) && !isActive(before)) moves += 1;
+    const after = step.next(moves < MAX_MOVES && ownMoves < maxOwnMoves);
+    if (isActive(after) && !isActive(before)) {
+      moves += 1;
+      ownMoves += 1;
+    }
     load.count(before, definition, -1, true);
     load.count(after, definition, 1, true);
     return after;

@@ -17,6 +17,7 @@
  * Invariant: the successor serves only after every old shard is sealed, and copied up to its seal.
  */
 import { eitherSignal, orAborted } from '@ds/internal';
+import { Pacer } from '../../pacer.ts';
 import { initialConfig } from '../../raft-store/alter/configuration.ts';
 import type { AlteredRecord } from '../../raft-store/alter/driver.ts';
 import { ShardWork } from '../../raft-store/alter/shard-work.ts';
@@ -25,7 +26,6 @@ import type { StoredItem } from '../../raft-store/format/items.ts';
 import { after, restOf, SPACE, spanOf, userKeyOf } from '../../raft-store/format/keys.ts';
 import { shardSpansOf } from '../../raft-store/format/placement.ts';
 import type { RaftStore } from '../../raft-store/raft-store.ts';
-import { pause } from '../../waiting.ts';
 import { changesShards } from '../alteration.ts';
 import type { StoreHost } from '../host/host.ts';
 import type { HostedStore } from '../host/hosted-store.ts';
@@ -51,7 +51,6 @@ export interface ConversionParts {
 const CAUGHT_UP_MS = 250;
 /** If writes outrun the copy, the seals hold them back. */
 const MAX_ROUNDS = 8;
-const MAX_REST_MS = 250;
 const COMPARED_ROWS = 5_000;
 const COMPARED_BYTES = 2 ** 22;
 
@@ -198,8 +197,8 @@ export class Conversion {
     const resumed = record.current.alteration.copied;
     await Promise.all(this.#copies.map((copy, shard) => copy.startFollowing(resumed?.[shard])));
     if (resumed) await this.#dropDeleted();
+    const pacer = new Pacer(clock, this.#signal);
     while (this.#copies.some(({ hasMorePages }) => hasMorePages)) {
-      const startMs = clock.monotonic();
       const counts = await Promise.all(this.#copies.map((copy) => copy.step()));
       const keys = counts.reduce((sum, count) => sum + count);
       const copied = this.#copies.map(({ position }, shard) => ({
@@ -208,8 +207,7 @@ export class Conversion {
       }));
       await record.report('converting', keys, { copied });
       this.#checkPlacement(record.current);
-      // Rests as long as it has worked, so that the store keeps serving.
-      await pause(clock, this.#signal, Math.min(MAX_REST_MS, clock.monotonic() - startMs));
+      await pacer.rest();
     }
     for (let round = 0; round < MAX_ROUNDS; round += 1) {
       const startMs = clock.monotonic();

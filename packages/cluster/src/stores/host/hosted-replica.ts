@@ -311,6 +311,8 @@ export class HostedReplica {
         const holders = this.#shard.replicas.map(({ member }) => member);
         return this.#findSources(holders, signal);
       },
+      completeReplicas: (signal) =>
+        this.#hosting.calls.completeReplicas(this.#store, index, signal),
       isLeaving: () => catalog.hosts.get(transport.self)?.state === 'leaving',
       canLead: (member) => heartbeats.has(member, CAN_LEAD),
     };

@@ -116,6 +116,17 @@ export async function openRaftReplica(context: ReplicaContext): Promise<Replica>
     return peer?.active === true && commitIndex - peer.matchIndex < MAX_TRANSFER_LAG;
   }
 
+  /** A new voter acknowledges entries while it still restores its snapshot, which is most of the work. */
+  async function haveJoined(
+    { members, settled }: ShardRecord,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const joining = members.filter((id) => !settled.includes(id) && context.isAlive(id));
+    if (joining.length === 0) return true;
+    const complete = await context.completeReplicas(signal);
+    return joining.every((id) => complete.includes(id));
+  }
+
   function changesFor({ members: wanted }: ShardRecord): MemberChange[] {
     const { configuration, members: present } = node.status();
     const added = wanted.filter((id) => !configuration.voters.includes(id));
@@ -130,7 +141,9 @@ export async function openRaftReplica(context: ReplicaContext): Promise<Replica>
     kv,
     server: group.server,
     state() {
-      const { role, leader, state, configuration, problems = [] } = node.status();
+      const status = node.status();
+      const { role, leader, state, configuration, problems = [] } = status;
+      const isRestoring = status.appliedIndex < status.snapshotIndex;
       const isVoter = [...configuration.voters, ...configuration.outgoing].includes(self);
       // Its reads would wait for entries that it cannot store, so calls go to the other replicas.
       const isStalled = leader !== undefined && leader !== self && isFull(problems);
@@ -146,7 +159,7 @@ export async function openRaftReplica(context: ReplicaContext): Promise<Replica>
       return {
         role: state === 'failed' ? 'failed' : role,
         canServe: isComplete && !isStalled,
-        isComplete,
+        isComplete: isComplete && !isRestoring,
         needsReopening: wasForced || (state === 'failed' && !isStale()),
         problems: lacksData ? [...problems, empty] : problems,
       };
@@ -169,6 +182,7 @@ export async function openRaftReplica(context: ReplicaContext): Promise<Replica>
       }
       const changes = changesFor(shard);
       if (changes.length > 0) await node.changeMembers(changes, { signal });
+      if (!(await haveJoined(shard, signal))) return false;
       const isLeaving = !shard.members.includes(self);
       if (isLeaving) {
         // The next leader removes this one.

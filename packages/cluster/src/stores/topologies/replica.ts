@@ -36,6 +36,8 @@ export interface ReplicaContext {
   updateShard(edit: (shard: ShardRecord) => ShardRecord, signal: AbortSignal): Promise<void>;
   /** The other members that are up and have the shard's data. Rejects if there is none. */
   findSources(signal: AbortSignal): Promise<string[]>;
+  /** The members that are up and have the shard's data. */
+  completeReplicas(signal: AbortSignal): Promise<string[]>;
   isAlive(member: string): boolean;
   /** Whether this member is being removed from the cluster, or has been. */
   isLeaving(): boolean;
