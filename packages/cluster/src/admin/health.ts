@@ -55,6 +55,17 @@ export function withCommands(alert: string, cluster: Cluster): string {
   return `${alert}. To replace '${member}', keep it running on an empty directory, and at another member's endpoint run ${remove} and then ${add}`;
 }
 
+function describeMissingQuorum({ members }: StoresStatus): string {
+  const voters = members.filter(({ isVoter }) => isVoter);
+  const reachable = voters.filter(({ isReachable }) => isReachable);
+  const lastResort =
+    'run `ds-cluster backup FILE --allow-stale`, stop this member and run `ds-cluster force-new-cluster`';
+  if (reachable.length <= voters.length / 2) {
+    return `cannot reach a majority of the voters; start them or, if they are lost, ${lastResort}`;
+  }
+  return `a majority of the voters is up, but did not confirm a read within ${QUORUM_MS} ms; check their disk space, load and connections. Only if most voters have lost their data, ${lastResort}`;
+}
+
 /** Needs no quorum. */
 export async function reportOf(
   cluster: Cluster,
@@ -73,9 +84,7 @@ export async function reportOf(
   } catch (error) {
     signal.throwIfAborted();
     if (!limit.signal.aborted) throw error;
-    problems.push(
-      `${cluster.self}: cannot reach a majority of the voters; start them or, if they are lost, run \`ds-cluster backup FILE --allow-stale\`, stop this member and run \`ds-cluster force-new-cluster\``,
-    );
+    problems.push(`${cluster.self}: ${describeMissingQuorum(status)}`);
   }
   const { self, leader = null, problem } = cluster.status();
   if (problem !== undefined) problems.push(`${self}: ${withCommands(problem, cluster)}`);

@@ -35,6 +35,34 @@ async function expectServing(cluster: SimulatedCluster, id: string, name: string
   await cluster.run(store.put('later', 'written'));
 }
 
+it('status tells members that cannot write from members that are down', async () => {
+  await using cluster = new SimulatedCluster();
+  const { world } = cluster;
+  const a = await cluster.member('a');
+  await fill(cluster, a, 'raft');
+  const store = await cluster.run(a.store('raft'));
+  const operator = new Operator(cluster, 'a');
+  const disks = ['a', 'b', 'c'].map((id) => world.node(id).disk);
+
+  for (const disk of disks) disk.onCall(({ operation }) => (operation === 'write' ? 'full' : 'ok'));
+  const writes = Promise.allSettled([a.put('other', 'v'), store.put('other', 'v')]);
+  // The leader steps down, and no member can store a vote for the next.
+  world.partition([['a'], ['b'], ['c']]);
+  await world.runFor(5_000);
+  world.heal();
+  await world.runFor(15_000);
+  const problems = (await operator.problems()).join('\n');
+  expect(problems).toContain('a majority of the voters is up');
+  expect(problems).toContain('fix the cause of the failure on');
+
+  for (const disk of disks) disk.onCall(undefined);
+  await cluster.run(writes);
+  await expectServing(cluster, 'a', 'raft');
+
+  for (const id of ['b', 'c']) world.crash(id);
+  expect((await operator.problems()).join('\n')).toContain('cannot reach a majority');
+});
+
 it('a member on the disk of a single node acknowledges nothing, and keeps that data', async () => {
   await using cluster = new SimulatedCluster();
   const { world } = cluster;

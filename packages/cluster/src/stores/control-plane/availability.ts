@@ -134,6 +134,12 @@ function recoveryOf(
     lastResort = `add new members, and ${lastResort}`;
   }
   if (survivor === undefined) lastResort = 'drop the store, and restore it from a backup';
+  const failed = missing.filter((id) =>
+    view.replicas.some(({ member, role }) => member === id && role === 'failed'),
+  );
+  if (down.length === 0 && failed.length > 0) {
+    return `fix the cause of the failure on ${failed.join(', ')}. Only if that data is lost, ${lastResort}`;
+  }
   if (down.length === 0) return `if the others are lost, ${lastResort}`;
   const removals = down.map((id) => `\`ds-cluster members remove ${id} --no-wait\``).join(' and ');
   return `start ${down.join(', ')}. If they are lost, run ${removals}, and then ${lastResort}`;
