@@ -34,7 +34,7 @@ export class Pacer {
   }
 
   /** Ends a step, and resolves when the next one may start. */
-  async rest(): Promise<void> {
+  async rest(maxRestMs: number = MAX_REST_MS): Promise<void> {
     const nowMs = this.#clock.monotonic();
     const tookMs = nowMs - this.#stepStartMs;
     this.#usualMs ??= tookMs;
@@ -43,7 +43,7 @@ export class Pacer {
     this.#usualMs += SMOOTHING * (tookMs - this.#usualMs);
     const halvings = (nowMs - this.#congestedAtMs) / RECOVERY_MS;
     const factor = Math.max(MIN_REST_FACTOR, MAX_REST_FACTOR / 2 ** halvings);
-    await sleep(this.#clock, Math.min(MAX_REST_MS, factor * tookMs), this.#signal);
+    await sleep(this.#clock, Math.min(maxRestMs, factor * tookMs), this.#signal);
     this.#stepStartMs = this.#clock.monotonic();
   }
 }
@@ -52,10 +52,11 @@ export class Pacer {
 export async function* paced<T>(
   items: Iterable<T> | AsyncIterable<T>,
   clock: Clock,
+  maxRestMs: number,
 ): AsyncGenerator<T> {
   const pacer = new Pacer(clock);
   for await (const item of items) {
     yield item;
-    await pacer.rest();
+    await pacer.rest(maxRestMs);
   }
 }

@@ -36,6 +36,8 @@ import { type ShardEvent, ShardState } from './shard-state.ts';
 const CONTENDED = outcome('contended');
 /** Longer than the records of a transaction usually live. */
 const WRITE_BACK_MS = 100;
+/** For each chunk of 64 KiB. Short, because the shard may lack redundancy until the restore ends. */
+const MAX_RESTORE_REST_MS = 20;
 
 export class ShardMachine implements StateMachine {
   readonly state: ShardState;
@@ -139,7 +141,10 @@ export class ShardMachine implements StateMachine {
   async restore(...[position, chunks]: Parameters<StateMachine['restore']>): Promise<void> {
     this.isApplying = true;
     this.isSettled = false;
-    await this.#inner.restore(position, this.#clock ? paced(chunks, this.#clock) : chunks);
+    await this.#inner.restore(
+      position,
+      this.#clock ? paced(chunks, this.#clock, MAX_RESTORE_REST_MS) : chunks,
+    );
     this.#load(this.#inner);
     this.state.events?.splice(0);
     this.#publish(['reset']);
