@@ -123,7 +123,7 @@ it('a read on the leader sends the spare voter no entries', async () => {
 it.each([0, 1])('reads wait for at most one heartbeat when follower %i stops', async (nth) => {
   const { clock, leader, followers, run } = await start({ heartbeatIntervalMs: 20 });
   for (let i = 0; i < 3; i += 1) await run(leader.readIndex());
-  await followers[nth].close();
+  await followers[nth]!.close();
   const startMs = clock.monotonic();
   for (let i = 0; i < 10; i += 1) await run(leader.readIndex());
   expect(clock.monotonic() - startMs).toBeLessThan(30);
