@@ -1,7 +1,7 @@
 /**
  * Restores a backup into a running cluster, in any topology.
  *
- * 1. Read the whole backup: verify it, merge its siblings, and measure its records.
+ * 1. Read the whole backup: verify it, merge its siblings, measure its records and check its indexes.
  * 2. Create the stores, provided that all of them can take their data.
  * 3. Read it again, and write the pages.
  *
@@ -34,6 +34,7 @@ import { storeHostOf } from '../stores/lazy-stores.ts';
 import type { StoreDefinition, StoreInfo } from '../stores/store.ts';
 import { MEMBER } from './backup-stores.ts';
 import { type Bytes, invalid } from './format.ts';
+import { IndexCheck } from './index-check.ts';
 import { completesObject, type ObjectPiece } from './object-pieces.ts';
 import { MemberObjectsTarget, type ObjectsTarget } from './objects-target.ts';
 import { ObjectsRestore, type RestoredObjectStore } from './restore-objects.ts';
@@ -62,7 +63,10 @@ export interface RestoreProgress {
 
 /** Options of {@link restoreStores}. All names of stores are those in the backup. */
 export interface RestoreStoresOptions extends WaitOptions {
-  /** Opens the backup from its start, such as `() => createReadStream(file)`. Called twice. */
+  /**
+   * Opens the backup from its start, such as `() => createReadStream(file)`. Called twice, and once
+   * more if a unique index may have a duplicate.
+   */
   readonly read: () => Bytes;
   /** The stores and object stores to restore. @default every store in the backup */
   readonly stores?: readonly string[] | undefined;
@@ -168,6 +172,7 @@ export class Restore {
   readonly #options: RestoreStoresOptions;
   /** By name in the backup. */
   readonly #plans = new Map<string, Plan>();
+  readonly #indexChecks = new Map<string, IndexCheck>();
   #existing: readonly StoreInfo[] = [];
   #progress = { records: 0, bytes: 0 };
 
@@ -244,7 +249,21 @@ export class Restore {
       this.#report('verifying', store, amountOfPieces(pieces), undefined);
     });
     if (misfit) throw misfit;
+    await this.#rejectDuplicates();
     return backup;
+  }
+
+  async #rejectDuplicates(): Promise<void> {
+    const suspects = new Map(
+      [...this.#indexChecks].filter(([, check]) => check.findRepeatedHashes()),
+    );
+    this.#indexChecks.clear();
+    if (suspects.size === 0) return;
+    await visitBackup(this.#read(), async (store, records) => {
+      await sleep(this.#clock, 0, this.#options.signal);
+      const check = suspects.get(store.name);
+      for (const record of records) check?.rejectDuplicate(this.#converted(store, record));
+    });
   }
 
   #measure(store: StoreStart, records: readonly StoreRecord[]): void {
@@ -260,6 +279,7 @@ export class Restore {
       if (record.expiresAtMs !== undefined && !isRaft(plan.definition)) {
         throw rejected(plan, 'it has keys with a TTL', "restore it into a 'raft' store");
       }
+      this.#indexChecks.get(store.name)?.add({ ...record, values });
       plan.maxKeyBytes = Math.max(plan.maxKeyBytes, key.length);
       for (const value of values) {
         plan.maxRecordBytes = Math.max(plan.maxRecordBytes, key.length + value.length);
@@ -318,6 +338,9 @@ export class Restore {
       store.definition;
     const plan = { name, definition, maxKeyBytes: 0, maxRecordBytes: 0, merged: 0 };
     this.#plans.set(store.name, plan);
+    if (definition.indexes !== undefined) {
+      this.#indexChecks.set(store.name, new IndexCheck(name, definition, this.#clock.now()));
+    }
     return plan;
   }
 

@@ -49,18 +49,44 @@ const namesOf = async (member: Cluster): Promise<string[]> =>
   (await member.stores.list()).map(({ name }) => name).sort();
 
 describe('a backup', () => {
-  it('gives a leaderless store more replicas, with the definition that `alter` names', async () => {
+  it('gives a leaderless store more replicas, with a new definition', async () => {
     await using cluster = new SimulatedCluster();
     const a = await cluster.member('a');
     await cluster.run(fill(a, 'old', { topology: 'leaderless', replicas: 2 }));
-    const refusal = await cluster.run(a.stores.alter('old', { replicas: 3 })).catch(String);
-    const named = JSON.parse(/--define 'old=(.*)'/.exec(String(refusal))![1]!);
+    const old = { topology: 'leaderless', replicas: 3 } as const;
     const backup = await cluster.run(collect(backupStores(a)));
-    const options = { read: () => backup, rename: { old: 'new' }, definitions: { old: named } };
+    const options = { read: () => backup, rename: { old: 'new' }, definitions: { old } };
     await cluster.run(restoreStores(a, options));
     expect(await cluster.run(read(a, 'new'))).toEqual(RECORDS);
     const restored = (await cluster.run(a.stores.list())).find(({ name }) => name === 'new');
     expect(restored?.shards[0]?.members).toHaveLength(3);
+  });
+
+  it('is rejected before anything changes if an index cannot hold its records', async () => {
+    await using cluster = new SimulatedCluster();
+    const a = await cluster.member('a');
+    const store = await cluster.run(a.store('old', { topology: 'single' }));
+    const users = Array.from({ length: 100 }, (_, id) => ({
+      id,
+      email: id % 99,
+      note: 'x'.repeat(6 * id),
+    }));
+    await cluster.run(
+      Promise.all(users.map((user) => store.put(`u${user.id}`, JSON.stringify(user)))),
+    );
+    const backup = await cluster.run(collect(backupStores(a)));
+    const restoreWith = (field: string) => {
+      const old = {
+        topology: 'single',
+        indexes: { by: { fields: [field], unique: true } },
+      } as const;
+      const options = { read: () => backup, rename: { old: 'new' }, definitions: { old } };
+      return cluster.run(restoreStores(a, options));
+    };
+    await expect(restoreWith('email')).rejects.toThrow(/"u0" and "u99" collide/);
+    await expect(restoreWith('note')).rejects.toThrow(/index 'by' cannot hold/);
+    expect(await cluster.run(namesOf(a))).toEqual(['old']);
+    expect((await restoreWith('id')).stores[0]?.records).toBe(100);
   });
 
   it.each(DEFINITIONS.map((from, i) => [from, DEFINITIONS[(i + 1) % DEFINITIONS.length]!]))(
