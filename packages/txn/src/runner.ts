@@ -371,7 +371,9 @@ function timedOut(call: Call, timeoutMs: number): TxnError {
   const cause = call.retry?.conflict;
   const isWaiting = call.isSerial || call.phase === 'ending' || call.execution?.pending;
   let detail = '; shorten it';
-  if (isWaiting) detail = ', and was waiting for another transaction or the store; shorten others';
+  if (isWaiting)
+    detail =
+      ', and was waiting for another transaction or the store; check the store, shorten others';
   else if (cause) detail = ', and conflicts made it run again; reduce the contention';
   const message = `the transaction did not finish within ${timeoutMs} ms${detail}, or raise timeoutMs`;
   return new TxnError('TXN_TIMEOUT', message, cause && { cause, keys: cause.keys });

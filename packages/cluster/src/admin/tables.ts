@@ -38,10 +38,12 @@ export function storesTable({ stores }: ClusterReport): Table {
       ({ shard, member, isServing }) => isServing && store.shards[shard]?.members.includes(member),
     );
     const bytes = store.replicas.reduce((sum, replica) => sum + replica.bytes, 0);
-    const { name, definition, shards, alteration } = store;
+    const { name, definition, alteration } = store;
+    // Emptied shards, which remain for the change feed, do not count.
+    const shards = definition.shards ?? store.shards.length;
     const state = alteration ? `altering (${showAlteration(alteration)})` : store.state;
     const share = `${serving.length} of ${placed}`;
-    return [name, definition.topology, String(shards.length), state, share, showBytes(bytes)];
+    return [name, definition.topology, String(shards), state, share, showBytes(bytes)];
   });
   return [['Store', 'Topology', 'Shards', 'State', 'Serving', 'Disk'], ...rows];
 }
