@@ -94,9 +94,10 @@ describe('the sources', () => {
           /\/\*[\s\S]*?\*\/|\/\/.*/g,
           '',
         );
-        return /['"]node:|\bprocess\.|\bBuffer\b|'\.\/node-/.test(code);
+        return /['"]node:|\bprocess\.|\bBuffer\b|'\.\.?\/(node-|directory-lock)/.test(code);
       });
     expect(touching.length).toBeGreaterThan(3);
-    expect(touching.filter((name) => !/^node(-[\w-]+)?\.ts$/.test(name))).toEqual([]);
+    const behindEntry = /^(node(-[\w-]+)?\.ts$|directory-lock\b)/;
+    expect(touching.filter((name) => !behindEntry.test(name))).toEqual([]);
   });
 });
