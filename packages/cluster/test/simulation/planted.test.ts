@@ -12,8 +12,8 @@ const OPTIONS = {
 /** Bugs that no seed in the common range exposes, or whose runs take seconds. */
 const FIRST_SEEDS: Record<string, number> = {
   'close keeps its locks until the lease expires': 50,
-  'recovery does not fence a part that has yet to arrive': 53,
-  'recovery commits when the first part is prepared': 20,
+  'recovery does not fence a part that has yet to arrive': 85,
+  'recovery commits when the first part is prepared': 30,
   'a read does not wait for a prepared write': 0,
   'a prepared part does not lock what it has read': 0,
   'a cutover does not replay the last changes': 4,
@@ -29,6 +29,6 @@ describe('the simulation notices when', () => {
     it(name, async () => {
       const firstSeed = FIRST_SEEDS[name] ?? OPTIONS.firstSeed;
       expect((await huntBug(name, plant, { ...OPTIONS, firstSeed })).caught).toBe(true);
-    }, 240_000);
+    });
   }
 });
