@@ -280,7 +280,7 @@ describeWithPostgres("a job in the caller's transaction", () => {
     expect(await waiting(queue)).toEqual([]);
   });
 
-  it('is refused outside a transaction, also while the commit is under way', async () => {
+  it('is refused outside a transaction, also during the commit', async () => {
     const { queue } = await open('outside');
     const transaction = await begin();
     await queue.add('inside', { transaction });

@@ -10,7 +10,7 @@ describe('a shard that takes the number of a removed one', () => {
   const SPLIT = { splitAt: ['m'] };
   const MERGED = { shards: 1, splitAt: null };
 
-  it('hears nothing from a replica of its predecessor that still runs', async () => {
+  it('receives no messages from a running replica of its predecessor', async () => {
     await using cluster = new SimulatedCluster();
     const [a, c] = [await cluster.member('a'), await cluster.member('c')];
     const store = await cluster.run(a.store('s', { topology: 'raft', ...SPLIT }, TEXT));

@@ -3,7 +3,7 @@
  * Kysely, Knex or Prisma. Each is recognized by its methods, so none is a dependency. Their errors
  * pass through, so that the caller's own retries recognize them.
  *
- * The caller may go on before a call has finished, as when another promise of a `Promise.all`
+ * The caller may continue before a call has finished, as when another promise of a `Promise.all`
  * rejects. `pg` and Drizzle would then run the call's next statement after a rollback to a savepoint,
  * on its own, or in the next transaction of the connection. There are two defences:
  *

@@ -97,7 +97,7 @@ export interface Rules {
     commitIndex: number,
     knowsCommitIndex: boolean,
   ): boolean;
-  /** Whether the read request of `follower` confirms the leadership by itself. */
+  /** Whether the read request of `follower` confirms leadership without a heartbeat round. */
   confirmsLeader(configuration: Configuration, leader: string, follower: string): boolean;
   /** Whether a leader may leave the joint configuration at `jointIndex`. */
   mayLeaveJoint(jointIndex: number, commitIndex: number): boolean;
