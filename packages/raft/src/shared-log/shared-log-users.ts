@@ -5,6 +5,7 @@
  * Invariant: at most one shared log is open, and no group opens before it has recovered or after it
  * has failed.
  */
+import { isResourceExhausted } from '@ds/storage';
 import { messageOf, RaftError } from '../errors.ts';
 import { SharedLog, type SharedLogOptions } from './shared-log.ts';
 
@@ -34,7 +35,7 @@ export class SharedLogUsers {
     const { log } = opened;
     if (log.failure) {
       const { cause } = log.failure;
-      const text = `the groups' shared log has failed: ${messageOf(cause)}; close every group of this node, then open them again`;
+      const text = `the groups' shared log has failed: ${causeAndRemedy(cause)}`;
       throw new RaftError('RAFT_FAILED', text, { cause });
     }
     opened.users += 1;
@@ -61,4 +62,16 @@ export class SharedLogUsers {
     this.#previousClosed = Promise.allSettled([closed]);
     await closed;
   }
+}
+
+/** Exhaustion is reported without the errors that wrap it, whose remedy is for a standalone store. */
+function causeAndRemedy(failure: unknown): string {
+  for (let cause = failure; cause instanceof Error; cause = cause.cause) {
+    if (!isResourceExhausted(cause)) continue;
+    return (
+      `${cause.message}; free space or raise the limit. The log recovers when all groups of this ` +
+      'node are closed and reopened, which a cluster member does by itself'
+    );
+  }
+  return `${messageOf(failure)}; close every group of this node, then open them again`;
 }

@@ -1,7 +1,7 @@
 import { ManualClock } from '@ds/clock/memory';
 import { textKv } from '@ds/kv';
 import { SimDisk } from '@ds/sim';
-import type { FileSystem } from '@ds/storage';
+import { type FileSystem, StorageError } from '@ds/storage';
 import { readWholeFile } from '@ds/storage/engine';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import type { Transport } from '@ds/transport';
@@ -29,7 +29,7 @@ async function start(names: string[], timeoutMs?: number, wrapFirst = (first: Tr
   );
   const disks = members.map(() => new SimDisk({ random }));
   /** While `isOn`, the syncs of the shared log on node a fail. */
-  const fault = { isOn: false };
+  const fault = { isOn: false, error: new Error('EIO') };
   const createHost = (i: number) =>
     createRaftGroups({
       clusterId: 'test',
@@ -37,7 +37,9 @@ async function start(names: string[], timeoutMs?: number, wrapFirst = (first: Tr
       clock,
       random,
       onProblem: () => {},
-      fileSystem: failingSharedSyncs(disks[i]!.fileSystem(), () => i === 0 && fault.isOn),
+      fileSystem: failingSharedSyncs(disks[i]!.fileSystem(), () =>
+        i === 0 && fault.isOn ? fault.error : undefined,
+      ),
       directory: '/groups',
       timeoutMs,
       openStore: async () => new MemoryStore(),
@@ -66,13 +68,13 @@ async function start(names: string[], timeoutMs?: number, wrapFirst = (first: Tr
   return { clock, disks, network, transports, hosts, groups, pass, run, putAll, createHost, fault };
 }
 
-function failingSharedSyncs(fileSystem: FileSystem, isFailing: () => boolean): FileSystem {
+function failingSharedSyncs(fileSystem: FileSystem, failure: () => Error | undefined): FileSystem {
   const open = fileSystem.open.bind(fileSystem);
   fileSystem.open = (path, options) => {
     const file = open(path, options);
     const datasync = file.datasync.bind(file);
     if (path.includes('/shared.')) {
-      file.datasync = () => (isFailing() ? Promise.reject(new Error('EIO')) : datasync());
+      file.datasync = () => (failure() ? Promise.reject(failure()) : datasync());
     }
     return file;
   };
@@ -196,23 +198,35 @@ describe('createRaftGroups', () => {
     expect(states).toEqual(groups.map(() => 'failed'));
   });
 
-  it('recovers from a failed sync of the shared log once all groups have closed', async () => {
-    const { hosts, groups, pass, run, putAll, fault } = await start([...'wxyz']);
-    await putAll('kept');
-    fault.isOn = true;
-    for (const group of groups)
-      leaderOf(group)
-        .kv.put('other', 'v')
-        .catch(() => {});
-    await pass(50);
-    fault.isOn = false;
-    const [first, ...others] = groups.map((group) => group[0]!);
-    await run(Promise.allSettled([first!.close()]));
-    await expect(run(hosts[0]!.open('w', { members }))).rejects.toThrow(/close every group/);
-    await run(Promise.allSettled(others.map((group) => group.close())));
-    const { kv } = await run(hosts[0]!.open('w', { members }));
-    expect((await run(textKv(kv).get('k')))?.value).toBe('kept');
-  });
+  it.each([
+    { error: new Error('EIO'), remedy: /close every group/ },
+    {
+      error: new StorageError('STORAGE_IO', 'full; restart', {
+        cause: new StorageError('STORAGE_FULL', 'ENOSPC'),
+      }),
+      remedy: /failed: ENOSPC; free space(?!.*restart)/,
+    },
+  ])(
+    'the shared log recovers from $error.message once all groups have closed',
+    async ({ error, remedy }) => {
+      const { hosts, groups, pass, run, putAll, fault } = await start([...'wxyz']);
+      fault.error = error;
+      await putAll('kept');
+      fault.isOn = true;
+      for (const group of groups)
+        leaderOf(group)
+          .kv.put('other', 'v')
+          .catch(() => {});
+      await pass(50);
+      fault.isOn = false;
+      const [first, ...others] = groups.map((group) => group[0]!);
+      await run(Promise.allSettled([first!.close()]));
+      await expect(run(hosts[0]!.open('w', { members }))).rejects.toThrow(remedy);
+      await run(Promise.allSettled(others.map((group) => group.close())));
+      const { kv } = await run(hosts[0]!.open('w', { members }));
+      expect((await run(textKv(kv).get('k')))?.value).toBe('kept');
+    },
+  );
 
   it('writes no file of a group for a shared sync, and a single replica finds the entries', async () => {
     const { disks, groups, pass, run, putAll } = await start([...'wxyz']);
