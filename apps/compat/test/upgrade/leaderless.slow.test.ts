@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { sleep } from '@ds/clock';
 import { ManualClock } from '@ds/clock/memory';
 import { textKv } from '@ds/kv';
-import { type Leaderless, openLeaderless } from '@ds/replication';
+import { type ClusterView, type Leaderless, openLeaderless } from '@ds/replication';
 import { seededRandom } from '@ds/sim';
 import { MemoryStore } from '@ds/storage/memory';
 import type { Transport } from '@ds/transport';
@@ -54,12 +54,16 @@ class Site {
     this.#random = seededRandom(seed, 'ids');
   }
 
-  async start(id: string, open: Open): Promise<void> {
+  async start(
+    id: string,
+    open: Open,
+    view: ClusterView = { epoch: 1, nodes: NODES },
+  ): Promise<void> {
     if (!this.disks.has(id)) this.disks.set(id, new MemoryStore({ clock: this.clock }));
     const transport = this.#network.join(id);
     const kv = await open({
       cluster: 'shop',
-      view: { epoch: 1, nodes: NODES },
+      view,
       conflicts: this.#conflicts,
       transport,
       store: this.disks.get(id)!,
@@ -201,5 +205,47 @@ test(`a view change completes in a cluster that is partly of ${RELEASE}`, async 
     await site.until(() => site.node('d').status().keys === 0);
     expect(site.node('d').status().problems).toEqual([]);
     expect((await site.node('b').range()).entries).toHaveLength(keys.length);
+  });
+});
+
+const GROWN: ClusterView = { epoch: 2, nodes: NODES, replicas: 4 };
+
+test(`a view with replicas changes nothing until the last node of ${RELEASE} is upgraded`, async (context) => {
+  const old = await importRelease(context);
+  const site = new Site('siblings', 1);
+  await site.run(async () => {
+    for (const id of NODES) await site.start(id, old);
+    await site.ready();
+    for (const id of NODES) {
+      await site.stop(id);
+      await site.start(id, openLeaderless, GROWN);
+      if (id === 'd') break;
+      await sleep(site.clock, 300);
+      for (const writer of NODES) await site.node(writer).put(id + writer, 'v', { ack: 'all' });
+      await expect(site.node(id).setView(GROWN)).rejects.toThrow(/upgrade . first/);
+      expect(site.node(id).status()).toMatchObject({ epoch: 1, pendingEpoch: undefined });
+    }
+    await site.until(() => NODES.every((id) => site.node(id).status().epoch === 2));
+    expect(NODES.map((id) => site.node(id).status().keys)).toEqual([12, 12, 12, 12]);
+  });
+});
+
+test(`a node of ${RELEASE} that missed a view with replicas joins no quorum until it is upgraded`, async (context) => {
+  const old = await importRelease(context);
+  const site = new Site('siblings', 1);
+  await site.run(async () => {
+    for (const id of NODES) await site.start(id, id === 'd' ? old : openLeaderless);
+    await site.ready();
+    await site.stop('d');
+    const change = site.node('a').setView(GROWN);
+    await site.until(() => site.node('a').status().pendingEpoch === 2);
+    await site.node('a').put('k', 'v');
+    await site.start('d', old);
+    await expect(site.node('d').get('k')).rejects.toMatchObject({ code: 'KV_UNAVAILABLE' });
+    await expect(site.node('d').put('k', 'w')).rejects.toMatchObject({ code: 'KV_UNAVAILABLE' });
+    await site.stop('d');
+    await site.start('d', openLeaderless);
+    await change;
+    expect((await textKv(site.node('d')).get('k', { consistency: 'stale' }))?.value).toBe('v');
   });
 });

@@ -23,6 +23,7 @@ export function handlersOf(
     ping: () => [node.built, replica.metadata.fenced],
     sync: () => replica.save().then(() => null),
     progress: () => [node.completeThrough, node.usable],
+    capacity: () => settings.maxViewReplicas,
     read(keys) {
       const states: (Uint8Array | null)[] = [];
       let bytes = 0;

@@ -109,6 +109,7 @@ export class Maintenance {
     const { views, setAside } = this.#tasks;
     const { metadata } = node.replica;
     if (node.membership.origin === '') return;
+    if (views.isInitialDue) this.#run('initial-view', () => views.proposeInitial());
     this.#run('catch-up', async () => {
       if (metadata.joining !== '') return setAside.leaveInstallation();
       if (node.hasMissedCollection) await setAside.dropCollectedValues();

@@ -40,6 +40,8 @@ export interface Calls {
   /** Returns once the membership in the request's header is durable. */
   sync: [null, null];
   progress: [null, [completeThrough: number, usable: boolean]];
+  /** The highest N that the node supports. Release 0.4.0 refuses the call as malformed. */
+  capacity: [null, number];
   /** The result may cover only the first keys. */
   read: [Uint8Array[], (Uint8Array | null)[]];
   apply: [Pair[], number[]];
@@ -82,6 +84,7 @@ const SHAPES: Record<Method, [argument: Shape, result: Shape]> = {
   ping: [none, tuple(text, natural)],
   sync: [none, none],
   progress: [none, tuple(natural, flag)],
+  capacity: [none, natural],
   read: [list(key), list(optional(state))],
   apply: [pairs, list(within(REFUSED, APPLIED))],
   write: [

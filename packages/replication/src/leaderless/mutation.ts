@@ -15,6 +15,7 @@ import {
 } from '../conflicts/key-state.ts';
 import { formatVersion } from '../conflicts/version.ts';
 import type { LocalNode } from './node.ts';
+import type { Settings } from './options.ts';
 
 export interface Mutation {
   readonly key: Uint8Array;
@@ -31,19 +32,12 @@ export interface Mutated {
   readonly version: string;
 }
 
-/** The states of N replicas and a hint must together fit a message, so a higher N lowers the limit. */
-function stateLimitBytes({ settings, placement }: LocalNode): number {
-  return Math.floor(
-    (settings.maxStateBytes * (settings.replicas + 1)) / (placement.maxReplicas + 1),
-  );
-}
-
 /** Whether one more sibling would exceed a limit. */
-export function exceedsLimits(state: KeyState, value: Uint8Array, node: LocalNode): boolean {
+export function exceedsLimits(state: KeyState, value: Uint8Array, limits: Settings): boolean {
   const values = valuesOf(state);
   const overhead = 20 * (state.vector.length + state.siblings.length + 2);
   const bytes = values.reduce((sum, each) => sum + each.length, value.length + overhead);
-  return values.length >= node.settings.maxSiblings || bytes > stateLimitBytes(node);
+  return values.length >= limits.maxSiblings || bytes > limits.maxStateBytes;
 }
 
 /** @throws {KvError} `KV_TOO_LARGE`, or `KV_REJECTED` if this node's clock is ahead */
@@ -57,15 +51,15 @@ export function mutate(
   const { key, context } = mutation;
   let { value } = mutation;
   let base = resolution.kind === 'last-wins' ? EMPTY : resolution.join(state, context);
-  if (value !== undefined && resolution.kind === 'merge' && exceedsLimits(base, value, node)) {
+  if (value !== undefined && resolution.kind === 'merge' && exceedsLimits(base, value, settings)) {
     value = resolution.fold(key, [...valuesOf(base), value]);
     base = contextOf(base);
   }
-  if (value !== undefined && exceedsLimits(base, value, node)) {
+  if (value !== undefined && exceedsLimits(base, value, settings)) {
     throw new KvError(
       'KV_TOO_LARGE',
       `the key has ${valuesOf(base).length} concurrent values, and one more would exceed ` +
-        `${settings.maxSiblings} (maxSiblings) or ${stateLimitBytes(node)} bytes; ` +
+        `${settings.maxSiblings} (maxSiblings) or ${settings.maxStateBytes} bytes; ` +
         'pass the version you read as `replaces`, or use update()',
       { key },
     );

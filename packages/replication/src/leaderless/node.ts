@@ -28,7 +28,7 @@ import {
 } from './membership.ts';
 import { APPLIED, NOT_HOME, REFUSED } from './messages.ts';
 import { emptyMetadata, readMetadata } from './metadata.ts';
-import type { Settings } from './options.ts';
+import { checkCapacity, type Settings } from './options.ts';
 import { DATA, Replica } from './replica.ts';
 import { Safety } from './safety.ts';
 
@@ -91,6 +91,7 @@ export class LocalNode {
     const shared = { cluster, replicas, readQuorum, writeQuorum, conflicts, maxStateBytes };
     this.configuration = JSON.stringify(shared);
     const stored = readMetadata(settings.store, this.configuration, self);
+    if (stored === undefined) checkCapacity(view, self, settings.maxViewReplicas);
     const joined = stored && parseMembership(stored.membership, settings.minReplicas);
     const replicaId = stored?.replicaId ?? this.randomId().toString(36);
     this.membership = joined?.origin ? joined : unjoined(view, replicaId);
@@ -115,7 +116,7 @@ export class LocalNode {
     this.openedAt = this.replica.generation;
     this.#patient = this.membership.origin === '';
     this.time.observe(this.replica.metadata.stamp);
-    if (this.membership.origin !== '') this.propose(view);
+    if (this.membership.origin !== '') this.#proposeInitialView();
     this.#review();
   }
 
@@ -379,7 +380,13 @@ export class LocalNode {
       this.#rebuild('the disk is empty');
     }
     this.adopt(theirs);
-    this.propose(this.settings.view);
+    this.#proposeInitialView();
+  }
+
+  /** One that sets `replicas` waits for `ViewChanges.proposeInitial`, which asks the peers first. */
+  #proposeInitialView(): void {
+    const { view } = this.settings;
+    if (view.replicas === undefined) this.propose(view);
   }
 
   #rebuild(reason: string): void {

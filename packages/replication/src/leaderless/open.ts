@@ -107,7 +107,7 @@ export interface Leaderless extends Kv {
    * exceed every known one, unless the view is already active. Afterwards, nodes hand over and
    * delete the keys that they gave up, in the background.
    *
-   * @throws {KvError} `KV_REJECTED` if the change is cancelled
+   * @throws {KvError} `KV_REJECTED` if the change is cancelled, or a node cannot take `replicas`
    * @example
    * ```ts
    * await kv.setView({ epoch: 2, nodes: ['a', 'b', 'c', 'd'] });

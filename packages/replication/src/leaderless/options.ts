@@ -12,6 +12,7 @@ import {
   withDefaults,
   word,
 } from '@ds/internal';
+import { KvError } from '@ds/kv';
 import type { Transport } from '@ds/transport';
 import { CONFLICTS, type Conflicts } from '../conflicts/resolution.ts';
 import { checkReplicaOptions, REPLICA_FIELDS, type ReplicaOptions } from '../replica-options.ts';
@@ -96,6 +97,8 @@ export interface Settings extends Required<LeaderlessOptions> {
   readonly self: string;
   /** The largest state that a write may produce, and the payload of one batch. */
   readonly maxStateBytes: number;
+  /** The highest N for which the engine can store the join of every replica's state and a hint. */
+  readonly maxViewReplicas: number;
   /** The interval of heartbeats and of retried background work. */
   readonly tickMs: number;
 }
@@ -121,6 +124,18 @@ const FIELDS: Fields<LeaderlessOptions> = {
   maxSiblings: integer(1, 1024),
   maxClockOffsetMs: positive,
 };
+
+/** @throws {KvError} `KV_REJECTED` if `view` has more replicas than the engine of `node` supports */
+export function checkCapacity(view: ClusterView, node: string, maxViewReplicas: number): void {
+  const replicas = Math.min(view.replicas ?? 0, view.nodes.length);
+  if (replicas <= maxViewReplicas) return;
+  throw new KvError(
+    'KV_REJECTED',
+    `the engine of ${node} can store the concurrent values of ${maxViewReplicas} replicas, and the ` +
+      `view has ${replicas}; open it with a maxValueBytes of 8 MiB, or copy the keys to a new ` +
+      'store if it has less than 1 MiB now. The view was not changed',
+  );
+}
 
 export function settingsOf(options: LeaderlessOptions): Settings {
   const checked = checkReplicaOptions('openLeaderless', options, FIELDS);
@@ -155,14 +170,17 @@ export function settingsOf(options: LeaderlessOptions): Settings {
         `${MIN_ENGINE_KEY_BYTES} bytes, got ${roomBytes} and ${store.maxKeyBytes}`,
     );
   }
+  // Each replica and a hint may reach the limit independently, and their join should fit a message.
+  const maxStateBytes = Math.floor((roomBytes * 15) / 16 / (replicas + 1));
+  const statesPerValue = Math.floor((store.maxValueBytes * 15) / 16 / maxStateBytes);
   return {
     ...given,
     minReplicas,
     readQuorum,
     writeQuorum,
     view: checkView(given.view, minReplicas),
-    // Each replica and a hint may reach the limit independently, and their join must fit a message.
-    maxStateBytes: Math.floor((roomBytes * 15) / 16 / (replicas + 1)),
+    maxStateBytes,
+    maxViewReplicas: Math.min(15, statesPerValue - 1),
     tickMs: Math.min(500, timeoutMs / 4),
   };
 }

@@ -14,12 +14,9 @@ import type { Timer } from '@ds/clock';
 import { captureTraceScope, type TraceScope } from '@ds/internal';
 import { Sessions } from '@ds/internal/calls';
 import { KvError } from '@ds/kv';
-import type { Requests } from '@ds/transport';
-import { openRequests } from '../peer-requests.ts';
+import { ChunkedRequests } from './chunked-requests.ts';
 import {
   type Argument,
-  decodeRequest,
-  decodeResponse,
   decodeResult,
   type Header,
   type Method,
@@ -77,13 +74,13 @@ class Peer {
 }
 
 const NOT_SENT = ['REQUEST_UNREACHABLE', 'REQUEST_SATURATED'];
-const CARRY_NO_DATA: readonly Method[] = ['ping', 'sync', 'progress'];
+const CARRY_NO_DATA: readonly Method[] = ['ping', 'sync', 'progress', 'capacity'];
 const MAX_BATCH_ITEMS = 1024;
 const LAG_MS = 10;
 
 export class Peers {
   readonly #node: LocalNode;
-  readonly #requests: Requests<Request, Response>;
+  readonly #requests: ChunkedRequests;
   readonly #peers = new Map<string, Peer>();
   readonly #sessions: Sessions;
   readonly #unsubscribe: () => void;
@@ -96,7 +93,7 @@ export class Peers {
     const { settings } = node;
     this.#node = node;
     this.#sessions = new Sessions(settings.random);
-    this.#requests = openRequests(settings, settings.name, decodeRequest, decodeResponse);
+    this.#requests = new ChunkedRequests(settings);
     this.#unsubscribe = settings.transport.onPeer(({ kind, peer }) => {
       const known = this.#peers.get(peer);
       if (known !== undefined) known.token = 0;
@@ -229,7 +226,7 @@ export class Peers {
       const { token } = peer;
       const sequence = method === 'hello' ? 0 : ++peer.sequence;
       const request: Request = [this.#header(id, node.ready), token, sequence, method, argument];
-      const [header, outcome, plain] = await this.#requests.request(id, request, { timeoutMs });
+      const [header, outcome, plain] = await this.#requests.request(id, request, timeoutMs);
       if (outcome === 'reset') {
         if (peer.token === token) peer.token = 0;
         throw new Error(`${id} has restarted or reset the session`);

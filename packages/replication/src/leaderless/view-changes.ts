@@ -14,6 +14,8 @@
  * Invariant: every acknowledged write is on a write quorum of the settled view or of a prepared one,
  * unless its replicas were lost together, which the node that notices it reports.
  */
+import { sleep } from '@ds/clock';
+import { eitherSignal, orAborted } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import type { AntiEntropy } from './anti-entropy.ts';
 import { Call } from './call.ts';
@@ -24,6 +26,7 @@ import {
   type PreferenceList as List,
 } from './membership.ts';
 import type { LocalNode } from './node.ts';
+import { checkCapacity } from './options.ts';
 import type { Peers } from './peers.ts';
 
 /** Options of {@link Leaderless.setView}. */
@@ -55,6 +58,7 @@ export class ViewChanges {
   async set(view: ClusterView, { signal, acceptDataLoss }: SetViewOptions): Promise<void> {
     const node = this.#node;
     await this.#untilJoined(signal);
+    if (this.#needsCheck(view)) await this.#checkNodes(view, { signal, acceptDataLoss });
     // A node counts as lost only after an attempt to reach it.
     if (acceptDataLoss) await this.#pingAll(this.#peers.others());
     const { views } = node.membership;
@@ -81,6 +85,17 @@ export class ViewChanges {
           `keep [${settled.nodes}] running, and use a higher epoch to try again`,
       );
     }
+  }
+
+  /** Whether the view that the node was opened with has yet to be proposed. */
+  get isInitialDue(): boolean {
+    return this.#node.usable && this.#needsCheck(this.#node.settings.view);
+  }
+
+  async proposeInitial(): Promise<void> {
+    const { view } = this.#node.settings;
+    await this.#checkNodes(view, {});
+    if (this.isInitialDue) this.#node.propose(view);
   }
 
   /** Returns to the nodes of the settled view, under the next epoch. */
@@ -115,6 +130,56 @@ export class ViewChanges {
       await this.#copy();
     }
     if (node.membership.views.length > 1) await this.#settle();
+  }
+
+  #needsCheck({ epoch, replicas }: ClusterView): boolean {
+    const { views } = this.#node.membership;
+    return replicas !== undefined && epoch > views.at(-1)!.epoch;
+  }
+
+  /**
+   * Release 0.4.0 rejects every message of a node that knows a view with `replicas`, and so also the
+   * cancellation of that view. The first such view therefore waits until a majority supports it. An
+   * absent node that returns on 0.4.0 counts as down.
+   *
+   * @throws {KvError} `KV_REJECTED` if a node that answers does not support the view
+   */
+  async #checkNodes(view: ClusterView, options: SetViewOptions): Promise<void> {
+    const node = this.#node;
+    const { clock, tickMs } = node.settings;
+    const signal = eitherSignal(options.signal, node.closing.signal);
+    const supporting = new Set<string>();
+    const ask = async (id: string): Promise<void> => {
+      const capacity = await this.#capacityOf(id);
+      if (capacity === undefined) return;
+      if (view.nodes.includes(id)) checkCapacity(view, id, capacity);
+      supporting.add(id);
+    };
+    while (this.#needsCheck(view)) {
+      const settled = node.membership.views[0]!;
+      // A cancellation must always be possible.
+      if (hasSamePlacement(settled, view)) return;
+      const nodes = new Set([...settled.nodes, ...view.nodes]);
+      await orAborted(Promise.all([...nodes].map(ask)), signal);
+      node.closing.signal.throwIfAborted();
+      const isFirst = node.membership.views.every(({ replicas }) => replicas === undefined);
+      const hasMajority = node.safety.isMajority(settled.nodes, (id) => supporting.has(id));
+      if (!isFirst || hasMajority || options.acceptDataLoss) return;
+      await sleep(clock, tickMs, signal);
+    }
+  }
+
+  /** Undefined if the node did not answer, which is recorded as the peer's problem. */
+  async #capacityOf(id: string): Promise<number | undefined> {
+    const { self, maxViewReplicas } = this.#node.settings;
+    if (id === self) return maxViewReplicas;
+    try {
+      return (await this.#peers.call(id, 'capacity', null)).result;
+    } catch (cause) {
+      if ((cause as { remoteCode?: unknown }).remoteCode !== 'REQUEST_MALFORMED') return undefined;
+      const message = `a view with replicas needs release 0.5.0 on every node; upgrade ${id} first. The view was not changed`;
+      throw new KvError('KV_REJECTED', message, { cause });
+    }
   }
 
   /** Step 2. Records that this node has its data, if the sources suffice. */

@@ -157,7 +157,7 @@ export class Writes {
 
   /** Undefined if the local state suffices, which saves a round trip. */
   #refresh({ key, value, context, ack }: Mutation, call: Call): Promise<Refreshed> | undefined {
-    const { resolution, replica } = this.#node;
+    const { resolution, replica, settings } = this.#node;
     const fromQuorum = (): Promise<Refreshed> =>
       this.#reads.getBeforeWrite(key, call).then((state) => ({ state, isComplete: false }));
     // The timestamp must exceed those of all completed writes, whatever the clocks say.
@@ -165,7 +165,7 @@ export class Writes {
     const stored = replica.get(DATA, key);
     const known = stored ? resolution.join(decodeState(stored), context) : context;
     // Folding siblings must know of completed deletes, or it would bring their values back.
-    const folds = resolution.kind === 'merge' && value && exceedsLimits(known, value, this.#node);
+    const folds = resolution.kind === 'merge' && value && exceedsLimits(known, value, settings);
     if (folds) return fromQuorum();
     if (!isBloated(known, this.#node.placement.maxReplicas) || !this.#mayUseStableWriter())
       return undefined;

@@ -11,7 +11,7 @@ type Overrides = Partial<LeaderlessOptions>;
 
 export class Cluster {
   readonly clock: ManualClock = new ManualClock();
-  readonly network: MemoryNetwork = new MemoryNetwork({ clock: this.clock });
+  readonly network: MemoryNetwork;
   readonly stores: Map<string, MemoryStore> = new Map();
   readonly skewMs: Map<string, number> = new Map();
   readonly #running = new Map<string, { kv: Leaderless; transport: Transport }>();
@@ -19,7 +19,8 @@ export class Cluster {
   readonly #options: Overrides;
   #seed = 1;
 
-  constructor(nodes: string, options: Overrides = {}) {
+  constructor(nodes: string, options: Overrides = {}, maxMessageBytes: number = 2 ** 20) {
+    this.network = new MemoryNetwork({ clock: this.clock, maxMessageBytes });
     this.#nodes = [...nodes];
     this.#options = options;
   }

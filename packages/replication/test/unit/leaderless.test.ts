@@ -1,4 +1,5 @@
 import { connectKv, serveKv } from '@ds/kv';
+import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
 import { Cluster } from './cluster.ts';
 
@@ -62,8 +63,6 @@ describe('a leaderless store', () => {
       for (const key of keys) await c.text('a').put(key, 'v');
       await c.node('a').setView({ epoch: 2, nodes, replicas: 5 });
       expect(copies()).toBe(5 * keys.length);
-      const large = c.text('a').put('large', 'x'.repeat(c.node('a').guarantees.maxBatchBytes - 99));
-      await expect(large).rejects.toMatchObject({ code: 'KV_TOO_LARGE' });
       for (const id of 'abc') await c.stop(id);
       await expect(c.text('d').get(keys[0]!)).rejects.toMatchObject({ code: 'KV_UNAVAILABLE' });
       await c.start('c');
@@ -73,6 +72,39 @@ describe('a leaderless store', () => {
       expect((await c.text('a').range()).entries).toHaveLength(keys.length + 1);
       await c.until(() => copies() === 2 * (keys.length + 1));
     }));
+
+  it('keeps its size limit with more replicas, even if their siblings exceed a message', () =>
+    new Cluster('abcde', { replicas: 1 }, 2 ** 16).run('abcde', async (c) => {
+      const nodes = [...'abcde'];
+      const largest = (id: string): string => id.repeat(c.node(id).guarantees.maxBatchBytes - 1);
+      await c.node('a').setView({ epoch: 2, nodes, replicas: 5 });
+      await Promise.all(nodes.map((id) => c.text(id).put('k', largest(id), ALL)));
+      const siblings = nodes.map(largest);
+      expect(siblings.join('').length).toBeGreaterThan(2 ** 16);
+      expect((await c.text('a').get('k'))?.siblings?.toSorted()).toEqual(siblings);
+      expect((await c.text('b').range()).entries[0]?.siblings?.toSorted()).toEqual(siblings);
+
+      // The new replica fetches the state, and the former ones push it before they drop it.
+      await c.start('f');
+      await c.node('a').setView({ epoch: 3, nodes: ['e', 'f'], replicas: 2 });
+      await c.until(() => c.node('a').status().keys === 0);
+      const entry = (await c.text('f').get('k', STALE))!;
+      expect(entry.siblings?.toSorted()).toEqual(siblings);
+      await c.text('f').put('k', 'merged', { replaces: entry.version });
+      expect((await c.text('e').get('k'))?.value).toBe('merged');
+    }));
+
+  it('rejects more replicas than an engine has room for, before the view changes', () => {
+    const cluster = new Cluster('abc', { replicas: 1 });
+    cluster.stores.set('c', new MemoryStore({ maxValueBytes: 1.5 * 2 ** 20 }));
+    return cluster.run('abc', async (c) => {
+      const grow = (replicas: number) =>
+        c.node('a').setView({ epoch: 2, nodes: [...'abc'], replicas });
+      await expect(grow(3)).rejects.toThrow(/engine of c .* 2 replicas/);
+      expect(c.node('a').status()).toMatchObject({ epoch: 1, pendingEpoch: undefined });
+      await grow(2);
+    });
+  });
 
   it('bounds siblings', () =>
     new Cluster('abc', { maxSiblings: 2 }).run('abc', async (c) => {
