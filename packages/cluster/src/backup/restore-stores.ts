@@ -80,7 +80,7 @@ export interface RestoreStoresOptions extends WaitOptions {
   readonly objects?: boolean | undefined;
   /** New names, by store or object store. */
   readonly rename?: Readonly<Record<string, string>> | undefined;
-  /** Required to restore siblings into a store that keeps none. Called twice for each such key. */
+  /** Required to restore siblings into a store that keeps none. Called for each such key on each read. */
   readonly merge?: SiblingMerge | undefined;
   /** Called after each page. */
   readonly onProgress?: ((progress: RestoreProgress) => void) | undefined;
@@ -173,6 +173,8 @@ export class Restore {
   /** By name in the backup. */
   readonly #plans = new Map<string, Plan>();
   readonly #indexChecks = new Map<string, IndexCheck>();
+  /** By name in the cluster: the expired records that were not written. */
+  readonly #omitted = new Map<string, number>();
   #existing: readonly StoreInfo[] = [];
   #progress = { records: 0, bytes: 0 };
 
@@ -206,9 +208,6 @@ export class Restore {
     this.#checkNames(backup);
     checkDistinct(plans);
     checkDistinct(this.#objects.plansOf(selectedObjects));
-    const stores = plans.map(({ name, definition, merged }, index) => {
-      return { name, definition, records: selected[index]!.records, merged };
-    });
 
     // An object store cannot be dropped, so it is checked first and created last.
     await this.#objects.check(backup.digest, selectedObjects);
@@ -221,6 +220,10 @@ export class Restore {
       backup,
       [...selected, ...selectedObjects].reduce((sum, store) => sum + store.bytes, 0),
     );
+    const stores = plans.map(({ name, definition, merged }, index) => {
+      const records = selected[index]!.records - (this.#omitted.get(name) ?? 0);
+      return { name, definition, records, merged };
+    });
     // Only now, so that a repeated restore finds every store marked.
     for (const { name, records } of stores) {
       await this.#retrying(() => this.#target.finish(name, records));
@@ -254,16 +257,15 @@ export class Restore {
   }
 
   async #rejectDuplicates(): Promise<void> {
-    const suspects = new Map(
-      [...this.#indexChecks].filter(([, check]) => check.findRepeatedHashes()),
-    );
-    this.#indexChecks.clear();
-    if (suspects.size === 0) return;
-    await visitBackup(this.#read(), async (store, records) => {
-      await sleep(this.#clock, 0, this.#options.signal);
-      const check = suspects.get(store.name);
-      for (const record of records) check?.rejectDuplicate(this.#converted(store, record));
-    });
+    for (;;) {
+      const suspects = new Map([...this.#indexChecks].filter(([, check]) => check.findSuspects()));
+      if (suspects.size === 0) return;
+      await visitBackup(this.#read(), async (store, records) => {
+        await sleep(this.#clock, 0, this.#options.signal);
+        const check = suspects.get(store.name);
+        for (const record of records) check?.rejectDuplicate(this.#converted(store, record));
+      });
+    }
   }
 
   #measure(store: StoreStart, records: readonly StoreRecord[]): void {
@@ -294,7 +296,12 @@ export class Restore {
       if (!this.#isSelected(store.name)) return;
       const plan = this.#plans.get(store.name);
       if (!plan) throw changed();
-      const converted = records.map((record) => this.#converted(store, record));
+      const check = this.#indexChecks.get(store.name);
+      const converted = records
+        .map((record) => this.#converted(store, record))
+        .filter((record) => !check?.omits(record));
+      const omitted = records.length - converted.length;
+      this.#omitted.set(plan.name, (this.#omitted.get(plan.name) ?? 0) + omitted);
       const written = this.#retrying(() => this.#target.write(plan.name, converted)).then(() =>
         this.#report('writing', store.name, amountOfRecords(records), totalBytes),
       );

@@ -89,6 +89,26 @@ describe('a backup', () => {
     expect((await restoreWith('id')).stores[0]?.records).toBe(100);
   });
 
+  it('omits the expired records that an index would refuse', async () => {
+    await using cluster = new SimulatedCluster();
+    const a = await cluster.member('a');
+    const store = await cluster.run(a.store('old', { topology: 'single' }));
+    const ada = JSON.stringify({ email: 'ada' });
+    const long = JSON.stringify({ email: 'x'.repeat(600) });
+    await cluster.run(store.put('current', ada));
+    await cluster.run(store.put('former', ada, { ttlMs: 1_000 }));
+    await cluster.run(store.put('long', long, { ttlMs: 1_000 }));
+    const backup = await cluster.run(collect(backupStores(a)));
+    await cluster.world.runFor(1_000);
+    const old = { topology: 'single', indexes: { by: { fields: 'email', unique: true } } } as const;
+    const options = { read: () => backup, rename: { old: 'new' }, definitions: { old } };
+    expect(await cluster.run(restoreStores(a, options))).toMatchObject({
+      backup: { stores: [{ records: 3 }] },
+      stores: [{ records: 1 }],
+    });
+    expect(await cluster.run(read(a, 'new'))).toEqual({ current: ada });
+  });
+
   it.each(DEFINITIONS.map((from, i) => [from, DEFINITIONS[(i + 1) % DEFINITIONS.length]!]))(
     'of %j restores as %j',
     async (from, to) => {
