@@ -3,11 +3,13 @@
  * of the leader it simply runs again.
  *
  * - Recovers the transactions that have been prepared for too long.
+ * - Aborts the barriers of a backup whose lease has expired.
  * - Deletes the keys whose TTL has passed.
  * - Trims the change log to its retention.
  * - Deletes the outcomes that dead coordinators have left.
  */
 import { byteString } from '@ds/internal';
+import { leaseOf } from '../coordinator/barriers.ts';
 import type { Committer } from '../coordinator/committer.ts';
 import type { Router } from '../coordinator/router.ts';
 import { decode } from '../format/codec.ts';
@@ -87,16 +89,35 @@ export class Janitor {
     const { prepared } = this.#server.machine.state.locks;
     if (prepared.size + this.#seenMs.size === 0) return;
     const seenMs = new Map<Key, number>();
+    /** By the holder of a lease: when its latest barrier was first seen. */
+    const renewedMs = new Map<string, number>();
     for (const { key, transaction } of prepared.values()) {
       const sinceMs = this.#seenMs.get(key) ?? nowMs;
       seenMs.set(key, sinceMs);
-      const patienceMs = RECOVERY_MS + RECOVERY_MS_PER_PART * transaction.participants.length;
-      if (nowMs - sinceMs < patienceMs) continue;
-      this.#start(transaction.id, () =>
-        this.#committer.protocol.recover(transaction, this.#router.begin()),
-      );
+      const holder = leaseOf(transaction.id)?.holder;
+      if (holder) renewedMs.set(holder, Math.max(sinceMs, renewedMs.get(holder) ?? sinceMs));
     }
     this.#seenMs = seenMs;
+    for (const { key, transaction } of prepared.values()) {
+      const lease = leaseOf(transaction.id);
+      if (lease === undefined) this.#recoverIfOverdue(transaction, nowMs - seenMs.get(key)!);
+      else if (nowMs - renewedMs.get(lease.holder)! >= lease.termMs)
+        this.#abortBarrier(transaction);
+    }
+  }
+
+  #recoverIfOverdue(transaction: Transaction, ageMs: number): void {
+    if (ageMs < RECOVERY_MS + RECOVERY_MS_PER_PART * transaction.participants.length) return;
+    this.#start(transaction.id, () =>
+      this.#committer.protocol.recover(transaction, this.#router.begin()),
+    );
+  }
+
+  /** A barrier never commits, so it needs no inquiry. */
+  #abortBarrier({ id, part }: Transaction): void {
+    const { batcher } = this.#router.route(this.#server.machine.state.shard);
+    const { deadlineMs } = this.#router.begin();
+    this.#start(id, () => batcher.submit({ type: 'resolve', id, part, version: 0 }, deadlineMs));
   }
 
   /** Starts at the earliest possible time, so that it does not cross the tombstones of earlier steps. */
