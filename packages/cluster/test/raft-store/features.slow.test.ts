@@ -113,6 +113,22 @@ describe('indexes', () => {
     });
   });
 
+  it('an expired record is no duplicate, even if another process deletes it meanwhile', async () => {
+    await using test = await start({ indexes: { email: EMAIL } });
+    const { a, store, run, elapse } = test;
+    await run(async () => {
+      const other = await a.store('s');
+      for (let delayMs = 0; delayMs < 40; delayMs += 1) {
+        const record = { email: `${delayMs}` };
+        await store.put(`old/${delayMs}`, record, { ttlMs: 50 });
+        await elapse(60);
+        const deletingRead = elapse(delayMs).then(() => other.get(`old/${delayMs}`));
+        await Promise.all([store.put(`new/${delayMs}`, record), deletingRead]);
+      }
+      expect((await store.query('email')).entries).toHaveLength(40);
+    });
+  });
+
   it('a query in a transaction has no phantom', async () => {
     await using test = await start({ indexes: { room: { fields: 'room' } } });
     const { store, run } = test;

@@ -189,7 +189,7 @@ export class Committer {
     );
   }
 
-  /** Returns if the entry is free by now, or its holder had expired. */
+  /** Returns if the entry has changed by now, or its holder had expired. */
   async #rejectDuplicate(check: Check, addition: Addition, given: Call): Promise<void> {
     const call = { ...given, bookmark: undefined };
     const { item: entry } = await this.#items.get(check.key, 'linearizable', call);
@@ -197,7 +197,9 @@ export class Committer {
     const holder = SPACE.data + byteString(entry.value);
     const { item, nowMs } = await this.#items.get(holder, 'linearizable', call);
     if (item && isOverdue(item, nowMs) && (await this.settle(holder, item, call))) return;
-    throw duplicate(addition, entry.value.slice());
+    // Another process may have deleted an expired holder between the two reads.
+    const { item: latest } = await this.#items.get(check.key, 'linearizable', call);
+    if (latest?.version === entry.version) throw duplicate(addition, entry.value.slice());
   }
 
   #advanceBookmark({ bookmark }: Call, parts: readonly PlannedPart[]): void {
