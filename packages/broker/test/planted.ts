@@ -5,7 +5,7 @@
 import type { AppendOptions, Journal, StreamWrite } from '@ds/journal';
 import { type CaughtBug, findPlantedBug, type SoakOptions } from '@ds/sim';
 import { Backlog } from '../src/queue/backlog.ts';
-import { Decision } from '../src/queue/decision.ts';
+import { Decision } from '../src/queue/job-transitions.ts';
 import { LeaseWindow } from '../src/queue/rate-limit.ts';
 import { Worker } from '../src/queue/worker.ts';
 import type { Tamper } from './simulation/stage.ts';

@@ -1,5 +1,5 @@
 export type { CalendarUnit } from './series/calendar.ts';
-export type { Sample } from './series/chunk.ts';
+export type { Sample } from './series/chunk-compression.ts';
 export {
   type AggregateOptions,
   type Bucket,

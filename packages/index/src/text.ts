@@ -1,6 +1,11 @@
+export type {
+  SearchHit,
+  SearchOptions,
+  SearchResult,
+  TextStatistics,
+} from './text/bm25-ranking.ts';
+export type { FacetCount } from './text/filters-and-facets.ts';
 export type { TextMatch } from './text/highlight.ts';
-export type { FacetCount } from './text/keywords.ts';
-export type { SearchHit, SearchOptions, SearchResult, TextStatistics } from './text/ranking.ts';
 export { searchShards, type TextShard } from './text/search-shards.ts';
 export {
   type HighlightingTextIndex,
@@ -10,4 +15,4 @@ export {
   type TextIndexOptions,
   type TextIndexStatus,
 } from './text/text-index.ts';
-export { tokenize } from './text/words.ts';
+export { tokenize } from './text/tokenizer.ts';

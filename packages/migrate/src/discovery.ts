@@ -1,5 +1,5 @@
 /** Walks a directory tree and asks the converters for the old data in it. */
-import { STAGING } from './commit.ts';
+import { STAGING } from './atomic-replace.ts';
 import type { Converter, Scan, ScannedDirectory, Unit } from './converter.ts';
 import { child, type Host } from './host.ts';
 

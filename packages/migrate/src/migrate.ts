@@ -22,7 +22,7 @@ import {
   readPlan,
   STAGING,
   writePlan,
-} from './commit.ts';
+} from './atomic-replace.ts';
 import type { Claim, Conversion, Converter, Unit } from './converter.ts';
 import { CONVERTERS } from './converters.ts';
 import { detect, type SkippedPath, type Tree, walk } from './discovery.ts';

@@ -1,7 +1,7 @@
 /** Keys that are denied until a given time, regardless of their limit. */
 import { grown } from './algorithms/algorithm.ts';
+import { NO_SLOT, Slots, type Usage } from './key-table.ts';
 import type { Decision } from './limiter.ts';
-import { NO_SLOT, Slots, type Usage } from './slots.ts';
 
 class Ends implements Usage {
   #ends = new Float64Array(0);

@@ -1,12 +1,12 @@
 export { type Check, decideAll, decideAllAsync, type RefundingLimiter } from './all-of.ts';
 export type { AimdOptions } from './concurrency/aimd.ts';
+export type { Priority } from './concurrency/codel-queue.ts';
 export {
   ConcurrencyLimiter,
   type ConcurrencyLimiterOptions,
   type ConcurrencyLimiterStatus,
   type RunOptions,
 } from './concurrency/concurrency-limiter.ts';
-export type { Priority } from './concurrency/wait-queue.ts';
 export { RateLimitError, type RateLimitErrorCode } from './errors.ts';
 export {
   Shaper,

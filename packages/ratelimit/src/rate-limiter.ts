@@ -13,10 +13,10 @@ import { SlidingLog } from './algorithms/sliding-log.ts';
 import { SlidingWindow } from './algorithms/sliding-window.ts';
 import { TokenBucket } from './algorithms/token-bucket.ts';
 import { Blocklist, blockedDecision } from './blocklist.ts';
+import { NO_SLOT, Slots } from './key-table.ts';
 import type { Decision, Limiter } from './limiter.ts';
 import { provideNextQuota } from './next-quota.ts';
 import { type Policy, type RateLimiterOptions, readPolicy } from './policy.ts';
-import { NO_SLOT, Slots } from './slots.ts';
 
 /** The result of {@link RateLimiter.status}. */
 export interface RateLimiterStatus {

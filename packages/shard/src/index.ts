@@ -15,8 +15,8 @@ export {
   type Sample,
   type Step,
   type StepOptions,
-} from './balancer/next-step.ts';
-export type { Cut, CutMethods, CutOptions, ShardSnapshot } from './cut.ts';
+} from './balancer/policy.ts';
+export type { Cut, CutMethods, CutOptions, ShardSnapshot } from './consistent-cut.ts';
 export { ShardError, type ShardErrorCode } from './errors.ts';
 export type { MapView } from './format/views.ts';
 export type { IndexDefinition } from './index-entries/definition.ts';

@@ -2,7 +2,7 @@
 import { signal as abortSignal, checkOptions } from '@ds/internal';
 import { createKv, type Guarantees, type Input, type Kv } from '@ds/kv';
 import { type BalancerMethods, balancerMethods } from './balancer/methods.ts';
-import { type CutMethods, cutMethods } from './cut.ts';
+import { type CutMethods, cutMethods } from './consistent-cut.ts';
 import { toBytes } from './format/keys.ts';
 import { rangeIndex } from './format/map.ts';
 import { type MapView, mapView } from './format/views.ts';
@@ -12,8 +12,8 @@ import { checkShardedOptions, type ShardedOptions } from './options.ts';
 import { committedChanges } from './plain-calls/committed-changes.ts';
 import { PlainCalls } from './plain-calls/plain-calls.ts';
 import { type RecoveryMethods, recoveryMethods } from './recovery/methods.ts';
-import { coalescing } from './routing/coalescing.ts';
 import { withPinnedKeys } from './routing/pinned.ts';
+import { coalescing } from './routing/read-coalescing.ts';
 import { get } from './routing/reads.ts';
 import { Router } from './routing/router.ts';
 import { range } from './routing/scan.ts';

@@ -114,13 +114,6 @@ export { type Chaos, type ChaosReport, chaos } from './faults/chaos.ts';
 export type { ChaosOptions, ChaosPace } from './faults/chaos-options.ts';
 export { type BudgetOptions, type BudgetReport, FaultBudget } from './faults/fault-budget.ts';
 export {
-  type ClockFaults,
-  drawFaults,
-  type Faults,
-  skewClocks,
-  type Tolerance,
-} from './faults/faults.ts';
-export {
   drawOperatorFault,
   injectOperatorFault,
   OPERATOR_FAULT_KINDS,
@@ -128,6 +121,13 @@ export {
   type OperatorFaultKind,
   type OperatorFaultOptions,
 } from './faults/operator-faults.ts';
+export {
+  type ClockFaults,
+  drawFaults,
+  type Faults,
+  skewClocks,
+  type Tolerance,
+} from './faults/swarm.ts';
 export type { MachineClock } from './kernel/clock.ts';
 export { drawInteger, drawOne, type Random, seededRandom } from './kernel/random.ts';
 export type { TraceEvent } from './kernel/trace.ts';

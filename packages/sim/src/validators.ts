@@ -21,7 +21,7 @@ import {
 import type { Floor } from './checkers/history-quality.ts';
 import type { KeyValueModelOptions } from './checkers/models.ts';
 import type { DiskOptions } from './disk/disk-options.ts';
-import type { ClockFaults, Tolerance } from './faults/faults.ts';
+import type { ClockFaults, Tolerance } from './faults/swarm.ts';
 import type { LivenessOptions } from './liveness.ts';
 import type { ExploreSettings } from './runner/explore.ts';
 import type { ScheduleOptions } from './runner/schedule.ts';

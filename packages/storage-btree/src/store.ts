@@ -22,7 +22,7 @@ import { asDeletion, GroupCommit, isFull, StoreState, Yielder } from '@ds/storag
 import { longestKey, type ResolvedOptions } from './options.ts';
 import { type BackupOptions, openTarget, writeBackup } from './persistence/backup.ts';
 import { Checkpointer } from './persistence/checkpointer.ts';
-import { DeleteReserve } from './persistence/delete-reserve.ts';
+import { DeleteReserve } from './persistence/disk-full-reserve.ts';
 import type { Recovered } from './persistence/recovery.ts';
 import { WriteBuffer } from './persistence/write-buffer.ts';
 import { ForwardingReader } from './read/forwarding-reader.ts';

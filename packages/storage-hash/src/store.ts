@@ -33,11 +33,11 @@ import {
   StoreState,
   Yielder,
 } from '@ds/storage/engine';
-import { Background } from './background.ts';
 import { DataLog } from './data-log.ts';
 import { RESERVE_NAME } from './file-names.ts';
 import { scanCompleteFile } from './file-scan.ts';
 import type { KeyDirectory } from './key-directory.ts';
+import { Background } from './merge-scheduler.ts';
 import type { ResolvedOptions } from './options.ts';
 import { rangeOf, snapshotOf, type View, type ViewSource } from './ordered-reads.ts';
 import type { Recovered } from './recovery.ts';

@@ -9,7 +9,7 @@ import type { BlockCodec } from './block/block-codec.ts';
 import { type CompactionJob, runCompactionJob } from './compaction/compaction-job.ts';
 import type { CompactorEvent } from './compaction/compactor.ts';
 import { SAFE_DECISIONS } from './safety-rules.ts';
-import { TableSet } from './table/table-set.ts';
+import { TableSet } from './table/table-cache.ts';
 
 /** Bytes read between progress reports. Large, because a worker does not block the main thread. */
 const SLICE_BYTES = 4 * 1024 * 1024;

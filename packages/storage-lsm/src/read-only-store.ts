@@ -37,7 +37,7 @@ import { Range, type RangeSource } from './read/range.ts';
 import { getAt, hasAt, type Layers } from './read/read-view.ts';
 import { snapshotHandle } from './read/snapshots.ts';
 import { type DirectoryState, findStoreId, readDirectory } from './recovery.ts';
-import { TableSet } from './table/table-set.ts';
+import { TableSet } from './table/table-cache.ts';
 
 /**
  * @throws {StorageError} `STORAGE_NOT_FOUND`, `STORAGE_CHANGED`, `STORAGE_CORRUPT`,

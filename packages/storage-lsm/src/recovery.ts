@@ -44,8 +44,8 @@ import { Version, type VersionEdit } from './levels/version.ts';
 import { VersionSet } from './levels/version-set.ts';
 import type { ResolvedOptions } from './options.ts';
 import type { SafetyDecisions } from './safety-rules.ts';
+import { TableSet } from './table/table-cache.ts';
 import type { TableFacts } from './table/table-file.ts';
-import { TableSet } from './table/table-set.ts';
 import { flushMemtable } from './write/flush.ts';
 
 export interface Recovered {

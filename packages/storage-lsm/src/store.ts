@@ -53,7 +53,7 @@ import { endOfKeys, getAt, hasAt, type Layers } from './read/read-view.ts';
 import { Snapshots, snapshotHandle } from './read/snapshots.ts';
 import type { Recovered } from './recovery.ts';
 import { type LsmStatus, statusOf } from './status.ts';
-import { withFiles } from './table/table-set.ts';
+import { withFiles } from './table/table-cache.ts';
 import { BackPressure } from './write/back-pressure.ts';
 import { Background, type ImmutableMemtable } from './write/background.ts';
 import { MemtablePool } from './write/memtable-pool.ts';

@@ -18,8 +18,8 @@ import { outputEncoder } from './batch/formats/output.ts';
 import { localFiles } from './batch/node/files.ts';
 import { loadJob } from './batch/node/job-file.ts';
 import { FileScratch } from './batch/node/scratch-file.ts';
-import { describeJob, linesUntilEnd, pipeStage } from './batch/pipe.ts';
 import { COLLECT_FIELDS, checkOutput, OUTPUT_FIELDS, runDataset, specOf } from './batch/run.ts';
+import { describeJob, linesUntilEnd, pipeStage } from './batch/spark-pipe.ts';
 
 const DESCRIPTION = `Runs the dataset that the module <job> exports.
 

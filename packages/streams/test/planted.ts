@@ -1,8 +1,8 @@
 /** `npm run planted -- streams`: bugs that the simulation must detect from outside. */
 import { type CaughtBug, findPlantedBug, type SoakOptions } from '@ds/sim';
-import { StateCache } from '../src/job/cache.ts';
 import { Processor } from '../src/job/processor.ts';
 import { Freshness } from '../src/job/progress.ts';
+import { StateCache } from '../src/job/state-cache.ts';
 import { Task } from '../src/task.ts';
 import { Timers } from '../src/timers.ts';
 import { BATCH_MUTANTS, huntBatch } from './batch/mutants.ts';

@@ -31,7 +31,7 @@ import {
   VERSION,
   WELCOME,
   writeHandshake,
-} from './packets.ts';
+} from './packet-encryption.ts';
 import type { Problems } from './problems.ts';
 import { Session } from './session.ts';
 import { Subjects, senderOf } from './subjects.ts';

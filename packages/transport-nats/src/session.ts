@@ -29,7 +29,7 @@ import {
   SESSION_OVERHEAD_BYTES,
   type SessionCipher,
   sequenceOf,
-} from './packets.ts';
+} from './packet-encryption.ts';
 
 const ACK_EVERY_BYTES = 2 ** 20;
 const EMPTY = new Uint8Array(0);

@@ -5,7 +5,7 @@ export {
   type BrowserTransportStatus,
   openBrowserTransport,
 } from './client/browser-transport.ts';
-export type { Carrier } from './client/carriers.ts';
+export type { Carrier } from './client/carrier-fallback.ts';
 export type { NodeLink } from './client/outbound-client.ts';
 export type { RefusalReason } from './connection/close-reason.ts';
 export type { ProblemListener } from './connection/connection-errors.ts';

@@ -6,7 +6,7 @@ export {
 } from './authentication/certificates.ts';
 export { ClientTokens, type TokenOwner } from './authentication/client-tokens.ts';
 export type { DialTls } from './authentication/tls-options.ts';
-export type { Carrier } from './client/carriers.ts';
+export type { Carrier } from './client/carrier-fallback.ts';
 export {
   type ClientTransport,
   type ClientTransportOptions,

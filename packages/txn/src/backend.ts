@@ -4,7 +4,7 @@
  */
 import type { Backend } from './attempt.ts';
 import { settingsOf } from './options.ts';
-import { Runner } from './runner.ts';
+import { Runner } from './retry-loop.ts';
 import type {
   CommonOptions,
   DistributedTransaction,

@@ -15,7 +15,7 @@ import type { JournalRecord, StreamWrite } from '@ds/journal';
 import { emit } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
 import { codeOf, dataOf, FORMAT, isFatal, type Session } from '../session.ts';
-import { emptyGroup, type GroupState, nextState } from './state.ts';
+import { emptyGroup, type GroupState, nextState } from './rebalance.ts';
 
 const LEASE_SHARE = 0.8;
 const HEARTBEATS_PER_SESSION = 5;

@@ -1,7 +1,7 @@
 /** The calls that wait for the dispatcher, and their grouping into batches. */
 import type { Backlog, Instant } from './backlog.ts';
-import { BATCH_SIZE, type Decision } from './decision.ts';
 import type { PageRequest } from './inspection.ts';
+import { BATCH_SIZE, type Decision } from './job-transitions.ts';
 import type { Submission } from './records.ts';
 
 export interface Operation<Result> {

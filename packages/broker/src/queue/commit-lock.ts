@@ -12,7 +12,7 @@
  * Safety never depends on the lock: every commit is still a compare-and-set.
  */
 import type { Clock } from '@ds/clock';
-import type { Policy } from './decision.ts';
+import type { Policy } from './job-transitions.ts';
 
 type Unlock = () => Promise<boolean>;
 

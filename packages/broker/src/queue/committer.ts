@@ -5,14 +5,15 @@
  * 2. Decide on all acknowledgements, calls, expiries, schedules and new leases together.
  * 3. Append the decision with the expected version. A conflict ends the attempt.
  */
-import type { Admission } from './admission.ts';
+
 import type { Instant } from './backlog.ts';
+import { type Excerpt, ExcerptMiss } from './backlog-excerpt.ts';
 import type { Call, Calls } from './calls.ts';
 import type { CommitLock } from './commit-lock.ts';
 import type { Contention } from './contention.ts';
-import { BATCH_JOBS, Decision, type Grant, type Policy } from './decision.ts';
-import { type Excerpt, ExcerptMiss } from './excerpt.ts';
+import type { Admission } from './inbox-admission.ts';
 import type { Indexer } from './indexer.ts';
+import { BATCH_JOBS, Decision, type Grant, type Policy } from './job-transitions.ts';
 import type { QueueLog } from './log.ts';
 import type { Ownership } from './ownership.ts';
 import type { Scheduler } from './scheduler.ts';

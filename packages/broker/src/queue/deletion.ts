@@ -7,7 +7,7 @@
  */
 import { BrokerError } from '../errors.ts';
 import { codeOf } from '../session.ts';
-import { BATCH_SIZE } from './decision.ts';
+import { BATCH_SIZE } from './job-transitions.ts';
 import type { QueueLog } from './log.ts';
 import { LogIndex } from './log-index.ts';
 import { type Changes, readChanges } from './records.ts';

@@ -1,6 +1,6 @@
 /** Turns what a handler has thrown into the outcome that is stored. */
 import { isPlainObject, show } from '@ds/internal';
-import type { Outcome } from './decision.ts';
+import type { Outcome } from './job-transitions.ts';
 import { isNonRetryable } from './non-retryable-error.ts';
 
 const MAX_ERROR_LENGTH = 500;

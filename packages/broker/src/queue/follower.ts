@@ -2,7 +2,7 @@
 import { sleep } from '@ds/clock';
 import type { JournalRecord } from '@ds/journal';
 import { codeOf } from '../session.ts';
-import type { Admission } from './admission.ts';
+import type { Admission } from './inbox-admission.ts';
 import type { QueueLog, QueuePorts } from './log.ts';
 import type { InboxJobs } from './records.ts';
 

@@ -10,9 +10,9 @@ import type {
 } from './api.ts';
 import type { Archive } from './archive.ts';
 import type { Backlog, Place } from './backlog.ts';
+import { tallyOf } from './job-counts.ts';
 import { dueAtOf, type StoredJob, sizeOf, startedAtOf, stateSizeOf } from './records.ts';
 import type { Ranked, SpillSet } from './spill.ts';
-import { tallyOf } from './tally.ts';
 
 /** The places of the jobs in each state, in the order of a listing. */
 export const PLACES: Readonly<Record<JobStatus, readonly Place[]>> = {

@@ -3,7 +3,7 @@
  * append of this process, whatever its purpose, so one append that wins renews every lease.
  */
 import type { Instant } from './backlog.ts';
-import type { Decision, Outcome } from './decision.ts';
+import type { Decision, Outcome } from './job-transitions.ts';
 import { isHeld, type Run } from './worker.ts';
 
 interface Update {

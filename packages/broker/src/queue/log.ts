@@ -11,7 +11,7 @@ import type {
 import type { KeyValueStore } from '@ds/storage';
 import { BrokerError } from '../errors.ts';
 import { codeOf } from '../session.ts';
-import { withoutContexts } from '../stored-contexts.ts';
+import { withoutContexts } from '../trace-contexts.ts';
 import { Backlog, type Instant } from './backlog.ts';
 import type { LockStream } from './commit-lock.ts';
 import {

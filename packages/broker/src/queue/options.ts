@@ -26,8 +26,8 @@ import type {
   TransactionOptions,
   WorkOptions,
 } from './api.ts';
-import type { Policy } from './decision.ts';
 import { parseCursor } from './inspection.ts';
+import type { Policy } from './job-transitions.ts';
 
 const MAX_DURATION_MS = 100 * 365 * 24 * 3_600_000;
 

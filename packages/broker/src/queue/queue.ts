@@ -20,7 +20,7 @@ import {
 import type { StreamWrite } from '@ds/journal';
 import { type SendFacts, sent } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
-import { deferredSend } from '../stored-contexts.ts';
+import { deferredSend } from '../trace-contexts.ts';
 import type {
   AddOptions,
   DeadLetter,
@@ -43,10 +43,9 @@ import type {
   WorkOptions,
 } from './api.ts';
 import type { Backlog, Entry, Instant } from './backlog.ts';
+import { SCHEDULES } from './backlog-excerpt.ts';
 import type { Operation } from './calls.ts';
-import type { Decision } from './decision.ts';
 import { Dispatcher } from './dispatcher.ts';
-import { SCHEDULES } from './excerpt.ts';
 import {
   countsOf,
   describeDeadLetter,
@@ -58,6 +57,8 @@ import {
   type PageRequest,
   parseCursor,
 } from './inspection.ts';
+import { tallyOf } from './job-counts.ts';
+import type { Decision } from './job-transitions.ts';
 import type { QueuePorts } from './log.ts';
 import { deduplicationTerms, idTerm } from './log-index.ts';
 import {
@@ -77,7 +78,6 @@ import {
 import { storedJson } from './payload.ts';
 import { isKeyedAndDelayed, MAX_JOB_BYTES, type Submission, sizeOf } from './records.ts';
 import { recurrenceOf, setSchedule } from './schedules.ts';
-import { tallyOf } from './tally.ts';
 import { Worker } from './worker.ts';
 
 const NEW_JOB: Validator = validator('an object such as { data }', isPlainObject);

@@ -150,7 +150,7 @@ export interface Counters {
   recent?: readonly LeaseBucket[] | undefined;
 }
 
-/** The stored jobs in each state; see tally.ts. */
+/** The stored jobs in each state; see job-counts.ts. */
 export interface Tally {
   waiting: number;
   delayed: number;

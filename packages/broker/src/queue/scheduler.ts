@@ -6,7 +6,7 @@
  */
 import { Cron } from 'croner';
 import type { Backlog, Instant } from './backlog.ts';
-import { BATCH_SIZE, type Decision } from './decision.ts';
+import { BATCH_SIZE, type Decision } from './job-transitions.ts';
 import type { QueueLog } from './log.ts';
 import { type Recurrence, type Submission, sizeOf } from './records.ts';
 

@@ -1,7 +1,7 @@
 /** Validates and stores the definitions of schedules. `Scheduler` fires them. */
 import { jsonEqual } from '@ds/internal';
 import type { ScheduleOptions } from './api.ts';
-import type { Decision } from './decision.ts';
+import type { Decision } from './job-transitions.ts';
 import type { Recurrence, StoredJob, Submission } from './records.ts';
 import { occurrences } from './scheduler.ts';
 

@@ -4,7 +4,7 @@ import { messageOf } from '@ds/internal';
 import { emit } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
 import type { Backlog, Instant } from './backlog.ts';
-import { BATCH_JOBS, type Decision, type Grant, type Policy } from './decision.ts';
+import { BATCH_JOBS, type Decision, type Grant, type Policy } from './job-transitions.ts';
 import { LeaseUpdates } from './lease-updates.ts';
 import { announce, type Run, type Worker } from './worker.ts';
 

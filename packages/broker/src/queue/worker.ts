@@ -3,10 +3,10 @@ import type { Clock } from '@ds/clock';
 import { DeadlineTimer, invokeSafely, type RunningOperation, startOperation } from '@ds/internal';
 import { type JobEvent, jobEvents, type ProcessFacts, processed } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
-import { causesOf } from '../stored-contexts.ts';
+import { causesOf } from '../trace-contexts.ts';
 import type { Job, RunningJobContext, RunningJobHandler, WorkOptions } from './api.ts';
-import type { Grant, Outcome, Policy } from './decision.ts';
 import { failureOf } from './failure.ts';
+import type { Grant, Outcome, Policy } from './job-transitions.ts';
 import { storedJson } from './payload.ts';
 import { MAX_PROGRESS_BYTES, MAX_RESULT_BYTES } from './records.ts';
 

@@ -26,7 +26,7 @@ import { emit, type ProcessFacts, processed } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
 import { GroupMember } from '../group/member.ts';
 import { codeOf, isFatal, link } from '../session.ts';
-import { causesOf, withoutContexts } from '../stored-contexts.ts';
+import { causesOf, withoutContexts } from '../trace-contexts.ts';
 import { type ConsumeContext, Effects } from './effects.ts';
 import { type StartPosition, startPosition, type TopicLog } from './log.ts';
 import { type Message, storedContexts } from './messages.ts';

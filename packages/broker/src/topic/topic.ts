@@ -18,9 +18,9 @@ import type { Transaction } from '@ds/storage';
 import { type SendFacts, sent } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
 import { groupWrite } from '../group/member.ts';
-import { emptyGroup, type GroupState } from '../group/state.ts';
+import { emptyGroup, type GroupState } from '../group/rebalance.ts';
 import { codeOf, dataOf, type Session } from '../session.ts';
-import { deferredSend } from '../stored-contexts.ts';
+import { deferredSend } from '../trace-contexts.ts';
 import {
   type ConsumeOptions,
   type Consumer,

@@ -4,7 +4,7 @@ import { type Journal, JournalError, type JournalRecord, openJournal } from '@ds
 import { seededRandom } from '@ds/sim';
 import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { rebalance } from '../../src/group/state.ts';
+import { rebalance } from '../../src/group/rebalance.ts';
 import { type Message, type MessageHandler, openBroker, type Topic } from '../../src/index.ts';
 
 async function setUp() {

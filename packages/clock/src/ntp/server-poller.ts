@@ -9,7 +9,7 @@ import type { Clock } from '../clock.ts';
 import { ClockError } from '../errors.ts';
 import { deadline, sleep } from '../wait.ts';
 import type { Connect, Connection } from './connection.ts';
-import { delayOf, lowestDelay, type Sample } from './estimation.ts';
+import { delayOf, lowestDelay, type Sample } from './offset-estimation.ts';
 import { decodeResponse, encodeRequest, malformed } from './packet.ts';
 
 const FIRST_PAUSE_MS = 64_000;

@@ -1,6 +1,6 @@
 /**
  * An NTP client that measures the time and never sets it. It polls all servers concurrently
- * (server-poller.ts), and combines their best samples into one interval (estimation.ts).
+ * (server-poller.ts), and combines their best samples into one interval (offset-estimation.ts).
  */
 import {
   arrayOf,
@@ -20,7 +20,7 @@ import type { Clock } from '../clock.ts';
 import { ClockError } from '../errors.ts';
 import { secureRandom, systemClock } from '../system.ts';
 import { connectThrough, type NtpRequest } from './connection.ts';
-import { intervalAt, overlap, type Sample, select } from './estimation.ts';
+import { intervalAt, overlap, type Sample, select } from './offset-estimation.ts';
 import { type NtpServerStatus, ServerPoller } from './server-poller.ts';
 import { connectOverUdp } from './udp-socket.ts';
 

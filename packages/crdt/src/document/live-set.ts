@@ -12,7 +12,7 @@
 import type { ElementRun } from './base-snapshot.ts';
 import type { Mark, Write } from './contents.ts';
 import { all, type Container, type Entry, type Item, latest, type OneOrMany } from './contents.ts';
-import { type Cooperative, runYielding } from './cooperative.ts';
+import { type Cooperative, runYielding } from './cooperative-scheduling.ts';
 import { ADD, KEEP, NONE, WRITE } from './operation.ts';
 import type { State } from './state.ts';
 

@@ -19,7 +19,12 @@ import { RevertReach } from '../text/reverts.ts';
 import { type EventId, reportMap, type VersionVector } from '../text/update.ts';
 import { encodeSnapshot, type ReplicaState, SnapshotEventGraph, totalOf } from './base-snapshot.ts';
 import { BASE, type BaseSnapshot, Commits, readHead } from './commits.ts';
-import { type Cooperative, runToCompletion, runYielding, YIELD_EVERY } from './cooperative.ts';
+import {
+  type Cooperative,
+  runToCompletion,
+  runYielding,
+  YIELD_EVERY,
+} from './cooperative-scheduling.ts';
 import { type Names, NONE, type Operation, REVERT } from './operation.ts';
 import { countsOf, type LoadedSnapshot, type MakeState, readSnapshot } from './read-snapshot.ts';
 import { State } from './state.ts';

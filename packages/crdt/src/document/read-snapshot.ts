@@ -15,7 +15,12 @@ import {
 } from './base-snapshot.ts';
 import { type BaseSnapshot, Commits, readHead } from './commits.ts';
 import { all, type Item } from './contents.ts';
-import { type Cooperative, runToCompletion, runYielding, YIELD_EVERY } from './cooperative.ts';
+import {
+  type Cooperative,
+  runToCompletion,
+  runYielding,
+  YIELD_EVERY,
+} from './cooperative-scheduling.ts';
 import {
   ERASE,
   eventsOf,

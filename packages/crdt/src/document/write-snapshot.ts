@@ -10,7 +10,7 @@ import type { EventId } from '../text/update.ts';
 import { type ElementRun, FINISHER, MAKER, type SnapshotContent } from './base-snapshot.ts';
 import { Commits } from './commits.ts';
 import type { Container, Item } from './contents.ts';
-import { type Cooperative, runYielding } from './cooperative.ts';
+import { type Cooperative, runYielding } from './cooperative-scheduling.ts';
 import {
   type KeptEntry,
   type KeptMark,

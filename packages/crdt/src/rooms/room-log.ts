@@ -13,7 +13,7 @@
  * that preceded the call survive a power failure.
  */
 import type { Clock } from '@ds/clock';
-import type { Cooperative } from '../document/cooperative.ts';
+import type { Cooperative } from '../document/cooperative-scheduling.ts';
 import { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 import { EventCounter } from '../sync/event-counter.ts';
 import { decodeVersion, encodeVersion, type VersionVector } from '../sync/version-vector.ts';

@@ -7,7 +7,7 @@
  */
 
 import { BASE, Commits } from '../document/commits.ts';
-import type { Cooperative } from '../document/cooperative.ts';
+import type { Cooperative } from '../document/cooperative-scheduling.ts';
 import { Document, partsOf } from '../document/document.ts';
 import { type Operation, TYPE } from '../document/operation.ts';
 import type { DocumentOptions, DocumentSchema } from '../document/options.ts';

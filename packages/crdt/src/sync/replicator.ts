@@ -3,7 +3,7 @@
  *
  * Local and received changes are batched for `batchMs` and pushed to every peer that may lack them.
  * When a peer connects, and every `exchangeMs`, the nodes reconcile their version vectors
- * (reconciliation.ts) and send each other the missing changes. This anti-entropy repairs lost,
+ * (set-reconciliation.ts) and send each other the missing changes. This anti-entropy repairs lost,
  * duplicated and delayed messages (A. Demers et al., "Epidemic algorithms for replicated database
  * maintenance", 1987).
  *
@@ -17,6 +17,7 @@ import { systemClock, type Timer } from '@ds/clock';
 import { argument, callable } from '@ds/internal';
 import { CrdtError } from '../errors.ts';
 import { ChunkTransfer } from './chunking.ts';
+import { checkReplicatorOptions, type ReplicatorOptions, versionOf } from './replicator-options.ts';
 import {
   bitsFor,
   bitsOf,
@@ -29,8 +30,7 @@ import {
   excerptOf,
   type Summary,
   sumsOf,
-} from './reconciliation.ts';
-import { checkReplicatorOptions, type ReplicatorOptions, versionOf } from './replicator-options.ts';
+} from './set-reconciliation.ts';
 import type { SyncMessage } from './sync-message.ts';
 import { undecodableWarning } from './sync-message.ts';
 import { decodeVersion, encodeVersion, type VersionVector } from './version-vector.ts';

@@ -6,7 +6,7 @@ import { malformed } from '../errors.ts';
 /**
  * Plain data. The content of `bytes` depends on `kind`:
  *
- * - `exchange`: a digest of the sender's version (reconciliation.ts). A receiver whose version
+ * - `exchange`: a digest of the sender's version (set-reconciliation.ts). A receiver whose version
  *   differs, and which has no more changes than the sender, responds with finer hashes or
  *   `entries`.
  * - `entries`: the sender's version vector entries in the differing buckets. The receiver responds

@@ -11,8 +11,8 @@
  * value itself, and from 4 on two slots share each power of two.
  */
 import { malformed } from '../errors.ts';
+import { BitReader, BitWriter, codeLengths, codesOf, decodingTable } from './huffman.ts';
 import { Int32Vector } from './int32-vector.ts';
-import { BitReader, BitWriter, codeLengths, codesOf, decodingTable } from './prefix-code.ts';
 
 const LENGTHS = 256;
 const SYMBOLS: number = LENGTHS + 48;

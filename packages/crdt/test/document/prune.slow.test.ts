@@ -1,7 +1,7 @@
 /** Document pruning: retained state, rejected edits and offline replicas. */
 import { seededRandom } from '@ds/sim';
 import { describe, expect, it } from 'vitest';
-import { runToCompletion } from '../../src/document/cooperative.ts';
+import { runToCompletion } from '../../src/document/cooperative-scheduling.ts';
 import { partsOf } from '../../src/document/document.ts';
 import { prune } from '../../src/document/prune.ts';
 import { TextBinding, type TextEdit } from '../../src/document/text-binding.ts';

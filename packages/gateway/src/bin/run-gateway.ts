@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { openGateway, prepare } from '../assembly/open-gateway.ts';
 import { readSettings } from '../settings/settings.ts';
 import { type Flags, importOptions } from './command-flags.ts';
-import { SettingsFile } from './follow-settings.ts';
+import { SettingsFile } from './reload-settings.ts';
 
 /** Resolves with the exit code. */
 export async function runGateway(self: string | undefined, flags: Flags): Promise<number> {

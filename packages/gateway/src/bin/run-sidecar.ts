@@ -11,7 +11,7 @@ import { openSidecar, prepare } from '../assembly/open-sidecar.ts';
 import { readChecked } from '../settings/settings.ts';
 import { checkSidecarSettings } from '../settings/sidecar-settings.ts';
 import { type Flags, importOptions } from './command-flags.ts';
-import { SettingsFile } from './follow-settings.ts';
+import { SettingsFile } from './reload-settings.ts';
 
 /** Resolves with the program's exit code, or with what a shell would report. */
 export async function runSidecar(command: readonly string[], flags: Flags): Promise<number> {

@@ -21,18 +21,26 @@ import {
   type ProxyResponse,
 } from '../http/exchange.ts';
 import { BodyCopy, type BodySpace, fits, ownedCopy } from './body-copy.ts';
-import type { Fill, FillOutcome } from './fill.ts';
-import { aliasedNames } from './identity.ts';
-import { release, retain, type StoredBody } from './large-bodies.ts';
-import { resourceOf } from './purge.ts';
-import type { ResponseStore } from './response-store.ts';
 import {
   cappedFreshness,
   freshnessOf,
   initialAgeMs,
   type Requester,
   type RoutePolicy,
-} from './rules.ts';
+} from './cacheability.ts';
+import { aliasedNames } from './credentials.ts';
+import type { Fill, FillOutcome } from './fill.ts';
+import { release, retain, type StoredBody } from './large-bodies.ts';
+import { resourceOf } from './purge.ts';
+import type { ResponseStore } from './response-store.ts';
+import {
+  CONDITIONS,
+  conditionalRequest,
+  confirms,
+  hasValidator,
+  sharedUpdate,
+  updated,
+} from './revalidation.ts';
 import {
   hasCopy,
   notModified,
@@ -43,14 +51,6 @@ import {
   withCacheStatus,
   withoutFields,
 } from './stored-response.ts';
-import {
-  CONDITIONS,
-  conditionalRequest,
-  confirms,
-  hasValidator,
-  sharedUpdate,
-  updated,
-} from './validation.ts';
 
 export interface OriginFetchOptions {
   readonly store: ResponseStore;

@@ -22,10 +22,10 @@ import {
 } from '@ds/internal';
 import { Requests, type Transport } from '@ds/transport';
 import type { Forward } from '../http/exchange.ts';
+import { ANONYMOUS, freshnessOf } from './cacheability.ts';
 import { type PublicUrl, parsePublicUrl, purgeOf, resourceOf } from './purge.ts';
 import type { PurgeLog } from './purge-log.ts';
 import type { RouteCache } from './route-cache.ts';
-import { ANONYMOUS, freshnessOf } from './rules.ts';
 
 /** Options of `preload` and `push`. */
 export interface PreloadOptions {

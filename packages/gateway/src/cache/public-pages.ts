@@ -22,9 +22,15 @@ import {
   type Responder,
 } from '../http/exchange.ts';
 import { VIA_NAME } from '../http/forwarding.ts';
-import { Identities } from './identity.ts';
+import {
+  ANONYMOUS,
+  demandsOf,
+  freshnessOf,
+  type RoutePolicy,
+  variedNames,
+} from './cacheability.ts';
+import { Identities } from './credentials.ts';
 import { type CacheParts, RouteCache } from './route-cache.ts';
-import { ANONYMOUS, demandsOf, freshnessOf, type RoutePolicy, variedNames } from './rules.ts';
 import { hasCopy, notModified, withoutFields } from './stored-response.ts';
 import { UncacheableKeys } from './uncacheable-keys.ts';
 

@@ -19,12 +19,12 @@ import {
 } from '../http/exchange.ts';
 import { Problem } from '../http/problem.ts';
 import type { BodySpace } from './body-copy.ts';
+import { type Demands, demandsOf, type Requester, type RoutePolicy } from './cacheability.ts';
+import { Identities } from './credentials.ts';
 import type { Fill, FillOutcome } from './fill.ts';
-import { Identities } from './identity.ts';
 import { OriginFetch } from './origin-fetch.ts';
 import { type PublicUrl, type Purge, purgeOf, resourceOf } from './purge.ts';
 import type { ResponseStore } from './response-store.ts';
-import { type Demands, demandsOf, type Requester, type RoutePolicy } from './rules.ts';
 import { respond, type StoredResponse, selectorValue, withoutFields } from './stored-response.ts';
 import { UncacheableKeys } from './uncacheable-keys.ts';
 

@@ -3,9 +3,15 @@ import type { IncomingHttpHeaders as Headers } from 'node:http';
 import type { ProxyRequest, ProxyResponse } from '../http/exchange.ts';
 import { combined } from '../http/field-lines.ts';
 import { VIA_NAME } from '../http/forwarding.ts';
+import {
+  type Demands,
+  type Freshness,
+  PERSONAL_FIELDS,
+  parseDate,
+  variedNames,
+} from './cacheability.ts';
 import type { StoredBody } from './large-bodies.ts';
 import type { Resource } from './purge.ts';
-import { type Demands, type Freshness, PERSONAL_FIELDS, parseDate, variedNames } from './rules.ts';
 
 /** All that is known of a response before its body has arrived. Times are monotonic. */
 export interface ResponseHead {

@@ -11,7 +11,7 @@ import type { AddressInfo } from 'node:net';
 import { type Clock, systemClock } from '@ds/clock';
 import fc from 'fast-check';
 import { Pool } from 'undici';
-import { Identities } from '../../src/cache/identity.ts';
+import { Identities } from '../../src/cache/credentials.ts';
 import { StoredResponse } from '../../src/cache/stored-response.ts';
 import { openGateway, type RouteSettings } from '../../src/index.ts';
 

@@ -6,7 +6,6 @@
  */
 import { arrayOf, checkOptions, integer, required, show, validator, word } from '@ds/internal';
 import { compareBytes, type Entry, type KeyRange, type Transaction } from '@ds/storage';
-import { Budget } from '../budget.ts';
 import { NUMBER_BYTES, RecordReader, RecordWriter } from '../encoding.ts';
 import { IndexError, invalidQuery, invalidValue } from '../errors.ts';
 import {
@@ -18,6 +17,7 @@ import {
   type Test,
 } from '../filter.ts';
 import { IdTable } from '../id-table.ts';
+import { Budget } from '../query-budget.ts';
 import {
   checkId,
   checkRecord,

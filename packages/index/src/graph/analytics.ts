@@ -3,7 +3,7 @@
  * the adjacency into memory, within `maxEdges`, and returns a value per vertex.
  */
 import { argument, checkOptions, integer, number, object } from '@ds/internal';
-import { Budget } from '../budget.ts';
+import { Budget } from '../query-budget.ts';
 import { EDGE_FIELDS, type EdgeOptions } from './elements.ts';
 import { DEFAULT_MAX_EDGES, type GraphIndex } from './graph-index.ts';
 

@@ -6,7 +6,6 @@
  */
 import { checkOptions, flag, integer } from '@ds/internal';
 import type { Transaction } from '@ds/storage';
-import { Budget } from '../budget.ts';
 import {
   compareText,
   decodeJson,
@@ -15,6 +14,7 @@ import {
   RecordWriter,
   textOf,
 } from '../encoding.ts';
+import { Budget } from '../query-budget.ts';
 import {
   checkId,
   INDEX_FIELDS,

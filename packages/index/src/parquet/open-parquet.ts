@@ -19,6 +19,7 @@ import type { RowGroup } from 'hyparquet';
 import { IndexError } from '../errors.ts';
 import { checkColumn, type Filter, parseFilter, type Test } from '../filter.ts';
 import { roundingWarning, translated } from './failures.ts';
+import { comparedFormatOf, excludes, storedPredicateOf, storedTest } from './predicate-pushdown.ts';
 import {
   type ByteSource,
   type FileLocation,
@@ -26,7 +27,6 @@ import {
   openSource,
   SOURCE,
 } from './sources.ts';
-import { comparedFormatOf, excludes, storedPredicateOf, storedTest } from './stored-tests.ts';
 import { formatOf, type ReadAs } from './value-formats.ts';
 
 const MAX_ROW_GROUP_VALUES = 50_000_000;

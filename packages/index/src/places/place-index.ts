@@ -8,7 +8,6 @@
  */
 import { checkOptions, integer, MinHeap, number } from '@ds/internal';
 import type { Entry, Transaction } from '@ds/storage';
-import { Budget } from '../budget.ts';
 import {
   compareText,
   NUMBER_BYTES,
@@ -17,6 +16,7 @@ import {
   RecordWriter,
   textOf,
 } from '../encoding.ts';
+import { Budget } from '../query-budget.ts';
 import {
   checkId,
   INDEX_FIELDS,

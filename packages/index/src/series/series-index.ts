@@ -18,10 +18,10 @@ import {
   type Validator,
 } from '@ds/internal';
 import type { Entry, Operation, Reader, Transaction } from '@ds/storage';
-import { Budget } from '../budget.ts';
 import { type CommitOptions, inTurn } from '../commit.ts';
 import { NUMBER_BYTES, numberAt, RecordReader, textOf } from '../encoding.ts';
 import { invalidValue } from '../errors.ts';
+import { Budget } from '../query-budget.ts';
 import {
   checkId,
   INDEX_FIELDS,
@@ -40,7 +40,7 @@ import {
   readSummary,
   type Sample,
   type Summary,
-} from './chunk.ts';
+} from './chunk-compression.ts';
 
 const CHUNKS = 16;
 /** A tail has fewer chunks than this, and each of them has fewer samples. */

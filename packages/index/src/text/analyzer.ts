@@ -7,7 +7,7 @@
 import { show } from '@ds/internal';
 import { invalidQuery } from '../errors.ts';
 import { FORMAT_1_TOKENIZER } from './format-1.ts';
-import type { Phrase } from './query.ts';
+import type { Phrase } from './query-parser.ts';
 import { unitsOf, withoutClitics } from './subwords.ts';
 import { BIGRAM, PART_END, reversedTerm, STEMMED, termOf } from './terms.ts';
 import {
@@ -19,7 +19,7 @@ import {
   type Tokenizer,
   truncate,
   type Word,
-} from './words.ts';
+} from './tokenizer.ts';
 
 export interface AnalyzerOptions {
   readonly tokenize?: ((text: string) => readonly string[]) | undefined;

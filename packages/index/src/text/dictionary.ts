@@ -3,8 +3,8 @@
  * terms of some partitions, and to some documents, which skips the pages that hold none of them.
  */
 import type { Reader } from '@ds/storage';
-import type { Budget } from '../budget.ts';
 import { type Keys, textOf } from '../encoding.ts';
+import type { Budget } from '../query-budget.ts';
 import type { Pattern } from './analyzer.ts';
 import { FuzzyWord } from './fuzzy.ts';
 import { LiveDocuments } from './live-documents.ts';

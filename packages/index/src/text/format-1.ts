@@ -3,8 +3,8 @@
  * converted, and must keep the rules with which it was written. It folds fewer marks, gives a
  * stemmer the folded word, and has no bigrams.
  */
-import type { Phrase, Query, QueryNode, QuerySyntax } from './query.ts';
-import { joinVowelAm, SYMBOL, segment, type Tokenizer, truncate, type Word } from './words.ts';
+import type { Phrase, Query, QueryNode, QuerySyntax } from './query-parser.ts';
+import { joinVowelAm, SYMBOL, segment, type Tokenizer, truncate, type Word } from './tokenizer.ts';
 
 const WORD = /[\p{L}\p{N}][\p{L}\p{N}\p{M}]*/gu;
 const ACCENTED = /([\p{sc=Latin}\p{sc=Greek}])\p{Mn}+/gu;

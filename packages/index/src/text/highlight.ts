@@ -4,10 +4,10 @@
  */
 import { type Analyzer, bigramTerm, type Pattern } from './analyzer.ts';
 import { FuzzyWord } from './fuzzy.ts';
-import type { Phrase, QueryNode } from './query.ts';
+import type { Phrase, QueryNode } from './query-parser.ts';
 import { unitsOf } from './subwords.ts';
 import { BIGRAM, FIRST_WORD, wordOf } from './terms.ts';
-import { INVISIBLE, NOT_ASCII, type Tokenizer } from './words.ts';
+import { INVISIBLE, NOT_ASCII, type Tokenizer } from './tokenizer.ts';
 
 /** One occurrence of a query's word or phrase in a document. */
 export interface TextMatch {

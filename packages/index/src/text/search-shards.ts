@@ -5,7 +5,6 @@
  */
 import { argument, arrayOf, checkOptions, object, text } from '@ds/internal';
 import { invalidQuery } from '../errors.ts';
-import { sumFacets } from './keywords.ts';
 import {
   compareHits,
   DEFAULT_LIMIT,
@@ -13,7 +12,8 @@ import {
   type SearchOptions,
   type SearchResult,
   type TextStatistics,
-} from './ranking.ts';
+} from './bm25-ranking.ts';
+import { sumFacets } from './filters-and-facets.ts';
 
 /** A `TextIndex`, or a stub for a remote one. Arguments and results are plain JSON. */
 export interface TextShard {

@@ -8,7 +8,7 @@
  * Arabic and Hebrew attach articles, conjunctions and prepositions to the next word, and pronouns to
  * the one before. Such a word is also indexed without these clitics.
  */
-import { UNSPACED, type Word } from './words.ts';
+import { UNSPACED, type Word } from './tokenizer.ts';
 
 /** A character of an unspaced script with its marks, or a whole word of another script. */
 export interface Unit {

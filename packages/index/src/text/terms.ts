@@ -4,7 +4,7 @@
  */
 import { crc32 } from '@ds/internal';
 import { textOf, utf8 } from '../encoding.ts';
-import { NOT_ASCII } from './words.ts';
+import { NOT_ASCII } from './tokenizer.ts';
 
 export const REVERSED = '\x01';
 export const STEMMED = '\x02';

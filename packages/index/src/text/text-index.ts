@@ -22,10 +22,10 @@ import {
   word,
 } from '@ds/internal';
 import type { Transaction } from '@ds/storage';
-import { Budget } from '../budget.ts';
 import { RecordReader, RecordWriter } from '../encoding.ts';
 import { corrupt, IndexError, invalidQuery, invalidValue } from '../errors.ts';
 import { IdTable } from '../id-table.ts';
+import { Budget } from '../query-budget.ts';
 import {
   checkId,
   checkRecord,
@@ -38,19 +38,6 @@ import {
   StoredIndex,
 } from '../stored-index.ts';
 import { Analyzer } from './analyzer.ts';
-import { checkStems, definitionOf } from './definition.ts';
-import { Dictionary } from './dictionary.ts';
-import { withOtherEndings } from './format-1.ts';
-import { highlight, type TextMatch } from './highlight.ts';
-import { Keywords } from './keywords.ts';
-import { LiveDocuments } from './live-documents.ts';
-import { decodeManifest, encodeManifest, type Manifest, readManifest, TEXT } from './manifest.ts';
-import { Matches } from './matches.ts';
-import { Merger } from './merge.ts';
-import { directoriesOf, type PageDirectories } from './page-directory.ts';
-import { MAX_FIELDS, PageWriter } from './pages.ts';
-import { PhraseReader } from './phrase-reader.ts';
-import { type Phrase, parseQuery, type Query, type QuerySyntax } from './query.ts';
 import {
   best,
   DEFAULT_LIMIT,
@@ -60,7 +47,20 @@ import {
   type SearchResult,
   score,
   type TextStatistics,
-} from './ranking.ts';
+} from './bm25-ranking.ts';
+import { checkStems, definitionOf } from './definition.ts';
+import { Dictionary } from './dictionary.ts';
+import { Keywords } from './filters-and-facets.ts';
+import { withOtherEndings } from './format-1.ts';
+import { highlight, type TextMatch } from './highlight.ts';
+import { LiveDocuments } from './live-documents.ts';
+import { decodeManifest, encodeManifest, type Manifest, readManifest, TEXT } from './manifest.ts';
+import { Matches } from './matches.ts';
+import { Merger } from './merge.ts';
+import { directoriesOf, type PageDirectories } from './page-directory.ts';
+import { MAX_FIELDS, PageWriter } from './pages.ts';
+import { PhraseReader } from './phrase-reader.ts';
+import { type Phrase, parseQuery, type Query, type QuerySyntax } from './query-parser.ts';
 import { type AnalyzedDocument, writeSegment } from './segment-builder.ts';
 import { PARTITIONS } from './terms.ts';
 

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { drawInteger, drawOne, seededRandom } from '@ds/sim';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
-import { NOT_ASCII } from '../../src/text/words.ts';
+import { NOT_ASCII } from '../../src/text/tokenizer.ts';
 import { openTextIndex, tokenize } from '../../src/text.ts';
 
 const isAbsent = spawnSync('sqlite3', ['--version']).status !== 0;

@@ -15,9 +15,9 @@ import {
   unquoted,
 } from '../postgres/client.ts';
 import { type Connection, connect, type Database } from '../postgres/connection.ts';
-import { History } from '../postgres/history.ts';
 import { Outbox } from '../postgres/outbox.ts';
 import { type PreparedRows, prepareRows } from '../postgres/prepared-rows.ts';
+import { History } from '../postgres/rollback-detection.ts';
 import { inspectTables, openTables } from '../postgres/tables.ts';
 import { migratePostgresJournal, openPostgresJournal } from '../postgres.ts';
 import {

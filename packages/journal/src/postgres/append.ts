@@ -12,6 +12,8 @@ import { integers, lastRows, readLineage, stage } from '@ds/internal/postgres';
 import type { Appended } from '../journal.ts';
 import { AppendPlanner, type StreamState } from './append-planner.ts';
 import { MAX_IDLE_MS, type PostgresClient, unquoted } from './client.ts';
+import { payloadFor } from './notifications.ts';
+import type { PreparedRow, PreparedRows } from './prepared-rows.ts';
 import {
   continuation,
   type History,
@@ -19,9 +21,7 @@ import {
   type Observed,
   observation,
   type Point,
-} from './history.ts';
-import { payloadFor } from './notifications.ts';
-import type { PreparedRow, PreparedRows } from './prepared-rows.ts';
+} from './rollback-detection.ts';
 import { pageOf, stateRow, storeStreamEnds, streamRow } from './row-versions.ts';
 
 /** The locked end of the journal. New records follow `position`, and have its timestamp. */

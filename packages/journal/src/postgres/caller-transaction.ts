@@ -14,8 +14,8 @@
  */
 import { appendAll } from './append.ts';
 import { type PostgresClient, unquoted } from './client.ts';
-import { History } from './history.ts';
 import type { PreparedRows } from './prepared-rows.ts';
+import { History } from './rollback-detection.ts';
 
 const ASSIGN_XID = 'SELECT txid_current()::text AS xid';
 const HAS_XID = 'txid_current_if_assigned() IS NOT NULL';

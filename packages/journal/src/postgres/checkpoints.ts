@@ -3,7 +3,7 @@ import { stage } from '@ds/internal/postgres';
 import { checkpointConflict, lostCursor } from '../errors.ts';
 import type { CheckpointUpdate } from '../journal.ts';
 import type { PostgresClient } from './client.ts';
-import { type History, isInGap, type Observed, observation } from './history.ts';
+import { type History, isInGap, type Observed, observation } from './rollback-detection.ts';
 import { stateRow } from './row-versions.ts';
 
 /** Moves a checkpoint within an open transaction. The row stays locked until it ends. */

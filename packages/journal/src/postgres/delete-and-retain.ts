@@ -9,7 +9,7 @@ import { DELETED, DELETED_KEPT_MS, type Retention } from '../journal.ts';
 import { categoryOf } from '../validate.ts';
 import { lockEnd } from './append.ts';
 import { type PostgresClient, unquoted } from './client.ts';
-import type { History, Point } from './history.ts';
+import type { History, Point } from './rollback-detection.ts';
 import { stateRow, streamRow } from './row-versions.ts';
 
 /** @returns the point of the tombstone, unless the stream does not exist */

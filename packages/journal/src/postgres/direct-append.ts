@@ -18,9 +18,9 @@ import { AppendPlanner, type StreamState } from './append-planner.ts';
 import { queryPrepared } from './cached-plans.ts';
 import { commitStatement, query, SETTINGS, unquoted } from './client.ts';
 import type { Database } from './connection.ts';
-import type { History } from './history.ts';
 import { payloadFor } from './notifications.ts';
 import type { PreparedRow, PreparedRows } from './prepared-rows.ts';
+import type { History } from './rollback-detection.ts';
 import { isBloated, pageOf, stateRow, storeStreamEnds, streamRow } from './row-versions.ts';
 
 /** A larger append is planned for its own values, which costs little beside its rows. */

@@ -12,9 +12,9 @@ import { appendAll, type Written } from './append.ts';
 import { canCommitStatement, transact } from './client.ts';
 import type { Database } from './connection.ts';
 import { appendDirect, findConflicts, planDirect } from './direct-append.ts';
-import type { History } from './history.ts';
 import type { Outbox } from './outbox.ts';
 import type { PreparedRows } from './prepared-rows.ts';
+import type { History } from './rollback-detection.ts';
 
 interface Waiting {
   readonly writes: readonly PreparedRows[];

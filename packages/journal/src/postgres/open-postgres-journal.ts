@@ -52,13 +52,13 @@ import {
 import type { Database } from './connection.ts';
 import { deleteStream, retain } from './delete-and-retain.ts';
 import { GroupCommit } from './group-commit.ts';
-import { History } from './history.ts';
 import { Notifications } from './notifications.ts';
 import { fitsOutbox, Outbox } from './outbox.ts';
 import { peekPages } from './peek-reader.ts';
 import { type PoolSemaphore, semaphoreOf } from './pool-semaphore.ts';
 import { type PreparedRows, prepareRows } from './prepared-rows.ts';
 import { PageReader, type Source } from './reader.ts';
+import { History } from './rollback-detection.ts';
 import { stateRow, streamRow } from './row-versions.ts';
 import { readSnapshot, type SnapshotSource } from './snapshot.ts';
 import { StreamWatcher } from './stream-watcher.ts';

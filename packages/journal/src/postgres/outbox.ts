@@ -23,8 +23,8 @@ import { appendAll } from './append.ts';
 import { type GuardedWrite, hasEnded } from './caller-transaction.ts';
 import { query, RolledBack, transact } from './client.ts';
 import type { Database } from './connection.ts';
-import type { History } from './history.ts';
 import { prepareRows } from './prepared-rows.ts';
+import type { History } from './rollback-detection.ts';
 import { inspectTables } from './tables.ts';
 
 const PREFIX = 'ds-inbox/';

@@ -8,7 +8,12 @@ import { type Clock, sleep } from '@ds/clock';
 import { JournalError } from '../errors.ts';
 import { query } from './client.ts';
 import type { Database } from './connection.ts';
-import { BRIEF_OBSERVATION, type History, type Observed, observation } from './history.ts';
+import {
+  BRIEF_OBSERVATION,
+  type History,
+  type Observed,
+  observation,
+} from './rollback-detection.ts';
 
 /** Poll interval and timeout for a lagging standby. */
 const LAG_LOOK_MS = 50;

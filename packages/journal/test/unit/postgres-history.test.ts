@@ -1,6 +1,11 @@
 /** The rules by which the PostgreSQL journal detects a lost history. */
 import { expect, it } from 'vitest';
-import { continuation, History, isInGap, type Observed } from '../../src/postgres/history.ts';
+import {
+  continuation,
+  History,
+  isInGap,
+  type Observed,
+} from '../../src/postgres/rollback-detection.ts';
 
 const SEEN = { position: 10, recordedAt: 500 };
 const INTACT: Observed = {

@@ -21,9 +21,9 @@ import type { ChunkLocation, Condition, ObjectInfo, ObjectPage } from '../object
 import type { Upload } from '../upload.ts';
 import type { Context } from './context.ts';
 import type { NewChunk } from './name-node.ts';
-import { writeChunk } from './pipeline.ts';
 import { changed, readChunk } from './read-chunk.ts';
 import { type Chunk, chunkId, type Manifest } from './records.ts';
+import { writeChunk } from './write-pipeline.ts';
 
 const CHUNK_RECORDS_PER_READ = 64;
 const HEARTBEATS_PER_TIMEOUT = 4;

@@ -12,9 +12,9 @@ import { DataNode } from './data-node.ts';
 import { NameNode } from './name-node.ts';
 import { type ReplicatedObjectsOptions, type Settings, settingsOf } from './options.ts';
 import { Peers } from './peers.ts';
-import { Repairer } from './repair.ts';
 import type { RepairReport } from './repair-pass.ts';
 import { SAFE_RULES, type SafetyRules } from './safety-rules.ts';
+import { Repairer } from './scrub-and-repair.ts';
 
 /** Options of {@link ReplicatedObjects.repair}. */
 export interface RepairOptions extends CallOptions {

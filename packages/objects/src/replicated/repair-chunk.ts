@@ -13,11 +13,11 @@
 import { hasCode } from '../errors.ts';
 import { adoptCopies } from './adopt-copies.ts';
 import type { Context } from './context.ts';
-import { sendCopies } from './pipeline.ts';
 import { place, storageNodes } from './placement.ts';
 import { readChunk } from './read-chunk.ts';
 import { type Chunk, copyName, includesCopy, type Replica } from './records.ts';
 import type { RepairPass } from './repair-pass.ts';
+import { sendCopies } from './write-pipeline.ts';
 
 const MAX_LOST_KEYS = 1000;
 

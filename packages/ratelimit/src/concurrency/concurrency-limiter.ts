@@ -26,7 +26,7 @@ import {
 import { RateLimitError } from '../errors.ts';
 import { invokeSync } from '../invoke-callback.ts';
 import { Aimd, type AimdOptions } from './aimd.ts';
-import { type Priority, PriorityWaitQueue } from './wait-queue.ts';
+import { type Priority, PriorityWaitQueue } from './codel-queue.ts';
 
 /** The options of `new ConcurrencyLimiter`. */
 export interface ConcurrencyLimiterOptions {

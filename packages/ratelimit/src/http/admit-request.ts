@@ -3,11 +3,11 @@
  * those with the lowest priority first.
  */
 import { argument, checkOptions, type Fields, object, oneOf, syncFunction } from '@ds/internal';
+import type { Priority } from '../concurrency/codel-queue.ts';
 import {
   ConcurrencyLimiter,
   type ConcurrencyLimiterOptions,
 } from '../concurrency/concurrency-limiter.ts';
-import type { Priority } from '../concurrency/wait-queue.ts';
 import { requestShed } from '../diagnostics.ts';
 import { RateLimitError } from '../errors.ts';
 import { invokeSync } from '../invoke-callback.ts';

@@ -6,7 +6,7 @@
 import { type Clock, systemClock } from '@ds/clock';
 import { argument, CLOCK, checkOptions, type Fields, integer, positive, text } from '@ds/internal';
 import { FixedWindow } from '../algorithms/fixed-window.ts';
-import { NO_SLOT, Slots } from '../slots.ts';
+import { NO_SLOT, Slots } from '../key-table.ts';
 
 /** The options of `new ExpressStore`. */
 export interface ExpressStoreOptions {

@@ -1,6 +1,6 @@
 import { ManualClock } from '@ds/clock/memory';
 import { describe, expect, it } from 'vitest';
-import { PriorityWaitQueue } from '../../src/concurrency/wait-queue.ts';
+import { PriorityWaitQueue } from '../../src/concurrency/codel-queue.ts';
 import { ConcurrencyLimiter, type ConcurrencyLimiterOptions, Shaper } from '../../src/index.ts';
 
 type Outcome = 'waiting' | 'running' | 'done' | 'shed' | 'aborted';

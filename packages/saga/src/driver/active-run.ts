@@ -46,9 +46,9 @@ import { isConflict } from '../journal-conflict.ts';
 import { NonRetryableError } from '../non-retryable-error.ts';
 import { MAX_TIMER_MS } from './constants.ts';
 import type { Deadlines } from './deadlines.ts';
+import type { Ownership } from './heartbeats-and-takeover.ts';
 import { type HistoryStore, isTransient, streamOf } from './history-store.ts';
 import { checkResultSize, JournalIndex } from './journal-index.ts';
-import type { Ownership } from './membership.ts';
 import type { RunIndex } from './run-index.ts';
 import { faultOf, transacting } from './transaction.ts';
 

@@ -23,8 +23,13 @@ import { detached } from './async-context.ts';
 import { Deadlines } from './deadlines.ts';
 import type { Definitions } from './definitions.ts';
 import { DueSagaScanner } from './due-scanner.ts';
+import {
+  Membership,
+  type MembershipOptions,
+  type Ownership,
+  SoleOwnership,
+} from './heartbeats-and-takeover.ts';
 import { type HistoryStore, isTransient, type RecordedEvent } from './history-store.ts';
-import { Membership, type MembershipOptions, type Ownership, SoleOwnership } from './membership.ts';
 import { Quarantine } from './quarantine.ts';
 import { ResultWaiters } from './result-waiters.ts';
 import { Retention } from './retention.ts';

@@ -30,7 +30,7 @@ import {
   type Step,
   sum,
   withDefaults,
-} from './next-step.ts';
+} from './policy.ts';
 import { LoadSampler } from './sampler.ts';
 import { SizeHistogram } from './sizes.ts';
 import { nextShed, type Shed, type Space, type Spaces } from './space.ts';

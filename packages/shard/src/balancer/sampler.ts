@@ -13,7 +13,7 @@ import { type Kv, scan } from '@ds/kv';
 import { decodeDocument, encodeDocument, isCount } from '../format/document.ts';
 import { concat, toBytes, toText } from '../format/keys.ts';
 import { systemKey } from '../format/layout.ts';
-import { type Loads, type Sample, WINDOW_MS } from './next-step.ts';
+import { type Loads, type Sample, WINDOW_MS } from './policy.ts';
 
 const MINUTE_MS = 60_000;
 const WINDOW_MINUTES = WINDOW_MS / MINUTE_MS;

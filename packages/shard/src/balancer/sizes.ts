@@ -1,5 +1,5 @@
 /** A bounded histogram of bytes by key. It does not depend on the map, so moves leave it valid. */
-import type { Sample } from './next-step.ts';
+import type { Sample } from './policy.ts';
 
 const MAX_SAMPLES = 4_096;
 

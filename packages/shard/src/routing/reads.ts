@@ -16,8 +16,8 @@ import { decodeRecord, isEnvelope, NO_ATTACHMENTS, type StoredRecord } from '../
 import { showKey } from '../format/keys.ts';
 import { rangeIndex } from '../format/map.ts';
 import type { Shard } from '../shards.ts';
+import { inSession } from './bookmarks.ts';
 import { Rerouted, type Route, type RoutedCall, type Router } from './router.ts';
-import { inSession } from './session.ts';
 
 export function get(router: Router, key: Uint8Array, call: ReadCall): Promise<Entry | undefined> {
   const placed = router.layout.place(key);

@@ -35,10 +35,10 @@ import { decodeOwnership, ownershipKey } from '../format/ownership.ts';
 import { identityFault, isSettled } from '../loss-detection/evidence.ts';
 import type { Settings } from '../options.ts';
 import { checkGuarantees, commonGuarantees, isMovable, type Shard } from '../shards.ts';
+import { sessionEpoch } from './bookmarks.ts';
 import { claimInitialShard, openMap } from './create.ts';
 import { connectTo, identityOf, MapStore, type StoredMap } from './map-store.ts';
 import { Monitor } from './monitor.ts';
-import { sessionEpoch } from './session.ts';
 import { TransactionFlags } from './transaction-flag.ts';
 
 const MAX_BACKOFF_MS = 50;

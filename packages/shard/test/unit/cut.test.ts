@@ -1,6 +1,6 @@
 import type { Kv } from '@ds/kv';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { Cutter } from '../../src/cut.ts';
+import { Cutter } from '../../src/consistent-cut.ts';
 import { toText } from '../../src/format/keys.ts';
 import type { Cut, CutOptions } from '../../src/index.ts';
 import { replacing } from '../mutants.ts';

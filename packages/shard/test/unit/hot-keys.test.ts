@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toText } from '../../src/format/keys.ts';
 import { openSharded, type ShardedOptions, SpreadCounter } from '../../src/index.ts';
-import { coalescing } from '../../src/routing/coalescing.ts';
+import { coalescing } from '../../src/routing/read-coalescing.ts';
 
 /** A router by hash over two shards whose reads are counted, and can be held back once served. */
 async function setUp(options: Partial<ShardedOptions> = {}) {

@@ -13,7 +13,7 @@ import {
   type StepOptions,
   sum,
   WINDOW_MS,
-} from '../../src/balancer/next-step.ts';
+} from '../../src/balancer/policy.ts';
 import { LoadSampler } from '../../src/balancer/sampler.ts';
 import { SizeHistogram } from '../../src/balancer/sizes.ts';
 

@@ -11,8 +11,8 @@ import { MergeCursor, mergeFragments } from '@ds/storage/engine';
 import { type BlockCodec, STORED } from '../block/block-codec.ts';
 import { endsBefore, type KeyExtent, unionOverlaps } from '../table/key-range.ts';
 import { RunCursor } from '../table/run-cursor.ts';
+import type { TableSet } from '../table/table-cache.ts';
 import type { TableFacts, TableFile } from '../table/table-file.ts';
-import type { TableSet } from '../table/table-set.ts';
 import { Retention, type RetentionDecisions } from './retention.ts';
 import { TableOutput, type Written } from './table-output.ts';
 

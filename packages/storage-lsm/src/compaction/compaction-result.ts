@@ -12,8 +12,8 @@ import { compareBytes, StorageError } from '@ds/storage';
 import type { Cursor, TombstoneFragment } from '@ds/storage/engine';
 import { contains, extentOf, type KeyExtent, overlap } from '../table/key-range.ts';
 import { RunCursor } from '../table/run-cursor.ts';
+import type { TableSet } from '../table/table-cache.ts';
 import type { TableFacts } from '../table/table-file.ts';
-import type { TableSet } from '../table/table-set.ts';
 import { type CompactionJob, jobEntries } from './compaction-job.ts';
 import type { Written } from './table-output.ts';
 

@@ -8,8 +8,8 @@ import { type FileSystem, isResourceExhausted } from '@ds/storage';
 import type { LogDecisions } from '@ds/storage/engine';
 import { ignoreResourceExhaustion } from '@ds/storage/engine';
 import { manifestName, tableName } from '../files/file-names.ts';
+import type { TableSet } from '../table/table-cache.ts';
 import type { TableFacts, TableFile } from '../table/table-file.ts';
-import type { TableSet } from '../table/table-set.ts';
 import { Manifest } from './manifest.ts';
 import type { Version, VersionEdit } from './version.ts';
 

@@ -23,8 +23,8 @@ import { readCurrent, readManifest } from '../levels/manifest.ts';
 import { Version } from '../levels/version.ts';
 import { SAFE_DECISIONS } from '../safety-rules.ts';
 import { RunCursor } from '../table/run-cursor.ts';
+import { TableSet } from '../table/table-cache.ts';
 import type { TableFacts, TableFile } from '../table/table-file.ts';
-import { TableSet } from '../table/table-set.ts';
 
 /** The options of {@link inspect}. */
 export interface InspectOptions {

@@ -20,8 +20,8 @@ import { LOG_FORMAT } from '../files/file-formats.ts';
 import { CURRENT_NAME, manifestName } from '../files/file-names.ts';
 import { decodeManifest, readCurrent } from '../levels/manifest.ts';
 import type { RunMemory } from '../table/table.ts';
+import type { TableSet } from '../table/table-cache.ts';
 import type { TableFile } from '../table/table-file.ts';
-import type { TableSet } from '../table/table-set.ts';
 
 const SLICE_BYTES = 4 * 1024 * 1024;
 /** Smaller than for tables, because short records take longer per byte. */

@@ -7,8 +7,8 @@
 import { type Bounds, checkBounds, compareBytes, halfOpen } from '@ds/storage';
 import type { Version } from '../levels/version.ts';
 import { endsBefore } from '../table/key-range.ts';
+import type { TableSet } from '../table/table-cache.ts';
 import type { TableFile } from '../table/table-file.ts';
-import type { TableSet } from '../table/table-set.ts';
 
 /** Returns the size in bytes, after compression. @throws {StorageError} `STORAGE_INVALID_RANGE` */
 export function approximateSize(version: Version, tables: TableSet, bounds: Bounds): number {

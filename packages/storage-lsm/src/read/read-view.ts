@@ -19,8 +19,8 @@ import { hashKey } from '../table/bloom.ts';
 import { endsBefore } from '../table/key-range.ts';
 import { RunCursor } from '../table/run-cursor.ts';
 import { TableLookup } from '../table/table.ts';
+import type { TableSet } from '../table/table-cache.ts';
 import type { TableFile } from '../table/table-file.ts';
-import type { TableSet } from '../table/table-set.ts';
 import { RunProbe } from '../table/tombstone-probe.ts';
 import type { MemtablePool } from '../write/memtable-pool.ts';
 

@@ -10,8 +10,8 @@ import type { Cursor } from '@ds/storage/engine';
 import { BlockCursor } from '../block/block-cursor.ts';
 import { endsBefore } from './key-range.ts';
 import type { RunMemory } from './table.ts';
+import type { TableSet } from './table-cache.ts';
 import type { TableFile } from './table-file.ts';
-import type { TableSet } from './table-set.ts';
 
 const MAX_READ_AHEAD_BYTES = 256 * 1024;
 

@@ -8,8 +8,8 @@ import {
   FragmentProbe,
   type TombstoneProbe,
 } from '@ds/storage/engine';
+import type { TableSet } from './table-cache.ts';
 import type { TableFile } from './table-file.ts';
-import type { TableSet } from './table-set.ts';
 
 export class RunProbe implements TombstoneProbe {
   readonly #run: readonly TableFile[];

@@ -21,7 +21,6 @@ import {
   type WriteAheadLog,
 } from '@ds/storage/engine';
 import { AbandonedJobs } from '../compaction/abandoned-jobs.ts';
-import { CompactionBackoff } from '../compaction/compaction-backoff.ts';
 import { type CompactionJob, jobEntries, runCompactionJob } from '../compaction/compaction-job.ts';
 import type { Compactor } from '../compaction/compactor.ts';
 import {
@@ -35,14 +34,15 @@ import {
 import type { ManualCompactions } from '../compaction/manual-compaction.ts';
 import { CompactionPicker } from '../compaction/picker.ts';
 import { type JobOutcome, RemoteJob } from '../compaction/remote-job.ts';
-import { canTrimInLevelZero, tablesAbove, trimTable } from '../compaction/space-reclaim.ts';
+import { CompactionBackoff } from '../disk-full/compaction-backoff.ts';
+import { canTrimInLevelZero, tablesAbove, trimTable } from '../disk-full/trim-table.ts';
 import { LEVELS } from '../levels/version.ts';
 import type { VersionSet } from '../levels/version-set.ts';
 import type { ResolvedOptions } from '../options.ts';
 import type { Snapshots } from '../read/snapshots.ts';
 import type { CompactionStatus, LsmStatus } from '../status.ts';
+import type { TableSet } from '../table/table-cache.ts';
 import type { TableFacts, TableFile } from '../table/table-file.ts';
-import type { TableSet } from '../table/table-set.ts';
 import { TableScratch } from '../table/table-writer.ts';
 import { flushMemtable } from './flush.ts';
 import type { MemtablePool } from './memtable-pool.ts';

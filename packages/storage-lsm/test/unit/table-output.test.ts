@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 import { Retention } from '../../src/compaction/retention.ts';
 import { TableOutput } from '../../src/compaction/table-output.ts';
 import { SAFE_DECISIONS } from '../../src/safety-rules.ts';
-import { TableSet } from '../../src/table/table-set.ts';
+import { TableSet } from '../../src/table/table-cache.ts';
 import { text, toText } from '../text.ts';
 
 it('a range tombstone that starts at a table boundary goes entirely into the next table', async () => {

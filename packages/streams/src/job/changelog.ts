@@ -10,7 +10,6 @@
  */
 import type { Journal, NewRecord, StreamWrite } from '@ds/journal';
 import { StreamsError } from '../errors.ts';
-import type { Replayed, StateCache } from './cache.ts';
 import {
   byteLength,
   type Commit,
@@ -20,6 +19,7 @@ import {
   toBytes,
 } from './format.ts';
 import { encodePiece, OUTBOX, type Pieces } from './outbox.ts';
+import type { Replayed, StateCache } from './state-cache.ts';
 
 export interface ChangelogOptions {
   readonly journal: Journal<unknown>;

@@ -22,7 +22,6 @@ import { StreamsError } from '../errors.ts';
 import { sinksOf } from '../graph.ts';
 import type { Pipeline, Untyped } from '../pipeline.ts';
 import type { Input } from '../test-driver.ts';
-import { MAX_KEY_BYTES } from './cache.ts';
 import { timed } from './context.ts';
 import type { Dropped } from './dead-letters.ts';
 import { NAME } from './delete.ts';
@@ -33,6 +32,7 @@ import { adopt, claimName, type Manifest } from './manifest.ts';
 import { stagesOf, tasksOf } from './plan.ts';
 import { arraySource, type Groups, type Sink, type Source } from './ports.ts';
 import { assertNotStopped } from './savepoint.ts';
+import { MAX_KEY_BYTES } from './state-cache.ts';
 import { type Job, JobWorker } from './worker.ts';
 
 /** The options of {@link openJob}. */

@@ -13,7 +13,6 @@ import { sleep } from '@ds/clock';
 import { eitherSignal, onAbort, orAborted } from '@ds/internal';
 import type { NewRecord, StreamWrite } from '@ds/journal';
 import { StreamsError } from '../errors.ts';
-import type { StateCache } from './cache.ts';
 import { Changelog } from './changelog.ts';
 import { backoffMs, type JobContext, retried, timed, yielder } from './context.ts';
 import { cannotStore, deadLetterWrites, located, sinkWrites } from './dead-letters.ts';
@@ -37,6 +36,7 @@ import { type Inlet, type Located, Processor, type Step } from './processor.ts';
 import type { Freshness } from './progress.ts';
 import { Backpressure, RepartitionReader } from './repartition.ts';
 import type { Control } from './savepoint.ts';
+import type { StateCache } from './state-cache.ts';
 import { TaskState } from './task-state.ts';
 
 /** Counters cover this worker's ownership of the task. */

@@ -7,11 +7,11 @@
 import { exceedsJsonLength, jsonText, show } from '@ds/internal';
 import type { StreamWrite } from '@ds/journal';
 import { StreamsError } from '../errors.ts';
-import { entriesOf, type StateCache } from './cache.ts';
 import { type JobContext, yielder } from './context.ts';
 import { type Change, CURSORS, type Cursor, type Progress } from './format.ts';
 import { decodePiece, OUTBOX, type StoredPiece } from './outbox.ts';
 import type { Processor } from './processor.ts';
+import { entriesOf, type StateCache } from './state-cache.ts';
 
 /** Rough heap sizes: of a map's entry or a timer, and of a value per character of its JSON. */
 const ENTRY_BYTES = 100;

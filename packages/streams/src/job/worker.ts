@@ -17,7 +17,6 @@ import {
 import type { KeyValueStore } from '@ds/storage';
 import { StreamsError } from '../errors.ts';
 import type { Untyped } from '../pipeline.ts';
-import { StateCache } from './cache.ts';
 import type { JobContext } from './context.ts';
 import type { DeadLetter } from './dead-letters.ts';
 import { NAME } from './delete.ts';
@@ -27,6 +26,7 @@ import { partitionOf, type Stage, taskName, tasksOf } from './plan.ts';
 import type { Groups } from './ports.ts';
 import { awaitCommit, Freshness, isCaughtUp } from './progress.ts';
 import { Control, jobStopped, SavepointCall, type SavepointOptions } from './savepoint.ts';
+import { StateCache } from './state-cache.ts';
 import { type Services, TaskRunner, type TaskStatus } from './task-runner.ts';
 
 /** The result of {@link Job.status}. */

@@ -15,7 +15,7 @@ import {
   natsPermissions,
   openNatsTransport,
 } from '../../src/index.ts';
-import { ACK } from '../../src/packets.ts';
+import { ACK } from '../../src/packet-encryption.ts';
 import { CERTIFICATE_KEY, CERTIFICATES } from '../certificates.ts';
 import { hasNats, NatsCluster, NatsServer } from '../nats-server.ts';
 import { TcpProxy } from '../proxy.ts';

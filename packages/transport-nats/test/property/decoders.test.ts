@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { natsPermissions } from '../../src/index.ts';
-import { CLOSE, DATA, HELLO, SessionCipher, WELCOME } from '../../src/packets.ts';
+import { CLOSE, DATA, HELLO, SessionCipher, WELCOME } from '../../src/packet-encryption.ts';
 import { senderOf } from '../../src/subjects.ts';
 import { type BusNode, KEY, kindsOf, MemoryBus } from '../memory-bus.ts';
 

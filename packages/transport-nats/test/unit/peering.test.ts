@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { CONFIRM, PACKETS_PER_KEY, SessionCipher } from '../../src/packets.ts';
+import { CONFIRM, PACKETS_PER_KEY, SessionCipher } from '../../src/packet-encryption.ts';
 import { KEY, kindsOf, MemoryBus } from '../memory-bus.ts';
 
 describe('a handshake', () => {

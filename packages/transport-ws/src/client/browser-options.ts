@@ -33,7 +33,7 @@ import {
   sendRequest,
   type WebSocketConstructor,
 } from './browser-socket.ts';
-import { CARRIERS, type Carrier, carrierList } from './carriers.ts';
+import { CARRIERS, type Carrier, carrierList } from './carrier-fallback.ts';
 import type { SendRequest } from './http-request.ts';
 
 /** Options of {@link openBrowserTransport}. */

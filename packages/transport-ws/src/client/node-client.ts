@@ -8,7 +8,7 @@ import { NodeSocket, wsOptions } from '../node/node-socket.ts';
 import { type BrowserTransportOptions, resolveBrowserOptions } from './browser-options.ts';
 import type { DialOptions, WebSocketConstructor } from './browser-socket.ts';
 import { type BrowserTransport, openClient } from './browser-transport.ts';
-import { CARRIERS } from './carriers.ts';
+import { CARRIERS } from './carrier-fallback.ts';
 import { nodeRequests } from './node-http-socket.ts';
 
 /** Options of {@link openClientTransport}: those of a browser client, plus `ca`. */

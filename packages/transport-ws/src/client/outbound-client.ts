@@ -22,7 +22,7 @@ import {
 import { Session } from '../connection/session.ts';
 import type { ResolvedBrowserOptions } from './browser-options.ts';
 import { defer } from './browser-socket.ts';
-import { type Carrier, CarrierChoice } from './carriers.ts';
+import { type Carrier, CarrierChoice } from './carrier-fallback.ts';
 
 /** Diagnostic state of the connection to one node. */
 export interface NodeLink {

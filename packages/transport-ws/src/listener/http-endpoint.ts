@@ -1,7 +1,7 @@
 /**
  * Accepts clients over server-sent events and long polling, at the URL of the WebSocket.
  *
- * Every request has the query parameter `ds_fallback` last. A GET is a probe (carriers.ts). A POST
+ * Every request has the query parameter `ds_fallback` last. A GET is a probe (carrier-fallback.ts). A POST
  * has the header `ds-request: ACTION SEQUENCE SECRET`:
  *
  *     sse 0            opens a connection; each event of the response is base64 of its next bytes
@@ -19,7 +19,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { randomBytes } from '../client/browser-socket.ts';
-import type { Carrier } from '../client/carriers.ts';
+import type { Carrier } from '../client/carrier-fallback.ts';
 import type { UpgradingServer } from '../node/listen-options.ts';
 import { claimConnection, interceptRequests } from '../node/request-interception.ts';
 import type { ListenOptions } from '../node/server-socket.ts';

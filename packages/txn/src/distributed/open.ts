@@ -15,7 +15,7 @@ import { expectGuarantees, type Kv, type KvProblem } from '@ds/kv';
 import { publish } from '../diagnostics.ts';
 import { TxnError } from '../errors.ts';
 import { COMMON_FIELDS, SERIAL_FIELDS, settingsOf } from '../options.ts';
-import { Runner } from '../runner.ts';
+import { Runner } from '../retry-loop.ts';
 import type {
   DistributedOptions,
   DistributedTransactions,

@@ -5,7 +5,7 @@ import type { Backend } from '../attempt.ts';
 import { TxnError } from '../errors.ts';
 import { LockWaits } from '../locks/lock-waits.ts';
 import { COMMON_FIELDS, settingsOf } from '../options.ts';
-import { Runner } from '../runner.ts';
+import { Runner } from '../retry-loop.ts';
 import { ConflictGraph } from '../ssi-conflict-graph.ts';
 import { StartQueue } from '../start-queue.ts';
 import type { Encoding, LocalOptions, LocalTransactions } from '../transactions.ts';

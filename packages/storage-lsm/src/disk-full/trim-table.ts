@@ -8,14 +8,14 @@
  * Cost: free space for one table, and reading the overlapping parts of the newer tables.
  */
 import { type Cursor, MergeCursor, mergeFragments } from '@ds/storage/engine';
+import { Retention } from '../compaction/retention.ts';
+import { TableOutput } from '../compaction/table-output.ts';
 import type { Version } from '../levels/version.ts';
 import type { ResolvedOptions } from '../options.ts';
 import { endsBefore } from '../table/key-range.ts';
 import { RunCursor } from '../table/run-cursor.ts';
+import type { TableSet } from '../table/table-cache.ts';
 import type { TableFacts, TableFile } from '../table/table-file.ts';
-import type { TableSet } from '../table/table-set.ts';
-import { Retention } from './retention.ts';
-import { TableOutput } from './table-output.ts';
 
 export interface TrimmingContext {
   readonly options: ResolvedOptions;

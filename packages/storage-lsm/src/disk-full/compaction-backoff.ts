@@ -10,9 +10,9 @@
  * caused by another writer, and the output may be smaller than the inputs.
  */
 import type { StorageError } from '@ds/storage';
+import { type Compaction, sourcesOf } from '../compaction/leveled.ts';
 import { totalBytes, type Version } from '../levels/version.ts';
 import type { ResolvedOptions } from '../options.ts';
-import { type Compaction, sourcesOf } from './leveled.ts';
 
 const MAX_SKIPS = 64;
 /** With less free space, an attempt is cheap, and also finds the blocks that only root may use. */

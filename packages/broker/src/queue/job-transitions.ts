@@ -4,6 +4,7 @@
  */
 import type { QueueBackoff } from './api.ts';
 import type { Backlog, Entry, Instant } from './backlog.ts';
+import { countIn, countOut, tallyOf } from './job-counts.ts';
 import type { Rate } from './rate-limit.ts';
 import {
   type Changes,
@@ -24,7 +25,6 @@ import {
   type Tally,
   type Update,
 } from './records.ts';
-import { countIn, countOut, tallyOf } from './tally.ts';
 
 export interface Policy {
   readonly leaseMs: number;

@@ -1,8 +1,8 @@
 /** Moves the jobs in the inbox to the log, where they are ordered and deduplicated. */
 import { BrokerError } from '../errors.ts';
 import { codeOf } from '../session.ts';
-import { BATCH_SIZE, type Decision, type Policy } from './decision.ts';
-import type { Excerpt } from './excerpt.ts';
+import type { Excerpt } from './backlog-excerpt.ts';
+import { BATCH_SIZE, type Decision, type Policy } from './job-transitions.ts';
 import { missingRecord, type QueueLog, UNRELAYED } from './log.ts';
 import { deduplicationTerms } from './log-index.ts';
 import { readSubmissions, type Submission, sizeOf } from './records.ts';

@@ -21,9 +21,9 @@ import {
 } from '@ds/internal';
 import { compareText } from '../encoding.ts';
 import type { Filter } from '../filter.ts';
-import type { FacetCount } from './keywords.ts';
+import type { FacetCount } from './filters-and-facets.ts';
 import { combine, type Matches } from './matches.ts';
-import type { Phrase, QueryNode } from './query.ts';
+import type { Phrase, QueryNode } from './query-parser.ts';
 
 const K1 = 1.2;
 const B = 0.75;

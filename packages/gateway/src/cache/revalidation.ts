@@ -1,7 +1,7 @@
 /** Validates a stored response with the service, and applies the 304 response (RFC 9111, 4.3). */
 import type { IncomingHttpHeaders as Headers } from 'node:http';
 import type { ProxyRequest } from '../http/exchange.ts';
-import { isPersonalUpdate, PERSONAL_FIELDS, type Requester, variedNames } from './rules.ts';
+import { isPersonalUpdate, PERSONAL_FIELDS, type Requester, variedNames } from './cacheability.ts';
 import { omitFields, opaqueTag, withoutFields } from './stored-response.ts';
 
 export const CONDITIONS: readonly string[] = ['if-none-match', 'if-modified-since'];

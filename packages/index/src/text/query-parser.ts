@@ -9,7 +9,7 @@
  * Text is split into words as documents are, so `O'Hare` is a phrase of two.
  */
 import { IndexError, invalidQuery } from '../errors.ts';
-import { STANDARD, type Tokenizer, type Word } from './words.ts';
+import { STANDARD, type Tokenizer, type Word } from './tokenizer.ts';
 
 const MAX_QUERY_LENGTH = 1_024;
 const MAX_WORDS = 64;

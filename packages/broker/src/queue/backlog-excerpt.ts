@@ -20,6 +20,7 @@ import {
   PLACES,
   partsOf,
 } from './inspection.ts';
+import { tallyOf } from './job-counts.ts';
 import type { QueueLog } from './log.ts';
 import { LogIndex, type Run, sequenceTerm, termsOf } from './log-index.ts';
 import {
@@ -37,7 +38,6 @@ import {
   type StateRun,
   scanSection,
 } from './state-index.ts';
-import { tallyOf } from './tally.ts';
 
 /** The term that stands for all schedules. */
 export const SCHEDULES = 'p';

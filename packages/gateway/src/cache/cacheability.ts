@@ -20,7 +20,7 @@ export interface RoutePolicy extends CachePolicy {
   readonly cacheMs?: number;
 }
 
-/** What a request reveals about its user; see identity.ts. */
+/** What a request reveals about its user; see credentials.ts. */
 export interface Requester {
   readonly hasCredentials: boolean;
   readonly isAnonymous: boolean;
