@@ -22,7 +22,8 @@ import {
   word,
 } from '@ds/internal';
 import type { JournalRecord } from '@ds/journal';
-import { type DomainEvent, readEvent, type Upcaster, type Upcasters } from './stored-event.ts';
+import { type DomainEvent, readEvent } from './stored-event.ts';
+import type { Upcaster, Upcasters } from './upcasting.ts';
 
 type OneOrMore = DomainEvent | readonly DomainEvent[];
 

@@ -27,4 +27,5 @@ export {
 export type { RebuildOptions, RebuildProgress } from './projector.ts';
 export type { EntryOptions, ReadModel } from './read-model.ts';
 export type { VersionedState } from './safety-rules.ts';
-export type { DomainEvent, Upcaster } from './stored-event.ts';
+export type { DomainEvent } from './stored-event.ts';
+export type { Upcaster } from './upcasting.ts';

@@ -8,7 +8,7 @@
 import { crc32, type KeyValueStore, type Reader } from '@ds/storage';
 import { decodeJson, encodeJson, nameKey, SPACE } from './keys.ts';
 import type { EventRules, VersionedState } from './safety-rules.ts';
-import type { Upcasters } from './stored-event.ts';
+import type { Upcasters } from './upcasting.ts';
 
 export interface Snapshot<State> extends VersionedState<State> {
   /** The checksum of the functions that produced it. */

@@ -17,6 +17,7 @@ import {
   type NodeId,
   type Unsubscribe,
 } from '@ds/transport';
+import { MAX_QUEUED_BROADCASTS } from './broadcast.ts';
 import { memberChanged, problemFound } from './diagnostics.ts';
 import { GossipError, type GossipErrorCode } from './errors.ts';
 import type { Broadcast, Gossip, GossipStatus, Member, MemberChange } from './gossip.ts';
@@ -28,7 +29,7 @@ import {
   type ResolvedOptions,
   resolveOptions,
 } from './options.ts';
-import { type Effect, GossipCore, MAX_QUEUED_BROADCASTS } from './swim.ts';
+import { type Effect, GossipCore } from './swim.ts';
 
 const PROBLEM_INTERVAL_MS = 60_000;
 

@@ -9,8 +9,8 @@
  * its own incarnation; a rumor is queued only when it is new, so every rumor dies out.
  */
 
-import { ReplayWindow } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
+import { Broadcasts } from './broadcast.ts';
 import { Prober } from './failure-detector.ts';
 import { isLive, type MemberRecord, recordBytes, supersedes } from './member-record.ts';
 import { MemberTable } from './member-table.ts';
@@ -18,32 +18,16 @@ import {
   type Body,
   type BroadcastRecord,
   type Message,
-  measurePayload,
   PIGGYBACK_BYTES,
   PROTOCOL_VERSION,
   SYNC_PAGE_BYTES,
 } from './messages.ts';
 import { RumorQueue } from './rumor-queue.ts';
-import {
-  CONFIRMATIONS,
-  type GossipSettings,
-  retransmitLimit,
-  suspicionMs,
-  syncDelayMs,
-} from './settings.ts';
+import { type GossipSettings, retransmitLimit, suspicionMs, syncDelayMs } from './settings.ts';
+import { Suspicion } from './suspicion.ts';
 
-/**
- * A broadcast that has fallen out of the window counts as seen. A cache of recent ids would take it
- * for new, and nodes would forward old broadcasts to each other forever.
- */
-const REPLAY_WINDOW = 2_048;
-
-/** Applies separately to this node's broadcasts and to those that it forwards. */
-export const MAX_QUEUED_BROADCASTS = 1_024;
 /** The recent tombstones that may be kept in excess of `maxMembers`. */
 const MAX_EXTRA_TOMBSTONES = 4_096;
-/** The runs of one member whose broadcasts are still told apart. */
-const MAX_BOOTS = 4;
 
 export interface CoreOptions {
   readonly cluster: string;
@@ -66,27 +50,17 @@ export type Effect =
   | { readonly type: 'table-full'; readonly id: NodeId }
   | { readonly type: 'deliver'; readonly broadcast: BroadcastRecord };
 
-interface Suspicion {
-  readonly startedAt: number;
-  readonly accusers: Set<NodeId>;
-  expiresAt: number;
-}
-
 export class GossipCore {
   readonly table: MemberTable;
   readonly prober: Prober;
   readonly updates: RumorQueue<NodeId, MemberRecord> = new RumorQueue();
-  readonly broadcasts: RumorQueue<BroadcastRecord, BroadcastRecord> = new RumorQueue();
+  readonly broadcasts: Broadcasts = new Broadcasts();
   readonly counts = { refutations: 0, droppedMembers: 0, droppedBroadcasts: 0 };
   readonly #options: CoreOptions;
   readonly #settings: GossipSettings;
   readonly #suspicions = new Map<NodeId, Suspicion>();
-  readonly #windows = new Map<NodeId, Map<number, ReplayWindow>>();
-  /** The queued broadcasts that originate here. */
-  readonly #ownBroadcasts = new Set<BroadcastRecord>();
   #self: MemberRecord;
   #effects: Effect[] = [];
-  #broadcastSequence = 0;
   #gossipAt: number;
   #syncAt: number;
   #reconnectAt: number;
@@ -169,9 +143,7 @@ export class GossipCore {
     for (const broadcast of broadcasts) {
       if (!this.isNewBroadcast(broadcast)) continue;
       this.#effects.push({ type: 'deliver', broadcast });
-      const forwarded = this.broadcasts.size - this.#ownBroadcasts.size;
-      if (forwarded < MAX_QUEUED_BROADCASTS) this.#queueBroadcast(broadcast);
-      else this.counts.droppedBroadcasts += 1;
+      if (!this.broadcasts.forward(broadcast)) this.counts.droppedBroadcasts += 1;
     }
     if (body.type === 'ping') this.#send(from, { type: 'ack', sequence: body.sequence });
     else if (body.type === 'ack') this.prober.acked(body.sequence);
@@ -202,13 +174,7 @@ export class GossipCore {
 
   /** Returns false if too many of this node's own broadcasts are queued. */
   broadcast(payload: unknown): boolean {
-    const { id: origin, boot } = this.#self;
-    if (this.#ownBroadcasts.size >= MAX_QUEUED_BROADCASTS) return false;
-    const broadcast = { origin, boot, sequence: this.#broadcastSequence, payload };
-    this.#queueBroadcast(broadcast);
-    this.#ownBroadcasts.add(broadcast);
-    this.#broadcastSequence += 1;
-    return true;
+    return this.broadcasts.originate(this.#self, payload);
   }
 
   /**
@@ -242,11 +208,7 @@ export class GossipCore {
     this.table.set(now, record);
     this.#suspicions.delete(id);
     if (record.state === 'suspect') {
-      this.#suspicions.set(id, {
-        startedAt: now,
-        accusers: new Set(record.accuser === null ? [] : [record.accuser]),
-        expiresAt: now + suspicionMs(this.#settings, this.#size(), 0),
-      });
+      this.#suspicions.set(id, new Suspicion(now, record.accuser, this.#settings, this.#size()));
     }
     this.#spread(record);
     this.#effects.push({ type: 'change', record, previous });
@@ -279,27 +241,14 @@ export class GossipCore {
     if (dead !== undefined && dead !== seed) this.prober.ping(dead);
   }
 
-  protected isNewBroadcast({ origin, boot, sequence }: BroadcastRecord): boolean {
-    let windows = this.#windows.get(origin);
-    if (!windows?.has(boot)) {
-      // Only the current run of a known member gets a window, so a discarded one never reopens.
-      if (this.table.records.get(origin)?.boot !== boot) return false;
-      windows ??= new Map();
-      this.#windows.set(origin, windows.set(boot, new ReplayWindow(REPLAY_WINDOW)));
-      if (windows.size > MAX_BOOTS) windows.delete(windows.keys().next().value!);
-    }
-    return windows.get(boot)!.admit(sequence);
+  protected isNewBroadcast(broadcast: BroadcastRecord): boolean {
+    return this.broadcasts.admit(broadcast, this.table);
   }
 
   /** Counts an independent suspicion of the same incarnation, which shortens the timeout. */
   #confirm(record: MemberRecord): void {
     const suspicion = this.#suspicions.get(record.id);
-    if (!this.#settings.lifeguard || suspicion === undefined || record.accuser === null) return;
-    const { accusers, startedAt } = suspicion;
-    if (accusers.size > CONFIRMATIONS || accusers.has(record.accuser)) return;
-    accusers.add(record.accuser);
-    suspicion.expiresAt = startedAt + suspicionMs(this.#settings, this.#size(), accusers.size - 1);
-    this.#spread(record);
+    if (suspicion?.confirm(record.accuser, this.#size())) this.#spread(record);
   }
 
   #announce(record: MemberRecord): void {
@@ -310,11 +259,6 @@ export class GossipCore {
 
   #spread(record: MemberRecord): void {
     this.updates.add(record.id, record, recordBytes(record));
-  }
-
-  #queueBroadcast(broadcast: BroadcastRecord): void {
-    const bytes = 64 + 3 * broadcast.origin.length + measurePayload(broadcast.payload);
-    this.broadcasts.add(broadcast, broadcast, bytes);
   }
 
   #send(to: NodeId, body: Body): void {
@@ -330,11 +274,7 @@ export class GossipCore {
     if (this.#settings.lifeguard && body.type === 'ping' && target?.state === 'suspect') {
       records.push(target);
     }
-    const broadcasts = this.broadcasts.take(PIGGYBACK_BYTES, limit);
-    for (const broadcast of broadcasts) {
-      if (!this.broadcasts.has(broadcast)) this.#ownBroadcasts.delete(broadcast);
-    }
-    this.#emit(to, body, records, broadcasts);
+    this.#emit(to, body, records, this.broadcasts.take(limit));
   }
 
   /** Sends the whole table. With `reply`, the last page asks for the receiver's table. */
@@ -393,7 +333,7 @@ export class GossipCore {
   #forget(id: NodeId): void {
     this.table.forget(id);
     this.updates.delete(id);
-    this.#windows.delete(id);
+    this.broadcasts.forget(id);
     this.#effects.push({ type: 'forget', id });
   }
 

@@ -1,7 +1,6 @@
 /** Converts published facts to attribute values that are bounded and contain no user data. */
 import type { Attributes, AttributeValue } from '@opentelemetry/api';
 import { ERROR_TYPE_VALUE_OTHER } from '@opentelemetry/semantic-conventions';
-import type { Guard } from './guard.ts';
 
 export type Facts = Readonly<Record<string, unknown>>;
 
@@ -9,7 +8,6 @@ export type Facts = Readonly<Record<string, unknown>>;
 export type AttributeMap = Readonly<Record<string, string>>;
 
 const MAX_TEXT_LENGTH = 256;
-const MAX_DISTINCT_VALUES = 200;
 
 /** Reads the mapped facts. Absent facts and those of other types are left out. */
 export function attributesOf(facts: Facts, map: AttributeMap = {}): Attributes {
@@ -50,28 +48,4 @@ export function errorType(error: unknown): string {
   if (error.name !== 'Error' && CLASS_NAME.test(error.name)) return error.name;
   const { name } = error.constructor;
   return CLASS_NAME.test(name) ? name : ERROR_TYPE_VALUE_OTHER;
-}
-
-/** Bounds metric attributes and span names, which applications may derive from unbounded ids. */
-export class CardinalityLimit {
-  readonly #seen = new Map<string, Set<unknown>>();
-  readonly #guard: Guard;
-
-  constructor(guard: Guard) {
-    this.#guard = guard;
-  }
-
-  /** Returns a copy in which values after the first 200 of each attribute are `_OTHER`. */
-  apply(attributes: Attributes): Attributes {
-    const bounded: Attributes = {};
-    for (const name in attributes) {
-      const value = attributes[name];
-      let seen = this.#seen.get(name);
-      if (!seen) this.#seen.set(name, (seen = new Set()));
-      if (seen.size < MAX_DISTINCT_VALUES) seen.add(value);
-      bounded[name] = seen.has(value) ? value : '_OTHER';
-      if (!seen.has(value)) this.#guard.overflows++;
-    }
-    return bounded;
-  }
 }

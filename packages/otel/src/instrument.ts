@@ -16,7 +16,8 @@ import {
   text,
 } from '@ds/internal';
 import type { MeterProvider, TextMapPropagator, TracerProvider } from '@opentelemetry/api';
-import { CardinalityLimit, type Facts } from './attributes.ts';
+import type { Facts } from './attributes.ts';
+import { CardinalityLimit } from './cardinality-limit.ts';
 import { poll, takeChannels } from './diagnostics.ts';
 import { EVENTS } from './event-table.ts';
 import { recordEvent } from './events.ts';

@@ -16,13 +16,8 @@ import {
   trace,
 } from '@opentelemetry/api';
 import { ATTR_ERROR_TYPE } from '@opentelemetry/semantic-conventions';
-import {
-  attributesOf,
-  type CardinalityLimit,
-  errorType,
-  type Facts,
-  isError,
-} from './attributes.ts';
+import { attributesOf, errorType, type Facts, isError } from './attributes.ts';
+import type { CardinalityLimit } from './cardinality-limit.ts';
 import type { Guard } from './guard.ts';
 import { type Instruments, SCOPE } from './instruments.ts';
 import type { OperationMapping } from './operation-table.ts';

@@ -34,7 +34,7 @@ import {
   isFull,
   type LogSegment,
   Memtable,
-  SpaceReserve,
+  type SpaceReserve,
   StoreState,
   Yielder,
 } from '@ds/storage/engine';
@@ -43,7 +43,7 @@ import {
   type CompactRangeOptions,
   ManualCompactions,
 } from './compaction/manual-compaction.ts';
-import { tableName } from './files/file-names.ts';
+import { createSpaceReserve } from './disk-full/space-reserve.ts';
 import { writeCheckpoint } from './maintenance/checkpoint.ts';
 import { type VerifyOptions, type VerifyReport, verifyFiles } from './maintenance/verification.ts';
 import type { ResolvedOptions } from './options.ts';
@@ -57,9 +57,6 @@ import { withFiles } from './table/table-cache.ts';
 import { BackPressure } from './write/back-pressure.ts';
 import { Background, type ImmutableMemtable } from './write/background.ts';
 import { MemtablePool } from './write/memtable-pool.ts';
-
-/** A few file system blocks, for a table's index and footer and for a manifest edit. */
-const FLUSH_OVERHEAD_BYTES = 16 * 1024;
 
 /** Below this, replaying the log takes no longer than the syncs of a flush. */
 const FLUSH_ON_CLOSE_BYTES = 256 * 1024;
@@ -113,17 +110,7 @@ export class LsmStore implements KeyValueStore {
     this.#memtables = new MemtablePool(options);
     this.#memtable = recovered.memtable ?? this.#memtables.take(lastSequence + 1);
     this.#segment = log.current;
-    const newName = (): string => tableName(versions.newFileNumber());
-    // Enough to flush up to two memtables and rewrite one table.
-    const bytes = 2 * options.memtableBytes + options.tableBytes;
-    const logBytes = log.deletionBytes;
-    // Each of two flushes starts a log segment and extends the manifest.
-    const fixedBytes = 2 * (logBytes + FLUSH_OVERHEAD_BYTES);
-    const growth = { storeBytes: () => this.#storeBytes(), logBytes, fixedBytes };
-    this.#reserve = new SpaceReserve(
-      { ...options, bytes, growth, newName },
-      recovered.memtable !== undefined || needsReserveFirst(options, recovered, bytes),
-    );
+    this.#reserve = createSpaceReserve(options, recovered, () => this.#storeBytes());
     log.reserve = this.#reserve;
     this.#state = new StoreState(options.directory, (error) => {
       this.#background.halt();
@@ -517,18 +504,4 @@ export class LsmStore implements KeyValueStore {
       { gaps: this.#deletedRanges, pace: this.#yielder },
     );
   }
-}
-
-/**
- * Whether a reopened store must allocate its reserve before it accepts a put. It normally does so
- * in the background, but on a nearly full disk the log would take the space for that flush, and
- * no deletion could then be reclaimed.
- */
-function needsReserveFirst(
-  { fileSystem, directory, memtableBytes }: ResolvedOptions,
-  { versions }: Recovered,
-  reserveBytes: number,
-): boolean {
-  if (versions.current.bytes < memtableBytes) return false;
-  return (fileSystem.freeBytes?.(directory) ?? Number.POSITIVE_INFINITY) < 2 * reserveBytes;
 }

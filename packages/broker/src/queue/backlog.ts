@@ -4,7 +4,8 @@
  * Invariants: a job is in exactly one {@link Place}. Of the unfinished jobs with one key, all but
  * the oldest are blocked. A deduplication id is derived from its job, so it cannot outlive it.
  *
- * An excerpt (backlog-excerpt.ts) has only some of the jobs, so its sizes and orders are not the queue's.
+ * An excerpt (backlog-excerpt.ts) has only some of the jobs, so its sizes and orders are not the
+ * queue's.
  */
 import { LeaseWindow } from './rate-limit.ts';
 import {

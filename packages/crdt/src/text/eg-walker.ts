@@ -5,15 +5,14 @@
  * in two versions: the current (prepare) version, in which operation positions are interpreted, and
  * the newest (effect) version, in which changes are reported. For a concurrent operation, the tree
  * first moves to the author's version by retreating the events that the author had not seen and
- * advancing those it had. FugueMax then orders concurrent insertions.
+ * advancing those it had. FugueMax (fugue-max-order.ts) then orders concurrent insertions.
  *
  * A character is visible if its insertion is active and none of its deletions is. Only an edit's
  * author can revert or restore it, so those toggles are totally ordered and cannot conflict.
  *
  * Invariant: every event after `base` follows it, and none reverts an event up to `base`.
  * Cost: O(log n) per operation, plus the events by which its version differs from the previous one.
- * Source: J. Gentle and M. Kleppmann, "Collaborative Text Editing with Eg-walker", section 3;
- * FugueMax: M. Weidner and M. Kleppmann, "The Art of the Fugue", 2023.
+ * Source: J. Gentle and M. Kleppmann, "Collaborative Text Editing with Eg-walker", section 3.
  */
 import { malformed } from '../errors.ts';
 import {
@@ -23,6 +22,7 @@ import {
   isSame,
   type Version,
 } from './event-graph.ts';
+import { seekInsertionPoint } from './fugue-max-order.ts';
 import {
   DELETE,
   eventsOf,
@@ -33,7 +33,7 @@ import {
   type RunOfOperations,
 } from './operation-log.ts';
 import { RevertStates } from './reverts.ts';
-import { BEFORE, CURRENT, NEWEST, NO_ID, type SpanCursor, SpanTree } from './span-tree.ts';
+import { BEFORE, CURRENT, NEWEST, NO_ID, SpanTree } from './span-tree.ts';
 
 /** Receives the edits to the newest version. Each position accounts for the preceding edits. */
 export interface Changes {
@@ -228,61 +228,9 @@ export class Tracker {
       // Inside a span there are no concurrent insertions, and the next character is the right
       // origin.
       right = tree.idHere();
-    } else right = this.#place(event, left);
+    } else right = seekInsertionPoint(tree, this.#graph, event, left);
     tree.insert(event, count, left, right);
     if (changes !== undefined) changes.inserted(tree.newestBefore());
-  }
-
-  /**
-   * Moves the cursor, which is just after `left`, to the insertion point among concurrent
-   * insertions. Returns the right origin: the next character of the current version, if it has the
-   * same left origin.
-   */
-  #place(event: number, left: number): number {
-    const { tree } = this;
-    const start = tree.cursor();
-    let seat = start;
-    let right = NO_ID;
-    let there = start.offset > 0 ? tree.nextSpan() : tree.isHere;
-    if (there) {
-      const first = tree.cursor(0);
-      const unknown = tree.stateHere === 0;
-      while (there && tree.stateHere === 0) there = tree.nextSpan();
-      if (there && tree.leftHere === left) right = tree.idHere();
-      if (unknown) seat = this.#scan(event, left, right, first, start);
-    }
-    tree.seek(seat);
-    return right;
-  }
-
-  /** Applies the FugueMax ordering to the spans from `first` on. Returns the insertion point. */
-  #scan(
-    event: number,
-    left: number,
-    right: number,
-    first: SpanCursor,
-    start: SpanCursor,
-  ): SpanCursor {
-    const { tree } = this;
-    let place = start;
-    let scanning = false;
-    for (let here = first; ; here = tree.cursor()) {
-      tree.seek(here);
-      if (!tree.isHere || tree.stateHere !== 0) return place;
-      const id = tree.idHere();
-      const { leftHere, rightHere, lengthHere } = tree;
-      if (leftHere === left) {
-        if (rightHere === right) {
-          if (this.#graph.compareIds(event, id) < 0) return place;
-          scanning = false;
-        } else scanning = tree.isBefore(rightHere, right);
-      } else if (left !== NO_ID && (leftHere === NO_ID || tree.isBefore(leftHere, left))) {
-        return place;
-      }
-      tree.seek(here);
-      if (!scanning) place = tree.cursor(lengthHere);
-      if (!tree.nextSpan()) return place;
-    }
   }
 
   /** Deletes `count` characters from `from` on, and passes each deleted run to `note`. */

@@ -3,14 +3,10 @@
  *
  * ```
  * load shedding, lowest priority first
- *   └─ retries, with a budget of 10% of calls
+ *   └─ retries, with a budget of 10% of calls (retries.ts)
  *        └─ the backend with the fewest outstanding requests, or that of the affinity key
  *             └─ its breaker ( bulkhead ( timeout ( request )))
  * ```
- *
- * A request is retried only if it was never sent or its method is idempotent. If no retry follows,
- * the last response is passed on, whatever its status. A retry avoids the backends that the request
- * has tried, or the balancer could make it the probe of a dead one and use up its attempts.
  *
  * A 500 makes the balancer avoid the backend, but does not count for the breaker. backend-circuit.ts
  * keeps other failures of one URL from taking the whole service down.
@@ -22,31 +18,23 @@
  * The policies are nested by hand, because `resilient` creates two abort signals per attempt.
  */
 import { Cache } from '@ds/cache';
-import { sleep, systemClock } from '@ds/clock';
 import { LeastOutstanding, Rendezvous } from '@ds/hashring';
 import { ConcurrencyLimiter, RateLimitError } from '@ds/ratelimit';
-import { Backoff, Bulkhead, type CircuitState, ResilienceError, RetryBudget } from '@ds/resilience';
+import { Bulkhead, type CircuitState, ResilienceError } from '@ds/resilience';
 import { type Backend, type BackendClient, wasNotSent } from '../backends/backend.ts';
 import { isCancelled } from '../http/disconnect.ts';
-import {
-  discard,
-  type ForwardOptions,
-  type ProxyRequest,
-  type ProxyResponse,
-} from '../http/exchange.ts';
+import type { ForwardOptions, ProxyRequest, ProxyResponse } from '../http/exchange.ts';
 import { Problem } from '../http/problem.ts';
-import type { BreakerSettings, RetrySettings } from '../settings/settings.ts';
+import type { BreakerSettings } from '../settings/settings.ts';
 import { affinityKey, fallbackKey } from './affinity.ts';
 import { BackendCircuit, type Verdict } from './backend-circuit.ts';
+import { type History, isUnavailable, NO_BACKEND, Retries, type RetryOptions } from './retries.ts';
 
-export interface ServiceOptions {
+export interface ServiceOptions extends RetryOptions {
   readonly name: string;
   readonly client: BackendClient;
   /** Timeout per attempt. */
   readonly timeoutMs: number;
-  /** Undefined for the default, under which a backend receives a request at most twice. */
-  readonly attempts: number | undefined;
-  readonly retry?: RetrySettings | undefined;
   readonly breaker?: BreakerSettings | false | undefined;
   /** Maximum concurrent requests per backend. */
   readonly maxConcurrent: number;
@@ -61,44 +49,13 @@ interface Member {
   readonly bulkhead: Bulkhead;
 }
 
-/** What has happened to one request so far. */
-interface History {
-  /** The backend of each attempt. */
-  readonly tried: string[];
-  /** The number of attempts that a backend has received. */
-  sent: number;
-}
-
-export const ATTEMPTS = 3;
-/** A failed automatic retry should not be retried (RFC 9110, 9.2.2). */
-const DEFAULT_SENDS = 2;
-const UNAVAILABLE: readonly number[] = [502, 503, 504];
 const MAX_PINNED_KEYS = 100_000;
-const IDEMPOTENT = new Set(['GET', 'HEAD', 'OPTIONS', 'TRACE', 'PUT', 'DELETE']);
-const NO_BACKEND = new Problem(503, 'the service has no process', 'broken');
-
-/** Whether this backend cannot serve now, although another one may. */
-export function isUnavailable({ status }: ProxyResponse): boolean {
-  return UNAVAILABLE.includes(status);
-}
-
-/** Whether a request that a backend has received may be sent again. */
-export function isRepeatable({ method, body }: ProxyRequest): boolean {
-  return IDEMPOTENT.has(method) && Buffer.isBuffer(body);
-}
-
-/** Whether sending the request again after this error cannot repeat an effect. */
-export function isSafeAfter(error: unknown, request: ProxyRequest): boolean {
-  const wasRefusedHere =
-    error === NO_BACKEND || error instanceof ResilienceError || error instanceof RateLimitError;
-  return wasRefusedHere || wasNotSent(error) || isRepeatable(request);
-}
 
 export class Service {
   readonly name: string;
   readonly #options: ServiceOptions;
   readonly #concurrency: ConcurrencyLimiter;
-  readonly #budget: RetryBudget;
+  readonly #retries: Retries;
   #balancer: LeastOutstanding | undefined;
   /** Maps affinity keys to backends, alike on all gateways. Built on first use. */
   #owners: Rendezvous | undefined;
@@ -110,7 +67,10 @@ export class Service {
   constructor(options: ServiceOptions) {
     this.name = options.name;
     this.#options = options;
-    this.#budget = new RetryBudget({ capacity: 100, ratio: options.retry?.budget });
+    this.#retries = new Retries(options, {
+      size: () => this.size,
+      askOne: (request, forward, history) => this.#askOne(request, forward, history),
+    });
     // The limit scales with the number of backends, so a failure sheds low-priority requests first.
     const limit = (): number => options.maxConcurrent * Math.max(1, this.size);
     this.#concurrency = new ConcurrencyLimiter({ limit });
@@ -148,7 +108,7 @@ export class Service {
   ask(request: ProxyRequest, options: ForwardOptions): Promise<ProxyResponse> {
     // The wait for a slot is so short that a disconnect need not end it.
     const { priority } = options;
-    const answer = this.#concurrency.run(() => this.#retry(request, options), { priority });
+    const answer = this.#concurrency.run(() => this.#retries.run(request, options), { priority });
     return fallbackKey(request) === undefined ? answer : answer.catch(asBackpressure);
   }
 
@@ -166,46 +126,6 @@ export class Service {
   /** The circuit state of each backend. */
   status(): Readonly<Record<string, CircuitState>> {
     return Object.fromEntries([...this.#members].map(([id, { circuit }]) => [id, circuit.state]));
-  }
-
-  async #retry(request: ProxyRequest, options: ForwardOptions): Promise<ProxyResponse> {
-    this.#budget.call();
-    let backoff: Backoff | undefined;
-    const history: History = { tried: [], sent: 0 };
-    for (let attempt = 1; ; attempt += 1) {
-      try {
-        const answer = await this.#askOne(request, options, history);
-        const wantsRetry = this.#isRetriedStatus(answer, attempt) && isRepeatable(request);
-        if (!wantsRetry || !this.#takeRetry(attempt, history)) return answer;
-        discard(answer);
-      } catch (error) {
-        const isFinal = isCancelled(options) || !this.#isRetriedError(error, request, attempt);
-        if (isFinal || !this.#takeRetry(attempt, history)) throw error;
-      }
-      backoff ??= new Backoff({ initialMs: this.#options.retry?.backoffMs ?? 10 });
-      await sleep(systemClock, backoff.nextMs(), options.signal);
-    }
-  }
-
-  #isRetriedStatus({ status, headers }: ProxyResponse, attempt: number): boolean {
-    if (!(this.#options.retry?.statuses ?? UNAVAILABLE).includes(status)) return false;
-    // After `Retry-After`, retry only while there are other backends to ask.
-    return headers['retry-after'] === undefined || attempt < this.size;
-  }
-
-  #isRetriedError(error: unknown, request: ProxyRequest, attempt: number): boolean {
-    if (this.size === 0 || !isSafeAfter(error, request)) return false;
-    if ((error as Error).name !== 'TimeoutError' || wasNotSent(error)) return true;
-    // The backend may still be working on the request, so by default it does not get it again.
-    const { retry, attempts } = this.#options;
-    return retry?.afterTimeout ?? (attempts !== undefined || attempt < this.size);
-  }
-
-  #takeRetry(attempt: number, { sent }: History): boolean {
-    const { attempts } = this.#options;
-    const isAllowed =
-      attempts === undefined ? attempt < ATTEMPTS && sent < DEFAULT_SENDS : attempt < attempts;
-    return isAllowed && this.#budget.take();
   }
 
   /** Adds the attempt to `history`. */

@@ -7,8 +7,6 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Backend, BackendClient } from '../backends/backend.ts';
-import { dial } from '../backends/dial.ts';
-import { discard, NO_BODY } from '../http/exchange.ts';
 import {
   addressOf,
   BACKEND,
@@ -17,9 +15,9 @@ import {
   type ServiceSource,
 } from '../settings/service-sources.ts';
 import { type Candidate, DnsClient } from './dns.ts';
+import { HealthChecks } from './health-checks.ts';
 
 export const POLL_INTERVAL_MS = 500;
-const CHECK_TIMEOUT_MS = 1_000;
 const REFRESH_MS = 5_000;
 
 export interface WatchContext {
@@ -43,12 +41,9 @@ export class ServiceWatch {
   readonly #context: WatchContext;
   readonly #closing = new AbortController();
   readonly #timers = new Set<NodeJS.Timeout>();
-  /** Backends whose current TLS failure has been reported. */
-  readonly #untrusted = new Set<string>();
+  readonly #healthChecks: HealthChecks;
   /** `listed` at the last change. */
   #checked: readonly Candidate[] = [];
-  /** The addresses that failed their last check. */
-  #unhealthy: ReadonlySet<string> = new Set();
   #dns: DnsClient | undefined;
   #problem = '';
 
@@ -62,6 +57,8 @@ export class ServiceWatch {
     this.source = source;
     this.dnsServers = dnsServers;
     this.#context = context;
+    const { healthCheck: path = '/ready' } = source;
+    this.#healthChecks = new HealthChecks({ ...context, name, path, signal: this.#closing.signal });
   }
 
   /** Resolves after the first round of health checks. */
@@ -123,9 +120,7 @@ export class ServiceWatch {
 
   async #check(): Promise<void> {
     const { listed } = this;
-    const failures = await Promise.all(listed.map((each) => this.#failureOf(each)));
-    if (!this.#closing.signal.aborted) this.#reportChanges(listed, failures);
-    const healthy = listed.filter((_, index) => failures[index] === undefined);
+    const healthy = await this.#healthChecks.passing(listed);
     const usable = healthy.length > 0 ? healthy : listed;
     const best = Math.min(...usable.map(({ priority = 0 }) => priority));
     const backends = usable.filter(({ priority = 0 }) => priority === best);
@@ -135,46 +130,5 @@ export class ServiceWatch {
     this.#checked = listed;
     this.backends = backends;
     this.#context.onChange();
-  }
-
-  #reportChanges(listed: readonly Backend[], failures: readonly (string | undefined)[]): void {
-    const unhealthy = new Set<string>();
-    for (const [index, { address }] of listed.entries()) {
-      const failure = failures[index];
-      if (failure !== undefined) unhealthy.add(address);
-      if (unhealthy.has(address) === this.#unhealthy.has(address)) continue;
-      const change =
-        failure === undefined ? 'passes its health check' : `fails its health check: ${failure}`;
-      this.#context.onProblem(`service '${this.#name}': ${address} ${change}`);
-    }
-    this.#unhealthy = unhealthy;
-  }
-
-  /** Checks a backend, and resolves with the cause if it fails. */
-  async #failureOf(backend: Backend): Promise<string | undefined> {
-    const { address } = backend;
-    const { healthCheck: path = '/ready' } = this.source;
-    if (path === false) return undefined;
-    if (address.startsWith('tcp:')) {
-      return (await dial(address, CHECK_TIMEOUT_MS))?.destroy() ? undefined : 'cannot connect';
-    }
-    const { client, onProblem } = this.#context;
-    try {
-      const request = { method: 'GET', path, headers: {}, body: NO_BODY };
-      const options = { priority: 'normal', signal: this.#closing.signal } as const;
-      const answer = await client.ask(backend, request, options, CHECK_TIMEOUT_MS);
-      discard(answer);
-      this.#untrusted.delete(address);
-      return answer.status < 500 ? undefined : `status ${answer.status}`;
-    } catch (error) {
-      // Unlike an outage, a TLS failure lasts until an operator acts.
-      const { code = '', message } = error as NodeJS.ErrnoException;
-      if (/CERT|SIGNATURE|SSL|TLS|EPROTO/.test(code) && !this.#untrusted.has(address)) {
-        this.#untrusted.add(address);
-        const remedy = 'check its certificate, and --ca-file or the TLS settings';
-        onProblem(`${address}: TLS failed: ${message.trim()}; ${remedy}`);
-      }
-      return message.trim() || code;
-    }
   }
 }

@@ -4,7 +4,7 @@
  *
  * ```
  * framing          400   framing.ts
- * authentication   401   by the X-Api-Key header, unless the route needs none
+ * authentication   401   by the X-Api-Key header, unless the route needs none (authentication.ts)
  * routing          404   by host and path prefix (route-table.ts)
  * rate limit       429   shared by all gateways (shared-rate-limits.ts)
  * body             413   framing.ts
@@ -12,11 +12,9 @@
  * proxying         5xx   to one backend (route.ts, load-balancer.ts)
  * ```
  */
-import { createHash } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Readable } from 'node:stream';
-import type { AsyncLimiter, Priority } from '@ds/ratelimit';
-import { addressKey, clientAddress, type NodeMiddleware, rateLimit } from '@ds/ratelimit/http';
+import type { AsyncLimiter } from '@ds/ratelimit';
 import { CallerOptions } from '../http/disconnect.ts';
 import { NO_BODY } from '../http/exchange.ts';
 import {
@@ -35,25 +33,17 @@ import {
   receiveBody,
 } from '../http/framing.ts';
 import { Problem } from '../http/problem.ts';
-import { type Match, RouteTable } from '../http/route-table.ts';
-import { isBelow, isPlain, lenientPath, normalizePath, parseTarget } from '../http/target.ts';
+import { RouteTable } from '../http/route-table.ts';
+import { normalizePath, parseTarget } from '../http/target.ts';
 import { isWebSocket } from '../listeners/http-listener.ts';
 import { closeAfter, requireHttp1 } from '../listeners/response-writer.ts';
 import type { AccessLog } from '../monitoring/access-log.ts';
-import { ANONYMOUS, type Metrics } from '../monitoring/metrics.ts';
+import type { Metrics } from '../monitoring/metrics.ts';
 import type { Settings } from '../settings/settings.ts';
+import { Authenticator } from './authentication.ts';
 import { authenticatesConnection, privateConnectionOf } from './private-connections.ts';
 import type { Route } from './route.ts';
 import { type Recorders, Visit } from './visit.ts';
-
-interface Caller {
-  /** Undefined for requests without a key. */
-  readonly name: string | undefined;
-  readonly priority: Priority;
-  readonly limit: NodeMiddleware<Visit> | undefined;
-}
-
-const UNLIMITED: Caller = { name: undefined, priority: 'normal', limit: undefined };
 
 export interface PipelineOptions {
   readonly settings: Pick<Settings, 'plans' | 'callers' | 'trustedProxies'>;
@@ -68,12 +58,7 @@ export interface PipelineOptions {
 
 export class Pipeline {
   readonly #routes: RouteTable<Route>;
-  /** Callers by key hash. Without any, `X-Api-Key` belongs to the services. */
-  readonly #callers: ReadonlyMap<string, Caller> | undefined;
-  /** Callers without a key, by plan. */
-  readonly #anonymous: ReadonlyMap<string, Caller>;
-  /** For each route, the earlier prefixes that need a key, as a lenient backend reads them. */
-  readonly #guarded = new Map<Match<Route>, readonly string[]>();
+  readonly #authenticator: Authenticator;
   readonly #dropped: ReadonlySet<string>;
   readonly #droppedIfCached: ReadonlySet<string>;
   readonly #recorders: Recorders;
@@ -81,23 +66,9 @@ export class Pipeline {
   readonly #isSidecar: boolean;
 
   constructor({ settings, routes, limiters, metrics, log, isSidecar }: PipelineOptions) {
-    const { plans = {}, callers, trustedProxies = 0 } = settings;
+    const { callers, trustedProxies = 0 } = settings;
     this.#routes = new RouteTable(routes);
-    const key = (visit: Visit): string =>
-      visit.callerName ?? `${ANONYMOUS} ${addressKey(clientAddress(visit, trustedProxies))}`;
-    this.#anonymous = new Map(
-      [...limiters].map(([plan, limiter]) => {
-        const limit = rateLimit<Visit>(limiter, { name: plan, key });
-        return [plan, { name: undefined, priority: plans[plan]!.priority ?? 'normal', limit }];
-      }),
-    );
-    this.#callers =
-      callers &&
-      new Map(
-        Object.entries(callers).map(([name, { keyHash, plan }]) => {
-          return [keyHash.toLowerCase(), { ...this.#anonymous.get(plan)!, name }];
-        }),
-      );
+    this.#authenticator = new Authenticator(settings, limiters, isSidecar);
     const credentials = callers ? ['x-caller', 'x-api-key'] : ['x-caller'];
     const forged = trustedProxies === 0 ? TRUSTED_FORWARDING : [];
     this.#dropped = isSidecar ? droppedHeaders() : droppedHeaders(...credentials, ...forged);
@@ -134,7 +105,7 @@ export class Pipeline {
     const path = normalizePath(pathname);
     visit.host = publicHost(request, host, this.#trustedProxies);
     const match = this.#routes.find(visit.host, path);
-    const caller = this.#authenticate(request, match, path);
+    const caller = this.#authenticator.authenticate(request, match, path);
     if (!match) throw new Problem(404, `no route matches ${path}`);
     const { route } = match;
     visit.callerName = caller.name;
@@ -151,39 +122,6 @@ export class Pipeline {
     };
     if (caller.limit) caller.limit(visit, visit, next);
     else next();
-  }
-
-  #authenticate(
-    { headers }: IncomingMessage,
-    match: Match<Route> | undefined,
-    path: string,
-  ): Caller {
-    if (!this.#callers) {
-      if (!match) return UNLIMITED;
-      const caller = this.#admitAnonymous(match, path);
-      if (!caller) throw new Problem(400, 'the path must not contain an encoded dot segment');
-      return caller;
-    }
-    const key = headers['x-api-key'];
-    const caller = key
-      ? this.#callers.get(hashOf(String(key)))
-      : match && this.#admitAnonymous(match, path);
-    if (!caller) throw new Problem(401, 'the header X-Api-Key is missing or has an unknown key');
-    return caller;
-  }
-
-  /** A path needs a key if a lenient backend could read it as one outside the route. */
-  #admitAnonymous(match: Match<Route>, path: string): Caller | undefined {
-    const { route, earlier } = match;
-    if (needsKey(route)) return undefined;
-    let guarded = this.#guarded.get(match);
-    if (guarded === undefined) {
-      guarded = earlier.filter(needsKey).map(({ prefix }) => lenientPath(prefix));
-      this.#guarded.set(match, guarded);
-    }
-    if (!this.#isSidecar && isAmbiguous(path, guarded)) return undefined;
-    const { anonymousPlan } = route.settings;
-    return anonymousPlan === undefined ? UNLIMITED : this.#anonymous.get(anonymousPlan);
   }
 
   #ask(visit: Visit, route: Route, path: string, body: Buffer | Readable): void {
@@ -227,22 +165,4 @@ async function receive({ request, response }: Visit, route: Route): Promise<Buff
   // Node has rejected every other expectation.
   if (request.headers.expect && request.httpVersion !== '1.0') response.writeContinue();
   return receiveBody(request, maxBodyBytes);
-}
-
-/** Whether a lenient backend finds a dot segment in the path, or one of the guarded prefixes. */
-function isAmbiguous(path: string, guarded: readonly string[]): boolean {
-  const isSimple = isPlain(path);
-  if (isSimple && guarded.length === 0) return false;
-  const lenient = isSimple ? path.toLowerCase() : lenientPath(path);
-  if (!isSimple && /\/\.\.?(\/|$)/.test(lenient)) return true;
-  return guarded.some((prefix) => isBelow(lenient, prefix));
-}
-
-function needsKey({ settings }: Route): boolean {
-  return !settings.public && settings.anonymousPlan === undefined;
-}
-
-/** Hashes an API key like `keyHash` in the settings. */
-function hashOf(key: string): string {
-  return createHash('sha256').update(key).digest('hex');
 }

@@ -3,7 +3,8 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { xxh32 } from '@ds/internal';
 import type { BackendClient } from '../backends/backend.ts';
 import { affinityKey } from '../balancing/affinity.ts';
-import { isRepeatable, isSafeAfter, isUnavailable, Service } from '../balancing/load-balancer.ts';
+import { Service } from '../balancing/load-balancer.ts';
+import { isRepeatable, isSafeAfter, isUnavailable } from '../balancing/retries.ts';
 import type { EdgeCache } from '../cache/edge-cache.ts';
 import { isCancelled } from '../http/disconnect.ts';
 import {

@@ -2,8 +2,8 @@
  * The tables of a journal, in a dedicated schema:
  *
  * - `state`: one row with the last position. An append locks it until the commit, so positions are
- *   assigned in the order in which they become visible. Its `epoch` is described in rollback-detection.ts; it
- *   is optional in format 3, and older releases ignore it.
+ *   assigned in the order in which they become visible. Its `epoch` is described in
+ *   rollback-detection.ts; it is optional in format 3, and older releases ignore it.
  * - `records`: the records. Users may query it: `SELECT stream, data->>'total' FROM
  *   journal.records`. `size` is the uncompressed size of data and metadata.
  * - `streams`: each stream's version and retention watermark.

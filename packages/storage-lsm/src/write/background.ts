@@ -5,7 +5,7 @@
  *
  * Resource exhaustion (disk space or file descriptors) stops the loop until a write needs it. No
  * state has changed at that point, and the interrupted task is restarted. A full disk stops the
- * loop only after the space reserve is spent and deleted entries have been reclaimed.
+ * loop only after the space reserve is spent and deleted entries have been reclaimed (disk-full/).
  *
  * Any other error fails the store, which then rejects writes; reopening recovers the data from the
  * tables and the log. A compactor failure is not fatal: the compaction is rerun on this thread.
@@ -26,7 +26,6 @@ import type { Compactor } from '../compaction/compactor.ts';
 import {
   type Compaction,
   compactionEdit,
-  compactionOf,
   isMove,
   jobOf,
   sourcesOf,
@@ -35,8 +34,7 @@ import type { ManualCompactions } from '../compaction/manual-compaction.ts';
 import { CompactionPicker } from '../compaction/picker.ts';
 import { type JobOutcome, RemoteJob } from '../compaction/remote-job.ts';
 import { CompactionBackoff } from '../disk-full/compaction-backoff.ts';
-import { canTrimInLevelZero, tablesAbove, trimTable } from '../disk-full/trim-table.ts';
-import { LEVELS } from '../levels/version.ts';
+import { SpaceReclaimer } from '../disk-full/space-reclaimer.ts';
 import type { VersionSet } from '../levels/version-set.ts';
 import type { ResolvedOptions } from '../options.ts';
 import type { Snapshots } from '../read/snapshots.ts';
@@ -103,10 +101,7 @@ export class Background {
   readonly #backoff: CompactionBackoff;
   /** Wakes the loop while it waits for a compactor. */
   #wakeWaiter: (() => void) | undefined;
-  /** Set when a write hits a full disk; cleared when the loop handles it. */
-  #diskFullError: StorageError | undefined;
-  /** The last sequence at the time of the most recent space reclamation. */
-  #reclaimedSequence = 0;
+  readonly #reclaimer: SpaceReclaimer;
   #flushes = 0;
   #merges = 0;
   #moves = 0;
@@ -118,6 +113,17 @@ export class Background {
     this.#picker = new CompactionPicker(context.options, context.manual);
     this.#backoff = new CompactionBackoff(context.options);
     this.#abandoned = new AbandonedJobs(context.options);
+    this.#reclaimer = new SpaceReclaimer(context, {
+      isStopped: () => this.#stopped,
+      flushOldest: () => this.#flushOldest(),
+      compact: (compaction) => this.#compact(compaction),
+      onTrim: () => {
+        this.#task = 'merge';
+      },
+      onCompactionFailed: () => {
+        this.#merge = undefined;
+      },
+    });
     context.options.compactor?.listen((event) => {
       this.#remoteJob?.onEvent(event);
       this.#abandoned.onEvent(event);
@@ -155,7 +161,7 @@ export class Background {
 
   /** Called when a log append hits a full disk. Schedules reclamation of deleted entries. */
   onDiskFull(exhaustion: StorageError): void {
-    this.#diskFullError = exhaustion;
+    this.#reclaimer.diskFullError = exhaustion;
     // Releasing the reserve stalls writes until it has been reallocated.
     this.#context.reserve.give();
   }
@@ -188,7 +194,8 @@ export class Background {
 
   #hasWork(): boolean {
     const { immutables, versions, reserve, hasStalledWrites: isWaitedFor } = this.#context;
-    if (immutables.length > 0 || versions.hasObsoleteTables || this.#diskFullError) return true;
+    if (immutables.length > 0 || versions.hasObsoleteTables || this.#reclaimer.diskFullError)
+      return true;
     if (this.#abandoned.mayHaveTables || reserve.isShort) return true;
     return this.#nextCompaction() !== undefined || (reserve.isMissing && isWaitedFor());
   }
@@ -228,12 +235,12 @@ export class Background {
   /** Runs the next task; returns `false` if there was none. */
   async #step(): Promise<boolean> {
     const { versions, reserve, onProgress } = this.#context;
-    const exhaustion = this.#diskFullError;
-    this.#diskFullError = undefined;
+    const exhaustion = this.#reclaimer.diskFullError;
+    this.#reclaimer.diskFullError = undefined;
     // A large merge leaves many tables, and throttled writes must not wait for all their removals.
     await versions.removeObsoleteTables(onProgress);
     await this.#abandoned.removeTables();
-    if (exhaustion !== undefined && !(await this.#reclaim())) throw exhaustion;
+    if (exhaustion !== undefined && !(await this.#reclaimer.reclaim())) throw exhaustion;
     if (reserve.isShort) await reserve.take();
     const hasFlushed = await this.#flushOldest();
     if (hasFlushed && (this.#stopped || !this.#picker.isUrgent(versions.current))) return true;
@@ -261,93 +268,7 @@ export class Background {
     if (!isFull(exhaustion)) return tables.releaseDescriptors();
     this.#picker.onDiskFull();
     log.removeSpareSegments();
-    return reserve.give() || (await this.#reclaim());
-  }
-
-  /**
-   * Rewrites tables without their deleted entries. Returns `false` if there has been no write since
-   * the last time.
-   */
-  async #reclaim(): Promise<boolean> {
-    const { immutables, rotate, lastSequence } = this.#context;
-    const sequence = lastSequence();
-    if (this.#reclaimedSequence === sequence) return false;
-    rotate();
-    // A flush adds the tombstones that trimming needs, and trimming makes room for the next flush.
-    for (let isTrimmed = false; ; isTrimmed = true) {
-      const waiting = immutables.length;
-      const exhaustion = await unlessFull(async () => {
-        while (await this.#flushOldest());
-      });
-      if (exhaustion !== undefined && isTrimmed && immutables.length >= waiting) {
-        this.#reclaimedSequence = sequence;
-        throw exhaustion;
-      }
-      if (!(await this.#trimAll())) return false;
-      if (exhaustion === undefined) break;
-    }
-    await this.#reclaimLevelZero();
-    this.#reclaimedSequence = sequence;
-    // A write that hit the full disk meanwhile has had its reclamation too.
-    if (lastSequence() === sequence) this.#diskFullError = undefined;
-    return true;
-  }
-
-  /** Trims each table for which there is room, oldest first; returns `false` if stopped. */
-  async #trimAll(): Promise<boolean> {
-    const { versions } = this.#context;
-    for (let level = LEVELS - 1; level >= 0; level -= 1) {
-      const tables = versions.current.levels[level]!;
-      for (const table of level === 0 ? tables.toReversed() : tables) {
-        await unlessFull(() => this.#trim(level, table));
-        if (this.#stopped) return false;
-        await versions.removeObsoleteTables();
-      }
-    }
-    return true;
-  }
-
-  /**
-   * Compacts level 0 if it may hold deleted entries and there is room. Not all of its tables can be
-   * trimmed, and no put arrives to trigger their compaction.
-   */
-  async #reclaimLevelZero(): Promise<void> {
-    const { versions } = this.#context;
-    const newer = versions.current.levels[0]!.slice(0, -1);
-    if (!newer.some(({ facts }) => facts.tombstones + facts.rangeTombstones > 0)) return;
-    try {
-      await this.#compact(compactionOf(versions.current, 0, undefined));
-    } catch (cause) {
-      // The space that trimming has freed may still be enough for the reserve.
-      if (!isFull(cause)) throw cause;
-      this.#merge = undefined;
-    }
-    await versions.removeObsoleteTables();
-  }
-
-  /** Rewrites one table without its deleted entries; returns `false` if stopped. */
-  async #trim(level: number, table: TableFile): Promise<boolean> {
-    const { options, tables, versions, snapshots, onProgress } = this.#context;
-    const above = tablesAbove(versions.current, level, table);
-    if (above.length === 0) return true;
-    if (level === 0 && !canTrimInLevelZero(table, snapshots.sequences())) return true;
-    this.#task = 'merge';
-    const trimmed = await trimTable(table, above, {
-      options,
-      tables,
-      snapshots: snapshots.sequences(),
-      newFileNumber: () => versions.newFileNumber(),
-      onSlice: async () => {
-        onProgress();
-        return !this.#stopped;
-      },
-    });
-    if (trimmed === undefined) return false;
-    await versions.applyNew(trimmed, {
-      removed: [{ level, number: table.facts.number }],
-      added: trimmed.map((facts) => ({ level, facts })),
-    });
-    return true;
+    return reserve.give() || (await this.#reclaimer.reclaim());
   }
 
   /** Flushes the oldest immutable memtable; returns `false` if there is none. */
@@ -522,17 +443,6 @@ export class Background {
     });
     versions.skipFileNumbers(job.maxTables - 1);
     return job;
-  }
-}
-
-/** Runs a step, and returns the error if the disk was too full for it. */
-async function unlessFull(step: () => Promise<unknown>): Promise<StorageError | undefined> {
-  try {
-    await step();
-    return undefined;
-  } catch (cause) {
-    if (isResourceExhausted(cause) && isFull(cause)) return cause;
-    throw cause;
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Data path of one authenticated connection: batching, backpressure, heartbeats and failure
- * detection.
+ * Data path of one authenticated connection: batching and backpressure. Failure detection is in
+ * heartbeats.ts.
  *
  * Messages sent in one tick share a frame. The first message sets a 0 ms timer, which fires after
  * pending work and I/O. A microtask would flush sooner at the same CPU cost between two nodes, but
@@ -10,39 +10,30 @@
  * Invariants: at most `maxQueuedBytes` are queued; a peer that reads nothing for `deadAfterMs` is
  * disconnected; after 'saturated', `drained` is called once the queue is half empty.
  */
-import type { Clock, Timer } from '@ds/clock';
+import type { Timer } from '@ds/clock';
 import type { Codec } from '@ds/internal/frames';
 import { FrameReader, FrameWriter } from '@ds/internal/frames';
 import type { SendResult } from '@ds/transport';
-import type { FrameSocket } from './frame-socket.ts';
+import { type HeartbeatOptions, Heartbeats } from './heartbeats.ts';
 
-const HEARTBEAT: Uint8Array = new Uint8Array(0);
-
-export interface LinkOptions {
+export interface LinkOptions extends HeartbeatOptions {
   readonly codec: Codec;
-  readonly socket: FrameSocket;
-  readonly clock: Clock;
   /** Schedules `flush` to run after the current task. @default a timer of 0 ms */
   readonly defer?: ((flush: () => void) => void) | undefined;
-  readonly heartbeatIntervalMs: number;
-  readonly deadAfterMs: number;
   readonly maxMessageBytes: number;
   readonly maxQueuedBytes: number;
   readonly deliver: (channel: string, plain: unknown) => void;
   /** Called when a saturated queue has drained to half its limit. */
   readonly drained: () => void;
-  /** Called when nothing has been received for `deadAfterMs`. */
-  readonly silent: () => void;
-  /** Called when data is queued but none has been written for `deadAfterMs`. */
-  readonly stuck: () => void;
 }
 
 export class Link {
   readonly #options: LinkOptions;
   readonly #writer: FrameWriter;
   readonly #reader: FrameReader;
+  readonly #heartbeats: Heartbeats;
   readonly #sent = (): void => {
-    this.#stuckSince = undefined;
+    this.#heartbeats.written();
     this.#checkDrained();
   };
   readonly #flush = (): void => {
@@ -51,22 +42,14 @@ export class Link {
   };
   #flushing = false;
   #flushTimer: Timer | undefined;
-  #heartbeatTimer: Timer;
-  #heartbeatAt: number;
-  #deadTimer: Timer;
-  #receivedAt: number;
-  #sentSinceHeartbeat = false;
-  /** When unsent data was first observed since the last completed write. */
-  #stuckSince: number | undefined;
   #saturated = false;
   #stopped = false;
 
   constructor(options: LinkOptions) {
     this.#options = options;
-    const { codec, clock, heartbeatIntervalMs, deadAfterMs, socket, maxMessageBytes, deliver } =
-      options;
+    const { codec, socket, maxMessageBytes, deliver } = options;
     this.#writer = new FrameWriter(codec, (frame) => {
-      this.#sentSinceHeartbeat = true;
+      this.#heartbeats.sent();
       socket.send(frame, this.#sent);
     });
     this.#reader = new FrameReader({
@@ -77,10 +60,7 @@ export class Link {
         return !this.#stopped;
       },
     });
-    this.#receivedAt = clock.monotonic();
-    this.#heartbeatAt = this.#receivedAt + heartbeatIntervalMs;
-    this.#heartbeatTimer = clock.setTimer(heartbeatIntervalMs, () => this.#heartbeat());
-    this.#deadTimer = clock.setTimer(deadAfterMs, () => this.#checkLiveness());
+    this.#heartbeats = new Heartbeats(options);
   }
 
   submit(channel: string, message: unknown, bytes: number): SendResult {
@@ -105,14 +85,12 @@ export class Link {
 
   /** Counts a partial frame as a sign of life, since a large frame may be slow to arrive. */
   heard(): void {
-    this.#receivedAt = this.#options.clock.monotonic();
+    this.#heartbeats.heard();
   }
 
   /** @throws {ProtocolError} for an invalid frame. The caller must close the connection. */
   receive(frame: Uint8Array): void {
-    this.#receivedAt = this.#options.clock.monotonic();
-    // Background tabs have throttled timers but receive input promptly, so send overdue heartbeats.
-    if (this.#receivedAt >= this.#heartbeatAt) this.#heartbeat();
+    this.#heartbeats.received();
     if (frame.length > 0) this.#reader.read(frame);
   }
 
@@ -122,8 +100,7 @@ export class Link {
     this.#stopped = true;
     this.#writer.flush();
     this.#flushTimer?.cancel();
-    this.#heartbeatTimer.cancel();
-    this.#deadTimer.cancel();
+    this.#heartbeats.stop();
   }
 
   #flushSoon(): void {
@@ -139,41 +116,5 @@ export class Link {
     if ((this.#writer.pendingBytes + socket.bufferedBytes) * 2 > maxQueuedBytes) return;
     this.#saturated = false;
     drained();
-  }
-
-  #heartbeat(): void {
-    const { clock, heartbeatIntervalMs, socket } = this.#options;
-    this.#heartbeatTimer.cancel();
-    this.#heartbeatAt = clock.monotonic() + heartbeatIntervalMs;
-    this.#heartbeatTimer = clock.setTimer(heartbeatIntervalMs, () => this.#heartbeat());
-    // Sampled before the heartbeat is sent, because a TLS socket still buffers it after `send`.
-    const waitingBytes = socket.bufferedBytes;
-    // No heartbeat is needed while data is being written, which also proves liveness.
-    if (!this.#sentSinceHeartbeat && waitingBytes === 0) socket.send(HEARTBEAT);
-    this.#sentSinceHeartbeat = false;
-    this.#checkSlowConsumer(waitingBytes);
-  }
-
-  /** Detects a slow consumer, which would otherwise pin up to `maxQueuedBytes` indefinitely. */
-  #checkSlowConsumer(waitingBytes: number): void {
-    const { clock, deadAfterMs, stuck } = this.#options;
-    if (waitingBytes === 0) this.#stuckSince = undefined;
-    else this.#stuckSince ??= clock.monotonic();
-    if (clock.monotonic() - (this.#stuckSince ?? Infinity) >= deadAfterMs) stuck();
-  }
-
-  #checkLiveness(): void {
-    const { clock, deadAfterMs, silent } = this.#options;
-    const leftMs = this.#receivedAt + deadAfterMs - clock.monotonic();
-    if (leftMs > 0) {
-      this.#deadTimer = clock.setTimer(leftMs, () => this.#checkLiveness());
-      return;
-    }
-    // This process may have been blocked. Let pending input be read before declaring the peer dead.
-    const heardAt = this.#receivedAt;
-    this.#deadTimer = clock.setTimer(0, () => {
-      if (this.#receivedAt === heardAt) silent();
-      else this.#checkLiveness();
-    });
   }
 }

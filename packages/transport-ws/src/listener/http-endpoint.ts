@@ -1,8 +1,8 @@
 /**
  * Accepts clients over server-sent events and long polling, at the URL of the WebSocket.
  *
- * Every request has the query parameter `ds_fallback` last. A GET is a probe (carrier-fallback.ts). A POST
- * has the header `ds-request: ACTION SEQUENCE SECRET`:
+ * Every request has the query parameter `ds_fallback` last. A GET is a probe (carrier-fallback.ts).
+ * A POST has the header `ds-request: ACTION SEQUENCE SECRET`:
  *
  *     sse 0            opens a connection; each event of the response is base64 of its next bytes
  *     polling 0        opens a connection; the response is its first bytes

@@ -17,6 +17,8 @@
  * and for each lock that it overlaps. Deadlock detection visits only the owners that the requester
  * waits for, and is skipped if no one has waited for the requester.
  */
+
+import { shortestCycle, type Wait, waitsOf } from './deadlock-detection.ts';
 import { IntervalTree } from './interval-tree.ts';
 
 export type LockMode = 'shared' | 'exclusive';
@@ -237,23 +239,8 @@ export class LockTable {
     owner.isAwaited = true;
   }
 
-  /** Finds a shortest cycle of waits through `origin`, by breadth-first search. */
   findCycle(origin: LockOwner): Wait[] | undefined {
-    const reached = new Map<LockOwner, Wait | undefined>([[origin, undefined]]);
-    for (const owner of reached.keys()) {
-      for (const request of owner.waiting) {
-        for (const [other, key] of waitsOf(request)) {
-          if (other === origin) {
-            const cycle: Wait[] = [];
-            let wait: Wait | undefined = { owner, key };
-            for (; wait !== undefined; wait = reached.get(wait.owner)) cycle.push(wait);
-            return cycle;
-          }
-          if (!reached.has(other)) reached.set(other, { owner, key });
-        }
-      }
-    }
-    return undefined;
+    return shortestCycle(origin);
   }
 
   private submit(request: LockRequest): LockResult {
@@ -319,12 +306,6 @@ export class LockTable {
   }
 }
 
-/** An owner on a cycle, and the key that it waits for. */
-interface Wait {
-  readonly owner: LockOwner;
-  readonly key: string;
-}
-
 function implies(request: LockRequest, mode: LockMode): boolean {
   return request.mode === 'exclusive' || mode === 'shared';
 }
@@ -343,19 +324,4 @@ function isWaitingFor(
 
 function repeated(request: LockRequest): LockResult {
   return request.isGranted ? GRANTED : { waiting: request, deadlocks: [] };
-}
-
-/**
- * The other owners that a request waits for, each with a key. The walk along the queue ends at the
- * nearest exclusive request of another owner, which itself waits for all requests before it.
- */
-function waitsOf({ owner, mode, start, queue, previous, blockers }: LockRequest) {
-  const waits: [LockOwner, string][] = [...(blockers ?? [])];
-  if (queue?.writer !== undefined) waits.push([queue.writer, start]);
-  if (mode === 'exclusive') for (const reader of queue?.readers ?? []) waits.push([reader, start]);
-  for (let ahead = previous; ahead !== undefined; ahead = ahead.previous) {
-    if (mode === 'exclusive' || ahead.mode === 'exclusive') waits.push([ahead.owner, start]);
-    if (ahead.mode === 'exclusive' && ahead.owner !== owner) break;
-  }
-  return waits.filter(([other]) => other !== owner);
 }

@@ -1,0 +1,116 @@
+/**
+ * Retries the requests to one service, with backoff and within a retry budget.
+ *
+ * A request is retried only if it was never sent or its method is idempotent. If no retry follows,
+ * the last response is passed on, whatever its status. A retry avoids the backends that the request
+ * has tried, or the balancer could make it the probe of a dead one and use up its attempts.
+ */
+import { sleep, systemClock } from '@ds/clock';
+import { RateLimitError } from '@ds/ratelimit';
+import { Backoff, ResilienceError, RetryBudget } from '@ds/resilience';
+import { wasNotSent } from '../backends/backend.ts';
+import { isCancelled } from '../http/disconnect.ts';
+import {
+  discard,
+  type ForwardOptions,
+  type ProxyRequest,
+  type ProxyResponse,
+} from '../http/exchange.ts';
+import { Problem } from '../http/problem.ts';
+import type { RetrySettings } from '../settings/settings.ts';
+
+export interface RetryOptions {
+  /** Undefined for the default, under which a backend receives a request at most twice. */
+  readonly attempts: number | undefined;
+  readonly retry?: RetrySettings | undefined;
+}
+
+interface Backends {
+  size(): number;
+  /** Makes one attempt, and adds it to `history`. */
+  askOne(request: ProxyRequest, options: ForwardOptions, history: History): Promise<ProxyResponse>;
+}
+
+/** What has happened to one request so far. */
+export interface History {
+  /** The backend of each attempt. */
+  readonly tried: string[];
+  /** The number of attempts that a backend has received. */
+  sent: number;
+}
+
+export const ATTEMPTS = 3;
+/** A failed automatic retry should not be retried (RFC 9110, 9.2.2). */
+const DEFAULT_SENDS = 2;
+const UNAVAILABLE: readonly number[] = [502, 503, 504];
+const IDEMPOTENT = new Set(['GET', 'HEAD', 'OPTIONS', 'TRACE', 'PUT', 'DELETE']);
+export const NO_BACKEND: Problem = new Problem(503, 'the service has no process', 'broken');
+
+/** Whether this backend cannot serve now, although another one may. */
+export function isUnavailable({ status }: ProxyResponse): boolean {
+  return UNAVAILABLE.includes(status);
+}
+
+/** Whether a request that a backend has received may be sent again. */
+export function isRepeatable({ method, body }: ProxyRequest): boolean {
+  return IDEMPOTENT.has(method) && Buffer.isBuffer(body);
+}
+
+/** Whether sending the request again after this error cannot repeat an effect. */
+export function isSafeAfter(error: unknown, request: ProxyRequest): boolean {
+  const wasRefusedHere =
+    error === NO_BACKEND || error instanceof ResilienceError || error instanceof RateLimitError;
+  return wasRefusedHere || wasNotSent(error) || isRepeatable(request);
+}
+
+export class Retries {
+  readonly #options: RetryOptions;
+  readonly #backends: Backends;
+  readonly #budget: RetryBudget;
+
+  constructor(options: RetryOptions, backends: Backends) {
+    this.#options = options;
+    this.#backends = backends;
+    this.#budget = new RetryBudget({ capacity: 100, ratio: options.retry?.budget });
+  }
+
+  async run(request: ProxyRequest, options: ForwardOptions): Promise<ProxyResponse> {
+    this.#budget.call();
+    let backoff: Backoff | undefined;
+    const history: History = { tried: [], sent: 0 };
+    for (let attempt = 1; ; attempt += 1) {
+      try {
+        const answer = await this.#backends.askOne(request, options, history);
+        const wantsRetry = this.#isRetriedStatus(answer, attempt) && isRepeatable(request);
+        if (!wantsRetry || !this.#takeRetry(attempt, history)) return answer;
+        discard(answer);
+      } catch (error) {
+        const isFinal = isCancelled(options) || !this.#isRetriedError(error, request, attempt);
+        if (isFinal || !this.#takeRetry(attempt, history)) throw error;
+      }
+      backoff ??= new Backoff({ initialMs: this.#options.retry?.backoffMs ?? 10 });
+      await sleep(systemClock, backoff.nextMs(), options.signal);
+    }
+  }
+
+  #isRetriedStatus({ status, headers }: ProxyResponse, attempt: number): boolean {
+    if (!(this.#options.retry?.statuses ?? UNAVAILABLE).includes(status)) return false;
+    // After `Retry-After`, retry only while there are other backends to ask.
+    return headers['retry-after'] === undefined || attempt < this.#backends.size();
+  }
+
+  #isRetriedError(error: unknown, request: ProxyRequest, attempt: number): boolean {
+    if (this.#backends.size() === 0 || !isSafeAfter(error, request)) return false;
+    if ((error as Error).name !== 'TimeoutError' || wasNotSent(error)) return true;
+    // The backend may still be working on the request, so by default it does not get it again.
+    const { retry, attempts } = this.#options;
+    return retry?.afterTimeout ?? (attempts !== undefined || attempt < this.#backends.size());
+  }
+
+  #takeRetry(attempt: number, { sent }: History): boolean {
+    const { attempts } = this.#options;
+    const isAllowed =
+      attempts === undefined ? attempt < ATTEMPTS && sent < DEFAULT_SENDS : attempt < attempts;
+    return isAllowed && this.#budget.take();
+  }
+}

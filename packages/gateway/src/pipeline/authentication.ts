@@ -1,0 +1,106 @@
+/** Identifies a caller by its API key, or admits it anonymously, and finds its plan. */
+import { createHash } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
+import type { AsyncLimiter, Priority } from '@ds/ratelimit';
+import { addressKey, clientAddress, type NodeMiddleware, rateLimit } from '@ds/ratelimit/http';
+import { Problem } from '../http/problem.ts';
+import type { Match } from '../http/route-table.ts';
+import { isBelow, isPlain, lenientPath } from '../http/target.ts';
+import { ANONYMOUS } from '../monitoring/metrics.ts';
+import type { Settings } from '../settings/settings.ts';
+import type { Route } from './route.ts';
+import type { Visit } from './visit.ts';
+
+interface Caller {
+  /** Undefined for requests without a key. */
+  readonly name: string | undefined;
+  readonly priority: Priority;
+  readonly limit: NodeMiddleware<Visit> | undefined;
+}
+
+const UNLIMITED: Caller = { name: undefined, priority: 'normal', limit: undefined };
+
+export class Authenticator {
+  /** Callers by key hash. Without any, `X-Api-Key` belongs to the services. */
+  readonly #callers: ReadonlyMap<string, Caller> | undefined;
+  /** Callers without a key, by plan. */
+  readonly #anonymous: ReadonlyMap<string, Caller>;
+  /** For each route, the earlier prefixes that need a key, as a lenient backend reads them. */
+  readonly #guarded = new Map<Match<Route>, readonly string[]>();
+  readonly #isSidecar: boolean;
+
+  constructor(
+    settings: Pick<Settings, 'plans' | 'callers' | 'trustedProxies'>,
+    limiters: ReadonlyMap<string, AsyncLimiter>,
+    isSidecar: boolean,
+  ) {
+    const { plans = {}, callers, trustedProxies = 0 } = settings;
+    const key = (visit: Visit): string =>
+      visit.callerName ?? `${ANONYMOUS} ${addressKey(clientAddress(visit, trustedProxies))}`;
+    this.#anonymous = new Map(
+      [...limiters].map(([plan, limiter]) => {
+        const limit = rateLimit<Visit>(limiter, { name: plan, key });
+        return [plan, { name: undefined, priority: plans[plan]!.priority ?? 'normal', limit }];
+      }),
+    );
+    this.#callers =
+      callers &&
+      new Map(
+        Object.entries(callers).map(([name, { keyHash, plan }]) => {
+          return [keyHash.toLowerCase(), { ...this.#anonymous.get(plan)!, name }];
+        }),
+      );
+    this.#isSidecar = isSidecar;
+  }
+
+  authenticate(
+    { headers }: IncomingMessage,
+    match: Match<Route> | undefined,
+    path: string,
+  ): Caller {
+    if (!this.#callers) {
+      if (!match) return UNLIMITED;
+      const caller = this.#admitAnonymous(match, path);
+      if (!caller) throw new Problem(400, 'the path must not contain an encoded dot segment');
+      return caller;
+    }
+    const key = headers['x-api-key'];
+    const caller = key
+      ? this.#callers.get(hashOf(String(key)))
+      : match && this.#admitAnonymous(match, path);
+    if (!caller) throw new Problem(401, 'the header X-Api-Key is missing or has an unknown key');
+    return caller;
+  }
+
+  /** A path needs a key if a lenient backend could read it as one outside the route. */
+  #admitAnonymous(match: Match<Route>, path: string): Caller | undefined {
+    const { route, earlier } = match;
+    if (needsKey(route)) return undefined;
+    let guarded = this.#guarded.get(match);
+    if (guarded === undefined) {
+      guarded = earlier.filter(needsKey).map(({ prefix }) => lenientPath(prefix));
+      this.#guarded.set(match, guarded);
+    }
+    if (!this.#isSidecar && isAmbiguous(path, guarded)) return undefined;
+    const { anonymousPlan } = route.settings;
+    return anonymousPlan === undefined ? UNLIMITED : this.#anonymous.get(anonymousPlan);
+  }
+}
+
+/** Whether a lenient backend finds a dot segment in the path, or one of the guarded prefixes. */
+function isAmbiguous(path: string, guarded: readonly string[]): boolean {
+  const isSimple = isPlain(path);
+  if (isSimple && guarded.length === 0) return false;
+  const lenient = isSimple ? path.toLowerCase() : lenientPath(path);
+  if (!isSimple && /\/\.\.?(\/|$)/.test(lenient)) return true;
+  return guarded.some((prefix) => isBelow(lenient, prefix));
+}
+
+function needsKey({ settings }: Route): boolean {
+  return !settings.public && settings.anonymousPlan === undefined;
+}
+
+/** Hashes an API key like `keyHash` in the settings. */
+function hashOf(key: string): string {
+  return createHash('sha256').update(key).digest('hex');
+}
