@@ -270,13 +270,14 @@ describe('a service with several backends', () => {
       response.writeHead(503).end();
     });
     deployment.name(url);
-    await deployment.open({ routes: { '/a': {} } });
-    await deployment.ask('/a');
+    await deployment.open({ routes: { '/a': { public: true } } });
+    // Without a key, because the rate limiter of a plan cannot start while the clock is stopped.
+    const ask = () => deployment.ask('/a', { headers: { 'x-api-key': '' } });
     // The circuit would admit a trial after one second.
     time.speed = 0;
-    for (let i = 1; i < 10; i += 1) await deployment.ask('/a');
+    for (let i = 0; i < 10; i += 1) await ask();
     const before = asked;
-    const answer = await deployment.ask('/a');
+    const answer = await ask();
     expect([answer.status, answer.headers.get('retry-after')]).toEqual([503, '1']);
     expect(asked).toBe(before);
     const { breakers } = await (await deployment.askInside('/status')).json();
