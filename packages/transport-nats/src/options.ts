@@ -203,16 +203,10 @@ export function resolveOptions(options: NatsTransportOptions): ResolvedOptions {
     ...settings,
     key: Uint8Array.from(typeof key === 'string' ? Buffer.from(key) : key),
     servers: addresses,
-    connect: { ...defined(connect), ...(needsTls && { tls: {} }) },
+    // An `undefined` option must not override a default of the client.
+    connect: { ...withDefaults(connect, {}), ...(needsTls && { tls: {} }) },
     onHandlerError,
   };
-}
-
-/** An `undefined` option must not override a default. */
-function defined<T extends object>(options: T): T {
-  return Object.fromEntries(
-    Object.entries(options).filter(([, value]) => value !== undefined),
-  ) as T;
 }
 
 /**

@@ -151,21 +151,14 @@ export function decodePage(plain: unknown): ScanPage {
   return { entries: read, more: flag(more) };
 }
 
-/** @throws {TypeError} */
-export function decodeSession(plain: unknown): number {
-  return integer(plain);
-}
-
-/** @throws {TypeError} */
-export function decodeBytes(plain: unknown): Uint8Array {
-  return bytes(plain);
-}
+export { bytes as decodeBytes, integer as decodeSession };
 
 function array(plain: unknown): readonly unknown[] {
   if (!Array.isArray(plain)) throw new TypeError('expected an array');
   return plain;
 }
 
+/** @throws {TypeError} */
 function bytes(plain: unknown): Uint8Array {
   if (!(plain instanceof Uint8Array)) throw new TypeError('expected bytes');
   return plain;
@@ -181,6 +174,7 @@ function flag(plain: unknown): boolean {
   return plain;
 }
 
+/** @throws {TypeError} */
 function integer(plain: unknown): number {
   if (!Number.isSafeInteger(plain) || (plain as number) < 0) {
     throw new TypeError('expected a non-negative integer');

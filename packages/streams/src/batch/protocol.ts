@@ -6,19 +6,20 @@
  * id is chosen by the worker, so a request from before a restart finds no session.
  */
 import type { Clock } from '@ds/clock';
+import { argument, name as nonEmpty, positive, validator } from '@ds/internal';
 import {
-  argument,
-  arrayOf,
+  among,
   bytes,
-  integer,
-  isPlainObject,
-  name,
-  oneOf,
-  positive,
+  natural as count,
+  list,
+  matching,
+  optional,
+  record,
+  type Shape,
   text,
-  type Validator,
-  validator,
-} from '@ds/internal';
+  tuple,
+  within,
+} from '@ds/internal/calls';
 import { Requests, type Transport, TransportError } from '@ds/transport';
 import { FORMAT } from './dataset.ts';
 import { BLOCKS_PER_READ, type Segment } from './segments.ts';
@@ -44,92 +45,77 @@ export const MAX_THREADS = 1_024;
 const MIN_MESSAGE_BYTES = 40 * 1024;
 
 /** Unknown fields are ignored, so that a later release can add some. */
-function shape(fields: Readonly<Record<string, Validator>>): Validator {
-  const entries = Object.entries(fields);
-  return validator(
-    'well-formed',
-    (value) => isPlainObject(value) && entries.every(([key, kind]) => kind.accepts(value[key])),
-  );
-}
-
-function orNull(kind: Validator): Validator {
-  return validator(kind.words, (value) => value === null || kind.accepts(value));
-}
-
-function decoder<Message>(
-  shapes: Readonly<Record<string, Validator>>,
-): (plain: unknown) => Message {
-  const kinds = shape({ kind: oneOf(...Object.keys(shapes)) });
+function decoder<Message>(shapes: Readonly<Record<string, Shape>>): (plain: unknown) => Message {
+  const hasKind = record({ kind: among(...Object.keys(shapes)) });
   return (plain) => {
-    const { kind } = argument<{ kind: string }>('a message', plain, kinds as never);
-    return argument(`the message '${kind}'`, plain, shapes[kind]!) as Message;
+    const { kind } = argument(
+      'a message',
+      plain,
+      validator<{ kind: string }>('well-formed', hasKind),
+    );
+    return argument(`the message '${kind}'`, plain, validator('well-formed', shapes[kind]!));
   };
 }
 
-const count = integer(0);
+const name = nonEmpty.accepts;
 const LOCATION = { worker: name, session: name, attempt: count };
-const SEGMENTS = arrayOf(shape({ ...LOCATION, first: count, count }));
-const PAIR = validator(
-  'a pair',
-  (it) => Array.isArray(it) && it.length === 2 && it.every(count.accepts),
-);
-const CODE = validator('a code', (it) => typeof it === 'string' && /^STREAMS_[A-Z_]+$/.test(it));
-const TASK = shape({
+const SEGMENTS = list(record({ ...LOCATION, first: count, count }));
+const TASK = record({
   ...LOCATION,
   exportName: name,
   fingerprint: count,
-  fileChecksum: orNull(count),
+  fileChecksum: optional(count),
   stage: count,
   partition: count,
-  partitions: integer(1, MAX_PARTITIONS),
-  memoryBytes: integer(1),
-  split: orNull(
-    arrayOf(
-      shape({
+  partitions: within(1, MAX_PARTITIONS),
+  memoryBytes: within(1),
+  split: optional(
+    list(
+      record({
         key: name,
         size: count,
         version: text,
-        format: FORMAT,
+        format: FORMAT.accepts,
         start: count,
         end: count,
-        rowGroups: orNull(PAIR),
+        rowGroups: optional(tuple(count, count)),
       }),
     ),
   ),
   runs: SEGMENTS,
-  broadcasts: arrayOf(SEGMENTS),
+  broadcasts: list(SEGMENTS),
 });
 
 export const decodeRequest: (plain: unknown) => Request = decoder({
-  open: shape({ timeoutMs: positive }),
-  renew: shape({ session: name }),
-  close: shape({ session: name }),
-  run: shape({ task: TASK }),
-  read: shape({
-    segment: shape({ ...LOCATION, first: count, count: integer(1, BLOCKS_PER_READ) }),
+  open: record({ timeoutMs: positive.accepts }),
+  renew: record({ session: name }),
+  close: record({ session: name }),
+  run: record({ task: TASK }),
+  read: record({
+    segment: record({ ...LOCATION, first: count, count: within(1, BLOCKS_PER_READ) }),
   }),
 });
 
 export const decodeResponse: (plain: unknown) => Response = decoder({
-  opened: shape({ session: name, slots: integer(1, MAX_THREADS) }),
-  ok: shape({}),
-  gone: shape({}),
-  running: shape({ rowsRead: count }),
-  blocks: shape({ blocks: arrayOf(bytes) }),
-  done: shape({
-    runs: arrayOf(shape({ partition: count, first: count, count })),
+  opened: record({ session: name, slots: within(1, MAX_THREADS) }),
+  ok: record({}),
+  gone: record({}),
+  running: record({ rowsRead: count }),
+  blocks: record({ blocks: list(bytes) }),
+  done: record({
+    runs: list(record({ partition: count, first: count, count })),
     digest: count,
     rowsRead: count,
     rowsWritten: count,
     bytes: count,
     spills: count,
-    warnings: arrayOf(text),
+    warnings: list(text),
   }),
-  failed: shape({
-    code: orNull(CODE),
+  failed: record({
+    code: optional(matching(/^STREAMS_[A-Z_]+$/)),
     message: text,
-    stack: orNull(text),
-    lostSession: orNull(name),
+    stack: optional(text),
+    lostSession: optional(name),
   }),
 });
 
