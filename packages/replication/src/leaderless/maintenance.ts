@@ -115,12 +115,11 @@ export class Maintenance {
       if (node.hasMissedCollection) await setAside.dropCollectedValues();
       if (node.usable) await views.advance();
     });
+    // A write that was in flight at the node's removal can leave a hint after the first handover.
+    const hasStrayHints = !node.isMember && metadata.hints > 0;
+    const isHandoverDue = metadata.cleaned !== node.placement.id || hasStrayHints;
     // A handover waits for other replicas, and must not hold up the next change.
-    if (
-      node.usable &&
-      node.membership.views.length === 1 &&
-      metadata.cleaned !== node.placement.id
-    ) {
+    if (node.usable && node.membership.views.length === 1 && isHandoverDue) {
       this.#run('handover', () => setAside.handOverStrayKeys());
     }
   }

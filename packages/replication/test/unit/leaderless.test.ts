@@ -1,6 +1,7 @@
 import { connectKv, serveKv } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { HintedHandoff } from '../../src/leaderless/hinted-handoff.ts';
 import { Cluster } from './cluster.ts';
 
 const STALE = { consistency: 'stale' } as const;
@@ -16,6 +17,21 @@ describe('a leaderless store', () => {
       await c.start('c');
       await c.until(() => c.node('a').status().hints === 0);
       expect((await c.text('c').get('k', STALE))?.value).toBe('v');
+    }));
+
+  it('hands over a hint that a write leaves after the node was removed', () =>
+    new Cluster('abc').run('ab', async (c) => {
+      const add = vi.spyOn(HintedHandoff.prototype, 'add').mockReturnValueOnce(true);
+      onTestFinished(() => add.mockRestore());
+      await c.text('a').put('k', 'v');
+      for (const id of 'cd') await c.start(id);
+      await c.node('b').setView({ epoch: 2, nodes: [...'bcd'] });
+      await c.until(() => c.node('a').status().keys === 0);
+      // The write's request to 'c' fails only now.
+      (add.mock.contexts[0] as HintedHandoff).add(...add.mock.calls[0]!);
+      expect(c.node('a').status().hints).toBe(1);
+      await c.until(() => c.node('a').status().hints === 0);
+      expect(c.node('a').status()).toMatchObject({ state: 'removed', problems: [] });
     }));
 
   it('replaces exactly the given version, through any node', () =>
