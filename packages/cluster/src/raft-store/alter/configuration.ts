@@ -51,6 +51,16 @@ export function dropsIndex(before: Definition, next: Definition): boolean {
   );
 }
 
+/** Records the creation of the shards of `definition` that `config` lacks. */
+export function withNewShards(config: Config, { shards }: Definition): Config {
+  const { layout } = config;
+  if (shards <= layout.shards) return config;
+  const creationEpochs = Array.from({ length: shards }, (_, shard) =>
+    shard < layout.shards ? (config.creationEpochs?.[shard] ?? 0) : layout.epoch,
+  );
+  return { ...config, creationEpochs };
+}
+
 /** Adds the indexes of `definition` that `config` lacks, to be maintained but not yet queried. */
 export function withNewIndexes(config: Config, definition: Definition): Config {
   const indexes = [...config.indexes];

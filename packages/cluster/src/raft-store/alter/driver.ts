@@ -27,6 +27,7 @@ import {
   losesKeys,
   movesKeys,
   withNewIndexes,
+  withNewShards,
 } from './configuration.ts';
 import { type Checkpoint, ShardWork } from './shard-work.ts';
 
@@ -60,7 +61,8 @@ export class Driver {
   async prepare(): Promise<void> {
     const { target } = this.#alteration;
     const isMoving = movesKeys(this.#config, target);
-    await this.#install({ ...withNewIndexes(this.#config, target), isMoving });
+    const grown = withNewShards(this.#config, target);
+    await this.#install({ ...withNewIndexes(grown, target), isMoving });
     await this.#backfill();
     const config = this.#config;
     let committed = asDefined(config, target);

@@ -9,7 +9,7 @@
  *     unsettled       delete the expired key, or resolve the intent of an old client
  *     needs-entries   add the entries of global indexes
  */
-import { byteString } from '@ds/internal';
+import { byteString, orAborted } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import { compareBytes } from '@ds/storage';
 import type { Config } from '../format/config.ts';
@@ -87,6 +87,7 @@ export class Committer {
         const extended = needsEntries
           ? await this.#extend(plan, config, call, contender)
           : undefined;
+        if (extended === 'stale') continue;
         const full = extended?.plan ?? plan;
         const parts = this.partsOf(full, config);
         const claim = plan.bypassesClaims ? BYPASS_CLAIMS : (claims?.id ?? NO_CLAIM);
@@ -107,7 +108,7 @@ export class Committer {
         const addition = check && extended?.uniqueChecks.get(check);
         const isOwnConflict = check !== undefined && extended?.ownChecks.has(check) === true;
         if (status === 'invalid') throw new KvError('KV_INVALID_VALUE', text);
-        if (addition) await this.#rejectDuplicate(check, addition, call);
+        if (addition) await this.#rejectDuplicate(full, check, addition, call);
         else if (status === 'conflict' && !isOwnConflict) {
           return { isCommitted: false, version, text, check };
         } else if (status === 'stale')
@@ -173,30 +174,41 @@ export class Committer {
     if (item && (item.isLegacyIntent || item.expiresAtMs !== 0)) await this.settle(key, item, call);
   }
 
-  #extend(
+  /** `'stale'` if an index has refused the plan, and the indexes have changed since `config`. */
+  async #extend(
     plan: Plan,
     config: Config,
     call: Call,
     contender: Contender | undefined,
-  ): Promise<Extended> {
+  ): Promise<Extended | 'stale'> {
     const reading = { ...call, bookmark: undefined };
     // A check of the overdue version stands for the read, which must then not be an older one.
     const level = plan.checks[0]?.type === 'overdue' ? 'linearizable' : 'leader';
-    return withEntries(
-      plan,
-      config,
-      async (key) => contender?.known?.(key) ?? this.#items.get(key, level, reading),
-    );
+    const read = async (key: Key) =>
+      contender?.known?.(key) ?? this.#items.get(key, level, reading);
+    try {
+      return await withEntries(plan, config, read);
+    } catch (error) {
+      const isDuplicate = error instanceof KvError && error.code === 'KV_DUPLICATE';
+      if (!isDuplicate && !(error instanceof UnindexableError)) throw error;
+      // No shard has seen the plan, so none has checked the configuration.
+      await orAborted(this.#router.describe(0), call.signal);
+      if (this.#router.config.indexEpoch === config.indexEpoch) throw error;
+      return 'stale';
+    }
   }
 
-  /** Returns if the entry has changed by now, or its holder had expired. */
-  async #rejectDuplicate(check: Check, addition: Addition, given: Call): Promise<void> {
+  /** Returns if the entry has changed by now, or its holder had expired or is not as `plan` read it. */
+  async #rejectDuplicate(plan: Plan, check: Check, addition: Addition, given: Call): Promise<void> {
     const call = { ...given, bookmark: undefined };
     const { item: entry } = await this.#items.get(check.key, 'linearizable', call);
     if (entry === undefined || compareBytes(entry.value, check.holder!) === 0) return;
     const holder = SPACE.data + byteString(entry.value);
     const { item, nowMs } = await this.#items.get(holder, 'linearizable', call);
     if (item && isOverdue(item, nowMs) && (await this.settle(holder, item, call))) return;
+    const isOutdated = ({ key, type, version }: Check): boolean =>
+      key === holder && (type === 'absent' || (type === 'version' && version !== item?.version));
+    if (item && plan.checks.some(isOutdated)) return;
     // Another process may have deleted an expired holder between the two reads.
     const { item: latest } = await this.#items.get(check.key, 'linearizable', call);
     if (latest?.version === entry.version) throw duplicate(addition, entry.value.slice());

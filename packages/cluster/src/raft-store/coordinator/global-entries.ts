@@ -39,15 +39,12 @@ export function globalIndexesOf({ indexes }: Config): readonly IndexConfig[] {
   return indexes.length === 0 ? indexes : indexes.filter(({ scope }) => scope === 'global');
 }
 
-/**
- * Whether a write is likely to change an entry. The shard tells when another does.
- * @throws {UnindexableError}
- */
+/** Whether a write is likely to change an entry. The shard tells when another does, or is invalid. */
 export function writesIndexedValue(config: Config, writes: readonly Mutation[]): boolean {
   const indexes = globalIndexesOf(config);
   if (indexes.length === 0) return false;
   return writes.some(({ type, key, value }) =>
-    type === 'put' ? entriesOf(indexes, key, value).length > 0 : isCovered(indexes, key),
+    type === 'put' ? storedEntriesOf(indexes, key, value).length > 0 : isCovered(indexes, key),
   );
 }
 

@@ -10,10 +10,13 @@ import { NO_CLAIM, type Outcome } from '../format/operations.ts';
 import { DEFERRED_UNLOCK_MS } from './batcher.ts';
 import { commitOf, type Plan, type PlannedPart } from './plan.ts';
 import type { Call, Router } from './router.ts';
+import { ShardRemoved } from './shard-link.ts';
 
 export interface TransactionName {
   readonly id: string;
   readonly participants: readonly number[];
+  /** The layout in which it ran. Needed only by a recovery that may follow a resharding. */
+  readonly layoutEpoch?: number | undefined;
 }
 
 export interface Decision {
@@ -61,6 +64,7 @@ export class ParallelCommit {
     const id = router.newTransactionId();
     const participants = parts.map(({ shard }) => shard);
     const name = { id, participants };
+    const layoutEpoch = router.config.layout.epoch;
     const votes = await Promise.allSettled(
       parts.map((planned, part) => {
         const commit = commitOf(plan, planned, claim, { id, part, participants });
@@ -73,8 +77,9 @@ export class ParallelCommit {
     for (const [position, vote] of votes.entries()) {
       if (vote.status === 'rejected') errors.push(vote.reason);
       else if (isYes(vote.value)) version = Math.max(version, vote.value.number);
-      else if (!refusal || rankOf(vote.value) < rankOf(refusal.outcome)) {
-        refusal = { outcome: vote.value, part: parts[position]! };
+      else {
+        const refused = { outcome: vote.value, part: parts[position]! };
+        if (!refusal || rankOf(refused) < rankOf(refusal)) refusal = refused;
       }
     }
     const failure = errors.findIndex((error) => !isUncertain(error));
@@ -90,7 +95,7 @@ export class ParallelCommit {
     if (errors.length > 0) {
       // If this fails too, the janitors of the shards recover it.
       if (parts.length > 1) void Promise.allSettled([this.recover(name, router.begin())]);
-      throw new UncertainCommit(errors[0] as KvError, name);
+      throw new UncertainCommit(errors[0] as KvError, { id, participants, layoutEpoch });
     }
     const first = (votes[0] as PromiseFulfilledResult<Outcome>).value;
     if (parts.length > 1) this.#resolveCommitted(name, parts, version, claim);
@@ -102,7 +107,7 @@ export class ParallelCommit {
    * Decides a transaction for good, and resolves its parts. An abort needs one shard that knows of
    * it, and a commit all. Resolves with the version, or with 0 after an abort.
    */
-  async recover({ id, participants }: TransactionName, call: Call): Promise<number> {
+  async recover({ id, participants, layoutEpoch }: TransactionName, call: Call): Promise<number> {
     const submit = (part: number, version?: number): Promise<Outcome> => {
       const { batcher } = this.#router.route(participants[part]!);
       const operation =
@@ -111,7 +116,13 @@ export class ParallelCommit {
           : ({ type: 'resolve', id, part, version } as const);
       return batcher.submit(operation, call.deadlineMs, call.signal);
     };
-    const inquiries = participants.map((_, part) => submit(part));
+    const inquiries = participants.map(async (shard, part) => {
+      const answer = await submit(part);
+      if (answer.status === 'aborted' && layoutEpoch !== undefined) {
+        await this.#rejectRecreated(shard, layoutEpoch);
+      }
+      return answer;
+    });
     const version = await this.decide(inquiries);
     const resolving = Promise.allSettled(participants.map((_, part) => submit(part, version)));
     // A shard that has missed an abort learns it from its janitor.
@@ -150,6 +161,16 @@ export class ParallelCommit {
       return batcher.submit({ type: 'resolve', id, part, version }, deadlineMs);
     });
     this.#forgetAfter(resolving, { id, participants }, parts);
+  }
+
+  /** A shard that was removed and added again has lost its outcomes, so its "aborted" proves nothing. */
+  async #rejectRecreated(shard: number, layoutEpoch: number): Promise<void> {
+    if (shard === 0) return;
+    const { config } = await this.#router.describe(shard).catch((error) => {
+      throw error instanceof ShardRemoved ? shardRemoved() : error;
+    });
+    const isRecreated = config === undefined || (config.creationEpochs?.[shard] ?? 0) > layoutEpoch;
+    if (isRecreated) throw shardRemoved();
   }
 
   /**
@@ -197,8 +218,10 @@ function isYes({ status }: Outcome): boolean {
   return status === 'prepared' || status === 'ok';
 }
 
-function rankOf({ status }: Outcome): number {
-  return PRECEDENCE.indexOf(status);
+/** A taken entry of a unique index comes last: it is a duplicate only if the other checks hold. */
+function rankOf({ outcome: { status, position }, part }: Decision): number {
+  const isTaken = status === 'conflict' && part.checks[position]?.type === 'holder';
+  return isTaken ? PRECEDENCE.length : PRECEDENCE.indexOf(status);
 }
 
 function isUncertain(error: unknown): boolean {

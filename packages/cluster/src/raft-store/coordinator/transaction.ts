@@ -64,6 +64,7 @@ export interface TransactionParts {
 
 const DATA_END = spanOf(SPACE.data).upper;
 const NO_WRITES: readonly Mutation[] = [];
+const REFUSED_VALUE: readonly KvError['code'][] = ['KV_DUPLICATE', 'KV_INVALID_VALUE'];
 /** Only the transaction's own timeout limits its wait in a queue. */
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -265,7 +266,7 @@ export class StoreAttempt implements Attempt {
 
   async #conclude(writes: readonly Mutation[]): Promise<void> {
     const plan = this.#planOf(writes);
-    this.#plan = plan;
+    this.#plan ??= plan;
     try {
       if (this.#admission) await this.#admission;
       const verdict = writes.length === 0 ? await this.#validate(plan) : undefined;
@@ -276,16 +277,12 @@ export class StoreAttempt implements Attempt {
       const { isCommitted, check } = await this.#parts.committer.commit(plan, call, contender);
       if (!isCommitted) throw conflict(check);
     } catch (error) {
-      // A function that looked for the duplicate, and found none, must run again.
-      const isDuplicate = error instanceof KvError && error.code === 'KV_DUPLICATE';
-      if (isDuplicate) await this.#admitted(() => this.#rejectChangedReads());
+      // Like an error of the function, a refused value counts only if the reads were consistent.
+      const isRefused = error instanceof KvError && REFUSED_VALUE.includes(error.code);
+      if (isRefused && writes.length > 0) await this.#conclude(NO_WRITES);
       if (writes.length === 0 && error instanceof UncertainCommit) throw asTxnError(error.cause);
       throw asTxnError(error);
     }
-  }
-
-  async #rejectChangedReads(): Promise<void> {
-    if ((await this.#validate(this.#planOf(NO_WRITES))) === 'changed') throw conflict();
   }
 
   /** `'deletions'` and `'stale'` leave the decision to a commit without writes. */
@@ -351,15 +348,18 @@ function conflict(check?: Check): TxnError {
   return new TxnError('TXN_CONFLICT', message, { keys });
 }
 
-function publicId({ id, participants }: TransactionName): string {
-  return `${id}-${participants.join('.')}`;
+function publicId({ id, participants, layoutEpoch = 0 }: TransactionName): string {
+  return `${id}-${participants.join('.')}-${layoutEpoch}`;
 }
 
 /** Undefined unless `id` is that of a `TXN_UNCERTAIN` error. */
 export function parsePublicId(id: unknown): (TransactionName & { startedMs: number }) | undefined {
-  const match = typeof id === 'string' && /^([0-9a-z]{9,24}_[0-9a-z]{1,11})-([\d.]+)$/.exec(id);
+  const match =
+    typeof id === 'string' && /^([0-9a-z]{9,24}_[0-9a-z]{1,11})-([\d.]+)(?:-(\d+))?$/.exec(id);
   if (!match) return undefined;
   const participants = match[2]!.split('.').map((shard) => Number.parseInt(shard, 10));
   if (!participants.every((shard) => shard < 64)) return undefined;
-  return { id: match[1]!, participants, startedMs: Number.parseInt(id.slice(0, 7), 36) * 1_000 };
+  const layoutEpoch = match[3] === undefined ? undefined : Number(match[3]);
+  const startedMs = Number.parseInt(id.slice(0, 7), 36) * 1_000;
+  return { id: match[1]!, participants, layoutEpoch, startedMs };
 }

@@ -48,6 +48,8 @@ export interface Config {
   readonly layout: Layout;
   /** During a cutover, the previous layout. A shard then serves only what it owns in both. */
   readonly previous?: Layout | undefined;
+  /** By shard: the epoch of the layout during which it was last added. 0 for an initial shard. */
+  readonly creationEpochs?: readonly number[] | undefined;
   /** Whether shards may hold keys that they do not own, and keep all their changes for a move. */
   readonly isMoving: boolean;
   /** Whether a conversion is filling the store, which then serves no calls. */
@@ -96,6 +98,7 @@ const isConfig = record({
   epoch: positive,
   layout: isLayout,
   previous: absentOr(isLayout),
+  creationEpochs: absentOr(list(natural)),
   isMoving: flag,
   isFilling: absentOr(flag),
   minVersion: natural,

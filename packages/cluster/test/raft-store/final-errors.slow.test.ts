@@ -1,0 +1,115 @@
+/** An answer that ends a call must hold in one state of the store, whatever changes meanwhile. */
+import { expect, it } from 'vitest';
+import type { StoreDefinition } from '../../src/index.ts';
+import { SimulatedCluster } from '../stores/simulated-cluster.ts';
+
+const JSON_VALUES = { encoding: 'json' } as const;
+const indexes = { email: { fields: 'email', unique: true } } as const;
+const UNINDEXABLE = 'x'.repeat(600);
+
+async function start(cluster: SimulatedCluster, definition: Partial<StoreDefinition>) {
+  const member = await cluster.member('a');
+  const client = await cluster.connect('x');
+  const store = await cluster.run(
+    client.store('s', { topology: 'raft', shards: 3, ...definition }, JSON_VALUES),
+  );
+  const run = (work: () => Promise<void>) => cluster.run(work());
+  const elapse = (ms: number) => new Promise<void>((resolve) => cluster.world.after(ms, resolve));
+  return { member, store, run, elapse };
+}
+
+it('concurrent batches that hand over the same unique key are no duplicates', async () => {
+  await using cluster = new SimulatedCluster();
+  const { store, run, elapse } = await start(cluster, { indexes });
+  await run(async () => {
+    for (let delayMs = 0; delayMs < 30; delayMs += 1) {
+      const value = { email: `${delayMs}` };
+      const [first, second] = [`first/${delayMs}`, `second/${delayMs}`];
+      const handOver = (from: string, to: string) =>
+        store.batch([
+          { type: 'delete', key: from },
+          { type: 'put', key: to, value },
+        ]);
+      await Promise.all([
+        handOver(first, second),
+        elapse(delayMs).then(() => handOver(second, first)),
+      ]);
+    }
+    expect((await store.query('email')).entries).toHaveLength(30);
+  });
+});
+
+it('a failed condition is reported before a duplicate, on whichever shard it is', async () => {
+  await using cluster = new SimulatedCluster();
+  const { store, run } = await start(cluster, { indexes });
+  await run(async () => {
+    for (const email of 'abcdefgh') {
+      await store.put(`holder/${email}`, { email });
+      await expect(store.put(email, { email }, { if: 'exists' })).rejects.toMatchObject({
+        code: 'KV_CONFLICT',
+      });
+    }
+  });
+});
+
+it.each(['local', 'global'] as const)(
+  'a transaction runs again if stale reads gave a value that a %s index cannot hold',
+  async (scope) => {
+    await using cluster = new SimulatedCluster();
+    const { store, run } = await start(cluster, {
+      indexes: { email: { fields: 'email', scope } },
+      splitAt: ['b', 'c'],
+    });
+    await run(async () => {
+      await store.put('a', UNINDEXABLE);
+      await store.transaction(async (tx) => {
+        const email = await tx.get('a');
+        if (email === UNINDEXABLE) await store.put('a', 'short');
+        await tx.put('b', { email });
+      });
+      expect((await store.get('b'))?.value).toEqual({ email: 'short' });
+      await expect(
+        store.transaction((tx) => tx.put('b', { email: UNINDEXABLE })),
+      ).rejects.toMatchObject({ code: 'TXN_INVALID_VALUE' });
+    });
+  },
+);
+
+it('an index that another process has just dropped refuses no write', async () => {
+  await using cluster = new SimulatedCluster();
+  const { member, store, run } = await start(cluster, { indexes });
+  await run(async () => {
+    await member.stores.alter('s', { indexes: { email: null } });
+    await Promise.all([
+      store.put('a', { email: UNINDEXABLE }),
+      store.batch(['b', 'c'].map((key) => ({ type: 'put', key, value: { email: 'same' } }))),
+    ]);
+    expect((await store.range()).entries).toHaveLength(3);
+  });
+});
+
+it('a shard that was removed and added again reports no commit as aborted', async () => {
+  await using cluster = new SimulatedCluster();
+  const { member, store, run, elapse } = await start(cluster, { shards: 2, splitAt: ['m'] });
+  /** Resolves with the id of a transaction that timed out while it was committed. */
+  async function commitUncertainly(keys: readonly string[]): Promise<string> {
+    for (const key of keys) await store.put(key, 0);
+    await elapse(1_000);
+    const error = await store
+      .transaction((tx) => Promise.all(keys.map((key) => tx.put(key, 1))), { timeoutMs: 2 })
+      .catch((thrown) => thrown);
+    await elapse(1_000);
+    expect(await store.resolveTransaction(error.id)).toBe('committed');
+    return error.id;
+  }
+  await run(async () => {
+    const onBoth = await commitUncertainly(['a', 'y']);
+    const onRemoved = await commitUncertainly(['z']);
+    await member.stores.alter('s', { shards: 1, splitAt: null });
+    await member.stores.alter('s', { shards: 2, splitAt: ['m'] });
+    await expect(store.resolveTransaction(onRemoved)).rejects.toThrow('was removed');
+    for (let round = 0; round < 5; round += 1) {
+      expect(await store.resolveTransaction(onBoth)).toBe('committed');
+    }
+  });
+});
