@@ -12,7 +12,7 @@ const OPTIONS = {
 /** Bugs that no seed in the common range exposes, or whose runs take seconds. */
 const FIRST_SEEDS: Record<string, number> = {
   'close keeps its locks until the lease expires': 50,
-  'recovery does not fence a part that has yet to arrive': 85,
+  'recovery does not fence a part that has yet to arrive': 106,
   'recovery commits when the first part is prepared': 30,
   'a read does not wait for a prepared write': 0,
   'a prepared part does not lock what it has read': 0,
