@@ -113,3 +113,32 @@ it('a shard that was removed and added again reports no commit as aborted', asyn
     }
   });
 });
+
+it.each(['range', 'get'])(
+  'a %s on a follower whose clock is ahead finds a key whose TTL is being renewed',
+  async (read) => {
+    await using cluster = new SimulatedCluster();
+    const { member, store, run } = await start(cluster, { shards: 1 });
+    const renew = () => store.put('session', 1, { ttlMs: 60_000 });
+    await cluster.run(renew());
+    await cluster.run(member.stores.promote('s', 'b'));
+    const follower = await cluster.run(member.store('s'));
+    cluster.world.node('a').clock.step(120_000);
+    await run(async () => {
+      let reads = 0;
+      const renewing = async (): Promise<void> => {
+        for (let renewals = 0; reads < 10; renewals += 1) {
+          expect(renewals).toBeLessThan(100);
+          await renew();
+        }
+      };
+      const reading = async (): Promise<void> => {
+        for (; reads < 10; reads += 1) {
+          if (read === 'get') expect(await follower.get('session')).toBeDefined();
+          else expect((await follower.range()).entries).toHaveLength(1);
+        }
+      };
+      await Promise.all([renewing(), reading()]);
+    });
+  },
+);

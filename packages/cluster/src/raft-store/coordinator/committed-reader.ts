@@ -26,14 +26,16 @@ export class CommittedReader {
   }
 
   async get(key: Key, level: Level, call: Call): Promise<Found> {
-    for (;;) {
+    for (let round = 0; ; round += 1) {
       const found = await this.#items.get(key, level, call);
       const { item, nowMs } = found;
       if (item === undefined) return found;
       if (!this.#isLegacy && isReserved(key)) return { ...found, item: undefined };
       if (!this.#isUnsettled(item, nowMs)) return found;
       if (isWeak(level)) return { ...found, item: weakView(key, item, nowMs) };
-      if (!(await this.#committer.settle(key, item, call))) return found;
+      const settlement = await this.#committer.settle(key, item, call);
+      // After the first round the item was written during this call, and so was live during it.
+      if (settlement === 'kept' || (settlement === 'replaced' && round > 0)) return found;
     }
   }
 
@@ -57,7 +59,8 @@ export class CommittedReader {
       if (level === 'leader' && round > 0 && !hasIntent) return scanned;
       await Promise.all(
         unsettled.map(async ({ key, item }) => {
-          if (await this.#committer.settle(key, item, call)) expired.set(key, item.version);
+          const settlement = await this.#committer.settle(key, item, call);
+          if (settlement === 'removed') expired.set(key, item.version);
         }),
       );
       const rows = scanned.rows.filter(({ key, item }) => expired.get(key) !== item.version);

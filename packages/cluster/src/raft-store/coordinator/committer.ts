@@ -47,6 +47,12 @@ export interface Contender {
   readonly known?: (key: Key) => Found | undefined;
 }
 
+/**
+ * What became of an unsettled item. It is `'kept'` if it has not expired by the leader's clock. One
+ * that another write has `'replaced'` may not have expired either.
+ */
+export type Settlement = 'removed' | 'replaced' | 'kept';
+
 const UNKNOWN_CONFLICT: CommitResult = { isCommitted: false, version: 0, text: '' };
 
 export class Committer {
@@ -142,14 +148,11 @@ export class Committer {
     }
   }
 
-  /**
-   * Removes an intent of 0.4.0, or deletes a key whose TTL has passed. Resolves with false if the
-   * item stays, because it has not expired by the leader's clock.
-   */
-  async settle(key: Key, item: Item, call: Call): Promise<boolean> {
+  /** Removes an intent of 0.4.0, or deletes a key whose TTL has passed. */
+  async settle(key: Key, item: Item, call: Call): Promise<Settlement> {
     if (item.isLegacyIntent) {
       await this.#resolveLegacyIntent(key, call);
-      return true;
+      return 'removed';
     }
     const plan: Plan = {
       checks: [{ key, type: 'overdue', version: item.version }],
@@ -158,7 +161,8 @@ export class Committer {
     };
     try {
       const { isCommitted, version } = await this.commit(plan, { ...call, bookmark: undefined });
-      return isCommitted || version !== item.version;
+      if (isCommitted || version === 0) return 'removed';
+      return version === item.version ? 'kept' : 'replaced';
     } catch (cause) {
       // The caller's own call has had no effect.
       if (!(cause instanceof KvError) || cause.code !== 'KV_UNCERTAIN') throw cause;
@@ -205,7 +209,8 @@ export class Committer {
     if (entry === undefined || compareBytes(entry.value, check.holder!) === 0) return;
     const holder = SPACE.data + byteString(entry.value);
     const { item, nowMs } = await this.#items.get(holder, 'linearizable', call);
-    if (item && isOverdue(item, nowMs) && (await this.settle(holder, item, call))) return;
+    if (item && isOverdue(item, nowMs) && (await this.settle(holder, item, call)) !== 'kept')
+      return;
     const isOutdated = ({ key, type, version }: Check): boolean =>
       key === holder && (type === 'absent' || (type === 'version' && version !== item?.version));
     if (item && plan.checks.some(isOutdated)) return;

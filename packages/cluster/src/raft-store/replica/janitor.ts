@@ -156,9 +156,9 @@ export class Janitor {
     const call = this.#router.begin();
     const deletions = keys.map((key) => {
       const item = serves(state.config!, state.shard, key) && state.item(reader, key);
-      return item ? this.#committer.settle(key, item, call) : false;
+      return item ? this.#committer.settle(key, item, call) : 'kept';
     });
-    if ((await Promise.all(deletions)).every(Boolean)) return;
+    if (!(await Promise.all(deletions)).includes('kept')) return;
     this.#rescanDueMs = Math.min(
       this.#rescanDueMs,
       this.#router.clock.monotonic() + EXPIRY_RESCAN_MS,
