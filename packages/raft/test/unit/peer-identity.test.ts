@@ -324,3 +324,18 @@ it('an unreachable given address alternates with the stored one', async () => {
   await hosts.until(() => hosts.addressUpdates.length > 1);
   expect(hosts.addressUpdates).toEqual(['a: b is at remembered', 'a: b is at given']);
 });
+
+it('a removed learner is not added again with the disk of its earlier join request', async () => {
+  const hosts = new Hosts();
+  const leader = await hosts.leader(await hosts.open('a', ['a']));
+  const first = await hosts.open('d', []);
+  await hosts.until(() => leader.status().joinRequests!.includes('d'));
+  await hosts.done(leader.changeMembers([{ type: 'learner', id: 'd' }]));
+  await hosts.shut(first);
+  await hosts.done(leader.changeMembers([{ type: 'remove', id: 'd' }]));
+  const added = leader.changeMembers([{ type: 'voter', id: 'd' }]);
+  await hosts.until(() => leader.status().members.includes('d'));
+  await hosts.open('d', []);
+  await hosts.done(added);
+  expect(leader.status().configuration.voters).toEqual(['a', 'd']);
+});

@@ -23,6 +23,7 @@ import {
   type MemberInfo,
   memberInfo,
   memberInfoTable,
+  membersOf,
 } from '../../members/configuration.ts';
 import type { ResolvedOptions } from '../../node/options.ts';
 import type { Hello, SenderIdentity } from '../envelope.ts';
@@ -103,7 +104,8 @@ export class Bootstrap {
     this.#seen = configuration;
     this.#identity.clearFindings();
     this.addresses.follow(configuration);
-    for (const id of core.configuration.voters) this.#joinRequests.delete(id);
+    // Also for a learner: if it is removed, it may return on another disk than its request named.
+    for (const id of membersOf(configuration)) this.#joinRequests.delete(id);
     this.#identity.checkOwnDisk(configuration);
     if (this.#needsAnnouncement()) this.announce();
   }
