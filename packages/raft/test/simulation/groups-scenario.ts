@@ -94,6 +94,9 @@ export async function runGroups(
     membersOf(group).find(({ node }) => node.status().role === 'leader');
   const allLead = (): boolean =>
     hosts.size === MEMBERS.length && names.every((_, group) => leaderOf(group) !== undefined);
+  /** A message that was delayed during the chaos can block its connection long afterwards. */
+  const allFollow = (): boolean =>
+    names.every((_, group) => membersOf(group).every(({ node }) => node.status().leader));
   const sent = (): number => [...hosts.values()].reduce((sum, host) => sum + host.sent(), 0);
 
   /** Looks once per election timeout, which is cheaper than after every event. */
@@ -110,7 +113,7 @@ export async function runGroups(
     await eventually('the groups are quiescent', () => {
       const messages = sent() - before;
       before = sent();
-      return allLead() && messages >= 0 && messages <= MAX_IDLE_MESSAGES;
+      return allLead() && allFollow() && messages >= 0 && messages <= MAX_IDLE_MESSAGES;
     });
   }
 
