@@ -167,9 +167,9 @@ export class Committer {
       // The caller's own call has had no effect.
       if (!(cause instanceof KvError) || cause.code !== 'KV_UNCERTAIN') throw cause;
       call.signal?.throwIfAborted();
-      throw new KvError('KV_UNAVAILABLE', `an expired key was not deleted: ${cause.message}`, {
-        cause,
-      });
+      const problem = `store '${this.#router.name}' did not confirm the expiry of a key in time`;
+      const message = `${problem}. The call had no effect; see stores.status()`;
+      throw new KvError('KV_UNAVAILABLE', message, { cause });
     }
   }
 

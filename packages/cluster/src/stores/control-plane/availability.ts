@@ -10,6 +10,8 @@ export interface ShardView {
   /** The intended replicas, and those of the last placement that settled. */
   readonly members: ShardInfo['members'];
   readonly settled: readonly string[];
+  /** Whether an alteration has added it, and it has no data yet. */
+  readonly isNew: boolean;
   readonly isMoving: boolean;
   /** Whether its move has made no progress for a minute. */
   readonly isIdle: boolean;
@@ -75,11 +77,13 @@ export function diagnose(view: ShardView): Diagnosis | undefined {
     const isDropping =
       definition.mode === 'synchronous' && leader !== undefined && missing.every(view.isRemoved);
     const cause = isStarting || isDropping ? 'transient' : lasting;
+    if (view.isNew) return found(describeStart(view, missing), cause, true);
     const up = settled.length - missing.length;
     const text = `cannot serve with ${up} of its replicas on ${settled.join(', ')}`;
     return found(`${text}; ${recoveryOf(view, missing, intact)}`, cause, true);
   }
   if (hasLeader(definition) && leader === undefined) {
+    if (view.isNew) return found(describeStart(view, []), 'transient', true);
     const remedy = 'check the connections between its members, and that most voters are up';
     return found(`cannot serve, because no leader is elected; ${remedy}`, 'transient', true);
   }
@@ -97,6 +101,14 @@ export function diagnose(view: ShardView): Diagnosis | undefined {
     'outage',
     false,
   );
+}
+
+/** A new shard has nothing to recover, so none of the last resorts applies. */
+function describeStart(view: ShardView, missing: readonly string[]): string {
+  const down = missing.filter((id) => !view.hasAnswered(id));
+  const cancel = `run \`ds-cluster stores cancel-alteration ${view.store}\``;
+  const remedy = down.length > 0 ? `start ${down.join(', ')}, or ${cancel}` : `wait, or ${cancel}`;
+  return `must first start on ${view.settled.join(', ')}; ${remedy}`;
 }
 
 function diagnoseHandover({

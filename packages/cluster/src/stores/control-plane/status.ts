@@ -109,6 +109,7 @@ function diagnosesOf(
       shard,
       members,
       settled,
+      isNew: record.isNew === true,
       isMoving: isMoving(record),
       isIdle: watched.length > 0 && watched.every(isIdleOn),
       idleLeaver: leaversOf(record).find(isIdleOn),
