@@ -122,11 +122,18 @@ async function* sectionsOf(
     const store = (await cluster.stores.list({ signal })).find((each) => each.name === storeName);
     if (store === undefined && wanted) throw notFound(storeName, all);
     if (store === undefined) continue;
-    yield { type: 'store', name: storeName, definition: store.definition };
+    yield headerOf(host, store);
     yield* contentsOf(cluster, host, store, signal);
   }
   // Last, so that the objects to which the other stores refer are in the backup.
   for (const store of objectStores) yield* objectStoreSections(host.objects, store, signal);
+}
+
+function headerOf(host: StoreHost, { name, definition }: StoreInfo): Section {
+  const { formerDefinitions = [], alteration } = host.catalog.stores.get(name) ?? {};
+  const former = alteration ? [...formerDefinitions, alteration.former] : formerDefinitions;
+  if (former.length === 0) return { type: 'store', name, definition };
+  return { type: 'store', name, definition, formerDefinitions: former };
 }
 
 /** Takes the definitions and the cluster's own state from this member's copy. */
@@ -166,7 +173,7 @@ async function* staleSectionsOf(
     if (store === undefined || record === undefined) throw notFound(storeName, all);
     const isDown = diagnoses.some((each) => each.store === storeName && each.isUnavailable);
     const cut = hasQuorum && !isDown ? undefined : () => staleCut(host, record, store, signal);
-    yield { type: 'store', name: storeName, definition: store.definition };
+    yield headerOf(host, store);
     yield* contentsOf(cluster, host, store, signal, cut);
   }
   for (const [name, replicas] of objectStores) {

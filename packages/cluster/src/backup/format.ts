@@ -33,6 +33,8 @@ export interface Manifest {
 export interface StoreHeader {
   readonly name: string;
   readonly definition: StoreDefinition;
+  /** Those that programs may still name, oldest first. Absent unless the store was altered. */
+  readonly formerDefinitions?: readonly StoreDefinition[];
 }
 
 export interface StoreTrailer {
@@ -283,8 +285,10 @@ function hasFields(section: Section): boolean {
   switch (section.type) {
     case 'manifest':
       return isText(section.cluster) && Number.isFinite(new Date(section.createdAtMs).getTime());
-    case 'store':
-      return isText(section.name) && isPlainObject(section.definition);
+    case 'store': {
+      const { name, definition, formerDefinitions: former = [] } = section;
+      return isText(name) && Array.isArray(former) && [definition, ...former].every(isPlainObject);
+    }
     case 'store-end':
       return Number.isFinite(section.pausedMs) && section.warnings.every(isText);
     case 'object-store':

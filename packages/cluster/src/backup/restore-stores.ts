@@ -160,6 +160,7 @@ export async function restoreStores(
 interface Plan {
   readonly name: string;
   readonly definition: StoreDefinition;
+  readonly formerDefinitions: readonly StoreDefinition[];
   maxKeyBytes: number;
   maxRecordBytes: number;
   merged: number;
@@ -343,7 +344,16 @@ export class Restore {
       own(this.#options.definitions, store.name) ??
       this.#existing.find((each) => each.name === name)?.definition ??
       store.definition;
-    const plan = { name, definition, maxKeyBytes: 0, maxRecordBytes: 0, merged: 0 };
+    const formerDefinitions =
+      definition === store.definition ? (store.formerDefinitions ?? []) : [];
+    const plan = {
+      name,
+      definition,
+      formerDefinitions,
+      maxKeyBytes: 0,
+      maxRecordBytes: 0,
+      merged: 0,
+    };
     this.#plans.set(store.name, plan);
     if (definition.indexes !== undefined) {
       this.#indexChecks.set(store.name, new IndexCheck(name, definition, this.#clock.now()));

@@ -9,14 +9,17 @@ import { type CoordinationCommand, encodeCommand } from '@ds/raft/coordination';
 import type { Cluster } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
 import { bytesOfRecord, entryOfRecord, type StoreRecord } from '../stores/backup-source/records.ts';
-import { checkRequest } from '../stores/definition.ts';
+import { checkDefinition, checkRequest } from '../stores/definition.ts';
 import { markOf } from '../stores/keys-and-channels.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
+import { RAFT_STORE_FORMAT } from '../stores/records.ts';
 import type { Store, StoreDefinition, StoreInfo } from '../stores/store.ts';
 
 export interface StorePlan {
   readonly name: string;
   readonly definition: StoreDefinition;
+  /** Programs may still name these, and the first sets the size limits of a leaderless store. */
+  readonly formerDefinitions?: readonly StoreDefinition[];
   readonly maxKeyBytes: number;
   /** The largest key with one value. */
   readonly maxRecordBytes: number;
@@ -81,6 +84,7 @@ export class MemberRestoreTarget implements RestoreTarget {
     try {
       for (const plan of plans.toSorted((a, b) => isNew(a) - isNew(b))) {
         const known = existing.get(plan.name);
+        if (known === undefined) await this.#createIfAltered(plan);
         await using store = await cluster.store(plan.name, plan.definition, this.#wait);
         // Also for a new one, which an application may have created and filled since the listing.
         await this.#checkUnused(store, known, digest);
@@ -122,6 +126,14 @@ export class MemberRestoreTarget implements RestoreTarget {
     if (store === undefined) return;
     if (store.definition.mode === 'asynchronous') await this.#checkCount(name, records);
     await this.#propose({ kind: 'delete', key: markOf(store) });
+  }
+
+  async #createIfAltered({ name, definition, formerDefinitions = [] }: StorePlan): Promise<void> {
+    if (formerDefinitions.length === 0) return;
+    const host = await storeHostOf(this.#cluster);
+    const former = formerDefinitions.map((each) => checkDefinition(each));
+    const signal = this.#wait.signal ?? host.closed;
+    await host.ready(name, checkDefinition(definition), signal, RAFT_STORE_FORMAT, former);
   }
 
   async #propose(command: CoordinationCommand): Promise<void> {

@@ -21,6 +21,8 @@ export interface BackedUpStore extends StoreTrailer {
   readonly name: string;
   /** Its definition at that time. */
   readonly definition: StoreDefinition;
+  /** Its earlier definitions, oldest first. Absent unless it was altered. */
+  readonly formerDefinitions?: readonly StoreDefinition[];
 }
 
 /** One object store in a backup. */
@@ -38,7 +40,7 @@ export interface BackupSummary extends Manifest {
   readonly objectStores?: readonly BackedUpObjectStore[];
 }
 
-export type StoreStart = Pick<BackedUpStore, 'name' | 'definition'>;
+export type StoreStart = Pick<BackedUpStore, 'name' | 'definition' | 'formerDefinitions'>;
 
 export const BYTES: Validator<Bytes> = validator<Bytes>(
   'an iterable of byte chunks, such as createReadStream(file)',
@@ -92,7 +94,8 @@ export class SummaryBuilder {
       if (section.objectStores !== undefined) this.#objectStores = [];
     } else if (section.type === 'cluster-state') this.#hasClusterState = true;
     else if (section.type === 'store') {
-      this.store = { name: section.name, definition: section.definition };
+      const { name, definition, formerDefinitions } = section;
+      this.store = { name, definition, ...(formerDefinitions && { formerDefinitions }) };
     } else if (section.type === 'store-end') {
       const { records, bytes, pausedMs, warnings } = section;
       this.#stores.push({ ...this.store, records, bytes, pausedMs, warnings });

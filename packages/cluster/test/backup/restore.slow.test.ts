@@ -62,6 +62,29 @@ describe('a backup', () => {
     expect(restored?.shards[0]?.members).toHaveLength(3);
   });
 
+  it.each([
+    [{ topology: 'leaderless', replicas: 1 }, { replicas: 3 }],
+    [{ topology: 'leaderless', replicas: 3 }, { replicas: 2 }],
+    [{ topology: 'raft' }, { shards: 2 }],
+  ] as const)(
+    'keeps the limits and the first definition of %o after %o',
+    async (first, changes) => {
+      await using cluster = new SimulatedCluster();
+      const a = await cluster.member('a');
+      const old = await cluster.run(a.store('old', first));
+      const largest = new Uint8Array(old.guarantees.maxBatchBytes - 1);
+      await cluster.run(old.put('k', largest));
+      await cluster.run(a.stores.alter('old', changes));
+      const backup = await cluster.run(collect(backupStores(a)));
+      await cluster.run(restoreStores(a, { read: () => backup, rename: { old: 'new' } }));
+      const restored = await cluster.run(a.store('new', first));
+      expect(restored.definition).toMatchObject(changes);
+      expect((await cluster.run(restored.get('k')))?.value.length).toBe(largest.length);
+      const stores = await cluster.run(a.stores.list());
+      expect(new Set(stores.map(({ shards }) => shards[0]!.members.length)).size).toBe(1);
+    },
+  );
+
   it('is rejected before anything changes if an index cannot hold its records', async () => {
     await using cluster = new SimulatedCluster();
     const a = await cluster.member('a');

@@ -124,12 +124,14 @@ export class StoreHost {
   /**
    * Creates the store if there is a definition, and waits until it accepts calls.
    * @param format the latest that the caller can use itself
+   * @param former the earlier definitions of a store that is being restored
    */
   async ready(
     name: string,
     definition: Definition | undefined,
     caller: AbortSignal,
     format: number = RAFT_STORE_FORMAT,
+    former: readonly Definition[] = [],
   ): Promise<HostedStore> {
     const { catalog, parts } = this;
     const { clock } = parts;
@@ -162,7 +164,8 @@ export class StoreHost {
           const cause = this.planner.obstacles.get(record.id) ?? 'see stores.status()';
           obstacle = `its replicas have not all started (${cause})`;
         } else if (!isCurrent) isCurrent = await trySync();
-        else if (definition) obstacle = await this.#create(name, definition, format, signal);
+        else if (definition)
+          obstacle = await this.#create(name, definition, former, format, signal);
         else throw catalog.notFound(name);
       }
     } finally {
@@ -436,6 +439,7 @@ export class StoreHost {
   async #create(
     name: string,
     definition: Definition,
+    formerDefinitions: readonly Definition[],
     format: number,
     signal: AbortSignal,
   ): Promise<string> {
@@ -465,6 +469,8 @@ export class StoreHost {
       const needs = merge === undefined ? '' : `, and have the merge function '${merge}'`;
       return `too few of ${layout.members.join(', ')} can host it. A member must be up, run release 0.4.0 or later, not be draining${needs}`;
     }
+    // A member of 0.4.0 would ignore them, and so disagree about a leaderless store's quorums.
+    const keepsHistory = formerDefinitions.length > 0 && old.length === 0;
     const fresh = {
       name,
       id: randomId(this.parts.random),
@@ -472,6 +478,7 @@ export class StoreHost {
       isReady: false,
       shards,
       ...kind,
+      ...(keepsHistory && { formerDefinitions }),
     };
     await this.catalog.updateStore(name, (existing) => existing ?? fresh, signal);
     return 'its replicas have not started';
