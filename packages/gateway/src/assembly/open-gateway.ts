@@ -36,7 +36,7 @@ import { type Addresses, checkSettings, type Settings } from '../settings/settin
 import { TcpListeners } from '../tcp/tcp-listeners.ts';
 import { HostCertificates } from '../tls/host-certificates.ts';
 import { TlsFiles } from '../tls/tls-files.ts';
-import { checkUnchanged, DELAY, problemReporter, Reloads } from './reload-and-shutdown.ts';
+import { checkUnchanged, DELAY, problemReporter, Reloads } from './lifecycle.ts';
 
 /** The options of {@link openGateway}. */
 export interface GatewayOptions {

@@ -20,7 +20,7 @@ import type { Membership } from '../settings/service-sources.ts';
 import type { RouteSettings } from '../settings/settings.ts';
 import { checkSidecarSettings, type SidecarSettings } from '../settings/sidecar-settings.ts';
 import { TlsFiles } from '../tls/tls-files.ts';
-import { checkUnchanged, DELAY, problemReporter, Reloads } from './reload-and-shutdown.ts';
+import { checkUnchanged, DELAY, problemReporter, Reloads } from './lifecycle.ts';
 
 /** The options of {@link openSidecar}. */
 export interface SidecarOptions {
