@@ -142,3 +142,61 @@ it.each(['range', 'get'])(
     });
   },
 );
+
+it.each(['store', 'transaction'])(
+  'the query of a %s uses an index that another process has just replaced',
+  async (caller) => {
+    await using cluster = new SimulatedCluster();
+    const { member, store, run } = await start(cluster, { indexes });
+    await run(async () => {
+      await store.put('a', { email: 'old', address: 'new' });
+      await member.stores.alter('s', { indexes: { email: { fields: 'address' } } });
+      const entries = await (caller === 'store'
+        ? store.query('email', { eq: 'new' }).then((page) => page.entries)
+        : store.transaction((tx) => tx.query('email', { eq: 'new' })));
+      expect(entries).toHaveLength(1);
+    });
+  },
+);
+
+it.each([
+  ['expires if its shard was removed and added again', 5_000, 'CLUSTER_POSITION_EXPIRED'],
+  ['continues if its shard was emptied and filled again', 600_000, 'unread'],
+])('a paused feed %s', async (_, retentionMs, expected) => {
+  await using cluster = new SimulatedCluster();
+  const split = { shards: 2, splitAt: ['m'] };
+  const { member, store, run, elapse } = await start(cluster, {
+    ...split,
+    changes: { retentionMs },
+  });
+  await run(async () => {
+    const feed = store.changes({ from: 'now' })[Symbol.asyncIterator]();
+    await feed.next();
+    await store.put('read', 1);
+    await feed.next();
+    await store.put('unread', 1);
+    await member.stores.alter('s', { shards: 1, splitAt: null });
+    await elapse(8_000);
+    await member.stores.alter('s', split);
+    await store.put('z', 1);
+    const next = await feed.next().then(
+      ({ value }) => value.key,
+      ({ code }) => code,
+    );
+    expect(next).toBe(expected);
+    await feed.return?.();
+  });
+});
+
+it('a feed that starts during an outage waits for its end', async () => {
+  await using cluster = new SimulatedCluster();
+  const { store, run } = await start(cluster, { shards: 1, changes: true });
+  await run(async () => {
+    await store.put('a', 1);
+    cluster.world.partition([['a'], ['b'], ['c']]);
+    cluster.world.after(25_000, () => cluster.world.heal());
+    const feed = store.changes()[Symbol.asyncIterator]();
+    expect((await feed.next()).value).toMatchObject({ type: 'put', key: 'a' });
+    await feed.return?.();
+  });
+});

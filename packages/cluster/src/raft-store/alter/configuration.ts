@@ -51,12 +51,13 @@ export function dropsIndex(before: Definition, next: Definition): boolean {
   );
 }
 
-/** Records the creation of the shards of `definition` that `config` lacks. */
-export function withNewShards(config: Config, { shards }: Definition): Config {
-  const { layout } = config;
-  if (shards <= layout.shards) return config;
-  const creationEpochs = Array.from({ length: shards }, (_, shard) =>
-    shard < layout.shards ? (config.creationEpochs?.[shard] ?? 0) : layout.epoch,
+/** Records the creation of the shards `created`. */
+export function withNewShards(config: Config, created: readonly number[]): Config {
+  if (created.length === 0) return config;
+  const { layout, creationEpochs: known = [] } = config;
+  const length = Math.max(known.length, Math.max(...created) + 1);
+  const creationEpochs = Array.from({ length }, (_, shard) =>
+    created.includes(shard) ? layout.epoch : (known[shard] ?? 0),
   );
   return { ...config, creationEpochs };
 }

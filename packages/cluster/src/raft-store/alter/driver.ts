@@ -61,7 +61,7 @@ export class Driver {
   async prepare(): Promise<void> {
     const { target } = this.#alteration;
     const isMoving = movesKeys(this.#config, target);
-    const grown = withNewShards(this.#config, target);
+    const grown = withNewShards(this.#config, await this.#createdShards());
     await this.#install({ ...withNewIndexes(grown, target), isMoving });
     await this.#backfill();
     const config = this.#config;
@@ -86,6 +86,19 @@ export class Driver {
     const config = this.#config;
     await this.#cleanUp(config);
     if (config.isMoving) await this.#install({ ...config, isMoving: false });
+  }
+
+  /** Leaves out an emptied shard that has stayed for the feed, because it still has its log. */
+  async #createdShards(): Promise<number[]> {
+    const { layout } = this.#config;
+    const added = [...this.#record.current.shards.keys()].slice(
+      layout.shards,
+      this.#alteration.target.shards,
+    );
+    // No shard is emptied before the first move.
+    if (layout.epoch === 1) return added;
+    const described = await Promise.all(added.map((shard) => this.#store.router.describe(shard)));
+    return added.filter((_, position) => described[position]!.config === undefined);
   }
 
   /** Visits only the shards that can hold something to delete. */

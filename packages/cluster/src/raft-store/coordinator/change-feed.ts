@@ -106,7 +106,8 @@ export class ChangeFeed {
 
   async *events(): AsyncGenerator<FeedEvent> {
     const { after: text, startsNow } = this.#request;
-    this.#position = text === undefined ? await this.#ends(startsNow) : this.#parse(text);
+    this.#position =
+      text === undefined ? await this.#patiently(() => this.#ends(startsNow)) : this.#parse(text);
     const isListing = this.#position.listFrom !== undefined;
     if (isListing) yield* this.#listing();
     this.#isCatchingUp = text !== undefined && this.#request.reportsCurrent === true;
@@ -203,7 +204,9 @@ export class ChangeFeed {
       const waitMs = needsEnd ? 0 : POLL_MS;
       const fetch = () =>
         orAborted(fetchChanges(this.#router, shard, offset, waitMs, needsEnd), stop);
-      const { logStart, logEnd, feedEpoch, changes } = await this.#patiently(fetch);
+      const { logStart, logEnd, feedEpoch, creationEpoch, changes } = await this.#patiently(fetch);
+      // The offset is in the log of a removed shard that had the same number.
+      if (creationEpoch >= this.#position.layoutEpoch) throw this.#expired();
       if (feedEpoch === 0) throw this.#isOff();
       const isKept = feedEpoch === this.#position.feedEpoch && offset >= logStart;
       if (!isKept || offset > logEnd) throw this.#expired();

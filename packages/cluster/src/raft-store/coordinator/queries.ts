@@ -16,7 +16,7 @@ export interface Query extends Span {
   readonly index: IndexConfig;
   readonly limit: number;
   readonly reverse: boolean;
-  /** The shards to ask. It throws if the index has been dropped. */
+  /** The shards to ask. It throws if the index has been dropped or replaced. */
   spans(layout: Layout): readonly ShardSpan[];
 }
 
@@ -24,6 +24,9 @@ export interface QueryPage {
   readonly entries: (Entry & { readonly indexKey: IndexPart[] })[];
   readonly cursor?: string;
 }
+
+/** The index of a plan has a successor of the same name, so the query must be planned again. */
+class IndexReplaced extends Error {}
 
 /** The records that are read concurrently, so that large ones end a page early. */
 const RECORDS_PER_STEP = 256;
@@ -53,7 +56,9 @@ export class Queries {
       (bound) => prefix + byteString(bound.subarray(0, 1_590)),
     ) as [Key, Key];
     const spans = (layout: Layout): readonly ShardSpan[] => {
-      if (readyIndex(router.config, name)?.id !== index.id) throw this.#noIndex(name);
+      const current = readyIndex(router.config, name);
+      if (current === undefined) throw this.#noIndex(name);
+      if (current.id !== index.id) throw new IndexReplaced(`index '${name}' was replaced`);
       if (lower >= upper) return [];
       if (index.scope === 'local' || !firstPart) return shardSpansOf(layout, { lower, upper });
       return [{ shard: shardOfFirstPart(layout, firstPart), lower, upper }];
@@ -61,8 +66,12 @@ export class Queries {
     return { index, lower, upper, limit, reverse, spans };
   }
 
+  page(name: string, given: IndexQuery | undefined, call: Call): Promise<QueryPage> {
+    return replanning(() => this.#page(name, given, call));
+  }
+
   /** Each record is read after its entry, and is left out if it no longer has that entry. */
-  async page(name: string, given: IndexQuery | undefined, call: Call): Promise<QueryPage> {
+  async #page(name: string, given: IndexQuery | undefined, call: Call): Promise<QueryPage> {
     const { index, limit, reverse, spans } = await this.plan(name, given);
     const entries: QueryPage['entries'] = [];
     let bytes = 0;
@@ -104,6 +113,17 @@ export class Queries {
       ? `index '${name}' of store '${store}' is still being built; see stores.list()`
       : `store '${store}' has no index '${name}' (it has ${names}); add it with stores.alter()`;
     return new KvError(isBuilding ? 'KV_UNAVAILABLE' : 'KV_UNSUPPORTED', message);
+  }
+}
+
+/** Repeats `planAndRun` if its index is replaced. Each repetition follows an alteration. */
+export async function replanning<T>(planAndRun: () => Promise<T>): Promise<T> {
+  for (;;) {
+    try {
+      return await planAndRun();
+    } catch (error) {
+      if (!(error instanceof IndexReplaced)) throw error;
+    }
   }
 }
 

@@ -50,7 +50,7 @@ import {
   put,
   type ShardSpanCheck,
 } from './plan.ts';
-import { indexKeyOf, type Queries, recordOf } from './queries.ts';
+import { indexKeyOf, type Queries, recordOf, replanning } from './queries.ts';
 import type { Call, Router } from './router.ts';
 import { ShardRemoved, TIMEOUT_MS } from './shard-link.ts';
 
@@ -139,9 +139,16 @@ export class StoreAttempt implements Attempt {
     return result.map(({ key, value }) => [key.slice(1), value]);
   }
 
-  async query({ index: name, bounds, limit, reverse }: IndexRequest): Promise<IndexRow[]> {
-    const { queries, items } = this.#parts;
+  query(request: IndexRequest): Promise<IndexRow[]> {
     const own = new Map(this.#writes);
+    return replanning(() => this.#query(request, own));
+  }
+
+  async #query(
+    { index: name, bounds, limit, reverse }: IndexRequest,
+    own: ReadonlyMap<Key, Mutation>,
+  ): Promise<IndexRow[]> {
+    const { queries, items } = this.#parts;
     const query = await this.#admitted(() => queries.plan(name, bounds as IndexQuery));
     if (limit === 0) return [];
     for (;;) {

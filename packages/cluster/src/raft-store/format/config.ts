@@ -48,7 +48,7 @@ export interface Config {
   readonly layout: Layout;
   /** During a cutover, the previous layout. A shard then serves only what it owns in both. */
   readonly previous?: Layout | undefined;
-  /** By shard: the epoch of the layout during which it was last added. 0 for an initial shard. */
+  /** By shard: the epoch of the layout during which it was last created. 0 for an initial shard. */
   readonly creationEpochs?: readonly number[] | undefined;
   /** Whether shards may hold keys that they do not own, and keep all their changes for a move. */
   readonly isMoving: boolean;

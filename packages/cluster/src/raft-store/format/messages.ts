@@ -217,6 +217,8 @@ export interface ChangePage {
   readonly logEnd: number;
   /** The `epoch` of the feed, or 0 if it is off. */
   readonly feedEpoch: number;
+  /** The log has no changes of this layout or an earlier one, because the shard is newer. */
+  readonly creationEpoch: number;
   /** From the requested offset on; empty if the log no longer has it. */
   readonly changes: readonly LoggedChange[];
 }
@@ -226,6 +228,7 @@ export function readChangePage(input: Decoder): ChangePage {
     logStart: input.integer(),
     logEnd: input.integer(),
     feedEpoch: input.integer(),
+    creationEpoch: input.integer(),
     changes: input.list(readChange),
   };
 }

@@ -92,7 +92,10 @@ export function writeChangePage(
   }
   out.integer(logStart);
   out.integer(logEnd);
-  out.integer(state.config?.feed?.epoch ?? 0);
+  const { config, shard } = state;
+  out.integer(config?.feed?.epoch ?? 0);
+  // A shard without a configuration is newer than every layout.
+  out.integer(config ? (config.creationEpochs?.[shard] ?? 0) : Number.MAX_SAFE_INTEGER);
   out.list(changes, (each, change) => each.bytes(change));
 }
 
