@@ -26,3 +26,8 @@ it('sharded: a range that a restored shard served again after it had moved is re
   expect(run['live-restore']).toBeGreaterThan(0);
   expect(run.reportedLosses).toBeGreaterThan(0);
 });
+
+it('raft: writes resume soon after a full member has restarted with space', async () => {
+  const run = await runOperatorFaults(TOPOLOGIES.raft!, 10_001_511);
+  expect(run['full-disk']).toBeGreaterThan(0);
+});

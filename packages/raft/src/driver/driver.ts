@@ -210,6 +210,7 @@ export class RaftDriver {
         if (kind !== 'up') return;
         step({ kind: 'reachable', peer });
         this.#bootstrap.onPeerConnected(peer);
+        this.space.onPeerConnected(peer);
       }),
     ];
     this.#schedule();

@@ -27,11 +27,13 @@ export interface LowSpaceOptions {
 
 /** A report is repeated every second, and lapses if its sender has stopped. */
 const REPORT_TTL_MS = 3_500;
+/** The same after a reconnection, because a peer that has restarted with space reports nothing. */
+const RECONNECTED_TTL_MS = 1_250;
 
 export class LowSpace {
   readonly #context: LowSpaceOptions;
   readonly #channel: Channel<boolean> | undefined;
-  /** When each peer last reported low space. */
+  /** When each peer's report of low space lapses. */
   readonly #reports = new Map<NodeId, number>();
   #isReported = false;
 
@@ -40,7 +42,7 @@ export class LowSpace {
     this.#context = context;
     this.#channel = openChannel(options);
     this.#channel?.onMessage((from, isLow) => {
-      if (isLow) this.#reports.set(from, clock.monotonic());
+      if (isLow) this.#reports.set(from, clock.monotonic() + REPORT_TTL_MS);
       else this.#reports.delete(from);
     });
   }
@@ -74,13 +76,20 @@ export class LowSpace {
     if (this.isLow !== this.#isReported) this.#report();
   }
 
+  onPeerConnected(peer: NodeId): void {
+    const lapsesAtMs = this.#reports.get(peer);
+    if (lapsesAtMs === undefined) return;
+    const soonMs = this.#context.clock.monotonic() + RECONNECTED_TTL_MS;
+    this.#reports.set(peer, Math.min(lapsesAtMs, soonMs));
+  }
+
   /** Called every second: looks for free space, and renews and expires reports. */
   check(): void {
     const { options, clock } = this.#context;
     if (options.log.isLowOnSpace) options.log.probeSpace?.();
     if (options.machine.isLowOnSpace) options.machine.probeSpace?.();
-    for (const [peer, atMs] of this.#reports) {
-      if (clock.monotonic() - atMs > REPORT_TTL_MS) this.#reports.delete(peer);
+    for (const [peer, lapsesAtMs] of this.#reports) {
+      if (clock.monotonic() > lapsesAtMs) this.#reports.delete(peer);
     }
     if (this.isLow || this.#isReported) this.#report();
   }
