@@ -19,10 +19,11 @@ import { type Entry, scan } from '@ds/kv';
 import { MemberObjectsTarget, type ObjectStorePlan } from '../backup/objects-target.ts';
 import { MemberRestoreTarget, type StorePlan } from '../backup/restore-target.ts';
 import { ClusterError } from '../errors.ts';
+import { hasSuccessor } from '../stores/control-plane/placement.ts';
 import { creationProblem } from '../stores/control-plane/status.ts';
 import type { StoreHost } from '../stores/host/host.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
-import { infoOf, isMoving, leaversOf } from '../stores/records.ts';
+import { infoOf, isMoving, leaversOf, type ShardRecord } from '../stores/records.ts';
 import type { StoreChanges, StoreDefinition, StoreInfo } from '../stores/store.ts';
 import { type ClusterReport, reportOf } from './health.ts';
 import type { Call } from './protocol.ts';
@@ -134,7 +135,10 @@ export const OPERATIONS: Operations = {
     },
   ),
   drain: operation(MEMBER, ({ member }: OfMember, call) => {
-    const needs = { obstacle: whyNotRetired, aftermath: continues(`drain ${member} --undo`) };
+    const needs: Needs = {
+      obstacle: (host) => whyNotRetired(host) ?? whyNotReplaced(member, host),
+      aftermath: continues(`drain ${member} --undo`),
+    };
     return supervised(call, needs, (options) => call.cluster.stores.drain(member, options));
   }),
   undrain: operation(MEMBER, async ({ member }: OfMember, call) => {
@@ -330,6 +334,20 @@ function whyNotRetired(host: StoreHost): string | undefined {
       if (leaver === undefined || down.length === 0) continue;
       return `${name}: '${leaver}' hands shard ${index} over to ${down.join(', ')}; start or remove those`;
     }
+  }
+  return undefined;
+}
+
+/** The successor that a drain began with may have failed since. */
+function whyNotReplaced(member: string, host: StoreHost): string | undefined {
+  const layout = host.layout();
+  for (const store of layout.stores.values()) {
+    const isStuck = (shard: ShardRecord): boolean => {
+      const isOptional = store.definition.replicas === 'all' && shard.members.length > 1;
+      return !isOptional && !hasSuccessor(store, shard, member, layout);
+    };
+    if (!store.shards.some(isStuck)) continue;
+    return `${store.name}: no other member can take the replica of '${member}'; start or add one`;
   }
   return undefined;
 }

@@ -186,6 +186,33 @@ describe('a command', () => {
     await operator.run('cancel-alteration', { store: 'chain' });
   });
 
+  it('that drains a member ends if the only successor fails before the move', async () => {
+    await using cluster = new SimulatedCluster({ members: [...'abcd'] });
+    const a = await cluster.member('a');
+    await fill(cluster, a, 'chain');
+    const { members } = (await cluster.run(a.stores.list()))[0]!.shards[0]!;
+    const spare = [...'abcd'].find((id) => !members.includes(id))!;
+    // Longer than the move to a member that is down lasts.
+    const operator = new Operator(cluster, members[0]!, 30_000);
+    cluster.world.pause(spare);
+    await expect(operator.run('drain', { member: members[1]! })).rejects.toThrow(
+      /stalled.*no other member can take/,
+    );
+  });
+
+  it('that adds replicas and shards ends if the new shards do not start', async () => {
+    await using cluster = new SimulatedCluster({ members: [...'abcd'] });
+    await fill(cluster, await cluster.member('a'), 'raft');
+    for (const id of 'abcd') {
+      const { calls } = await storeHostOf(await cluster.member(id));
+      vi.spyOn(calls, 'probe').mockRejectedValue(new Error('no answer'));
+    }
+    const given = { store: 'raft', changes: { replicas: 4, shards: 3 } };
+    await expect(new Operator(cluster, 'a').run('alter', given)).rejects.toThrow(
+      /stalled.*no answer/,
+    );
+  });
+
   it('says that it waits for a member that never connects, and then ends', async () => {
     await using cluster = new SimulatedCluster();
     const operator = new Operator(cluster, 'a');

@@ -53,7 +53,7 @@ import type {
 import { withoutMember } from '../topologies/raft.ts';
 import { alter, cancelAlteration } from './alter-calls.ts';
 import { isIntact, quorumOf } from './availability.ts';
-import { eligibleFor, type Layout, neverShrinks, nextPlacement } from './placement.ts';
+import { hasSuccessor, type Layout, neverShrinks, nextPlacement } from './placement.ts';
 import { statusOf } from './status.ts';
 
 const WAIT: Fields<WaitOptions> = { signal: signalKind };
@@ -553,16 +553,4 @@ function checkRemovable(layout: Layout, member: string): void {
       `'${member}' was not removed, because '${store.name}' would lose its quorum; add a member first, or drop the store`,
     );
   }
-}
-
-/** Whether the replica on `member` has been replaced, or can be. */
-function hasSuccessor(
-  store: StoreRecord,
-  shard: ShardRecord,
-  member: string,
-  layout: Layout,
-): boolean {
-  const isFree = (other: string): boolean =>
-    !shard.members.includes(other) && layout.isAlive(other);
-  return !shard.members.includes(member) || eligibleFor(store, layout).some(isFree);
 }

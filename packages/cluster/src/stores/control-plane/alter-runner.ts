@@ -169,7 +169,7 @@ class Run implements AlteredRecord {
   async #awaitReplicas(): Promise<void> {
     const host = this.#host;
     if (this.#progress.phase === 'starting') await this.report('replicating');
-    for (; ; await pause(host.parts.clock, this.#signal)) {
+    for (let hasWaited = false; ; hasWaited = true) {
       const record = this.current;
       const layout = host.layout();
       const eligible = eligibleFor(record, layout);
@@ -183,6 +183,8 @@ class Run implements AlteredRecord {
             isMoving(shard) ||
             leaversOf(shard).some(layout.isAlive)),
       );
+      // The obstacle is then that of a later step, and clearing it would look like progress.
+      if (pending.length === 0 && !hasWaited) return;
       const usable = new Set(eligible.filter(layout.isAlive));
       const obstacle = pending
         .map((shard) => whyNotPlaced(shard, wanted, usable, layout))
@@ -194,6 +196,7 @@ class Run implements AlteredRecord {
         }));
       }
       if (pending.length === 0) return;
+      await pause(host.parts.clock, this.#signal);
     }
   }
 
@@ -215,8 +218,10 @@ class Run implements AlteredRecord {
     });
     const { id, shards } = this.current;
     if (!shards.some(({ isNew }) => isNew)) return;
+    const askedOf = ({ members }: ShardRecord): string =>
+      members.find(host.heartbeats.isAlive) ?? members[0]!;
     await Promise.all(
-      shards.map(({ isNew, members }, shard) => isNew && this.#awaitLeader(members[0]!, id, shard)),
+      shards.map((shard, index) => shard.isNew && this.#awaitLeader(askedOf(shard), id, index)),
     );
     await this.update((record) => ({
       ...record,

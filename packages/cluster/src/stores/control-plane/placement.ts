@@ -58,6 +58,18 @@ export function eligibleFor(
   });
 }
 
+/** False if `member` holds the shard, and no member that is up could take its place. */
+export function hasSuccessor(
+  store: StoreRecord,
+  shard: ShardRecord,
+  member: string,
+  layout: Layout,
+): boolean {
+  const isFree = (other: string): boolean =>
+    !shard.members.includes(other) && layout.isAlive(other);
+  return !shard.members.includes(member) || eligibleFor(store, layout).some(isFree);
+}
+
 /** A leaderless store gains replicas as the cluster grows, but only an alteration takes any away. */
 export function neverShrinks({ topology }: Definition): boolean {
   return topology === 'leaderless';
