@@ -193,11 +193,13 @@ const fillDisk: Step = async (site, { definition }) => {
 };
 
 /** All members but one are lost, and the operator follows the disaster guide. */
-export const loseMajority: Step = async (site, { shards }) => {
+export const loseMajority: Step = async (site) => {
   const { cluster, world, random } = site;
+  await quiesce(site);
+  // Only now, because a rebalancing may have moved replicas meanwhile.
+  const { shards } = await site.info();
   const holders = site.members.filter((id) => shards.every(({ members }) => members.includes(id)));
   if (holders.length === 0) return;
-  await quiesce(site);
   const self = drawOne(random, holders);
   const lost = site.membersBut(self);
   site.note(`only ${self} survives`);
