@@ -70,7 +70,7 @@ function causeAndRemedy(failure: unknown): string {
     if (!isResourceExhausted(cause)) continue;
     return (
       `${cause.message}; free space or raise the limit. The log recovers when all groups of this ` +
-      'node are closed and reopened, which a cluster member does by itself'
+      'node are closed and reopened, which a cluster member does automatically'
     );
   }
   return `${messageOf(failure)}; close every group of this node, then open them again`;
