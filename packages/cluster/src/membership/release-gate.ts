@@ -13,8 +13,8 @@ import { invokeSafely } from '@ds/internal';
 import type { Channel, PeerEvent, Transport, Unsubscribe } from '@ds/transport';
 import { warn } from '../errors.ts';
 
-/** Releases are numbered by their minor version, so 5 is 0.5.0. */
-export const RELEASE = 5;
+/** Releases are numbered by their minor version, so 6 is 0.6.0. */
+export const RELEASE = 6;
 /** The newest release that cannot be told from its predecessors. */
 export const RELEASE_3_OR_EARLIER = 3;
 
