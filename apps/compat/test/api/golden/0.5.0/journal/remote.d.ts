@@ -1,0 +1,20 @@
+import { a as Journal } from "./journal-CS9NdPGY.js";
+import { Clock } from "@ds/clock";
+import { NodeId, Transport } from "@ds/transport";
+interface ConnectJournalOptions {
+    readonly transport: Transport;
+    readonly to: NodeId;
+    readonly timeoutMs?: number | undefined;
+    readonly clock?: Clock | undefined;
+}
+declare function connectJournal(options: ConnectJournalOptions): Journal<never>;
+interface ServeJournalOptions {
+    readonly journal: Journal<never>;
+    readonly transport: Transport;
+    readonly clock?: Clock | undefined;
+}
+interface ServedJournal extends Disposable {
+    close(): void;
+}
+declare function serveJournal(options: ServeJournalOptions): ServedJournal;
+export { type ConnectJournalOptions, type ServeJournalOptions, type ServedJournal, connectJournal, serveJournal };
