@@ -26,6 +26,10 @@ const SEALED: Record<string, { readonly lines: number; readonly sha256: string }
     lines: 508,
     sha256: '71a5104e9f226289fefce4ca2d684cd0ab546b6079287fb8c5f1fb9f7260436f',
   },
+  '0.5.0': {
+    lines: 462,
+    sha256: 'ddbf7465d0e007189c63fe8a980cc0549e1ae9f41ce88e1521693be6ce930c66',
+  },
   '0.5.0-pre': {
     lines: 15,
     sha256: '6ca3049a6919d2f65e498c5b3ee1da2c6b997941edd3e2e2c250421558d61bb7',

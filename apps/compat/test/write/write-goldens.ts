@@ -51,13 +51,19 @@ writeAll(formats.LIBRARY_FORMATS, async () => undefined);
 
 if (existsSync(join(checkout, 'packages/kv'))) writeAll(formats.KV_FORMATS, async () => undefined);
 
+const hasRaftStores = ['packages/raft-store', 'packages/cluster/src/raft-store'].some((folder) =>
+  existsSync(join(checkout, folder)),
+);
+
 if (existsSync(join(checkout, 'packages/cluster/src/stores'))) {
-  writeAll(formats.CLUSTER_STORE_FORMATS, async () => undefined);
+  // That golden is interrupted at a commit record, which a Raft store does not write.
+  const writable = formats.CLUSTER_STORE_FORMATS.filter(
+    ({ name }) => !hasRaftStores || name !== 'cluster-stores-interrupted',
+  );
+  writeAll(writable, async () => undefined);
 }
 
-if (existsSync(join(checkout, 'packages/cluster/src/raft-store'))) {
-  writeAll(formats.RAFT_STORE_FORMATS, async () => undefined);
-}
+if (hasRaftStores) writeAll(formats.RAFT_STORE_FORMATS, async () => undefined);
 
 writeAll(formats.PROGRAM_FORMATS, async () => ({
   server: join(checkout, 'apps/kv-store/dist/server.js'),
