@@ -946,6 +946,9 @@ importers:
       '@ds/raft':
         specifier: workspace:*
         version: link:../raft
+      '@ds/raft-store':
+        specifier: workspace:*
+        version: link:../raft-store
       '@ds/ratelimit':
         specifier: workspace:*
         version: link:../ratelimit
@@ -1497,6 +1500,37 @@ importers:
       '@ds/storage-lsm':
         specifier: workspace:*
         version: link:../storage-lsm
+
+  packages/raft-store:
+    dependencies:
+      '@ds/clock':
+        specifier: workspace:*
+        version: link:../clock
+      '@ds/kv':
+        specifier: workspace:*
+        version: link:../kv
+      '@ds/raft':
+        specifier: workspace:*
+        version: link:../raft
+      '@ds/shard':
+        specifier: workspace:*
+        version: link:../shard
+      '@ds/storage':
+        specifier: workspace:*
+        version: link:../storage
+      '@ds/transport':
+        specifier: workspace:*
+        version: link:../transport
+      '@ds/txn':
+        specifier: workspace:*
+        version: link:../txn
+    devDependencies:
+      '@ds/internal':
+        specifier: workspace:*
+        version: link:../internal
+      '@ds/sim':
+        specifier: workspace:*
+        version: link:../sim
 
   packages/ratelimit:
     dependencies:

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from './setup/workspace.mjs';
 
-const LAYERS = ['port', 'upper-port', 'value', 'driver', 'mechanism', 'kit'];
+const LAYERS = ['port', 'upper-port', 'value', 'driver', 'mechanism', 'database', 'kit'];
 const USAGE = `usage: node scripts/new-package.mjs NAME ${LAYERS.join('|')} [ENTRY ...]`;
 
 const [name = '', layer = '', ...entries] = process.argv.slice(2);

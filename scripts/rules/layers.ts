@@ -5,6 +5,7 @@
  * ```
  * apps        anything below; never another app
  * kits        anything below but apps and other kits
+ * database    mechanisms, ports, upper ports and values
  * mechanisms  ports, upper ports and values
  * drivers     ports and values; sim: ports
  * values      ports; only the types of transport and storage
@@ -24,6 +25,7 @@ export type Layer =
   | 'value'
   | 'driver'
   | 'mechanism'
+  | 'database'
   | 'kit'
   | 'app'
   | 'bundled';
@@ -50,6 +52,7 @@ export function mayImport(from: Member, to: Member): Verdict {
   if (from.layer === 'port') return to.name === '@ds/clock' ? 'yes' : 'no';
   if (to.layer === 'kit') return 'no';
   if (from.layer === 'kit') return 'yes';
+  if (from.layer === 'database') return to.layer === 'driver' ? 'no' : 'yes';
   if (from.layer === 'upper-port') return to.layer === 'port' ? 'yes' : 'no';
   if (to.layer === 'upper-port') return from.layer === 'mechanism' ? 'yes' : 'no';
   if (from.layer === 'value') {

@@ -8,14 +8,17 @@
  * The others are written, so that the cluster's clock decides on them, and not this process's.
  */
 import { showKey, xxh32 } from '@ds/internal';
-import { initialConfig } from '../raft-store/alter/configuration.ts';
-import type { IndexConfig } from '../raft-store/format/config.ts';
 import {
+  bytesOf,
+  dataKey,
   entriesOf,
+  type IndexConfig,
   type IndexEntry,
+  initialConfig,
+  type Key,
   UnindexableError,
-} from '../raft-store/format/index-entries.ts';
-import { bytesOf, dataKey, type Key, userKeyOf } from '../raft-store/format/keys.ts';
+  userKeyOf,
+} from '@ds/raft-store/host';
 import type { StoreRecord } from '../stores/backup-source/records.ts';
 import { checkDefinition } from '../stores/definition.ts';
 import type { StoreDefinition } from '../stores/store.ts';

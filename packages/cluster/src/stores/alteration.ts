@@ -1,6 +1,7 @@
 /** The record of an alteration, and the definition that it leads to. Pure. */
 import { anything, checkOptions, type Fields, oneOf, validator } from '@ds/internal';
 import { checkDefinition, type Definition } from './definition.ts';
+import type { StoreRecord } from './records.ts';
 import type { AlterationInfo, StoreChanges } from './store.ts';
 
 export type AlterationPhase = AlterationInfo['phase'];
@@ -44,6 +45,15 @@ export interface CopyPosition {
 
 /** Where the next driver continues. */
 export type ResumePoint = Pick<Alteration, 'resume' | 'copied'>;
+
+/** The store's record, which only the current driver can change. */
+export interface AlteredRecord {
+  readonly current: StoreRecord & { readonly alteration: Alteration };
+  /** `edit` must be idempotent. Rejects if another driver has taken over, or after a cancel. */
+  update(edit: (record: StoreRecord, alteration: Alteration) => StoreRecord): Promise<void>;
+  /** Saves progress at most once a second, unless the phase has changed. */
+  report(phase: AlterationPhase, keys?: number, point?: ResumePoint): Promise<void>;
+}
 
 /** How the last alteration ended. */
 export interface AlterationResult {

@@ -1,9 +1,10 @@
 /** The cut of a sharded Raft store whose commits are slow, or whose coordinator dies. */
 import { sleep } from '@ds/clock';
 import { expect, it } from 'vitest';
+// @boundaries-ignore the test reaches into the store's protocol
+import { takeCut } from '../../../raft-store/src/coordinator/cut.ts';
 import { backupStores } from '../../src/admin.ts';
 import { visitBackup } from '../../src/backup/verify-backup.ts';
-import { takeCut } from '../../src/raft-store/coordinator/cut.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';
 import { textOf } from './contents.ts';

@@ -2,7 +2,8 @@
  * Mutants of the operator's commands, which `runOperations` must detect. Each runs the step that it
  * affects, on the topology that its seeds are mapped to.
  */
-import { ShardWork } from '../../src/raft-store/alter/shard-work.ts';
+// @boundaries-ignore the test reaches into the store's protocol
+import { ShardWork } from '../../../raft-store/src/alter/shard-work.ts';
 import { Administration } from '../../src/stores/control-plane/administration.ts';
 import { replace as replaceMethod, type StoresBug } from '../stores/plants.ts';
 import { DEFINITIONS, runOperations } from './scenario.ts';

@@ -2,6 +2,8 @@ import type { Kv } from '@ds/kv';
 import { simulation } from '@ds/sim/vitest';
 import type { ValueOf } from '@ds/txn';
 import { expect, test, vi } from 'vitest';
+// @boundaries-ignore the test reaches into the store's protocol
+import { ShardWork } from '../../../raft-store/src/alter/shard-work.ts';
 import type {
   AlterationInfo,
   ClusterHandle,
@@ -10,7 +12,6 @@ import type {
   StoreHandle,
   StoreInfo,
 } from '../../src/index.ts';
-import { ShardWork } from '../../src/raft-store/alter/shard-work.ts';
 import { OldShardCopy } from '../../src/stores/conversion/old-shard-copy.ts';
 import { LOCK, SEAL } from '../../src/stores/conversion/seal.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';

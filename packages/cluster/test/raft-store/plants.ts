@@ -1,9 +1,14 @@
 /** Mutants of the commit protocol and of alterations, which `runRaftStore` must detect. */
-import { Driver } from '../../src/raft-store/alter/driver.ts';
-import { ParallelCommit } from '../../src/raft-store/coordinator/parallel-commit.ts';
-import { outcome } from '../../src/raft-store/format/operations.ts';
-import { CommitProtocol } from '../../src/raft-store/replica/commit-protocol.ts';
-import { Locks } from '../../src/raft-store/replica/locks.ts';
+// @boundaries-ignore the test reaches into the store's protocol
+import { Driver } from '../../../raft-store/src/alter/driver.ts';
+// @boundaries-ignore the test reaches into the store's protocol
+import { ParallelCommit } from '../../../raft-store/src/coordinator/parallel-commit.ts';
+// @boundaries-ignore the test reaches into the store's protocol
+import { outcome } from '../../../raft-store/src/format/operations.ts';
+// @boundaries-ignore the test reaches into the store's protocol
+import { CommitProtocol } from '../../../raft-store/src/replica/commit-protocol.ts';
+// @boundaries-ignore the test reaches into the store's protocol
+import { Locks } from '../../../raft-store/src/replica/locks.ts';
 import { runRaftStore } from './scenario.ts';
 
 type Run = (seed: number) => Promise<{ events: number }>;

@@ -1,5 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
-import { ShardMachine } from '../../src/raft-store/replica/machine.ts';
+// @boundaries-ignore the test reaches into the store's protocol
+import { ShardMachine } from '../../../raft-store/src/replica/machine.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { Operator } from './operator.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';

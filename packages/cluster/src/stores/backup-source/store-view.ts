@@ -12,11 +12,8 @@
 import { type Clock, deadline, sleep } from '@ds/clock';
 import { type Entry, KvError, type Page } from '@ds/kv';
 import { decodeStored, isReservedKey, recordKey } from '@ds/kv/intents';
+import { dataKey, type RaftStore, shardOf, takeCut } from '@ds/raft-store/host';
 import type { Cut, ShardedKv } from '@ds/shard';
-import { takeCut } from '../../raft-store/coordinator/cut.ts';
-import { dataKey } from '../../raft-store/format/keys.ts';
-import { shardOf } from '../../raft-store/format/placement.ts';
-import type { RaftStore } from '../../raft-store/raft-store.ts';
 import type { ShardInfo, StoreDefinition, StoreInfo } from '../store.ts';
 import { recordOfEntry, type StoreRecord } from './records.ts';
 import type { ReaderTarget, ReplicaReader, ReplicaReaders } from './replica-readers.ts';

@@ -16,11 +16,13 @@ import {
   word,
 } from '@ds/internal';
 import { type Entry, type Input, jsonKv, type Kv, KvError, textKv } from '@ds/kv';
+import { RaftStoreError } from '@ds/raft-store';
+import type { FeedEvent, FeedRequest } from '@ds/raft-store/host';
 import type { IndexPart, IndexQuery } from '@ds/shard';
 import { type DistributedTransactions, type Encoding, TxnError } from '@ds/txn';
 import type { WaitOptions } from '../../cluster.ts';
+import { ClusterError } from '../../errors.ts';
 import { closable } from '../../keys/watcher.ts';
-import type { FeedEvent, FeedRequest } from '../../raft-store/coordinator/change-feed.ts';
 import { checkDefinition, type HandleOptions } from '../definition.ts';
 import type { StoreRecord } from '../records.ts';
 import type { ChangesOptions, IncrementOptions, StoreChange, StoreHandle } from '../store.ts';
@@ -133,7 +135,9 @@ function plainHandle(access: StoreAccess, record: () => StoreRecord, encoding: E
     } catch (error) {
       signal?.throwIfAborted();
       // Like a watch, a feed ends when its store closes.
-      if (refusal() === undefined && !end.aborted) throw error;
+      if (refusal() !== undefined || end.aborted) return;
+      if (!(error instanceof RaftStoreError)) throw error;
+      throw new ClusterError('CLUSTER_POSITION_EXPIRED', error.message);
     }
   }
 

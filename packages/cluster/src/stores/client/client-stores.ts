@@ -4,8 +4,8 @@
  */
 import type { Timer } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
+import { RaftStore } from '@ds/raft-store/host';
 import { auxiliary, Requests, type Transport, TransportError } from '@ds/transport';
-import { RaftStore } from '../../raft-store/raft-store.ts';
 import { messageOf, pause } from '../../waiting.ts';
 import { type Converted, followConversion } from '../conversion/converted-access.ts';
 import { isRaft, type StoreRequest } from '../definition.ts';

@@ -1,14 +1,14 @@
 /**
  * Runs the alterations of all stores, on the planner. It changes the placement: first the number of
- * replicas, then the set of shards. raft-store/alter/driver.ts does the work within the shards.
+ * replicas, then the set of shards. The `Driver` of `@ds/raft-store` does the work within the shards.
  *
  * A run takes over by writing a token into the record, and every later write requires that token.
  * After any failure it starts again from the record.
  */
 import { eitherSignal } from '@ds/internal';
-import { type AlteredRecord, Driver } from '../../raft-store/alter/driver.ts';
-import { UnindexableError } from '../../raft-store/format/index-entries.ts';
+import { Driver, UnindexableError } from '@ds/raft-store/host';
 import { codeOf, messageOf, pause } from '../../waiting.ts';
+import type { AlteredRecord } from '../alteration.ts';
 import {
   type Alteration,
   type AlterationPhase,

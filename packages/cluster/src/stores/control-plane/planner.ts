@@ -7,7 +7,7 @@
  * change is a compare-and-set, so it is harmless if two members do for a while.
  */
 
-import { ShardWork } from '../../raft-store/alter/shard-work.ts';
+import { ShardWork } from '@ds/raft-store/host';
 import { messageOf } from '../../waiting.ts';
 import type { StoreHost } from '../host/host.ts';
 import { gateOf } from '../layered/open-store.ts';

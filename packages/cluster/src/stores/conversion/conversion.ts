@@ -17,15 +17,22 @@
  * Invariant: the successor serves only after every old shard is sealed, and copied up to its seal.
  */
 import { eitherSignal, orAborted } from '@ds/internal';
-import { Pacer } from '../../pacer.ts';
-import { initialConfig } from '../../raft-store/alter/configuration.ts';
-import type { AlteredRecord } from '../../raft-store/alter/driver.ts';
-import { ShardWork } from '../../raft-store/alter/shard-work.ts';
-import type { Config, Layout } from '../../raft-store/format/config.ts';
-import type { StoredItem } from '../../raft-store/format/items.ts';
-import { after, restOf, SPACE, spanOf, userKeyOf } from '../../raft-store/format/keys.ts';
-import { shardSpansOf } from '../../raft-store/format/placement.ts';
-import type { RaftStore } from '../../raft-store/raft-store.ts';
+import {
+  after,
+  type Config,
+  initialConfig,
+  type Layout,
+  Pacer,
+  type RaftStore,
+  restOf,
+  ShardWork,
+  SPACE,
+  type StoredItem,
+  shardSpansOf,
+  spanOf,
+  userKeyOf,
+} from '@ds/raft-store/host';
+import type { AlteredRecord } from '../alteration.ts';
 import { changesShards } from '../alteration.ts';
 import type { StoreHost } from '../host/host.ts';
 import type { HostedStore } from '../host/hosted-store.ts';

@@ -4,8 +4,7 @@
  * continue through old-shard-view.ts.
  */
 import { Bookmark, type Kv, type ReadOptions } from '@ds/kv';
-import { parsePublicId } from '../../raft-store/coordinator/transaction.ts';
-import type { RaftStore } from '../../raft-store/raft-store.ts';
+import { parsePublicId, type RaftStore } from '@ds/raft-store/host';
 import type { StoreAccess } from '../client/access.ts';
 import type { Predecessor } from '../records.ts';
 

@@ -12,6 +12,14 @@ import { byteString, concat, prefixEnd } from '@ds/internal';
 import type { PageRequest } from '@ds/kv';
 import { RESERVED_PREFIX } from '@ds/kv/intents';
 import {
+  dataKey,
+  layoutOf,
+  type Layout as NewLayout,
+  NOTHING,
+  shardOf,
+  utf8,
+} from '@ds/raft-store/host';
+import {
   DATA_START,
   decodeEnvelope,
   encodeEnvelope,
@@ -21,11 +29,6 @@ import {
   systemKey,
 } from '@ds/shard/stored';
 import { compareBytes } from '@ds/storage';
-import { layoutOf } from '../../raft-store/alter/configuration.ts';
-import { NOTHING, utf8 } from '../../raft-store/format/codec.ts';
-import type { Layout as NewLayout } from '../../raft-store/format/config.ts';
-import { dataKey } from '../../raft-store/format/keys.ts';
-import { shardOf } from '../../raft-store/format/placement.ts';
 import { type Definition, partitionKeyOf } from '../definition.ts';
 import { MARKER } from '../layered/transaction-gate.ts';
 import { isKey } from './seal.ts';

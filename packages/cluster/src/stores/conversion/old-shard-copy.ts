@@ -22,11 +22,15 @@ import {
   KvError,
   type Write,
 } from '@ds/kv';
+import {
+  dataKey,
+  encodeItem,
+  type Key,
+  LEGACY,
+  NOTHING,
+  type StoredItem,
+} from '@ds/raft-store/host';
 import { compareBytes } from '@ds/storage';
-import { NOTHING } from '../../raft-store/format/codec.ts';
-import { encodeItem, type StoredItem } from '../../raft-store/format/items.ts';
-import { dataKey, type Key } from '../../raft-store/format/keys.ts';
-import { LEGACY } from '../../raft-store/legacy/client-view.ts';
 import { pause } from '../../waiting.ts';
 import type { CopyPosition } from '../alteration.ts';
 import type { OldShard } from './old-layout.ts';

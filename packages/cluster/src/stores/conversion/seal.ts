@@ -12,9 +12,9 @@ import { eitherSignal } from '@ds/internal';
 import { type BatchOptions, type Input, type Kv, KvError, WatchHub, type Write } from '@ds/kv';
 import { RESERVED_PREFIX } from '@ds/kv/intents';
 import type { CoordinationMachine } from '@ds/raft/coordination';
+import { utf8 } from '@ds/raft-store/host';
 import { compareBytes } from '@ds/storage';
 import { closable } from '../../keys/watcher.ts';
-import { utf8 } from '../../raft-store/format/codec.ts';
 import { codeOf, pause } from '../../waiting.ts';
 import { MARKER } from '../layered/transaction-gate.ts';
 

@@ -10,11 +10,11 @@
 import type { Timer } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
 import type { RaftGroups } from '@ds/raft/kv';
+import { initialConfig } from '@ds/raft-store/host';
 import type { ShardedKv } from '@ds/shard';
 import type { KeyValueStore } from '@ds/storage';
 import { ClusterError } from '../../errors.ts';
 import { wasRemoved } from '../../membership/removed-members.ts';
-import { initialConfig } from '../../raft-store/alter/configuration.ts';
 import { messageOf, pause, until, within } from '../../waiting.ts';
 import { ReplicaReaders } from '../backup-source/replica-readers.ts';
 import { type AnyStore, openHandle } from '../client/access.ts';

@@ -8,7 +8,7 @@
  * 0.4.0 is converted, its routes and servers stay, and lead to its successor.
  */
 import { createKv, type Guarantees, type Kv, KvError, type KvServer, serveKv } from '@ds/kv';
-import { HostedRaftStore } from '../../raft-store/hosted-raft-store.ts';
+import { HostedRaftStore } from '@ds/raft-store/host';
 import { messageOf } from '../../waiting.ts';
 import type { StoreAccess } from '../client/access.ts';
 import {

@@ -1,11 +1,11 @@
 /** The interface between a member and the topology of one of its replicas. See `topologies/`. */
 import type { BackendSnapshot, Kv, KvProblem } from '@ds/kv';
 import type { RaftGroups } from '@ds/raft/kv';
+import type { ShardServer } from '@ds/raft-store/host';
 import type { Conflicts } from '@ds/replication';
 import type { KeyValueStore } from '@ds/storage';
 import type { Transport } from '@ds/transport';
 import { wasRemoved } from '../../membership/removed-members.ts';
-import type { ShardServer } from '../../raft-store/replica/server.ts';
 import type { HostParts } from '../lazy-stores.ts';
 import type { ShardRecord, StoreRecord } from '../records.ts';
 

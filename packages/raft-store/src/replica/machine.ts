@@ -17,7 +17,6 @@ import {
   type StateMachine,
 } from '@ds/raft';
 import type { KeyValueStore, Reader, Transaction } from '@ds/storage';
-import { paced } from '../../pacer.ts';
 import { Decoder, decode, type Encoder, encode } from '../format/codec.ts';
 import { MAX_KEY_BYTES } from '../format/keys.ts';
 import {
@@ -29,6 +28,7 @@ import {
   startsWithSweep,
   writeOutcome,
 } from '../format/operations.ts';
+import { paced } from '../pacer.ts';
 import { CommitProtocol } from './commit-protocol.ts';
 import { configure, importItems, sweep } from './maintenance.ts';
 import { type ShardEvent, ShardState } from './shard-state.ts';

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { decode, encode, utf8 } from '../../src/raft-store/format/codec.ts';
-import { decodeItem, encodeItem, readChange } from '../../src/raft-store/format/items.ts';
-import { readChangePage, readReadRequest } from '../../src/raft-store/format/messages.ts';
+import { decode, encode, utf8 } from '../../src/format/codec.ts';
+import { decodeItem, encodeItem, readChange } from '../../src/format/items.ts';
+import { readChangePage, readReadRequest } from '../../src/format/messages.ts';
 import {
   bytesOfOperation,
   type Commit,
@@ -10,9 +10,9 @@ import {
   readOperation,
   readOutcome,
   writeOperation,
-} from '../../src/raft-store/format/operations.ts';
-import { shardOf } from '../../src/raft-store/format/placement.ts';
-import { Claims } from '../../src/raft-store/replica/claims.ts';
+} from '../../src/format/operations.ts';
+import { shardOf } from '../../src/format/placement.ts';
+import { Claims } from '../../src/replica/claims.ts';
 
 const SEEDED = { seed: 65, numRuns: 300 };
 const key = fc.string({ minLength: 1, maxLength: 9 }).map((text) => `d${text}`);

@@ -1,5 +1,5 @@
 /** Translates a store's definition into the configuration of its shards. Pure. */
-import type { Definition, IndexSpec } from '../../stores/definition.ts';
+import type { Definition, IndexSpec } from '../definition.ts';
 import { utf8 } from '../format/codec.ts';
 import type { Config, IndexConfig, Layout } from '../format/config.ts';
 import { dataKey } from '../format/keys.ts';

@@ -14,7 +14,6 @@
 import type { Timer } from '@ds/clock';
 import { type CheckedWrite, KvError, type Version } from '@ds/kv';
 import { RESERVED_PREFIX } from '@ds/kv/intents';
-import { within } from '../../waiting.ts';
 import { ClaimHolder } from '../coordinator/claim-holder.ts';
 import { isReserved } from '../coordinator/committed-reader.ts';
 import type { Committer } from '../coordinator/committer.ts';
@@ -23,6 +22,7 @@ import type { Router } from '../coordinator/router.ts';
 import { dataKey, type Key, SPACE, spanOf } from '../format/keys.ts';
 import { UNCHECKED } from '../format/operations.ts';
 import { shardSpansOf } from '../format/placement.ts';
+import { within } from '../waiting.ts';
 
 interface Turn {
   readonly keys: readonly Key[];

@@ -8,7 +8,6 @@
 import { sleep } from '@ds/clock';
 import { eitherSignal } from '@ds/internal';
 import { KvError } from '@ds/kv';
-import { Pacer } from '../../pacer.ts';
 import { Batcher } from '../coordinator/batcher.ts';
 import { fetchChanges } from '../coordinator/change-feed.ts';
 import { ClaimHolder } from '../coordinator/claim-holder.ts';
@@ -23,6 +22,7 @@ import { encodeItem, type Item, type StoredItem } from '../format/items.ts';
 import { after, type Key, restOf, SPACE, type Span, spanOf } from '../format/keys.ts';
 import type { Check, Operation, Outcome, Sweep } from '../format/operations.ts';
 import { shardOf, shardSpansOf } from '../format/placement.ts';
+import { Pacer } from '../pacer.ts';
 import type { RaftStore } from '../raft-store.ts';
 
 /** Reports a finished step: its number of keys, and where a new driver would resume. */

@@ -16,8 +16,6 @@
  *
  * Invariant: no key is served by two shards. Step 7 starts only after every shard has done step 6.
  */
-import type { Alteration, AlterationPhase, ResumePoint } from '../../stores/alteration.ts';
-import type { StoreRecord } from '../../stores/records.ts';
 import type { Config, Layout } from '../format/config.ts';
 import type { RaftStore } from '../raft-store.ts';
 import {
@@ -29,16 +27,8 @@ import {
   withNewIndexes,
   withNewShards,
 } from './configuration.ts';
+import type { Alteration, AlterationPhase, ProgressRecord } from './progress.ts';
 import { type Checkpoint, ShardWork } from './shard-work.ts';
-
-/** The store's record, which only the current driver can change. */
-export interface AlteredRecord {
-  readonly current: StoreRecord & { readonly alteration: Alteration };
-  /** `edit` must be idempotent. Rejects if another driver has taken over, or after a cancel. */
-  update(edit: (record: StoreRecord, alteration: Alteration) => StoreRecord): Promise<void>;
-  /** Saves progress at most once a second, unless the phase has changed. */
-  report(phase: AlterationPhase, keys?: number, point?: ResumePoint): Promise<void>;
-}
 
 /** Below this many changes in a round, the cutover is short. */
 const CAUGHT_UP_CHANGES = 500;
@@ -48,10 +38,10 @@ const CONCURRENT_CLEANUPS = 4;
 
 export class Driver {
   readonly #store: RaftStore;
-  readonly #record: AlteredRecord;
+  readonly #record: ProgressRecord;
   readonly #work: ShardWork;
 
-  constructor(store: RaftStore, record: AlteredRecord, signal: AbortSignal) {
+  constructor(store: RaftStore, record: ProgressRecord, signal: AbortSignal) {
     this.#store = store;
     this.#record = record;
     this.#work = new ShardWork(store, signal);

@@ -13,7 +13,7 @@
 import { sleep } from '@ds/clock';
 import { byteString, eitherSignal, fromBase64, orAborted, toBase64Url } from '@ds/internal';
 import { KvError, MAX_PAGE_BYTES } from '@ds/kv';
-import { ClusterError } from '../../errors.ts';
+import { RaftStoreError } from '../errors.ts';
 import { decode, encode, textOf } from '../format/codec.ts';
 import { checkLayout, type Layout } from '../format/config.ts';
 import { decodeItem, type Item, type LoggedChange } from '../format/items.ts';
@@ -283,8 +283,8 @@ export class ChangeFeed {
     );
   }
 
-  #expired(why = 'is older than the changes that it keeps'): ClusterError {
+  #expired(why = 'is older than the changes that it keeps'): RaftStoreError {
     const message = `the position in the feed of store '${this.#router.name}' ${why}; discard your copy, and follow it without a position`;
-    return new ClusterError('CLUSTER_POSITION_EXPIRED', message);
+    return new RaftStoreError('RAFT_STORE_POSITION_EXPIRED', message);
   }
 }

@@ -5,13 +5,13 @@
 import type { Clock } from '@ds/clock';
 import type { CallChannel } from '@ds/internal/calls';
 import type { Transport } from '@ds/transport';
-import { isTransient, messageOf } from '../waiting.ts';
 import { openChannel } from './coordinator/network.ts';
 import { utf8 } from './format/codec.ts';
 import type { Reply, WireCall, WireResult } from './format/messages.ts';
 import { RaftStore, type RaftStoreParts } from './raft-store.ts';
 import { Janitor } from './replica/janitor.ts';
 import type { ShardServer } from './replica/server.ts';
+import { isTransient, messageOf } from './waiting.ts';
 
 export interface HostedRaftStoreParts extends Omit<RaftStoreParts, 'serve'> {
   readonly clock: Clock;

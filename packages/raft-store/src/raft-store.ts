@@ -11,10 +11,10 @@
 import { orAborted } from '@ds/internal';
 import { createKv, type Guarantees, type Kv, KvError, type KvHealth } from '@ds/kv';
 import { raftKvGuarantees } from '@ds/raft/kv';
+import type { IndexQuery } from '@ds/shard';
 import { type Encoding, TxnError } from '@ds/txn';
 import { type BackendTransactions, runOnBackend } from '@ds/txn/backend';
-import type { StoreAccess } from '../stores/client/access.ts';
-import { ChangeFeed } from './coordinator/change-feed.ts';
+import { ChangeFeed, type FeedEvent, type FeedRequest } from './coordinator/change-feed.ts';
 import { CommittedReader } from './coordinator/committed-reader.ts';
 import { Committer } from './coordinator/committer.ts';
 import { ItemReader } from './coordinator/item-reader.ts';
@@ -40,7 +40,7 @@ export interface RaftStoreParts extends Endpoint {
   readonly serve?: Serve;
 }
 
-export class RaftStore implements StoreAccess {
+export class RaftStore {
   readonly router: Router;
   readonly items: ItemReader;
   readonly reader: CommittedReader;
@@ -142,14 +142,25 @@ export class RaftStore implements StoreAccess {
     throw new TxnError('TXN_UNCERTAIN', message, { id });
   }
 
-  increment: StoreAccess['increment'] = (key, amount, { ttlMs, signal }) =>
-    this.calls.increment(key, amount, ttlMs, signal);
+  increment(
+    key: Uint8Array,
+    amount: number,
+    options: { readonly ttlMs?: number | undefined; readonly signal?: AbortSignal | undefined },
+  ): Promise<number> {
+    return this.calls.increment(key, amount, options.ttlMs, options.signal);
+  }
 
-  query: StoreAccess['query'] = (index, query, signal) =>
-    this.queries.page(index, query, this.router.begin(signal));
+  query(
+    index: string,
+    query: IndexQuery | undefined,
+    signal: AbortSignal | undefined,
+  ): ReturnType<Queries['page']> {
+    return this.queries.page(index, query, this.router.begin(signal));
+  }
 
-  changes: StoreAccess['changes'] = (request) =>
-    new ChangeFeed(this.router, this.reader, request).events();
+  changes(request: FeedRequest): AsyncGenerator<FeedEvent> {
+    return new ChangeFeed(this.router, this.reader, request).events();
+  }
 
   /** Rejects further calls with `KV_CLOSED` and `why`. */
   async close(why: string): Promise<void> {

@@ -1,0 +1,1 @@
+export { RaftStoreError, type RaftStoreErrorCode } from './errors.ts';
