@@ -1,16 +1,22 @@
 /**
- * Caches the clock reading, because reading a clock costs more than a cache lookup.
+ * Reuses a clock reading within a synchronous burst of calls, because reading a clock costs more
+ * than a cache lookup.
  *
- * A reading is valid until a 1 ms timer fires. The timer is set on demand, so an idle cache has
- * none.
+ * Outside a burst, every call reads the clock. Every {@link READS_PER_BURST}th reading starts a
+ * burst, which spreads the cost of starting one. The first of these events ends it:
+ * - The next microtask checkpoint, so a reading never outlives the task that took it. A timer
+ *   cannot guarantee that: workerd drops timers at the end of a request, and so does a test that
+ *   restores the real ones. Neither drops a promise reaction.
+ * - A 1 ms timer. It fires first only when a test advances a fake clock synchronously.
  *
- * No timer fires while the event loop is blocked, so a reading also expires after
+ * Neither happens while the event loop is blocked, so a reading also expires after
  * {@link MAX_READS_PER_SAMPLE} uses. The cache calls {@link CachedClock.invalidate} after
  * potentially slow work: a load, or the user's code between a miss and the following `set`.
  */
 import type { Clock } from '@ds/clock';
 
 const RESOLUTION_MS = 1;
+const READS_PER_BURST = 128;
 /** A power of two. */
 export const MAX_READS_PER_SAMPLE = 4_096;
 
@@ -19,11 +25,8 @@ export class CachedClock {
   /** NaN when the clock must be read, which makes every comparison false. */
   #nowMs = Number.NaN;
   #reads = 0;
-  #hasTimer = false;
-  readonly #expire = (): void => {
-    this.#hasTimer = false;
-    this.invalidate();
-  };
+  /** 0 during a burst. */
+  #readsUntilBurst = READS_PER_BURST;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -47,10 +50,26 @@ export class CachedClock {
   }
 
   #read(): number {
-    this.#nowMs = this.#clock.monotonic();
+    const nowMs = this.#clock.monotonic();
     this.#reads = 0;
-    if (!this.#hasTimer) this.#clock.setTimer(RESOLUTION_MS, this.#expire);
-    this.#hasTimer = true;
-    return this.#nowMs;
+    if (this.#readsUntilBurst > 1) {
+      this.#readsUntilBurst -= 1;
+      return nowMs;
+    }
+    if (this.#readsUntilBurst === 1) this.#startBurst();
+    this.#nowMs = nowMs;
+    return nowMs;
+  }
+
+  #startBurst(): void {
+    const end = (): void => {
+      timer.cancel();
+      this.#readsUntilBurst = READS_PER_BURST;
+      this.invalidate();
+    };
+    const timer = this.#clock.setTimer(RESOLUTION_MS, end);
+    // Not `queueMicrotask`, which fake timers replace.
+    void Promise.resolve().then(end);
+    this.#readsUntilBurst = 0;
   }
 }

@@ -37,7 +37,9 @@ export class Load<K, V> {
   inBackground = false;
   /** On the monotonic clock. */
   readonly deadlineMs: number;
-  timer: Timer | undefined;
+  /** The waiters' timers for the deadline, and when the latest was set. */
+  readonly timers: Timer[] = [];
+  timerSetAtMs: number = Number.NEGATIVE_INFINITY;
   waiting = 0;
   /** The loads that this one waits for. */
   readonly needs: Set<Load<never, never>> = new Set();
@@ -112,10 +114,7 @@ export class InFlightLoads<K, V> {
     const waiter = currentLoad.getStore();
     if (waiter !== undefined) assertNoCycle(waiter, load as unknown as AnyLoad);
     load.waiting += 1;
-    load.timer ??= this.#clock.setTimer(
-      Math.max(0, load.deadlineMs - this.#clock.monotonic()),
-      () => this.#abort(load, this.#timeoutError()),
-    );
+    this.#watchDeadline(load);
     waiter?.needs.add(load as unknown as AnyLoad);
     try {
       return await orAborted(load.promise, signal);
@@ -123,8 +122,7 @@ export class InFlightLoads<K, V> {
       waiter?.needs.delete(load as unknown as AnyLoad);
       load.waiting -= 1;
       if (load.waiting === 0) {
-        load.timer?.cancel();
-        load.timer = undefined;
+        for (const timer of load.timers.splice(0)) timer.cancel();
         const isWanted = this.#finishesAbandoned && !load.outdated;
         if (signal?.aborted && !isWanted) this.#abort(load, signal.reason);
       }
@@ -182,6 +180,18 @@ export class InFlightLoads<K, V> {
     } finally {
       this.#forget(load);
     }
+  }
+
+  /**
+   * Sets a timer for the load's deadline. An earlier waiter's timer may be lost, as on workerd once
+   * its request has ended, so only waiters that arrive within a millisecond share one.
+   */
+  #watchDeadline(load: Load<K, V>): void {
+    const now = this.#clock.monotonic();
+    if (load.timers.length > 0 && Math.abs(now - load.timerSetAtMs) < 1) return;
+    load.timerSetAtMs = now;
+    const abort = (): void => this.#abort(load, this.#timeoutError());
+    load.timers.push(this.#clock.setTimer(Math.max(0, load.deadlineMs - now), abort));
   }
 
   /**
