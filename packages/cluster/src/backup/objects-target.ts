@@ -67,7 +67,8 @@ export class MemberObjectsTarget implements ObjectsTarget {
       if (!existing.some((store) => store.name === name) || marks.get(name) === digest) continue;
       const { objects } = await (await hosted.open(name, signal)).list({ limit: 1, signal });
       if (objects.length === 0) continue;
-      throw rejected(plan, 'it has objects', 'delete them, or restore under another name');
+      const remedy = 'restore it under another name, or leave out the object stores';
+      throw rejected(plan, 'it has objects', remedy);
     }
   }
 

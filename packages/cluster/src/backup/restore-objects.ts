@@ -44,6 +44,25 @@ export class ObjectsRestore {
     }));
   }
 
+  /** Those of `stores` that hold objects in the cluster, other than from this backup. */
+  async occupied(
+    digest: string,
+    stores: readonly BackedUpObjectStore[],
+  ): Promise<BackedUpObjectStore[]> {
+    const occupied: BackedUpObjectStore[] = [];
+    for (const store of stores) {
+      // Without keys, existing objects are the only reason for a rejection, also on 0.5.0.
+      const plans = this.plansOf([store]).map((plan) => ({ ...plan, maxKeyBytes: 0 }));
+      try {
+        await this.#parts.target.check(digest, plans);
+      } catch (error) {
+        if ((error as { code?: unknown }).code !== 'CLUSTER_RESTORE_REJECTED') throw error;
+        occupied.push(store);
+      }
+    }
+    return occupied;
+  }
+
   /** Without object stores, nothing is asked of the member, which may be of 0.4.0. */
   async check(digest: string, stores: readonly BackedUpObjectStore[]): Promise<void> {
     if (stores.length > 0) await this.#parts.target.check(digest, this.plansOf(stores));

@@ -39,7 +39,13 @@ import { completesObject, type ObjectPiece } from './object-pieces.ts';
 import { MemberObjectsTarget, type ObjectsTarget } from './objects-target.ts';
 import { ObjectsRestore, type RestoredObjectStore } from './restore-objects.ts';
 import { MemberRestoreTarget, type RestoreTarget, rejected } from './restore-target.ts';
-import { type BackupSummary, BYTES, type StoreStart, visitBackup } from './verify-backup.ts';
+import {
+  type BackedUpObjectStore,
+  type BackupSummary,
+  BYTES,
+  type StoreStart,
+  visitBackup,
+} from './verify-backup.ts';
 
 /** Combines the concurrent values of a key. The first is the one that `get` returned. */
 export type SiblingMerge = (
@@ -76,7 +82,11 @@ export interface RestoreStoresOptions extends WaitOptions {
    * @default that of an existing empty store, or else that in the backup
    */
   readonly definitions?: Readonly<Record<string, StoreDefinition>> | undefined;
-  /** Whether object stores are restored. @default true */
+  /**
+   * With `true`, every selected object store must be empty, and is restored. With `false`, none is.
+   *
+   * @default those that have objects are left as they are, unless `stores` or `rename` names them
+   */
   readonly objects?: boolean | undefined;
   /** New names, by store or object store. */
   readonly rename?: Readonly<Record<string, string>> | undefined;
@@ -106,6 +116,8 @@ export interface RestoreStoresResult {
   readonly stores: readonly RestoredStore[];
   /** The object stores that were restored. Absent if there are none. */
   readonly objectStores?: readonly RestoredObjectStore[];
+  /** The object stores that were left as they are, because they have objects. Absent if none. */
+  readonly skippedObjectStores?: readonly string[];
 }
 
 const FIELDS: Fields<RestoreStoresOptions> = {
@@ -176,6 +188,8 @@ export class Restore {
   readonly #indexChecks = new Map<string, IndexCheck>();
   /** By name in the cluster: the expired records that were not written. */
   readonly #omitted = new Map<string, number>();
+  /** The names in the backup of the object stores that are left as they are. */
+  #skipped: readonly string[] = [];
   #existing: readonly StoreInfo[] = [];
   #progress = { records: 0, bytes: 0 };
 
@@ -203,12 +217,14 @@ export class Restore {
     const backup = await this.#verify();
     const selected = backup.stores.filter(({ name }) => this.#isSelected(name));
     const plans = selected.map((store) => this.#planOf(store));
-    const selectedObjects = (backup.objectStores ?? []).filter(({ name }) =>
-      this.#areObjectsSelected(name),
-    );
+    const selectObjects = () =>
+      (backup.objectStores ?? []).filter(({ name }) => this.#areObjectsSelected(name));
     this.#checkNames(backup);
     checkDistinct(plans);
-    checkDistinct(this.#objects.plansOf(selectedObjects));
+    checkDistinct(this.#objects.plansOf(selectObjects()));
+    const skipped = await this.#objectStoresToSkip(backup, selectObjects(), selected.length);
+    this.#skipped = skipped.map(({ name }) => name);
+    const selectedObjects = selectObjects();
 
     // An object store cannot be dropped, so it is checked first and created last.
     await this.#objects.check(backup.digest, selectedObjects);
@@ -230,7 +246,33 @@ export class Restore {
       await this.#retrying(() => this.#target.finish(name, records));
     }
     await this.#objects.finish(objectStores);
-    return { backup, stores, ...(objectStores.length > 0 && { objectStores }) };
+    const skippedObjectStores = this.#objects.plansOf(skipped).map(({ name }) => name);
+    return {
+      backup,
+      stores,
+      ...(objectStores.length > 0 && { objectStores }),
+      ...(skipped.length > 0 && { skippedObjectStores }),
+    };
+  }
+
+  /**
+   * An object store cannot be dropped, so one that is in use must not prevent the restore of a
+   * dropped store. It is skipped, unless the caller has asked for it or nothing else would be restored.
+   */
+  async #objectStoresToSkip(
+    backup: BackupSummary,
+    selected: readonly BackedUpObjectStore[],
+    storeCount: number,
+  ): Promise<BackedUpObjectStore[]> {
+    const { objects, stores, rename } = this.#options;
+    if (objects === true) return [];
+    const isAskedFor = (name: string): boolean =>
+      (stores !== undefined || own(rename, name) !== undefined) &&
+      // A name that a store has too may mean only that store.
+      !backup.stores.some((store) => store.name === name);
+    const optional = selected.filter(({ name }) => !isAskedFor(name));
+    const occupied = await this.#objects.occupied(backup.digest, optional);
+    return storeCount === 0 && occupied.length === selected.length ? [] : occupied;
   }
 
   async #verify(): Promise<BackupSummary> {
@@ -333,7 +375,9 @@ export class Restore {
   }
 
   #areObjectsSelected(store: string): boolean {
-    return this.#options.objects !== false && this.#isSelected(store);
+    return (
+      this.#options.objects !== false && this.#isSelected(store) && !this.#skipped.includes(store)
+    );
   }
 
   #planOf(store: StoreStart): Plan {

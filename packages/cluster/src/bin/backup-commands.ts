@@ -95,7 +95,7 @@ async function restore(session: Session, where: string, options: RestoreOptions)
   const result = await new Restore(client.restoreTarget(), client.objectsTarget(), systemClock, {
     read: () => location.read(),
     stores: options.store,
-    objects: options.objects,
+    objects: options.objects ? undefined : false,
     definitions: options.define,
     rename: options.rename,
     merge: options.merge === undefined ? undefined : await mergeOf(options.merge),
@@ -111,6 +111,9 @@ async function restore(session: Session, where: string, options: RestoreOptions)
   }
   await session.print(result, tableOf([['Restored', 'Topology', 'Records', 'Merged'], ...rows]));
   warn(result.backup);
+  for (const name of result.skippedObjectStores ?? []) {
+    note(`warning: ${name}: it has objects, and was left as it is; --rename restores a copy`);
+  }
   if (result.backup.hasClusterState && !options.store && !session.isJson) {
     note("The cluster's own keys and journal are not stores; 'restore-state' restores them.");
   }

@@ -174,6 +174,39 @@ it('a restore that does not fit an object store changes nothing', async () => {
   ]);
 });
 
+it('a dropped store is restored beside object stores that are in use', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'ds-objects-backup-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const file = join(directory, 'monday.backup');
+  const [member] = await open();
+  const openOrders = () => member.store('orders', { topology: 'single' });
+  await (await openOrders()).put('key', 'value');
+  // One object store has the name of the store, and the other has its own.
+  const [invoices, photos] = await Promise.all([
+    member.objects('orders'),
+    member.objects('photos'),
+  ]);
+  await Promise.all([invoices.put('old', '1'), photos.put('old', '2')]);
+  const backup = await collect(backupStores(member));
+  await command(member, 'backup', file);
+  await Promise.all([photos.put('new', '3'), photos.delete('old')]);
+  const before = await contentsOf(member, 'photos');
+  const restore = async (options: object) => {
+    await openOrders();
+    await member.stores.drop('orders');
+    return restoreStores(member, { read: () => backup, ...options });
+  };
+
+  expect((await restore({})).skippedObjectStores).toEqual(['orders', 'photos']);
+  expect(await (await openOrders()).get('key')).toBeDefined();
+  expect((await restore({ stores: ['orders'] })).skippedObjectStores).toEqual(['orders']);
+  await expect(restore({ objects: true })).rejects.toThrow('it has objects');
+  await expect(restore({ stores: ['orders', 'photos'] })).rejects.toThrow('it has objects');
+  expect(await command(member, 'restore', file)).toContain('photos: it has objects, and was left');
+  expect(await (await openOrders()).get('key')).toBeDefined();
+  expect(await contentsOf(member, 'photos')).toEqual(before);
+});
+
 it('an interrupted restore is reported, and continues when it is repeated', async () => {
   const [[old], [member]] = await Promise.all([open(), open()]);
   await fill(old);
