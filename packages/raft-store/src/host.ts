@@ -16,8 +16,6 @@ export { NOTHING, utf8 } from './format/codec.ts';
 /** @private */
 export { type Config, checkConfig, type IndexConfig, type Layout } from './format/config.ts';
 /** @private */
-export { entriesOf, type IndexEntry, UnindexableError } from './format/index-entries.ts';
-/** @private */
 export { encodeItem, type StoredItem } from './format/items.ts';
 /** @private */
 export {
@@ -34,6 +32,8 @@ export {
 export { shardOf, shardSpansOf } from './format/placement.ts';
 /** @private */
 export { HostedRaftStore } from './hosted-raft-store.ts';
+/** @private */
+export { entriesOf, type IndexEntry, UnindexableError } from './indexes/entries.ts';
 /** @private */
 export { LEGACY } from './legacy/client-view.ts';
 /** @private */

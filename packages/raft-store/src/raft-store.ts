@@ -3,7 +3,8 @@
  * call, encodes it once, and sends it to the leaders of its shards, whose replicas decide.
  *
  *     format/        keys, operations and messages
- *     coordinator/   this side: routing, batching, transactions, queries, the change feed
+ *     indexes/       the entries of secondary indexes, and queries
+ *     coordinator/   this side: routing, batching, transactions, the change feed
  *     replica/       the other side: the state machine, its locks, and the leader's queue
  *     alter/         online changes of shards and indexes
  *     legacy/        clients of 0.4.0
@@ -20,11 +21,11 @@ import { Committer } from './coordinator/committer.ts';
 import { ItemReader } from './coordinator/item-reader.ts';
 import { type Directory, type Endpoint, Network, type Serve } from './coordinator/network.ts';
 import { CURRENT, PlainCalls } from './coordinator/plain-calls.ts';
-import { Queries } from './coordinator/queries.ts';
 import { Router } from './coordinator/router.ts';
 import { asTxnError, parsePublicId, StoreAttempt } from './coordinator/transaction.ts';
 import { watchShards } from './coordinator/watch.ts';
 import type { Config } from './format/config.ts';
+import { Queries } from './indexes/queries.ts';
 import { ClientView } from './legacy/client-view.ts';
 import { OUTCOME_RETENTION_MS } from './replica/janitor.ts';
 
@@ -132,10 +133,10 @@ export class RaftStore {
       );
     }
     const recovering = this.committer.protocol.recover(transaction, this.router.begin());
-    const version = await orAborted(recovering, signal).catch((error) =>
+    const { status } = await orAborted(recovering, signal).catch((error) =>
       Promise.reject(asTxnError(error)),
     );
-    if (version !== 0) return 'committed';
+    if (status === 'committed') return status;
     if (this.router.clock.now() - transaction.startedMs < OUTCOME_RETENTION_MS) return 'aborted';
     const message =
       'the outcome of a transaction is kept for seven days, and this one is older; check its keys';

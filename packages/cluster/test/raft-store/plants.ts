@@ -4,7 +4,7 @@ import { Driver } from '../../../raft-store/src/alter/driver.ts';
 // @boundaries-ignore the test reaches into the store's protocol
 import { ParallelCommit } from '../../../raft-store/src/coordinator/parallel-commit.ts';
 // @boundaries-ignore the test reaches into the store's protocol
-import { outcome } from '../../../raft-store/src/format/operations.ts';
+import { ABORTED } from '../../../raft-store/src/format/outcomes.ts';
 // @boundaries-ignore the test reaches into the store's protocol
 import { CommitProtocol } from '../../../raft-store/src/replica/commit-protocol.ts';
 // @boundaries-ignore the test reaches into the store's protocol
@@ -34,14 +34,15 @@ export const RAFT_STORE_PLANTS: Readonly<Record<string, { spoiled: Run; sound: R
   'recovery does not fence a part that has yet to arrive': replacing(
     CommitProtocol.prototype,
     'abortUnknown',
-    () => () => outcome('aborted'),
+    () => () => ABORTED,
   ),
   'recovery commits when the first part is prepared': replacing(
     ParallelCommit.prototype,
     'decide',
     () => async (inquiries) => {
       const answers = await Promise.all(inquiries);
-      return answers.find(({ status }) => status !== 'aborted')?.number ?? 0;
+      const version = Math.max(0, ...answers.map((each) => ('version' in each ? each.version : 0)));
+      return version === 0 ? ABORTED : { status: 'committed', version };
     },
   ),
   'a read does not wait for a prepared write': replacing(

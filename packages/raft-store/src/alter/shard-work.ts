@@ -5,23 +5,25 @@
  * The work has batchers of its own. A shard holds a new configuration back until its prepared parts
  * are resolved, and this process's resolves must not queue behind that, nor its writes behind imports.
  */
+
 import { sleep } from '@ds/clock';
 import { eitherSignal } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import { Batcher } from '../coordinator/batcher.ts';
 import { fetchChanges } from '../coordinator/change-feed.ts';
 import { ClaimHolder } from '../coordinator/claim-holder.ts';
-import type { Addition } from '../coordinator/global-entries.ts';
 import type { Row } from '../coordinator/item-reader.ts';
 import type { Plan } from '../coordinator/plan.ts';
 import { Rounds } from '../coordinator/rounds.ts';
 import type { Call } from '../coordinator/router.ts';
 import type { Config, IndexConfig, Layout } from '../format/config.ts';
-import { entriesOf, entryPrefix, recordPrefix } from '../format/index-entries.ts';
 import { encodeItem, type Item, type StoredItem } from '../format/items.ts';
 import { after, type Key, restOf, SPACE, type Span, spanOf } from '../format/keys.ts';
-import type { Check, Operation, Outcome, Sweep } from '../format/operations.ts';
+import type { Check, Operation, Sweep } from '../format/operations.ts';
+import type { Outcome, Stale } from '../format/outcomes.ts';
 import { shardOf, shardSpansOf } from '../format/placement.ts';
+import { entriesOf, entryPrefix, recordPrefix } from '../indexes/entries.ts';
+import type { Addition } from '../indexes/global-entries.ts';
 import { Pacer } from '../pacer.ts';
 import type { RaftStore } from '../raft-store.ts';
 
@@ -203,7 +205,7 @@ export class ShardWork {
     if (plan.checks.length === 0) return;
     const result = await this.#store.committer.commit(plan, this.#call()).catch(duplicateOrThrow);
     const isDuplicate = result instanceof KvError;
-    if (!isDuplicate && result.isCommitted) return;
+    if (!isDuplicate && result.status === 'committed') return;
     const size = Math.ceil(rows.length / BACKFILL_SPLITS);
     const pieces = Array.from({ length: Math.ceil(rows.length / size) }, (_, piece) =>
       rows.slice(piece * size, (piece + 1) * size),
@@ -235,7 +237,7 @@ export class ShardWork {
           .commit(plan, this.#call(), { claims })
           .catch(duplicateOrThrow);
         const isDuplicate = result instanceof KvError;
-        if (!isDuplicate && result.isCommitted) return;
+        if (!isDuplicate && result.status === 'committed') return;
         const parts = committer.partsOf(plan);
         if (!isDuplicate && !claims.covers(parts)) await claims.acquire(plan, parts, this.#call());
         item = (await reader.get(row.key, 'linearizable', this.#call())).item;
@@ -255,19 +257,19 @@ export class ShardWork {
     const { router, committer } = this.#store;
     const pacer = new Pacer(router.clock, this.#signal);
     for (let { lower } = span; lower < span.upper; ) {
-      const { status, number, text } = await this.#submit(shard, {
+      const outcome = await this.#submit(shard, {
         type: 'sweep',
         ...step,
         lower,
         upper: span.upper,
       });
-      if (status === 'invalid') throw new KvError('KV_INVALID_VALUE', text);
-      if (status === 'unsettled') {
-        await committer.settleKey(text, this.#call());
+      if (outcome.status === 'invalid') throw new KvError('KV_INVALID_VALUE', outcome.reason);
+      if (outcome.status === 'unsettled') {
+        await committer.settleKey(outcome.key, this.#call());
         continue;
       }
-      lower = text === '' ? span.upper : text;
-      await done(number, lower);
+      lower = outcome.next ?? span.upper;
+      await done(outcome.count, lower);
       if (lower < span.upper) await pacer.rest();
     }
   }
@@ -303,7 +305,10 @@ export class ShardWork {
     await Promise.all([...byShard].map(send));
   }
 
-  async #submit(shard: number, operation: Operation): Promise<Outcome> {
+  async #submit<Given extends Operation>(
+    shard: number,
+    operation: Given,
+  ): Promise<Exclude<Outcome<Given['type']>, Stale>> {
     const { deadlineMs, signal } = this.#call();
     const { router } = this.#store;
     this.#batchers[shard] ??= new Batcher(
@@ -313,7 +318,7 @@ export class ShardWork {
     );
     const result = await this.#batchers[shard].submit(operation, deadlineMs, signal);
     if (result.status === 'stale') throw deposed(shard);
-    return result;
+    return result as Exclude<typeof result, Stale>;
   }
 
   #call(): Call {

@@ -9,10 +9,12 @@
  *
  * Safety does not depend on time: a cut counts only if each shard's first barrier was still in place.
  */
+
 import type { Timer } from '@ds/clock';
 import type { Layout } from '../format/config.ts';
 import { SPACE, spanOf } from '../format/keys.ts';
 import { BYPASS_CLAIMS, type Operation, UNCHECKED } from '../format/operations.ts';
+import { ABORTED } from '../format/outcomes.ts';
 import { commitOf } from './plan.ts';
 import type { Router } from './router.ts';
 
@@ -78,7 +80,10 @@ export class Barriers {
     const { batcher } = this.#router.route(shard);
     const [wasInPlace] = await Promise.all([
       this.#isPrepared(shard, { type: 'inquire', id, part: 0 }),
-      batcher.submit({ type: 'resolve', id, part: 0, version: 0 }, this.#router.begin().deadlineMs),
+      batcher.submit(
+        { type: 'resolve', id, part: 0, resolution: ABORTED },
+        this.#router.begin().deadlineMs,
+      ),
     ]);
     batcher.defer({ type: 'forget', id, part: 0 });
     return wasInPlace;

@@ -10,6 +10,7 @@
  * none comes in time, or if this process reads a key that it unlocks. Shortly before it is due, that
  * batch joins a round of other shards, so that no call waits for a round of cleanups alone.
  */
+
 import { DeadlineTimer, offAbort, onAbort } from '@ds/internal';
 import { Decoder, encode, NOTHING, textOf } from '../format/codec.ts';
 import type { Key } from '../format/keys.ts';
@@ -18,11 +19,9 @@ import {
   addsData,
   bytesOfOperation,
   type Operation,
-  type Outcome,
-  outcome,
-  readOutcome,
   writeOperation,
 } from '../format/operations.ts';
+import { type Outcome, readOutcome, STALE } from '../format/outcomes.ts';
 import type { Round, Rounds, Sender } from './rounds.ts';
 import { type LinkParts, type ShardLink, ShardRemoved, TIMEOUT_MS } from './shard-link.ts';
 
@@ -89,6 +88,11 @@ export class Batcher implements Sender {
   }
 
   /** @throws {KvError} `KV_UNCERTAIN`; after any other error, the operation had no effect */
+  submit<Given extends Operation>(
+    operation: Given,
+    deadlineMs: number,
+    signal?: AbortSignal,
+  ): Promise<Outcome<Given['type']>>;
   submit(operation: Operation, deadlineMs: number, signal?: AbortSignal): Promise<Outcome> {
     return new Promise((resolve, reject) => {
       this.#parts.closed.throwIfAborted();
@@ -277,7 +281,7 @@ export class Batcher implements Sender {
     }
     if (input.integer() !== batch.length) throw new RangeError('the reply lacks outcomes');
     this.#refusals = 0;
-    for (const pending of batch) succeed(pending, readOutcome(input));
+    for (const pending of batch) succeed(pending, readOutcome(input, pending.operation.type));
   }
 
   /** The batch had no effect. On a full disk, its deletes can still succeed by themselves. */
@@ -306,8 +310,7 @@ export class Batcher implements Sender {
       await this.#link.pause(this.#refusals++);
       this.#parts.closed.throwIfAborted();
     } catch (error) {
-      if (error instanceof ShardRemoved)
-        for (const each of this.#queue) succeed(each, outcome('stale'));
+      if (error instanceof ShardRemoved) for (const each of this.#queue) succeed(each, STALE);
       this.#rejectQueued(() => true, error);
     }
     this.#isPaused = false;

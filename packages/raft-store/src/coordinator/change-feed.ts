@@ -16,7 +16,7 @@ import { KvError, MAX_PAGE_BYTES } from '@ds/kv';
 import { RaftStoreError } from '../errors.ts';
 import { decode, encode, textOf } from '../format/codec.ts';
 import { checkLayout, type Layout } from '../format/config.ts';
-import { decodeItem, type Item, type LoggedChange } from '../format/items.ts';
+import { decodeItem, entryOf, type Item, type LoggedChange } from '../format/items.ts';
 import {
   after,
   bytesOf,
@@ -32,7 +32,6 @@ import { type ChangePage, readChangePage } from '../format/messages.ts';
 import { shardSpansOf } from '../format/placement.ts';
 import { type CommittedReader, isReserved } from './committed-reader.ts';
 import { mergeStreams } from './merge-streams.ts';
-import { entryOf } from './plain-calls.ts';
 import type { Router } from './router.ts';
 import { ShardRemoved } from './shard-link.ts';
 

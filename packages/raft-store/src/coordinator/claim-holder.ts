@@ -2,7 +2,6 @@
 import type { Timer } from '@ds/clock';
 import { orAborted } from '@ds/internal';
 import { encode, NOTHING } from '../format/codec.ts';
-import { isCovered } from '../format/index-entries.ts';
 import { after, highest, lowest, SPACE, type Span } from '../format/keys.ts';
 import { VERDICTS, type Verdict } from '../format/messages.ts';
 import {
@@ -13,6 +12,7 @@ import {
   UNCHECKED,
   writeCommit,
 } from '../format/operations.ts';
+import { isCovered } from '../indexes/entries.ts';
 import { commitOf, type Plan, type PlannedPart } from './plan.ts';
 import type { Call, Router } from './router.ts';
 import { ShardRemoved } from './shard-link.ts';

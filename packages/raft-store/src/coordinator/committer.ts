@@ -9,35 +9,39 @@
  *     unsettled       delete the expired key, or resolve the intent of an old client
  *     needs-entries   add the entries of global indexes
  */
+
 import { byteString, orAborted } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import { compareBytes } from '@ds/storage';
 import type { Config } from '../format/config.ts';
-import { UnindexableError } from '../format/index-entries.ts';
 import { type Item, isOverdue } from '../format/items.ts';
 import { type Key, SPACE } from '../format/keys.ts';
-import { BYPASS_CLAIMS, type Check, NO_CLAIM } from '../format/operations.ts';
-import { ClaimHolder } from './claim-holder.ts';
+import { BYPASS_CLAIMS, type Check, deletion, NO_CLAIM } from '../format/operations.ts';
+import type { Committed } from '../format/outcomes.ts';
+import { UnindexableError } from '../indexes/entries.ts';
 import {
   type Addition,
   duplicate,
   type Extended,
   withEntries,
   writesIndexedValue,
-} from './global-entries.ts';
+} from '../indexes/global-entries.ts';
+import { assert } from '../invariant.ts';
+import { ClaimHolder } from './claim-holder.ts';
 import type { Found, ItemReader } from './item-reader.ts';
 import { type Decision, ParallelCommit } from './parallel-commit.ts';
-import { commitOf, deletion, type Plan, type PlannedPart, partsOf } from './plan.ts';
+import { commitOf, type Plan, type PlannedPart, partsOf } from './plan.ts';
 import type { Call, Router } from './router.ts';
 
-export interface CommitResult {
-  readonly isCommitted: boolean;
-  /** Of the writes or, after a conflict, of the key whose check failed; 0 if that is absent. */
-  readonly version: number;
-  /** The counter after an increment. */
-  readonly text: string;
-  /** The check that failed. Undefined if a range has changed, or the shard did not say. */
+export type CommitResult = Committed | FailedCheck;
+
+/** The plan has had no effect, because something that it has read or demanded is not so. */
+export interface FailedCheck {
+  readonly status: 'conflict';
+  /** Undefined if a range has changed, or the shard did not say. */
   readonly check?: Check | undefined;
+  /** The current version of the checked key. Undefined if it is absent. */
+  readonly version?: number | undefined;
 }
 
 /** What a transaction keeps between its attempts. */
@@ -53,7 +57,7 @@ export interface Contender {
  */
 export type Settlement = 'removed' | 'replaced' | 'kept';
 
-const UNKNOWN_CONFLICT: CommitResult = { isCommitted: false, version: 0, text: '' };
+const UNKNOWN_CONFLICT: FailedCheck = { status: 'conflict' };
 
 export class Committer {
   readonly protocol: ParallelCommit;
@@ -102,24 +106,27 @@ export class Committer {
           const part = parts[0]!;
           const { batcher } = router.route(part.shard);
           const commit = commitOf(full, part, claim);
-          decision = { outcome: await batcher.submit(commit, call.deadlineMs, call.signal), part };
+          const outcome = await batcher.submit(commit, call.deadlineMs, call.signal);
+          assert(outcome.status !== 'prepared', 'a commit of one part is never only prepared');
+          decision = { outcome, part };
         } else decision = await this.protocol.run(full, parts, claim, call);
 
-        const { status, number: version, position, text } = decision.outcome;
-        if (status === 'ok') {
+        const { outcome } = decision;
+        const { status } = outcome;
+        if (status === 'committed') {
           if (call.bookmark) this.#advanceBookmark(call, parts);
-          return { isCommitted: true, version, text };
+          return outcome;
         }
-        const check = status === 'conflict' ? decision.part.checks[position] : undefined;
+        const check = status === 'conflict' ? decision.part.checks[outcome.position] : undefined;
         const addition = check && extended?.uniqueChecks.get(check);
         const isOwnConflict = check !== undefined && extended?.ownChecks.has(check) === true;
-        if (status === 'invalid') throw new KvError('KV_INVALID_VALUE', text);
+        if (status === 'invalid') throw new KvError('KV_INVALID_VALUE', outcome.reason);
         if (addition) await this.#rejectDuplicate(full, check, addition, call);
         else if (status === 'conflict' && !isOwnConflict) {
-          return { isCommitted: false, version, text, check };
+          return { status, version: outcome.version, check };
         } else if (status === 'stale')
           await router.reroute(decision.part.shard, config, round, call);
-        else if (status === 'unsettled') await this.settleKey(text, call);
+        else if (status === 'unsettled') await this.settleKey(outcome.key, call);
         else if (status === 'needs-entries') {
           needsEntries = true;
           await router.describe(decision.part.shard, false);
@@ -160,8 +167,8 @@ export class Committer {
       bypassesClaims: true,
     };
     try {
-      const { isCommitted, version } = await this.commit(plan, { ...call, bookmark: undefined });
-      if (isCommitted || version === 0) return 'removed';
+      const { status, version } = await this.commit(plan, { ...call, bookmark: undefined });
+      if (status === 'committed' || version === undefined) return 'removed';
       return version === item.version ? 'kept' : 'replaced';
     } catch (cause) {
       // The caller's own call has had no effect.

@@ -6,7 +6,15 @@
  * if all have been. So the coordinator and any number of recoveries come to the same decision.
  */
 import { KvError } from '@ds/kv';
-import { NO_CLAIM, type Outcome } from '../format/operations.ts';
+import { NO_CLAIM } from '../format/operations.ts';
+import {
+  ABORTED,
+  type Committed,
+  type Outcome,
+  type Prepared,
+  type Refusal,
+  type Resolution,
+} from '../format/outcomes.ts';
 import { DEFERRED_UNLOCK_MS } from './batcher.ts';
 import { commitOf, type Plan, type PlannedPart } from './plan.ts';
 import type { Call, Router } from './router.ts';
@@ -20,7 +28,7 @@ export interface TransactionName {
 }
 
 export interface Decision {
-  readonly outcome: Outcome;
+  readonly outcome: Committed | Refusal;
   /** The part that has refused, if any has. */
   readonly part: PlannedPart;
 }
@@ -35,7 +43,7 @@ export class UncertainCommit extends KvError {
 }
 
 /** The refusal that tells the caller most comes first. */
-const PRECEDENCE: readonly Outcome['status'][] = [
+const PRECEDENCE: readonly Decision['outcome']['status'][] = [
   'invalid',
   'conflict',
   'stale',
@@ -53,7 +61,12 @@ export class ParallelCommit {
     this.#router = router;
   }
 
-  /** Resolves with `'ok'` once the transaction is committed. Its parts are resolved afterwards. */
+  /**
+   * Prepares all parts in parallel, and reports `'committed'` as soon as each is prepared. The parts
+   * are resolved afterwards, in the background. After a refusal, the prepared parts are aborted, and
+   * the caller may try again: each call is a new transaction with an id of its own.
+   * @throws {UncertainCommit} if no part has refused, and the answer of one is unknown
+   */
   async run(
     plan: Plan,
     parts: readonly PlannedPart[],
@@ -76,7 +89,7 @@ export class ParallelCommit {
     const errors: unknown[] = [];
     for (const [position, vote] of votes.entries()) {
       if (vote.status === 'rejected') errors.push(vote.reason);
-      else if (isYes(vote.value)) version = Math.max(version, vote.value.number);
+      else if (isYes(vote.value)) version = Math.max(version, vote.value.version);
       else {
         const refused = { outcome: vote.value, part: parts[position]! };
         if (!refusal || rankOf(refused) < rankOf(refusal)) refusal = refused;
@@ -88,7 +101,7 @@ export class ParallelCommit {
         const vote = votes[part]!;
         return vote.status === 'rejected' ? isUncertain(vote.reason) : isYes(vote.value);
       };
-      this.cleanUp(name, [...parts.keys()].filter(mayBePrepared), 0);
+      this.cleanUp(name, [...parts.keys()].filter(mayBePrepared), ABORTED);
       if (refusal) return refusal;
       throw errors[failure];
     }
@@ -97,47 +110,48 @@ export class ParallelCommit {
       if (parts.length > 1) void Promise.allSettled([this.recover(name, router.begin())]);
       throw new UncertainCommit(errors[0] as KvError, { id, participants, layoutEpoch });
     }
-    const first = (votes[0] as PromiseFulfilledResult<Outcome>).value;
-    if (parts.length > 1) this.#resolveCommitted(name, parts, version, claim);
+    const committed: Committed = { status: 'committed', version };
+    if (parts.length > 1) this.#resolveCommitted(name, parts, committed, claim);
     else router.route(participants[0]!).batcher.defer({ type: 'forget', id, part: 0 });
-    return { outcome: { ...first, status: 'ok', number: version }, part: parts[0]! };
+    return { outcome: committed, part: parts[0]! };
   }
 
   /**
    * Decides a transaction for good, and resolves its parts. An abort needs one shard that knows of
-   * it, and a commit all. Resolves with the version, or with 0 after an abort.
+   * it, and a commit needs all. Any process may call this at any time, also beside the coordinator
+   * and other recoveries, because the answers to inquiries are final.
    */
-  async recover({ id, participants, layoutEpoch }: TransactionName, call: Call): Promise<number> {
-    const submit = (part: number, version?: number): Promise<Outcome> => {
-      const { batcher } = this.#router.route(participants[part]!);
-      const operation =
-        version === undefined
-          ? ({ type: 'inquire', id, part } as const)
-          : ({ type: 'resolve', id, part, version } as const);
-      return batcher.submit(operation, call.deadlineMs, call.signal);
-    };
-    const inquiries = participants.map(async (shard, part) => {
-      const answer = await submit(part);
+  async recover(
+    { id, participants, layoutEpoch }: TransactionName,
+    { deadlineMs, signal }: Call,
+  ): Promise<Resolution> {
+    const batchers = participants.map((shard) => this.#router.route(shard).batcher);
+    const inquiries = batchers.map(async (batcher, part) => {
+      const answer = await batcher.submit({ type: 'inquire', id, part }, deadlineMs, signal);
       if (answer.status === 'aborted' && layoutEpoch !== undefined) {
-        await this.#rejectRecreated(shard, layoutEpoch);
+        await this.#rejectRecreated(participants[part]!, layoutEpoch);
       }
       return answer;
     });
-    const version = await this.decide(inquiries);
-    const resolving = Promise.allSettled(participants.map((_, part) => submit(part, version)));
+    const resolution = await this.decide(inquiries);
+    const resolving = Promise.allSettled(
+      batchers.map((batcher, part) =>
+        batcher.submit({ type: 'resolve', id, part, resolution }, deadlineMs, signal),
+      ),
+    );
     // A shard that has missed an abort learns it from its janitor.
-    for (const result of version === 0 ? [] : await resolving) {
+    for (const result of resolution.status === 'aborted' ? [] : await resolving) {
       if (result.status === 'rejected') throw result.reason;
     }
-    return version;
+    return resolution;
   }
 
   /** A part that is resolved knows the decision. Otherwise it takes the answers of all. */
-  decide(inquiries: readonly Promise<Outcome>[]): Promise<number> {
+  decide(inquiries: readonly Promise<Outcome<'inquire'>>[]): Promise<Resolution> {
     return new Promise((resolve, reject) => {
       for (const inquiry of inquiries) {
-        const settle = ({ status, number }: Outcome): void => {
-          if (status === 'ok' || status === 'aborted') resolve(number);
+        const settle = (answer: Outcome<'inquire'>): void => {
+          if (answer.status === 'committed' || answer.status === 'aborted') resolve(answer);
         };
         void Promise.allSettled([inquiry.then(settle)]);
       }
@@ -146,19 +160,25 @@ export class ParallelCommit {
         for (const answer of answers) {
           if (answer.status === 'rejected') return reject(answer.reason);
           if (answer.value.status === 'stale') return reject(shardRemoved());
-          version = Math.max(version, answer.value.number);
+          if (answer.value.status !== 'prepared') return resolve(answer.value);
+          version = Math.max(version, answer.value.version);
         }
-        resolve(version);
+        resolve({ status: 'committed', version });
       });
     });
   }
 
-  cleanUp({ id, participants }: TransactionName, parts: readonly number[], version: number): void {
+  /** Resolves `parts` in the background. If that fails, the janitors of their shards recover them. */
+  cleanUp(
+    { id, participants }: TransactionName,
+    parts: readonly number[],
+    resolution: Resolution,
+  ): void {
     const router = this.#router;
     const { deadlineMs } = router.begin();
     const resolving = parts.map((part) => {
       const { batcher } = router.route(participants[part]!);
-      return batcher.submit({ type: 'resolve', id, part, version }, deadlineMs);
+      return batcher.submit({ type: 'resolve', id, part, resolution }, deadlineMs);
     });
     this.#forgetAfter(resolving, { id, participants }, parts);
   }
@@ -180,7 +200,7 @@ export class ParallelCommit {
   #resolveCommitted(
     name: TransactionName,
     planned: readonly PlannedPart[],
-    version: number,
+    resolution: Committed,
     claim: number,
   ): void {
     const router = this.#router;
@@ -189,12 +209,12 @@ export class ParallelCommit {
     const isStream = nowMs - this.#lastCommitMs < DEFERRED_UNLOCK_MS;
     this.#lastCommitMs = nowMs;
     if (!isStream || claim !== NO_CLAIM) {
-      this.cleanUp(name, parts, version);
+      this.cleanUp(name, parts, resolution);
       return;
     }
     const resolving = planned.map(({ shard, writes }, part) => {
       const { batcher } = router.route(shard);
-      return batcher.deferUnlock({ type: 'resolve', id: name.id, part, version }, writes);
+      return batcher.deferUnlock({ type: 'resolve', id: name.id, part, resolution }, writes);
     });
     this.#forgetAfter(resolving, name, parts);
   }
@@ -214,14 +234,14 @@ export class ParallelCommit {
   }
 }
 
-function isYes({ status }: Outcome): boolean {
-  return status === 'prepared' || status === 'ok';
+function isYes(vote: Outcome<'commit'>): vote is Prepared | Committed {
+  return vote.status === 'prepared' || vote.status === 'committed';
 }
 
 /** A taken entry of a unique index comes last: it is a duplicate only if the other checks hold. */
-function rankOf({ outcome: { status, position }, part }: Decision): number {
-  const isTaken = status === 'conflict' && part.checks[position]?.type === 'holder';
-  return isTaken ? PRECEDENCE.length : PRECEDENCE.indexOf(status);
+function rankOf({ outcome, part }: Decision): number {
+  const isTaken = outcome.status === 'conflict' && part.checks[outcome.position]?.type === 'holder';
+  return isTaken ? PRECEDENCE.length : PRECEDENCE.indexOf(outcome.status);
 }
 
 function isUncertain(error: unknown): boolean {

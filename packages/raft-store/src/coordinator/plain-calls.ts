@@ -1,4 +1,5 @@
 /** The `Kv` calls of a store. `createKv` has validated their arguments, and nothing does so again. */
+
 import { byteString, showKey } from '@ds/internal';
 import {
   type CheckedWrite,
@@ -14,14 +15,15 @@ import {
   type WriteCall,
 } from '@ds/kv';
 import { utf8 } from '../format/codec.ts';
-import type { Item } from '../format/items.ts';
+import { entryOf, type Item } from '../format/items.ts';
 import { dataKey, type Key, SPACE, type Span, spanOf, userKeyOf } from '../format/keys.ts';
 import type { Level } from '../format/messages.ts';
 import type { Check, Mutation } from '../format/operations.ts';
+import { deletion, put } from '../format/operations.ts';
 import { shardSpansOf } from '../format/placement.ts';
+import { assert } from '../invariant.ts';
 import { type CommittedReader, isReserved } from './committed-reader.ts';
-import type { CommitResult, Committer } from './committer.ts';
-import { deletion, put } from './plan.ts';
+import type { Committer, FailedCheck } from './committer.ts';
 import type { Call, Router } from './router.ts';
 
 /** How a caller's writes become mutations, and how it sees items. */
@@ -110,7 +112,7 @@ export class PlainCalls {
     const checks = conditions ? [...conditions.keys()] : NO_CHECKS;
     const plan = { checks, writes, useReserve, isLegacy, bypassesClaims: isLegacy };
     const result = await this.#committer.commit(plan, call);
-    if (result.isCommitted) return String(result.version);
+    if (result.status === 'committed') return String(result.version);
     // Across shards, a failed condition may have hidden a failed fence.
     const position = conditions!.get(result.check!)!;
     if (position >= 0 && fence.length > 0) await this.#checkFence(fence, call);
@@ -127,7 +129,10 @@ export class PlainCalls {
     checkUnreserved(key);
     const write: Mutation = { ...put(key, utf8(String(amount)), ttlMs), type: 'increment' };
     const plan = { checks: NO_CHECKS, writes: [write] };
-    return Number((await this.#committer.commit(plan, this.#router.begin(signal))).text);
+    const result = await this.#committer.commit(plan, this.#router.begin(signal));
+    assert(result.status === 'committed', 'a commit without checks has no conflict');
+    assert(result.counter !== undefined, 'the outcome of an increment has its counter');
+    return result.counter;
   }
 
   /** For a restore, whose expiry times are absolute. */
@@ -159,11 +164,6 @@ export class PlainCalls {
   }
 }
 
-export function entryOf(key: Uint8Array, { value, version, expiresAtMs }: Item): Entry {
-  const entry = { key, value: new Uint8Array(value), version: String(version) };
-  return expiresAtMs === 0 ? entry : { ...entry, expiresAtMs };
-}
-
 export function spanOfPage({ gte, lt }: PageRequest): Span {
   return { lower: dataKey(gte), upper: lt ? SPACE.data + byteString(lt) : DATA_END };
 }
@@ -188,7 +188,7 @@ function numberOf(version: Version): number {
   return Number(VERSION.exec(version)?.[1] ?? 0);
 }
 
-function refusalOf({ check, version }: CommitResult, index: number): KvError {
+function refusalOf({ check, version = 0 }: FailedCheck, index: number): KvError {
   const key = userKeyOf(check!.key);
   if (index < 0) return fenced(key, version);
   const message = `condition failed: ${stateOf(key, version)}; read the key again and retry`;

@@ -1,7 +1,5 @@
 /** What a commit checks and writes, and its division into the parts that shards receive. */
-import { NOTHING } from '../format/codec.ts';
 import type { Config } from '../format/config.ts';
-import type { IndexEntry } from '../format/index-entries.ts';
 import type { Key } from '../format/keys.ts';
 import {
   bytesOfCheck,
@@ -13,6 +11,7 @@ import {
   type SpanCheck,
 } from '../format/operations.ts';
 import { shardOf } from '../format/placement.ts';
+import type { IndexEntry } from '../indexes/entries.ts';
 
 export interface ShardSpanCheck extends SpanCheck {
   readonly shard: number;
@@ -53,14 +52,6 @@ interface GrowingPart extends PlannedPart {
 }
 
 const NONE: readonly never[] = [];
-
-export function put(key: Key, value: Uint8Array, ttlMs = 0): Mutation {
-  return { type: 'put', key, value, ttlMs, expiresAtMs: 0 };
-}
-
-export function deletion(key: Key): Mutation {
-  return { type: 'delete', key, value: NOTHING, ttlMs: 0, expiresAtMs: 0 };
-}
 
 /** The parts in ascending order of their shards. None is above `maxBytes`, unless it is one write. */
 export function partsOf(plan: Plan, { layout }: Config, maxBytes: number): PlannedPart[] {

@@ -8,6 +8,7 @@
  *
  * An attempt that follows a conflict first claims what the one before it touched.
  */
+
 import { orAborted } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import type { IndexQuery } from '@ds/shard';
@@ -22,7 +23,6 @@ import type {
   Value,
 } from '@ds/txn/backend';
 import { encode, textOf } from '../format/codec.ts';
-import { storedEntriesOf } from '../format/index-entries.ts';
 import {
   after,
   contains,
@@ -34,23 +34,24 @@ import {
   userKeyOf,
 } from '../format/keys.ts';
 import { VERDICTS, type Verdict } from '../format/messages.ts';
-import { type Check, type Mutation, NO_CLAIM, writeCommit } from '../format/operations.ts';
+import {
+  type Check,
+  deletion,
+  type Mutation,
+  NO_CLAIM,
+  put,
+  writeCommit,
+} from '../format/operations.ts';
 import { shardSpansOf } from '../format/placement.ts';
+import { storedEntriesOf } from '../indexes/entries.ts';
+import { indexKeyOf, type Queries, recordOf, replanning } from '../indexes/queries.ts';
 import { ClaimHolder } from './claim-holder.ts';
 import type { CommittedReader } from './committed-reader.ts';
 import type { Committer } from './committer.ts';
 import type { Found, ItemReader, Scanned } from './item-reader.ts';
 import { type TransactionName, UncertainCommit } from './parallel-commit.ts';
 import { checkUnreserved } from './plain-calls.ts';
-import {
-  commitOf,
-  deletion,
-  type Plan,
-  type PlannedPart,
-  put,
-  type ShardSpanCheck,
-} from './plan.ts';
-import { indexKeyOf, type Queries, recordOf, replanning } from './queries.ts';
+import { commitOf, type Plan, type PlannedPart, type ShardSpanCheck } from './plan.ts';
 import type { Call, Router } from './router.ts';
 import { ShardRemoved, TIMEOUT_MS } from './shard-link.ts';
 
@@ -281,8 +282,8 @@ export class StoreAttempt implements Attempt {
       if (verdict === 'changed') throw conflict();
       const contender = { claims: this.#claims, known: (key: Key) => this.#found.get(key) };
       const call = this.#call(this.#claims.id === NO_CLAIM ? TIMEOUT_MS : 2 * TIMEOUT_MS);
-      const { isCommitted, check } = await this.#parts.committer.commit(plan, call, contender);
-      if (!isCommitted) throw conflict(check);
+      const result = await this.#parts.committer.commit(plan, call, contender);
+      if (result.status === 'conflict') throw conflict(result.check);
     } catch (error) {
       // Like an error of the function, a refused value counts only if the reads were consistent.
       const isRefused = error instanceof KvError && REFUSED_VALUE.includes(error.code);

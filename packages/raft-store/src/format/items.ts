@@ -1,5 +1,7 @@
 /** The stored form of a value or index entry, and of a record in the change log. */
+
 import { ByteReader, pooledBytes, varintBytes, writeVarint } from '@ds/internal';
+import type { Entry } from '@ds/kv';
 import { type Decoder, type Encoder, ON_HEAP_BYTES } from './codec.ts';
 import type { Key } from './keys.ts';
 
@@ -35,6 +37,12 @@ export function decodeItem(bytes: Uint8Array): Item {
     isLegacyIntent: attributes % 2 === 1,
     value: bytes.length <= ON_HEAP_BYTES ? bytes.slice(start) : bytes.subarray(start),
   };
+}
+
+/** An item as users see it. */
+export function entryOf(key: Uint8Array, { value, version, expiresAtMs }: Item): Entry {
+  const entry = { key, value: new Uint8Array(value), version: String(version) };
+  return expiresAtMs === 0 ? entry : { ...entry, expiresAtMs };
 }
 
 export function isOverdue({ expiresAtMs }: Item, nowMs: number): boolean {

@@ -31,6 +31,8 @@ export const SPACE = {
   expiry: 'x',
 } as const;
 
+/** The space and the id of the index, with which each of its entries begins. */
+export const INDEX_PREFIX_BYTES = 3;
 export const MAX_USER_KEY_BYTES = 1_024;
 export const MAX_INDEX_KEY_BYTES = 512;
 /** Above an index entry, which holds both kinds of key, and below the B+tree's limit. */

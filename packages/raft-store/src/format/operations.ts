@@ -1,12 +1,13 @@
 /**
- * The operations of a shard's log, and their outcomes. A coordinator encodes the operations of one
+ * The operations of a shard's log; outcomes.ts has the answers. A coordinator encodes the operations of one
  * turn as one batch. The leader puts a header before those bytes and proposes them unchanged.
- * docs/stores-internals.md lists the fields.
  */
+
 import { type Decoder, type Encoder, NOTHING, textOf, utf8 } from './codec.ts';
 import { type Config, checkConfig, MAX_SHARDS } from './config.ts';
 import { decodeItem, readStored, type StoredItem, writeStored } from './items.ts';
 import { type Key, MAX_USER_KEY_BYTES, SPACE, type Span } from './keys.ts';
+import { type Resolution, resolutionOf, writeResolution } from './outcomes.ts';
 
 const CONDITIONS = ['absent', 'exists', 'version', 'overdue', 'holder'] as const;
 
@@ -47,6 +48,14 @@ export interface Mutation {
   readonly expiresAtMs: number;
 }
 
+export function put(key: Key, value: Uint8Array, ttlMs = 0): Mutation {
+  return { type: 'put', key, value, ttlMs, expiresAtMs: 0 };
+}
+
+export function deletion(key: Key): Mutation {
+  return { type: 'delete', key, value: NOTHING, ttlMs: 0, expiresAtMs: 0 };
+}
+
 /** One part of a transaction. A shard has several if its share exceeds a message. */
 export interface Part {
   readonly id: string;
@@ -80,10 +89,10 @@ export interface Commit {
 export const NO_CLAIM = 0;
 export const BYPASS_CLAIMS = 1;
 
-/** Applies a prepared part with `version`, or aborts it if that is 0. */
+/** Applies a prepared part, or aborts it. */
 export interface Resolve extends Part {
   readonly type: 'resolve';
-  readonly version: number;
+  readonly resolution: Resolution;
 }
 
 /** `'inquire'` reports a part, and first aborts an unknown one. `'forget'` deletes its outcome. */
@@ -126,43 +135,10 @@ const TYPES = ['commit', 'resolve', 'inquire', 'forget', 'configure', 'import', 
 /** Only members may send the types from this one on. */
 const FIRST_ADMINISTRATIVE = TYPES.indexOf('configure');
 
-const STATUSES = [
-  'ok',
-  /** A prepared part; `number` is the version that it proposes. */
-  'prepared',
-  /** The check or span `position` failed. `number` is the key's version, or 0. */
-  'conflict',
-  /** A lock or a claim of another transaction is in the way. */
-  'contended',
-  /** The coordinator's configuration is not the shard's. */
-  'stale',
-  /** The key `text` has expired or holds an intent of 0.4.0, and must be settled first. */
-  'unsettled',
-  /** A write changes entries of a global index, and the coordinator did not include them. */
-  'needs-entries',
-  /** `text` says why a value cannot be stored. */
-  'invalid',
-  /** Recovery has aborted the transaction. */
-  'aborted',
-] as const;
-
-export interface Outcome {
-  readonly status: (typeof STATUSES)[number];
-  /** After a commit, the version of its writes. */
-  readonly number: number;
-  readonly position: number;
-  /** After an increment, the counter. After a sweep, the next key, or '' at the end. */
-  readonly text: string;
-}
-
-export function outcome(status: Outcome['status'], number = 0, position = 0, text = ''): Outcome {
-  return { status, number, position, text };
-}
-
 const IS_LEGACY = 1;
 const USES_RESERVE = 2;
 const HAS_TRANSACTION = 4;
-/** Without it a commit has only writes, which is the common case. */
+/** The commit also carries reads, which the replica must validate. Most commits only write. */
 const HAS_READS = 8;
 const NONE: readonly never[] = [];
 
@@ -189,7 +165,7 @@ export function writeOperation(out: Encoder, operation: Operation): void {
     default:
       out.key(operation.id);
       out.integer(operation.part);
-      if (operation.type === 'resolve') out.integer(operation.version);
+      if (operation.type === 'resolve') writeResolution(out, operation.resolution);
   }
 }
 
@@ -252,7 +228,12 @@ export function readOperation(input: Decoder, mayAdminister: boolean): Operation
     case 'commit':
       return readCommit(input);
     case 'resolve':
-      return { type, id: readId(input), part: input.integer(), version: readBounded(input) };
+      return {
+        type,
+        id: readId(input),
+        part: input.integer(),
+        resolution: resolutionOf(readBounded(input)),
+      };
     case 'configure':
       return { type, config: checkConfig(JSON.parse(textOf(input.field()))) };
     case 'import':
@@ -368,21 +349,6 @@ function readImported(input: Decoder): StoredItem {
   const item = readStored(input);
   if (item.stored.length > 0) decodeItem(item.stored);
   return item;
-}
-
-export function writeOutcome(out: Encoder, { status, number, position, text }: Outcome): void {
-  out.byte(STATUSES.indexOf(status));
-  out.integer(number);
-  out.integer(position);
-  out.field(text === '' ? NOTHING : utf8(text));
-}
-
-export function readOutcome(input: Decoder): Outcome {
-  const status = input.choice(STATUSES);
-  const number = input.integer();
-  const position = input.integer();
-  const length = input.integer();
-  return { status, number, position, text: length === 0 ? '' : textOf(input.bytes(length)) };
 }
 
 /** An upper bound of the encoded size. */

@@ -9,9 +9,16 @@
 import { byteString } from '@ds/internal';
 import { decodeIndexKey, encodeLeadingParts } from '@ds/shard/index-keys';
 import type { Config, Layout } from './config.ts';
-import { INDEX_PREFIX_BYTES } from './index-entries.ts';
 import type { Item } from './items.ts';
-import { bytesOf, intersection, type Key, SPACE, type Span, spanOf } from './keys.ts';
+import {
+  bytesOf,
+  INDEX_PREFIX_BYTES,
+  intersection,
+  type Key,
+  SPACE,
+  type Span,
+  spanOf,
+} from './keys.ts';
 
 /** The part of a span that one shard owns. */
 export interface ShardSpan extends Span {

@@ -6,6 +6,7 @@
  * Most of its transactions are then one conditional batch. The others write intents, which are
  * stored with a flag. A current coordinator that meets one runs the old protocol to resolve it.
  */
+
 import {
   createKv,
   type Entry,
@@ -21,11 +22,11 @@ import { CommittedReader, isReserved } from '../coordinator/committed-reader.ts'
 import type { Committer } from '../coordinator/committer.ts';
 import type { ItemReader } from '../coordinator/item-reader.ts';
 import { type Dialect, PlainCalls } from '../coordinator/plain-calls.ts';
-import { deletion, put } from '../coordinator/plan.ts';
 import type { Call, Router } from '../coordinator/router.ts';
 import { NOTHING } from '../format/codec.ts';
 import type { Item } from '../format/items.ts';
 import { dataKey, type Key, SPACE, userKeyOf } from '../format/keys.ts';
+import { deletion, put } from '../format/operations.ts';
 import { Turns } from './turns.ts';
 
 export interface ClientViewParts {

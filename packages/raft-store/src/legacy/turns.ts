@@ -17,10 +17,10 @@ import { RESERVED_PREFIX } from '@ds/kv/intents';
 import { ClaimHolder } from '../coordinator/claim-holder.ts';
 import { isReserved } from '../coordinator/committed-reader.ts';
 import type { Committer } from '../coordinator/committer.ts';
-import { deletion, type Plan } from '../coordinator/plan.ts';
+import type { Plan } from '../coordinator/plan.ts';
 import type { Router } from '../coordinator/router.ts';
 import { dataKey, type Key, SPACE, spanOf } from '../format/keys.ts';
-import { UNCHECKED } from '../format/operations.ts';
+import { deletion, UNCHECKED } from '../format/operations.ts';
 import { shardSpansOf } from '../format/placement.ts';
 import { within } from '../waiting.ts';
 

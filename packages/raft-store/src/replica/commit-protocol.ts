@@ -15,19 +15,19 @@
  * does not know the part records it as aborted, so its late prepare is refused. The answers are
  * therefore final: the transaction is committed exactly if none is "aborted".
  *
+ * docs/protocol.md walks through a commit, an abort and a recovery.
+ *
  * Invariant: between prepare and resolve, nothing that a part has read or will write changes.
  * No operation waits here. One that meets a lock is refused, and queues for a claim (claims.ts).
  */
+
 import { byteString } from '@ds/internal';
 import { compareBytes, type Reader, type Transaction } from '@ds/storage';
 import { type Decoder, decode, type Encoder, encode, utf8 } from '../format/codec.ts';
-import { UnindexableError } from '../format/index-entries.ts';
 import { bytesOf, type Key, NUMBER_BYTES, numberAt, numberText, SPACE } from '../format/keys.ts';
 import {
   type Commit,
   type Mutation,
-  type Outcome,
-  outcome,
   type Part,
   type Resolve,
   readCommit,
@@ -36,22 +36,39 @@ import {
   writeCommit,
   writeShard,
 } from '../format/operations.ts';
+import {
+  ABORTED,
+  type Aborted,
+  CONTENDED,
+  type Committed,
+  DONE,
+  type Done,
+  type Outcome,
+  type Refusal,
+  type Resolution,
+  resolutionOf,
+  STALE,
+  writeResolution,
+} from '../format/outcomes.ts';
+import { UnindexableError } from '../indexes/entries.ts';
+import { assert } from '../invariant.ts';
 import type { ShardState } from './shard-state.ts';
 import { failedRead, incremented, isRoutedHere, refusedWrite } from './validation.ts';
 
-/** The record of one part. While it is prepared it has `commit`, and `version` is a proposal. */
+/** The stored state of one part. It goes from prepared to committed or aborted, and never back. */
 export interface PartRecord {
+  /** The leader's clock when the part reached this state. */
   readonly timeMs: number;
-  /** 0 if the transaction is aborted. */
-  readonly version: number;
   readonly participants: readonly number[];
-  readonly commit?: Commit | undefined;
+  readonly state: Resolution | PreparedState;
 }
 
-const STALE = outcome('stale');
-const CONTENDED = outcome('contended');
-const ABORTED = outcome('aborted');
-const DONE = outcome('ok');
+interface PreparedState {
+  readonly status: 'prepared';
+  /** The version that this shard proposes. */
+  readonly version: number;
+  readonly commit: Commit;
+}
 
 export class CommitProtocol {
   readonly #state: ShardState;
@@ -60,14 +77,21 @@ export class CommitProtocol {
     this.#state = state;
   }
 
-  /** Takes the locks of the prepared parts again. */
+  /** Takes the locks of the prepared parts again, after a restart or a restored snapshot. */
   load(reader: Reader): void {
-    for (const [part, record] of partRecords(reader)) {
-      if (record.commit) this.#lock(reader, keyOf(part), record.commit, record);
+    for (const [part, { state, timeMs }] of partRecords(reader)) {
+      if (state.status === 'prepared') this.#lock(reader, keyOf(part), state, timeMs);
     }
   }
 
-  commit(changes: Transaction, commit: Commit, timeMs: number): Outcome {
+  /**
+   * Commits a transaction of one part, or prepares one part of a larger transaction.
+   *
+   * Assumes nothing about the sender: it may have an old configuration and old reads. A refused
+   * commit changes nothing. The sender's Raft session keeps a repeated batch from running twice, and
+   * a part that already has a record is refused as aborted.
+   */
+  commit(changes: Transaction, commit: Commit, timeMs: number): Outcome<'commit'> {
     const refusal = this.refusal(changes, commit, timeMs);
     if (refusal) return refusal;
     const version = ++this.#state.counters.sequence;
@@ -75,57 +99,80 @@ export class CommitProtocol {
     if (transaction === undefined) return this.#apply(changes, commit, version, timeMs);
     const { participants } = transaction;
     if (participants.length === 1) {
-      putRecord(changes, transaction, { timeMs, version, participants });
+      const state = { status: 'committed', version } as const;
+      putRecord(changes, transaction, { timeMs, participants, state });
       return this.#apply(changes, commit, version, timeMs);
     }
-    const record = { timeMs, version, participants, commit };
-    putRecord(changes, transaction, record);
-    this.#lock(changes, keyOf(transaction), commit, record);
-    return outcome('prepared', version);
+    const state = { status: 'prepared', version, commit } as const;
+    putRecord(changes, transaction, { timeMs, participants, state });
+    this.#lock(changes, keyOf(transaction), state, timeMs);
+    return { status: 'prepared', version };
   }
 
-  /** Idempotent. */
-  resolve(changes: Transaction, resolve: Resolve, timeMs: number): Outcome {
+  /**
+   * Ends a prepared part: applies its writes if the transaction has committed, releases its locks,
+   * and records the resolution for later inquiries.
+   *
+   * Assumes that the sender has learnt the resolution from the answers of the parts. It does nothing
+   * unless the part is prepared, so the coordinator and any number of recoveries may all send it.
+   */
+  resolve(changes: Transaction, resolve: Resolve, timeMs: number): Committed | Done {
     const { locks, counters } = this.#state;
     const prepared = locks.prepared.get(keyOf(resolve));
     if (prepared === undefined) return DONE;
-    const { version } = resolve;
+    const { resolution } = resolve;
     locks.remove(prepared);
-    putRecord(changes, resolve, {
-      timeMs,
-      version,
-      participants: prepared.transaction.participants,
-    });
-    if (version === 0) return DONE;
-    // Also if the version is lower, so that a reader can tell that a deletion followed its read.
-    counters.sequence = Math.max(counters.sequence + 1, version);
-    return this.#apply(changes, prepared.commit, version, prepared.timeMs);
+    const { participants } = prepared.transaction;
+    putRecord(changes, resolve, { timeMs, participants, state: resolution });
+    if (resolution.status === 'aborted') return DONE;
+    // The sequence number rises even if it is above the version already. A reader compares it with
+    // that of its read, to tell whether a key may have been deleted since.
+    counters.sequence = Math.max(counters.sequence + 1, resolution.version);
+    return this.#apply(changes, prepared.commit, resolution.version, prepared.timeMs);
   }
 
-  inquire(changes: Transaction, part: Part, timeMs: number): Outcome {
-    const record = getRecord(changes, part);
-    if (record === undefined) return this.abortUnknown(changes, part, timeMs);
-    if (record.commit) return outcome('prepared', record.version);
-    return record.version === 0 ? ABORTED : outcome('ok', record.version);
+  /**
+   * Reports the state of a part to a recovery. An unknown part is first recorded as aborted, so it
+   * can never be prepared afterwards, and a repeated inquiry gets the same answer.
+   *
+   * Assumes that a committed part is forgotten only after all parts are resolved. "Aborted" for a
+   * forgotten part is then harmless, because no part is left to act on it.
+   */
+  inquire(changes: Transaction, part: Part, timeMs: number): Outcome<'inquire'> {
+    const state = getRecord(changes, part)?.state;
+    assert(
+      (state?.status === 'prepared') === this.#state.locks.prepared.has(keyOf(part)),
+      'a part holds locks exactly while its record is prepared',
+    );
+    return state ?? this.abortUnknown(changes, part, timeMs);
   }
 
-  abortUnknown(changes: Transaction, part: Part, timeMs: number): Outcome {
-    putRecord(changes, part, { timeMs, version: 0, participants: [] });
+  abortUnknown(changes: Transaction, part: Part, timeMs: number): Aborted {
+    putRecord(changes, part, { timeMs, participants: [], state: ABORTED });
     return ABORTED;
   }
 
-  forget(changes: Transaction, part: Part): Outcome {
+  /**
+   * Deletes the record of a resolved part. Assumes that no part of a committed transaction is still
+   * prepared. It keeps a prepared part, and repeating it does nothing.
+   */
+  forget(changes: Transaction, part: Part): Done {
     const key = keyOf(part);
     if (!this.#state.locks.prepared.has(key)) changes.delete(bytesOf(key));
     return DONE;
   }
 
-  refusal(reader: Reader, commit: Commit, timeMs: number): Outcome | undefined {
+  /** The reason why `commit` cannot be applied now, if there is one. It changes nothing. */
+  refusal(reader: Reader, commit: Commit, timeMs: number): Refusal | undefined {
     const state = this.#state;
     const { transaction } = commit;
+    // Otherwise a key could be written on a shard that has given it away.
     if (!isRoutedHere(state, commit)) return STALE;
+    // A recovery has asked for this part before it arrived, and may have aborted the others.
     if (transaction && getRecord(reader, transaction)) return ABORTED;
     try {
+      // A prepared part may be committed already, so nothing that it has read or will write may
+      // change. A barrier writes nothing and validates nothing, and so cannot conflict.
       const isLocked =
         !state.locks.isEmpty &&
         !isBarrier(commit) &&
@@ -135,20 +182,29 @@ export class CommitProtocol {
         failedRead(state, reader, commit, timeMs) ?? refusedWrite(state, reader, commit, timeMs)
       );
     } catch (error) {
-      if (error instanceof UnindexableError) return outcome('invalid', 0, 0, error.message);
+      if (error instanceof UnindexableError) return { status: 'invalid', reason: error.message };
       throw error;
     }
   }
 
-  #lock(reader: Reader, key: Key, commit: Commit, { version, timeMs }: PartRecord): void {
+  #lock(reader: Reader, key: Key, { commit, version }: PreparedState, timeMs: number): void {
+    const { transaction } = commit;
+    assert(transaction !== undefined, 'a prepared part names its transaction');
+    assert(
+      version <= this.#state.counters.sequence,
+      'a prepared part proposes a version that the shard has issued',
+    );
     const footprint = this.#state.footprintOf(reader, commit);
-    const transaction = commit.transaction!;
     this.#state.locks.add({ key, transaction, commit, footprint, version, timeMs });
   }
 
-  #apply(changes: Transaction, { writes }: Commit, version: number, timeMs: number): Outcome {
+  #apply(changes: Transaction, { writes }: Commit, version: number, timeMs: number): Committed {
     const state = this.#state;
-    let counter = '';
+    assert(
+      version > 0 && version <= state.counters.sequence,
+      'no key has a version above the sequence number of its shard',
+    );
+    let counter: number | undefined;
     for (const write of writes) {
       const { type, key } = write;
       if (type === 'increment') counter = this.#increment(changes, write, version, timeMs);
@@ -165,14 +221,19 @@ export class CommitProtocol {
         );
       }
     }
-    return outcome('ok', version, 0, counter);
+    return { status: 'committed', version, counter };
   }
 
-  #increment(changes: Transaction, write: Mutation, version: number, timeMs: number): string {
+  #increment(
+    changes: Transaction,
+    write: Mutation,
+    version: number,
+    timeMs: number,
+  ): number | undefined {
     const former = this.#state.item(changes, write.key);
-    const counter = String(incremented(former, write));
+    const counter = incremented(former, write);
     const expiresAtMs = former ? former.expiresAtMs : expiryOf(write, timeMs);
-    const item = { version, expiresAtMs, isLegacyIntent: false, value: utf8(counter) };
+    const item = { version, expiresAtMs, isLegacyIntent: false, value: utf8(String(counter)) };
     this.#state.write(changes, write.key, item, timeMs);
     return counter;
   }
@@ -219,18 +280,22 @@ function putRecord(changes: Transaction, part: Part, record: PartRecord): void {
   changes.put(bytesOf(keyOf(part)), encode(writeRecord, record));
 }
 
-function writeRecord(out: Encoder, { timeMs, version, participants, commit }: PartRecord): void {
+function writeRecord(out: Encoder, { timeMs, participants, state }: PartRecord): void {
   out.integer(timeMs);
-  out.integer(version);
+  if (state.status === 'prepared') out.integer(state.version);
+  else writeResolution(out, state);
   out.list(participants, writeShard);
-  if (commit) writeCommit(out, commit);
+  if (state.status === 'prepared') writeCommit(out, state.commit);
 }
 
 function readRecord(input: Decoder): PartRecord {
+  const timeMs = input.integer();
+  const version = input.integer();
+  const participants = input.list(readShard);
+  if (input.remaining === 0) return { timeMs, participants, state: resolutionOf(version) };
   return {
-    timeMs: input.integer(),
-    version: input.integer(),
-    participants: input.list(readShard),
-    commit: input.remaining > 0 ? readCommit(input) : undefined,
+    timeMs,
+    participants,
+    state: { status: 'prepared', version, commit: readCommit(input) },
   };
 }

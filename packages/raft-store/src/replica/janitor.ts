@@ -8,6 +8,7 @@
  * - Trims the change log to its retention.
  * - Deletes the outcomes that dead coordinators have left.
  */
+
 import { byteString } from '@ds/internal';
 import { leaseOf } from '../coordinator/barriers.ts';
 import type { Committer } from '../coordinator/committer.ts';
@@ -16,6 +17,7 @@ import { decode } from '../format/codec.ts';
 import { readChange } from '../format/items.ts';
 import { bytesOf, type Key, NUMBER_BYTES, numberAt, SPACE, spanOf } from '../format/keys.ts';
 import type { Transaction } from '../format/operations.ts';
+import { ABORTED } from '../format/outcomes.ts';
 import { serves } from '../format/placement.ts';
 import { partRecords } from './commit-protocol.ts';
 import type { ShardServer } from './server.ts';
@@ -117,7 +119,9 @@ export class Janitor {
   #abortBarrier({ id, part }: Transaction): void {
     const { batcher } = this.#router.route(this.#server.machine.state.shard);
     const { deadlineMs } = this.#router.begin();
-    this.#start(id, () => batcher.submit({ type: 'resolve', id, part, version: 0 }, deadlineMs));
+    this.#start(id, () =>
+      batcher.submit({ type: 'resolve', id, part, resolution: ABORTED }, deadlineMs),
+    );
   }
 
   /** Starts at the earliest possible time, so that it does not cross the tombstones of earlier steps. */
@@ -190,8 +194,9 @@ export class Janitor {
       lower: '',
       upper: '',
     } as const;
-    for (let deleted = 1; deleted > 0 && this.#server.isLeader; ) {
-      deleted = (await router.route(shard).batcher.submit(step, router.begin().deadlineMs)).number;
+    while (this.#server.isLeader) {
+      const outcome = await router.route(shard).batcher.submit(step, router.begin().deadlineMs);
+      if (outcome.status !== 'swept' || outcome.count === 0) return;
     }
   }
 
@@ -201,17 +206,17 @@ export class Janitor {
     const router = this.#router;
     const beforeMs = router.clock.now() - OUTCOME_RETENTION_MS;
     const old = [];
-    for (const each of partRecords(reader)) {
-      const { commit, timeMs } = each[1];
-      if (commit === undefined && timeMs < beforeMs && old.push(each) === 10_000) break;
+    for (const [part, { state: resolution, participants, timeMs }] of partRecords(reader)) {
+      if (resolution.status === 'prepared' || timeMs >= beforeMs) continue;
+      if (old.push({ ...part, resolution, participants }) === 10_000) break;
     }
-    for (const [{ id, part }, { version, participants }] of old) {
+    for (const { id, part, resolution, participants } of old) {
       const { deadlineMs } = router.begin();
       const resolve = (shard: number, other: number) =>
         router
           .route(shard)
-          .batcher.submit({ type: 'resolve', id, part: other, version }, deadlineMs);
-      if (version !== 0) await Promise.all(participants.map(resolve));
+          .batcher.submit({ type: 'resolve', id, part: other, resolution }, deadlineMs);
+      if (resolution.status === 'committed') await Promise.all(participants.map(resolve));
       router.route(state.shard).batcher.defer({ type: 'forget', id, part });
     }
   }

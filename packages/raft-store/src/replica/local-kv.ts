@@ -13,8 +13,8 @@ import {
 } from '@ds/kv';
 import type { Reader } from '@ds/storage';
 import { isReserved, weakView } from '../coordinator/committed-reader.ts';
-import { entryOf, spanOfPage } from '../coordinator/plain-calls.ts';
-import type { Item } from '../format/items.ts';
+import { spanOfPage } from '../coordinator/plain-calls.ts';
+import { entryOf, type Item } from '../format/items.ts';
 import { dataKey, type Key, spanOf, userKeyOf } from '../format/keys.ts';
 import { isOwn } from '../format/placement.ts';
 import { legacyValueOf } from '../legacy/client-view.ts';

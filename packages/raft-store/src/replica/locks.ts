@@ -5,8 +5,10 @@
  * A prepared part holds what it writes exclusively, and what it read in shared mode.
  * Cost of a test: one lookup per key, and a pass over the locks for each range.
  */
+
 import { contains, type Key, type Span } from '../format/keys.ts';
 import type { Commit, Transaction } from '../format/operations.ts';
+import { assert } from '../invariant.ts';
 
 /** What an operation touches on one shard, with the entries of local indexes. */
 export interface Footprint {
@@ -40,15 +42,23 @@ export class Locks {
 
   add(prepared: Prepared): void {
     const { reads, spans, writes } = prepared.footprint;
+    assert(!this.prepared.has(prepared.key), 'a part is prepared at most once');
     this.prepared.set(prepared.key, prepared);
-    for (const key of writes) this.#writers.set(key, prepared);
+    for (const key of writes) {
+      const holder = this.#writers.get(key);
+      assert(
+        holder === undefined || holder.transaction.id === prepared.transaction.id,
+        'at most one transaction holds the write lock of a key',
+      );
+      this.#writers.set(key, prepared);
+    }
     for (const key of reads) this.#readers.set(key, [...(this.#readers.get(key) ?? []), prepared]);
     if (spans.length > 0) this.#withSpans.add(prepared);
   }
 
   remove(prepared: Prepared): void {
     const { reads, writes } = prepared.footprint;
-    this.prepared.delete(prepared.key);
+    assert(this.prepared.delete(prepared.key), 'only a prepared part releases locks');
     for (const key of writes) this.#writers.delete(key);
     for (const key of reads) {
       const others = this.#readers.get(key)?.filter((each) => each !== prepared) ?? [];

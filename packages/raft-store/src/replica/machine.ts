@@ -6,6 +6,7 @@
  * A batch changes the memory first and the engine a moment later. `isSettled` is false in between
  * if a reader could notice: a lock is gone but its write is not there yet, or the layout has changed.
  */
+
 import type { Clock } from '@ds/clock';
 import {
   type ApplyResult,
@@ -19,21 +20,14 @@ import {
 import type { KeyValueStore, Reader, Transaction } from '@ds/storage';
 import { Decoder, decode, type Encoder, encode } from '../format/codec.ts';
 import { MAX_KEY_BYTES } from '../format/keys.ts';
-import {
-  addsData,
-  type Operation,
-  type Outcome,
-  outcome,
-  readCommand,
-  startsWithSweep,
-  writeOutcome,
-} from '../format/operations.ts';
+import { addsData, type Operation, readCommand, startsWithSweep } from '../format/operations.ts';
+import { CONTENDED, type Outcome, writeOutcome } from '../format/outcomes.ts';
+import { assert, InvariantViolation } from '../invariant.ts';
 import { paced } from '../pacer.ts';
 import { CommitProtocol } from './commit-protocol.ts';
 import { configure, importItems, sweep } from './maintenance.ts';
 import { type ShardEvent, ShardState } from './shard-state.ts';
 
-const CONTENDED = outcome('contended');
 /** Longer than the records of a transaction usually live. */
 const WRITE_BACK_MS = 100;
 /** For each chunk of 64 KiB. Short, because the shard may lack redundancy until the restore ends. */
@@ -66,6 +60,7 @@ export class ShardMachine implements StateMachine {
       maxKeyBytes: MAX_KEY_BYTES,
       writeBackMs: WRITE_BACK_MS,
       isDeletion: (command) => machine.isDeletion(command),
+      isFatal: (error) => error instanceof InvariantViolation,
       apply: (changes, command, { index }) => machine.#run(changes, command, index),
     });
     machine.#load(machine.#inner);
@@ -178,9 +173,14 @@ export class ShardMachine implements StateMachine {
     this.#isCacheValid = false;
     const skipped = refused.length > 0 ? new Set(refused) : undefined;
     const eventCount = this.state.events?.length ?? 0;
+    const { sequence } = this.state.counters;
     try {
       const outcomes = operations.map((operation, position) =>
         skipped?.has(position) ? CONTENDED : this.#perform(changes, operation, timeMs),
+      );
+      assert(
+        this.state.counters.sequence >= sequence,
+        'the sequence number of a shard never falls',
       );
       this.state.saveCounters(changes);
       this.#isCacheValid = true;

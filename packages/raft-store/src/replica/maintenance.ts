@@ -3,48 +3,56 @@
  * work, and may be repeated. Each names the configuration that it was made for, so the late
  * operation of a deposed driver (alter/driver.ts) has no effect.
  */
-import type { Transaction } from '@ds/storage';
+
+import { compareBytes, type Transaction } from '@ds/storage';
 import { decode } from '../format/codec.ts';
-import { entriesOf, UnindexableError } from '../format/index-entries.ts';
 import { decodeItem, readChange } from '../format/items.ts';
-import { bytesOf } from '../format/keys.ts';
+import { bytesOf, type Key } from '../format/keys.ts';
+import type { Configure, Import, Sweep } from '../format/operations.ts';
 import {
-  type Configure,
-  type Import,
+  CONTENDED,
+  DONE,
+  type Invalid,
   type Outcome,
-  outcome,
-  type Sweep,
-} from '../format/operations.ts';
+  STALE,
+  type Unsettled,
+} from '../format/outcomes.ts';
 import { serves } from '../format/placement.ts';
+import { entriesOf, UnindexableError } from '../indexes/entries.ts';
+import { assert } from '../invariant.ts';
 import { changeKey, type Row, type ShardState } from './shard-state.ts';
 import { unsettled } from './validation.ts';
 
 const SWEEP_KEYS = 4_000;
 const SWEEP_BYTES = 2 ** 20;
-const DONE = outcome('ok');
-const STALE = outcome('stale');
 
-/** Waits for the prepared parts, whose locks and routes depend on the former configuration. */
+/**
+ * Installs a later configuration. Repeating it changes nothing. It is refused while a part is
+ * prepared, because the locks and the route of that part depend on the former configuration.
+ */
 export function configure(
   state: ShardState,
   changes: Transaction,
   { config }: Configure,
   timeMs: number,
-): Outcome {
+): Outcome<'configure'> {
   const { epoch = 0 } = state.config ?? {};
   if (config.epoch < epoch) return STALE;
   if (config.epoch === epoch) return DONE;
-  if (!state.locks.isEmpty) return outcome('contended');
+  if (!state.locks.isEmpty) return CONTENDED;
   state.configure(changes, config, timeMs);
   return DONE;
 }
 
-/** Stores keys that are moving here, with their versions and expiry times. */
+/**
+ * Stores keys that are moving here, with their versions and expiry times. The shard must not serve
+ * them yet, so no user's write can be overwritten, and repeating the import is harmless.
+ */
 export function importItems(
   state: ShardState,
   changes: Transaction,
   { epoch, items }: Import,
-): Outcome {
+): Outcome<'import'> {
   const { config, shard } = state;
   if (config?.epoch !== epoch) return STALE;
   const isArriving = config.isMoving && !items.some(({ key }) => serves(config, shard, key));
@@ -55,13 +63,17 @@ export function importItems(
   return DONE;
 }
 
-export function sweep(state: ShardState, changes: Transaction, step: Sweep): Outcome {
+/**
+ * Runs one bounded step of a pass over a range. Each task derives its writes from the current
+ * items, so a step may run any number of times.
+ */
+export function sweep(state: ShardState, changes: Transaction, step: Sweep): Outcome<'sweep'> {
   const { config } = state;
   if (config?.epoch !== step.epoch) return STALE;
   if (step.task === 'trim') return trim(state, changes, step.argument);
   const maxKeys = step.task === 'backfill' ? SWEEP_KEYS : step.argument || SWEEP_KEYS;
   const rows: Row[] = [];
-  let next = '';
+  let next: Key | undefined;
   let bytes = 0;
   for (const row of state.rows(changes, step)) {
     if (rows.length === maxKeys || bytes >= SWEEP_BYTES) {
@@ -81,10 +93,15 @@ export function sweep(state: ShardState, changes: Transaction, step: Sweep): Out
     for (const row of rows)
       if (!state.isOwnRow(row)) state.store(changes, row.key, undefined, row.item);
   }
-  return outcome('ok', rows.length, 0, next);
+  return { status: 'swept', count: rows.length, next };
 }
 
-function backfill(state: ShardState, changes: Transaction, rows: readonly Row[], id: number) {
+function backfill(
+  state: ShardState,
+  changes: Transaction,
+  rows: readonly Row[],
+  id: number,
+): Unsettled | Invalid | undefined {
   const indexes = state.localIndexes.filter((index) => index.id === id);
   try {
     for (const { key, item } of rows) {
@@ -95,20 +112,26 @@ function backfill(state: ShardState, changes: Transaction, rows: readonly Row[],
     }
     return undefined;
   } catch (error) {
-    if (error instanceof UnindexableError) return outcome('invalid', 0, 0, error.message);
+    if (error instanceof UnindexableError) return { status: 'invalid', reason: error.message };
     throw error;
   }
 }
 
 /** Its outcome counts the changes that it has deleted. A move needs them all. */
-function trim({ config, counters }: ShardState, changes: Transaction, beforeMs: number): Outcome {
+function trim(
+  { config, counters }: ShardState,
+  changes: Transaction,
+  beforeMs: number,
+): Outcome<'sweep'> {
   if (config!.isMoving) return STALE;
   const bounds = { gte: changeKey(counters.logStart), lt: changeKey(counters.logEnd) };
   const first = counters.logStart;
   for (const { key, value } of changes.range({ ...bounds, limit: SWEEP_KEYS })) {
+    assert(compareBytes(key, changeKey(counters.logStart)) === 0, 'the change log has no gaps');
     if (decode(readChange, value).timeMs >= beforeMs) break;
     changes.delete(key);
     counters.logStart += 1;
   }
-  return outcome('ok', counters.logStart - first);
+  assert(counters.logStart <= counters.logEnd, 'the change log does not start after its end');
+  return { status: 'swept', count: counters.logStart - first, next: undefined };
 }

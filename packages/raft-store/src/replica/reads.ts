@@ -1,11 +1,11 @@
 /** Answers reads from the state of a replica. The server has already waited for its consistency. */
 import { type Encoder, NOTHING } from '../format/codec.ts';
 import type { IndexConfig } from '../format/config.ts';
-import { entryPrefix } from '../format/index-entries.ts';
 import { type StoredItem, writeStored } from '../format/items.ts';
 import { bytesOf, type Key, SPACE, spanOf } from '../format/keys.ts';
 import { FINDINGS, type Finding, type ScanRequest } from '../format/messages.ts';
 import { serves } from '../format/placement.ts';
+import { entryPrefix } from '../indexes/entries.ts';
 import type { Prepared } from './locks.ts';
 import type { ShardMachine } from './machine.ts';
 import { changeKey } from './shard-state.ts';

@@ -9,11 +9,11 @@
  *
  * Every wait is bounded. A coordinator that still needs the answer asks again.
  */
+
 import type { Clock } from '@ds/clock';
 import { onAbort, Waiters } from '@ds/internal';
 import { RaftError, type RaftNode } from '@ds/raft';
 import { Decoder, decode, encode, NOTHING, utf8 } from '../format/codec.ts';
-import { UnindexableError } from '../format/index-entries.ts';
 import {
   type Description,
   type Level,
@@ -31,9 +31,10 @@ import {
   type Operation,
   readCommit,
   readOperation,
-  readOutcome,
   writeHeader,
 } from '../format/operations.ts';
+import { readOutcome } from '../format/outcomes.ts';
+import { UnindexableError } from '../indexes/entries.ts';
 import { type Claim, Claims } from './claims.ts';
 import type { Footprint } from './locks.ts';
 import type { ShardMachine } from './machine.ts';
@@ -236,10 +237,11 @@ export class ShardServer {
 
   /** Saves the next in the queue the coordinator's round trip. A prepared part has its locks. */
   #releaseUsedClaims(operations: readonly Operation[], encoded: Uint8Array): void {
-    const outcomes = decode((input) => input.list(readOutcome), encoded);
-    for (const [position, operation] of operations.entries()) {
-      if (operation.type !== 'commit' || outcomes[position]?.status !== 'ok') continue;
-      this.#claims.release(operation.claim);
+    const input = new Decoder(encoded);
+    for (const operation of operations.slice(0, input.integer())) {
+      const { status } = readOutcome(input, operation.type);
+      if (operation.type === 'commit' && status === 'committed')
+        this.#claims.release(operation.claim);
     }
   }
 

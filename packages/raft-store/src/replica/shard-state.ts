@@ -4,6 +4,7 @@
  *
  * The fields are a cache of the stored state. After a failed command they are loaded again.
  */
+
 import { byteString } from '@ds/internal';
 import { RESERVED_PREFIX } from '@ds/kv/intents';
 import type { Reader, Transaction } from '@ds/storage';
@@ -17,11 +18,12 @@ import {
   utf8,
 } from '../format/codec.ts';
 import { type Config, checkConfig, type IndexConfig } from '../format/config.ts';
-import { entriesOf, isCovered, missingFrom, storedEntriesOf } from '../format/index-entries.ts';
 import { decodeItem, encodeItem, type Item, writeChange } from '../format/items.ts';
 import { bytesOf, type Key, numberText, SPACE, type Span, userKeyOf } from '../format/keys.ts';
 import type { Commit } from '../format/operations.ts';
 import { isOwn } from '../format/placement.ts';
+import { entriesOf, isCovered, missingFrom, storedEntriesOf } from '../indexes/entries.ts';
+import { assert } from '../invariant.ts';
 import { type Footprint, Locks } from './locks.ts';
 
 export interface Counters {
@@ -74,6 +76,8 @@ export class ShardState {
     const config = reader.get(CONFIG_KEY);
     this.counters = counters ? decode(readCounters, counters) : freshCounters();
     this.#adopt(config && checkConfig(JSON.parse(textOf(config))));
+    const { logStart, logEnd } = this.counters;
+    assert(logStart <= logEnd, 'the change log does not start after its end');
     this.locks = new Locks();
     this.lastDeletion = this.counters.sequence;
     this.nextExpiryMs = 0;
@@ -86,6 +90,8 @@ export class ShardState {
   /** A new layout goes into the change log, where it tells the feed to change shards. */
   configure(changes: Transaction, config: Config, timeMs: number): void {
     const former = this.config;
+    assert(config.epoch > (former?.epoch ?? 0), 'the epoch of the configuration only rises');
+    assert(this.locks.isEmpty, 'the configuration changes only while no part is prepared');
     changes.put(CONFIG_KEY, utf8(JSON.stringify(config)));
     this.#adopt(config);
     this.counters.sequence = Math.max(this.counters.sequence, config.minVersion);
@@ -117,9 +123,11 @@ export class ShardState {
 
   /** Applies a user's write. Undefined deletes the key. */
   write(changes: Transaction, key: Key, item: Item | undefined, timeMs: number): void {
+    const { config } = this;
+    assert(config !== undefined, 'a shard is configured before its first write');
     const stored = this.store(changes, key, item);
     if (stored === undefined) return;
-    const { isMoving, feed } = this.config!;
+    const { isMoving, feed } = config;
     const isData = key[0] === SPACE.data;
     if (isMoving || (feed && isData)) this.#log(changes, key, stored, timeMs);
     if (isData) this.events?.push({ key, item });

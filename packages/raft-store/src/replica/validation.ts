@@ -1,20 +1,20 @@
 /** Decides whether a commit may apply to the current state of a shard. It changes nothing. */
+
 import { showKey } from '@ds/internal';
 import { compareBytes, type Reader } from '@ds/storage';
 import { textOf } from '../format/codec.ts';
-import { entriesOf, isCovered, missingFrom, storedEntriesOf } from '../format/index-entries.ts';
 import { type Item, isOverdue } from '../format/items.ts';
 import { type Key, userKeyOf } from '../format/keys.ts';
 import {
   type Check,
   type Commit,
   type Mutation,
-  type Outcome,
-  outcome,
   type SpanCheck,
   UNCHECKED,
 } from '../format/operations.ts';
+import { type Invalid, NEEDS_ENTRIES, type Refusal, type Unsettled } from '../format/outcomes.ts';
 import { serves } from '../format/placement.ts';
+import { entriesOf, isCovered, missingFrom, storedEntriesOf } from '../indexes/entries.ts';
 import { indexedValueOf, type ShardState } from './shard-state.ts';
 
 /** Whether the coordinator has routed `commit` by the configuration that the shard has. */
@@ -34,16 +34,18 @@ export function failedRead(
   reader: Reader,
   { checks, spans, isLegacy }: Commit,
   timeMs: number,
-): Outcome | undefined {
+): Refusal | undefined {
   for (let position = 0; position < checks.length; position += 1) {
     const check = checks[position]!;
     const item = state.item(reader, check.key);
     const mustSettle = item && check.type !== 'overdue' && isUnsettled(item, isLegacy, timeMs);
     if (mustSettle) return unsettled(check.key);
-    if (!holds(check, item, timeMs)) return outcome('conflict', item?.version ?? 0, position);
+    if (!holds(check, item, timeMs))
+      return { status: 'conflict', position, version: item?.version };
   }
   const changed = spans.findIndex((span) => hasChanged(state, reader, span));
-  return changed < 0 ? undefined : outcome('conflict', 0, checks.length + changed);
+  if (changed < 0) return undefined;
+  return { status: 'conflict', position: checks.length + changed, version: undefined };
 }
 
 /**
@@ -55,7 +57,7 @@ export function refusedWrite(
   reader: Reader,
   commit: Commit,
   timeMs: number,
-): Outcome | undefined {
+): Refusal | undefined {
   const { indexes } = state.config!;
   const mayMeetIntent = state.counters.mayHaveLegacyIntents && !commit.isLegacy;
   for (const write of commit.writes) {
@@ -69,7 +71,7 @@ export function refusedWrite(
     if (indexes.length === 0 || !isCovered(indexes, key)) continue;
     if (type === 'legacy-intent') {
       const remedy = 'upgrade the client, which cannot maintain indexes in such a transaction';
-      return outcome('invalid', 0, 0, `${showKey(userKeyOf(key))} is indexed; ${remedy}`);
+      return { status: 'invalid', reason: `${showKey(userKeyOf(key))} is indexed; ${remedy}` };
     }
     const added = entriesOf(indexes, key, type === 'put' ? write.value : undefined);
     if (commit.indexEpoch !== 0 || !isCovered(state.globalIndexes, key)) continue;
@@ -80,7 +82,7 @@ export function refusedWrite(
     );
     const after = added.filter(({ index }) => index.scope === 'global');
     const isUnchanged = before.length === after.length && missingFrom(before, after).length === 0;
-    if (!isUnchanged) return outcome('needs-entries');
+    if (!isUnchanged) return NEEDS_ENTRIES;
   }
   return undefined;
 }
@@ -94,8 +96,8 @@ export function incremented(item: Item | undefined, { value }: Mutation): number
   return [...numbers, sum].every(Number.isSafeInteger) ? sum : undefined;
 }
 
-export function unsettled(key: Key): Outcome {
-  return outcome('unsettled', 0, 0, key);
+export function unsettled(key: Key): Unsettled {
+  return { status: 'unsettled', key };
 }
 
 /** An expired key counts as absent only once it is deleted, so that no clock can bring it back. */
@@ -129,7 +131,7 @@ function hasChanged(state: ShardState, reader: Reader, span: SpanCheck): boolean
   return count !== span.count;
 }
 
-function notACounter(key: Key): Outcome {
+function notACounter(key: Key): Invalid {
   const problem = `${showKey(userKeyOf(key))} must hold a safe integer, before and after an increment`;
-  return outcome('invalid', 0, 0, `${problem}; overwrite or delete it`);
+  return { status: 'invalid', reason: `${problem}; overwrite or delete it` };
 }

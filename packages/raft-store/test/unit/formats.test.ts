@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { decode, encode, utf8 } from '../../src/format/codec.ts';
+import { type Decoder, decode, encode, utf8 } from '../../src/format/codec.ts';
 import { decodeItem, encodeItem, readChange } from '../../src/format/items.ts';
 import { readChangePage, readReadRequest } from '../../src/format/messages.ts';
 import {
@@ -8,9 +8,9 @@ import {
   type Commit,
   readCommand,
   readOperation,
-  readOutcome,
   writeOperation,
 } from '../../src/format/operations.ts';
+import { readOutcome } from '../../src/format/outcomes.ts';
 import { shardOf } from '../../src/format/placement.ts';
 import { Claims } from '../../src/replica/claims.ts';
 
@@ -59,7 +59,13 @@ it('a commit decodes to itself, within its estimated size', () => {
 });
 
 it('every decoder reads damaged input or rejects it as malformed', () => {
-  const readers = [readCommand, readOutcome, readReadRequest, readChangePage, readChange];
+  const readers = [
+    readCommand,
+    (input: Decoder) => readOutcome(input, 'commit'),
+    readReadRequest,
+    readChangePage,
+    readChange,
+  ];
   const damaged = fc.tuple(commit, fc.nat(), fc.nat(255)).map(([given, at, byte]) => {
     const bytes = Uint8Array.of(1, 1, 1, 0, 1, ...encode(writeOperation, given));
     bytes[at % bytes.length] = byte;

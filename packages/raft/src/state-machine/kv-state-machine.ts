@@ -6,8 +6,8 @@
  * leaves an entry half applied. Writes are not synced, because the Raft log provides durability.
  *
  * No command can stop the state machine, since it would stop every member, again at each restart.
- * If `apply` throws, the command is rolled back and rejected. Only an error from the store stops
- * the node.
+ * If `apply` throws, the command is rolled back and rejected. Only an error from the store, or one
+ * that `isFatal` selects, stops the node.
  *
  * The first byte of a store key gives the record type:
  *
@@ -76,6 +76,11 @@ export interface KvStateMachineOptions {
   ) => Uint8Array;
   /** Whether a command only frees space, and so is admitted on a full disk. @default none is */
   readonly isDeletion?: (command: Uint8Array) => boolean;
+  /**
+   * Whether an error of `apply` means that the state is corrupt, as a failed assertion does. The node
+   * then stops with that cause, and nothing of the batch is written. @default none does
+   */
+  readonly isFatal?: (error: unknown) => boolean;
   /**
    * Beyond this many sessions, the least recently used one expires. Must be equal on all members.
    * @default 10000
@@ -164,6 +169,7 @@ const FIELDS: Fields<KvStateMachineOptions> = {
   store: required(storeKind),
   apply: required(callable),
   isDeletion: callable,
+  isFatal: callable,
   maxSessions: integer(1),
   maxAnswerBytes: integer(1),
   maxKeyBytes: integer(1),
@@ -184,6 +190,7 @@ export class KeyValueMachine implements KvStateMachine {
   readonly #store: KeyValueStore;
   readonly #apply: KvStateMachineOptions['apply'];
   readonly #isDeletion: KvStateMachineOptions['isDeletion'];
+  readonly #isFatal: KvStateMachineOptions['isFatal'];
   readonly #limits: RecordLimits;
   readonly #space: DiskSpace;
   /** The applied state: the store, and the changes that have not reached it. */
@@ -210,6 +217,7 @@ export class KeyValueMachine implements KvStateMachine {
     this.#cache = new WriteBackCache(store, this.#space, options.writeBackMs ?? 0);
     this.#apply = apply;
     this.#isDeletion = options.isDeletion;
+    this.#isFatal = options.isFatal;
     this.table = new SessionTable({ maxSessions, maxAnswerBytes });
   }
 
@@ -425,7 +433,9 @@ export class KeyValueMachine implements KvStateMachine {
       return { ok: true, result: this.perform(entry, changes) };
     } catch (cause) {
       changes.rollBack();
-      return { ...REFUSED, cause };
+      if (!this.#isFatal?.(cause)) return { ...REFUSED, cause };
+      this.startOver();
+      throw cause;
     }
   }
 

@@ -9,11 +9,10 @@
 import { byteString, showKey } from '@ds/internal';
 import type { IndexPart } from '@ds/shard';
 import { encodeIndexKey } from '@ds/shard/index-keys';
-import { textOf, utf8 } from './codec.ts';
-import type { IndexConfig } from './config.ts';
-import { type Key, MAX_INDEX_KEY_BYTES, numberText, SPACE, userKeyOf } from './keys.ts';
+import { textOf, utf8 } from '../format/codec.ts';
+import type { IndexConfig } from '../format/config.ts';
+import { type Key, MAX_INDEX_KEY_BYTES, numberText, SPACE, userKeyOf } from '../format/keys.ts';
 
-export const INDEX_PREFIX_BYTES = 3;
 const MAX_ENTRIES_PER_INDEX = 1_000;
 
 export interface IndexEntry {

@@ -3,14 +3,22 @@ import { byteString } from '@ds/internal';
 import { type Entry, KvError, MAX_PAGE_BYTES } from '@ds/kv';
 import type { IndexPart, IndexQuery } from '@ds/shard';
 import { decodeIndexKey, encodeCursor, encodeLeadingParts, planQuery } from '@ds/shard/index-keys';
+import type { CommittedReader } from '../coordinator/committed-reader.ts';
+import type { ItemReader, Row } from '../coordinator/item-reader.ts';
+import type { Call, Router } from '../coordinator/router.ts';
 import type { Config, IndexConfig, Layout } from '../format/config.ts';
-import { entryPrefix, INDEX_PREFIX_BYTES, storedEntriesOf } from '../format/index-entries.ts';
-import { after, bytesOf, type Key, SPACE, type Span, userKeyOf } from '../format/keys.ts';
+import { entryOf } from '../format/items.ts';
+import {
+  after,
+  bytesOf,
+  INDEX_PREFIX_BYTES,
+  type Key,
+  SPACE,
+  type Span,
+  userKeyOf,
+} from '../format/keys.ts';
 import { type ShardSpan, shardOfFirstPart, shardSpansOf } from '../format/placement.ts';
-import type { CommittedReader } from './committed-reader.ts';
-import type { ItemReader, Row } from './item-reader.ts';
-import { entryOf } from './plain-calls.ts';
-import type { Call, Router } from './router.ts';
+import { entryPrefix, storedEntriesOf } from './entries.ts';
 
 export interface Query extends Span {
   readonly index: IndexConfig;

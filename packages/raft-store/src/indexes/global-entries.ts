@@ -8,19 +8,12 @@
 import { showKey } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import { decodeIndexKey } from '@ds/shard/index-keys';
+import type { Found } from '../coordinator/item-reader.ts';
+import type { Plan } from '../coordinator/plan.ts';
 import type { Config, IndexConfig } from '../format/config.ts';
-import {
-  entriesOf,
-  INDEX_PREFIX_BYTES,
-  type IndexEntry,
-  isCovered,
-  missingFrom,
-  storedEntriesOf,
-} from '../format/index-entries.ts';
-import { bytesOf, type Key, userKeyOf } from '../format/keys.ts';
-import type { Check, Mutation } from '../format/operations.ts';
-import type { Found } from './item-reader.ts';
-import { type Plan, put } from './plan.ts';
+import { bytesOf, INDEX_PREFIX_BYTES, type Key, userKeyOf } from '../format/keys.ts';
+import { type Check, type Mutation, put } from '../format/operations.ts';
+import { entriesOf, type IndexEntry, isCovered, missingFrom, storedEntriesOf } from './entries.ts';
 
 export interface Extended {
   readonly plan: Plan;
