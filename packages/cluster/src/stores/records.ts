@@ -68,7 +68,7 @@ export interface StoreRecord {
   readonly shrinksAtMs?: number | undefined;
   /** The highest epoch of any removed shard. */
   readonly removedEpoch?: number | undefined;
-  /** The Raft store that a conversion is filling (conversion/conversion.ts). */
+  /** The Raft store that a conversion is filling (legacy/conversion.ts). */
   readonly successor?: StoreRecord | undefined;
   /** The store of 0.4.0 from which this one was converted. */
   readonly predecessor?: Predecessor | undefined;

@@ -1,5 +1,5 @@
 /** Mutants of the conversion of a store of 0.4.0, which `runConversion` must detect. */
-import { Conversion } from '../../src/stores/conversion/conversion.ts';
+import { Conversion } from '../../src/stores/legacy/conversion.ts';
 import { runConversion } from './conversion-scenario.ts';
 
 type Run = (seed: number) => Promise<{ events: number }>;

@@ -13,7 +13,7 @@ import { Bookmark, scan } from '@ds/kv';
 import { chaos, drawInteger, drawOne, seededRandom } from '@ds/sim';
 import type { ValueOf } from '@ds/txn';
 import type { ClusterHandle, StoreChanges, StoreDefinition, StoreHandle } from '../../src/index.ts';
-import { OldShardCopy } from '../../src/stores/conversion/old-shard-copy.ts';
+import { OldShardCopy } from '../../src/stores/legacy/old-shard-copy.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';
 import { connectAsOldClient } from './old-client.ts';
 

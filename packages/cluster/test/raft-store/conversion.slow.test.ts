@@ -12,9 +12,9 @@ import type {
   StoreHandle,
   StoreInfo,
 } from '../../src/index.ts';
-import { OldShardCopy } from '../../src/stores/conversion/old-shard-copy.ts';
-import { LOCK, SEAL } from '../../src/stores/conversion/seal.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
+import { OldShardCopy } from '../../src/stores/legacy/old-shard-copy.ts';
+import { LOCK, SEAL } from '../../src/stores/legacy/seal.ts';
 import { replicaFiles, SimulatedCluster } from '../stores/simulated-cluster.ts';
 import { type ConversionRun, runConversion } from './conversion-scenario.ts';
 import { connectAsOldClient } from './old-client.ts';

@@ -15,8 +15,8 @@ import {
   changesShards,
   type ResumePoint,
 } from '../alteration.ts';
-import { Conversion } from '../conversion/conversion.ts';
 import type { StoreHost } from '../host/host.ts';
+import { Conversion } from '../legacy/conversion.ts';
 import {
   isMoving,
   leaversOf,

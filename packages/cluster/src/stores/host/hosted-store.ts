@@ -18,11 +18,11 @@ import {
   type RemoteShard,
   routeShard,
 } from '../client/shard-route.ts';
-import { type Converted, followConversion } from '../conversion/converted-access.ts';
-import { openOldShardView } from '../conversion/old-shard-view.ts';
-import { waitingOutSeals } from '../conversion/seal.ts';
 import { isRaft } from '../definition.ts';
 import { type OpenStore, SharedStore } from '../layered/open-store.ts';
+import { type Converted, followConversion } from '../legacy/converted-access.ts';
+import { openOldShardView } from '../legacy/old-shard-view.ts';
+import { waitingOutSeals } from '../legacy/seal.ts';
 import { placementOf, type StoreRecord, serversOf } from '../records.ts';
 import { type Duplex, duplex } from '../topologies/channels.ts';
 import { HostedReplica, type Hosting } from './hosted-replica.ts';
