@@ -95,6 +95,8 @@ export interface HostRecord {
   readonly state: 'active' | 'draining' | 'leaving';
   /** The latest format of stores that it can host. Absent before 0.5.0. */
   readonly format?: number;
+  /** The minor version that it runs, such as 6. Absent before 0.6.0. */
+  readonly release?: number;
 }
 
 const NAMES = arrayOf(nameKind);

@@ -38,6 +38,14 @@ export interface Layout {
   isLost(member: string): boolean;
 }
 
+/**
+ * The members that have not reported `release` or a later one. As in etcd, a command or format that
+ * older members cannot apply is switched on only once there is none.
+ */
+export function membersBefore(release: number, { members, hosts }: Layout): string[] {
+  return members.filter((member) => (hosts.get(member)?.release ?? 0) < release);
+}
+
 type Placeable = Pick<StoreRecord, 'definition' | 'config'>;
 
 /** Copies compete with calls for the disks and the network. */

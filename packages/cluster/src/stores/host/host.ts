@@ -7,6 +7,7 @@
  *
  * Invariant: the control plane is on the path of no read or write of a store.
  */
+
 import type { Timer } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
 import type { RaftGroups } from '@ds/raft/kv';
@@ -14,6 +15,7 @@ import { initialConfig } from '@ds/raft-store/host';
 import type { ShardedKv } from '@ds/shard';
 import type { KeyValueStore } from '@ds/storage';
 import { ClusterError } from '../../errors.ts';
+import { RELEASE } from '../../membership/release-gate.ts';
 import { wasRemoved } from '../../membership/removed-members.ts';
 import { messageOf, pause, until, within } from '../../waiting.ts';
 import { ReplicaReaders } from '../backup-source/replica-readers.ts';
@@ -395,6 +397,7 @@ export class StoreHost {
         merges: [...merges.keys()].sort(),
         state,
         format: RAFT_STORE_FORMAT,
+        release: RELEASE,
       };
       return JSON.stringify(record) === JSON.stringify(known) ? known : record;
     };
