@@ -61,6 +61,12 @@ export interface Config {
   readonly lastIndexId: number;
   /** Rises when a global index is added or dropped, because coordinators write their entries. */
   readonly indexEpoch: number;
+  /**
+   * The minor version that every replica runs, such as 6. Absent until all run 0.6.0. Whatever an
+   * older replica would apply differently must depend on this field, which reaches all replicas at
+   * the same position of the log.
+   */
+  readonly release?: number | undefined;
   /** The change feed. `epoch` is that of the configuration that turned it on. */
   readonly feed?: { readonly epoch: number; readonly retentionMs: number } | undefined;
 }
@@ -105,6 +111,7 @@ const isConfig = record({
   indexes: list(isIndex),
   lastIndexId: natural,
   indexEpoch: positive,
+  release: absentOr(positive),
   feed: absentOr(record({ epoch: positive, retentionMs: positive })),
 });
 

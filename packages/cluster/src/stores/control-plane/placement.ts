@@ -62,6 +62,7 @@ export function eligibleFor(
   return members.filter((member) => {
     const host = hosts.get(member);
     if (config && !canHostRaftStores(host)) return false;
+    if ((host?.release ?? 0) < (config?.release ?? 0)) return false;
     return host?.state === 'active' && (merge === undefined || host.merges.includes(merge));
   });
 }

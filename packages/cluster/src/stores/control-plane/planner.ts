@@ -8,6 +8,7 @@
  */
 
 import { ShardWork } from '@ds/raft-store/host';
+import { RELEASE } from '../../membership/release-gate.ts';
 import { messageOf } from '../../waiting.ts';
 import type { StoreHost } from '../host/host.ts';
 import { gateOf } from '../layered/open-store.ts';
@@ -15,7 +16,7 @@ import { createRouter } from '../layered/router.ts';
 import { randomId, type StoreRecord, withoutShardsFrom } from '../records.ts';
 import { AlterationRunner } from './alter-runner.ts';
 import { CAN_PLAN } from './heartbeats.ts';
-import { type Layout, nextPlacement, placeStore } from './placement.ts';
+import { type Layout, membersBefore, nextPlacement, placeStore } from './placement.ts';
 
 export class Planner {
   /** By store id: why its creation has not finished. */
@@ -44,6 +45,8 @@ export class Planner {
     if (!isPlanner) return;
     for (const store of catalog.stores.values()) {
       if (this.#isShrinkDue(store)) this.#start('shrink', () => this.#shrink(store));
+      if (isUpgradeDue(store, layout))
+        this.#start(`upgrade ${store.id}`, () => this.#upgrade(store));
       if (!store.isReady) this.#start(store.id, () => this.#create(store));
       // One store at a time, because each plan counts the replicas of all.
       else if (nextPlacement(store, layout) !== store) this.#start('move', () => this.#move(store));
@@ -80,6 +83,33 @@ export class Planner {
     const edit = (store: StoreRecord | undefined): StoreRecord | undefined =>
       store && this.#isShrinkDue(store) ? withoutShardsFrom(store, store.definition.shards) : store;
     await this.#host.catalog.updateStore(name, edit, this.#host.closed);
+  }
+
+  /**
+   * Tells the shards of a Raft store that all members run this release. As in an alteration, the
+   * configuration is recorded before any shard gets it. An alteration that begins meanwhile builds
+   * on it, and installs a later one.
+   */
+  async #upgrade({ name, id }: StoreRecord): Promise<void> {
+    const host = this.#host;
+    const { catalog, closed } = host;
+    const propose = (store: StoreRecord | undefined): StoreRecord | undefined => {
+      if (store?.id !== id || store.pending || !isUpgradeDue(store, host.layout())) return store;
+      const { config } = store;
+      return { ...store, pending: { ...config!, epoch: config!.epoch + 1, release: RELEASE } };
+    };
+    await catalog.updateStore(name, propose, closed);
+    const store = catalog.stores.get(name);
+    const pending = store?.id === id && !store.alteration ? store.pending : undefined;
+    const raft = host.hosted(id)?.raft;
+    if (pending === undefined || raft === undefined) return;
+    const work = new ShardWork(raft.store, closed);
+    await Promise.all(store!.shards.map((_, shard) => work.configure(shard, pending)));
+    const confirm = (latest: StoreRecord | undefined): StoreRecord | undefined =>
+      latest?.id === id && latest.pending?.epoch === pending.epoch
+        ? { ...latest, config: pending, pending: undefined }
+        : latest;
+    await catalog.updateStore(name, confirm, closed);
   }
 
   async #move({ name }: StoreRecord): Promise<void> {
@@ -138,4 +168,9 @@ export class Planner {
       await catalog.updateStore(name, replace, closed);
     }
   }
+}
+
+function isUpgradeDue({ isReady, config, alteration }: StoreRecord, layout: Layout): boolean {
+  if (!isReady || config === undefined || alteration !== undefined) return false;
+  return (config.release ?? 0) < RELEASE && membersBefore(RELEASE, layout).length === 0;
 }

@@ -30,7 +30,7 @@ import {
   OBJECT_STORES_SHIFT,
 } from '../control-plane/heartbeats.ts';
 import { MoveProgress } from '../control-plane/move-progress.ts';
-import { type Layout, placeStore } from '../control-plane/placement.ts';
+import { type Layout, membersBefore, placeStore } from '../control-plane/placement.ts';
 import { Planner } from '../control-plane/planner.ts';
 import {
   checkSameDefinition,
@@ -466,7 +466,8 @@ export class StoreHost {
         `store: indexes and changes need release 0.5.0 on every member; upgrade ${names}`,
       );
     }
-    const kind = isRaftStore ? { config: initialConfig(definition) } : {};
+    const release = membersBefore(RELEASE, layout).length === 0 && { release: RELEASE };
+    const kind = isRaftStore ? { config: { ...initialConfig(definition), ...release } } : {};
     const shards = this.placeShards(definition, kind);
     if (shards === undefined) {
       const needs = merge === undefined ? '' : `, and have the merge function '${merge}'`;
