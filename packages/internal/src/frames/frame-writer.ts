@@ -25,13 +25,18 @@ const names = new TextEncoder();
 export class FrameWriter {
   readonly #codec: Codec;
   readonly #emit: (frame: Uint8Array) => void;
+  readonly #trailerBytes: number;
   readonly #numbers = new Map<string, number>();
   #slab: Uint8Array = new Uint8Array(0);
   #start = 0;
   #at = 0;
 
-  /** `emit` receives each finished frame and may retain it. */
-  constructor(codec: Codec, emit: (frame: Uint8Array) => void) {
+  /**
+   * @param emit receives each finished frame and may retain it
+   * @param trailerBytes the space at the end of each frame that `emit` must fill
+   */
+  constructor(codec: Codec, emit: (frame: Uint8Array) => void, trailerBytes = 0) {
+    this.#trailerBytes = trailerBytes;
     this.#codec = codec;
     this.#emit = emit;
   }
@@ -44,7 +49,7 @@ export class FrameWriter {
   /** Adds a message validated by `measurePlain`. Emits the current frame first if it is full. */
   add(channel: string, message: unknown): void {
     const packed = this.#codec.pack(message);
-    this.#reserve(MAX_CHANNEL_BYTES + packed.end - packed.start);
+    this.#reserve(MAX_CHANNEL_BYTES + packed.end - packed.start + this.#trailerBytes);
     this.#writeChannel(channel);
     this.#at += this.#codec.place(packed, this.#slab, this.#at);
   }
@@ -52,6 +57,7 @@ export class FrameWriter {
   /** Emits the buffered messages as one frame, if there are any. */
   flush(): void {
     if (this.#at === this.#start) return;
+    this.#at += this.#trailerBytes;
     const frame = this.#slab.subarray(this.#start, this.#at);
     this.#start = this.#at;
     this.#emit(frame);

@@ -5,7 +5,8 @@
  * come from `allocate`. A package that bundles this file must depend on msgpackr.
  */
 import { isUtf8 } from 'node:buffer';
-import { Packr, RESET_BUFFER_MODE, REUSE_BUFFER_MODE } from 'msgpackr';
+// The main entry reads the environment and loads a native decoder, which Deno would have to permit.
+import { Packr, RESET_BUFFER_MODE, REUSE_BUFFER_MODE } from 'msgpackr/pack';
 import { pooledBytes, pooledCopy } from '../encoding/byte-pool.ts';
 import type { Codec, Packed } from './codec.ts';
 

@@ -22,12 +22,15 @@
  *   response with the expected protocol, version and node id.
  *
  * The instance id is generated when a client opens its transport. It distinguishes a client that
- * reconnects while its old connection is half-open from a second client with the same name.
+ * reconnects while its old connection is half-open from a second client with the same name. Its last
+ * six bytes may offer numbered frames (frame-numbers.ts), which the node accepts with one more byte
+ * in its WELCOME.
  *
  * Invariants: no token is sent before a valid CHALLENGE; each frame type has a size limit.
  */
 import type { NodeId } from '@ds/transport';
 import { ProtocolError } from '../connection/close-reason.ts';
+import { offersNumbers } from '../connection/frame-numbers.ts';
 
 export const CLIENT_PROTOCOL_VERSION = 1;
 export const CLIENT_INSTANCE_BYTES = 16;
@@ -44,6 +47,7 @@ const HELLO = 1;
 const CHALLENGE = 2;
 const TOKEN = 3;
 const WELCOME = 4;
+const NUMBERED = 1;
 
 const encoder = new TextEncoder();
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
@@ -52,6 +56,8 @@ export interface ClientHello {
   readonly name: NodeId;
   /** The client's instance id: 16 bytes in hexadecimal. */
   readonly instance: string;
+  /** Whether the client offers numbered frames. */
+  readonly isNumbered: boolean;
 }
 
 export function writeHello(name: NodeId, instance: Uint8Array): Uint8Array {
@@ -64,6 +70,7 @@ export function readHello(bytes: Uint8Array): ClientHello {
   const instance = body.subarray(0, CLIENT_INSTANCE_BYTES);
   return {
     instance: Array.from(instance, (byte) => byte.toString(16).padStart(2, '0')).join(''),
+    isNumbered: offersNumbers(instance),
     name: readText(body.subarray(CLIENT_INSTANCE_BYTES)),
   };
 }
@@ -96,13 +103,16 @@ export function readToken(bytes: Uint8Array): string {
   return body.length === 0 ? '' : readText(body);
 }
 
-export function writeWelcome(): Uint8Array {
-  return frame(WELCOME);
+export function writeWelcome(isNumbered = false): Uint8Array {
+  return isNumbered ? frame(WELCOME, Uint8Array.of(NUMBERED)) : frame(WELCOME);
 }
 
-/** @throws {ProtocolError} */
-export function readWelcome(bytes: Uint8Array): void {
-  bodyOf(bytes, WELCOME, 0);
+/**
+ * Returns whether the node accepts numbered frames.
+ * @throws {ProtocolError}
+ */
+export function readWelcome(bytes: Uint8Array): boolean {
+  return bodyOf(bytes, WELCOME, bytes[HEAD_BYTES] === NUMBERED ? 1 : 0).length > 0;
 }
 
 /**

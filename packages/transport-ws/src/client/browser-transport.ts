@@ -5,6 +5,7 @@
  * Framing, batching and limits are shared with node-to-node connections. Only the handshake
  * (client-handshake.ts) and the platform layer (browser-socket.ts, browser-codec.ts) differ.
  */
+
 import type {
   Channel,
   NodeId,
@@ -17,6 +18,7 @@ import { CLIENT_INSTANCE_BYTES } from '../authentication/client-handshake.ts';
 import { RefusalCounts, type RefusalReason } from '../connection/close-reason.ts';
 import { checkPeer } from '../connection/common-options.ts';
 import { ConnectionErrors, notConnected } from '../connection/connection-errors.ts';
+import { offerNumbers } from '../connection/frame-numbers.ts';
 import { LoopbackTable } from '../connection/loopback.ts';
 import {
   type BrowserTransportOptions,
@@ -86,7 +88,7 @@ class Client implements BrowserTransport {
   readonly #errors: ConnectionErrors;
   readonly #nodes = new Map<NodeId, OutboundClient>();
   readonly #options: ResolvedBrowserOptions;
-  readonly #instance = randomBytes(CLIENT_INSTANCE_BYTES);
+  readonly #instance = offerNumbers(randomBytes(CLIENT_INSTANCE_BYTES));
   /** Resolves when the sockets of all removed nodes have closed. */
   #removed: Promise<unknown> | undefined;
   readonly #forgetOnline: () => void;

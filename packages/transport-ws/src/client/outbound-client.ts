@@ -170,9 +170,9 @@ export class OutboundClient {
   }
 
   #welcomed(session: Session, frame: Uint8Array): void {
-    readWelcome(frame);
+    const isNumbered = readWelcome(frame);
     session.authenticated();
-    session.up();
+    session.up(isNumbered);
     this.#isUp = true;
     this.#upSinceMs = this.#options.clock.monotonic();
     this.#ending = undefined;

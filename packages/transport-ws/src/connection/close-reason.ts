@@ -32,7 +32,7 @@ export const CLOSE_CODES = {
   'handshake-timeout': 4010,
   /** A plain HTTP request, or a WebSocket protocol violation. */
   'not-a-websocket': 4011,
-  /** The frame is not MessagePack, or uses a type that is not plain data. */
+  /** The frame is out of sequence, is not MessagePack, or uses a type that is not plain data. */
   'bad-frame': 4012,
   /** The message is nested more than 64 levels deep. */
   'too-deep': 4013,

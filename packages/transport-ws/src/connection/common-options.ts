@@ -16,6 +16,7 @@ import {
 import { MAX_CHANNEL_BYTES } from '@ds/internal/frames';
 import { checkNodeId, type HandlerErrorListener, type NodeId } from '@ds/transport';
 import type { ProblemListener } from './connection-errors.ts';
+import { FRAME_NUMBER_BYTES } from './frame-numbers.ts';
 
 const MIN_FRAME_BYTES = 131_072;
 
@@ -113,7 +114,8 @@ export function resolveCommonOptions(
     heartbeatIntervalMs,
     deadAfterMs,
     maxMessageBytes,
-    maxFrameBytes,
+    // The largest message must fit with its frame's number.
+    maxFrameBytes: Math.max(maxFrameBytes, slab + FRAME_NUMBER_BYTES),
     maxQueuedBytes,
     clock: given.clock ?? systemClock,
     handshakeTimeoutMs: given.handshakeTimeoutMs ?? defaults.handshakeTimeoutMs,

@@ -25,7 +25,7 @@ const DESCRIPTIONS: Readonly<Record<RefusalReason, string>> = {
   'too-many-handshakes': 'too many concurrent handshakes; see maxHandshakes',
   'handshake-timeout': 'handshake timed out; see handshakeTimeoutMs',
   'not-a-websocket': 'not a WebSocket connection',
-  'bad-frame': 'malformed frame',
+  'bad-frame': 'malformed frame, or a lost or reordered one',
   'too-deep': 'message nested too deeply',
   'too-large': 'message too large; maxMessageBytes must be the same on both sides',
   'too-slow': 'slow consumer: sent data is not being read',

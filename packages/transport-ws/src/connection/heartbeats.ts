@@ -2,8 +2,6 @@
 import type { Clock, Timer } from '@ds/clock';
 import type { FrameSocket } from './frame-socket.ts';
 
-const HEARTBEAT: Uint8Array = new Uint8Array(0);
-
 export interface HeartbeatOptions {
   readonly socket: FrameSocket;
   readonly clock: Clock;
@@ -17,6 +15,7 @@ export interface HeartbeatOptions {
 
 export class Heartbeats {
   readonly #options: HeartbeatOptions;
+  readonly #sendHeartbeat: () => void;
   #heartbeatTimer: Timer;
   #heartbeatAt: number;
   #deadTimer: Timer;
@@ -25,7 +24,8 @@ export class Heartbeats {
   /** When unsent data was first observed since the last completed write. */
   #stuckSince: number | undefined;
 
-  constructor(options: HeartbeatOptions) {
+  constructor(options: HeartbeatOptions, sendHeartbeat: () => void) {
+    this.#sendHeartbeat = sendHeartbeat;
     this.#options = options;
     const { clock, heartbeatIntervalMs, deadAfterMs } = options;
     this.#receivedAt = clock.monotonic();
@@ -69,7 +69,7 @@ export class Heartbeats {
     // Sampled before the heartbeat is sent, because a TLS socket still buffers it after `send`.
     const waitingBytes = socket.bufferedBytes;
     // No heartbeat is needed while data is being written, which also proves liveness.
-    if (!this.#sentSinceHeartbeat && waitingBytes === 0) socket.send(HEARTBEAT);
+    if (!this.#sentSinceHeartbeat && waitingBytes === 0) this.#sendHeartbeat();
     this.#sentSinceHeartbeat = false;
     this.#checkSlowConsumer(waitingBytes);
   }

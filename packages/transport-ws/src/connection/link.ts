@@ -14,10 +14,13 @@ import type { Timer } from '@ds/clock';
 import type { Codec } from '@ds/internal/frames';
 import { FrameReader, FrameWriter } from '@ds/internal/frames';
 import type { SendResult } from '@ds/transport';
+import { FRAME_NUMBER_BYTES, FrameNumbers } from './frame-numbers.ts';
 import { type HeartbeatOptions, Heartbeats } from './heartbeats.ts';
 
 export interface LinkOptions extends HeartbeatOptions {
   readonly codec: Codec;
+  /** Whether both sides number their frames: see frame-numbers.ts. @default false */
+  readonly isNumbered?: boolean | undefined;
   /** Schedules `flush` to run after the current task. @default a timer of 0 ms */
   readonly defer?: ((flush: () => void) => void) | undefined;
   readonly maxMessageBytes: number;
@@ -32,6 +35,7 @@ export class Link {
   readonly #writer: FrameWriter;
   readonly #reader: FrameReader;
   readonly #heartbeats: Heartbeats;
+  readonly #numbers: FrameNumbers | undefined;
   readonly #sent = (): void => {
     this.#heartbeats.written();
     this.#checkDrained();
@@ -48,10 +52,14 @@ export class Link {
   constructor(options: LinkOptions) {
     this.#options = options;
     const { codec, socket, maxMessageBytes, deliver } = options;
-    this.#writer = new FrameWriter(codec, (frame) => {
+    this.#numbers = options.isNumbered ? new FrameNumbers() : undefined;
+    const trailerBytes = options.isNumbered ? FRAME_NUMBER_BYTES : 0;
+    const send = (frame: Uint8Array): void => {
       this.#heartbeats.sent();
+      this.#numbers?.stamp(frame);
       socket.send(frame, this.#sent);
-    });
+    };
+    this.#writer = new FrameWriter(codec, send, trailerBytes);
     this.#reader = new FrameReader({
       codec,
       maxMessageBytes,
@@ -60,7 +68,11 @@ export class Link {
         return !this.#stopped;
       },
     });
-    this.#heartbeats = new Heartbeats(options);
+    this.#heartbeats = new Heartbeats(options, () => {
+      const heartbeat = new Uint8Array(trailerBytes);
+      this.#numbers?.stamp(heartbeat);
+      socket.send(heartbeat);
+    });
   }
 
   submit(channel: string, message: unknown, bytes: number): SendResult {
@@ -91,7 +103,8 @@ export class Link {
   /** @throws {ProtocolError} for an invalid frame. The caller must close the connection. */
   receive(frame: Uint8Array): void {
     this.#heartbeats.received();
-    if (frame.length > 0) this.#reader.read(frame);
+    const messages = this.#numbers?.check(frame) ?? frame;
+    if (messages.length > 0) this.#reader.read(messages);
   }
 
   /** Flushes the buffered messages and stops all further traffic. */

@@ -6,6 +6,7 @@
  *
  * Invariants: `closed` is called exactly once, as the last event; every 'error' event is handled.
  */
+import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
 import type { RefusalReason } from '../connection/close-reason.ts';
@@ -43,6 +44,8 @@ export class NodeSocket implements FrameSocket {
   readonly #onAuthenticated: () => void;
   readonly #masking: Masking;
   #tcp: Duplex | undefined;
+  /** Whether `ws` was seen to pass a frame to `#tcp` synchronously. */
+  #isLayered = false;
   /** The socket, once small frames may be written to it directly. */
   #unmasked: Duplex | undefined;
   #events: SocketEvents | undefined;
@@ -104,15 +107,27 @@ export class NodeSocket implements FrameSocket {
     const tcp = this.#unmasked;
     if (tcp && frame.length <= MAX_COPIED_BYTES && this.#ws.readyState === this.#ws.OPEN) {
       tcp.write(withHeader(frame, this.#masking === 'zero'), sent);
-    } else {
+    } else if (this.#isAuthenticated) {
       this.#ws.send(frame, sent);
+    } else {
+      this.#sendHandshakeFrame(frame, sent);
     }
   }
 
+  /**
+   * A direct write keeps its place among the frames of `ws` only if `ws` writes each of them to the
+   * same socket before it returns. That holds for the library without compression, but not for the
+   * replacement that Bun provides under its name. So observe it, on the frames of the handshake.
+   */
+  #sendHandshakeFrame(frame: Uint8Array, sent: (() => void) | undefined): void {
+    const bytesWritten = (): number => (this.#tcp as Socket | undefined)?.bytesWritten ?? 0;
+    const before = bytesWritten();
+    this.#ws.send(frame, sent);
+    this.#isLayered = bytesWritten() > before + frame.length;
+  }
+
   authenticated(): void {
-    // The `ws` of other runtimes, such as Bun, is not a layer over this socket.
-    const isLayered = (this.#ws as { _socket?: unknown })._socket === this.#tcp;
-    if (isLayered && this.#masking !== 'random') this.#unmasked = this.#tcp;
+    if (this.#isLayered && this.#masking !== 'random') this.#unmasked = this.#tcp;
     this.#isAuthenticated = true;
     this.#onAuthenticated();
   }

@@ -123,7 +123,7 @@ export class PeerConnection {
         this.#proof = handshake.session;
         this.#session.authenticated();
         this.#session.send(new Uint8Array(0));
-        this.#up();
+        this.#up(handshake.isNumbered);
       };
     };
   }
@@ -143,14 +143,14 @@ export class PeerConnection {
         this.#session.send(authenticated.accept);
         this.#onFrame = (ready) => {
           if (ready.length > 0) throw new ProtocolError('bad-hello', 'traffic before READY');
-          this.#up();
+          this.#up(authenticated.isNumbered);
         };
       };
     };
   }
 
-  #up(): void {
-    this.#session.up();
+  #up(isNumbered: boolean): void {
+    this.#session.up(isNumbered);
     this.#host.established(this);
   }
 }

@@ -32,6 +32,7 @@ import {
 } from '../authentication/handshake.ts';
 import { RefusalCounts, type RefusalReason } from '../connection/close-reason.ts';
 import { ConnectionErrors, type Ending, notConnected } from '../connection/connection-errors.ts';
+import { offerNumbers } from '../connection/frame-numbers.ts';
 import type { FrameSocket } from '../connection/frame-socket.ts';
 import type { Network } from '../node/socket.ts';
 import type { ResolvedOptions } from './options.ts';
@@ -343,6 +344,7 @@ export class Peering implements ConnectionHost {
 
   #handshake(): Pick<ResolvedOptions, 'self' | 'key'> & { instance: Buffer; nonce: Buffer } {
     const { self, key } = this.options;
-    return { self, key, instance: this.#instance, nonce: this.#network.randomBytes(NONCE_BYTES) };
+    const nonce = offerNumbers(this.#network.randomBytes(NONCE_BYTES));
+    return { self, key, instance: this.#instance, nonce };
   }
 }

@@ -38,7 +38,14 @@ class Credulous extends ListenerHandshake {
       return super.proved(bytes);
     } catch {
       const peer = this.#hello.toString('utf8', 55, 56);
-      return { peer, peerInstance: '', session: '', lostSession: '', accept: Buffer.alloc(0) };
+      return {
+        peer,
+        peerInstance: '',
+        session: '',
+        isNumbered: false,
+        lostSession: '',
+        accept: Buffer.alloc(0),
+      };
     }
   }
 }
