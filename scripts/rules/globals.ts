@@ -21,6 +21,8 @@ const ALLOWED = [
   /^packages\/storage\/src\/node([-/][\w/-]+)?\.ts$/,
   // Its lock, apart from the protocol.
   /^packages\/storage\/src\/directory-lock\/(?!protocol)[\w-]+\.ts$/,
+  // The pauses between attempts at a file that another program has open.
+  /^packages\/internal\/src\/busy-files\.ts$/,
   // IndexedDB persistence of documents.
   /^packages\/crdt\/src\/browser\/indexed-db\.ts$/,
   // The socket file of a transport.

@@ -1,3 +1,4 @@
+export { retryWhileBusySync } from '@ds/internal/busy-files';
 export { findChromium } from './chromium.ts';
 export { DemoError } from './demo-error.ts';
 export { freePorts } from './free-ports.ts';

@@ -4,11 +4,13 @@
  *
  * Cost: one system call per method, except where the operating system has no matching call.
  */
+
 import * as fs from 'node:fs';
 import { totalmem } from 'node:os';
 import { dirname, resolve, sep } from 'node:path';
 import * as zlib from 'node:zlib';
 import { systemClock } from '@ds/clock';
+import { retryWhileBusySync } from '@ds/internal/busy-files';
 import { useHostCrc32 } from './checksum.ts';
 import { acquireNodeLock } from './directory-lock/lock.ts';
 import { LockedDirectories } from './directory-lock/locked-directories.ts';
@@ -16,6 +18,7 @@ import { StorageError, type StorageErrorCode } from './errors.ts';
 import { checkOpening, checkPath, checkTransfer } from './file-arguments.ts';
 import type { File, FileSystem, Lock, OpenOptions } from './file-system.ts';
 import { checkInteger } from './limits.ts';
+import { askHost, STATFS } from './node-permissions.ts';
 import { isRemoved, removalCheck } from './node-removal.ts';
 
 const CODES: Readonly<Record<string, StorageErrorCode>> = {
@@ -67,13 +70,15 @@ export function nodeFileSystem(): FileSystem {
   const at = (path: string): string => directories.find(checkPath(path));
   return {
     clock: systemClock,
-    memoryBytes: memoryBytes(),
+    memoryBytes: askHost({ name: 'sys', kind: 'systemMemoryInfo' }, memoryBytes) ?? undefined,
     resolve: (path) =>
       mapped('resolve', path, () => directories.present(absolute(checkPath(path)))),
     open: (path, options) => openNodeFile(path, at, options),
-    rename: (from, to) => mapped('rename', from, () => fs.renameSync(at(from), at(to))),
+    rename: (from, to) =>
+      mapped('rename', from, () => retryWhileBusySync(() => fs.renameSync(at(from), at(to)))),
     link: (existing, added) => mapped('link', existing, () => fs.linkSync(at(existing), at(added))),
-    remove: (path) => mapped('remove', path, () => fs.unlinkSync(at(path))),
+    remove: (path) =>
+      mapped('remove', path, () => retryWhileBusySync(() => fs.unlinkSync(at(path)))),
     list: (directory) => mapped('list', directory, () => fs.readdirSync(at(directory)).sort()),
     mkdir: (directory) => mapped('make', directory, () => makeDirectory(checkPath(directory))),
     lock: (path) => mapped('lock', path, () => lockDirectory(path, directories)),
@@ -88,14 +93,11 @@ function volumeOf(
   at: (path: string) => string,
 ): { bytes: number; freeBytes: number } | undefined {
   checkPath(directory);
-  try {
-    const { bavail, bsize, blocks } = fs.statfsSync(at(directory));
-    // Some network and FUSE file systems report a size of zero.
-    return blocks > 0 ? { bytes: blocks * bsize, freeBytes: bavail * bsize } : undefined;
-  } catch {
-    // An engine's `status()` must also work on a volume that has failed or is gone.
-    return undefined;
-  }
+  // An engine's `status()` must also work on a volume that has failed or is gone.
+  const volume = askHost(STATFS, () => fs.statfsSync(at(directory)));
+  // Some network and FUSE file systems report a size of zero.
+  if (volume === null || !(volume.blocks > 0)) return undefined;
+  return { bytes: volume.blocks * volume.bsize, freeBytes: volume.bavail * volume.bsize };
 }
 
 function memoryBytes(): number {

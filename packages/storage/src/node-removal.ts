@@ -6,6 +6,7 @@
  * file systems, the descriptor's link in `/proc` tells without that effect.
  */
 import * as fs from 'node:fs';
+import { askHost, READ_PROC } from './node-permissions.ts';
 
 /** The `statfs` types of ext4, XFS and Btrfs, where every unlink passes through this kernel. */
 const LOCAL_TYPES: readonly number[] = [0xef53, 0x58465342, 0x9123683e];
@@ -31,13 +32,12 @@ export function removalCheck(descriptor: number, path: string): () => boolean {
 
 function isLocalLink(link: string, descriptor: number): boolean {
   if (process.platform !== 'linux') return false;
-  try {
+  // `/proc` may be absent or forbidden, or the file gone. `fstat` works in each case.
+  const isLocal = askHost(READ_PROC, () => {
     // The descriptors of another runtime may not be the kernel's.
     const [linked, open] = [fs.statSync(fs.readlinkSync(link)), fs.fstatSync(descriptor)];
     const isSame = linked.ino === open.ino && linked.dev === open.dev;
     return isSame && LOCAL_TYPES.includes(fs.statfsSync(link).type);
-  } catch {
-    // `/proc` is absent or forbidden, or the file is gone. `fstat` works in each case.
-    return false;
-  }
+  });
+  return isLocal === true;
 }

@@ -2,11 +2,12 @@
  * Manages the demo's processes: the shop's backends, two gateways, and the good and abusive
  * callers.
  */
+
 import { createHash, randomBytes } from 'node:crypto';
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from '@ds/demo';
+import { freePorts, retryWhileBusySync } from '@ds/demo';
 import type { GatewayStatus, Settings } from '@ds/gateway';
 import { Program } from './program.ts';
 import type { CallerReport, CallerRole } from './state.ts';
@@ -131,7 +132,7 @@ export class DemoProcesses {
   #write(name: string, content: string | Uint8Array): string {
     const path = join(this.#directory, name);
     writeFileSync(`${path}.new`, content, { mode: 0o600 });
-    renameSync(`${path}.new`, path);
+    retryWhileBusySync(() => renameSync(`${path}.new`, path));
     return path;
   }
 }

@@ -9,6 +9,7 @@ import { createReadStream, createWriteStream } from 'node:fs';
 import { realpath, rename, rm, stat } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import { eitherSignal } from '@ds/internal';
+import { retryWhileBusy } from '@ds/internal/busy-files';
 import { printable } from '@ds/internal/terminal';
 import type { KvClient, KvEntry, KvOperation } from '../client/http-client.ts';
 import { KvError } from '../errors.ts';
@@ -34,7 +35,7 @@ export async function runBackup(
     // Make the backup readable only by its owner.
     await pipeline(lines, createWriteStream(part, { flush: true, mode: 0o600 }), { signal });
     const entries = await checkFile(part);
-    await rename(part, target);
+    await retryWhileBusy(() => rename(part, target));
     await printLine(`${file} holds all ${entries} entries; digest verified`);
   } catch (error) {
     await rm(part, { force: true });

@@ -4,7 +4,9 @@
  * The count is only a hint: the import compares the records that it covers with the store. A stale,
  * foreign or missing checkpoint therefore costs time, but never data.
  */
+
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { retryWhileBusy } from '@ds/internal/busy-files';
 
 interface Checkpoint {
   /** Identifies the import by file size and options. */
@@ -60,7 +62,7 @@ export class CheckpointFile {
     const checkpoint: Checkpoint = { identity: this.#identity, done };
     return this.#update(async () => {
       await writeFile(`${this.#path}.new`, JSON.stringify(checkpoint));
-      await rename(`${this.#path}.new`, this.#path);
+      await retryWhileBusy(() => rename(`${this.#path}.new`, this.#path));
     });
   }
 

@@ -2,9 +2,11 @@
  * Persists the member list, so that a run with `--data` restarts the previous run's members. Names
  * are never reused, because an empty node under an old name could vote twice in a term.
  */
+
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DemoError } from '@ds/demo';
+import { retryWhileBusySync } from '@ds/internal/busy-files';
 
 export interface NodeList {
   readonly ids: readonly string[];
@@ -32,7 +34,7 @@ export function readNodeList(
 export function writeNodeList(directory: string, { ids, next }: NodeList): void {
   const path = nodeListPath(directory);
   writeFileSync(`${path}.part`, `${JSON.stringify({ ids, next })}\n`);
-  renameSync(`${path}.part`, path);
+  retryWhileBusySync(() => renameSync(`${path}.part`, path));
 }
 
 function nodeListPath(directory: string): string {

@@ -3,6 +3,7 @@
 import { createReadStream, existsSync, statSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { retryWhileBusy } from '@ds/internal/busy-files';
 import { writeAll } from '@ds/internal/command';
 import { CommandError, invalid } from './failure.ts';
 
@@ -69,7 +70,7 @@ function file(path: string): Location {
         for await (const chunk of chunks) await handle.writeFile(chunk).catch(fail);
         await handle.sync().catch(fail);
         await handle.close();
-        await rename(partial, path);
+        await retryWhileBusy(() => rename(partial, path));
       } finally {
         await handle.close();
         await rm(partial, { force: true });

@@ -6,25 +6,54 @@
  * is released when the file is closed, either by its owner or by the kernel when the owner dies,
  * even as a terminated worker thread.
  *
+ * Deno has a binding, which needs no permission to run programs. It takes a file of Deno's own, so
+ * the file is opened a second time.
+ *
  * Cost: one process spawn, 7 to 30 ms.
  */
 import { spawnSync } from 'node:child_process';
+import { closeSync } from 'node:fs';
+import { askHost, type DenoFile, deno, RUN } from '../node-permissions.ts';
 
-/**
- * Locks the file until `descriptor` is closed. Returns `'unavailable'` if `flock` cannot be run.
- */
-export function flock(
-  descriptor: number,
-  mode: 'exclusive' | 'shared',
-): 'locked' | 'busy' | 'unavailable' {
+export interface OpenFile {
+  readonly path: string;
+  readonly descriptor: number;
+}
+
+type Outcome = 'locked' | 'busy' | 'unavailable';
+
+/** The files that hold Deno's locks, by the descriptor that they stand in for. */
+const denoFiles = new Map<number, DenoFile>();
+
+/** Locks the file until {@link closeLocked}. Returns `'unavailable'` if the host cannot. */
+export function flock(file: OpenFile, mode: 'exclusive' | 'shared'): Outcome {
+  // A lock of Windows would also keep others from reading the file: see sharing-mode.ts.
+  if (process.platform === 'win32') return 'unavailable';
+  return lockWithDeno(file, mode === 'exclusive') ?? lockWithProgram(file, mode === 'exclusive');
+}
+
+/** Closes a file that may have been passed to {@link flock}. */
+export function closeLocked(descriptor: number): void {
+  denoFiles.get(descriptor)?.close();
+  denoFiles.delete(descriptor);
+  closeSync(descriptor);
+}
+
+function lockWithDeno({ path, descriptor }: OpenFile, isExclusive: boolean): Outcome | null {
+  return askHost({ name: 'read', path }, () => {
+    // NFS grants an exclusive lock only to a writer.
+    const file = deno()?.openSync(path, { read: true, write: isExclusive });
+    if (file === undefined) return null;
+    denoFiles.set(descriptor, file);
+    if (file.tryLockSync === undefined) return null;
+    return file.tryLockSync(isExclusive) ? 'locked' : 'busy';
+  });
+}
+
+function lockWithProgram({ descriptor }: OpenFile, isExclusive: boolean): Outcome {
   const stdio: ('ignore' | number)[] = ['ignore', 'ignore', 'ignore', descriptor];
-  const option = mode === 'exclusive' ? '-x' : '-s';
-  try {
-    const { status } = spawnSync('flock', [option, '-n', '3'], { stdio });
-    if (status === 0) return 'locked';
-    return status === 1 ? 'busy' : 'unavailable';
-  } catch {
-    // This process is not permitted to spawn children.
-    return 'unavailable';
-  }
+  const args = [isExclusive ? '-x' : '-s', '-n', '3'];
+  const status = askHost(RUN, () => spawnSync('flock', args, { stdio }).status);
+  if (status === 0) return 'locked';
+  return status === 1 ? 'busy' : 'unavailable';
 }

@@ -7,9 +7,11 @@
  * old release can take the lock again. New locks never get this layout: it needs hard links, and
  * reserves no space for a full disk.
  */
+
 import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { basename, dirname } from 'node:path';
+import { retryWhileBusySync } from '@ds/internal/busy-files';
 import { acquire, type LockMedium } from './protocol.ts';
 import {
   ignoreMissing,
@@ -20,6 +22,7 @@ import {
   releaseRecord,
   writeOwner,
 } from './record.ts';
+import { markKeptOpen } from './sharing-mode.ts';
 
 const FLOOR = /^generation (\d{1,15})\n$/;
 const MAX_FLOOR_BYTES = 27;
@@ -74,7 +77,7 @@ class SiblingFiles implements LockMedium<LockRecord> {
   writeFloor(generation: number): void {
     const draft = this.#draftPath();
     fs.writeFileSync(draft, `generation ${generation}\n`, { flag: 'wx' });
-    fs.renameSync(draft, this.#path);
+    retryWhileBusySync(() => fs.renameSync(draft, this.#path));
   }
 
   listGenerations(): number[] {
@@ -91,7 +94,8 @@ class SiblingFiles implements LockMedium<LockRecord> {
     const draft = this.#draftPath();
     this.#descriptor = fs.openSync(draft, 'wx+');
     try {
-      writeOwner(this.#descriptor);
+      writeOwner({ path: draft, descriptor: this.#descriptor });
+      markKeptOpen(this.#descriptor);
       fs.linkSync(draft, `${this.#path}.${generation}`);
       return true;
     } catch (error) {

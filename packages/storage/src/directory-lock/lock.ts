@@ -13,10 +13,13 @@
  *
  * Cost: about twenty system calls and one or two process spawns (flock.ts) per acquisition.
  */
+
 import { randomInt, randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
+import { retryWhileBusySync } from '@ds/internal/busy-files';
 import { StorageError } from '../errors.ts';
 import type { Lock } from '../file-system.ts';
+import { closeLocked } from './flock.ts';
 import { acquireLockFile, isLockFile } from './lock-file.ts';
 import { acquire, type LockMedium } from './protocol.ts';
 import {
@@ -28,6 +31,7 @@ import {
   releaseRecord,
   writeOwner,
 } from './record.ts';
+import { markKeptOpen } from './sharing-mode.ts';
 
 /** Reserves enough disk blocks for one record and the floor. */
 const RESERVE = new Uint8Array(16 * 1024);
@@ -69,10 +73,10 @@ class OwnRecord {
     let descriptor: number | undefined;
     try {
       descriptor = fs.openSync(`${draft}/owner`, 'wx+');
-      writeOwner(descriptor);
+      writeOwner({ path: `${draft}/owner`, descriptor });
       this.#descriptor = descriptor;
     } catch (error) {
-      if (descriptor !== undefined) fs.closeSync(descriptor);
+      if (descriptor !== undefined) closeLocked(descriptor);
       removeRecord(draft);
       throw error;
     }
@@ -82,16 +86,14 @@ class OwnRecord {
   moveTo(place: string): boolean {
     if (!RENAMES_OPEN_FILES) fs.closeSync(this.#descriptor);
     try {
-      fs.renameSync(this.directory, place);
-      this.directory = place;
-      return true;
-    } catch (error) {
-      const { code = '' } = error as NodeJS.ErrnoException;
-      if (['EEXIST', 'ENOTEMPTY', 'ENOTDIR'].includes(code) || fs.existsSync(place)) return false;
-      throw error;
+      if (retryWhileBusySync(() => renameIfFree(this.directory, place))) this.directory = place;
     } finally {
-      if (!RENAMES_OPEN_FILES) this.#descriptor = fs.openSync(`${this.directory}/owner`, 'r+');
+      const reopen = (): number => fs.openSync(`${this.directory}/owner`, 'r+');
+      if (!RENAMES_OPEN_FILES) this.#descriptor = retryWhileBusySync(reopen);
     }
+    if (this.directory !== place) return false;
+    markKeptOpen(this.#descriptor);
+    return true;
   }
 
   release(): void {
@@ -141,14 +143,16 @@ class LockFiles implements LockMedium<LockRecord> {
 
   readFloor(): number {
     // A power loss may leave the file empty or zeroed; the records can still be listed.
-    const text = ignoreMissing(() => fs.readFileSync(`${this.#path}/floor`, 'latin1'));
+    const text = ignoreMissing(() =>
+      retryWhileBusySync(() => fs.readFileSync(`${this.#path}/floor`, 'latin1')),
+    );
     return Number(/^generation (\d{1,15})\n$/.exec(text ?? '')?.[1] ?? 0);
   }
 
   writeFloor(generation: number): void {
     const draft = `${this.#path}/${generation}/floor`;
     fs.writeFileSync(draft, `generation ${generation}\n`);
-    fs.renameSync(draft, `${this.#path}/floor`);
+    retryWhileBusySync(() => fs.renameSync(draft, `${this.#path}/floor`));
   }
 
   listGenerations(): number[] {
@@ -208,6 +212,18 @@ class LockFiles implements LockMedium<LockRecord> {
   }
 }
 
+function renameIfFree(directory: string, place: string): boolean {
+  try {
+    fs.renameSync(directory, place);
+    return true;
+  } catch (error) {
+    // Windows reports an existing target as EPERM.
+    const { code = '' } = error as NodeJS.ErrnoException;
+    if (['EEXIST', 'ENOTEMPTY', 'ENOTDIR'].includes(code) || fs.existsSync(place)) return false;
+    throw error;
+  }
+}
+
 function isFull(error: unknown): boolean {
   const { code = '' } = error as NodeJS.ErrnoException;
   return code === 'ENOSPC' || code === 'EDQUOT' || code === 'EFBIG';
@@ -215,9 +231,11 @@ function isFull(error: unknown): boolean {
 
 /** Removes a record, but keeps its directory if that contains foreign files. */
 function removeRecord(directory: string): void {
-  for (const name of ['owner', 'floor']) fs.rmSync(`${directory}/${name}`, { force: true });
+  for (const name of ['owner', 'floor']) {
+    retryWhileBusySync(() => fs.rmSync(`${directory}/${name}`, { force: true }));
+  }
   try {
-    fs.rmdirSync(directory);
+    retryWhileBusySync(() => fs.rmdirSync(directory));
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException;
     if (!['ENOENT', 'ENOTEMPTY', 'EEXIST'].includes(code)) throw error;

@@ -5,9 +5,11 @@
  * On Linux, paths go through `/proc/self/fd`. On other systems, each use first checks that the name
  * still refers to the same inode.
  */
+
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 import { StorageError } from '../errors.ts';
+import { askHost, READ_PROC } from '../node-permissions.ts';
 
 interface PinnedDirectory {
   locks: number;
@@ -71,7 +73,8 @@ function pin(directory: string): PinnedDirectory {
   const inode = inodeOf(directory)!;
   if (process.platform === 'linux') {
     const descriptor = fs.openSync(directory, 'r');
-    if (inodeOf(`/proc/self/fd/${descriptor}/.`) === inode) return { locks: 0, inode, descriptor };
+    const linked = askHost(READ_PROC, () => inodeOf(`/proc/self/fd/${descriptor}/.`));
+    if (linked === inode) return { locks: 0, inode, descriptor };
     fs.closeSync(descriptor);
   }
   return { locks: 0, inode, descriptor: undefined };

@@ -9,12 +9,16 @@
  * Without `flock`, only the record's contents are available. Process ids are reused, so an owner is
  * identified by its pid, process start time, boot id and pid namespace.
  *
+ * On Windows, record.ts also asks the kernel: see sharing-mode.ts.
+ *
  * If the evidence is inconclusive, the result is `'unknown'` and the lock is treated as held.
  */
 import { execFileSync } from 'node:child_process';
 import { fstatSync, readFileSync, readlinkSync, statfsSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { flock } from './flock.ts';
+import { resolve } from 'node:path';
+import { askHost, READ_PROC, RUN, STATFS } from '../node-permissions.ts';
+import { flock, type OpenFile } from './flock.ts';
 
 /** The owner stored in a lock record. A field is `null` if the host does not provide it. */
 export interface Owner {
@@ -34,6 +38,9 @@ export type Liveness = 'alive' | 'dead' | 'unknown';
 
 type Process = Omit<Owner, 'file' | 'flock'>;
 
+/** The host of a process that is not permitted to ask for its name, as under Deno. */
+const UNNAMED_HOST = 'an unnamed host';
+
 let self: Process | undefined;
 
 function thisProcess(): Process {
@@ -41,35 +48,50 @@ function thisProcess(): Process {
     pid: process.pid,
     startTime: startTimeOf(process.pid),
     bootId: bootId(),
-    pidNamespace: attempt(() => readlinkSync('/proc/self/ns/pid')),
-    host: hostname(),
+    pidNamespace: askHost(READ_PROC, () => readlinkSync('/proc/self/ns/pid')),
+    host: askHost({ name: 'sys', kind: 'hostname' }, hostname) ?? UNNAMED_HOST,
   };
   return self;
 }
 
-/** This process, as the owner of the record that is open as `descriptor`; locks the record. */
-export function ownerOf(descriptor: number): Owner {
-  const isLocked = flock(descriptor, 'exclusive') === 'locked';
-  return { ...thisProcess(), file: fileOf(descriptor), flock: isLocked };
+/** This process, as the owner of `record`; locks the record. */
+export function ownerOf(record: OpenFile): Owner {
+  const isLocked = flock(record, 'exclusive') === 'locked';
+  return { ...thisProcess(), file: fileOf(record.descriptor), flock: isLocked };
 }
 
-/** Whether `owner`, whose record in `directory` is open as `descriptor`, still runs. */
-export function livenessOf(owner: Owner, descriptor: number, directory: string): Liveness {
+export function isOfThisHost(owner: Owner): boolean {
+  return owner.host === thisProcess().host;
+}
+
+/** Whether `owner`, whose `record` is in `directory`, still runs. */
+export function livenessOf(owner: Owner, record: OpenFile, directory: string): Liveness {
+  const { descriptor } = record;
   const here = thisProcess();
   const isShared = isSharedByHosts(directory);
-  const isSameBoot =
-    owner.bootId === here.bootId && (here.bootId !== null || owner.host === here.host);
+  const isSameBoot = mayBeSameBoot(owner, here);
   if (owner.flock) {
-    const lock = flock(descriptor, 'shared');
+    const lock = flock(record, 'shared');
     if (lock === 'busy') return 'alive';
     // On a network file system, another host's locks may not be visible here.
     if (lock === 'locked' && (isSameBoot || isShared === false)) return 'dead';
+    // If either side could not identify its host, the kernel's lock is the only evidence.
+    const isUnnamed = owner.host === UNNAMED_HOST || here.host === UNNAMED_HOST;
+    if (lock === 'locked' && isUnnamed && isShared === null) return 'dead';
   }
   if (!isSameBoot) return livenessOverBoots(owner, isShared, fstatSync(descriptor).mtimeMs);
   // A different inode means that this record is a copy. Network file systems may renumber inodes
   // per mount, so the test does not apply there.
   const isCopy = owner.file !== null && owner.file !== fileOf(descriptor);
   return isCopy && isShared !== true ? 'dead' : livenessOfProcess(owner);
+}
+
+function mayBeSameBoot(owner: Owner, here: Process): boolean {
+  if (owner.bootId !== null && here.bootId !== null) return owner.bootId === here.bootId;
+  // On macOS, the start time of the process exposes a reboot even if one side has no boot id.
+  return (
+    owner.host === here.host && (owner.bootId === here.bootId || process.platform === 'darwin')
+  );
 }
 
 /**
@@ -79,7 +101,10 @@ export function livenessOf(owner: Owner, descriptor: number, directory: string):
 function livenessOverBoots(owner: Owner, isShared: boolean | null, writtenMs: number): Liveness {
   const here = thisProcess();
   if (owner.bootId === null || here.bootId === null || isShared === true) return 'unknown';
-  if (isShared === null) return owner.host === here.host ? 'dead' : 'unknown';
+  // On Linux, a container may have the name of its host and a boot id of its own.
+  const mayBeContainer = process.platform === 'linux' && isShared === false;
+  if (owner.host === here.host && !mayBeContainer) return 'dead';
+  if (isShared === null) return 'unknown';
   // No owner survives a reboot. A record newer than the boot was written by another host or a
   // container.
   const bootedMs = Date.now() - Number(process.hrtime.bigint() / 1_000_000n);
@@ -98,11 +123,9 @@ function livenessOfProcess(owner: Owner): Liveness {
     : 'dead';
 }
 
-function fileOf(descriptor: number): string | null {
-  return attempt(() => {
-    const { dev, ino } = fstatSync(descriptor, { bigint: true });
-    return `${dev}:${ino}`;
-  });
+function fileOf(descriptor: number): string {
+  const { dev, ino } = fstatSync(descriptor, { bigint: true });
+  return `${dev}:${ino}`;
 }
 
 /** Stands in for the start time of a zombie process. */
@@ -110,7 +133,7 @@ const ENDED = 'ended';
 
 function startTimeOf(pid: number): string | null {
   if (process.platform === 'linux') {
-    const stat = attempt(() => readFileSync(`/proc/${pid}/stat`, 'latin1'));
+    const stat = askHost(READ_PROC, () => readFileSync(`/proc/${pid}/stat`, 'latin1'));
     if (stat === null) return null;
     // The second field is the command in parentheses, and may hold spaces and parentheses itself.
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
@@ -119,20 +142,17 @@ function startTimeOf(pid: number): string | null {
     return state === 'Z' || state === 'X' ? ENDED : (fields[19] ?? null);
   }
   if (process.platform === 'win32') return null;
-  const env = { ...process.env, LC_ALL: 'C', TZ: 'UTC' };
-  return attempt(() =>
-    execFileSync('ps', ['-o', 'lstart=', '-p', String(pid)], { encoding: 'utf8', env }).trim(),
-  );
+  return outputOf('/bin/ps', '-o', 'lstart=', '-p', String(pid));
 }
 
 function bootId(): string | null {
   if (process.platform === 'linux') {
-    return attempt(() => readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim());
+    return askHost(READ_PROC, () =>
+      readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim(),
+    );
   }
   if (process.platform !== 'darwin') return null;
-  return attempt(() =>
-    execFileSync('sysctl', ['-n', 'kern.bootsessionuuid'], { encoding: 'utf8' }).trim(),
-  );
+  return outputOf('/usr/sbin/sysctl', '-n', 'kern.bootsessionuuid');
 }
 
 /** Signal 0 only tests for existence. EPERM means that the process belongs to another user. */
@@ -158,16 +178,20 @@ const LOCAL_FILE_SYSTEMS: ReadonlySet<number> = new Set([
 
 /** Returns `null` if the file system type is unknown. */
 function isSharedByHosts(directory: string): boolean | null {
+  if (process.platform === 'darwin') {
+    // macOS takes its host name from the network, so the name cannot identify it over a reboot. It
+    // has no fixed numbers for file systems, but only a local one is mounted from a device.
+    const mount = outputOf('/bin/df', '-P', resolve(directory))?.split('\n')[1];
+    return mount?.startsWith('/dev/') ? false : null;
+  }
   if (process.platform !== 'linux') return null;
-  const type = attempt(() => statfsSync(directory).type);
+  const type = askHost(STATFS, () => statfsSync(directory).type);
   return type === null ? null : !LOCAL_FILE_SYSTEMS.has(type >>> 0);
 }
 
-/** Runs a host query, and returns `null` if it is unsupported or denied. */
-function attempt<T>(ask: () => T): T | null {
-  try {
-    return ask();
-  } catch {
-    return null;
-  }
+/** `program` is a full path, because the PATH of cron lacks `/usr/sbin`. */
+function outputOf(program: string, ...args: string[]): string | null {
+  const env = { LC_ALL: 'C', TZ: 'UTC' };
+  const options = { encoding: 'utf8', stdio: 'pipe', env } as const;
+  return askHost(RUN, () => execFileSync(program, args, options).trim());
 }

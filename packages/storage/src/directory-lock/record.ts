@@ -1,7 +1,11 @@
 /** The file that names the owner of one generation of a lock: one line of JSON. */
+
 import * as fs from 'node:fs';
+import { retryWhileBusySync } from '@ds/internal/busy-files';
 import { StorageError } from '../errors.ts';
-import { type Liveness, livenessOf, type Owner, ownerOf } from './owner.ts';
+import { closeLocked, type OpenFile } from './flock.ts';
+import { isOfThisHost, type Liveness, livenessOf, type Owner, ownerOf } from './owner.ts';
+import { canTestHandles, isOpenAnywhere, UNMARKED } from './sharing-mode.ts';
 
 /** Prefix of a held record. Release overwrites the `1` with `0`. */
 const HELD = '{"held":1,';
@@ -16,10 +20,10 @@ export interface LockRecord {
   readonly since: Date;
 }
 
-/** Names this process as the owner in the empty file `descriptor`, which must stay open. */
-export function writeOwner(descriptor: number): void {
-  const owner = JSON.stringify({ version: VERSION, ...ownerOf(descriptor) });
-  fs.writeSync(descriptor, `${HELD}${owner.slice(1)}\n`);
+/** Names this process as the owner in the empty `file`, which must stay open. */
+export function writeOwner(file: OpenFile): void {
+  const owner = JSON.stringify({ version: VERSION, ...ownerOf(file), ...UNMARKED });
+  fs.writeSync(file.descriptor, `${HELD}${owner.slice(1)}\n`);
 }
 
 /** Marks the record as released and closes it. Works even if it was renamed or removed. */
@@ -28,7 +32,7 @@ export function releaseRecord(descriptor: number): void {
     fs.writeSync(descriptor, '0', HELD_AT);
   } finally {
     // Even if writing failed: closing the file releases the kernel's lock.
-    fs.closeSync(descriptor);
+    closeLocked(descriptor);
   }
 }
 
@@ -37,13 +41,19 @@ export function releaseRecord(descriptor: number): void {
  * exist.
  */
 export function readRecord(file: string, directory: string): LockRecord | undefined {
-  const descriptor = ignoreMissing(() => fs.openSync(file, 'r'));
+  const descriptor = ignoreMissing(() => retryWhileBusySync(() => fs.openSync(file, 'r')));
   if (descriptor === undefined) return undefined;
+  let record: LockRecord;
   try {
-    return parseRecord(fs.readFileSync(descriptor, 'utf8'), descriptor, directory);
+    const text = fs.readFileSync(descriptor, 'utf8');
+    record = parseRecord(text, { path: file, descriptor }, directory);
+    if (!isHeld(record) || record.owner === undefined) return record;
+    if (!canTestHandles(file, text, isOfThisHost(record.owner))) return record;
   } finally {
-    fs.closeSync(descriptor);
+    closeLocked(descriptor);
   }
+  // Only now, because our own handle would count.
+  return isOpenAnywhere(file) ? record : { ...record, liveness: 'dead' };
 }
 
 export function isHeld({ held, liveness }: LockRecord): boolean {
@@ -64,8 +74,8 @@ export function ignoreMissing<T>(use: () => T): T | undefined {
  * Parses a record and checks its owner's liveness. Records are created atomically, so an unparsable
  * one was torn by a power loss and its owner is dead.
  */
-function parseRecord(text: string, descriptor: number, directory: string): LockRecord {
-  const since = fs.fstatSync(descriptor).mtime;
+function parseRecord(text: string, record: OpenFile, directory: string): LockRecord {
+  const since = fs.fstatSync(record.descriptor).mtime;
   const unowned: LockRecord = { held: false, owner: undefined, liveness: 'dead', since };
   let fields: Partial<Owner> & { held?: unknown; version?: unknown };
   try {
@@ -80,7 +90,7 @@ function parseRecord(text: string, descriptor: number, directory: string): LockR
   if (!Number.isSafeInteger(pid) || pid! <= 0) return unowned;
   const { file = null, flock = false } = fields;
   const owner = { pid: pid!, startTime, bootId, pidNamespace, host, file, flock };
-  return { held: true, owner, liveness: livenessOf(owner, descriptor, directory), since };
+  return { held: true, owner, liveness: livenessOf(owner, record, directory), since };
 }
 
 /** The error for the lock `path`, which is held through the record at `recordPath`. */

@@ -23,7 +23,8 @@ export function compile(): Compiled {
   for (const member of ['internal', 'clock']) {
     const home = join(directory, 'node_modules/@ds', member);
     mkdirSync(home, { recursive: true });
-    writeFileSync(join(home, 'package.json'), '{ "type": "module", "exports": "./index.js" }');
+    const exports = { '.': './index.js', './*': './*.js' };
+    writeFileSync(join(home, 'package.json'), JSON.stringify({ type: 'module', exports }));
     strip(member, home);
   }
   return {

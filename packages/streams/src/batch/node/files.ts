@@ -1,7 +1,9 @@
 /** Plain files as an object store. A key is a path, relative to the working directory. */
+
 import type { Stats } from 'node:fs';
 import { mkdir, open, readdir, realpath, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve, sep } from 'node:path';
+import { retryWhileBusy } from '@ds/internal/busy-files';
 import { invalidInput, isSkipped } from '../formats/input.ts';
 import type { BatchObjects, ObjectVersion } from '../formats/objects.ts';
 import { removeAbandoned, temporaryName } from './temporary-files.ts';
@@ -84,7 +86,7 @@ export const localFiles: BatchObjects = {
         if (previous && previous.mode !== mode) await file.chmod(previous.mode & 0o777);
         await writeFile(file, body);
       });
-      await rename(temporary, key);
+      await retryWhileBusy(() => rename(temporary, key));
     } catch (error) {
       await rm(temporary, { force: true });
       // The error of a write names no file, so a full disk could also be that of the shuffle.

@@ -1,0 +1,42 @@
+/**
+ * Queries of the host that the storage can do without.
+ *
+ * Deno and Node's permission model may forbid them. Deno would also ask the user at the terminal,
+ * so a query is only made there if it is permitted already.
+ */
+
+/** A permission descriptor of Deno. */
+export type Permission =
+  | { readonly name: 'sys'; readonly kind: 'hostname' | 'statfs' | 'systemMemoryInfo' }
+  | { readonly name: 'read'; readonly path: string }
+  | { readonly name: 'run' };
+
+export interface DenoFile {
+  /** Absent in older releases. */
+  tryLockSync?(isExclusive: boolean): boolean;
+  close(): void;
+}
+
+interface Deno {
+  readonly permissions: { querySync(permission: Permission): { readonly state: string } };
+  openSync(path: string, options: { read: boolean; write: boolean }): DenoFile;
+}
+
+export const READ_PROC: Permission = { name: 'read', path: '/proc' };
+export const STATFS: Permission = { name: 'sys', kind: 'statfs' };
+export const RUN: Permission = { name: 'run' };
+
+/** The global of Deno, or `undefined` on other runtimes. */
+export function deno(): Deno | undefined {
+  return (globalThis as { Deno?: Deno }).Deno;
+}
+
+/** Runs a query of the host, and returns `null` if it is unsupported, fails or is not permitted. */
+export function askHost<T>(permission: Permission, ask: () => T): T | null {
+  try {
+    const state = deno()?.permissions.querySync(permission).state ?? 'granted';
+    return state === 'granted' ? ask() : null;
+  } catch {
+    return null;
+  }
+}
