@@ -3,7 +3,7 @@
  * independently, which takes one second instead of the compiler's twenty.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { isAbsolute, join } from 'node:path';
 import { rolldown } from 'rolldown';
 import { dts } from 'rolldown-plugin-dts';
 
@@ -12,7 +12,7 @@ export async function writeDeclarations(sources: readonly string[]): Promise<voi
   const bundle = await rolldown({
     input: [...sources],
     // The internal package is not installed with the others, so its types are inlined.
-    external: (id) => /^[^./]/.test(id) && id !== '@ds/internal',
+    external: (id) => !id.startsWith('.') && !isAbsolute(id) && id !== '@ds/internal',
     plugins: dts({ oxc: true, emitDtsOnly: true, tsconfig: false }),
   });
   const { output } = await bundle.generate({ format: 'es' });

@@ -1,6 +1,6 @@
 // Packs every public package and the kit as they are published. The checkout is not changed.
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { join, relative, sep } from 'node:path';
 import { capture } from '../setup/child.mjs';
 import { publicPackages, ROOT, readJson } from '../setup/workspace.mjs';
 import { registryManifest, registryReadme } from './registry-form.mjs';
@@ -26,7 +26,8 @@ export async function packForRegistry(folder, repository) {
     const tarball = packed.get(manifest.name);
     mkdirSync(staging);
     await run(staging, 'tar', '-xzf', tarball);
-    await repack(staging, tarball, { repository, commit, folder: relative(ROOT, dir) });
+    const place = relative(ROOT, dir).replaceAll(sep, '/');
+    await repack(staging, tarball, { repository, commit, folder: place });
     tarballs.set(manifest.name, tarball);
   }
 

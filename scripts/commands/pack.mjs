@@ -1,9 +1,11 @@
 // `npm run pack -- PACKAGE ... [--out DIR]`: writes the tarballs of packages and of their `@ds`
 // dependencies, and prints the commands that install them.
+
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { packTarballs, withDependencies } from '../build/tarballs.mjs';
 import { build } from '../setup/build.mjs';
+import { shellWord } from '../setup/npm.mjs';
 import { Stop } from '../setup/stop.mjs';
 import { publicPackages, SCRATCH } from '../setup/workspace.mjs';
 
@@ -41,8 +43,4 @@ function parse(args) {
   } catch (error) {
     throw new Stop(`${error.message}\n${USAGE}`);
   }
-}
-
-function shellWord(text) {
-  return /^[\w@./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

@@ -1,6 +1,6 @@
 /** This repository as the rules see it. */
 import { existsSync, readFileSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { join, relative, sep } from 'node:path';
 import { members as found, ROOT, readJson } from '../setup/workspace.mjs';
 import type { Layer, Member } from './layers.ts';
 import type { PackagePage } from './package-page.ts';
@@ -17,7 +17,7 @@ export function members(): Member[] {
     return {
       name,
       layer,
-      folder: relative(ROOT, dir),
+      folder: relative(ROOT, dir).replaceAll(sep, '/'),
       dependencies: Object.keys({ ...dependencies, ...peerDependencies }),
     };
   });
@@ -28,7 +28,7 @@ export function packagePages(): PackagePage[] {
   return found('packages')
     .filter(({ manifest }) => !manifest.private)
     .map(({ dir, manifest }) => ({
-      folder: relative(ROOT, dir),
+      folder: relative(ROOT, dir).replaceAll(sep, '/'),
       manifest: manifest as PackageManifest,
       readme: readFileSync(join(dir, 'README.md'), 'utf8'),
       hasDocs: existsSync(join(dir, 'docs')),

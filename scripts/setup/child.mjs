@@ -2,9 +2,11 @@
 // them the terminal.
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
+import { spawnable } from './npm.mjs';
 
 const FORCE_AFTER_MS = 1_000;
 const PARENT_CHECK_MS = 250;
+const IS_WINDOWS = process.platform === 'win32';
 
 /** The environment for tools, without the variables that the surrounding `npm run` has added. */
 export function toolEnvironment(extra = {}) {
@@ -24,7 +26,7 @@ export function toolEnvironment(extra = {}) {
  */
 export function capture(command, args, { cwd, env, timeoutMs, onText } = {}) {
   return new Promise((resolve) => {
-    const child = spawn(command, args, {
+    const child = spawn(...spawnable(command, args), {
       cwd,
       env: toolEnvironment({ NO_COLOR: '1', FORCE_COLOR: '0', ...env }),
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -59,6 +61,9 @@ export function capture(command, args, { cwd, env, timeoutMs, onText } = {}) {
  * second time from the terminal or from npm. Another Ctrl-C, a second later or more, ends it by
  * force. When it has ended, everything that is left in its group is killed. After a signal this
  * process ends, too, because the user does not want the next steps any more.
+ *
+ * Windows has no signals: `kill` terminates a process without its cleanup. There the program shares
+ * our console, which delivers Ctrl-C and the closing of the window to it directly.
  * @param {string} command
  * @param {string[]} args
  * @param {{ cwd?: string, env?: Record<string, string> }} [options]
@@ -66,16 +71,17 @@ export function capture(command, args, { cwd, env, timeoutMs, onText } = {}) {
  */
 export function handOver(command, args, { cwd, env } = {}) {
   return new Promise((resolve) => {
-    const options = { cwd, env: toolEnvironment(env), detached: true };
-    const child = spawn(command, args, { ...options, stdio: ['ignore', 'inherit', 'inherit'] });
+    const options = { cwd, env: toolEnvironment(env), detached: !IS_WINDOWS };
+    const stdio = /** @type {const} */ (['ignore', 'inherit', 'inherit']);
+    const child = spawn(...spawnable(command, args), { ...options, stdio: [...stdio] });
+    const sweep = () => (IS_WINDOWS ? child.kill() : endGroup(child.pid));
     let firstSignalMs = 0;
     const forward = (/** @type {NodeJS.Signals} */ signal) => {
       if (firstSignalMs === 0) {
         firstSignalMs = Date.now();
-        child.kill(signal);
-      } else if (Date.now() - firstSignalMs >= FORCE_AFTER_MS) endGroup(child.pid);
+        if (!IS_WINDOWS) child.kill(signal);
+      } else if (Date.now() - firstSignalMs >= FORCE_AFTER_MS) sweep();
     };
-    const sweep = () => endGroup(child.pid);
     const orphaned = onceOrphaned(() => forward('SIGTERM'));
     const signals = /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP']);
     for (const signal of signals) process.on(signal, forward);

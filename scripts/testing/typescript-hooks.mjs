@@ -3,7 +3,7 @@
 // The runner rewrites every module in JavaScript, sends it to each worker, and turns each use of an
 // import into a call of a getter. Here esbuild only removes the types, and Node links the modules.
 import { createHash, randomUUID } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 
@@ -73,6 +73,12 @@ async function compile(file) {
   // Renamed into place, so that another process never reads half a file.
   const partial = new URL(randomUUID(), CACHE);
   writeFileSync(partial, code);
-  renameSync(partial, cached);
+  try {
+    renameSync(partial, cached);
+  } catch (error) {
+    // Windows cannot replace a file that another process has just compiled and is reading.
+    if (process.platform !== 'win32') throw error;
+    rmSync(partial, { force: true });
+  }
   return code;
 }

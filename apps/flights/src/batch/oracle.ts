@@ -1,5 +1,5 @@
 /** DuckDB's answers to the jobs of jobs.ts. */
-import { execFileSync } from 'node:child_process';
+import { execSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
@@ -36,7 +36,8 @@ export async function expectedOutputs(): Promise<Map<string, string>> {
   const folder = pathOf('../oracle/');
   if (!existsSync(`${folder}node_modules/@duckdb/node-api`)) {
     const install = ['install', '--no-package-lock', '--ignore-scripts', '--no-audit', '--no-fund'];
-    execFileSync('npm', install, { cwd: folder, stdio: ['ignore', 2, 2] });
+    // Through a shell, because npm is a batch file on Windows.
+    execSync(`npm ${install.join(' ')}`, { cwd: folder, stdio: ['ignore', 2, 2] });
   }
   const { DuckDBConnection } = createRequire(folder)('@duckdb/node-api');
   const connection: Connection = await DuckDBConnection.create();

@@ -64,7 +64,9 @@ export class Program {
   }
 
   async stop(): Promise<void> {
-    this.#child.kill('SIGTERM');
+    // On Windows any signal kills, but the programs also stop gracefully when disconnected.
+    if (process.platform === 'win32' && this.#child.connected) this.#child.disconnect();
+    else this.#child.kill('SIGTERM');
     const timer = setTimeout(() => this.#child.kill('SIGKILL'), STOP_WITHIN_MS);
     await this.#exited;
     clearTimeout(timer);

@@ -95,12 +95,14 @@ export class NodeProcess {
     await this.#exited;
   }
 
-  /** Sends SIGTERM, then SIGKILL after five seconds. Idempotent. */
+  /** Asks the node to stop, and kills it after five seconds. Idempotent. */
   async stop(): Promise<void> {
     const child = this.#child;
     if (child === undefined) return;
     this.#expected = true;
-    child.kill('SIGTERM');
+    // On Windows any signal kills, but a node also stops gracefully at the end of its input.
+    if (process.platform === 'win32') child.stdin?.end();
+    else child.kill('SIGTERM');
     const timer = setTimeout(() => child.kill('SIGKILL'), STOP_WITHIN_MS);
     await this.#exited;
     clearTimeout(timer);

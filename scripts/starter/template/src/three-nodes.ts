@@ -18,6 +18,7 @@ const children = Object.keys(JSON.parse(MEMBERS)).map((SELF, index) => {
 
 for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   process.on(signal, () => {
-    for (const child of children) child.kill(signal);
+    // On Windows, the console sends Ctrl-C to the members too, and `kill` would skip their cleanup.
+    if (process.platform !== 'win32') for (const child of children) child.kill(signal);
   });
 }
