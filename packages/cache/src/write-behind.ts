@@ -35,6 +35,7 @@ import {
   onAbort,
   positive,
   required,
+  SharedTimer,
   signal,
   type Validator,
   validator,
@@ -168,6 +169,7 @@ class WriteBehindQueue<K, V> {
   #isWorking = false;
   /** Ends the current delay before a batch. */
   #wake: (() => void) | undefined;
+  #pauseTimer: SharedTimer | undefined;
   readonly #flushes = new Set<Flush>();
   #closing: Promise<void> | undefined;
   /**
@@ -331,6 +333,7 @@ class WriteBehindQueue<K, V> {
     if (replaced !== undefined) this.#log?.outdate([replaced]);
     if (!this.#isWorking) void this.#work();
     else if (this.#queue.waiting >= maxBatch && this.#failures === 0) this.#wake?.();
+    else this.#pauseTimer?.check();
   }
 
   /** Writes batches until the queue is empty. */
@@ -388,9 +391,9 @@ class WriteBehindQueue<K, V> {
 
   #pause(delayMs: number): Promise<void> {
     return new Promise((resolve) => {
-      const timer = this.#clock.setTimer(delayMs, () => this.#wake?.());
+      this.#pauseTimer = new SharedTimer(this.#clock, delayMs, () => this.#wake?.());
       this.#wake = () => {
-        timer.cancel();
+        this.#pauseTimer?.cancel();
         this.#wake = undefined;
         resolve();
       };

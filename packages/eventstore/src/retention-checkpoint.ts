@@ -6,8 +6,8 @@
  *
  * Processes that share a journal each have their own read model, and so their own checkpoint.
  */
-import type { Clock, Timer } from '@ds/clock';
-import { type Validator, word } from '@ds/internal';
+import type { Clock } from '@ds/clock';
+import { SharedTimer, type Validator, word } from '@ds/internal';
 import type { Journal, JournalError } from '@ds/journal';
 import type { KeyValueStore } from '@ds/storage';
 import { decodeJson, encodeJson, nameKey, SPACE } from './keys.ts';
@@ -66,7 +66,7 @@ export class RetentionCheckpoint {
   /** The checkpoint that all processes shared in release 0.2.0, until it is removed. */
   #legacyConsumer: string | undefined;
   #position = 0;
-  #timer: Timer | undefined;
+  #timer: SharedTimer | undefined;
   #moving: Promise<void> = Promise.resolve();
 
   constructor(
@@ -84,7 +84,8 @@ export class RetentionCheckpoint {
   move(position: number): void {
     if (this.#options.holdsRetention === false) return;
     this.#position = position;
-    this.#timer ??= this.#options.clock.setTimer(DELAY_MS, () => this.#moveNow());
+    this.#timer =
+      this.#timer?.check() ?? new SharedTimer(this.#options.clock, DELAY_MS, () => this.#moveNow());
   }
 
   /** Writes a pending checkpoint now. Never rejects. */

@@ -68,6 +68,7 @@ export { KeyedQueue } from './concurrency/keyed-queue.ts';
 export { offAbort, onAbort, orAborted } from './concurrency/on-abort.ts';
 export { invokeSafely } from './concurrency/safe-callback.ts';
 export { Semaphore } from './concurrency/semaphore.ts';
+export { SharedTimer } from './concurrency/shared-timer.ts';
 export { Waiters } from './concurrency/waiters.ts';
 export { WriteWindow } from './concurrency/write-window.ts';
 export { byteString, fromBase64, toBase64, toBase64Url } from './encoding/base64.ts';

@@ -6,7 +6,7 @@
  * One timer runs while the queue is not empty.
  */
 
-import { type Clock, systemClock, type Timer } from '@ds/clock';
+import { type Clock, systemClock } from '@ds/clock';
 import {
   CLOCK,
   checkOptions,
@@ -14,6 +14,7 @@ import {
   integer,
   offAbort,
   onAbort,
+  SharedTimer,
   signal as signalKind,
 } from '@ds/internal';
 import { RateLimitError } from './errors.ts';
@@ -70,7 +71,7 @@ export class Shaper {
   /** Waiting callers in FIFO order. */
   readonly #queue = new Set<() => void>();
   #nextAtMs = Number.NEGATIVE_INFINITY;
-  #timer: Timer | undefined;
+  #timer: SharedTimer | undefined;
   #shed = 0;
 
   constructor(options: ShaperOptions) {
@@ -102,6 +103,7 @@ export class Shaper {
   async turn(options?: WaitOptions): Promise<void> {
     const { signal } = checkOptions('turn', options, WAIT);
     signal?.throwIfAborted();
+    this.#timer?.check();
     const nowMs = this.#clock.monotonic();
     if (this.#queue.size === 0 && nowMs >= this.#nextAtMs) {
       this.#nextAtMs = nowMs + this.#gapMs;
@@ -135,7 +137,7 @@ export class Shaper {
 
   #armTimer(nowMs: number): void {
     if (this.#timer || this.#queue.size === 0) return;
-    this.#timer = this.#clock.setTimer(Math.max(0, this.#nextAtMs - nowMs), () => {
+    this.#timer = new SharedTimer(this.#clock, Math.max(0, this.#nextAtMs - nowMs), () => {
       this.#timer = undefined;
       this.#admit(this.#clock.monotonic());
     });

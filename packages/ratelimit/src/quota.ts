@@ -11,7 +11,7 @@
  * See docs/format.md for the entries. Cost: one store read for a key's first request after a save.
  */
 
-import { type Clock, systemClock, type Timer } from '@ds/clock';
+import { type Clock, systemClock } from '@ds/clock';
 import {
   callable,
   checkOptions,
@@ -21,6 +21,7 @@ import {
   name,
   positive,
   required,
+  SharedTimer,
 } from '@ds/internal';
 import type { KeyValueStore, Operation } from '@ds/storage';
 import { saveFailed } from './diagnostics.ts';
@@ -100,7 +101,7 @@ export class Quota implements Limiter, AsyncDisposable {
   /** Counts in the save that is in flight. */
   #saving = new Map<string, Count>();
   #save: Promise<void> | undefined;
-  #timer: Timer | undefined;
+  #timer: SharedTimer | undefined;
   #sweptTo: Uint8Array | undefined;
   #problem: unknown;
   #refused = 0;
@@ -207,11 +208,13 @@ export class Quota implements Limiter, AsyncDisposable {
     count.unsaved += cost;
     this.#counts.set(key, count);
     if (this.#closed) return;
-    this.#timer ??= this.#clock.setTimer(this.#saveEveryMs, () => {
-      this.#timer = undefined;
-      // `#write` has already reported the error.
-      this.flush().catch(() => {});
-    });
+    this.#timer =
+      this.#timer?.check() ??
+      new SharedTimer(this.#clock, this.#saveEveryMs, () => {
+        this.#timer = undefined;
+        // `#write` has already reported the error.
+        this.flush().catch(() => {});
+      });
   }
 
   #decision({ startMs, taken }: Count, allowed: boolean, cost: number): Decision {

@@ -9,7 +9,7 @@
  * messages. Cost: one O(size) copy per message.
  */
 
-import { type Clock, systemClock, type Timer } from '@ds/clock';
+import { type Clock, systemClock } from '@ds/clock';
 import {
   CLOCK,
   callable,
@@ -18,6 +18,7 @@ import {
   number,
   positive,
   runUntraced,
+  SharedTimer,
 } from '@ds/internal';
 import { ChannelTable, checkNodeId, type HandlerErrorListener } from './channel-table.ts';
 import { TransportError } from './errors.ts';
@@ -159,13 +160,13 @@ interface Envelope {
 /** The messages delivered by one timer. */
 interface Burst {
   readonly envelopes: Envelope[];
-  timer: Timer | undefined;
+  readonly timer: SharedTimer;
 }
 
 /**
  * The in-flight messages of a whole network. It uses one timer per burst and not per link, so a
- * broadcast arrives in one tick, and so do the responses. Timers with equal delays fire in FIFO
- * order, so each delivers the oldest burst.
+ * broadcast arrives in one tick, and so do the responses. A timer first delivers any older burst,
+ * whose own timer the host has lost.
  */
 class Inbox {
   readonly #clock: Clock;
@@ -179,20 +180,23 @@ class Inbox {
   }
 
   put(envelope: Envelope): void {
+    this.#gathering?.timer.check();
     this.#gathering ??= this.#startBurst();
     this.#gathering.envelopes.push(envelope);
   }
 
   cancel(): void {
-    for (const { timer } of this.#bursts) timer?.cancel();
+    for (const { timer } of this.#bursts) timer.cancel();
     this.#bursts.length = 0;
     this.#gathering = undefined;
   }
 
   /** Starts a burst that collects all messages sent before the clock advances. */
   #startBurst(): Burst {
-    const burst: Burst = { envelopes: [], timer: undefined };
-    burst.timer = this.#clock.setTimer(this.#latencyMs, this.#onTimer);
+    // The timer has the context of the burst's first sender, to which the others are unrelated.
+    const fire = (): void => runUntraced(() => this.#deliverUpTo(burst));
+    const timer = new SharedTimer(this.#clock, this.#latencyMs, fire);
+    const burst: Burst = { envelopes: [], timer };
     this.#bursts.push(burst);
     if (this.#latencyMs > 0) {
       this.#clock.setTimer(0, () => {
@@ -202,17 +206,15 @@ class Inbox {
     return burst;
   }
 
-  /** The timer has the context of the burst's first sender, to which the others are unrelated. */
-  readonly #onTimer = (): void => runUntraced(this.#deliver);
-
-  readonly #deliver = (): void => {
-    const burst = this.#bursts.shift();
-    if (burst === undefined) return;
-    if (this.#gathering === burst) this.#gathering = undefined;
-    for (const { link, channel, message, bytes } of burst.envelopes) {
-      link.deliver(channel, message, bytes);
+  #deliverUpTo(last: Burst): void {
+    for (const burst of this.#bursts.splice(0, this.#bursts.indexOf(last) + 1)) {
+      burst.timer.cancel();
+      if (this.#gathering === burst) this.#gathering = undefined;
+      for (const { link, channel, message, bytes } of burst.envelopes) {
+        link.deliver(channel, message, bytes);
+      }
     }
-  };
+  }
 }
 
 /** One direction of a connection. */

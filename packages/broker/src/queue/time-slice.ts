@@ -5,13 +5,15 @@
  * journal that does I/O therefore costs no wait. Neither does a manual or simulated clock, which
  * cannot advance without firing the timer.
  */
-import type { Clock, Timer } from '@ds/clock';
+
+import type { Clock } from '@ds/clock';
+import { SharedTimer } from '@ds/internal';
 
 const SLICE_MS = 20;
 
 export class TimeSlice {
   readonly #clock: Clock;
-  #timer: Timer | undefined;
+  #timer: SharedTimer | undefined;
   #endMs = Number.NEGATIVE_INFINITY;
   #resume: (() => void) | undefined;
 
@@ -23,9 +25,9 @@ export class TimeSlice {
   due(): Promise<void> | undefined {
     const nowMs = this.#clock.monotonic();
     if (nowMs < this.#endMs) return undefined;
-    if (this.#timer) return new Promise((resolve) => (this.#resume = resolve));
+    if (this.#timer?.check()) return new Promise((resolve) => (this.#resume = resolve));
     this.#endMs = nowMs + SLICE_MS;
-    this.#timer = this.#clock.setTimer(0, () => this.end());
+    this.#timer = new SharedTimer(this.#clock, 0, () => this.end());
     return undefined;
   }
 

@@ -1,5 +1,7 @@
 /** Persists one tab's replica in the browser's shared update log (see open-document.ts). */
-import type { Clock, Timer } from '@ds/clock';
+
+import type { Clock } from '@ds/clock';
+import { SharedTimer } from '@ds/internal';
 import type { Document } from '../document/document.ts';
 import type { DocumentSchema } from '../document/options.ts';
 import { CrdtError } from '../errors.ts';
@@ -62,7 +64,7 @@ export class PersistedDocument<S extends DocumentSchema> {
   #persisting: Promise<void> | undefined;
   /** Whether another write is needed after the one in flight. */
   #isDue = false;
-  #later: Timer | undefined;
+  #later: SharedTimer | undefined;
   readonly #stopListening: () => void;
 
   constructor(
@@ -127,10 +129,12 @@ export class PersistedDocument<S extends DocumentSchema> {
   }
 
   #persistLater(): void {
-    this.#later ??= this.#clock.setTimer(REMOTE_DELAY_MS, () => {
-      this.#later = undefined;
-      if (this.#counter.events > this.#persistedEvents) this.#persist();
-    });
+    this.#later =
+      this.#later?.check() ??
+      new SharedTimer(this.#clock, REMOTE_DELAY_MS, () => {
+        this.#later = undefined;
+        if (this.#counter.events > this.#persistedEvents) this.#persist();
+      });
   }
 
   #persist(): void {

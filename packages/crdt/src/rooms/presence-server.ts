@@ -1,5 +1,7 @@
 /** The server side of presence: tracks a room's users and broadcasts changes (presence.ts). */
-import type { Clock, Timer } from '@ds/clock';
+
+import type { Clock } from '@ds/clock';
+import { SharedTimer } from '@ds/internal';
 import { BATCH_MS, type Presence, type PresenceMessage } from './presence.ts';
 
 /** Users beyond this number per room are not announced. */
@@ -12,7 +14,7 @@ export class PresenceServer {
   readonly #members: () => Iterable<string>;
   readonly #send: (to: string, message: PresenceMessage) => void;
   #number = 0;
-  #timer: Timer | undefined;
+  #timer: SharedTimer | undefined;
 
   constructor(
     clock: Pick<Clock, 'setTimer'>,
@@ -46,16 +48,18 @@ export class PresenceServer {
 
   #change(member: string): void {
     this.#changed.add(member);
-    this.#timer ??= this.#clock.setTimer(BATCH_MS, () => {
-      this.#timer = undefined;
-      this.#number += 1;
-      const people = [...this.#changed].map((id) => {
-        return { id, presence: this.#people.get(id) ?? null };
+    this.#timer =
+      this.#timer?.check() ??
+      new SharedTimer(this.#clock, BATCH_MS, () => {
+        this.#timer = undefined;
+        this.#number += 1;
+        const people = [...this.#changed].map((id) => {
+          return { id, presence: this.#people.get(id) ?? null };
+        });
+        this.#changed.clear();
+        const message = { kind: 'people', people, number: this.#number, isAll: false } as const;
+        for (const each of this.#members()) this.#send(each, message);
       });
-      this.#changed.clear();
-      const message = { kind: 'people', people, number: this.#number, isAll: false } as const;
-      for (const each of this.#members()) this.#send(each, message);
-    });
   }
 }
 

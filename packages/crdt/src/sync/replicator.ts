@@ -14,7 +14,7 @@
  */
 
 import { systemClock, type Timer } from '@ds/clock';
-import { argument, callable } from '@ds/internal';
+import { argument, callable, SharedTimer } from '@ds/internal';
 import { CrdtError } from '../errors.ts';
 import { ChunkTransfer } from './chunking.ts';
 import { checkReplicatorOptions, type ReplicatorOptions, versionOf } from './replicator-options.ts';
@@ -90,7 +90,7 @@ export class Replicator {
   #round = 0;
   readonly #unsubscribe: (() => void)[];
   #exchangeTimer: Timer | undefined;
-  #batchTimer: Timer | undefined;
+  #batchTimer: SharedTimer | undefined;
   #closed = false;
   #sentUpdates = 0;
   #sentBytes = 0;
@@ -135,10 +135,12 @@ export class Replicator {
   }
 
   #sendSoon(): void {
-    this.#batchTimer ??= this.#options.clock.setTimer(this.#options.batchMs, () => {
-      this.#batchTimer = undefined;
-      this.#sendChanges();
-    });
+    this.#batchTimer =
+      this.#batchTimer?.check() ??
+      new SharedTimer(this.#options.clock, this.#options.batchMs, () => {
+        this.#batchTimer = undefined;
+        this.#sendChanges();
+      });
   }
 
   /** Immediately sends the local changes and starts an anti-entropy round with `peers`. */

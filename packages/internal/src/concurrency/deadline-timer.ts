@@ -2,14 +2,12 @@
  * Serves many deadlines with one timer, armed for the earliest.
  *
  * If that deadline is cancelled or postponed, the timer stays armed: it fires, finds nothing due,
- * and is rearmed. Cost: a deadline later than the armed one takes one comparison.
+ * and is rearmed. Cost: a deadline later than the armed one takes one clock reading, which
+ * recovers a timer that the host has lost.
  */
+import { SharedTimer, type TimerSource } from './shared-timer.ts';
 
-/** The subset of `Clock` in `@ds/clock`, which this package cannot import. */
-export interface TimerSource {
-  monotonic(): number;
-  setTimer(delayMs: number, fire: () => void): { cancel(): void };
-}
+export type { TimerSource };
 
 /** Rounding can fire a timer just before its deadline, and would swallow a smaller remainder. */
 const MIN_DELAY_MS = 1e-6;
@@ -17,7 +15,7 @@ const MIN_DELAY_MS = 1e-6;
 export class DeadlineTimer {
   readonly #clock: TimerSource;
   readonly #expire: (nowMs: number) => number;
-  #timer: { cancel(): void } | undefined;
+  #timer: SharedTimer | undefined;
   #deadlineMs = Number.POSITIVE_INFINITY;
 
   /**
@@ -31,12 +29,15 @@ export class DeadlineTimer {
 
   /** Schedules `expire` for the monotonic time `deadlineMs`, unless it is scheduled earlier. */
   set(deadlineMs: number): void {
-    if (deadlineMs >= this.#deadlineMs) return;
+    if (deadlineMs >= this.#deadlineMs) {
+      this.#timer?.check();
+      return;
+    }
     this.#timer?.cancel();
     this.#deadlineMs = deadlineMs;
     const leftMs = deadlineMs - this.#clock.monotonic();
     const delayMs = leftMs > 0 ? Math.max(leftMs, MIN_DELAY_MS) : 0;
-    this.#timer = this.#clock.setTimer(delayMs, () => {
+    this.#timer = new SharedTimer(this.#clock, delayMs, () => {
       this.#deadlineMs = Number.POSITIVE_INFINITY;
       this.set(this.#expire(this.#clock.monotonic()));
     });

@@ -7,7 +7,7 @@
  * are queued calls or active keys.
  */
 
-import { type Clock, systemClock, type Timer } from '@ds/clock';
+import { type Clock, systemClock } from '@ds/clock';
 import {
   checkOptions,
   type Fields,
@@ -19,6 +19,7 @@ import {
   positive,
   renameOptions,
   required,
+  SharedTimer,
   syncFunction,
   TRANSPORT,
 } from '@ds/internal';
@@ -169,7 +170,7 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
   /** Owners that are disconnected or have timed out. */
   readonly #unreachable = new Set<string>();
   readonly #stopListening: () => void;
-  #timer: Timer | undefined;
+  #timer: SharedTimer | undefined;
   #timerDueMs = 0;
   #refused = 0;
   #isClosed = false;
@@ -425,10 +426,10 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
     if (this.#isClosed || (this.#queues.size === 0 && this.#client.keys === 0)) return;
     const delayMs = this.#leaseMs / (this.#queues.size > 0 ? 100 : 10);
     const dueMs = this.#clock.monotonic() + delayMs;
-    if (this.#timer && this.#timerDueMs <= dueMs) return;
+    if (this.#timer?.check() && this.#timerDueMs <= dueMs) return;
     this.#timer?.cancel();
     this.#timerDueMs = dueMs;
-    this.#timer = this.#clock.setTimer(delayMs, () => {
+    this.#timer = new SharedTimer(this.#clock, delayMs, () => {
       this.#timer = undefined;
       this.#tick(this.#clock.monotonic());
       this.#armTimer();

@@ -1,5 +1,7 @@
 /** Batches everything for a node into one message per event-loop tick. */
+
 import type { Clock } from '@ds/clock';
+import { SharedTimer } from '@ds/internal';
 import type { Channel } from '@ds/transport';
 import type { LeaseRequest, LeaseResponse, LeaseReturn, Message } from './messages.ts';
 
@@ -15,6 +17,7 @@ export class Outbox {
   readonly #maxParts: number;
   readonly #parts = new Map<string, Parts>();
   sent = 0;
+  #timer: SharedTimer | undefined;
 
   constructor(channel: Channel<Message>, clock: Clock, maxParts: number) {
     this.#channel = channel;
@@ -33,13 +36,14 @@ export class Outbox {
 
   /** The pending batch for `node`, which is sent on the next tick. */
   to(node: string): Parts {
+    this.#timer?.check();
     let parts = this.#parts.get(node);
     if (parts && Object.values(parts).some((list) => list.length >= this.#maxParts)) {
       this.#send(node, parts);
       parts = undefined;
     }
     if (parts) return parts;
-    if (this.#parts.size === 0) this.#clock.setTimer(0, () => this.flush());
+    if (this.#parts.size === 0) this.#timer = new SharedTimer(this.#clock, 0, () => this.flush());
     const fresh: Parts = { wishes: [], rests: [], answers: [] };
     this.#parts.set(node, fresh);
     return fresh;

@@ -8,7 +8,7 @@
  * Invariants: the lock is granted in FIFO order, and is held until its holder releases it. Cost:
  * O(1), and none while it is free.
  */
-import { offAbort, onAbort } from '@ds/internal';
+import { offAbort, onAbort, SharedTimer } from '@ds/internal';
 import { type FileSystem, StorageError } from '@ds/storage';
 import { FifoQueue } from '@ds/storage/engine';
 
@@ -34,7 +34,7 @@ export class WriteLock {
   readonly #clock: FileSystem['clock'];
   readonly #waiting = new FifoQueue<Waiting>();
   #writer: Writer | undefined;
-  #timer: { cancel(): void } | undefined;
+  #timer: SharedTimer | undefined;
 
   /** Without a clock there is no idle timeout. */
   constructor(clock: FileSystem['clock']) {
@@ -109,17 +109,19 @@ export class WriteLock {
     // The timer runs only while writers wait, so it does not keep an idle process alive.
     if (this.#waiting.length === 0) this.#timer?.cancel();
     if (this.#waiting.length === 0) this.#timer = undefined;
-    else if (this.#timer === undefined) this.#watch(this.#writer);
+    else if (this.#timer?.check() === undefined) this.#watch(this.#writer);
   }
 
   #watch(writer: Writer | undefined): void {
     const uses = writer?.uses?.();
-    this.#timer = this.#clock?.setTimer(IDLE_TIMEOUT_MS, () => {
-      this.#timer = undefined;
-      const isIdle = uses !== undefined && this.#writer === writer && writer?.uses?.() === uses;
-      if (isIdle) this.reject(busy());
-      else if (this.#waiting.length > 0) this.#watch(this.#writer);
-    });
+    this.#timer =
+      this.#clock &&
+      new SharedTimer(this.#clock, IDLE_TIMEOUT_MS, () => {
+        this.#timer = undefined;
+        const isIdle = uses !== undefined && this.#writer === writer && writer?.uses?.() === uses;
+        if (isIdle) this.reject(busy());
+        else if (this.#waiting.length > 0) this.#watch(this.#writer);
+      });
   }
 }
 

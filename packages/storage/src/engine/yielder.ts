@@ -7,7 +7,9 @@
  *
  * Cost: a subtraction per call, a clock read every 16 calls, and one event-loop turn every 5 ms.
  */
+
 import type { Clock } from '@ds/clock';
+import { SharedTimer } from '@ds/internal';
 
 /** The clock methods that a {@link Yielder} uses. */
 export type YielderClock = Pick<Clock, 'monotonic' | 'setTimer'>;
@@ -21,6 +23,7 @@ export class Yielder {
   #pieces = PIECES_PER_CLOCK_READ;
   #lastTurnMs = Number.NEGATIVE_INFINITY;
   #turn: Promise<void> | undefined;
+  #timer: SharedTimer | undefined;
 
   /** Without a clock it never yields, which leaves scheduling to a simulator. */
   constructor(clock: YielderClock | undefined) {
@@ -38,6 +41,7 @@ export class Yielder {
 
   /** The pending yield, if any. */
   get turn(): Promise<void> | undefined {
+    this.#timer?.check();
     return this.#turn;
   }
 
@@ -45,8 +49,9 @@ export class Yielder {
     const clock = this.#clock;
     this.#pieces = clock === undefined ? Number.POSITIVE_INFINITY : PIECES_PER_CLOCK_READ;
     if (clock === undefined || clock.monotonic() - this.#lastTurnMs < HELD_MS) return undefined;
+    this.#timer?.check();
     this.#turn ??= new Promise((resolve) => {
-      clock.setTimer(0, () => {
+      this.#timer = new SharedTimer(clock, 0, () => {
         this.#turn = undefined;
         this.#lastTurnMs = clock.monotonic();
         resolve();

@@ -14,7 +14,7 @@
  * Records that are pinned to a shard have a horizon of their own there.
  */
 
-import type { Timer } from '@ds/clock';
+import { SharedTimer } from '@ds/internal';
 import type { Condition, Version } from '@ds/kv';
 import { hasCode } from '@ds/kv';
 import { encodeStored } from '@ds/kv/intents';
@@ -48,7 +48,7 @@ export class Records {
   /** By home: the last known state of its horizon key. */
   readonly #fences = new Map<Key, Condition>();
   #finished: RecordName[] = [];
-  #timer: Timer | undefined;
+  #timer: SharedTimer | undefined;
 
   constructor(context: Context) {
     this.#context = context;
@@ -98,7 +98,10 @@ export class Records {
     const { settings, recoveryMs, closing } = this.#context;
     this.#finished.push(name);
     if (closing.aborted) this.flush();
-    else this.#timer ??= settings.clock.setTimer(recoveryMs / 20, () => this.flush());
+    else
+      this.#timer =
+        this.#timer?.check() ??
+        new SharedTimer(settings.clock, recoveryMs / 20, () => this.flush());
   }
 
   flush(): void {
