@@ -77,6 +77,8 @@ export type CheckedWrite =
       readonly value: Uint8Array;
       /** The key's time to live. Only for a backend with `acceptsTtl`. */
       readonly ttlMs?: number | undefined;
+      /** Whether a key that has an expiry time keeps it. Only for a backend with `acceptsTtl`. */
+      readonly keepTtl?: boolean | undefined;
     })
   | (CheckedKey & { readonly type: 'delete' })
   | (CheckedKey & {
@@ -103,7 +105,7 @@ export interface KvBackend {
   readonly namespace?: string | undefined;
   /** The levels, features and limits that `createKv` enforces. */
   readonly guarantees: Guarantees;
-  /** Whether puts may have the option `ttlMs`, as in the stores of `@ds/cluster`. @default false */
+  /** Whether puts may have the options `ttlMs` and `keepTtl`, as in the stores of `@ds/cluster`. @default false */
   readonly acceptsTtl?: boolean | undefined;
   /** Reads one entry, or resolves with undefined for an absent key. */
   get(key: Uint8Array, call: ReadCall): Promise<Entry | undefined>;

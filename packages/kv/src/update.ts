@@ -8,6 +8,8 @@ import {
   backoffMs,
   callable,
   checkOptions,
+  flag,
+  integer,
   MONOTONIC_CLOCK,
   number,
 } from '@ds/internal';
@@ -27,6 +29,10 @@ export interface UpdateOptions extends ReadOptions, Omit<BatchOptions, 'useReser
    * @default 30000
    */
   readonly timeoutMs?: number | undefined;
+  /** For a store with TTLs: the key expires this long after the update. @default it never expires */
+  readonly ttlMs?: number | undefined;
+  /** Keeps the key's expiry time. `ttlMs` then applies only if it has none. @default false */
+  readonly keepTtl?: boolean | undefined;
   /** Times the backoff. @default systemClock */
   readonly clock?: Clock | undefined;
   /** The source of backoff jitter. @default Math.random */
@@ -40,6 +46,7 @@ const MAX_BACKOFF_MS = 250;
  * Replaces the value of `key` with the result of `change`, and returns that result. `undefined`
  * deletes the key. `change` receives the current value and the list of all concurrent values, which
  * is empty for an absent key. It may run several times, but at most one result is applied.
+ * Like a put, it removes the key's TTL, unless you pass `keepTtl` or `ttlMs`.
  *
  * Under conflicts `'none'` this is a compare-and-set loop. Contending calls of one process queue, and
  * processes compete with jittered exponential backoff. Under `'siblings'` and `'merge'` the write
@@ -70,6 +77,8 @@ export async function update<V, K, R extends Written<V> | undefined = Written<V>
     random = Math.random,
     consistency,
     ack,
+    ttlMs,
+    keepTtl,
     ...call
   } = checkOptions<UpdateOptions>('update', options, {
     timeoutMs: number(0),
@@ -77,6 +86,8 @@ export async function update<V, K, R extends Written<V> | undefined = Written<V>
     random: callable,
     consistency: consistencyLevel,
     ack: ackLevel,
+    ttlMs: integer(1),
+    keepTtl: flag,
     // The store validates these.
     bookmark: anything,
     fence: anything,
@@ -106,10 +117,13 @@ export async function update<V, K, R extends Written<V> | undefined = Written<V>
     const guard: WriteOptions = isOrdered
       ? { if: entry ? { version: entry.version } : 'absent' }
       : { replaces: entry?.version };
+    // A store without TTLs has nothing to keep, and would reject the option.
+    const expiry =
+      keepTtl && entry?.expiresAtMs !== undefined ? { keepTtl } : ttlMs !== undefined && { ttlMs };
     const write = (): Promise<unknown> =>
       result === undefined
         ? kv.delete(ownKey, { ...call, ack, ...guard })
-        : kv.put(ownKey, result as Written<V>, { ...call, ack, ...guard });
+        : kv.put(ownKey, result as Written<V>, { ...call, ack, ...guard, ...expiry });
     try {
       await write();
     } catch (error) {

@@ -51,7 +51,7 @@ const CALL: Names = { bookmark: true, fence: true, signal: true };
 export const READ_OPTIONS: Names = { ...CALL, consistency: true };
 export const BATCH_OPTIONS: Names = { ...CALL, ack: true, useReserve: true };
 export const WRITE_OPTIONS: Names = { ...BATCH_OPTIONS, if: true, replaces: true };
-export const TTL_PUT_OPTIONS: Names = { ...WRITE_OPTIONS, ttlMs: true };
+export const TTL_PUT_OPTIONS: Names = { ...WRITE_OPTIONS, ttlMs: true, keepTtl: true };
 export const BOUNDS: Names = {
   gt: true,
   gte: true,
@@ -69,7 +69,10 @@ const WRITE_FIELDS: Readonly<Record<Write['type'], Names>> = {
   check: { type: true, key: true, if: true },
 };
 
-const TTL_WRITE_FIELDS = { ...WRITE_FIELDS, put: { ...WRITE_FIELDS.put, ttlMs: true } } as const;
+const TTL_WRITE_FIELDS = {
+  ...WRITE_FIELDS,
+  put: { ...WRITE_FIELDS.put, ttlMs: true, keepTtl: true },
+} as const;
 
 const MAX_VERSION_LENGTH = 16_384;
 const NO_FENCE: readonly Fence[] = Object.freeze([]);
@@ -257,7 +260,12 @@ export function checkWrite(
   type: Write['type'],
   key: unknown,
   value: unknown,
-  { if: condition, replaces, ttlMs }: WriteOptions & { readonly ttlMs?: unknown },
+  {
+    if: condition,
+    replaces,
+    ttlMs,
+    keepTtl,
+  }: WriteOptions & { readonly ttlMs?: unknown; readonly keepTtl?: unknown },
 ): CheckedWrite {
   const write = {
     type,
@@ -270,8 +278,12 @@ export function checkWrite(
     throw unsupported(`replaces under conflicts '${offer.conflicts}'`, 'use if: { version }');
   }
   checkSize(offer, sizeOf(write));
-  if (ttlMs === undefined || write.type !== 'put') return write;
-  return { ...write, ttlMs: argument('ttlMs', ttlMs, timeToLive) };
+  if ((ttlMs === undefined && keepTtl === undefined) || write.type !== 'put') return write;
+  return {
+    ...write,
+    ...(ttlMs !== undefined && { ttlMs: argument('ttlMs', ttlMs, timeToLive) }),
+    ...(keepTtl !== undefined && argument('keepTtl', keepTtl, flag) && { keepTtl: true }),
+  };
 }
 
 export function checkBatch(

@@ -16,6 +16,23 @@ export type Value = Uint8Array | undefined;
 /** @private */
 export type Row = readonly [key: Key, value: Uint8Array];
 
+/**
+ * A row of a store with TTLs. A time of 0 or undefined means that the key does not expire.
+ *
+ * @private
+ */
+export type ExpiringRow = readonly [key: Key, value: Uint8Array, expiresAtMs?: number | undefined];
+
+/**
+ * The validated options of a put. At least one is set.
+ *
+ * @private
+ */
+export interface Expiry {
+  readonly ttlMs?: number | undefined;
+  readonly keepTtl?: boolean | undefined;
+}
+
 export type Change = readonly [key: Key, value: Value];
 
 /**
@@ -30,7 +47,12 @@ export interface Scan {
 }
 
 /** @private */
-export type IndexRow = readonly [key: Key, value: Uint8Array, indexKey: readonly unknown[]];
+export type IndexRow = readonly [
+  key: Key,
+  value: Uint8Array,
+  indexKey: readonly unknown[],
+  expiresAtMs?: number | undefined,
+];
 
 /**
  * A query of an index. The store validates `bounds`.
@@ -55,11 +77,11 @@ export interface Attempt {
   /** Called before a serial function. Afterwards no read or write may wait. */
   prepareSerial?(): Promise<void> | undefined;
   get(key: Key): Maybe<Value>;
-  range(scan: Scan): Maybe<Row[]>;
+  range(scan: Scan): Maybe<readonly ExpiringRow[]>;
   query?(request: IndexRequest): Promise<IndexRow[]>;
   write(key: Key, value: Value): Maybe<void>;
   /** A put whose key expires. Only for a backend with `concurrentCalls`. */
-  writeExpiring?(key: Key, value: Uint8Array, ttlMs: number): void;
+  writeExpiring?(key: Key, value: Uint8Array, expiry: Expiry): void;
   /** Called when the function has returned and no call is pending. Releases all resources. */
   commit(): Maybe<void>;
   /**

@@ -16,12 +16,15 @@ export type {
   Attempt,
   AttemptContext,
   Backend,
+  ExpiringRow,
+  Expiry,
   IndexRequest,
   IndexRow,
   Row,
   Scan,
   Value,
 } from './attempt.ts';
+export { SortedKeys } from './sorted-keys.ts';
 
 /**
  * The transactions of one backend and encoding.

@@ -12,7 +12,7 @@ import {
 } from '@ds/internal';
 import { halfOpen } from '@ds/storage';
 import { copyOf } from '@ds/storage/engine';
-import type { Backend, IndexRequest, IndexRow, Row, Scan, Value } from './attempt.ts';
+import type { Backend, ExpiringRow, IndexRequest, IndexRow, Scan, Value } from './attempt.ts';
 import {
   bytesOfKey,
   bytesOfText,
@@ -138,23 +138,31 @@ export class Codec {
       ...bounds
     } = checkOptions('query', query, QUERY_FIELDS);
     const name = argument('query: the index', index, word(100));
+    if (bounds.eq === undefined && query !== undefined && 'eq' in query) {
+      throw new TypeError(
+        'query: eq must be an index key, got undefined; leave it out to match every record',
+      );
+    }
     // The store reads the bounds only once the attempt may run.
     return { index: name, bounds: structuredClone(bounds), limit, reverse };
   }
 
   indexEntries(rows: readonly IndexRow[]): IndexEntry<Encoding>[] {
-    return this.entries(rows.map(([key, value]) => [key, value])).map((entry, i) => ({
-      ...entry,
-      indexKey: rows[i]![2] as IndexPart[],
-    }));
+    return this.entries(rows.map(([key, value, , expiresAtMs]) => [key, value, expiresAtMs])).map(
+      (entry, i) => ({
+        ...entry,
+        indexKey: rows[i]![2] as IndexPart[],
+      }),
+    );
   }
 
-  entries(rows: readonly Row[]): Entry<Encoding>[] {
+  entries(rows: readonly ExpiringRow[]): Entry<Encoding>[] {
     const isBytes = this.#encoding === 'bytes';
-    return rows.map(([stored, value]) => {
+    return rows.map(([stored, value, expiresAtMs]) => {
       const key = isBytes ? bytesOfKey(stored) : publicKey(stored);
       if (!isBytes && typeof key !== 'string') throw undecodable('the key is not UTF-8', stored);
-      return { key, value: this.decode(stored, value) };
+      const entry = { key, value: this.decode(stored, value) };
+      return expiresAtMs ? { ...entry, expiresAtMs } : entry;
     });
   }
 }

@@ -4,8 +4,8 @@
  * Invariants: calls reach the attempt in call order; the first failure aborts the attempt; no call
  * is accepted after the function has ended; no returned promise causes an unhandled rejection.
  */
-import { argument, integer } from '@ds/internal';
-import type { Attempt, IndexRequest, Maybe, Scan, Value } from './attempt.ts';
+import { checkOptions, type Fields, flag, integer } from '@ds/internal';
+import type { Attempt, Expiry, IndexRequest, Maybe, Scan, Value } from './attempt.ts';
 import type { Codec } from './codec.ts';
 import { TxnError } from './errors.ts';
 import type { Key } from './keys.ts';
@@ -26,17 +26,17 @@ export interface Environment {
   expire(): void;
 }
 
-interface ExpiringValue {
-  readonly value: unknown;
-  readonly ttlMs: unknown;
-}
-
 /** A call of `tx`, after validation. */
 type Operation<A, B> = (execution: Execution, first: A, second: B) => Maybe<unknown>;
 
 export const RESOLVED: Promise<void> = /* @__PURE__ */ Promise.resolve();
-/** At most a hundred years. */
-const TTL = /* @__PURE__ */ integer(1, 100 * 366 * 86_400_000);
+const PUT_FIELDS: Fields<Expiry> = {
+  // At most a hundred years.
+  ttlMs: /* @__PURE__ */ integer(1, 100 * 366 * 86_400_000),
+  keepTtl: flag,
+};
+/** The options of a `Kv` write that a transaction expresses by a read. */
+const CONDITIONS: readonly string[] = ['if', 'replaces', 'fence'];
 const ignore = (): void => {};
 /** A loop of calls that never wait starves the timers, so calls check the deadline too. */
 const CALLS_PER_CLOCK_READ = 256;
@@ -103,15 +103,17 @@ export class Execution {
     return this.#submit(write, key, value);
   }
 
-  writeExpiring(givenKey: unknown, { value: givenValue, ttlMs }: ExpiringValue): void {
+  writeExpiring(givenKey: unknown, givenValue: unknown, options: Expiry): Maybe<unknown> {
+    const expiry = checkOptions('put', options, PUT_FIELDS);
+    if (expiry.ttlMs === undefined && !expiry.keepTtl)
+      return this.write(givenKey, givenValue, true);
     const key = this.codec.key(givenKey);
     const value = this.codec.encode(key, givenValue);
     this.#count(key.length + value.length);
-    if (this.attempt.writeExpiring === undefined) {
-      const message = "this store has no TTLs; remove ttlMs, or use a cluster's 'raft' store";
-      throw new TxnError('TXN_UNSUPPORTED', message);
-    }
-    this.attempt.writeExpiring(key, value, argument('put: ttlMs', ttlMs, TTL));
+    if (this.attempt.writeExpiring) return this.attempt.writeExpiring(key, value, expiry);
+    const option = expiry.ttlMs === undefined ? 'keepTtl' : 'ttlMs';
+    const message = `this store has no TTLs; remove ${option}, or use a cluster's 'raft' store`;
+    throw new TxnError('TXN_UNSUPPORTED', message);
   }
 
   /** Throws unless the function may still use `tx`. */
@@ -139,7 +141,7 @@ export class Execution {
     if (this.#bytes <= maxBytes) return;
     throw new TxnError(
       'TXN_TOO_LARGE',
-      `the transaction has ${this.#bytes} bytes, above the limit of ${maxBytes}; split it, or raise maxBytes`,
+      `the transaction has ${this.#bytes} bytes, above the limit of ${maxBytes}; split it into smaller transactions`,
     );
   }
 
@@ -194,15 +196,39 @@ function write({ attempt }: Execution, key: Key, value: Value): Maybe<void> {
   return attempt.write(key, value);
 }
 
-type Method = 'get' | 'range' | 'query' | 'put' | 'put-expiring' | 'delete';
+type Method = 'get' | 'range' | 'query' | 'put' | 'delete';
 
-function call(execution: Execution, method: Method, first: unknown, second?: unknown): unknown {
+/**
+ * An ignored option could lose data, as `if: 'absent'` would. Only a plain object counts as options,
+ * because `keys.map(tx.get, tx)` passes a position and an array.
+ */
+function rejectOptions(method: Method, options: unknown, known: object = {}): void {
+  if (typeof options !== 'object' || options === null || Array.isArray(options)) return;
+  for (const [name, value] of Object.entries(options)) {
+    if (value === undefined || Object.hasOwn(known, name)) continue;
+    const remedy = CONDITIONS.includes(name)
+      ? 'read the key with tx.get instead: the transaction commits only if it is unchanged'
+      : 'remove it';
+    throw new TypeError(`tx.${method} has no option '${name}'; ${remedy}`);
+  }
+}
+
+function call(
+  execution: Execution,
+  method: Method,
+  first: unknown,
+  second?: unknown,
+  options?: unknown,
+): unknown {
   try {
     execution.check();
+    if (options !== undefined && options !== null) {
+      rejectOptions(method, options, method === 'put' ? PUT_FIELDS : undefined);
+      if (method === 'put') return execution.writeExpiring(first, second, options);
+    }
     if (method === 'get') return execution.get(first);
     if (method === 'range') return execution.range(first as RangeOptions | undefined);
     if (method === 'query') return execution.query(first, second as IndexQuery | undefined);
-    if (method === 'put-expiring') return execution.writeExpiring(first, second as ExpiringValue);
     return execution.write(first, second, method === 'put');
   } catch (error) {
     throw execution.refuse(error);
@@ -222,31 +248,29 @@ export class AsyncTx implements DistributedTransaction<Encoding> {
     return this.#execution.signal;
   }
 
-  get(key: unknown): Promise<never> {
-    return this.#call('get', key);
+  get(key: unknown, options?: unknown): Promise<never> {
+    return this.#call('get', key, undefined, options);
   }
 
-  range(options?: RangeOptions): Promise<never> {
-    return this.#call('range', options);
+  range(bounds?: RangeOptions, options?: unknown): Promise<never> {
+    return this.#call('range', bounds, undefined, options);
   }
 
-  query(index: unknown, query?: IndexQuery): Promise<never> {
-    return this.#call('query', index, query);
+  query(index: unknown, query?: IndexQuery, options?: unknown): Promise<never> {
+    return this.#call('query', index, query, options);
   }
 
-  put(key: unknown, value: unknown, options?: { readonly ttlMs?: unknown }): Promise<void> {
-    const ttlMs = options?.ttlMs;
-    if (ttlMs !== undefined) return this.#call('put-expiring', key, { value, ttlMs });
-    return this.#call('put', key, value);
+  put(key: unknown, value: unknown, options?: unknown): Promise<void> {
+    return this.#call('put', key, value, options);
   }
 
-  delete(key: unknown): Promise<void> {
-    return this.#call('delete', key);
+  delete(key: unknown, options?: unknown): Promise<void> {
+    return this.#call('delete', key, undefined, options);
   }
 
-  #call(method: Method, first: unknown, second?: unknown): Promise<never> {
+  #call(method: Method, first: unknown, second: unknown, options: unknown): Promise<never> {
     try {
-      const result = call(this.#execution, method, first, second);
+      const result = call(this.#execution, method, first, second, options);
       return (result === undefined ? RESOLVED : Promise.resolve(result)) as Promise<never>;
     } catch (error) {
       // `run` reports the failure, so the function need not await the call.
@@ -265,19 +289,19 @@ export class SerialTx implements SerialTransaction<Encoding> {
     this.#execution = execution;
   }
 
-  get(key: unknown): never {
-    return call(this.#execution, 'get', key) as never;
+  get(key: unknown, options?: unknown): never {
+    return call(this.#execution, 'get', key, undefined, options) as never;
   }
 
-  range(options?: RangeOptions): never {
-    return call(this.#execution, 'range', options) as never;
+  range(bounds?: RangeOptions, options?: unknown): never {
+    return call(this.#execution, 'range', bounds, undefined, options) as never;
   }
 
-  put(key: unknown, value: unknown): void {
-    call(this.#execution, 'put', key, value);
+  put(key: unknown, value: unknown, options?: unknown): void {
+    call(this.#execution, 'put', key, value, options);
   }
 
-  delete(key: unknown): void {
-    call(this.#execution, 'delete', key);
+  delete(key: unknown, options?: unknown): void {
+    call(this.#execution, 'delete', key, undefined, options);
   }
 }

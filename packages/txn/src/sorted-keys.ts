@@ -9,6 +9,7 @@ import { inSpan, type Key } from './keys.ts';
 /** A chunk is halved above this size, which bounds the keys that an insertion shifts. */
 const MAX_CHUNK = 512;
 
+/** @private */
 export class SortedKeys {
   /** Sorted, and none is empty. */
   readonly #chunks: Key[][] = [];
@@ -41,7 +42,7 @@ export class SortedKeys {
   }
 
   /** The keys of the scan's span in its direction. The set must not change during the loop. */
-  *within({ span, reverse }: Scan): Generator<Key> {
+  *within({ span, reverse }: Pick<Scan, 'span' | 'reverse'>): Generator<Key> {
     const chunks = this.#chunks;
     const step = reverse ? -1 : 1;
     const start = reverse ? span.upper : span.lower;

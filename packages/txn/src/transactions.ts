@@ -56,6 +56,8 @@ export interface Entry<E extends Encoding = 'bytes'> {
   readonly key: KeyOf<E>;
   /** The decoded value, including the attempt's own writes. */
   readonly value: ValueOf<E>;
+  /** When the key expires, in ms since the Unix epoch. Present only for a stored key with a TTL. */
+  readonly expiresAtMs?: number;
 }
 
 /**
@@ -87,7 +89,7 @@ type IndexKey = IndexPart | readonly IndexPart[];
 
 /** The bounds are those of a query of `@ds/shard`. */
 export interface IndexQuery extends Pick<RangeOptions, 'limit' | 'reverse'> {
-  /** Matches the whole index key. */
+  /** Matches the whole index key. `eq: undefined` is rejected, because it would match every record. */
   readonly eq?: IndexKey | undefined;
   /** An array gives whole leading parts. A bare string or bytes begins the first part. */
   readonly prefix?: IndexKey | undefined;
@@ -109,13 +111,15 @@ export interface IndexEntry<E extends Encoding = 'bytes'> extends Entry<E> {
 
 /** One attempt of a transaction across shards. */
 export interface DistributedTransaction<E extends Encoding = 'bytes'> extends Transaction<E> {
-  /** Buffers a write until the commit. Only the Raft stores of `@ds/cluster` accept `ttlMs`. */
+  /** Buffers a write until the commit. Only the Raft stores of `@ds/cluster` have TTLs. */
   put(
     key: string | Uint8Array,
     value: ValueOf<E>,
     options?: {
       /** The key is deleted this long after the commit. */
       readonly ttlMs?: number | undefined;
+      /** Reads the key, and keeps its expiry time. `ttlMs` then applies only if it has none. */
+      readonly keepTtl?: boolean | undefined;
     },
   ): Promise<void>;
   /**

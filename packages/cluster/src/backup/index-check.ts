@@ -19,6 +19,7 @@ import {
   UnindexableError,
   userKeyOf,
 } from '@ds/raft-store/host';
+import { RELEASE } from '../membership/release-gate.ts';
 import type { StoreRecord } from '../stores/backup-source/records.ts';
 import { checkDefinition } from '../stores/definition.ts';
 import type { StoreDefinition } from '../stores/store.ts';
@@ -46,7 +47,7 @@ export class IndexCheck {
 
   constructor(name: string, definition: StoreDefinition, nowMs: number) {
     this.name = name;
-    this.#indexes = initialConfig(checkDefinition(definition)).indexes;
+    this.#indexes = initialConfig(checkDefinition(definition), RELEASE).indexes;
     this.#nowMs = nowMs;
   }
 

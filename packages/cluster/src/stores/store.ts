@@ -127,9 +127,14 @@ export interface StoreChanges extends Pick<StoreDefinition, 'shards' | 'replicas
 export interface TtlOptions {
   /**
    * For `'raft'` and `'single'`: deletes the key this long after the write, by the leader's clock.
-   * A later put replaces or removes the TTL.
+   * A later put replaces or removes the TTL, unless it has `keepTtl`.
    */
   readonly ttlMs?: number | undefined;
+  /**
+   * Keeps the key's expiry time, which costs a read. `ttlMs` then applies only if it has none.
+   * @default false
+   */
+  readonly keepTtl?: boolean | undefined;
 }
 
 /** The options of every read and write of a {@link StoreHandle}. */
@@ -166,7 +171,12 @@ export interface ChangesOptions extends WaitOptions {
   readonly from?: 'start' | 'now' | undefined;
   /** Only the keys that start with this. @default '' */
   readonly prefix?: Input | undefined;
-  /** With `after`: yields `'current'` once the feed has caught up. @default false */
+  /**
+   * Yields `'current'` once a feed that resumes has caught up, and again from time to time while
+   * only keys outside `prefix` change. Save those positions too, or the last one expires.
+   *
+   * @default false
+   */
   readonly reportCurrent?: boolean | undefined;
 }
 
@@ -249,14 +259,16 @@ export interface StoreTransaction<V, K = string>
   /** Reads a key's value, or undefined if it is absent. */
   get(key: Input): Promise<V | undefined>;
   /** Reads the entries within the bounds, in byte order. */
-  range(options?: RangeOptions): Promise<Pick<Entry<V, K>, 'key' | 'value'>[]>;
+  range(options?: RangeOptions): Promise<Pick<Entry<V, K>, 'key' | 'value' | 'expiresAtMs'>[]>;
   /** Buffers a write until the commit. */
   put(key: Input, value: V, options?: TtlOptions): Promise<void>;
   /** Queries an index. It sees the attempt's own writes, and has no phantoms and no default limit. */
   query(
     index: string,
     query?: TransactionQuery,
-  ): Promise<Pick<QueryPage<V, K>['entries'][number], 'key' | 'value' | 'indexKey'>[]>;
+  ): Promise<
+    Pick<QueryPage<V, K>['entries'][number], 'key' | 'value' | 'indexKey' | 'expiresAtMs'>[]
+  >;
 }
 
 /**

@@ -5,7 +5,8 @@ import type { Config, IndexConfig, Layout } from '../format/config.ts';
 import { dataKey } from '../format/keys.ts';
 import { partitionEnd } from '../format/placement.ts';
 
-export function initialConfig(definition: Definition): Config {
+/** @param release as in `Config`; it decides the format of the indexes */
+export function initialConfig(definition: Definition, release?: number): Config {
   const empty: Config = {
     epoch: 0,
     layout: layoutOf(definition, 1, []),
@@ -14,6 +15,7 @@ export function initialConfig(definition: Definition): Config {
     indexes: [],
     lastIndexId: 0,
     indexEpoch: 1,
+    ...(release !== undefined && { release }),
   };
   return { ...asDefined(withNewIndexes(empty, definition), definition), epoch: 1 };
 }
@@ -69,7 +71,8 @@ export function withNewIndexes(config: Config, definition: Definition): Config {
   for (const [name, spec] of Object.entries(definition.indexes ?? {})) {
     if (indexes.some((index) => isDefinedAs(index, name, spec))) continue;
     lastIndexId += 1;
-    indexes.push({ id: lastIndexId, name, ...spec, isReady: false });
+    const pairing = config.release !== undefined && { pairsElements: true };
+    indexes.push({ id: lastIndexId, name, ...spec, isReady: false, ...pairing });
   }
   return withIndexes({ ...config, lastIndexId }, indexes);
 }
@@ -85,6 +88,20 @@ export function asDefined(config: Config, definition: Definition): Config {
     retentionMs: definition.changes.retentionMs,
   };
   return withIndexes({ ...config, feed }, indexes);
+}
+
+/**
+ * Like `asDefined`, but the global indexes that `definition` lacks are only retired: maintained,
+ * and not queried. They may go once every shard knows that. Otherwise a writer on a shard with the
+ * new configuration would skip an entry that a shard with the old one still serves to queries.
+ */
+export function withRetiredIndexes(config: Config, definition: Definition): Config {
+  const defined = asDefined(config, definition);
+  const indexes = config.indexes.flatMap((index) => {
+    const kept = defined.indexes.find(({ id }) => id === index.id);
+    return kept ?? (index.scope === 'global' ? { ...index, isReady: false } : []);
+  });
+  return withIndexes({ ...config, feed: defined.feed }, indexes);
 }
 
 function withIndexes(config: Config, indexes: readonly IndexConfig[]): Config {

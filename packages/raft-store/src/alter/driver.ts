@@ -9,7 +9,8 @@
  * 5. Commit, by one write of the record. Until then a cancel leads straight to step 8.
  * 6. Cut over: every shard stops serving the keys that move, and the rest of the logs is replayed.
  * 7. Open: the shards serve their new keys. Only the moving keys have waited, for about three commits.
- * 8. Clean up: delete the keys that a shard does not own, and the entries of dropped indexes.
+ * 8. Clean up: stop maintaining the dropped indexes, which no shard has served since step 6. Then
+ *    delete their entries, and the keys that a shard does not own.
  *
  * A configuration is written to the record before any shard gets it, so an epoch has one content.
  * A driver begins with a new epoch, which fences the imports and sweeps of the one before it.
@@ -26,6 +27,7 @@ import {
   movesKeys,
   withNewIndexes,
   withNewShards,
+  withRetiredIndexes,
 } from './configuration.ts';
 import type { Alteration, AlterationPhase, ProgressRecord } from './progress.ts';
 import { type Checkpoint, ShardWork } from './shard-work.ts';
@@ -55,7 +57,7 @@ export class Driver {
     await this.#install({ ...withNewIndexes(grown, target), isMoving });
     await this.#backfill();
     const config = this.#config;
-    let committed = asDefined(config, target);
+    let committed = withRetiredIndexes(config, target);
     if (isMoving) {
       const layout = await this.#copy();
       committed = { ...committed, layout, previous: config.layout };
@@ -71,8 +73,11 @@ export class Driver {
 
   /** Steps 6 to 8, after the commit or a cancel. */
   async finish(): Promise<void> {
-    await this.#install(asDefined(this.#config, this.#record.current.definition));
+    const { definition } = this.#record.current;
+    await this.#install(withRetiredIndexes(this.#config, definition));
     if (this.#config.previous) await this.#cutOver();
+    const hasRetired = this.#config.indexes.some(({ isReady }) => !isReady);
+    if (hasRetired) await this.#install(asDefined(this.#config, definition));
     const config = this.#config;
     await this.#cleanUp(config);
     if (config.isMoving) await this.#install({ ...config, isMoving: false });

@@ -9,6 +9,9 @@
  *
  * A feed without a position first takes the ends of the logs, and then lists the store. So a change
  * during the listing may be seen twice, but is never missed.
+ *
+ * A consumer learns positions only from events. While all changes are outside its prefix, its last
+ * position would fall behind the retention, so the feed repeats `current` with a newer one.
  */
 import { sleep } from '@ds/clock';
 import { byteString, eitherSignal, fromBase64, orAborted, toBase64Url } from '@ds/internal';
@@ -38,7 +41,7 @@ import { ShardRemoved } from './shard-link.ts';
 export interface FeedRequest {
   readonly after: string | undefined;
   readonly startsNow: boolean;
-  /** Whether a feed that resumes yields `current` when it has caught up. */
+  /** Whether the feed yields `current` when it has caught up, and to renew a quiet position. */
   readonly reportsCurrent?: boolean;
   readonly prefix: Uint8Array;
   readonly signal: AbortSignal;
@@ -63,6 +66,8 @@ const POLL_MS = 1_000;
 /** A request costs its shard a round of heartbeats, so a feed that has caught up spaces them. */
 const INTERVAL_MS_PER_SHARD = 10;
 const MAX_INTERVAL_MS = 100;
+/** A quiet position is renewed ten times within the retention, and at least this often. */
+const MAX_RENEWAL_MS = 10_000;
 const LISTING_ROWS = 1_000;
 /** An offset for which no log has changes. */
 const PAST_THE_END = Number.MAX_SAFE_INTEGER;
@@ -94,6 +99,8 @@ export class ChangeFeed {
   #position!: Position;
   /** Whether `current` is due once every log has been read to the end that it first showed. */
   #isCatchingUp = false;
+  /** Since when the position is ahead of the last that the consumer has got. */
+  #unreportedSinceMs: number | undefined;
 
   constructor(router: Router, reader: CommittedReader, request: FeedRequest) {
     this.#router = router;
@@ -115,6 +122,7 @@ export class ChangeFeed {
     for (;;) {
       const layout = yield* this.#untilCutover();
       const { offsets } = this.#position;
+      this.#unreportedSinceMs ??= this.#router.clock.monotonic();
       this.#position.layoutEpoch = layout.epoch;
       this.#position.offsets = Array.from(
         { length: layout.shards },
@@ -170,23 +178,34 @@ export class ChangeFeed {
     let left = offsets.length;
     const behind = new Set(offsets.keys());
     for await (const { shard, changes, isAtEnd } of mergeStreams(streams, this.#signal)) {
+      const nowMs = this.#router.clock.monotonic();
       for (const { key, stored } of changes) {
         const layout = this.#nextLayoutIn({ key, stored });
         // The offset stays at the record, so a feed that resumes finds it again.
         if (layout && --left === 0) return layout;
         if (layout) break;
         offsets[shard]! += 1;
+        this.#unreportedSinceMs ??= nowMs;
         if (!contains(this.#span, key) || isReserved(key)) continue;
         const item = stored.length === 0 ? undefined : decodeItem(stored);
         if (!item?.isLegacyIntent) yield this.#eventOf(key, item);
       }
       if (isAtEnd) behind.delete(shard);
-      if (this.#isCatchingUp && behind.size === 0) {
+      if (this.#isCatchingUp ? behind.size === 0 : this.#needsRenewal(nowMs)) {
         this.#isCatchingUp = false;
         yield { type: 'current', position: this.#text() };
       }
     }
     throw this.#signal.reason;
+  }
+
+  #needsRenewal(nowMs: number): boolean {
+    if (!this.#request.reportsCurrent || this.#unreportedSinceMs === undefined) return false;
+    return nowMs - this.#unreportedSinceMs >= this.#renewalMs();
+  }
+
+  #renewalMs(): number {
+    return Math.min(MAX_RENEWAL_MS, (this.#router.config.feed?.retentionMs ?? Infinity) / 10);
   }
 
   async *#log(shard: number, stop: AbortSignal) {
@@ -200,7 +219,8 @@ export class ChangeFeed {
     for (;;) {
       const nextRequestMs = clock.monotonic() + intervalMs;
       const needsEnd = this.#isCatchingUp && firstEnd === undefined;
-      const waitMs = needsEnd ? 0 : POLL_MS;
+      const pollMs = this.#request.reportsCurrent ? Math.ceil(this.#renewalMs()) : POLL_MS;
+      const waitMs = needsEnd ? 0 : Math.min(POLL_MS, pollMs);
       const fetch = () =>
         orAborted(fetchChanges(this.#router, shard, offset, waitMs, needsEnd), stop);
       const { logStart, logEnd, feedEpoch, creationEpoch, changes } = await this.#patiently(fetch);
@@ -213,7 +233,7 @@ export class ChangeFeed {
       offset += changes.length;
       firstEnd ??= logEnd;
       const isAtEnd = this.#isCatchingUp && !endsLayout && offset >= firstEnd;
-      if (changes.length > 0 || isAtEnd) yield { shard, changes, isAtEnd };
+      yield { shard, changes, isAtEnd };
       if (endsLayout) await orAborted(new Promise(() => {}), stop);
       const restMs = nextRequestMs - clock.monotonic();
       if (offset === logEnd && restMs > 0) await sleep(clock, restMs, stop);
@@ -245,7 +265,9 @@ export class ChangeFeed {
     return { type: 'put', ...entryOf(userKeyOf(key), item), position };
   }
 
+  /** The position for an event. */
   #text(): string {
+    this.#unreportedSinceMs = undefined;
     const { feedEpoch, layoutEpoch, offsets, listFrom } = this.#position;
     const listed = listFrom === undefined ? '' : toBase64Url(bytesOf(listFrom));
     const fields = [POSITION_VERSION, this.#router.storeId, feedEpoch, layoutEpoch];

@@ -12,6 +12,7 @@ import {
   UNCHECKED,
   writeCommit,
 } from '../format/operations.ts';
+import { SpanSet } from '../format/span-set.ts';
 import { isCovered } from '../indexes/entries.ts';
 import { commitOf, type Plan, type PlannedPart } from './plan.ts';
 import type { Call, Router } from './router.ts';
@@ -44,14 +45,12 @@ export class ClaimHolder {
     const held = this.#parts;
     const written = new Set(held.flatMap(({ writes }) => writes.map(({ key }) => key)));
     const read = new Set(held.flatMap(({ checks }) => checks.map(({ key }) => key)));
-    const spans = held.flatMap((part) => part.spans);
-    const isWithin = (span: Span): boolean =>
-      spans.some(({ lower, upper }) => lower <= span.lower && span.upper <= upper);
+    const spans = SpanSet.of(held.flatMap((part) => part.spans));
     return parts.every(
       (part) =>
         part.writes.every(({ key }) => written.has(key)) &&
         part.checks.every(({ key }) => read.has(key) || written.has(key)) &&
-        part.spans.every(isWithin),
+        part.spans.every((span) => spans.covers(span)),
     );
   }
 

@@ -13,6 +13,9 @@ import type { Committer } from './committer.ts';
 import type { Found, ItemReader, Row, Scan, Scanned } from './item-reader.ts';
 import type { Call } from './router.ts';
 
+/** A short scan that meets expired keys looks this far ahead, to delete many in one round trip. */
+const MAX_LOOKAHEAD = 1_000;
+
 export class CommittedReader {
   readonly #items: ItemReader;
   readonly #committer: Committer;
@@ -40,34 +43,45 @@ export class CommittedReader {
   }
 
   /**
-   * A transaction must validate what it has read, so it scans again after settling. Keys that
-   * become overdue meanwhile are still there for it.
+   * Settles what it meets, and scans again, because a transaction must validate what it has read.
+   * It ends under a steady stream of expiries too: a key that becomes overdue after the first scan
+   * was live during the call, and is returned.
    */
   async scan(given: Scan, level: Level, call: Call): Promise<Scanned> {
-    /** The versions of the expired keys that are known to be deleted. */
-    const expired = new Map<Key, number>();
     const accepts = (row: Row): boolean =>
       (this.#isLegacy || !isReserved(row.key)) &&
       (!isWeak(level) || weakView(row.key, row.item, row.nowMs) !== undefined || this.#isLegacy) &&
       (given.accepts?.(row) ?? true);
-    for (let round = 0; ; round += 1) {
-      const scanned = await this.#items.scan({ ...given, accepts }, level, call);
-      const unsettled = scanned.rows.filter(({ item, nowMs }) => this.#isUnsettled(item, nowMs));
-      if (unsettled.length === 0) return scanned;
-      if (isWeak(level)) return { ...scanned, rows: scanned.rows.flatMap(weakRow) };
-      const hasIntent = unsettled.some(({ item }) => item.isLegacyIntent);
-      if (level === 'leader' && round > 0 && !hasIntent) return scanned;
+    /** The keys that had not expired by their leader's clock, or were written during this call. */
+    const live = new Set<Key>();
+    /** Keys that expire after this time were live during the call. */
+    let cutoffMs = 0;
+    const isUnsettled = ({ key, item, nowMs }: Row): boolean =>
+      this.#isUnsettled(item, live.has(key) ? 0 : Math.min(nowMs, cutoffMs));
+    for (let limit = given.limit; ; limit = Math.max(limit, Math.min(8 * limit, MAX_LOOKAHEAD))) {
+      const scanned = await this.#items.scan({ ...given, limit, accepts }, level, call);
+      const { rows } = scanned;
+      if (isWeak(level)) return this.#weakScan(scanned);
+      cutoffMs ||= rows.reduce((latest, row) => Math.max(latest, row.nowMs), 0);
+      const first = rows.findIndex(isUnsettled);
+      if (first < 0 || first >= given.limit) {
+        if (rows.length <= given.limit) return scanned;
+        return { ...scanned, rows: rows.slice(0, given.limit), mayContinue: true };
+      }
       await Promise.all(
-        unsettled.map(async ({ key, item }) => {
+        rows.filter(isUnsettled).map(async ({ key, item }) => {
           const settlement = await this.#committer.settle(key, item, call);
-          if (settlement === 'removed') expired.set(key, item.version);
+          if (settlement !== 'removed') live.add(key);
+          // The replica that answered has a clock that is ahead.
+          if (settlement === 'kept') cutoffMs = Math.min(cutoffMs, item.expiresAtMs - 1);
         }),
       );
-      const rows = scanned.rows.filter(({ key, item }) => expired.get(key) !== item.version);
-      // Under a steady stream of expiries, another scan would only find further ones.
-      const isUsable = !hasIntent && level !== 'leader' && round > 0;
-      if (isUsable && (rows.length > 0 || !scanned.mayContinue)) return { ...scanned, rows };
     }
+  }
+
+  #weakScan(scanned: Scanned): Scanned {
+    const isSettled = scanned.rows.every(({ item, nowMs }) => !this.#isUnsettled(item, nowMs));
+    return isSettled ? scanned : { ...scanned, rows: scanned.rows.flatMap(weakRow) };
   }
 
   #isUnsettled(item: Item, nowMs: number): boolean {

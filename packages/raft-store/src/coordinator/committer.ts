@@ -10,19 +10,21 @@
  *     needs-entries   add the entries of global indexes
  */
 
-import { byteString, orAborted } from '@ds/internal';
+import { orAborted } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import { compareBytes } from '@ds/storage';
 import type { Config } from '../format/config.ts';
 import { type Item, isOverdue } from '../format/items.ts';
-import { type Key, SPACE } from '../format/keys.ts';
+import type { Key } from '../format/keys.ts';
 import { BYPASS_CLAIMS, type Check, deletion, NO_CLAIM } from '../format/operations.ts';
 import type { Committed } from '../format/outcomes.ts';
-import { UnindexableError } from '../indexes/entries.ts';
+import { storedEntriesOf, UnindexableError } from '../indexes/entries.ts';
 import {
   type Addition,
   duplicate,
   type Extended,
+  recordOf,
+  unlink,
   withEntries,
   writesIndexedValue,
 } from '../indexes/global-entries.ts';
@@ -47,6 +49,8 @@ export interface FailedCheck {
 /** What a transaction keeps between its attempts. */
 export interface Contender {
   readonly claims: ClaimHolder;
+  /** Whether the call's deadline also limits its wait in a queue, as that of a plain write does. */
+  readonly keepsDeadline?: boolean;
   /** The values that it has read, which need no second read for their index entries. */
   readonly known?: (key: Key) => Found | undefined;
 }
@@ -138,12 +142,13 @@ export class Committer {
           // A claim does not keep out an expiry, an old client, or a change of the configuration.
           if (isHeld && round > 1) await router.backOff(round, call);
           // Only a transaction's own timeout limits its wait in a queue.
-          const waiting = contender ? { ...call, deadlineMs: Number.POSITIVE_INFINITY } : call;
+          const isPatient = contender !== undefined && !contender.keepsDeadline;
+          const waiting = isPatient ? { ...call, deadlineMs: Number.POSITIVE_INFINITY } : call;
           const { queuedMs } = claims;
           const hasChanged = (!isHeld || round > 1) && (await claims.acquire(full, parts, waiting));
           if (hasChanged && contender && !extended) return UNKNOWN_CONFLICT;
           const waitedMs = claims.queuedMs - queuedMs;
-          if (contender) call = { ...call, deadlineMs: call.deadlineMs + waitedMs };
+          if (isPatient) call = { ...call, deadlineMs: call.deadlineMs + waitedMs };
         }
         router.checkTime(call, 'other transactions held its keys');
       }
@@ -164,25 +169,46 @@ export class Committer {
     const plan: Plan = {
       checks: [{ key, type: 'overdue', version: item.version }],
       writes: [deletion(key)],
-      bypassesClaims: true,
     };
-    try {
-      const { status, version } = await this.commit(plan, { ...call, bookmark: undefined });
-      if (status === 'committed' || version === undefined) return 'removed';
-      return version === item.version ? 'kept' : 'replaced';
-    } catch (cause) {
-      // The caller's own call has had no effect.
-      if (!(cause instanceof KvError) || cause.code !== 'KV_UNCERTAIN') throw cause;
-      call.signal?.throwIfAborted();
-      const problem = `store '${this.#router.name}' did not confirm the expiry of a key in time`;
-      const message = `${problem}. The call had no effect; see stores.status()`;
-      throw new KvError('KV_UNAVAILABLE', message, { cause });
-    }
+    const { status, version } = await this.#tidy(plan, 'the expiry of a key', call);
+    if (status === 'committed' || version === undefined) return 'removed';
+    return version === item.version ? 'kept' : 'replaced';
+  }
+
+  /**
+   * Deletes a global entry whose record lacks it, as a coordinator of 0.5.0 could leave one. It has
+   * no effect unless the entry still names `record`, and that still has the state `item`.
+   */
+  async removeOrphan(entry: Key, record: Key, item: Item | undefined, call: Call): Promise<void> {
+    const check: Check = {
+      key: record,
+      type: item ? 'version' : 'absent',
+      version: item?.version ?? 0,
+    };
+    await this.#tidy(
+      { checks: [check], writes: [unlink(entry, record)] },
+      'a repair of an index',
+      call,
+    );
   }
 
   async settleKey(key: Key, call: Call): Promise<void> {
     const { item } = await this.#items.get(key, 'leader', { ...call, bookmark: undefined });
     if (item && (item.isLegacyIntent || item.expiresAtMs !== 0)) await this.settle(key, item, call);
+  }
+
+  /** Commits a plan that removes an obstacle of `call`, which may hold claims itself. */
+  async #tidy(plan: Plan, purpose: string, call: Call): Promise<CommitResult> {
+    try {
+      return await this.commit({ ...plan, bypassesClaims: true }, { ...call, bookmark: undefined });
+    } catch (cause) {
+      // The caller's own call has had no effect.
+      if (!(cause instanceof KvError) || cause.code !== 'KV_UNCERTAIN') throw cause;
+      call.signal?.throwIfAborted();
+      const problem = `store '${this.#router.name}' did not confirm ${purpose} in time`;
+      const message = `${problem}. The call had no effect; see stores.status()`;
+      throw new KvError('KV_UNAVAILABLE', message, { cause });
+    }
   }
 
   /** `'stale'` if an index has refused the plan, and the indexes have changed since `config`. */
@@ -209,18 +235,27 @@ export class Committer {
     }
   }
 
-  /** Returns if the entry has changed by now, or its holder had expired or is not as `plan` read it. */
+  /**
+   * Returns if the entry has changed by now or was an orphan, or if its holder had expired or is not
+   * as `plan` read it.
+   */
   async #rejectDuplicate(plan: Plan, check: Check, addition: Addition, given: Call): Promise<void> {
     const call = { ...given, bookmark: undefined };
     const { item: entry } = await this.#items.get(check.key, 'linearizable', call);
     if (entry === undefined || compareBytes(entry.value, check.holder!) === 0) return;
-    const holder = SPACE.data + byteString(entry.value);
+    const holder = recordOf({ item: entry });
+    if (addition.formerRecords?.includes(holder)) return;
     const { item, nowMs } = await this.#items.get(holder, 'linearizable', call);
     if (item && isOverdue(item, nowMs) && (await this.settle(holder, item, call)) !== 'kept')
       return;
     const isOutdated = ({ key, type, version }: Check): boolean =>
       key === holder && (type === 'absent' || (type === 'version' && version !== item?.version));
     if (item && plan.checks.some(isOutdated)) return;
+    const held = storedEntriesOf([addition.entry.index], holder, item?.value);
+    if (!item?.isLegacyIntent && !held.some(({ key }) => key === check.key)) {
+      await this.removeOrphan(check.key, holder, item, call);
+      return;
+    }
     // Another process may have deleted an expired holder between the two reads.
     const { item: latest } = await this.#items.get(check.key, 'linearizable', call);
     if (latest?.version === entry.version) throw duplicate(addition, entry.value.slice());

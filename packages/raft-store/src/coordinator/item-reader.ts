@@ -4,6 +4,7 @@ import type { Layout } from '../format/config.ts';
 import { decodeItem, type Item } from '../format/items.ts';
 import { after, type Key, type Span } from '../format/keys.ts';
 import type { Finding, Level, ScanRequest } from '../format/messages.ts';
+import type { Check } from '../format/operations.ts';
 import { type ShardSpan, shardOf } from '../format/placement.ts';
 import type { Call, Router } from './router.ts';
 
@@ -186,6 +187,11 @@ export class ItemReader {
       if (finding.type !== 'locked') return finding;
     }
   }
+}
+
+/** Holds while `key` is as it was found. That of an absent key carries the sequence of its read. */
+export function checkOfRead(key: Key, { item, sequence }: Found): Check {
+  return { key, type: item ? 'version' : 'absent', version: item?.version ?? sequence };
 }
 
 function hasMore({ unread, rows, position }: Cursor): boolean {

@@ -22,8 +22,11 @@ import type { Check, Mutation } from '../format/operations.ts';
 import { deletion, put } from '../format/operations.ts';
 import { shardSpansOf } from '../format/placement.ts';
 import { assert } from '../invariant.ts';
+import { ClaimHolder } from './claim-holder.ts';
 import { type CommittedReader, isReserved } from './committed-reader.ts';
-import type { Committer, FailedCheck } from './committer.ts';
+import type { CommitResult, Committer, FailedCheck } from './committer.ts';
+import { checkOfRead } from './item-reader.ts';
+import type { Plan } from './plan.ts';
 import type { Call, Router } from './router.ts';
 
 /** How a caller's writes become mutations, and how it sees items. */
@@ -94,6 +97,7 @@ export class PlainCalls {
     const writes: Mutation[] = [];
     /** With the position of its write, or -1 for a fence. */
     let conditions: Map<Check, number> | undefined;
+    let ttlKeepers: Set<Key> | undefined;
     for (const { key, version } of fence) {
       conditions ??= new Map();
       conditions.set(checkOf(dataKey(key), { version }), -1);
@@ -102,6 +106,7 @@ export class PlainCalls {
       const write = given[position]!;
       const key = dataKey(write.key);
       if (write.type !== 'check') writes.push(this.#dialect.mutationOf(write, key));
+      if (write.type === 'put' && write.keepTtl) ttlKeepers = (ttlKeepers ?? new Set()).add(key);
       if (write.if === undefined) continue;
       conditions ??= new Map();
       conditions.set(checkOf(key, write.if), position);
@@ -111,7 +116,9 @@ export class PlainCalls {
     if (bookmark) this.#router.seenOf(bookmark, 0);
     const checks = conditions ? [...conditions.keys()] : NO_CHECKS;
     const plan = { checks, writes, useReserve, isLegacy, bypassesClaims: isLegacy };
-    const result = await this.#committer.commit(plan, call);
+    const result = await (ttlKeepers
+      ? this.#commitKeepingTtls(plan, ttlKeepers, call)
+      : this.#committer.commit(plan, call));
     if (result.status === 'committed') return String(result.version);
     // Across shards, a failed condition may have hidden a failed fence.
     const position = conditions!.get(result.check!)!;
@@ -144,6 +151,29 @@ export class PlainCalls {
     await this.#committer.commit({ checks: NO_CHECKS, writes }, this.#router.begin(signal));
   }
 
+  /** Writes `keys` with the expiry times that it reads, and starts again if one of them has changed. */
+  async #commitKeepingTtls(plan: Plan, keys: ReadonlySet<Key>, call: Call): Promise<CommitResult> {
+    const claims = new ClaimHolder(this.#router);
+    const read = async (key: Key) =>
+      [key, await this.#reader.get(key, 'leader', { ...call, bookmark: undefined })] as const;
+    try {
+      for (;;) {
+        const found = new Map(await Promise.all([...keys].map(read)));
+        const own = new Set([...found].map(([key, each]) => checkOfRead(key, each)));
+        const writes = plan.writes.map((write) => keepingTtl(write, found.get(write.key)?.item));
+        const full = { ...plan, checks: [...plan.checks, ...own], writes };
+        const result = await this.#committer.commit(full, call, { claims, keepsDeadline: true });
+        if (result.status === 'committed' || (result.check && !own.has(result.check)))
+          return result;
+        this.#router.checkTime(call, 'other writes kept changing its keys');
+        const parts = this.#committer.partsOf(full);
+        if (!claims.covers(parts)) await claims.acquire(full, parts, call);
+      }
+    } finally {
+      claims.release();
+    }
+  }
+
   #view(key: Key, item: Item): Item {
     const { viewOf } = this.#dialect;
     return viewOf ? { ...item, value: viewOf(key, item) } : item;
@@ -162,6 +192,11 @@ export class PlainCalls {
       if (current === 0 || current !== numberOf(version)) throw fenced(key, current);
     }
   }
+}
+
+/** `write` with the expiry time of the item that it replaces, if that has one. */
+export function keepingTtl(write: Mutation, former: Item | undefined): Mutation {
+  return former?.expiresAtMs ? { ...write, ttlMs: 0, expiresAtMs: former.expiresAtMs } : write;
 }
 
 export function spanOfPage({ gte, lt }: PageRequest): Span {

@@ -25,6 +25,8 @@ export interface Plan {
   readonly layoutEpoch?: number | undefined;
   /** The global indexes whose entries `writes` includes. */
   readonly indexEpoch?: number | undefined;
+  /** Whether one of them has `pairsElements`. */
+  readonly pairsElements?: boolean | undefined;
   /** Whether even a commit on one shard records its outcome, for `resolveTransaction`. */
   readonly isRecorded?: boolean | undefined;
   readonly isLegacy?: boolean | undefined;
@@ -93,6 +95,7 @@ export function commitOf(
     useReserve: plan.useReserve === true,
     layoutEpoch: plan.layoutEpoch ?? 0,
     indexEpoch: plan.indexEpoch ?? 0,
+    pairsElements: plan.pairsElements,
     checks,
     spans,
     writes,

@@ -6,9 +6,13 @@
  * still hold: then they all held at the instant between the two rounds. Only a key that was created
  * and deleted in between could escape that, so after a deletion it takes locks like any other.
  *
- * An attempt that follows a conflict first claims what the one before it touched.
+ * An attempt that follows a conflict first claims what the one before it touched. No claim keeps out
+ * the readers that delete expired keys. So if it has read keys with TTLs and written nothing, it
+ * also validates as soon as its reads pause. Unless it reads more, that instant is its commit point,
+ * however long its function goes on.
  */
 
+import type { Timer } from '@ds/clock';
 import { orAborted } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import type { IndexQuery } from '@ds/shard';
@@ -16,13 +20,15 @@ import { TxnError, type TxnErrorCode } from '@ds/txn';
 import type {
   Attempt,
   AttemptContext,
+  ExpiringRow,
+  Expiry,
   IndexRequest,
   IndexRow,
-  Row,
   Scan,
   Value,
 } from '@ds/txn/backend';
 import { encode, textOf } from '../format/codec.ts';
+import type { Layout } from '../format/config.ts';
 import {
   after,
   contains,
@@ -42,18 +48,21 @@ import {
   put,
   writeCommit,
 } from '../format/operations.ts';
-import { shardSpansOf } from '../format/placement.ts';
-import { storedEntriesOf } from '../indexes/entries.ts';
-import { indexKeyOf, type Queries, recordOf, replanning } from '../indexes/queries.ts';
+import { type ShardSpan, shardSpansOf } from '../format/placement.ts';
+import { matchingEntriesOf } from '../indexes/entries.ts';
+import { recordOf } from '../indexes/global-entries.ts';
+import { indexKeyOf, type Queries, replanning } from '../indexes/queries.ts';
 import { ClaimHolder } from './claim-holder.ts';
 import type { CommittedReader } from './committed-reader.ts';
 import type { Committer } from './committer.ts';
-import type { Found, ItemReader, Scanned } from './item-reader.ts';
+import { HiddenRows } from './hidden-rows.ts';
+import { checkOfRead, type Found, type ItemReader, type Row, type Scanned } from './item-reader.ts';
 import { type TransactionName, UncertainCommit } from './parallel-commit.ts';
-import { checkUnreserved } from './plain-calls.ts';
+import { checkUnreserved, keepingTtl } from './plain-calls.ts';
 import { commitOf, type Plan, type PlannedPart, type ShardSpanCheck } from './plan.ts';
 import type { Call, Router } from './router.ts';
 import { ShardRemoved, TIMEOUT_MS } from './shard-link.ts';
+import { WriteBuffer } from './write-buffer.ts';
 
 export interface TransactionParts {
   readonly router: Router;
@@ -68,6 +77,8 @@ const NO_WRITES: readonly Mutation[] = [];
 const REFUSED_VALUE: readonly KvError['code'][] = ['KV_DUPLICATE', 'KV_INVALID_VALUE'];
 /** Only the transaction's own timeout limits its wait in a queue. */
 const NEVER = Number.POSITIVE_INFINITY;
+/** The first pause after which reads are validated early. It doubles, which bounds the repetitions. */
+const READ_PAUSE_MS = 2;
 
 export class StoreAttempt implements Attempt {
   readonly #parts: TransactionParts;
@@ -76,11 +87,19 @@ export class StoreAttempt implements Attempt {
   #admission: Promise<unknown> | undefined;
   readonly #reading = new Map<Key, Promise<Value>>();
   readonly #found = new Map<Key, Found>();
-  readonly #writes = new Map<Key, Mutation>();
+  readonly #writes = new WriteBuffer();
+  /** The written keys that keep their stored expiry times. */
+  #ttlKeepers: Set<Key> | undefined;
+  #hidden: HiddenRows | undefined;
   readonly #spans: ShardSpanCheck[] = [];
   #layoutEpoch: number | undefined;
   /** What it tried to commit, for the claims of the next attempt. */
   #plan: Plan | undefined;
+  readonly #isRetry: boolean;
+  #earlyValidation: Timer | undefined;
+  #readPauseMs = READ_PAUSE_MS;
+  /** The `#readCount` at which an early validation has succeeded. */
+  #validatedReads = -1;
   #failure: { readonly reason: unknown } | undefined;
   /** Created for the first wait that an abort must end, because it costs as much as a commit. */
   #controller: AbortController | undefined;
@@ -92,9 +111,10 @@ export class StoreAttempt implements Attempt {
     }
     const lost = previous instanceof StoreAttempt ? previous : undefined;
     this.#parts = parts;
+    this.#isRetry = lost !== undefined;
     this.#claims = lost ? lost.#claims : new ClaimHolder(parts.router);
     if (lost === undefined) return;
-    const plan = lost.#plan ?? lost.#planOf([...lost.#writes.values()]);
+    const plan = lost.#plan ?? lost.#planOf(lost.#writes.mutations());
     const isCurrent = plan.layoutEpoch === parts.router.config.layout.epoch;
     const wanted = isCurrent ? plan : { ...plan, spans: [] };
     const planned = parts.committer.partsOf(wanted);
@@ -116,82 +136,117 @@ export class StoreAttempt implements Attempt {
     return this.#load(key);
   }
 
-  async range({ span: given, limit, reverse }: Scan): Promise<Row[]> {
+  async range({ span: given, limit, reverse }: Scan): Promise<ExpiringRow[]> {
     const upper = given.upper === undefined ? DATA_END : SPACE.data + given.upper;
     const span = { lower: SPACE.data + given.lower, upper };
-    const own = new Map([...this.#writes].filter(([key]) => contains(span, key)));
+    const { count } = this.#writes;
+    const puts = count === 0 ? [] : this.#writes.putsWithin(span, reverse, limit);
+    const unread = this.#hidden?.restOf(span, reverse) ?? span;
+    const scan = {
+      spans: (layout: Layout) => spansWithin(shardSpansOf(layout, span), unread),
+      limit,
+      reverse,
+      accepts: ({ key }: Row) => !this.#writes.hides(key, count),
+    };
     const scanned = await this.#admitted(() =>
-      this.#parts.reader.scan(
-        {
-          spans: (layout) => shardSpansOf(layout, span),
-          limit,
-          reverse,
-          accepts: ({ key }) => !own.has(key),
-        },
-        'leader',
-        this.#call(),
-      ),
+      this.#parts.reader.scan(scan, 'leader', this.#call()),
     );
-    const rows = [
-      ...scanned.rows.map(({ key, item }) => ({ key, value: item.value })),
-      ...[...own.values()].filter(({ type }) => type === 'put'),
-    ];
+    const rows = [...scanned.rows.map(({ key, item }) => ({ key, ...item })), ...puts];
     const result = this.#observe(scanned, rows, span, limit, reverse);
-    return result.map(({ key, value }) => [key.slice(1), value]);
+    if (count > 0) (this.#hidden ??= new HiddenRows()).note(span, reverse, result[0]?.key);
+    return result.map(({ key, value, expiresAtMs }) => [key.slice(1), value, expiresAtMs]);
   }
 
   query(request: IndexRequest): Promise<IndexRow[]> {
-    const own = new Map(this.#writes);
-    return replanning(() => this.#query(request, own));
+    const { count } = this.#writes;
+    return replanning(() => this.#query(request, count));
   }
 
+  /** @param count how many writes precede the query */
   async #query(
     { index: name, bounds, limit, reverse }: IndexRequest,
-    own: ReadonlyMap<Key, Mutation>,
+    count: number,
   ): Promise<IndexRow[]> {
     const { queries, items } = this.#parts;
     const query = await this.#admitted(() => queries.plan(name, bounds as IndexQuery));
     if (limit === 0) return [];
+    const own =
+      count === 0 ? [] : this.#writes.entriesWithin(query.index, count, query, reverse, limit);
+    // What a later query has found hidden may not be so for this one.
+    const hidden = count === this.#writes.count ? this.#hidden : undefined;
+    const unread = hidden?.restOf(query, reverse) ?? query;
+    /**
+     * The entries that their records lack. Such a record has expired, or has changed, which the
+     * commit will notice. Or the entry is an orphan, which no scan would ever get rid of.
+     */
+    const unmatched = new Set<string>();
+    const nameOf = (row: Row): string => `${row.key.length}:${row.key}${recordOf(row)}`;
+    const matching = new Map<Key, ReadonlySet<Key>>();
+    const scan = {
+      spans: (layout: Layout) => spansWithin(query.spans(layout), unread),
+      limit,
+      reverse,
+      accepts: (row: Row) =>
+        !this.#writes.hides(recordOf(row), count) && !unmatched.has(nameOf(row)),
+    };
     for (;;) {
-      const scan = { spans: query.spans, limit, reverse };
-      const scanned = await this.#admitted(() =>
-        items.scan({ ...scan, accepts: (row) => !own.has(recordOf(row)) }, 'leader', this.#call()),
-      );
-      const values = await Promise.all(scanned.rows.map((row) => this.#load(recordOf(row))));
-      const rows = scanned.rows.map((row, at) => ({
-        key: row.key,
-        record: recordOf(row),
-        value: values[at],
-      }));
-      // The read of an expired record has deleted its entry too.
-      if (rows.some(({ value }) => value === undefined)) {
-        const verdict = await this.#admitted(() => this.#validate(this.#planOf(NO_WRITES)));
-        if (verdict === 'changed') throw conflict();
-        continue;
-      }
-      for (const { type, key: record, value } of own.values()) {
-        const entries = storedEntriesOf([query.index], record, type === 'put' ? value : undefined);
-        for (const { key } of entries) if (contains(query, key)) rows.push({ key, record, value });
-      }
-      const result = this.#observe(scanned, rows, query, limit, reverse);
-      return result.map(({ key, record, value }) => [record.slice(1), value!, indexKeyOf(key)]);
+      const scanned = await this.#admitted(() => items.scan(scan, 'leader', this.#call()));
+      await Promise.all(scanned.rows.map((row) => this.#load(recordOf(row))));
+      const rows = scanned.rows.flatMap((row) => {
+        const record = recordOf(row);
+        const { item } = this.#found.get(record)!;
+        if (!matching.has(record)) {
+          matching.set(record, new Set(matchingEntriesOf(query.index, record, item?.value)));
+        }
+        if (item && matching.get(record)!.has(row.key)) return { key: row.key, record, item };
+        unmatched.add(nameOf(row));
+        return [];
+      });
+      // The scan has counted the unmatched entries towards its limit, and may have deleted ones.
+      if (rows.length < scanned.rows.length) continue;
+      const all = [
+        ...rows,
+        ...own.map(({ key, write }) => ({ key, record: write.key, item: write })),
+      ];
+      const result = this.#observe(scanned, all, query, limit, reverse);
+      if (count > 0) (this.#hidden ??= new HiddenRows()).note(query, reverse, result[0]?.key);
+      return result.map(({ key, record, item }) => [
+        record.slice(1),
+        item.value,
+        indexKeyOf(key),
+        item.expiresAtMs,
+      ]);
     }
   }
 
   write(userKey: string, value: Value): void {
     const key = SPACE.data + userKey;
     checkUnreserved(key);
-    this.#writes.set(key, value === undefined ? deletion(key) : put(key, value));
+    this.#ttlKeepers?.delete(key);
+    this.#writes.add(value === undefined ? deletion(key) : put(key, value));
   }
 
-  writeExpiring(userKey: string, value: Uint8Array, ttlMs: number): void {
+  writeExpiring(userKey: string, value: Uint8Array, { ttlMs, keepTtl }: Expiry): void {
     const key = SPACE.data + userKey;
     checkUnreserved(key);
-    this.#writes.set(key, put(key, value, ttlMs));
+    const written = this.#writes.get(key);
+    if (!keepTtl) this.#ttlKeepers?.delete(key);
+    else if (written === undefined) this.#ttlKeepers = (this.#ttlKeepers ?? new Set()).add(key);
+    this.#writes.add(put(key, value, (keepTtl && written?.ttlMs) || ttlMs));
   }
 
   commit(): Promise<void> {
-    return this.#conclude([...this.#writes.values()]);
+    if (this.#ttlKeepers) return this.#commitKeepingTtls(this.#ttlKeepers);
+    return this.#conclude(this.#writes.mutations());
+  }
+
+  async #commitKeepingTtls(keys: ReadonlySet<Key>): Promise<void> {
+    const reading = Promise.all([...keys].map((key) => this.#load(key)));
+    await orAborted(reading, this.#call().signal);
+    for (const key of keys) {
+      this.#writes.add(keepingTtl(this.#writes.get(key)!, this.#found.get(key)!.item));
+    }
+    await this.#conclude(this.#writes.mutations());
   }
 
   /** The function's error counts only if its reads were consistent. */
@@ -201,11 +256,13 @@ export class StoreAttempt implements Attempt {
 
   abort(reason: unknown): void {
     this.#failure ??= { reason };
+    this.#earlyValidation?.cancel();
     this.#controller?.abort(reason);
   }
 
   end(reason?: unknown): void {
     if (reason !== undefined || this.#admission) this.abort(reason);
+    this.#earlyValidation?.cancel();
     this.#claims.release();
   }
 
@@ -226,6 +283,7 @@ export class StoreAttempt implements Attempt {
       const found = await reader.get(key, 'leader', router.begin());
       if (this.#failure) throw this.#failure.reason;
       this.#found.set(key, found);
+      if (this.#isRetry) this.#afterRead(Boolean(found.item?.expiresAtMs));
       return found.item?.value;
     } catch (error) {
       throw asTxnError(error);
@@ -243,12 +301,13 @@ export class StoreAttempt implements Attempt {
 
   /** Sorts and limits `rows`, and records the part of the scan on which the result depends. */
   #observe<R extends { readonly key: Key }>(
-    { pages, layoutEpoch }: Scanned,
+    scanned: Scanned,
     rows: R[],
     span: Span,
     limit: number,
     reverse: boolean,
   ): R[] {
+    const { pages, layoutEpoch } = scanned;
     if ((this.#layoutEpoch ??= layoutEpoch) !== layoutEpoch) throw conflict();
     const result = rows.sort((a, b) => (a.key < b.key === reverse ? 1 : -1)).slice(0, limit);
     const last = result.length === limit ? result.at(-1)!.key : undefined;
@@ -260,14 +319,34 @@ export class StoreAttempt implements Attempt {
       const count = page.rows.filter(({ key }) => contains(seen, key)).length;
       this.#spans.push({ ...seen, shard: page.shard, count, sequence: page.sequence });
     }
+    if (this.#isRetry) this.#afterRead(scanned.rows.some(({ item }) => item.expiresAtMs !== 0));
     return result;
+  }
+
+  /** Rises with everything that the commit must validate. */
+  get #readCount(): number {
+    return this.#found.size + this.#spans.length;
+  }
+
+  /** Validates the reads once no further one has ended for a moment. */
+  #afterRead(mayExpire: boolean): void {
+    if (this.#failure || (!mayExpire && this.#earlyValidation === undefined)) return;
+    this.#earlyValidation?.cancel();
+    this.#earlyValidation = this.#parts.router.clock.setTimer(this.#readPauseMs, () => {
+      if (this.#writes.count > 0) return;
+      this.#readPauseMs *= 2;
+      const reads = this.#readCount;
+      // After a failure, the commit validates as usual, and reports what it meets.
+      void Promise.allSettled([this.#validate(this.#planOf(NO_WRITES))]).then(([verdict]) => {
+        if (verdict.status === 'fulfilled' && verdict.value === 'valid')
+          this.#validatedReads = reads;
+      });
+    });
   }
 
   #planOf(writes: readonly Mutation[]): Plan {
     const checks: Check[] = [];
-    for (const [key, { item, sequence }] of this.#found) {
-      checks.push({ key, type: item ? 'version' : 'absent', version: item?.version ?? sequence });
-    }
+    for (const [key, found] of this.#found) checks.push(checkOfRead(key, found));
     const layoutEpoch = this.#layoutEpoch;
     return { checks, writes, spans: this.#spans, layoutEpoch, isRecorded: writes.length > 0 };
   }
@@ -275,6 +354,8 @@ export class StoreAttempt implements Attempt {
   async #conclude(writes: readonly Mutation[]): Promise<void> {
     const plan = this.#planOf(writes);
     this.#plan ??= plan;
+    this.#earlyValidation?.cancel();
+    if (writes.length === 0 && this.#validatedReads === this.#readCount) return;
     try {
       if (this.#admission) await this.#admission;
       const verdict = writes.length === 0 ? await this.#validate(plan) : undefined;
@@ -326,6 +407,13 @@ export class StoreAttempt implements Attempt {
     const deadlineMs = this.#parts.router.clock.monotonic() + timeoutMs;
     return { deadlineMs, signal: this.#controller.signal };
   }
+}
+
+function spansWithin(spans: readonly ShardSpan[], bounds: Span): ShardSpan[] {
+  return spans.flatMap((span) => {
+    const within = intersection(span, bounds);
+    return within ? { shard: span.shard, ...within } : [];
+  });
 }
 
 const CODES: Readonly<Partial<Record<KvError['code'], TxnErrorCode>>> = {

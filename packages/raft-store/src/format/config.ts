@@ -40,6 +40,11 @@ export interface IndexConfig {
   readonly scope: 'local' | 'global';
   /** Writes maintain an index from the start, but queries need it to be ready. */
   readonly isReady: boolean;
+  /**
+   * Whether fields below one array come from the same element. An index that was created beside
+   * members of 0.5.0 lacks this, and has an entry for every combination of elements.
+   */
+  readonly pairsElements?: boolean | undefined;
 }
 
 export interface Config {
@@ -98,6 +103,7 @@ const isIndex = record({
   unique: flag,
   scope: among('local', 'global'),
   isReady: flag,
+  pairsElements: absentOr(flag),
 });
 
 const isConfig = record({

@@ -79,6 +79,8 @@ export interface Commit {
   readonly layoutEpoch: number;
   /** The global indexes whose entries the transaction writes; 0 if it writes none. */
   readonly indexEpoch: number;
+  /** Whether the coordinator has derived those entries by `IndexConfig.pairsElements`. */
+  readonly pairsElements?: boolean | undefined;
   readonly checks: readonly Check[];
   readonly spans: readonly SpanCheck[];
   readonly writes: readonly Mutation[];
@@ -140,6 +142,7 @@ const USES_RESERVE = 2;
 const HAS_TRANSACTION = 4;
 /** The commit also carries reads, which the replica must validate. Most commits only write. */
 const HAS_READS = 8;
+const PAIRS_ELEMENTS = 16;
 const NONE: readonly never[] = [];
 
 export function writeOperation(out: Encoder, operation: Operation): void {
@@ -176,7 +179,8 @@ export function writeCommit(out: Encoder, commit: Commit): void {
     (commit.isLegacy ? IS_LEGACY : 0) |
       (commit.useReserve ? USES_RESERVE : 0) |
       (transaction ? HAS_TRANSACTION : 0) |
-      (hasReads ? HAS_READS : 0),
+      (hasReads ? HAS_READS : 0) |
+      (commit.pairsElements ? PAIRS_ELEMENTS : 0),
   );
   if (transaction) {
     out.key(transaction.id);
@@ -259,6 +263,7 @@ export function readCommit(input: Decoder): Commit {
     type: 'commit',
     isLegacy: (flags & IS_LEGACY) !== 0,
     useReserve: (flags & USES_RESERVE) !== 0,
+    pairsElements: (flags & PAIRS_ELEMENTS) !== 0 || undefined,
     transaction: flags & HAS_TRANSACTION ? readTransaction(input) : undefined,
     claim: hasReads ? input.integer() : NO_CLAIM,
     layoutEpoch: hasReads ? input.integer() : 0,

@@ -7,11 +7,19 @@
  * entry. Every entry has the record's key as its value.
  */
 import { byteString, showKey } from '@ds/internal';
-import type { IndexPart } from '@ds/shard';
-import { encodeIndexKey } from '@ds/shard/index-keys';
+import { decodeIndexKey, encodeIndexKey } from '@ds/shard/index-keys';
 import { textOf, utf8 } from '../format/codec.ts';
 import type { IndexConfig } from '../format/config.ts';
-import { type Key, MAX_INDEX_KEY_BYTES, numberText, SPACE, userKeyOf } from '../format/keys.ts';
+import {
+  bytesOf,
+  INDEX_PREFIX_BYTES,
+  type Key,
+  MAX_INDEX_KEY_BYTES,
+  numberText,
+  SPACE,
+  userKeyOf,
+} from '../format/keys.ts';
+import { indexKeysIn, type Paths, parsePaths } from './index-keys.ts';
 
 const MAX_ENTRIES_PER_INDEX = 1_000;
 
@@ -27,6 +35,7 @@ export class UnindexableError extends RangeError {}
 
 const NO_ENTRIES: readonly IndexEntry[] = [];
 const recordPrefixes = new WeakMap<IndexConfig, Key>();
+const parsedPaths = new WeakMap<IndexConfig, Paths>();
 
 export function entryPrefix({ id, scope }: Pick<IndexConfig, 'id' | 'scope'>): Key {
   return (scope === 'local' ? SPACE.localIndex : SPACE.globalIndex) + numberText(id, 2);
@@ -81,6 +90,39 @@ export function storedEntriesOf(
   return entries;
 }
 
+/**
+ * The keys of the entries under which a query finds a stored value. An index without
+ * `pairsElements` also stores entries that mix the elements of an array, and those are left out.
+ */
+export function matchingEntriesOf(
+  index: IndexConfig,
+  key: Key,
+  value: Uint8Array | undefined,
+): Key[] {
+  const stored = storedEntriesOf([index], key, value).map((entry) => entry.key);
+  if (index.pairsElements || stored.length < 2 || !pathsOf(index).haveCommonStart) return stored;
+  const paths = parsePaths(index.fields, true);
+  const paired = indexKeysIn(parseDocument(value!), paths, MAX_ENTRIES_PER_INDEX);
+  return stored.filter((entry) => {
+    const { parts } = decodeIndexKey(bytesOf(entry, INDEX_PREFIX_BYTES));
+    // An element that lacks a field has no entry with a null there, so any of its entries will do.
+    const isEqual = (part: unknown, at: number): boolean => part === null || part === parts[at];
+    return paired?.some((indexKey) => indexKey.every(isEqual)) ?? true;
+  });
+}
+
+/** Whether a coordinator of 0.5.0, which mixes the elements of arrays, would derive other entries. */
+export function dependsOnPairing(
+  index: IndexConfig,
+  key: Key,
+  value: Uint8Array | undefined,
+): boolean {
+  if (!index.pairsElements || !pathsOf(index).haveCommonStart) return false;
+  const paired = storedEntriesOf([index], key, value);
+  const mixed = storedEntriesOf([{ ...index, pairsElements: false }], key, value);
+  return paired.length !== mixed.length || missingFrom(paired, mixed).length > 0;
+}
+
 /** The entries of `some` that `others` lacks. */
 export function missingFrom(
   others: readonly IndexEntry[],
@@ -110,17 +152,9 @@ function entriesIn(index: IndexConfig, key: Key, document: unknown): IndexEntry[
     const subject = `index '${index.name}' cannot hold ${showKey(userKeyOf(key))}`;
     throw new UnindexableError(`${subject}, because ${problem}; shorten the indexed fields`);
   };
-  let indexKeys: IndexPart[][] = [[]];
-  for (const [position, path] of index.fields.entries()) {
-    const parts = partsAt(document, path);
-    if (parts.length === 0 && position > 0) parts.push(null);
-    if (indexKeys.length * parts.length > MAX_ENTRIES_PER_INDEX) {
-      reject(`its arrays give more than ${MAX_ENTRIES_PER_INDEX} entries`);
-    }
-    const longer: IndexPart[][] = [];
-    for (const leading of indexKeys) for (const part of parts) longer.push([...leading, part]);
-    indexKeys = longer;
-  }
+  const indexKeys =
+    indexKeysIn(document, pathsOf(index), MAX_ENTRIES_PER_INDEX) ??
+    reject(`its arrays give more than ${MAX_ENTRIES_PER_INDEX} entries`);
   return indexKeys.map((parts) => {
     const encoded = encodeIndexKey(parts);
     if (encoded.length > MAX_INDEX_KEY_BYTES) {
@@ -132,23 +166,11 @@ function entriesIn(index: IndexConfig, key: Key, document: unknown): IndexEntry[
   });
 }
 
-/** The distinct strings, numbers and booleans at a dotted path. */
-function partsAt(document: unknown, path: string): IndexPart[] {
-  let values: unknown[] = [document];
-  for (const name of path.split('.')) {
-    const fields: unknown[] = [];
-    for (const value of values) {
-      if (typeof value !== 'object' || value === null || !Object.hasOwn(value, name)) continue;
-      const field = (value as Record<string, unknown>)[name];
-      if (Array.isArray(field)) for (const element of field) fields.push(element);
-      else fields.push(field);
-    }
-    values = fields;
+function pathsOf(index: IndexConfig): Paths {
+  let paths = parsedPaths.get(index);
+  if (paths === undefined) {
+    paths = parsePaths(index.fields, index.pairsElements === true);
+    parsedPaths.set(index, paths);
   }
-  const parts = new Set<IndexPart>();
-  for (const value of values) {
-    if (typeof value === 'string') parts.add(value.toWellFormed());
-    else if (typeof value === 'number' || typeof value === 'boolean') parts.add(value);
-  }
-  return [...parts];
+  return paths;
 }

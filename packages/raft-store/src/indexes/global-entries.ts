@@ -5,13 +5,14 @@
  * An entry of a unique index is written only if it is absent, or belongs to a record that gives it
  * up in the same transaction. Otherwise its check fails, and the write is a duplicate.
  */
-import { showKey } from '@ds/internal';
+import { byteString, showKey } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import { decodeIndexKey } from '@ds/shard/index-keys';
 import type { Found } from '../coordinator/item-reader.ts';
 import type { Plan } from '../coordinator/plan.ts';
 import type { Config, IndexConfig } from '../format/config.ts';
-import { bytesOf, INDEX_PREFIX_BYTES, type Key, userKeyOf } from '../format/keys.ts';
+import type { Item } from '../format/items.ts';
+import { bytesOf, INDEX_PREFIX_BYTES, type Key, SPACE, userKeyOf } from '../format/keys.ts';
 import { type Check, type Mutation, put } from '../format/operations.ts';
 import { entriesOf, type IndexEntry, isCovered, missingFrom, storedEntriesOf } from './entries.ts';
 
@@ -26,6 +27,8 @@ export interface Extended {
 export interface Addition {
   readonly entry: IndexEntry;
   readonly record: Key;
+  /** The records that give the entry up in the same commit. */
+  readonly formerRecords?: readonly Key[] | undefined;
 }
 
 export function globalIndexesOf({ indexes }: Config): readonly IndexConfig[] {
@@ -36,9 +39,13 @@ export function globalIndexesOf({ indexes }: Config): readonly IndexConfig[] {
 export function writesIndexedValue(config: Config, writes: readonly Mutation[]): boolean {
   const indexes = globalIndexesOf(config);
   if (indexes.length === 0) return false;
-  return writes.some(({ type, key, value }) =>
-    type === 'put' ? storedEntriesOf(indexes, key, value).length > 0 : isCovered(indexes, key),
-  );
+  return writes.some(({ type, key, value }) => {
+    // A counter has no fields, before or after.
+    if (type === 'increment') return false;
+    return type === 'put'
+      ? storedEntriesOf(indexes, key, value).length > 0
+      : isCovered(indexes, key);
+  });
 }
 
 /** @throws {UnindexableError} */
@@ -52,17 +59,20 @@ export async function withEntries(
   const formers = await Promise.all(covered.map(({ key }) => read(key)));
   const ownChecks = new Set<Check>();
   const additions: Addition[] = [...(plan.backfill ?? [])];
-  /** By entry: the record that gives it up. */
-  const removals = new Map<Key, Key>();
+  /** By entry: the records that give it up. Duplicates exist while a unique index is being built. */
+  const removals = new Map<Key, Key[]>();
+  const overdue = new Set(plan.checks.flatMap(({ type, key }) => (type === 'overdue' ? key : [])));
   for (const [position, { type, key, value }] of covered.entries()) {
     const { item } = formers[position]!;
     // An overdue record is still checked by its version, and so can be deleted with its entries.
-    if (!plan.checks.some((check) => check.type === 'overdue' && check.key === key)) {
+    if (!overdue.has(key)) {
       ownChecks.add({ key, type: item ? 'version' : 'absent', version: item?.version ?? 0 });
     }
     const before = storedEntriesOf(indexes, key, item?.isLegacyIntent ? undefined : item?.value);
     const after = entriesOf(indexes, key, type === 'put' ? value : undefined);
-    for (const entry of missingFrom(after, before)) removals.set(entry.key, key);
+    for (const entry of missingFrom(after, before)) {
+      if (removals.get(entry.key)?.push(key) === undefined) removals.set(entry.key, [key]);
+    }
     for (const entry of missingFrom(before, after)) additions.push({ entry, record: key });
   }
 
@@ -76,18 +86,44 @@ export async function withEntries(
     added.set(entry.key, record);
     writes.push(put(entry.key, userKeyOf(record)));
     if (!entry.isUnique) continue;
-    const holder = userKeyOf(removals.get(entry.key) ?? record);
-    uniqueChecks.set({ key: entry.key, type: 'holder', version: 0, holder }, addition);
+    const formerRecords = removals.get(entry.key);
+    const holder = userKeyOf(
+      formerRecords ? await holderAmong(formerRecords, entry, read) : record,
+    );
+    const check: Check = { key: entry.key, type: 'holder', version: 0, holder };
+    uniqueChecks.set(check, { entry, record, formerRecords });
   }
-  for (const [key, record] of removals) {
-    if (!added.has(key)) writes.push({ ...put(key, userKeyOf(record)), type: 'unlink' });
+  for (const [key, records] of removals) {
+    // The entry names at most one of the records, and only that one's unlink has an effect.
+    if (!added.has(key)) for (const record of records) writes.push(unlink(key, record));
   }
+  const pairsElements = indexes.some((index) => index.pairsElements);
   const checks = [...plan.checks, ...ownChecks, ...uniqueChecks.keys()];
   return {
-    plan: { ...plan, checks, writes, indexEpoch: config.indexEpoch },
+    plan: { ...plan, checks, writes, indexEpoch: config.indexEpoch, pairsElements },
     ownChecks,
     uniqueChecks,
   };
+}
+
+/** Deletes `entry` if it names `record`. */
+export function unlink(entry: Key, record: Key): Mutation {
+  return { ...put(entry, userKeyOf(record)), type: 'unlink' };
+}
+
+/** The key of the record that an entry names. */
+export function recordOf({ item }: { readonly item: Item }): Key {
+  return SPACE.data + byteString(item.value);
+}
+
+async function holderAmong(
+  records: readonly Key[],
+  entry: IndexEntry,
+  read: (key: Key) => Promise<Found>,
+): Promise<Key> {
+  if (records.length === 1) return records[0]!;
+  const { item } = await read(entry.key);
+  return records.find((record) => item && record === recordOf({ item })) ?? records[0]!;
 }
 
 /** Its `key` is that of the record that has the index key already. */

@@ -1,11 +1,12 @@
 /** Queries of an index: a scan of its entries, and a read of the record of each. */
-import { byteString } from '@ds/internal';
+import { byteString, crc32, show } from '@ds/internal';
 import { type Entry, KvError, MAX_PAGE_BYTES } from '@ds/kv';
 import type { IndexPart, IndexQuery } from '@ds/shard';
 import { decodeIndexKey, encodeCursor, encodeLeadingParts, planQuery } from '@ds/shard/index-keys';
 import type { CommittedReader } from '../coordinator/committed-reader.ts';
-import type { ItemReader, Row } from '../coordinator/item-reader.ts';
+import type { ItemReader } from '../coordinator/item-reader.ts';
 import type { Call, Router } from '../coordinator/router.ts';
+import { utf8 } from '../format/codec.ts';
 import type { Config, IndexConfig, Layout } from '../format/config.ts';
 import { entryOf } from '../format/items.ts';
 import {
@@ -13,12 +14,12 @@ import {
   bytesOf,
   INDEX_PREFIX_BYTES,
   type Key,
-  SPACE,
   type Span,
   userKeyOf,
 } from '../format/keys.ts';
 import { type ShardSpan, shardOfFirstPart, shardSpansOf } from '../format/placement.ts';
-import { entryPrefix, storedEntriesOf } from './entries.ts';
+import { entryPrefix, matchingEntriesOf } from './entries.ts';
+import { recordOf } from './global-entries.ts';
 
 export interface Query extends Span {
   readonly index: IndexConfig;
@@ -36,13 +37,17 @@ export interface QueryPage {
 /** The index of a plan has a successor of the same name, so the query must be planned again. */
 class IndexReplaced extends Error {}
 
-/** The records that are read concurrently, so that large ones end a page early. */
-const RECORDS_PER_STEP = 256;
+const ENTRIES_PER_SCAN = 256;
+/** How many records are read concurrently while their size is unknown. */
+const FIRST_RECORDS = 8;
+const BOUNDS = ['eq', 'prefix', 'gt', 'gte', 'lt', 'lte'] as const;
 
 export class Queries {
   readonly #router: Router;
   readonly #items: ItemReader;
   readonly #reader: CommittedReader;
+  /** By index: the largest record of its latest read, which predicts how many fill a page. */
+  readonly #recordBytes = new WeakMap<IndexConfig, number>();
 
   constructor(router: Router, items: ItemReader, reader: CommittedReader) {
     this.#router = router;
@@ -54,10 +59,13 @@ export class Queries {
   async plan(name: string, given: IndexQuery | undefined): Promise<Query> {
     const router = this.#router;
     const { gte, lt, limit, reverse } = planQuery(name, given);
+    checkBounds(given);
     const firstPart = firstPartOf(given);
+    const cursor = given?.cursor;
     if (readyIndex(router.config, name) === undefined) await router.describe(0);
     const index = readyIndex(router.config, name);
     if (index === undefined) throw this.#noIndex(name);
+    if (cursor !== undefined) planQuery(name, { cursor, reverse }, generationOf(index));
     const prefix = entryPrefix(index);
     // No entry is longer, so the further bytes of a bound cannot matter.
     const [lower, upper] = [gte, lt].map(
@@ -90,27 +98,51 @@ export class Queries {
         return reverse ? { ...span, upper: last } : { ...span, lower: after(last) };
       });
     for (;;) {
-      const wanted = Math.min(limit - entries.length, RECORDS_PER_STEP);
+      const wanted = Math.min(limit - entries.length, ENTRIES_PER_SCAN);
       const scan = { spans: rest, limit: wanted + 1, reverse };
       const { rows } = await this.#items.scan(scan, 'linearizable', call);
-      const step = rows.slice(0, wanted);
-      const records = await Promise.all(
-        step.map((row) => this.#reader.get(recordOf(row), 'linearizable', call)),
-      );
-      for (const [position, row] of step.entries()) {
-        const record = recordOf(row);
-        const { item } = records[position]!;
-        last = row.key;
-        if (!storedEntriesOf([index], record, item?.value).some(({ key }) => key === row.key))
-          continue;
-        entries.push({ ...entryOf(userKeyOf(record), item!), indexKey: indexKeyOf(row.key) });
-        bytes += item!.value.length;
+      const end = Math.min(wanted, rows.length);
+      for (let next = 0; next < end; ) {
+        const step = rows.slice(next, Math.min(end, next + this.#recordsFor(index, bytes)));
+        const records = await this.#read(index, step.map(recordOf), call);
+        for (const row of step) {
+          const record = recordOf(row);
+          const { item, matching } = records.get(record)!;
+          last = row.key;
+          next += 1;
+          if (item === undefined || !matching.has(row.key)) continue;
+          entries.push({ ...entryOf(userKeyOf(record), item), indexKey: indexKeyOf(row.key) });
+          bytes += record.length + item.value.length;
+          if (next < rows.length && (entries.length === limit || bytes >= MAX_PAGE_BYTES)) {
+            const position = bytesOf(last, INDEX_PREFIX_BYTES);
+            return { entries, cursor: encodeCursor(name, reverse, position, generationOf(index)) };
+          }
+        }
       }
       if (rows.length <= wanted) return { entries };
-      if (entries.length === limit || bytes >= MAX_PAGE_BYTES) {
-        return { entries, cursor: encodeCursor(name, reverse, bytesOf(last!, INDEX_PREFIX_BYTES)) };
-      }
     }
+  }
+
+  /** How many records are likely to fill a page that has `bytes` so far. */
+  #recordsFor(index: IndexConfig, bytes: number): number {
+    const recordBytes = this.#recordBytes.get(index);
+    return recordBytes ? Math.ceil((MAX_PAGE_BYTES - bytes) / recordBytes) : FIRST_RECORDS;
+  }
+
+  /** Reads and parses each record once, however many entries it has. */
+  async #read(index: IndexConfig, keys: readonly Key[], call: Call) {
+    const records = await Promise.all(
+      [...new Set(keys)].map(async (key) => {
+        const { item } = await this.#reader.get(key, 'linearizable', call);
+        return [
+          key,
+          { item, matching: new Set(matchingEntriesOf(index, key, item?.value)) },
+        ] as const;
+      }),
+    );
+    const sizes = records.map(([, { item }]) => item?.value.length ?? 0);
+    this.#recordBytes.set(index, Math.max(...sizes));
+    return new Map(records);
   }
 
   #noIndex(name: string): KvError {
@@ -135,8 +167,22 @@ export async function replanning<T>(planAndRun: () => Promise<T>): Promise<T> {
   }
 }
 
-export function recordOf({ item }: Row): Key {
-  return SPACE.data + byteString(item.value);
+/** No field of JSON has these types. They sort beside all its values, and would match all or none. */
+function checkBounds(query: IndexQuery = {}): void {
+  for (const name of BOUNDS) {
+    for (const part of [query[name]].flat()) {
+      if (typeof part !== 'bigint' && (typeof part !== 'object' || part === null)) continue;
+      const example = part instanceof Date ? ', such as getTime() or toISOString()' : '';
+      throw new TypeError(
+        `query: ${name} must consist of strings, numbers, booleans and null, as JSON fields do, got ${show(part)}; pass it in the form in which it is stored${example}`,
+      );
+    }
+  }
+}
+
+/** Equal for indexes with the same positions, so that a cursor outlasts a rebuild or a restore. */
+function generationOf({ fields, prefix, unique }: IndexConfig): number {
+  return crc32(utf8(JSON.stringify([fields, prefix, unique])));
 }
 
 export function indexKeyOf(entry: Key): IndexPart[] {

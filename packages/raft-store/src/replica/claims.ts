@@ -12,7 +12,8 @@
  *
  * Cost of a claim: O(1) per key, apart from the claims that share it. One of a range visits all claims.
  */
-import { contains, type Key } from '../format/keys.ts';
+import type { Key } from '../format/keys.ts';
+import { SpanSet } from '../format/span-set.ts';
 import type { Footprint } from './locks.ts';
 
 /** Reads are compatible with each other, and so are writes that depend on no read. */
@@ -153,7 +154,7 @@ export class Claims {
 function modesOf({ reads, writes, spans }: Footprint): Map<Key, Mode> {
   const modes = new Map<Key, Mode>(reads.map((key) => [key, 'read']));
   for (const key of writes) {
-    const isRead = modes.has(key) || spans.some((span) => contains(span, key));
+    const isRead = modes.has(key) || (spans.length > 0 && SpanSet.of(spans).has(key));
     modes.set(key, isRead ? 'update' : 'blind');
   }
   return modes;
@@ -165,8 +166,8 @@ function areCompatible(a: Mode, b: Mode): boolean {
 
 /** Whether a range of `reader` has a key that `writer` writes. */
 function readsWritesOf(reader: Claim, writer: Claim): boolean {
-  const { writes } = writer.footprint;
-  return reader.footprint.spans.some((span) => writes.some((key) => contains(span, key)));
+  const { spans } = reader.footprint;
+  return spans.length > 0 && SpanSet.of(spans).hasAny(writer.footprint.writes);
 }
 
 function conflict(a: Claim, b: Claim): boolean {

@@ -4,24 +4,23 @@
  *
  * - Recovers the transactions that have been prepared for too long.
  * - Aborts the barriers of a backup whose lease has expired.
- * - Deletes the keys whose TTL has passed.
+ * - Deletes the keys whose TTL has passed (expirer.ts).
  * - Trims the change log to its retention.
  * - Deletes the outcomes that dead coordinators have left.
  */
 
-import { byteString } from '@ds/internal';
 import { leaseOf } from '../coordinator/barriers.ts';
 import type { Committer } from '../coordinator/committer.ts';
 import type { Router } from '../coordinator/router.ts';
 import { decode } from '../format/codec.ts';
 import { readChange } from '../format/items.ts';
-import { bytesOf, type Key, NUMBER_BYTES, numberAt, SPACE, spanOf } from '../format/keys.ts';
+import type { Key } from '../format/keys.ts';
 import type { Transaction } from '../format/operations.ts';
 import { ABORTED } from '../format/outcomes.ts';
-import { serves } from '../format/placement.ts';
 import { partRecords } from './commit-protocol.ts';
+import { Expirer } from './expirer.ts';
 import type { ShardServer } from './server.ts';
-import { changeKey, expiryKey } from './shard-state.ts';
+import { changeKey } from './shard-state.ts';
 
 /** How long `resolveTransaction` can tell the outcome. */
 export const OUTCOME_RETENTION_MS: number = 7 * 86_400_000;
@@ -29,10 +28,6 @@ const OUTCOME_INTERVAL_MS = 3_600_000;
 /** A live coordinator resolves within a round trip. A large transaction gets more time. */
 const RECOVERY_MS = 1_500;
 const RECOVERY_MS_PER_PART = 100;
-const EXPIRIES_PER_STEP = 500;
-/** For keys that are moving away, or whose deletion has failed. */
-const EXPIRY_RESCAN_MS = 5_000;
-const EXPIRY_END = bytesOf(spanOf(SPACE.expiry).upper);
 
 type Task = 'expire' | 'trim' | 'outcomes';
 
@@ -46,7 +41,7 @@ export class Janitor {
   /** By the key of a prepared part: when this replica first saw it. */
   #seenMs = new Map<Key, number>();
   #outcomesDueMs: number;
-  #rescanDueMs = Number.POSITIVE_INFINITY;
+  readonly #expirer: Expirer;
 
   constructor(
     server: ShardServer,
@@ -58,6 +53,7 @@ export class Janitor {
     this.#router = router;
     this.#committer = committer;
     this.#onFailure = onFailure;
+    this.#expirer = new Expirer(server, router, committer);
     this.#outcomesDueMs = router.clock.monotonic() + OUTCOME_INTERVAL_MS / 60;
   }
 
@@ -67,12 +63,7 @@ export class Janitor {
     const nowMs = this.#router.clock.monotonic();
     if (!isLeader || state.config === undefined || !machine.isSettled) return;
     this.#recoverOverdue(nowMs);
-    if (nowMs >= this.#rescanDueMs) {
-      this.#rescanDueMs = Number.POSITIVE_INFINITY;
-      state.nextExpiryMs = 0;
-    }
-    const mayBeDue = state.counters.mayExpire && state.nextExpiryMs <= this.#router.clock.now();
-    if (mayBeDue) this.#start('expire', () => this.#expire());
+    if (this.#expirer.isDue()) this.#start('expire', () => this.#expirer.run());
     if (this.#trimBeforeMs() !== undefined) this.#start('trim', () => this.#trim());
     if (nowMs < this.#outcomesDueMs) return;
     this.#outcomesDueMs = nowMs + OUTCOME_INTERVAL_MS;
@@ -121,51 +112,6 @@ export class Janitor {
     const { deadlineMs } = this.#router.begin();
     this.#start(id, () =>
       batcher.submit({ type: 'resolve', id, part, resolution: ABORTED }, deadlineMs),
-    );
-  }
-
-  /** Starts at the earliest possible time, so that it does not cross the tombstones of earlier steps. */
-  async #expire(): Promise<void> {
-    const { machine } = this.#server;
-    const { state } = machine;
-    const router = this.#router;
-    let from = expiryKey(state.nextExpiryMs);
-    // A write lowers it again, also during this pass.
-    state.nextExpiryMs = Number.MAX_SAFE_INTEGER;
-    try {
-      while (this.#server.isLeader && !machine.isApplying) {
-        const nowMs = router.clock.now();
-        const due: Key[] = [];
-        let next: Key | undefined;
-        for (const entry of machine.reader.range({ gte: from, lt: EXPIRY_END })) {
-          const key = byteString(entry.key);
-          if (numberAt(key, 1) > nowMs || due.length === EXPIRIES_PER_STEP) {
-            next = key;
-            break;
-          }
-          due.push(key.slice(1 + NUMBER_BYTES));
-        }
-        await this.#delete(due);
-        from = next === undefined ? EXPIRY_END : bytesOf(next);
-        if (due.length < EXPIRIES_PER_STEP) break;
-      }
-    } finally {
-      const leftMs = from === EXPIRY_END ? Number.MAX_SAFE_INTEGER : numberAt(byteString(from), 1);
-      state.nextExpiryMs = Math.min(state.nextExpiryMs, leftMs);
-    }
-  }
-
-  async #delete(keys: readonly Key[]): Promise<void> {
-    const { state, reader } = this.#server.machine;
-    const call = this.#router.begin();
-    const deletions = keys.map((key) => {
-      const item = serves(state.config!, state.shard, key) && state.item(reader, key);
-      return item ? this.#committer.settle(key, item, call) : 'kept';
-    });
-    if (!(await Promise.all(deletions)).includes('kept')) return;
-    this.#rescanDueMs = Math.min(
-      this.#rescanDueMs,
-      this.#router.clock.monotonic() + EXPIRY_RESCAN_MS,
     );
   }
 

@@ -3,11 +3,12 @@
  * column. They are derived from the transactions' records, and rebuilt from those at start-up.
  *
  * A prepared part holds what it writes exclusively, and what it read in shared mode.
- * Cost of a test: one lookup per key, and a pass over the locks for each range.
+ * Cost of a test: one lookup per key, and one pass over the locks for all ranges together.
  */
 
 import { contains, type Key, type Span } from '../format/keys.ts';
 import type { Commit, Transaction } from '../format/operations.ts';
+import { SpanSet } from '../format/span-set.ts';
 import { assert } from '../invariant.ts';
 
 /** What an operation touches on one shard, with the entries of local indexes. */
@@ -85,13 +86,15 @@ export class Locks {
     const isOther = (holder: Prepared | undefined): boolean =>
       holder !== undefined && holder.transaction.id !== id;
     for (const key of reads) if (isOther(this.#writers.get(key))) return true;
-    for (const span of spans) if (this.writersOf(span).some(isOther)) return true;
+    if (spans.length > 0) {
+      const read = SpanSet.of(spans);
+      for (const [key, writer] of this.#writers) if (isOther(writer) && read.has(key)) return true;
+    }
     for (const key of writes) {
       if (isOther(this.#writers.get(key)) || this.#readers.get(key)?.some(isOther)) return true;
     }
     for (const holder of this.#withSpans) {
-      const covers = (span: Span): boolean => writes.some((key) => contains(span, key));
-      if (isOther(holder) && holder.footprint.spans.some(covers)) return true;
+      if (isOther(holder) && SpanSet.of(holder.footprint.spans).hasAny(writes)) return true;
     }
     return false;
   }

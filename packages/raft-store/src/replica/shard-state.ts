@@ -64,6 +64,8 @@ export class ShardState {
   lastDeletion = 0;
   /** No key expires before this time. Not stored, so only a lower bound. */
   nextExpiryMs = 0;
+  /** Counts the writes of keys with a TTL. Not stored; it paces their deletion. */
+  ttlWrites = 0;
   /** Undefined while the shard has no watch. */
   events: ShardEvent[] | undefined;
 
@@ -159,6 +161,7 @@ export class ShardState {
     if (item.expiresAtMs !== 0) {
       changes.put(expiryKey(item.expiresAtMs, key), NOTHING);
       counters.mayExpire = true;
+      this.ttlWrites += 1;
       this.nextExpiryMs = Math.min(this.nextExpiryMs, item.expiresAtMs);
     }
     counters.mayHaveLegacyIntents ||= item.isLegacyIntent;

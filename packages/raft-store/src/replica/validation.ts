@@ -4,7 +4,7 @@ import { showKey } from '@ds/internal';
 import { compareBytes, type Reader } from '@ds/storage';
 import { textOf } from '../format/codec.ts';
 import { type Item, isOverdue } from '../format/items.ts';
-import { type Key, userKeyOf } from '../format/keys.ts';
+import { type Key, SPACE, type Span, userKeyOf } from '../format/keys.ts';
 import {
   type Check,
   type Commit,
@@ -14,7 +14,14 @@ import {
 } from '../format/operations.ts';
 import { type Invalid, NEEDS_ENTRIES, type Refusal, type Unsettled } from '../format/outcomes.ts';
 import { serves } from '../format/placement.ts';
-import { entriesOf, isCovered, missingFrom, storedEntriesOf } from '../indexes/entries.ts';
+import {
+  dependsOnPairing,
+  entriesOf,
+  entryPrefix,
+  isCovered,
+  missingFrom,
+  storedEntriesOf,
+} from '../indexes/entries.ts';
 import { indexedValueOf, type ShardState } from './shard-state.ts';
 
 /** Whether the coordinator has routed `commit` by the configuration that the shard has. */
@@ -74,7 +81,12 @@ export function refusedWrite(
       return { status: 'invalid', reason: `${showKey(userKeyOf(key))} is indexed; ${remedy}` };
     }
     const added = entriesOf(indexes, key, type === 'put' ? write.value : undefined);
-    if (commit.indexEpoch !== 0 || !isCovered(state.globalIndexes, key)) continue;
+    if (!isCovered(state.globalIndexes, key)) continue;
+    if (commit.indexEpoch !== 0) {
+      const mixed = commit.pairsElements ? undefined : mixedEntries(state, reader, write);
+      if (mixed) return mixed;
+      continue;
+    }
     const before = storedEntriesOf(
       state.globalIndexes,
       key,
@@ -122,6 +134,7 @@ function holds({ type, version, holder }: Check, item: Item | undefined, timeMs:
 
 function hasChanged(state: ShardState, reader: Reader, span: SpanCheck): boolean {
   if (span.count === UNCHECKED) return false;
+  if (isOfRetiredIndex(state, span)) return true;
   let count = 0;
   for (const row of state.rows(reader, span)) {
     if (!state.isOwnRow(row)) continue;
@@ -129,6 +142,31 @@ function hasChanged(state: ShardState, reader: Reader, span: SpanCheck): boolean
     if (count > span.count || row.item.version > span.sequence) return true;
   }
   return count !== span.count;
+}
+
+/** Writers stop maintaining an index that is dropped or replaced, so its entries prove nothing. */
+function isOfRetiredIndex({ config }: ShardState, { lower }: Span): boolean {
+  // A replica of 0.5.0 would accept the commit.
+  if (lower[0] === SPACE.data || config?.release === undefined) return false;
+  return !config.indexes.some((index) => index.isReady && lower.startsWith(entryPrefix(index)));
+}
+
+/** Refuses a write for which a coordinator of 0.5.0 has derived the wrong global entries. */
+function mixedEntries(
+  state: ShardState,
+  reader: Reader,
+  { type, key, value }: Mutation,
+): Invalid | undefined {
+  const paired = state.globalIndexes.filter(({ pairsElements }) => pairsElements);
+  if (paired.length === 0) return undefined;
+  const values = [indexedValueOf(state.item(reader, key)), type === 'put' ? value : undefined];
+  const index = paired.find((each) => values.some((one) => dependsOnPairing(each, key, one)));
+  if (index === undefined) return undefined;
+  const problem = `index '${index.name}' pairs the fields of each array element of ${showKey(userKeyOf(key))}`;
+  return {
+    status: 'invalid',
+    reason: `${problem}; upgrade the client to 0.6.0, which can do that`,
+  };
 }
 
 function notACounter(key: Key): Invalid {

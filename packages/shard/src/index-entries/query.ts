@@ -13,7 +13,7 @@ import { encodeIndexKey, encodeLeadingParts, type IndexKey, type IndexPart } fro
  * `lte: 'Oslo'` includes `['Oslo', 36]`, and `gt: 'Oslo'` excludes it.
  */
 export interface IndexQuery {
-  /** Matches the whole key. */
+  /** Matches the whole key. `eq: undefined` is rejected, because it would match every record. */
   readonly eq?: IndexKey | undefined;
   /**
    * An array gives whole leading parts. A bare string or bytes begins the first part: `'Os'`
@@ -36,7 +36,7 @@ export interface IndexQuery {
   readonly limit?: number | undefined;
   /** Descending order. @default false */
   readonly reverse?: boolean | undefined;
-  /** The `cursor` of the previous page of the same query. */
+  /** The `cursor` of the previous page of the same query. It is rejected if the index was replaced. */
   readonly cursor?: string | undefined;
 }
 
@@ -65,16 +65,22 @@ export interface Interval {
   readonly reverse: boolean;
 }
 
-const CURSOR_VERSION = 1;
+/** The first version names only the index, and the second also its generation. */
+const CURSOR_VERSIONS = [1n, 2n] as const;
 /** Above every type tag. */
 const LAST = /* @__PURE__ */ Uint8Array.of(0xff);
 
 /**
  * Validates a query of `index`.
  *
+ * @param generation that of the index, once it is known; a cursor of another one is then rejected
  * @private
  */
-export function planQuery(index: string, given: IndexQuery | undefined): Interval {
+export function planQuery(
+  index: string,
+  given: IndexQuery | undefined,
+  generation?: number,
+): Interval {
   const query = checkOptions<IndexQuery>('query', given, {
     // The encoder validates index keys.
     eq: anything,
@@ -87,6 +93,11 @@ export function planQuery(index: string, given: IndexQuery | undefined): Interva
     reverse: flag,
     cursor: text,
   });
+  if (query.eq === undefined && given !== undefined && 'eq' in given) {
+    throw new TypeError(
+      'query: eq must be an index key, got undefined; leave it out to match every record',
+    );
+  }
   const { limit = 100, reverse = false } = query;
   const lower: Uint8Array[] = [EMPTY];
   const upper: Uint8Array[] = [LAST];
@@ -104,7 +115,7 @@ export function planQuery(index: string, given: IndexQuery | undefined): Interva
   if (query.lt !== undefined) upper.push(encodeLeadingParts(query.lt));
   if (query.lte !== undefined) upper.push(concat(encodeLeadingParts(query.lte), LAST));
   if (query.cursor !== undefined) {
-    const position = decodeCursor(index, reverse, query.cursor);
+    const position = decodeCursor(index, generation, reverse, query.cursor);
     if (reverse) upper.push(position);
     else lower.push(successor(position));
   }
@@ -114,23 +125,42 @@ export function planQuery(index: string, given: IndexQuery | undefined): Interva
 /**
  * The cursor that continues after `position`, as base64url.
  *
+ * @param generation tells the index from an earlier one of its name, whose positions differ
  * @private
  */
-export function encodeCursor(index: string, reverse: boolean, position: Uint8Array): string {
-  return toBase64Url(concat(cursorHeader(index, reverse), position));
+export function encodeCursor(
+  index: string,
+  reverse: boolean,
+  position: Uint8Array,
+  generation = 0,
+): string {
+  const header = encodeIndexKey([CURSOR_VERSIONS[1], index, reverse, generation]);
+  return toBase64Url(concat(header, position));
 }
 
-function cursorHeader(index: string, reverse: boolean): Uint8Array {
-  return encodeIndexKey([BigInt(CURSOR_VERSION), index, reverse]);
-}
-
-function decodeCursor(index: string, reverse: boolean, cursor: string): Uint8Array {
-  const header = cursorHeader(index, reverse);
+function decodeCursor(
+  index: string,
+  generation: number | undefined,
+  reverse: boolean,
+  cursor: string,
+): Uint8Array {
   const isBase64 = /^[\w-]*$/.test(cursor) && cursor.length % 4 !== 1;
   const decoded = isBase64 ? fromBase64(cursor) : EMPTY;
-  if (decoded.length <= header.length || !startsWith(decoded, header)) {
+  const follows = (header: Uint8Array, known: Uint8Array = header): boolean =>
+    decoded.length > header.length && startsWith(decoded, known);
+
+  const firstVersion = encodeIndexKey([CURSOR_VERSIONS[0], index, reverse]);
+  if (follows(firstVersion)) return decoded.slice(firstVersion.length);
+  // All generations have headers of one length.
+  const header = encodeIndexKey([CURSOR_VERSIONS[1], index, reverse, generation ?? 0]);
+  if (!follows(header, encodeLeadingParts([CURSOR_VERSIONS[1], index, reverse]))) {
     throw new RangeError(
       `query: the cursor is malformed, or belongs to another index or direction; pass the cursor of the previous page of '${index}'`,
+    );
+  }
+  if (generation !== undefined && !follows(header)) {
+    throw new RangeError(
+      `query: index '${index}' was replaced after the cursor's page was read; start again without a cursor`,
     );
   }
   return decoded.slice(header.length);

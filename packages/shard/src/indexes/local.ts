@@ -126,7 +126,7 @@ export class LocalIndexes implements IndexDriver {
           });
           bytes += hit.key.length + record.value.length;
           if (hit !== hits.at(-1) && (entries.length === limit || bytes >= MAX_PAGE_BYTES)) {
-            return { entries, cursor: encodeCursor(index.name, reverse, hit.position) };
+            return { entries, cursor: encodeCursor(index.name, reverse, hit.position, index.id) };
           }
         }
       }

@@ -132,6 +132,7 @@ export function indexMethods(router: Router): IndexMethods {
       return {
         async query(query, options) {
           const interval = planQuery(name, query);
+          const cursor = query?.cursor;
           const { reads } = router.limits;
           const { consistency = reads[0]!, ...rest } = checkOptions('query', options, {
             consistency: oneOf('linearizable', 'quorum', 'session', 'stale'),
@@ -144,9 +145,11 @@ export function indexMethods(router: Router): IndexMethods {
               `this store does not offer '${consistency}' reads; use ${reads.join(' or ')}`,
             );
           }
-          return whenReady(name, rest.signal, (index) =>
-            drivers[index.scope].query(index, interval, { ...rest, consistency }),
-          );
+          return whenReady(name, rest.signal, (index) => {
+            // Only now is it known which index of this name the cursor must belong to.
+            if (cursor) planQuery(name, { cursor, reverse: interval.reverse }, index.id);
+            return drivers[index.scope].query(index, interval, { ...rest, consistency });
+          });
         },
         async build(options) {
           const checked = buildOptions('build', options);

@@ -86,10 +86,11 @@ async function runValidated<T>(
     get signal() {
       return tx.signal;
     },
-    get: (key) => inOrder(() => tx.get(key)),
-    range: (bounds) => inOrder(() => tx.range(bounds)),
-    query: (index, query) => inOrder(() => tx.query(index, query)),
-    delete: (key) => inOrder(() => tx.delete(key)),
+    // All arguments are passed on, so that `tx` rejects the options that it lacks.
+    get: (...given) => inOrder(() => tx.get(...given)),
+    range: (...given) => inOrder(() => tx.range(...given)),
+    query: (...given) => inOrder(() => tx.query(...given)),
+    delete: (...given) => inOrder(() => tx.delete(...given)),
     put(key, value, options) {
       let output: unknown;
       const parsing = parse(key, value).then((parsed) => {

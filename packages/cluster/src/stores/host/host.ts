@@ -466,8 +466,8 @@ export class StoreHost {
         `store: indexes and changes need release 0.5.0 on every member; upgrade ${names}`,
       );
     }
-    const release = membersBefore(RELEASE, layout).length === 0 && { release: RELEASE };
-    const kind = isRaftStore ? { config: { ...initialConfig(definition), ...release } } : {};
+    const release = membersBefore(RELEASE, layout).length === 0 ? RELEASE : undefined;
+    const kind = isRaftStore ? { config: initialConfig(definition, release) } : {};
     const shards = this.placeShards(definition, kind);
     if (shards === undefined) {
       const needs = merge === undefined ? '' : `, and have the merge function '${merge}'`;

@@ -99,7 +99,8 @@ export class OpenStore implements StoreAccess {
         range: (page, call) => reader.range(page, call),
         write: (writes, call) => {
           if (closed.aborted) return Promise.reject(closed.reason);
-          if (writes.some((write) => 'ttlMs' in write)) return Promise.reject(this.#lacks('TTLs'));
+          if (writes.some((write) => 'ttlMs' in write || 'keepTtl' in write))
+            return Promise.reject(this.#lacks('TTLs'));
           if (ordered) return ordered.write(writes, call);
           return kv.batch(writes, call);
         },

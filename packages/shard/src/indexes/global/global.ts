@@ -132,7 +132,12 @@ export class GlobalIndexes implements IndexDriver {
         if (!isLast && (entries.length === limit || bytes >= MAX_PAGE_BYTES)) {
           return {
             entries,
-            cursor: encodeCursor(index.name, reverse, entry.key.subarray(entryPrefix.length)),
+            cursor: encodeCursor(
+              index.name,
+              reverse,
+              entry.key.subarray(entryPrefix.length),
+              index.id,
+            ),
           };
         }
       }
