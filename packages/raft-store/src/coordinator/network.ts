@@ -23,6 +23,8 @@ export interface Directory {
   servers(shard: number): readonly string[];
   /** This process's replica, if it is serving. */
   local(shard: number): LocalReplica | undefined;
+  /** A member in this process's zone that is up and has a replica of `shard`. */
+  nearby?(shard: number): string | undefined;
   /** Asks for the latest placement, without waiting for it. */
   refresh(): void;
 }
@@ -89,13 +91,17 @@ export class Network {
     });
   }
 
-  /** One attempt, which never rejects. A client reaches an unconnected member through another. */
+  /**
+   * One attempt, which never rejects. A client reaches an unconnected member through another.
+   * @param signal abandons the attempt, whose outcome is then uncertain
+   */
   async send(
     member: string,
     shard: number,
     kind: RequestKind,
     body: Uint8Array,
     isRelayed: boolean,
+    signal?: AbortSignal,
   ): Promise<Reply> {
     const relay = this.#isMember || this.#connected.has(member) ? undefined : this.#anyMember();
     const call: WireCall = [
@@ -107,10 +113,10 @@ export class Network {
     ];
     try {
       const deadline = this.#clock.monotonic() + ATTEMPT_MS;
-      const result = await this.#channel.call(relay ?? member, call, deadline);
+      const result = await this.#channel.call(relay ?? member, call, deadline, signal);
       return { status: result[1], leader: result[2], body: result[3] };
     } catch (error) {
-      const { code, message, wasSent } = error as CallFailure;
+      const { code, message, wasSent = true } = error as CallFailure;
       const isFinal = code === 'TRANSPORT_MESSAGE_TOO_LARGE';
       const status = isFinal ? 'rejected' : wasSent ? 'uncertain' : 'redirect';
       return { status, leader: null, body: utf8(message) };

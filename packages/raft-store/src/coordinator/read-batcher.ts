@@ -116,8 +116,10 @@ export class ReadBatcher implements Sender {
     });
     try {
       const deadlineMs = clock.monotonic() + TIMEOUT_MS;
+      const isWeak = level === 'stale' || level === 'session';
+      const nearby = isWeak ? await this.#link.requestNearby('read', body) : undefined;
       const input = new Decoder(
-        await this.#link.request('read', body, deadlineMs, level !== 'leader'),
+        nearby ?? (await this.#link.request('read', body, deadlineMs, level !== 'leader')),
       );
       const progress = readProgress(input);
       const nowMs = input.integer();

@@ -163,7 +163,10 @@ export class Router implements LinkParts {
 
   close(reason: KvError): void {
     this.#closing.abort(reason);
-    for (const route of this.#routes) route?.batcher.close();
+    for (const route of this.#routes) {
+      route?.batcher.close();
+      route?.link.close();
+    }
     this.#writeRounds.close();
     this.#readRounds.close();
     this.network.close();

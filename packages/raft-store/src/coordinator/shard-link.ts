@@ -5,6 +5,7 @@ import { KvError } from '@ds/kv';
 import { textOf, utf8 } from '../format/codec.ts';
 import type { Reply, RequestKind } from '../format/messages.ts';
 import type { Network } from './network.ts';
+import { PendingAttempts } from './pending-attempts.ts';
 
 export interface LinkParts {
   readonly name: string;
@@ -27,12 +28,20 @@ const MAX_BACKOFF_MS = 200;
 export class ShardLink {
   readonly shard: number;
   readonly #parts: LinkParts;
+  readonly #attempts: PendingAttempts;
   /** The member that gets the next request, unless the local replica knows the leader. */
   #target: string | undefined;
 
   constructor(parts: LinkParts, shard: number) {
     this.shard = shard;
     this.#parts = parts;
+    this.#attempts = new PendingAttempts(parts.network, parts.clock, shard, (leader) => {
+      if (leader !== parts.network.self) this.#target = leader;
+    });
+  }
+
+  close(): void {
+    this.#attempts.close();
   }
 
   /**
@@ -55,7 +64,7 @@ export class ShardLink {
       network.directory.refresh();
       return { status: 'redirect', leader: null, body: utf8('no other replica is known') };
     }
-    const reply = await network.send(member, this.shard, kind, body, isRelayed);
+    const reply = await this.#attempts.send(member, kind, body, isRelayed);
     const hint = reply.leader === network.self ? null : reply.leader;
     const hasFailed = reply.status === 'redirect' || reply.status === 'uncertain';
     if (!hasFailed) this.#target = hint ?? member;
@@ -80,6 +89,19 @@ export class ShardLink {
       if (isFinal || this.#parts.clock.monotonic() >= deadlineMs) throw this.errorOf(reply);
       await this.pause(round);
     }
+  }
+
+  /**
+   * For a read that a follower answers without its leader: one attempt on a replica in this process's
+   * zone, if it has none of its own. Resolves with undefined unless that succeeds.
+   */
+  async requestNearby(kind: RequestKind, body: Uint8Array): Promise<Uint8Array | undefined> {
+    const { network, closed } = this.#parts;
+    const { directory } = network;
+    const member = directory.local(this.shard) ? undefined : directory.nearby?.(this.shard);
+    if (member === undefined || closed.aborted) return undefined;
+    const reply = await this.#attempts.send(member, kind, body, false);
+    return reply.status === 'ok' ? reply.body : undefined;
   }
 
   /** The first redirect is followed immediately. */
