@@ -81,7 +81,11 @@ export class Bootstrap {
     return this.#context.core.role === 'leader' ? [...this.#joinRequests.keys()] : [];
   }
 
-  /** Completes a change with the disk id, address and message limit from the node's hello. */
+  /**
+   * Completes a change with the address and message limit from the node's join request. Its disk id
+   * is left to the hello that it sends as a learner: the request may be from a predecessor that was
+   * discarded since, and the node would then be rejected as wiped.
+   */
   withMemberInfo(change: MemberChange): MemberChange {
     if (change.type === 'remove') return change;
     // Pass the new disk id, so that re-adding a wiped member fails with 'other-disk'.
@@ -89,7 +93,8 @@ export class Bootstrap {
     if (otherDisk !== undefined) return { ...change, disk: otherDisk };
     const reported = this.#joinRequests.get(change.id);
     if (reported === undefined) return change;
-    return { ...change, ...reported, address: change.address ?? reported.address };
+    const { address, maxMessageBytes } = reported;
+    return { ...change, maxMessageBytes, address: change.address ?? address };
   }
 
   /** Reacts to a change of configuration or leadership. Called after every flush. */
