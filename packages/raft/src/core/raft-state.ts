@@ -58,6 +58,8 @@ export interface CoreOptions {
   readonly quorumChoiceIntervalMs?: number | undefined;
   /** An empty follower gets a snapshot in place of a longer log, even if that is complete. */
   readonly maxReplayEntries?: number | undefined;
+  /** The random part of the election timer, in election timeouts. @default 1 */
+  readonly electionJitter?: number | undefined;
   readonly electionPriority: number;
   /** Whether a candidate never skips terms; see `skippedTerms` in election.ts. */
   readonly consecutiveTerms?: boolean | undefined;
@@ -307,8 +309,8 @@ export class RaftState {
 
   /** A node that may not campaign never times out. A lower priority lengthens the timeout. */
   resetElectionTimer(): void {
-    const { electionTimeoutMs, electionPriority } = this.options;
-    const timeouts = 1 + this.random + 2 * (1 - electionPriority);
+    const { electionTimeoutMs, electionPriority, electionJitter = 1 } = this.options;
+    const timeouts = 1 + this.random * electionJitter + 2 * (1 - electionPriority);
     this.electionDeadlineMs = this.mayCampaign
       ? this.nowMs + electionTimeoutMs * timeouts
       : Number.POSITIVE_INFINITY;

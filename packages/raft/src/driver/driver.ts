@@ -66,6 +66,7 @@ export interface GroupHost {
   isCrowded(): boolean;
   readonly quorumChoiceIntervalMs: number;
   readonly maxReplayEntries: number;
+  readonly electionJitter: number;
 }
 
 export class RaftDriver {
@@ -115,6 +116,7 @@ export class RaftDriver {
         ...options,
         quorumChoiceIntervalMs: host?.quorumChoiceIntervalMs,
         maxReplayEntries: host?.maxReplayEntries,
+        electionJitter: host?.electionJitter,
         recovered: log.recovered(),
         appliedIndex: machine.appliedIndex,
         nowMs: clock.monotonic(),

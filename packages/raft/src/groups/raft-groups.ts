@@ -10,6 +10,7 @@ import {
   callable,
   checkOptions,
   type Fields,
+  flag,
   integer,
   matching,
   name,
@@ -56,8 +57,15 @@ export interface RaftGroupsOptions extends StoreLocation {
   readonly openStore: ReplicaOptions['openStore'];
   /** The interval of the shared timer; at most a quarter of `electionTimeoutMs`. @default 50 */
   readonly heartbeatIntervalMs?: number | undefined;
-  /** Twice a single node's default, because groups queue for the disk and the CPU. @default 1000 */
+  /**
+   * A follower campaigns after 1 to 1.5 times this long without a leader. The default is twice that
+   * of a single node, because groups queue for the disk and the CPU.
+   *
+   * @default 1000
+   */
   readonly electionTimeoutMs?: number | undefined;
+  /** As in `RaftNodeOptions`. Idle groups then keep sending heartbeats. @default false */
+  readonly leaseReads?: boolean | undefined;
   /** Size of a log segment. Each group preallocates one when it is created. @default 1 MiB */
   readonly segmentBytes?: number | undefined;
   /** Timeout of a `Kv` call. It may fire up to 11% late. @default 5000 */
@@ -136,6 +144,7 @@ const FIELDS: Fields<RaftGroupsOptions> = {
   openStore: required(callable),
   heartbeatIntervalMs: number(2),
   electionTimeoutMs: number(1),
+  leaseReads: flag,
   segmentBytes: integer(MIN_SEGMENT_BYTES, MAX_SEGMENT_BYTES),
   timeoutMs: positive,
   onProblem: callable,
@@ -157,6 +166,8 @@ const WRITE_BACK_MS = 200;
 const QUORUM_CHOICE_INTERVAL_MS = 2_000;
 /** A new member that repeated a long history would take the CPU from the other groups of its node. */
 const MAX_REPLAY_ENTRIES = 200;
+/** A failed node is replaced only when the last of its groups has elected, so their range is narrow. */
+const ELECTION_JITTER = 0.5;
 /** Lower case only, because some file systems would give `a` and `A` the same directory. */
 const GROUP_NAME = matching("1 to 48 lower-case letters, digits, '-' or '_'", /^[a-z0-9_-]{1,48}$/);
 
@@ -233,6 +244,7 @@ export function createGroupsWith(
       isCrowded: () => log.usualRequests >= CROWDED_GROUPS,
       quorumChoiceIntervalMs: QUORUM_CHOICE_INTERVAL_MS,
       maxReplayEntries: MAX_REPLAY_ENTRIES,
+      electionJitter: ELECTION_JITTER,
     };
     const replica: OpenReplicaOptions<Machine> = {
       self,
@@ -247,6 +259,7 @@ export function createGroupsWith(
         members: initialMembers,
         transport,
         electionTimeoutMs,
+        leaseReads: options.leaseReads ?? false,
         clock: ticks,
         // Due between two ticks, so sent on the next. A whole interval would just miss it.
         heartbeatIntervalMs: heartbeatIntervalMs / 2,
