@@ -234,8 +234,32 @@ export interface ClusterStatus {
   readonly storeBytes: number;
   /** Why this member stopped, or else its latest open operator alert. */
   readonly problem: string | undefined;
+  /**
+   * What is wrong with the links, clocks and event loops of the members that this one hears from.
+   * A member always sets it; it is optional so that existing test doubles compile.
+   */
+  readonly problems?: readonly ClusterProblem[];
   /** The term, log indexes, membership and, on the leader, each follower's progress. */
   readonly raft: RaftStatus;
+}
+
+/** A condition in {@link ClusterStatus.problems}. It leaves the list when it ends. */
+export interface ClusterProblem {
+  /**
+   * The category, for alerting:
+   * - `'broken-link'`: two members reach each other only through others.
+   * - `'clock-skew'`: a member's wall clock is more than 2 seconds from the others.
+   * - `'stalling'`: a member's event loop keeps being blocked.
+   * - `'mixed-settings'`: members differ in the settings on which lease reads rely.
+   * - `'cut-off'`: this member has watches of keys, and has had no leader for 10 seconds.
+   */
+  readonly kind: 'broken-link' | 'clock-skew' | 'stalling' | 'mixed-settings' | 'cut-off';
+  /** The member that has the problem. The message of a broken link names both ends. */
+  readonly node?: string | undefined;
+  /** The cause, with the values involved. */
+  readonly message: string;
+  /** The operator's step that resolves it. */
+  readonly remedy: string;
 }
 
 /** Operations available on both members and clients. {@link ClusterHandle} adds to them. */

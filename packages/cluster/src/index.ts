@@ -20,6 +20,7 @@ export type {
   ClusterClient,
   ClusterHandle,
   ClusterJournal,
+  ClusterProblem,
   ClusterStatus,
   Entry,
   FenceOptions,

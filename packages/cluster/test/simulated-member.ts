@@ -41,6 +41,8 @@ export async function openSimulated(
     clock,
     random,
     onProblem: quiet,
+    // Most scenarios want a cut link or a wrong clock to reach the protocols; see networks/.
+    monitorsPeers: false,
     // Small files: a disk of the simulation is copied at each crash.
     log: { segmentBytes: 16_384 },
     store: { memtableBytes: 16_384, logPreallocateBytes: 4_096 },

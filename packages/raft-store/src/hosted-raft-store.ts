@@ -20,7 +20,6 @@ export interface HostedRaftStoreParts extends Omit<RaftStoreParts, 'serve'> {
   servers(): readonly ShardServer[];
   /** Why the member has no serving replica of `shard`. */
   absenceOf(shard: number): string;
-  onProblem(problem: string): void;
 }
 
 export class HostedRaftStore {

@@ -18,6 +18,7 @@ import { type BackendTransactions, runOnBackend } from '@ds/txn/backend';
 import { ChangeFeed, type FeedEvent, type FeedRequest } from './coordinator/change-feed.ts';
 import { CommittedReader } from './coordinator/committed-reader.ts';
 import { Committer } from './coordinator/committer.ts';
+import { CutOffAlarm } from './coordinator/cut-off-alarm.ts';
 import { ItemReader } from './coordinator/item-reader.ts';
 import { type Directory, type Endpoint, Network, type Serve } from './coordinator/network.ts';
 import { CURRENT, PlainCalls } from './coordinator/plain-calls.ts';
@@ -37,6 +38,7 @@ export interface RaftStoreParts extends Endpoint {
   readonly directory: Directory;
   /** A shard's replicas as a read-only `Kv`, once its placement is known. */
   shardKv(shard: number): Kv | undefined;
+  onProblem(problem: string): void;
   /** Given on a member. */
   readonly serve?: Serve;
 }
@@ -51,6 +53,7 @@ export class RaftStore {
   readonly #parts: RaftStoreParts;
   readonly #limits: Guarantees;
   readonly #transactions = new Map<Encoding, BackendTransactions<Encoding>>();
+  readonly #cutOffAlarm: CutOffAlarm;
   #clientView: ClientView | undefined;
 
   constructor(parts: RaftStoreParts) {
@@ -61,6 +64,7 @@ export class RaftStore {
     this.#parts = parts;
     this.#limits = own.maxBatchBytes < declared.maxBatchBytes ? own : declared;
     this.router = new Router({ name, storeId, network, clock, random, config });
+    this.#cutOffAlarm = new CutOffAlarm(this.router, parts.onProblem);
     this.items = new ItemReader(this.router);
     this.committer = new Committer(this.router, this.items, (key, call) =>
       this.clientView.resolveIntent(key, call),
@@ -160,7 +164,7 @@ export class RaftStore {
   }
 
   changes(request: FeedRequest): AsyncGenerator<FeedEvent> {
-    return new ChangeFeed(this.router, this.reader, request).events();
+    return this.#cutOffAlarm.guard(new ChangeFeed(this.router, this.reader, request).events());
   }
 
   /** Rejects further calls with `KV_CLOSED` and `why`. */
@@ -168,11 +172,12 @@ export class RaftStore {
     await Promise.all([...this.#transactions.values()].map((each) => each.close()));
     await this.router.drain();
     this.router.close(new KvError('KV_CLOSED', why));
+    this.#cutOffAlarm.close();
     await this.#clientView?.close();
   }
 
   #watch(prefix: Uint8Array, signal: AbortSignal): ReturnType<Kv['watch']> {
-    return watchShards(this.router, this.#parts.shardKv, prefix, signal);
+    return this.#cutOffAlarm.guard(watchShards(this.router, this.#parts.shardKv, prefix, signal));
   }
 
   /** The shards' sizes added up, and the least free space of any. */

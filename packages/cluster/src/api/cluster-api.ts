@@ -83,6 +83,8 @@ export interface ClusterApiParts {
   readonly self: string;
   readonly client: RaftClient;
   readonly clock: Clock;
+  /** For the journal and the services, which store wall times. @default clock */
+  readonly agreedClock?: Clock | undefined;
   readonly random: () => number;
   /**
    * Lease TTL. A dead process's locks are released after this time, plus up to two seconds.
@@ -160,7 +162,7 @@ export abstract class ClusterApi implements ClusterHandle {
     this.#parts = parts;
     const { self, client, clock, random } = parts;
     this.#services = {
-      clock,
+      clock: parts.agreedClock ?? clock,
       random,
       onProblem: (problem) => invokeSafely('cluster', parts.onProblem ?? warn, problem),
       closed: this.#servicesClosed.signal,
@@ -435,7 +437,7 @@ export abstract class ClusterApi implements ClusterHandle {
   /** Reopens the handle if the caller closed it; the replicated journal itself is unaffected. */
   get journal(): ClusterJournal {
     if (this.#journal === undefined || (this.#journal.isClosed && !this.isClosed)) {
-      this.#journal = this.openJournal(this.#parts.clock);
+      this.#journal = this.openJournal(this.#services.clock);
       // A closed handle rejects calls with the journal's own error code.
       if (this.isClosed) void this.#journal.close();
     }

@@ -20,7 +20,7 @@ import type { ClusterTls } from '../member/open-cluster.ts';
 import { checkAddresses, isTls, TOKEN } from '../member/open-cluster.ts';
 import { readFile } from '../member/read-file.ts';
 import { followMembers } from '../membership/member-discovery.ts';
-import { LEASE_TTL } from '../validators.ts';
+import { LEASE_TTL, ZONE } from '../validators.ts';
 import { RemoteClient } from './remote-client.ts';
 
 /** Options of {@link connectCluster}. */
@@ -38,6 +38,11 @@ export interface ConnectClusterOptions {
    * @default Node's trust store
    */
   readonly tls?: Pick<ClusterTls, 'ca'> | undefined;
+  /**
+   * This process's zone, as members name theirs. Its `'stale'` and `'session'` reads of Raft stores
+   * then go to a replica in that zone, if one is up. @default all calls go to the leaders
+   */
+  readonly zone?: string | undefined;
   /** Cancels connecting. */
   readonly signal?: AbortSignal | undefined;
   /**
@@ -55,6 +60,7 @@ const FIELDS: Fields<ConnectClusterOptions> = {
   members: required(recordOf(name)),
   token: required(TOKEN),
   tls: validator('{ ca }, a string: a PEM file or PEM text', (value) => isTls(value, ['ca'])),
+  zone: ZONE,
   signal: signalKind,
   leaseMs: LEASE_TTL,
   onProblem: callable,
@@ -91,7 +97,7 @@ export async function connectWithClock(
 ): Promise<ClusterHandle> {
   const given = checkOptions('connectCluster', options, FIELDS);
   const { members, token, tls, signal } = given;
-  const { onProblem = warn, leaseMs } = given;
+  const { onProblem = warn, leaseMs, zone } = given;
   const names = Object.keys(members);
   if (names.length === 0)
     throw new RangeError('connectCluster: members must name at least one member');
@@ -156,7 +162,7 @@ export async function connectWithClock(
       'same token; with TLS, their addresses must begin with wss://';
     throw new ClusterError('CLUSTER_NOT_CONNECTED', message, { cause });
   }
-  client = new RemoteClient({ servers, transport, clock, random, leaseMs, onProblem });
+  client = new RemoteClient({ servers, transport, clock, random, leaseMs, onProblem, zone });
   if (leader !== undefined) client.setLeader(leader);
   return client;
 }

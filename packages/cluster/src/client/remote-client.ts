@@ -43,6 +43,7 @@ export interface RemoteClientOptions {
   /** Lease TTL, as for members. */
   readonly leaseMs?: number | undefined;
   readonly onProblem: (problem: string) => void;
+  readonly zone?: string | undefined;
   /** For simulations, which cannot wait for an import. */
   readonly storesModule?: StoresModule | undefined;
 }
@@ -65,6 +66,7 @@ export class RemoteClient extends ClusterApi {
   readonly #clock: Clock;
   readonly #random: () => number;
   readonly #onProblem: (problem: string) => void;
+  readonly #zone: string | undefined;
   #storesModule: StoresModule | undefined;
   readonly #kvWindow = new WriteWindow(SEND_WINDOW_BYTES);
   #stores: ClientStores | undefined;
@@ -73,7 +75,7 @@ export class RemoteClient extends ClusterApi {
   #servers: readonly string[];
   #leader: string | undefined;
 
-  constructor({ onProblem, leaseMs, storesModule, ...options }: RemoteClientOptions) {
+  constructor({ onProblem, leaseMs, storesModule, zone, ...options }: RemoteClientOptions) {
     const { transport, clock, random = Math.random } = options;
     const client = new RaftClient({
       ...options,
@@ -87,6 +89,7 @@ export class RemoteClient extends ClusterApi {
     this.#random = random;
     this.#servers = options.servers;
     this.#onProblem = onProblem;
+    this.#zone = zone;
     this.#storesModule = storesModule;
   }
 
@@ -117,6 +120,7 @@ export class RemoteClient extends ClusterApi {
       random: this.#random,
       servers: () => this.#servers,
       onProblem: this.#onProblem,
+      zone: this.#zone,
     });
     return this.#stores.store(request, signal);
   }

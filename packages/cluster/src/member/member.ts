@@ -49,6 +49,7 @@ import { MemberChanges } from '../membership/member-changes.ts';
 import { announceMembers } from '../membership/member-discovery.ts';
 import type { ReleaseGate } from '../membership/release-gate.ts';
 import { isMarkedRemoved, markRemoved, unmarkRemoved } from '../membership/removed-members.ts';
+import type { PeerMonitor } from '../network/peer-monitor.ts';
 import { ReadServer } from '../reads/read-server.ts';
 import { LeaderServer, type LeaderServerParts } from '../services/leader-calls.ts';
 import type { AnyStore } from '../stores/client/access.ts';
@@ -60,6 +61,8 @@ import { authorizeClient } from './client-permissions.ts';
 export interface MemberParts extends CoreParts {
   /** The gate of which `transport` is the gated side, if releases are checked. */
   readonly gate?: ReleaseGate | undefined;
+  /** The monitor of which `transport` is the side with relays. */
+  readonly monitor: PeerMonitor;
   /** The transport on which clients connect. */
   readonly clientTransport: Transport | undefined;
   readonly leaseMs: number | undefined;
@@ -112,9 +115,10 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
       random,
       ...(onProblem && { onProblem }),
     });
-    super({ self: node.self, client, clock, random, leaseMs, onProblem });
+    const { agreedClock } = parts.monitor;
+    super({ self: node.self, client, clock, agreedClock, random, leaseMs, onProblem });
     this.#queues = queues;
-    this.transport = parts.gate?.ungated ?? transport;
+    this.transport = parts.gate?.ungated ?? parts.monitor.direct;
     this.#parts = parts;
     this.#changes = new MemberChanges(parts);
     parts.gate?.start((member) => this.#changes.releaseOf(member));
@@ -129,6 +133,8 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
     });
     this.#lazyStores = new LazyStores({
       ...parts.stores,
+      agreedClock,
+      fitnessOf: parts.monitor.fitnessOf,
       node,
       machine,
       client,
@@ -154,6 +160,8 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
     const { node, machine, store } = this.#parts;
     const raft = node.status();
     const isRunning = raft.state === 'open' && !this.isClosed;
+    const problems = isRunning ? this.#parts.monitor.problems() : [];
+    const alerting = problems.find(({ kind }) => kind !== 'stalling');
     return {
       self: raft.self,
       isHealthy: isRunning && raft.leader !== undefined,
@@ -163,7 +171,8 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
       // The state machine is unreadable while it installs a snapshot.
       leases: isRunning && !machine.isRestoring ? machine.leases : 0,
       storeBytes: isRunning ? store.status().bytes : 0,
-      problem: raft.failure ?? this.#parts.gate?.problem ?? raft.problem,
+      problem: raft.failure ?? this.#parts.gate?.problem ?? raft.problem ?? alerting?.message,
+      problems,
       raft,
     };
   }
@@ -264,9 +273,14 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
   }
 
   protected async *watchPrefix(prefix: string, signal: AbortSignal): AsyncGenerator<Change> {
-    const { node, machine } = this.#parts;
-    await node.readIndex({ signal });
-    yield* new Watcher(machine, prefix).changes(signal);
+    const { node, machine, monitor } = this.#parts;
+    monitor.watches += 1;
+    try {
+      await node.readIndex({ signal });
+      yield* new Watcher(machine, prefix).changes(signal);
+    } finally {
+      monitor.watches -= 1;
+    }
   }
 
   protected async findHolder(lock: string, signal: AbortSignal): Promise<LockHolder | undefined> {

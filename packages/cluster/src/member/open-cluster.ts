@@ -17,7 +17,6 @@ import {
   syncFunction,
   type Validator,
   validator,
-  word,
 } from '@ds/internal';
 import { nodeFileSystem } from '@ds/storage/node';
 import type { Transport } from '@ds/transport';
@@ -27,7 +26,7 @@ import type { Cluster, MemberHandle } from '../cluster.ts';
 import { warn } from '../errors.ts';
 import { ReleaseGate } from '../membership/release-gate.ts';
 import type { MergeFunction } from '../stores/store.ts';
-import { LEASE_TTL } from '../validators.ts';
+import { LEASE_TTL, REGION_FIELDS } from '../validators.ts';
 import { listenForClients } from './client-listener.ts';
 import { type OpenMemberOptions, openMember } from './open-member.ts';
 import { readFile } from './read-file.ts';
@@ -117,6 +116,30 @@ export interface OpenClusterOptions {
    */
   readonly zone?: string | undefined;
   /**
+   * The zone whose members should lead: the shards of stores, and the cluster's own group, which
+   * serves keys, locks and services. Members of other zones lead only while none of its members can.
+   * Give every member the same value. See docs/regions.md.
+   *
+   * @default the leaders are spread over all members
+   */
+  readonly leaderZone?: string | undefined;
+  /**
+   * How long members wait for a silent leader before they elect another, from 200 to 5,000. The
+   * shards of stores wait twice as long. It must exceed the longest round trip between members, and
+   * should be ten times that. Give every member the same value.
+   *
+   * @default 500
+   */
+  readonly electionTimeoutMs?: number | undefined;
+  /**
+   * Lets leaders answer linearizable reads from a lease, without a round trip to a quorum. A read can
+   * then be stale if a member's monotonic clock errs by more than 1%, or if its virtual machine is
+   * frozen unnoticed. Every member must have the same value, and the same `electionTimeoutMs`.
+   *
+   * @default false
+   */
+  readonly leaseReads?: boolean | undefined;
+  /**
    * The functions that a store's `conflicts: { merge: name }` may name. A member that lacks a
    * store's function gets no replica of it, and uses it through the others.
    *
@@ -134,7 +157,16 @@ export interface OpenClusterOptions {
 export interface OpenClusterWithTransportOptions
   extends Pick<
     OpenClusterOptions,
-    'name' | 'directory' | 'leaseMs' | 'nonVoters' | 'zone' | 'merges' | 'onProblem'
+    | 'name'
+    | 'directory'
+    | 'leaseMs'
+    | 'nonVoters'
+    | 'zone'
+    | 'leaderZone'
+    | 'electionTimeoutMs'
+    | 'leaseReads'
+    | 'merges'
+    | 'onProblem'
   > {
   /**
    * Connects the members, and must authenticate them: every peer is trusted. It serves one cluster
@@ -207,7 +239,7 @@ const FIELDS: Fields<AnyOptions> = {
   ),
   leaseMs: LEASE_TTL,
   nonVoters: arrayOf(name),
-  zone: word(64),
+  ...REGION_FIELDS,
   merges: recordOf(syncFunction),
   onProblem: callable,
 };
@@ -260,6 +292,9 @@ export async function openCluster(
     onProblem,
     nonVoters,
     zone,
+    leaderZone: given.leaderZone,
+    electionTimeoutMs: given.electionTimeoutMs,
+    leaseReads: given.leaseReads,
     merges,
     removeTree,
     fileSystem: nodeFileSystem(),

@@ -11,6 +11,7 @@ import { TTL_ALLOWANCE } from '../keys/ttl-allowance.ts';
 import { guardDisk } from '../membership/disk-guard.ts';
 import type { ReleaseGate } from '../membership/release-gate.ts';
 import { mayJoin } from '../membership/removed-members.ts';
+import { PeerMonitor } from '../network/peer-monitor.ts';
 import type { StoreSettings } from '../stores/lazy-stores.ts';
 import type { MergeFunction } from '../stores/store.ts';
 import { withDeferredWrites } from './deferred-writes.ts';
@@ -28,6 +29,11 @@ export interface OpenMemberOptions
   /** Those of `members` that hold data without voting. */
   readonly nonVoters?: readonly string[] | undefined;
   readonly zone?: string | undefined;
+  readonly leaderZone?: string | undefined;
+  readonly electionTimeoutMs?: number | undefined;
+  readonly leaseReads?: boolean | undefined;
+  /** For simulations: without it a member relays nothing and compares no clocks, as in 0.5.0. @default true */
+  readonly monitorsPeers?: boolean | undefined;
   readonly merges?: Readonly<Record<string, MergeFunction>> | undefined;
   /** The gate of which `transport` is the gated side. Simulated members all run one release. */
   readonly gate?: ReleaseGate | undefined;
@@ -48,6 +54,7 @@ export interface OpenMemberOptions
   readonly removeTree?: StoreSettings['removeTree'];
 }
 
+const ELECTION_TIMEOUT_MS = 500;
 /** Well below the heartbeat interval, by which a follower can lag anyway. */
 const FOLLOWER_APPLY_INTERVAL_MS = 20;
 /** Also the longest delay of a write when a follower fails. */
@@ -58,10 +65,42 @@ export async function openMember(
   options: OpenMemberOptions,
   Member: typeof ClusterMember = ClusterMember,
 ): Promise<MemberHandle> {
-  const { name, self, members, address, transport, clientTransport, fileSystem, directory } =
-    options;
+  const { transport, clock, members, onProblem = warn, zone, leaderZone } = options;
+  const { electionTimeoutMs = ELECTION_TIMEOUT_MS, leaseReads = false } = options;
+  let monitor: PeerMonitor | undefined;
+  const closeNetwork = (): Promise<void> => {
+    monitor?.close();
+    return options.closeNetwork ? options.closeNetwork() : transport.close();
+  };
+  try {
+    monitor = new PeerMonitor({
+      transport,
+      clock,
+      members,
+      electionTimeoutMs,
+      leaseReads,
+      isInLeaderZone: zone !== undefined && zone === leaderZone,
+      onProblem: (problem) => invokeSafely('cluster', onProblem, problem),
+    });
+    const settled = { ...options, electionTimeoutMs, leaseReads, closeNetwork };
+    return await openMonitored(settled, monitor, Member);
+  } catch (error) {
+    await closeNetwork();
+    throw error;
+  }
+}
+
+function openMonitored(
+  options: OpenMemberOptions &
+    Pick<StoreSettings, 'electionTimeoutMs' | 'leaseReads'> &
+    Pick<MemberParts, 'closeNetwork'>,
+  monitor: PeerMonitor,
+  Member: typeof ClusterMember,
+): Promise<MemberHandle> {
+  const { name, self, members, address, clientTransport, fileSystem, directory } = options;
+  const { transport } = monitor;
   const { clock, random, onProblem, leaseMs, raft } = options;
-  const { closeNetwork = () => transport.close() } = options;
+  const { closeNetwork, electionTimeoutMs, leaseReads } = options;
   const { nonVoters = [], zone, merges = {}, removeTree } = options;
   const voters = nonVoters.includes(self) ? [] : members.filter((id) => !nonVoters.includes(id));
   let admits: ((member: string) => boolean) | undefined;
@@ -90,6 +129,8 @@ export async function openMember(
       mayJoin: (member) => admits?.(member) ?? false,
       deferredAppendIntervalMs: DEFERRED_APPEND_INTERVAL_MS,
       followerApplyIntervalMs: FOLLOWER_APPLY_INTERVAL_MS,
+      electionTimeoutMs,
+      leaseReads,
       ...raft,
       ...(onProblem && { onProblem }),
     },
@@ -113,6 +154,7 @@ export async function openMember(
       abandonWrites: () => closing.abort(),
       nonVoters,
       gate: options.gate,
+      monitor,
       sharedStateModule: options.sharedStateModule,
       stores: {
         name,
@@ -120,6 +162,8 @@ export async function openMember(
         fileSystem,
         removeTree,
         zone,
+        electionTimeoutMs,
+        leaseReads,
         directory: `${fileSystem.resolve(directory)}/stores`,
         merges: new Map(Object.entries(merges)),
         lsm: options.store,
@@ -128,13 +172,9 @@ export async function openMember(
         diskChecked,
       },
     });
+    if (options.monitorsPeers ?? true) monitor.start(node);
     isOpen = true;
     return member;
   };
-  try {
-    return await openCore(coreOptions, assemble);
-  } catch (error) {
-    await closeNetwork();
-    throw error;
-  }
+  return openCore(coreOptions, assemble);
 }

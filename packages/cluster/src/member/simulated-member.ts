@@ -11,14 +11,13 @@ import {
   recordOf,
   required,
   syncFunction,
-  word,
 } from '@ds/internal';
 import type { FileSystem } from '@ds/storage';
 import type { Transport } from '@ds/transport';
 import type { MemberHandle } from '../cluster.ts';
 import * as sharedStateModule from '../services/shared-state.ts';
 import * as storesModule from '../stores/host/host.ts';
-import { LEASE_TTL } from '../validators.ts';
+import { LEASE_TTL, REGION_FIELDS } from '../validators.ts';
 import type { OpenClusterOptions } from './open-cluster.ts';
 import { openMember } from './open-member.ts';
 
@@ -38,7 +37,10 @@ export interface SimulatedEnvironment {
 
 /** Options of {@link openSimulatedMember}. */
 export interface SimulatedMemberOptions
-  extends Pick<OpenClusterOptions, 'leaseMs' | 'zone' | 'merges' | 'onProblem'> {
+  extends Pick<
+    OpenClusterOptions,
+    'leaseMs' | 'zone' | 'leaderZone' | 'electionTimeoutMs' | 'leaseReads' | 'merges' | 'onProblem'
+  > {
   /** The node ids of all members, the same on every member. */
   readonly members: readonly string[];
 }
@@ -47,7 +49,7 @@ const ENVIRONMENT = object<SimulatedEnvironment>('the environment of a simulated
 const FIELDS: Fields<SimulatedMemberOptions> = {
   members: required(arrayOf(name)),
   leaseMs: LEASE_TTL,
-  zone: word(64),
+  ...REGION_FIELDS,
   merges: recordOf(syncFunction),
   onProblem: callable,
 };

@@ -12,6 +12,7 @@ import type { LsmStoreOptions } from '@ds/storage-lsm';
 import { auxiliary, type Channel, Requests, type Transport } from '@ds/transport';
 import type { Cluster } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
+import type { Fitness } from '../network/leadership.ts';
 import type { StoreHost } from './host/host.ts';
 import { CLIENT_CHANNEL, decodeText } from './keys-and-channels.ts';
 import type { MergeFunction, Stores, StoresHandle } from './store.ts';
@@ -29,6 +30,9 @@ export interface StoreSettings {
   readonly directory: string;
   readonly removeTree: ((path: string) => Promise<void>) | undefined;
   readonly zone: string | undefined;
+  /** Of the cluster's own group. */
+  readonly electionTimeoutMs: number;
+  readonly leaseReads: boolean;
   readonly merges: ReadonlyMap<string, MergeFunction>;
   /** For simulations, which shrink sizes and cannot wait for an import. */
   readonly lsm: Partial<LsmStoreOptions> | undefined;
@@ -47,6 +51,9 @@ export interface HostParts extends StoreSettings {
   readonly clientTransport: Transport | undefined;
   readonly heartbeats: Channel<number>;
   readonly clock: Clock;
+  /** For wall times that are stored, or compared with stored ones. See agreed-clock.ts. */
+  readonly agreedClock: Clock;
+  readonly fitnessOf: (member: string) => Fitness;
   readonly random: () => number;
   readonly onProblem: (problem: string) => void;
 }

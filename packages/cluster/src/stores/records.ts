@@ -37,6 +37,8 @@ export interface ShardRecord {
   readonly replicas: readonly Placed[];
   /** Whether an operator chose the preferred leader. */
   readonly isPinned?: boolean;
+  /** The wall time until which the pinned leader is handed leadership although it keeps stalling. */
+  readonly urgedUntilMs?: number;
   /** For a shard that an alteration has added: its first epoch. */
   readonly createdEpoch?: number;
   /** While it is set, the empty replicas of such a shard may bootstrap. */

@@ -2,9 +2,9 @@
  * How a client learns the records of stores from a member. Messages are JSON text.
  *
  *     ['open', name, definition or null, format]  ->  { record } or { error: [code, message] }
- *     ['follow', [id, ...], null, format]         ->  { records, dropped: [id, ...], up: [member, ...] }
+ *     ['follow', [id, ...], null, format]         ->  { records, dropped: [id, ...], up: [member, ...], zones }
  *
- * `format` is the latest that the client can use. A client of 0.4.0 sends none.
+ * `zones` lists `[member, zone]`, and is absent before 0.6.0. `format` is the latest that the client can use. A client of 0.4.0 sends none.
  */
 import { arrayOf, text } from '@ds/internal';
 import { ClusterError, type ClusterErrorCode } from '../../errors.ts';
@@ -42,7 +42,8 @@ export async function answerClient(
     const converted = [...host.catalog.stores.values()].map(({ predecessor }) => predecessor?.id);
     const dropped = ids.filter((id) => host.catalog.dropped.has(id) && !converted.includes(id));
     const { members, isAlive } = host.layout();
-    return JSON.stringify({ records, dropped, up: members.filter(isAlive) });
+    const zones = [...host.catalog.hosts].flatMap(([id, { zone }]) => (zone ? [[id, zone]] : []));
+    return JSON.stringify({ records, dropped, up: members.filter(isAlive), zones });
   }
   if (kind !== 'open') throw new TypeError('malformed request about a store');
   try {
@@ -88,12 +89,15 @@ export interface Followed {
   readonly dropped: readonly string[];
   /** The members that are hosting stores. */
   readonly up: readonly string[];
+  /** By member. */
+  readonly zones: ReadonlyMap<string, string>;
 }
 
 export function decodeFollowed(response: string): Followed {
-  const { records, dropped, up } = Object(JSON.parse(response));
-  if (!Array.isArray(records) || !arrayOf(arrayOf(text)).accepts([dropped, up])) {
+  const { records, dropped, up, zones = [] } = Object(JSON.parse(response));
+  const lists = arrayOf(arrayOf(text));
+  if (!Array.isArray(records) || !lists.accepts([dropped, up]) || !lists.accepts(zones)) {
     throw new TypeError('malformed records of stores');
   }
-  return { records: records.map(checkStoreRecord), dropped, up };
+  return { records: records.map(checkStoreRecord), dropped, up, zones: new Map(zones) };
 }

@@ -24,6 +24,7 @@ export interface ClientStoresParts extends Ports {
   /** The current members, in order of preference. */
   readonly servers: () => readonly string[];
   readonly onProblem: (problem: string) => void;
+  readonly zone?: string | undefined;
 }
 
 interface Connected {
@@ -50,6 +51,8 @@ export class ClientStores {
   #failures = 0;
   #timer: Timer | undefined;
   #isFollowing = false;
+  /** The members in this client's zone that are up. */
+  #nearby: readonly string[] = [];
 
   constructor(parts: ClientStoresParts) {
     const { transport, clock, random } = parts;
@@ -141,12 +144,13 @@ export class ClientStores {
     if (record.config) store.raft = this.#openRaftStore(store);
     else for (const shard of record.shards.keys()) this.#shardOf(store, shard);
     this.#stores.set(record.id, store);
-    if (!this.#isFollowing) this.#followIn(FOLLOW_MS);
+    // The answer tells which members are nearby.
+    if (!this.#isFollowing) this.#followIn(this.#parts.zone ? 0 : FOLLOW_MS);
     return store;
   }
 
   #openRaftStore(store: Connected): RaftStore {
-    const { transport, clock, random } = this.#parts;
+    const { transport, clock, random, onProblem } = this.#parts;
     const { name, id, config, guarantees } = store.record;
     return new RaftStore({
       name,
@@ -156,12 +160,15 @@ export class ClientStores {
       transport,
       clock,
       random,
+      onProblem,
       directory: {
         servers: (shard) => {
           const placed = store.record.shards[shard];
           return placed ? serversOf(placed) : [];
         },
         local: () => undefined,
+        nearby: (shard) =>
+          store.record.shards[shard]?.settled.find((id) => this.#nearby.includes(id)),
         refresh: () => void this.#follow(),
       },
       shardKv: (shard) =>
@@ -215,9 +222,11 @@ export class ClientStores {
         ['follow', [...this.#stores.keys()], null, RAFT_STORE_FORMAT],
         signal,
       );
-      const { records, dropped, up } = decodeFollowed(response);
+      const { records, dropped, up, zones } = decodeFollowed(response);
       const connected = new Set(this.#parts.transport.peers());
       const isUp = (member: string): boolean => up.includes(member) && connected.has(member);
+      const { zone } = this.#parts;
+      this.#nearby = zone ? up.filter((member) => isUp(member) && zones.get(member) === zone) : [];
       for (const record of records) {
         const isSuccessor = this.#stores.has(record.predecessor?.id ?? '');
         const store =

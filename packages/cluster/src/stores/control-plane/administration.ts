@@ -62,6 +62,8 @@ const ALTER: Fields<AlterOptions> = { ...WAIT, onProgress: callable };
 const SHARD: Fields<ShardOptions> = { ...WAIT, shard: integer(0) };
 const PROMOTE: Fields<PromoteStoreOptions> = { ...SHARD, force: flag };
 const REPAIR: Fields<RepairStoreOptions> = { ...WAIT, acceptDataLoss: flag };
+/** How long a promotion overrides the stalls of its member: enough for two attempts. */
+const URGED_MS = 10_000;
 const POLL_MS = 100;
 
 const unsafe = (message: string): ClusterError =>
@@ -224,6 +226,14 @@ export class Administration implements StoresHandle {
     if (!this.#host.heartbeats.isAlive(member)) {
       throw unsafe(`'${member}' was not promoted, because it is not reachable; start it first`);
     }
+    const checkClock = (): void => {
+      if (force || !parts.fitnessOf(member).hasWrongClock) return;
+      throw unsafe(`'${member}' was not promoted, because its clock is wrong; correct it first`);
+    };
+    checkClock();
+    const urged = parts.fitnessOf(member).isStalling && {
+      urgedUntilMs: parts.agreedClock.now() + URGED_MS,
+    };
     for (const index of force ? [] : indexes) {
       const held = { store, shard: store.shards[index]! };
       checkQuorum(`'${member}' was not promoted`, held, this.#host.layout());
@@ -238,7 +248,7 @@ export class Administration implements StoresHandle {
       if (!force) {
         const pin = (latest: ShardRecord): ShardRecord =>
           latest.members.includes(member)
-            ? { ...withLeader(latest, member), isPinned: true }
+            ? { ...withLeader(latest, member), isPinned: true, ...urged }
             : latest;
         await catalog.updateShard(store, index, pin, signal);
       } else if (await this.#needsForce(store, index, signal)) {
@@ -250,7 +260,10 @@ export class Administration implements StoresHandle {
       }
     }
     for (const index of awaited) {
-      while (!(await isPromoted(index))) await pause(parts.clock, signal, POLL_MS);
+      while (!(await isPromoted(index))) {
+        checkClock();
+        await pause(parts.clock, signal, POLL_MS);
+      }
     }
   }
 

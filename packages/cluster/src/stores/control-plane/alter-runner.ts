@@ -264,7 +264,7 @@ class Run implements AlteredRecord {
     };
     if (shards.length === definition.shards) return done;
     if (retentionMs === 0) return withoutShardsFrom(done, definition.shards);
-    return { ...done, shrinksAtMs: this.#host.parts.clock.now() + retentionMs };
+    return { ...done, shrinksAtMs: this.#host.parts.agreedClock.now() + retentionMs };
   }
 
   /** Data that the target cannot hold cancels the alteration. Anything else is tried again. */

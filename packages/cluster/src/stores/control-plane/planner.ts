@@ -76,7 +76,7 @@ export class Planner {
   }
 
   #isShrinkDue({ shrinksAtMs = Number.POSITIVE_INFINITY, alteration }: StoreRecord): boolean {
-    return alteration === undefined && shrinksAtMs <= this.#host.parts.clock.now();
+    return alteration === undefined && shrinksAtMs <= this.#host.parts.agreedClock.now();
   }
 
   async #shrink({ name }: StoreRecord): Promise<void> {

@@ -174,7 +174,13 @@ export class HostedStore {
   }
 
   #hostRaftStore(): HostedRaftStore {
-    const { transport, clientTransport, clock, random, onProblem } = this.#hosting.parts;
+    const {
+      transport,
+      clientTransport,
+      agreedClock: clock,
+      random,
+      onProblem,
+    } = this.#hosting.parts;
     const { name, id, config, guarantees } = this.record;
     const { isAlive } = this.#hosting.heartbeats;
     return new HostedRaftStore({
@@ -196,6 +202,14 @@ export class HostedStore {
         local: (shard) => {
           const hosted = this.replicas[shard];
           return hosted?.serving() && hosted.replica!.server;
+        },
+        nearby: (shard) => {
+          const { parts, catalog } = this.#hosting;
+          const isNearby = (member: string): boolean =>
+            member !== transport.self &&
+            isAlive(member) &&
+            catalog.hosts.get(member)?.zone === parts.zone;
+          return parts.zone && this.record.shards[shard]?.settled.find(isNearby);
         },
         // The member follows the catalog anyway.
         refresh: () => {},

@@ -33,6 +33,9 @@ function groupsOf(context: ReplicaContext): RaftGroups {
       clock,
       random,
       segmentBytes,
+      // Groups queue for the disk and the CPU.
+      electionTimeoutMs: 2 * parts.electionTimeoutMs,
+      leaseReads: parts.leaseReads,
       transport: withPrefix(parts.transport, `${id}.`),
       openStore: ({ directory }) => openEngine(directory),
       onProblem: (problem, shard) => parts.onProblem(`store '${name}', shard ${shard}: ${problem}`),
@@ -86,7 +89,7 @@ async function openGroup(
   const server = new ShardServer({
     node,
     machine,
-    clock: parts.clock,
+    clock: parts.agreedClock,
     maxBytes: messageBytes - 320,
   });
   const kv = openLocalKv(server, raftKvGuarantees(messageBytes));

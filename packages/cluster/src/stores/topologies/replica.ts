@@ -6,6 +6,7 @@ import type { Conflicts } from '@ds/replication';
 import type { KeyValueStore } from '@ds/storage';
 import type { Transport } from '@ds/transport';
 import { wasRemoved } from '../../membership/removed-members.ts';
+import { betterLeader, type Fitness, fittest } from '../../network/leadership.ts';
 import type { HostParts } from '../lazy-stores.ts';
 import type { ShardRecord, StoreRecord } from '../records.ts';
 
@@ -104,7 +105,7 @@ export function isCoordinator(
 /** Leadership returns to the preferred leader at most this often, in case it cannot keep it. */
 const TRANSFER_INTERVAL_MS = 5_000;
 
-/** Decides when a leader gives way to the shard's preferred leader. */
+/** Decides when a leader gives way to the shard's preferred leader, or to a fitter member. */
 export class PreferredLeader {
   readonly #context: ReplicaContext;
   #last = { to: '', atMs: 0 };
@@ -116,10 +117,22 @@ export class PreferredLeader {
   /** The member to hand over to now, if any. */
   due(shard: ShardRecord, isCaughtUp: (member: string) => boolean): string | undefined {
     const { self, canLead, parts } = this.#context;
-    const to = shard.members[0]!;
+    const [preferred] = shard.members;
+    const fitnessOf = (member: string): Fitness => {
+      const fitness = parts.fitnessOf(member);
+      if (!shard.isPinned) return fitness;
+      // An operator's choice outweighs the zone, and for a moment also the member's stalls.
+      const isUrged = member === preferred && parts.agreedClock.now() < (shard.urgedUntilMs ?? 0);
+      return { ...fitness, isInLeaderZone: true, isStalling: fitness.isStalling && !isUrged };
+    };
+    const others = shard.members.filter((member) => member !== self);
+    // Most ticks end here, without asking for the progress of the followers.
+    if (betterLeader(self, others, preferred, fitnessOf) === undefined) return undefined;
+    const able = others.filter((member) => canLead(member) && isCaughtUp(member));
+    const to = betterLeader(self, able, preferred, fitnessOf);
     const isRecent =
       this.#last.to === to && parts.clock.monotonic() - this.#last.atMs < TRANSFER_INTERVAL_MS;
-    return to !== self && !isRecent && canLead(to) && isCaughtUp(to) ? to : undefined;
+    return isRecent ? undefined : to;
   }
 
   noteAttempt(to: string): void {
@@ -134,7 +147,8 @@ export class PreferredLeader {
       const candidates = shard.members.filter((member) => member !== self && isCaughtUp(member));
       return candidates[Math.floor(parts.random() * candidates.length)];
     }
-    return shard.members.find((member) => member !== self && canLead(member) && isCaughtUp(member));
+    const able = shard.members.filter((id) => id !== self && canLead(id) && isCaughtUp(id));
+    return fittest(able, parts.fitnessOf);
   }
 }
 

@@ -1,0 +1,91 @@
+/**
+ * The wall time on which a majority of the members agrees. It is this member's own wall clock unless
+ * that is an outlier, and then the median of all clocks.
+ *
+ * Each sample is kept as an offset from the local monotonic clock (Cristian's algorithm: the peer
+ * read its clock half a round trip ago). So `now` notices a step of the local wall clock in the very
+ * next call, before it can stamp a write or expire a key.
+ *
+ * Without a majority, the last agreement stands while any other member reports. Leases must not use
+ * this clock: they detect a suspended host by the very step that it hides.
+ */
+import type { Clock } from '@ds/clock';
+
+interface Sample {
+  /** The member's wall clock minus the local monotonic clock. */
+  readonly offsetMs: number;
+  readonly takenMs: number;
+}
+
+/** Far above the error of synchronized clocks. */
+const CLOCK_TOLERANCE_MS = 2_000;
+/** A sample errs by up to half of its round trip. */
+const MAX_ROUND_TRIP_MS = CLOCK_TOLERANCE_MS;
+const SAMPLE_LIFETIME_MS = 10_000;
+
+export class AgreedClock implements Clock {
+  readonly monotonic: Clock['monotonic'];
+  readonly setTimer: Clock['setTimer'];
+  readonly #local: Clock;
+  readonly #self: string;
+  readonly #samples = new Map<string, Sample>();
+  #agreedOffsetMs: number | undefined;
+
+  constructor(local: Clock, self: string) {
+    this.#local = local;
+    this.#self = self;
+    this.monotonic = () => local.monotonic();
+    this.setTimer = (delayMs, fire) => local.setTimer(delayMs, fire);
+  }
+
+  readonly now = (): number => {
+    const wallMs = this.#local.now();
+    if (this.#agreedOffsetMs === undefined) return wallMs;
+    const agreedMs = this.#local.monotonic() + this.#agreedOffsetMs;
+    return Math.abs(wallMs - agreedMs) > CLOCK_TOLERANCE_MS ? Math.round(agreedMs) : wallMs;
+  };
+
+  /** `member` read `wallMs` in answer to a ping of the monotonic time `sentMs`. */
+  observe(member: string, wallMs: number, sentMs: number): void {
+    const takenMs = this.#local.monotonic();
+    if (takenMs - sentMs > MAX_ROUND_TRIP_MS) return;
+    this.#samples.set(member, { offsetMs: wallMs - (sentMs + takenMs) / 2, takenMs });
+  }
+
+  /** Compares the clocks of `members`, which include this one. */
+  compare(members: readonly string[]): void {
+    const nowMs = this.#local.monotonic();
+    for (const [member, { takenMs }] of this.#samples) {
+      const isCurrent = members.includes(member) && nowMs - takenMs < SAMPLE_LIFETIME_MS;
+      if (!isCurrent) this.#samples.delete(member);
+    }
+    const offsets = [...this.#offsets().values()].sort((a, b) => a - b);
+    const median = offsets[offsets.length >> 1]!;
+    const agreeing = offsets.filter((offset) => Math.abs(offset - median) <= CLOCK_TOLERANCE_MS);
+    if (this.#samples.size === 0) this.#agreedOffsetMs = undefined;
+    else if (agreeing.length * 2 > members.length) this.#agreedOffsetMs = median;
+  }
+
+  /** The members whose clocks are wrong, each with how far it is ahead of the agreed time. */
+  outliers(): Map<string, number> {
+    const agreed = this.#agreedOffsetMs;
+    return agreed === undefined ? new Map() : this.#apartFrom(agreed);
+  }
+
+  /** While no majority has agreed yet: the members whose clocks differ from this one's. */
+  disputes(): Map<string, number> {
+    if (this.#agreedOffsetMs !== undefined) return new Map();
+    return this.#apartFrom(this.#local.now() - this.#local.monotonic());
+  }
+
+  #apartFrom(referenceMs: number): Map<string, number> {
+    const errors = [...this.#offsets()].map(([id, offset]) => [id, offset - referenceMs] as const);
+    return new Map(errors.filter(([, errorMs]) => Math.abs(errorMs) > CLOCK_TOLERANCE_MS));
+  }
+
+  #offsets(): Map<string, number> {
+    const offsets = new Map([[this.#self, this.#local.now() - this.#local.monotonic()]]);
+    for (const [member, { offsetMs }] of this.#samples) offsets.set(member, offsetMs);
+    return offsets;
+  }
+}

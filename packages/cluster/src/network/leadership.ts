@@ -1,0 +1,46 @@
+/**
+ * Ranks members as leaders, for the cluster's own Raft group and for the shards of stores alike.
+ * Pure: what is known of the members in, a successor out.
+ */
+
+/** What makes a member a better or worse leader. */
+export interface Fitness {
+  readonly hasWrongClock: boolean;
+  /** Whether its event loop keeps being blocked for longer than an election timeout. */
+  readonly isStalling: boolean;
+  readonly isInLeaderZone: boolean;
+}
+
+/** Lower is better. A wrong clock outweighs stalls, and those outweigh the zone. */
+function rankOf({ hasWrongClock, isStalling, isInLeaderZone }: Fitness): number {
+  return 4 * Number(hasWrongClock) + 2 * Number(isStalling) + Number(!isInLeaderZone);
+}
+
+/** The first of the best `candidates`. */
+export function fittest(
+  candidates: readonly string[],
+  fitnessOf: (member: string) => Fitness,
+): string | undefined {
+  return [...candidates].sort((a, b) => rankOf(fitnessOf(a)) - rankOf(fitnessOf(b)))[0];
+}
+
+/**
+ * The candidate to which `leader` should hand over now, if any: a better one, or else `preferred` if
+ * it is no worse. Leadership never moves to a worse member, and only in one direction between
+ * equal ones, so it settles.
+ *
+ * Its own stalls do not make a leader hand over: a stall that matters causes an election anyway.
+ */
+export function betterLeader(
+  leader: string,
+  candidates: readonly string[],
+  preferred: string | undefined,
+  fitnessOf: (member: string) => Fitness,
+): string | undefined {
+  const best = fittest(candidates, fitnessOf);
+  if (best === undefined) return undefined;
+  const own = fitnessOf(leader);
+  const rank = rankOf(fitnessOf(best));
+  if (rank < rankOf({ ...own, isStalling: false })) return best;
+  return best === preferred && rank <= rankOf(own) ? best : undefined;
+}

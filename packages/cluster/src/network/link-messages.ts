@@ -1,0 +1,125 @@
+/**
+ * The messages between members that concern their links. Members before 0.6.0 ignore the channel.
+ *
+ *     ['ping', sentMs]                    `sentMs` is the sender's monotonic time
+ *     ['pong', sentMs, report]            on the path on which the ping came
+ *     ['relay', route, payload]           `route` is [origin, ...relays, target]
+ *
+ * A payload is a ping, a pong, or a message of another channel:
+ *
+ *     ['message', channel, message]
+ *     ['part', channel, id, index, count, bytes]     of a message that leaves no room for its envelope
+ */
+import { fromBase64, toBase64Url } from '@ds/internal';
+import {
+  anything,
+  bytes,
+  checked,
+  flag,
+  list,
+  natural,
+  optional,
+  record,
+  type Shape,
+  tagged,
+  text,
+  within,
+} from '@ds/internal/calls';
+
+/** What a member says about itself in each pong. Later releases may add fields. */
+export interface Report {
+  readonly release: number;
+  /** Its wall clock, uncorrected. */
+  readonly wallMs: number;
+  readonly hasWrongClock: boolean;
+  readonly isStalling: boolean;
+  readonly isInLeaderZone: boolean;
+  /** The election timeout on which its lease reads rely, or null without them. */
+  readonly readLeaseMs: number | null;
+  /** The members that it reaches only through a relay. */
+  readonly relayed: readonly string[];
+}
+
+export type Probe = ['ping', sentMs: number] | ['pong', sentMs: number, Report];
+export type Part = ['part', channel: string, id: number, index: number, count: number, Uint8Array];
+export type Payload = Probe | Part | ['message', channel: string, message: unknown];
+export type LinkMessage = Probe | ['relay', route: readonly string[], Payload];
+
+/** Enough for five members that are connected only in a line. */
+export const MAX_RELAYS = 3;
+/** Exceeds the tags, a route with names of 128 bytes, a channel's name of 64, and three numbers. */
+export const ENVELOPE_BYTES = 800;
+/** The text of a message is at most nine times its size, which an empty object takes. */
+const MAX_PARTS = 16;
+
+const finite: Shape = (value) => Number.isFinite(value);
+const names = list(text, MAX_RELAYS + 2);
+/** No member appears twice, so a message cannot loop. */
+const isRoute: Shape = (value) =>
+  names(value) && new Set(value as string[]).size === (value as string[]).length;
+const PROBES = {
+  ping: [finite],
+  pong: [
+    finite,
+    record({
+      release: natural,
+      wallMs: finite,
+      hasWrongClock: flag,
+      isStalling: flag,
+      isInLeaderZone: flag,
+      readLeaseMs: optional(finite),
+      relayed: list(text),
+    }),
+  ],
+};
+
+const decodePayload = tagged<Payload>('relayed message', {
+  ...PROBES,
+  message: [text, anything],
+  part: [text, natural, within(0, MAX_PARTS - 1), within(1, MAX_PARTS), bytes],
+});
+const decodeOuter = tagged<LinkMessage>('link message', {
+  ...PROBES,
+  relay: [isRoute, anything],
+});
+
+/** @throws {TypeError} for malformed input */
+export function decodeLinkMessage(plain: unknown): LinkMessage {
+  const message = decodeOuter(plain);
+  if (message[0] === 'relay') decodePayload(message[2]);
+  return message;
+}
+
+/** Splits plain data into parts of at most `room` bytes. Few messages need it, so it uses JSON. */
+export function splitMessage(channel: string, id: number, message: unknown, room: number): Part[] {
+  const encoded = new TextEncoder().encode(JSON.stringify(toJson(message)));
+  const count = Math.ceil(encoded.length / room);
+  return Array.from({ length: count }, (_, index): Part => {
+    return ['part', channel, id, index, count, encoded.subarray(index * room, (index + 1) * room)];
+  });
+}
+
+/** @throws {TypeError | SyntaxError} unless the parts are those of `splitMessage` */
+export function joinParts(parts: readonly Part[]): unknown {
+  const decoder = new TextDecoder('utf-8', { fatal: true });
+  const texts = parts.map((part) => decoder.decode(part[5], { stream: true }));
+  return fromJson(JSON.parse(texts.join('')));
+}
+
+/** Whatever JSON cannot express, and every object, becomes an object with one field. */
+function toJson(plain: unknown): unknown {
+  if (typeof plain === 'bigint') return { n: String(plain) };
+  if (typeof plain !== 'object' || plain === null) return plain;
+  if (plain instanceof Uint8Array) return { b: toBase64Url(plain) };
+  return Array.isArray(plain) ? plain.map(toJson) : { o: toJson(Object.entries(plain).flat()) };
+}
+
+function fromJson(json: unknown): unknown {
+  if (typeof json !== 'object' || json === null) return json;
+  if (Array.isArray(json)) return json.map(fromJson);
+  const { n, b, o } = json as Record<string, unknown>;
+  if (typeof n === 'string') return BigInt(n);
+  if (typeof b === 'string') return fromBase64(b);
+  const fields = checked<unknown[]>('part', o, list(anything)).map(fromJson);
+  return Object.fromEntries(fields.flatMap((key, i) => (i % 2 ? [] : [[key, fields[i + 1]]])));
+}
