@@ -32,3 +32,5 @@ export {
   type ServeReadsOptions,
   serveReplicatedJournal,
 } from './replicated/serve-reads.ts';
+/** @private */
+export { checkWrites } from './validate.ts';

@@ -65,6 +65,22 @@ export interface IndexRequest extends Pick<Scan, 'limit' | 'reverse'> {
 }
 
 /**
+ * Validated records for the journal that belongs to the store. Those with one `orderKey` reach it in
+ * the order of their commits.
+ *
+ * @private
+ */
+export interface JournalAppend {
+  readonly writes: readonly {
+    readonly stream: string;
+    readonly records: readonly { readonly type: string }[];
+  }[];
+  readonly orderKey?: string | undefined;
+  /** Only one transaction with this name commits. A later one fails with `TXN_DUPLICATE`. */
+  readonly once?: string | undefined;
+}
+
+/**
  * One execution of a transaction's function. It buffers its writes, and its reads see them.
  * Arguments are validated copies. Any error aborts the attempt; after `TXN_CONFLICT` and
  * `TXN_DEADLOCK` the function runs again.
@@ -82,6 +98,10 @@ export interface Attempt {
   write(key: Key, value: Value): Maybe<void>;
   /** A put whose key expires. Only for a backend with `concurrentCalls`. */
   writeExpiring?(key: Key, value: Uint8Array, expiry: Expiry): void;
+  /** Buffers records for the store's journal, and returns their size. Only with `concurrentCalls`. */
+  append?(request: JournalAppend): number;
+  /** Implements {@link JournalAppend.once}. */
+  claimOnce?(name: string): Promise<void>;
   /** Called when the function has returned and no call is pending. Releases all resources. */
   commit(): Maybe<void>;
   /**

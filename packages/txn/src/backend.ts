@@ -20,6 +20,7 @@ export type {
   Expiry,
   IndexRequest,
   IndexRow,
+  JournalAppend,
   Row,
   Scan,
   Value,

@@ -5,7 +5,15 @@
  * is accepted after the function has ended; no returned promise causes an unhandled rejection.
  */
 import { checkOptions, type Fields, flag, integer } from '@ds/internal';
-import type { Attempt, Expiry, IndexRequest, Maybe, Scan, Value } from './attempt.ts';
+import type {
+  Attempt,
+  Expiry,
+  IndexRequest,
+  JournalAppend,
+  Maybe,
+  Scan,
+  Value,
+} from './attempt.ts';
 import type { Codec } from './codec.ts';
 import { TxnError } from './errors.ts';
 import type { Key } from './keys.ts';
@@ -116,6 +124,18 @@ export class Execution {
     throw new TxnError('TXN_UNSUPPORTED', message);
   }
 
+  append(request: JournalAppend): Maybe<unknown> {
+    if (this.attempt.append === undefined) {
+      const message =
+        "this store cannot commit jobs, messages or sagas; use a cluster's 'raft' store, and convert one of 0.4.0 with stores.alter()";
+      throw new TxnError('TXN_UNSUPPORTED', message);
+    }
+    this.#count(this.attempt.append(request));
+    return request.once === undefined
+      ? undefined
+      : this.#submit(claimOnce, request.once, undefined);
+  }
+
   /** Throws unless the function may still use `tx`. */
   check(): void {
     this.calls += 1;
@@ -196,7 +216,11 @@ function write({ attempt }: Execution, key: Key, value: Value): Maybe<void> {
   return attempt.write(key, value);
 }
 
-type Method = 'get' | 'range' | 'query' | 'put' | 'delete';
+function claimOnce({ attempt }: Execution, name: string): Promise<void> {
+  return attempt.claimOnce!(name);
+}
+
+type Method = 'get' | 'range' | 'query' | 'put' | 'delete' | 'append';
 
 /**
  * An ignored option could lose data, as `if: 'absent'` would. Only a plain object counts as options,
@@ -227,6 +251,7 @@ function call(
       if (method === 'put') return execution.writeExpiring(first, second, options);
     }
     if (method === 'get') return execution.get(first);
+    if (method === 'append') return execution.append(first as JournalAppend);
     if (method === 'range') return execution.range(first as RangeOptions | undefined);
     if (method === 'query') return execution.query(first, second as IndexQuery | undefined);
     return execution.write(first, second, method === 'put');
@@ -266,6 +291,11 @@ export class AsyncTx implements DistributedTransaction<Encoding> {
 
   delete(key: unknown, options?: unknown): Promise<void> {
     return this.#call('delete', key, undefined, options);
+  }
+
+  /** For the journal of a cluster, which finds this method by its name. */
+  appendToJournal(request: JournalAppend): Promise<void> {
+    return this.#call('append', request, undefined, undefined);
   }
 
   #call(method: Method, first: unknown, second: unknown, options: unknown): Promise<never> {

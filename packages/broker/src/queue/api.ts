@@ -120,9 +120,11 @@ export interface JobOptions {
 /** The options of {@link Queue.addMany}. */
 export interface TransactionOptions {
   /**
-   * An open transaction in the journal's database: a `pg` client, or a transaction of Drizzle,
-   * Kysely, Knex or Prisma. The jobs exist if and when it commits. The call is one insert, which
-   * blocks no other writer and works at every isolation level.
+   * An open transaction. The jobs exist if and when it commits.
+   *
+   * In a cluster, pass the `tx` of `store.transaction`. On PostgreSQL, pass a `pg` client, or a
+   * transaction of Drizzle, Kysely, Knex or Prisma; the call is then one insert, which blocks no
+   * other writer and works at every isolation level.
    */
   readonly transaction?: object | undefined;
 }
@@ -291,7 +293,13 @@ export interface JobContext {
   extend(): Promise<void>;
 }
 
-/** What a handler receives. */
+/** The options of {@link FullJobContext.complete}. */
+export interface CompleteOptions {
+  /** The `tx` of `store.transaction`, on a store of the queue's cluster. */
+  readonly transaction: object;
+}
+
+/** A {@link JobContext} that also reports progress. */
 export interface RunningJobContext extends JobContext {
   /**
    * Stores JSON data of at most 1 KiB for `get` and `list`, until the attempt ends. Concurrent
@@ -302,7 +310,30 @@ export interface RunningJobContext extends JobContext {
   progress(value: unknown): Promise<void>;
 }
 
+/** What a handler receives. A mock needs only the part that its handler uses. */
+export interface FullJobContext extends RunningJobContext {
+  /**
+   * Completes the job if and when the transaction commits, so that its writes happen exactly once.
+   * Call it first in the transaction. If an earlier delivery has committed, it rejects with
+   * `TXN_DUPLICATE`; let that error end the handler, and the job counts as completed.
+   *
+   * @example
+   * ```ts
+   * invoices.work((job, { complete }) =>
+   *   shop.transaction(async (tx) => {
+   *     await complete({ transaction: tx });
+   *     await tx.put(`invoice/${job.data.order}`, { total: job.data.total });
+   *   }),
+   * );
+   * ```
+   */
+  complete(options: CompleteOptions): Promise<void>;
+}
+
 /** Returning acknowledges the job, with that value as its result. Throwing schedules a retry. */
+export type FullJobHandler<Data = unknown> = (job: Job<Data>, context: FullJobContext) => unknown;
+
+/** A handler that completes no job in a transaction. */
 export type RunningJobHandler<Data = unknown> = (
   job: Job<Data>,
   context: RunningJobContext,
@@ -431,7 +462,7 @@ export interface Queue<Data = unknown> extends AsyncDisposable {
    * await worker.close(); // waits for running handlers
    * ```
    */
-  work(handler: RunningJobHandler<Data>, options?: WorkOptions): QueueWorker;
+  work(handler: FullJobHandler<Data>, options?: WorkOptions): QueueWorker;
   /** Counts the jobs in each state, for all processes. */
   counts(): Promise<QueueCounts>;
   /** Resolves to undefined for a job that is unknown, cancelled, or completed and not retained. */

@@ -4,11 +4,20 @@ import { codeOf } from '../session.ts';
 import type { Excerpt } from './backlog-excerpt.ts';
 import { BATCH_SIZE, type Decision, type Policy } from './job-transitions.ts';
 import { missingRecord, type QueueLog, UNRELAYED } from './log.ts';
-import { deduplicationTerms } from './log-index.ts';
-import { readSubmissions, type Submission, sizeOf } from './records.ts';
+import { deduplicationTerms, idTerm } from './log-index.ts';
+import {
+  type Completion,
+  readCompletions,
+  readSubmissions,
+  type Submission,
+  sizeOf,
+} from './records.ts';
 
 /** Commits or previews the decision that `fill` makes. */
 export type Admit = (fill: (decision: Decision) => void) => Promise<void>;
+
+/** The share of a batch that the new state of a completed job may take. */
+const COMPLETION_SIZE = 2_000;
 
 function removed(jobs: string, options?: ErrorOptions): BrokerError {
   const message = `retention or deletion has removed ${jobs}; stop applying it to the queue's streams, and pass whenRemoved: 'skip' to continue without those jobs`;
@@ -89,17 +98,23 @@ export class Admission {
   async #drainFrom(after: number | undefined, admit: Admit, isPreview: boolean): Promise<void> {
     const log = this.#log;
     let jobs: Submission[] = [];
+    let completions: Completion[] = [];
     let size = 0;
     let version = after ?? 0;
     const flush = async (): Promise<void> => {
-      if (log.backlog.isExcerpt) await this.#excerpt.load(deduplicationTerms(jobs));
+      if (log.backlog.isExcerpt) {
+        const ids = completions.map(({ id }) => idTerm(id));
+        await this.#excerpt.load([...deduplicationTerms(jobs), ...ids]);
+      }
       await admit((decision) => {
+        for (const completion of completions) decision.noteCommitted(completion);
         for (const job of jobs) decision.add(job);
         decision.counters.admitted = version;
         const hasOldProducer = jobs.some(({ addedAt }) => addedAt === undefined);
         if (hasOldProducer) decision.counters.isArchiving = undefined;
       });
       jobs = [];
+      completions = [];
       size = 0;
     };
     if (after === undefined) log.backlog.scanned = 0;
@@ -107,15 +122,20 @@ export class Admission {
       for (const record of page) {
         if (record.type === 'yield' && !record.id?.startsWith(log.instance)) this.#onYield();
         const submissions = readSubmissions(record);
-        const added = submissions.reduce((sum, job) => sum + sizeOf(job), 0);
+        const completed = readCompletions(record);
+        const added = submissions.reduce(
+          (sum, job) => sum + sizeOf(job),
+          completed.length * COMPLETION_SIZE,
+        );
         if (size > 0 && size + added > BATCH_SIZE) await flush();
         jobs.push(...submissions);
+        completions.push(...completed);
         size += added;
         if (record.version === UNRELAYED) this.#hasUnrelayed = true;
         else version = record.version;
       }
     }
-    if (jobs.length > 0 || after === undefined) await flush();
+    if (jobs.length + completions.length > 0 || after === undefined) await flush();
     // Records without jobs need no append of their own: the next one passes them.
     else if (!log.backlog.isPreviewing) log.backlog.scanned = version;
   }

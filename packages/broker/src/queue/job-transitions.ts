@@ -2,10 +2,12 @@
  * The rules of the queue. A decision collects the changes of one append. It only reads the backlog,
  * so it can be dropped when the append conflicts.
  */
+
 import type { QueueBackoff } from './api.ts';
 import type { Backlog, Entry, Instant } from './backlog.ts';
 import { countIn, countOut, tallyOf } from './job-counts.ts';
 import type { Rate } from './rate-limit.ts';
+import type { Completion } from './records.ts';
 import {
   type Changes,
   type Counters,
@@ -142,6 +144,8 @@ export class Decision {
     }
     if (outcome.type === 'complete') {
       this.#complete(sequence, state, outcome.result);
+    } else if (state.isCommitted && outcome.type !== 'extend' && outcome.type !== 'progress') {
+      this.#complete(sequence, state, undefined);
     } else if (outcome.type === 'fail') {
       const delayMs = this.#policy.backoffMs(attempts, job.backoff);
       const dueAt = delayMs > 0 ? this.#now.wallMs + delayMs : undefined;
@@ -174,6 +178,23 @@ export class Decision {
     this.addedSize += sizeOf(job);
     this.#format = Math.max(this.#format, formatOf(job));
     return job.id;
+  }
+
+  /**
+   * Completes a job whose handler has committed its result in a transaction. A leased job keeps its
+   * lease, so that the next job with its key cannot overlap the rest of that handler.
+   */
+  noteCommitted({ id, sequence }: Completion): void {
+    const entry = this.#backlog.jobs.get(sequence);
+    const state = entry?.job.id === id ? this.#stateOf(entry) : undefined;
+    if (state === undefined || state.keepUntil !== undefined || state.isCommitted) return;
+    if (state.lease) this.#set(sequence, { ...state, isCommitted: true });
+    else if (state.error === undefined) this.#complete(sequence, state, undefined);
+    else {
+      // Its last attempt has ended after the commit. A dead letter has given up its key already.
+      this.#remove.add(sequence);
+      this.counters.completed += 1;
+    }
   }
 
   /** Removes a dead letter and returns its job. */
@@ -480,6 +501,8 @@ export class Decision {
     const crashes = (state.crashes ?? 0) + 1;
     if (state.isCancelled) {
       this.#remove.add(sequence);
+    } else if (state.isCommitted) {
+      this.#complete(sequence, state, undefined);
     } else if (attempts >= maxAttempts && maxAttempts > 1 && !state.isSuspect) {
       this.#set(sequence, { attempts: maxAttempts - 1, crashes, isSuspect: true });
     } else {

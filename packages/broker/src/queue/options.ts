@@ -1,4 +1,5 @@
 /** Validates the options of a queue and its calls, and applies their defaults. */
+
 import {
   backoffMs,
   callable,
@@ -14,6 +15,7 @@ import {
   validator,
   word,
 } from '@ds/internal';
+import { transaction } from '../in-transaction.ts';
 import type {
   AddOptions,
   DeadLetterOptions,
@@ -65,15 +67,8 @@ const TEMPLATE = {
   backoff,
 };
 export const JOB: Fields<JobOptions> = { delayMs: number(0, MAX_DURATION_MS), ...TEMPLATE };
-export const TRANSACTION: Fields<TransactionOptions> = {
-  transaction: validator(
-    'a pg client in a transaction, or a transaction of Drizzle, Kysely, Knex or Prisma',
-    (value) =>
-      ['query', 'executeQuery', 'raw', '$queryRawUnsafe'].some(
-        (member) => (value as Record<string, unknown> | null)?.[member] !== undefined,
-      ),
-  ),
-};
+export const TRANSACTION: Fields<TransactionOptions> = { transaction };
+
 export const ADD: Fields<AddOptions> = { ...JOB, ...TRANSACTION };
 export const SCHEDULE: Fields<ScheduleOptions> = {
   ...TEMPLATE,

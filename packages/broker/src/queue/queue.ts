@@ -1,4 +1,5 @@
 /** The public face of a work queue: validates arguments and turns calls into operations. */
+
 import { sleep } from '@ds/clock';
 import {
   anyArray,
@@ -20,11 +21,13 @@ import {
 import type { StreamWrite } from '@ds/journal';
 import { type SendFacts, sent } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
+import { appendByKey, type JoinsTransactions } from '../in-transaction.ts';
 import { deferredSend } from '../trace-contexts.ts';
 import type {
   AddOptions,
   DeadLetter,
   DeadLetterOptions,
+  FullJobHandler,
   JobInfo,
   JobListOptions,
   JobMessage,
@@ -36,7 +39,6 @@ import type {
   QueueCounts,
   QueueStatus,
   QueueWorker,
-  RunningJobHandler,
   ScheduleInfo,
   ScheduleOptions,
   TransactionOptions,
@@ -58,7 +60,7 @@ import {
   parseCursor,
 } from './inspection.ts';
 import { tallyOf } from './job-counts.ts';
-import type { Decision } from './job-transitions.ts';
+import type { Decision, Grant } from './job-transitions.ts';
 import type { QueuePorts } from './log.ts';
 import { deduplicationTerms, idTerm } from './log-index.ts';
 import {
@@ -76,7 +78,13 @@ import {
   WORK,
 } from './options.ts';
 import { storedJson } from './payload.ts';
-import { isKeyedAndDelayed, MAX_JOB_BYTES, type Submission, sizeOf } from './records.ts';
+import {
+  type InboxJobs,
+  isKeyedAndDelayed,
+  MAX_JOB_BYTES,
+  type Submission,
+  sizeOf,
+} from './records.ts';
 import { recurrenceOf, setSchedule } from './schedules.ts';
 import { Worker } from './worker.ts';
 
@@ -86,11 +94,6 @@ const MAX_WAIT_POLL_MS = 500;
 /** For calls that read no job, and for those that read only the schedules. */
 const NO_JOBS = { terms: [] };
 const ALL_SCHEDULES = { terms: [SCHEDULES] };
-
-/** The method by which the PostgreSQL journal joins a caller's transaction. */
-interface JoinsTransactions {
-  appendIn?(transaction: object, writes: readonly StreamWrite[]): Promise<unknown>;
-}
 
 /** Does no I/O: the backlog is built when a call first needs it. */
 export function openQueue(
@@ -171,12 +174,18 @@ class WorkQueue<Data> implements Queue<Data> {
     return this.#writes(this.#submissions('writes', jobs));
   }
 
-  work(handler: RunningJobHandler<Data>, options?: WorkOptions): QueueWorker {
+  work(handler: FullJobHandler<Data>, options?: WorkOptions): QueueWorker {
     argument('work: the handler', handler, callable);
     const { concurrency = 1, onError, signal } = checkOptions('work', options, WORK);
     this.#checkOpen();
     const dispatcher = this.#dispatcher;
-    const worker = new Worker(handler as RunningJobHandler, concurrency, dispatcher, onError);
+    const worker = new Worker(
+      handler as FullJobHandler,
+      concurrency,
+      dispatcher,
+      onError,
+      (grant, transaction) => this.#completeIn(grant, transaction),
+    );
     const close = (): Promise<void> => {
       worker.isClosing = true;
       dispatcher.wake();
@@ -400,14 +409,27 @@ class WorkQueue<Data> implements Queue<Data> {
   }
 
   async #addIn(transaction: object, jobs: readonly Submission[]): Promise<string[]> {
+    await appendByKey(this.journal, transaction, this.name, jobs, (some) => this.#writes(some));
+    return jobs.map(({ id }) => id);
+  }
+
+  /**
+   * The transaction appends a record to the inbox, which completes the job whatever happens to this
+   * delivery. Until the queue has read it, the job could be delivered again. So the transaction also
+   * stores the job's id, and that of a second delivery fails when it finds the id.
+   */
+  #completeIn({ job, sequence }: Grant, transaction: object): Promise<unknown> {
     const journal: JoinsTransactions = this.journal;
-    if (!journal.appendIn) {
+    if (!journal.appendOnceIn) {
       throw new TypeError(
-        'transaction requires the PostgreSQL journal; on another, pass writes() to journal.append',
+        "complete: transaction requires a cluster's queue and the tx of one of its stores",
       );
     }
-    if (jobs.length > 0) await journal.appendIn(transaction, this.#writes(jobs));
-    return jobs.map(({ id }) => id);
+    const { log } = this.#dispatcher;
+    const data: InboxJobs = { format: 1, jobs: [], completed: [{ id: job.id, sequence }] };
+    const writes = [{ stream: log.inbox, records: [{ type: 'jobs', id: log.newId(), data }] }];
+    const once = `${this.name}/${job.id}/${job.scheduledAt ?? ''}`;
+    return journal.appendOnceIn(transaction, writes, { once });
   }
 
   #add(jobs: readonly Submission[], transaction: object | undefined): Promise<string[]> {

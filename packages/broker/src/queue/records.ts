@@ -79,6 +79,8 @@ export interface JobState {
   readonly isSuspect?: true | undefined;
   /** The job is removed when its lease ends. */
   readonly isCancelled?: true | undefined;
+  /** A transaction has completed the job, so it counts as completed however its lease ends. */
+  readonly isCommitted?: true | undefined;
   /** JSON text, from the current lease. */
   readonly progress?: string | undefined;
   /** Present only in a completed job: the wall-clock time of its removal. */
@@ -193,6 +195,13 @@ export interface Changes {
 export interface InboxJobs {
   readonly format: number;
   readonly jobs: readonly Submission[];
+  /** The jobs that a transaction has completed. Releases before 0.6.0 ignore it. */
+  readonly completed?: readonly Completion[] | undefined;
+}
+
+export interface Completion {
+  readonly id: string;
+  readonly sequence: number;
 }
 
 /** The approximate stored size of a job. A unit takes at most 3 bytes, escapes included. */
@@ -272,6 +281,16 @@ export function readArchived(record: JournalRecord): StoredJob | undefined {
     typeof data.state?.keepUntil === 'number';
   if (!isValid) throw corrupt(record);
   return data;
+}
+
+/** For a record that `readSubmissions` has accepted. */
+export function readCompletions(record: JournalRecord): readonly Completion[] {
+  const { completed = [] } = Object(record.data) as InboxJobs;
+  const isValid =
+    Array.isArray(completed) &&
+    completed.every((each) => typeof each?.id === 'string' && Number.isSafeInteger(each.sequence));
+  if (!isValid) throw corrupt(record);
+  return completed;
 }
 
 export function readSubmissions(record: JournalRecord): readonly Submission[] {

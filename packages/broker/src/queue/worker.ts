@@ -1,10 +1,19 @@
 /** Runs handlers under their leases, and collects the outcomes for the next append. */
+
 import type { Clock } from '@ds/clock';
-import { DeadlineTimer, invokeSafely, type RunningOperation, startOperation } from '@ds/internal';
+import {
+  checkOptions,
+  DeadlineTimer,
+  invokeSafely,
+  type RunningOperation,
+  required,
+  startOperation,
+} from '@ds/internal';
 import { type JobEvent, jobEvents, type ProcessFacts, processed } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
+import { transaction } from '../in-transaction.ts';
 import { causesOf } from '../trace-contexts.ts';
-import type { Job, RunningJobContext, RunningJobHandler, WorkOptions } from './api.ts';
+import type { CompleteOptions, FullJobContext, FullJobHandler, Job, WorkOptions } from './api.ts';
 import { failureOf } from './failure.ts';
 import type { Grant, Outcome, Policy } from './job-transitions.ts';
 import { storedJson } from './payload.ts';
@@ -33,6 +42,8 @@ export interface Run {
   abortReason: unknown;
   /** Unlike an aborted run, a cancelled one keeps its lease until its handler returns. */
   cancelReason: unknown;
+  /** Whether the transaction of an earlier delivery has turned out to have completed the job. */
+  wasCompleted: boolean;
   /** Set while deliveries are observed. */
   operation: RunningOperation | undefined;
 }
@@ -49,6 +60,8 @@ export interface WorkerHost {
   update(run: Run, outcome: Outcome): Promise<number | undefined>;
 }
 
+type CompleteIn = (grant: Grant, transaction: object) => Promise<unknown>;
+
 export function leaseExpired({ job, token }: Grant): BrokerError {
   return new BrokerError(
     'BROKER_LEASE_EXPIRED',
@@ -62,7 +75,7 @@ export function announce(event: JobEvent, queue: string, { job, token, attempt }
   if (channel.hasSubscribers) channel.publish({ queue, id: job.id, token, attempt });
 }
 
-class Context implements RunningJobContext {
+class Context implements FullJobContext {
   readonly #run: Run;
   readonly extend: () => Promise<void>;
 
@@ -73,6 +86,10 @@ class Context implements RunningJobContext {
 
   get progress(): (value: unknown) => Promise<void> {
     return (value) => this.#run.worker.progress(this.#run, value);
+  }
+
+  get complete(): FullJobContext['complete'] {
+    return (options) => this.#run.worker.complete(this.#run, options);
   }
 
   get signal(): AbortSignal {
@@ -91,9 +108,10 @@ export class Worker {
   isClosing = false;
   /** A moving average of the handler's duration. */
   handlerMs: number | undefined;
-  readonly #handler: RunningJobHandler;
+  readonly #handler: FullJobHandler;
   readonly #host: WorkerHost;
   readonly #onError: WorkOptions['onError'];
+  readonly #completeIn: CompleteIn;
   readonly #timer: DeadlineTimer;
   /** When the first of the last delivered jobs started. Until then, the queue applied its commit. */
   #batchStartMs: number | undefined;
@@ -101,11 +119,13 @@ export class Worker {
   #reject!: (error: unknown) => void;
 
   constructor(
-    handler: RunningJobHandler,
+    handler: FullJobHandler,
     concurrency: number,
     host: WorkerHost,
     onError: WorkOptions['onError'],
+    completeIn: CompleteIn,
   ) {
+    this.#completeIn = completeIn;
     this.#handler = handler;
     this.#onError = onError;
     this.concurrency = concurrency;
@@ -135,6 +155,7 @@ export class Worker {
       controller: undefined,
       abortReason: undefined,
       cancelReason: undefined,
+      wasCompleted: false,
       operation: undefined,
     };
     this.runs.add(run);
@@ -180,6 +201,18 @@ export class Worker {
       await this.#host.update(run, { type: 'progress', progress }).catch((error: unknown) => {
         this.report(error, run.grant.job.id);
       });
+    }
+  }
+
+  async complete(run: Run, options: CompleteOptions): Promise<void> {
+    const given = checkOptions('complete', options ?? null, { transaction: required(transaction) });
+    if (!isHeld(run, this.#host.clock.monotonic())) throw leaseExpired(run.grant);
+    if (run.cancelReason !== undefined) throw run.cancelReason;
+    try {
+      await this.#completeIn(run.grant, given.transaction);
+    } catch (error) {
+      run.wasCompleted ||= Object(error).code === 'TXN_DUPLICATE';
+      throw error;
     }
   }
 
@@ -241,7 +274,7 @@ export class Worker {
   }
 
   /** Not async: a synchronous handler must finish before the next one can block the thread. */
-  #handleObserved(run: Run, job: Job, context: RunningJobContext): unknown {
+  #handleObserved(run: Run, job: Job, context: FullJobContext): unknown {
     const { id, key, attempt } = job;
     const destination = this.#host.name;
     const facts: ProcessFacts = { kind: 'queue', destination, id, attempt, count: 1, key };
@@ -267,7 +300,7 @@ export class Worker {
       // A synchronous handler must be timed before the next one can block the thread.
       outcome = this.#completion(run, result === undefined ? undefined : await result);
     } catch (error) {
-      outcome = this.#failure(run, error);
+      outcome = run.wasCompleted ? COMPLETE : this.#failure(run, error);
     }
     this.#conclude(run, outcome, startMs, waitedMs);
   }

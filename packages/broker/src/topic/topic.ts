@@ -1,4 +1,5 @@
 /** A partitioned log of messages. Each partition is one journal stream. */
+
 import {
   argument,
   callable,
@@ -19,6 +20,7 @@ import { type SendFacts, sent } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
 import { groupWrite } from '../group/member.ts';
 import { emptyGroup, type GroupState } from '../group/rebalance.ts';
+import { appendByKey, transaction } from '../in-transaction.ts';
 import { codeOf, dataOf, type Session } from '../session.ts';
 import { deferredSend } from '../trace-contexts.ts';
 import {
@@ -135,11 +137,24 @@ export class Topic<V = unknown, Tx = Transaction> {
     options?: {
       /** Ends the wait. The messages may still be appended. */
       readonly signal?: AbortSignal | undefined;
+      /**
+       * Publishes if and when this transaction commits, as for `Queue.add`. The messages have no
+       * offsets yet, so the result counts all as added and lists none.
+       */
+      readonly transaction?: object | undefined;
     },
   ): Promise<Published> {
-    const aborted = checkOptions('publish', options, { signal }).signal;
+    const { signal: aborted, transaction: joined } = checkOptions('publish', options, {
+      signal,
+      transaction,
+    });
     this.#log.session.assertOpen();
     aborted?.throwIfAborted();
+    if (joined) {
+      const all: readonly NewMessage<V>[] = Array.isArray(messages) ? messages : [messages];
+      await appendByKey(this.journal, joined, this.name, all, (some) => this.writes(some));
+      return { added: all.length, offsets: [] };
+    }
     const routed = this.#route(messages);
     if (routed.length === 0) return { added: 0, offsets: [] };
     const writes = routed.map(([, write]) => write);

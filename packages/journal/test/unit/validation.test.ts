@@ -76,6 +76,7 @@ const replicated = {
 } as const;
 
 sweepValidation(machine, {
+  checkWrites: 'the validation of append, which the conformance suite covers',
   applyJournal: 'called only by the state machine, with commands from the journal',
   openReplicatedJournal: {
     args: () => [new OneMember().options],

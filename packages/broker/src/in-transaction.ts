@@ -1,0 +1,63 @@
+/** Appends that join the caller's transaction, on the journals that support it. */
+import { type Validator, validator } from '@ds/internal';
+import type { StreamWrite } from '@ds/journal';
+
+export interface AppendOrder {
+  /** The appends with one key reach the journal in the order of their commits. */
+  readonly orderKey?: string | undefined;
+  /** Only one transaction with this name commits. A later one fails with `TXN_DUPLICATE`. */
+  readonly once?: string | undefined;
+}
+
+type AppendIn = (
+  transaction: object,
+  writes: readonly StreamWrite[],
+  order?: AppendOrder,
+) => Promise<unknown>;
+
+/** The journals of PostgreSQL and of a cluster have the first method, and a cluster's the second. */
+export interface JoinsTransactions {
+  appendIn?: AppendIn;
+  appendOnceIn?: AppendIn;
+}
+
+const CLUSTER_SCOPE = /* @__PURE__ */ Symbol.for('@ds/cluster/transaction');
+
+export const transaction: Validator<object> = validator(
+  "the tx of a cluster's store, a pg client in a transaction, or a transaction of Drizzle, Kysely, Knex or Prisma",
+  (value) =>
+    [CLUSTER_SCOPE, 'query', 'executeQuery', 'raw', '$queryRawUnsafe'].some(
+      (member) => (value as Record<string | symbol, unknown> | null)?.[member] !== undefined,
+    ),
+);
+
+/**
+ * Appends `items` if and when `given` commits. A cluster orders only the appends that share a key,
+ * so it gets one for each. The calls are made synchronously, so the caller need not await them.
+ */
+export async function appendByKey<Item extends { readonly key?: string | null | undefined }>(
+  journal: JoinsTransactions,
+  given: object,
+  destination: string,
+  items: readonly Item[],
+  writesOf: (items: readonly Item[]) => readonly StreamWrite[],
+): Promise<void> {
+  if (!journal.appendIn) {
+    throw new TypeError(
+      'transaction requires the PostgreSQL journal or that of a cluster; on another, pass writes() to journal.append',
+    );
+  }
+  const groups = new Map<string | undefined, Item[]>();
+  for (const item of items) {
+    const key = journal.appendOnceIn ? (item?.key ?? undefined) : undefined;
+    if (!groups.get(key)?.push(item)) groups.set(key, [item]);
+  }
+  // All are validated before the first is appended.
+  const appends = [...groups].map(([key, group]) => ({
+    writes: writesOf(group),
+    orderKey: key === undefined ? undefined : `${key}\0${destination}`,
+  }));
+  await Promise.all(
+    appends.map(({ writes, orderKey }) => journal.appendIn!(given, writes, { orderKey })),
+  );
+}
