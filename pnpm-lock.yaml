@@ -1506,6 +1506,9 @@ importers:
       '@ds/clock':
         specifier: workspace:*
         version: link:../clock
+      '@ds/journal':
+        specifier: workspace:*
+        version: link:../journal
       '@ds/kv':
         specifier: workspace:*
         version: link:../kv

@@ -101,12 +101,20 @@ export async function* streamState(
 ): AsyncGenerator<Uint8Array> {
   const snapshot = machine.snapshot();
   try {
-    for (const chunk of writeBackup(snapshot)) {
-      yield chunk;
-      // A consumer that never waits for I/O must not starve heartbeats.
-      await sleep(clock, 0, signal);
-    }
+    yield* streamSnapshot(snapshot, clock, signal);
   } finally {
     snapshot.release();
+  }
+}
+
+export async function* streamSnapshot(
+  snapshot: MachineSnapshot,
+  clock: Clock,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  for (const chunk of writeBackup(snapshot)) {
+    yield chunk;
+    // A consumer that never waits for I/O must not starve heartbeats.
+    await sleep(clock, 0, signal);
   }
 }

@@ -36,6 +36,22 @@ export type {
   WaitOptions,
   WriteOptions,
 } from './cluster.ts';
+export type * from './collections/api.ts';
+export {
+  type CollectionDefinition,
+  type CollectionIndexOptions,
+  type CollectionOptions,
+  collection,
+} from './collections/collection.ts';
+export type {
+  CollectionQuery,
+  FieldPath,
+  IndexKeyOf,
+  IndexShape,
+  LeadingKey,
+  WholeKey,
+} from './collections/index-types.ts';
+export { openCollections } from './collections/open-collections.ts';
 export {
   type ContinueAloneOptions,
   type ContinuedAlone,
@@ -74,6 +90,8 @@ export type {
   StoreIndex,
   StoreInfo,
   StoreLostWrite,
+  StoreSnapshot,
+  StoreSnapshotOptions,
   StoreStatus,
   Stores,
   StoresHandle,

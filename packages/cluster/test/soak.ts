@@ -2,6 +2,7 @@
  * `npm run soak -- cluster`: each seed runs four scenarios of the cluster's own state, and some seeds
  * the costlier ones of stores. `--scenario NAME` runs one of those for every seed.
  */
+
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { runOperations } from './operations/scenario.ts';
 import { runConversion } from './raft-store/conversion-scenario.ts';
@@ -12,11 +13,13 @@ import { runRecovery } from './simulation/recovery-scenario.ts';
 import { runRing } from './simulation/ring-scenario.ts';
 import { runCluster } from './simulation/scenario.ts';
 import { runStores } from './stores/scenario.ts';
+import { runWork } from './work/scenario.ts';
 
 /** By name: a scenario of stores, and one of how many seeds runs it. */
 const COSTLY: Readonly<Record<string, [run: (seed: number) => Promise<object>, every: number]>> = {
   operations: [(seed) => runOperations(seed), 20],
   'raft-store': [runRaftStore, 50],
+  work: [runWork, 50],
   stores: [runStores, 50],
   conversion: [runConversion, 100],
   backup: [runBackup, 100],

@@ -8,7 +8,7 @@ export { ShardWork } from './alter/shard-work.ts';
 /** @private */
 export type { FeedEvent, FeedRequest } from './coordinator/change-feed.ts';
 /** @private */
-export { takeCut } from './coordinator/cut.ts';
+export { type CutSource, takeCut } from './coordinator/cut.ts';
 /** @private */
 export { parsePublicId } from './coordinator/transaction.ts';
 /** @private */

@@ -2,6 +2,7 @@
  * A Raft store on one member: its coordinator, and the servers through which other members and
  * clients reach the local replicas.
  */
+
 import type { Clock } from '@ds/clock';
 import type { CallChannel } from '@ds/internal/calls';
 import type { Transport } from '@ds/transport';
@@ -10,7 +11,9 @@ import { utf8 } from './format/codec.ts';
 import type { Reply, WireCall, WireResult } from './format/messages.ts';
 import { RaftStore, type RaftStoreParts } from './raft-store.ts';
 import { Janitor } from './replica/janitor.ts';
+import { Relay, type RelayJournal } from './replica/relay.ts';
 import type { ShardServer } from './replica/server.ts';
+import { SnapshotServer } from './snapshots/serve.ts';
 import { isTransient, messageOf } from './waiting.ts';
 
 export interface HostedRaftStoreParts extends Omit<RaftStoreParts, 'serve'> {
@@ -20,6 +23,8 @@ export interface HostedRaftStoreParts extends Omit<RaftStoreParts, 'serve'> {
   servers(): readonly ShardServer[];
   /** Why the member has no serving replica of `shard`. */
   absenceOf(shard: number): string;
+  /** Receives the records that transactions have put into the shards' outboxes. */
+  readonly journal: (() => RelayJournal) | undefined;
 }
 
 export class HostedRaftStore {
@@ -29,12 +34,15 @@ export class HostedRaftStore {
   readonly #parts: HostedRaftStoreParts;
   readonly #clients: CallChannel<WireCall, WireResult> | undefined;
   readonly #janitors = new WeakMap<ShardServer, Janitor>();
+  readonly #relays = new WeakMap<ShardServer, Relay>();
+  readonly #snapshots: SnapshotServer;
   #reportedFailure = '';
 
   constructor(parts: HostedRaftStoreParts) {
     const { clientTransport } = parts;
     this.#parts = parts;
     this.store = new RaftStore({ ...parts, serve: (call) => this.#serve(call, true) });
+    this.#snapshots = new SnapshotServer(this.store.router);
     this.#clients =
       clientTransport &&
       openChannel({ ...parts, transport: clientTransport }, (call) => this.#serve(call, false));
@@ -55,7 +63,20 @@ export class HostedRaftStore {
         new Janitor(server, router, committer, (error) => this.#report(error));
       this.#janitors.set(server, janitor);
       if (!this.isStopping) janitor.tick();
+      this.#relayOf(server)?.tick();
     }
+  }
+
+  #relayOf(server: ShardServer): Relay | undefined {
+    const { journal } = this.#parts;
+    if (journal !== undefined && !this.#relays.has(server)) {
+      const onFailure = (error: unknown): void => this.#report(error);
+      this.#relays.set(
+        server,
+        new Relay({ server, router: this.store.router, journal, onFailure }),
+      );
+    }
+    return this.#relays.get(server);
   }
 
   async close(why: string): Promise<void> {
@@ -65,6 +86,7 @@ export class HostedRaftStore {
 
   /** A relayed request keeps the rights of the client that sent it. */
   #serve([, shard, kind, route, body]: WireCall, isPeer: boolean): Promise<Reply> {
+    if (kind === 'snapshot' && !this.isStopping) return this.#snapshots.handle(body);
     const local = this.isStopping ? undefined : this.#parts.directory.local(shard);
     const mustRelay = route === 'relay' && !isPeer && !this.isStopping;
     if (mustRelay) return this.store.router.route(shard).link.attempt(kind, body, false, true);

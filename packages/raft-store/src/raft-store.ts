@@ -6,9 +6,11 @@
  *     indexes/       the entries of secondary indexes, and queries
  *     coordinator/   this side: routing, batching, transactions, the change feed
  *     replica/       the other side: the state machine, its locks, and the leader's queue
+ *     snapshots/     reads of all shards at one instant
  *     alter/         online changes of shards and indexes
  *     legacy/        clients of 0.4.0
  */
+
 import { orAborted } from '@ds/internal';
 import { createKv, type Guarantees, type Kv, KvError, type KvHealth } from '@ds/kv';
 import { raftKvGuarantees } from '@ds/raft/kv';
@@ -29,6 +31,7 @@ import type { Config } from './format/config.ts';
 import { Queries } from './indexes/queries.ts';
 import { ClientView } from './legacy/client-view.ts';
 import { OUTCOME_RETENTION_MS } from './replica/janitor.ts';
+import { Snapshot } from './snapshots/snapshot.ts';
 
 export interface RaftStoreParts extends Endpoint {
   readonly name: string;
@@ -165,6 +168,16 @@ export class RaftStore {
 
   changes(request: FeedRequest): AsyncGenerator<FeedEvent> {
     return this.#cutOffAlarm.guard(new ChangeFeed(this.router, this.reader, request).events());
+  }
+
+  snapshot(lifetimeMs: number, signal: AbortSignal | undefined): Promise<Snapshot> {
+    const { router, committer } = this;
+    const isMember = this.#parts.serve !== undefined;
+    return Snapshot.open(
+      { router, committer, guarantees: this.#limits, isMember },
+      lifetimeMs,
+      signal,
+    );
   }
 
   /** Rejects further calls with `KV_CLOSED` and `why`. */

@@ -78,6 +78,7 @@ import type { StoreRequest } from '../stores/definition.ts';
 import type { StoreDefinition } from '../stores/store.ts';
 import { NAME, PREFIX, VERSION } from '../validators.ts';
 import { CallSignals } from './call-signals.ts';
+import { joiningTransactions } from './transaction-outbox.ts';
 
 export interface ClusterApiParts {
   readonly self: string;
@@ -203,7 +204,7 @@ export abstract class ClusterApi implements ClusterHandle {
   async store(name: string, definition?: StoreDefinition, options?: object): Promise<never> {
     const request = await this.checkStoreRequest(name, definition, options);
     const opened = await this.#timed(request, (signal) =>
-      this.openStore(request, this.callSignal(signal)),
+      this.openStore({ ...request, cluster: this }, this.callSignal(signal)),
     );
     // The overloads of ClusterHandle derive the handle's type from the options.
     return opened as never;
@@ -437,7 +438,7 @@ export abstract class ClusterApi implements ClusterHandle {
   /** Reopens the handle if the caller closed it; the replicated journal itself is unaffected. */
   get journal(): ClusterJournal {
     if (this.#journal === undefined || (this.#journal.isClosed && !this.isClosed)) {
-      this.#journal = this.openJournal(this.#services.clock);
+      this.#journal = joiningTransactions(this.openJournal(this.#services.clock), this);
       // A closed handle rejects calls with the journal's own error code.
       if (this.isClosed) void this.#journal.close();
     }

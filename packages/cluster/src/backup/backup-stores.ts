@@ -1,4 +1,4 @@
-/** Streams a backup of a cluster's stores, one store after another, while they serve. */
+/** Streams a backup of a cluster while it serves: its own state, and then one store after another. */
 
 import { deadline } from '@ds/clock';
 import {
@@ -15,7 +15,7 @@ import {
 } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import type { Cut, ShardedKv } from '@ds/shard';
-import { streamState } from '../backup-format.ts';
+import { streamSnapshot, streamState } from '../backup-format.ts';
 import type { Cluster, WaitOptions } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
 import { closable } from '../keys/watcher.ts';
@@ -24,11 +24,11 @@ import { StoreView } from '../stores/backup-source/store-view.ts';
 import { surveyOf } from '../stores/control-plane/status.ts';
 import type { StoreHost } from '../stores/host/host.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
-import { infoOf } from '../stores/records.ts';
-import type { ShardInfo, StoreInfo } from '../stores/store.ts';
+import type { StoreInfo } from '../stores/store.ts';
 import { within } from '../waiting.ts';
 import { objectStoreSections, staleObjectStoreSections } from './backup-objects.ts';
 import { type Section, writeSections } from './format.ts';
+import { Instant } from './instant.ts';
 import { storesBeingRestored } from './restore-target.ts';
 import { STALE_WARNING, staleCut } from './stale-cut.ts';
 
@@ -63,7 +63,8 @@ const FIELDS: Fields<BackupStoresOptions> = {
 };
 
 /**
- * Streams a [backup](../../docs/backup.md) from a member. Each ordered store is one point in time,
+ * Streams a [backup](../../docs/backup.md) from a member. The Raft stores, the journal and the
+ * cluster's keys are of one instant. Each other ordered store is of an instant of its own,
  * and every store has the writes that were acknowledged before the iteration began. Needs a
  * majority of the voters, unless `allowStale` is set. Memory: a few pages.
  *
@@ -100,7 +101,8 @@ async function* sectionsOf(
 ): AsyncGenerator<Section> {
   const host = await storeHostOf(cluster);
   const { clock, name: clusterName } = host.parts;
-  const all = (await cluster.stores.list({ signal })).map((store) => store.name);
+  const listed = await cluster.stores.list({ signal });
+  const all = listed.map((store) => store.name);
   const allObjectStores = hasObjects ? await host.objects.list(signal) : [];
   const known = [...new Set([...all, ...allObjectStores.map((store) => store.name)])];
   const unknown = wanted?.find((store) => !known.includes(store));
@@ -114,16 +116,27 @@ async function* sectionsOf(
     mayExpire: hasRaftStores(host),
     objectStores: hasObjects ? objectStores.length : undefined,
   };
-  if (wanted === undefined) {
-    for await (const bytes of cluster.backup({ signal })) yield { type: 'cluster-state', bytes };
+  const chosen = listed.filter((store) => wanted?.includes(store.name) ?? true);
+  await using instant = await Instant.take(host, chosen, wanted === undefined, signal);
+  for await (const bytes of instant.state ? streamSnapshot(instant.state, clock, signal) : []) {
+    yield { type: 'cluster-state', bytes };
+    await instant.keepAlive();
   }
+  instant.releaseState();
   for (const storeName of new Set(wanted?.filter((store) => all.includes(store)) ?? all)) {
-    // Listed again, because replicas may have moved while the previous store was read.
-    const store = (await cluster.stores.list({ signal })).find((each) => each.name === storeName);
+    const taken = instant.claim(storeName);
+    await using _ = taken?.cut;
+    // Another store is listed again, because its replicas may have moved since the backup began.
+    const store =
+      taken?.store ??
+      (await cluster.stores.list({ signal })).find((each) => each.name === storeName);
     if (store === undefined && wanted) throw notFound(storeName, all);
     if (store === undefined) continue;
     yield headerOf(host, store);
-    yield* contentsOf(cluster, host, store, signal);
+    for await (const section of contentsOf(cluster, host, store, signal, { taken: taken?.cut })) {
+      yield section;
+      await instant.keepAlive();
+    }
   }
   // Last, so that the objects to which the other stores refer are in the backup.
   for (const store of objectStores) yield* objectStoreSections(host.objects, store, signal);
@@ -174,7 +187,7 @@ async function* staleSectionsOf(
     const isDown = diagnoses.some((each) => each.store === storeName && each.isUnavailable);
     const cut = hasQuorum && !isDown ? undefined : () => staleCut(host, record, store, signal);
     yield headerOf(host, store);
-    yield* contentsOf(cluster, host, store, signal, cut);
+    yield* contentsOf(cluster, host, store, signal, { stale: cut });
   }
   for (const [name, replicas] of objectStores) {
     yield* staleObjectStoreSections(host, { name, replicas }, hasQuorum, signal);
@@ -183,14 +196,15 @@ async function* staleSectionsOf(
 
 /**
  * The pages and the trailer of one store.
- * @param cut reads the store without a quorum
+ * @param stale reads the store without a quorum
+ * @param taken the snapshots of a Raft store, if they have been taken with those of the others
  */
 async function* contentsOf(
   cluster: Cluster,
   host: StoreHost,
   store: StoreInfo,
   signal: AbortSignal,
-  cut?: () => Promise<Cut>,
+  { stale, taken }: { stale?: (() => Promise<Cut>) | undefined; taken?: Cut | undefined },
 ): AsyncGenerator<Section> {
   const total = { records: 0, bytes: 0 };
   // It has accepted no write, and its replicas may be unable to start.
@@ -199,36 +213,22 @@ async function* contentsOf(
     return;
   }
   const isBeingRestored = async (): Promise<boolean> =>
-    cut === undefined && (await storesBeingRestored(cluster, [store], signal)).length > 0;
+    stale === undefined && (await storesBeingRestored(cluster, [store], signal)).length > 0;
   const wasBeingRestored = await isBeingRestored();
+  const alone = async (): Promise<Cut> =>
+    (await Instant.take(host, [store], false, signal)).claim(store.name)!.cut;
+  const isRaftStore = host.catalog.stores.get(store.name)?.config !== undefined;
+  const cut = stale ?? (taken && (async () => taken)) ?? (isRaftStore ? alone : undefined);
   const router =
     store.shards.length > 1 && !cut ? await routerOf(host, store.name, signal) : undefined;
   const { readers, parts } = host;
-  const hosted = host.hosted(store.id);
-  const raft = hosted?.raft?.store;
-  const shardInfo = (shard: number): ShardInfo => {
-    const info = hosted && infoOf(hosted.record).shards[shard];
-    if (info) return info;
-    throw new KvError(
-      'KV_UNAVAILABLE',
-      `store '${store.name}' is being altered; repeat the backup`,
-    );
-  };
-  const view = new StoreView(store, {
-    readers,
-    clock: parts.clock,
-    router,
-    raft,
-    shardInfo,
-    cut,
-    signal,
-  });
+  const view = new StoreView(store, { readers, clock: parts.clock, router, cut, signal });
   for await (const records of view.pages()) {
     total.records += records.length;
     for (const record of records) total.bytes += bytesOfRecord(record);
     if (records.length > 0) yield { type: 'page', records };
   }
-  const warnings = cut ? [STALE_WARNING] : [...view.warnings];
+  const warnings = stale ? [STALE_WARNING] : [...view.warnings];
   if (wasBeingRestored || (await isBeingRestored())) {
     warnings.push('its restore was not finished, so it lacks records of the earlier backup');
   }

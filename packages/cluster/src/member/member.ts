@@ -142,6 +142,7 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
       clientTransport,
       clock,
       random,
+      journal: () => this.journal,
       lock: (lock, work, options) => this.lockUnchecked(lock, work, options),
       onProblem: (problem) => invokeSafely('cluster', onProblem ?? warn, problem),
     });

@@ -46,6 +46,8 @@ export interface HandleOptions extends OpenStoreOptions<Encoding> {
 export interface StoreRequest extends HandleOptions {
   readonly name: string;
   readonly definition: Definition | undefined;
+  /** The member or client, whose services may join the handle's transactions. */
+  readonly cluster?: object | undefined;
 }
 
 const MAX_SHARDS = 64;
@@ -118,6 +120,7 @@ const INDEX_FIELDS: Fields<StoreIndex> = {
 const OPEN: Fields<HandleOptions> = {
   signal,
   timeoutMs: positive,
+  buildIndexes: flag,
   encoding: oneOf('bytes', 'text', 'json'),
   schema: validator('a Standard Schema of version 1, such as one of zod or Valibot', (value) => {
     const standard = Object(Object(value)['~standard']);
@@ -130,6 +133,9 @@ export function checkRequest(name: unknown, definition: unknown, options: unknow
   if (misplaced !== undefined) {
     const advice = `store(name, definition or undefined, { ${misplaced} })`;
     throw new TypeError(`store: ${misplaced} belongs in the third argument: ${advice}`);
+  }
+  if (Object(options).buildIndexes === true && definition === undefined) {
+    throw new TypeError('store: buildIndexes needs a definition, which names the indexes');
   }
   return {
     name: argument('store: the name', name, STORE_NAME),
@@ -234,7 +240,7 @@ export function checkSameDefinition(
   const message =
     `store '${name}' exists with another definition: ${differences.join('; ')}. Omit the ` +
     'definition to open it. To change it, use stores.alter() or `ds-cluster stores alter`, or ' +
-    'restore a backup of it into a new store';
+    'restore a backup of it into a new store. The option buildIndexes adds new indexes';
   throw new ClusterError('CLUSTER_STORE_CONFLICT', message);
 }
 

@@ -47,6 +47,7 @@ export interface HostParts extends StoreSettings {
   readonly machine: CoordinationMachine;
   readonly client: RaftClient;
   readonly lock: Cluster['lock'];
+  readonly journal: () => Cluster['journal'];
   readonly transport: Transport;
   readonly clientTransport: Transport | undefined;
   readonly heartbeats: Channel<number>;

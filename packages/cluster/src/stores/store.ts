@@ -201,6 +201,12 @@ export type MergeFunction = (a: Uint8Array, b: Uint8Array) => Uint8Array;
 export interface OpenStoreOptions<E extends Encoding = 'bytes'> extends CallOptions {
   /** The type of this handle's values. With `'text'` and `'json'`, keys are strings. @default 'bytes' */
   readonly encoding?: E | undefined;
+  /**
+   * Builds the indexes of the definition that the store lacks, and waits until they are ready. Indexes
+   * that only the store has are kept, so that two versions of a program can run side by side.
+   * @default false
+   */
+  readonly buildIndexes?: boolean | undefined;
 }
 
 /**
@@ -240,6 +246,10 @@ export interface Store<E extends Encoding = 'bytes'> extends Kv<ValueOf<E>, KeyO
   query?: StoreHandle<ValueOf<E>, KeyOf<E>>['query'];
   /** Optional in a mock. See {@link StoreHandle.changes}. */
   changes?: StoreHandle<ValueOf<E>, KeyOf<E>>['changes'];
+  /** Optional in a mock, which may also have that of a `Kv`. See {@link StoreHandle.snapshot}. */
+  snapshot?:
+    | StoreHandle<ValueOf<E>, KeyOf<E>>['snapshot']
+    | NonNullable<Kv<ValueOf<E>, KeyOf<E>>['snapshot']>;
   /**
    * Runs `body` as one strictly serializable transaction across all shards. After a conflict it
    * runs again, so it must have no effects outside `tx`.
@@ -321,6 +331,18 @@ export interface StoreHandle<V, K = string>
    */
   changes(options?: ChangesOptions): AsyncIterable<StoreChange<V, K>>;
   /**
+   * Takes a [snapshot](../../docs/snapshots.md) of a `'raft'` or `'single'` store, which has every
+   * write that was acknowledged before the call. The writers of a sharded store wait for three commits
+   * while it is taken, and not at all while it is read.
+   *
+   * @example
+   * ```ts
+   * await using snapshot = await bank.snapshot();
+   * for await (const { key, value } of snapshot.scan({ prefix: 'account/' })) write(key, value);
+   * ```
+   */
+  snapshot(options?: StoreSnapshotOptions): Promise<StoreSnapshot<V, K>>;
+  /**
    * Runs `body` as one strictly serializable transaction across all shards. After a conflict it
    * runs again, so it must have no effects outside `tx`.
    * @throws {TxnError} `TXN_UNSUPPORTED` unless the store offers linearizable reads
@@ -329,6 +351,36 @@ export interface StoreHandle<V, K = string>
     body: (tx: StoreTransaction<V, K>) => T | PromiseLike<T>,
     options?: RunOptions,
   ): Promise<T>;
+}
+
+/** Options of {@link StoreHandle.snapshot}. */
+export interface StoreSnapshotOptions extends WaitOptions {
+  /**
+   * The snapshot closes itself after this long, which may be up to a day. Until then, the store keeps
+   * the data that is overwritten meanwhile. @default 10 minutes
+   */
+  readonly lifetimeMs?: number | undefined;
+}
+
+/**
+ * All shards of a store at one instant. Each shard's part stays on the member that led the shard
+ * then. If that member restarts or gives up its replica, reads reject with `KV_CLOSED`.
+ */
+export interface StoreSnapshot<V, K = string> extends AsyncDisposable {
+  /** The instant, in ms since the Unix epoch. Keys whose TTL had passed by then are absent. */
+  readonly takenAtMs: number;
+  /** About when the snapshot closes itself, in ms since the Unix epoch. */
+  readonly expiresAtMs: number;
+  /** Reads a key, and resolves with undefined if it was absent. */
+  get(key: Input, options?: WaitOptions): Promise<Entry<V, K> | undefined>;
+  /** Reads one page in byte order. */
+  range(bounds?: Bounds, options?: WaitOptions): Promise<Page<V, K>>;
+  /** Yields the entries of all pages. */
+  scan(bounds?: Bounds, options?: WaitOptions): AsyncIterable<Entry<V, K>>;
+  /** Reads one page of an index. */
+  query(index: string, query?: IndexQuery, options?: WaitOptions): Promise<QueryPage<V, K>>;
+  /** Lets the store free the overwritten data. Idempotent. Later reads reject with `KV_CLOSED`. */
+  close(): Promise<void>;
 }
 
 /** One replica of one shard. */

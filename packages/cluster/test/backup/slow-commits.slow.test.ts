@@ -58,10 +58,12 @@ it('a timeout raises the limit, and renewed barriers outlast their lease', async
     await sleep(router.clock, 2_700, signal);
     return { close: async () => {} };
   };
-  const { pausedMs } = await cluster.run(takeCut(router, snapshotOf, new AbortController().signal));
+  const { pausedMs } = await cluster.run(
+    takeCut([{ router, snapshotOf }], new AbortController().signal),
+  );
   expect(pausedMs).toBeGreaterThan(2_700);
-  // Two attempts, each with a probe, on two shards.
-  expect(snapshots).toBe(8);
+  // Two attempts at the measured latency and three at doubled ones, each with a probe, on two shards.
+  expect(snapshots).toBe(20);
 });
 
 // The coordinator also leads a shard, so the bounds include a failover.
@@ -78,7 +80,7 @@ it.each([
     // The first snapshot of each shard precedes the barriers. The second never ends.
     const snapshotOf = () =>
       ++snapshots <= 2 ? Promise.resolve({ close: async () => {} }) : new Promise<never>(() => {});
-    void Promise.allSettled([takeCut(router, snapshotOf, new AbortController().signal)]);
+    void Promise.allSettled([takeCut([{ router, snapshotOf }], new AbortController().signal)]);
     await cluster.until(() => snapshots === 4);
     await world.runFor(600);
     world.crash('a');

@@ -17,6 +17,8 @@
  *
  * Invariant: no key is served by two shards. Step 7 starts only after every shard has done step 6.
  */
+
+import { flushOutboxes } from '../coordinator/flush-outboxes.ts';
 import type { Config, Layout } from '../format/config.ts';
 import type { RaftStore } from '../raft-store.ts';
 import {
@@ -42,10 +44,12 @@ export class Driver {
   readonly #store: RaftStore;
   readonly #record: ProgressRecord;
   readonly #work: ShardWork;
+  readonly #signal: AbortSignal;
 
   constructor(store: RaftStore, record: ProgressRecord, signal: AbortSignal) {
     this.#store = store;
     this.#record = record;
+    this.#signal = signal;
     this.#work = new ShardWork(store, signal);
   }
 
@@ -174,6 +178,8 @@ export class Driver {
   async #cutOver(): Promise<void> {
     const config = this.#config;
     await this.drainLogs(config.previous!, config.layout);
+    // An outbox does not move. Its jobs must precede those of the new shard, and outlast this one.
+    await flushOutboxes(this.#store.router, config.previous!.shards, this.#signal);
     const described = await this.#describe(config.previous!.shards);
     const minVersion = Math.max(...described.map(({ sequence }) => sequence));
     await this.#install({ ...config, previous: undefined, minVersion });

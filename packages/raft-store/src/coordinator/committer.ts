@@ -133,7 +133,7 @@ export class Committer {
         else if (status === 'unsettled') await this.settleKey(outcome.key, call);
         else if (status === 'needs-entries') {
           needsEntries = true;
-          await router.describe(decision.part.shard, false);
+          await router.describe(decision.part.shard, 'none');
         } else if (plan.bypassesClaims || status === 'aborted') await router.backOff(round, call);
         else if (plan.avoidsQueues) return UNKNOWN_CONFLICT;
         else {

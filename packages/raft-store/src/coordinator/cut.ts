@@ -1,39 +1,61 @@
 /**
- * Holds back the writes of all shards for three commits, so that their snapshots together are one
- * point in time. Reads continue.
+ * Takes a *cut*: snapshots of several shards that together are one point in time. The shards may
+ * belong to several stores. Writes wait meanwhile, and reads continue.
  *
  * 1. Put a barrier on every shard (barriers.ts).
- * 2. Take the snapshots. Each waits for those earlier parts, whose transactions have either prepared
- *    everywhere or will be refused by a barrier. So a transaction is in all snapshots or in none.
- * 3. Remove the barriers. The snapshots count only if every one was still in place.
+ * 2. Take the snapshots. Each first waits for the parts that were prepared before the barrier. Their
+ *    transactions have either prepared everywhere, or will be refused by a barrier. So a transaction
+ *    is in all snapshots or in none.
+ * 3. For a backup: wait until the journal has the jobs of those transactions, and take its snapshot.
+ *    No store has changed since step 2, so the stores and the journal are of this one instant.
+ * 4. Remove the barriers. The snapshots count only if every barrier was still in place.
  *
- * The time limit of an attempt and the lease of its barriers follow the commit latency, which is
- * measured first. So a slow store gets the time that it needs, and a failure holds a fast one briefly.
+ * Each step takes one commit. The commit latency is measured first, and an attempt that has not
+ * reached step 4 after a second plus three latencies is abandoned. So a write waits for at most a
+ * second plus four latencies.
  */
+
 import { deadline, sleep } from '@ds/clock';
 import { KvError } from '@ds/kv';
 import type { Layout } from '../format/config.ts';
 import { Barriers } from './barriers.ts';
+import { flushOutboxes } from './flush-outboxes.ts';
 import type { Router } from './router.ts';
 
-export interface Cut<Snapshot> {
+export interface Closable {
+  close(): Promise<void>;
+}
+
+/** One store, and how to take the snapshot of one of its shards. */
+export interface CutSource<Snapshot> {
+  readonly router: Router;
+  snapshotOf(shard: number, signal: AbortSignal): Promise<Snapshot>;
+}
+
+export interface StoreCut<Snapshot> {
   /** By shard. */
   readonly snapshots: readonly Snapshot[];
   readonly layout: Layout;
+}
+
+export interface Cut<Snapshot, JournalSnapshot> {
+  /** In the order of the sources. */
+  readonly stores: readonly StoreCut<Snapshot>[];
+  readonly journal: JournalSnapshot | undefined;
   /** How long writes had to wait. */
   readonly pausedMs: number;
 }
 
-interface Closable {
-  close(): Promise<void>;
-}
+/** A source, with the layout that it had when the attempt began. */
+type Planned<Snapshot> = CutSource<Snapshot> & { readonly layout: Layout };
 
-type SnapshotOf<Snapshot> = (shard: number, signal: AbortSignal) => Promise<Snapshot>;
-
-/** The time limit and the lease of a store whose commits take no time. */
-const BASE_MS = 1_500;
-/** Raising the barriers and resolving the earlier parts, each behind a queue, and a margin. */
-const COMMITS_PER_ATTEMPT = 6;
+/** The time limit of an attempt on stores whose commits take no time. */
+const BASE_MS = 1_000;
+/** The lease of a barrier on such a store. It covers two lost renewals. */
+const BASE_LEASE_MS = 1_500;
+const COMMITS_PER_ATTEMPT = 3;
+/** After this many attempts have run out of time, the measured latency is taken to be too low. */
+const ATTEMPTS_AT_MEASURED_LATENCY = 2;
 /** From this latency on, a store counts as slow. */
 const SLOW_COMMIT_MS = 250;
 const MAX_COMMIT_MS = 5_000;
@@ -42,40 +64,51 @@ const TIMEOUT_MS = 60_000;
 const SLOW_TIMEOUT_MS = 150_000;
 const MIN_REST_MS = 50;
 
-export async function takeCut<Snapshot extends Closable>(
-  router: Router,
-  snapshotOf: SnapshotOf<Snapshot>,
+/**
+ * Repeats the attempt until one succeeds. The caller must close all snapshots.
+ * @param sources at least one
+ * @param snapshotJournal takes a snapshot that has every append acknowledged before the call
+ */
+export async function takeCut<Snapshot extends Closable, JournalSnapshot extends Closable = never>(
+  sources: readonly CutSource<Snapshot>[],
   signal: AbortSignal,
-): Promise<Cut<Snapshot>> {
+  snapshotJournal?: (signal: AbortSignal) => Promise<JournalSnapshot>,
+): Promise<Cut<Snapshot, JournalSnapshot>> {
+  const { router } = sources[0]!;
   const { clock } = router;
   const calledAtMs = clock.monotonic();
   let timeoutMs = TIMEOUT_MS;
   let minCommitMs = 0;
-  for (;;) {
-    await router.describe(0);
-    const { layout, previous } = router.config;
+  for (let timeouts = 0; ; ) {
+    await Promise.all(sources.map((source) => source.router.describe(0)));
+    const planned = sources.map((source) => ({ ...source, layout: source.router.config.layout }));
+    const first = planned[0]!;
+    const inCutover = planned.find((source) => source.router.config.previous !== undefined);
     let pausedMs = 0;
-    if (previous !== undefined) {
+    if (inCutover) {
       // A cutover is awaited, unless it waits for a shard that is down.
-      await closeAll(await snapshotsOf(layout, snapshotOf, signal));
-    } else if (layout.shards === 1) {
-      const snapshots = await snapshotsOf(layout, snapshotOf, signal);
-      if (await keepsLayout(router, layout, snapshots)) return { snapshots, layout, pausedMs };
+      await closeAll(await snapshotsOf([inCutover], signal));
+    } else if (planned.length === 1 && first.layout.shards === 1 && !snapshotJournal) {
+      // One snapshot is one instant by itself.
+      const snapshots = await snapshotsOf(planned, signal);
+      const stores = [{ snapshots, layout: first.layout }];
+      if (await keepsLayout(first, snapshots)) return { stores, journal: undefined, pausedMs };
     } else {
-      const measuredMs = await probe(router, layout, snapshotOf, signal);
+      const measuredMs = await probe(planned, signal);
       if (measuredMs !== undefined) {
         if (measuredMs >= SLOW_COMMIT_MS) timeoutMs = SLOW_TIMEOUT_MS;
         const commitMs = Math.min(Math.max(measuredMs, minCommitMs), MAX_COMMIT_MS);
         const startMs = clock.monotonic();
-        const snapshots = await behindBarriers(router, layout, snapshotOf, commitMs, signal);
+        const cut = await behindBarriers(planned, commitMs, signal, snapshotJournal);
         pausedMs = clock.monotonic() - startMs;
-        if (snapshots) return { snapshots, layout, pausedMs };
-        // It ran out of time, so the measurement may have been too low.
-        if (pausedMs >= BASE_MS) minCommitMs = Math.max(SLOW_COMMIT_MS, 2 * commitMs);
+        if (cut) return { ...cut, pausedMs };
+        if (pausedMs >= BASE_MS && ++timeouts >= ATTEMPTS_AT_MEASURED_LATENCY) {
+          minCommitMs = Math.max(SLOW_COMMIT_MS, 2 * commitMs);
+        }
       }
     }
     const call = { deadlineMs: calledAtMs + timeoutMs, signal };
-    router.checkTime(call, 'its shards did not pause together');
+    (inCutover?.router ?? router).checkTime(call, 'the shards did not pause together');
     await sleep(clock, Math.max(MIN_REST_MS, 2 * pausedMs), signal);
   }
 }
@@ -85,19 +118,20 @@ export async function takeCut<Snapshot extends Closable>(
  * recovering. Resolves with the highest commit latency, or with undefined if a shard did not commit.
  */
 async function probe(
-  router: Router,
-  layout: Layout,
-  snapshotOf: SnapshotOf<Closable>,
+  sources: readonly Planned<Closable>[],
   signal: AbortSignal,
 ): Promise<number | undefined> {
-  const startMs = router.clock.monotonic();
-  const noOp = { type: 'forget', id: router.newTransactionId(), part: 0 } as const;
-  const commits = Array.from({ length: layout.shards }, (_, shard) =>
-    router.route(shard).batcher.submit(noOp, router.begin().deadlineMs, signal),
-  );
+  const { clock } = sources[0]!.router;
+  const startMs = clock.monotonic();
+  const commits = sources.flatMap(({ router, layout }) => {
+    const noOp = { type: 'forget', id: router.newTransactionId(), part: 0 } as const;
+    return Array.from({ length: layout.shards }, (_, shard) =>
+      router.route(shard).batcher.submit(noOp, router.begin().deadlineMs, signal),
+    );
+  });
   const [latency, snapshots] = await Promise.allSettled([
-    Promise.all(commits).then(() => router.clock.monotonic() - startMs),
-    snapshotsOf(layout, snapshotOf, signal).then(closeAll),
+    Promise.all(commits).then(() => clock.monotonic() - startMs),
+    snapshotsOf(sources, signal).then(closeAll),
   ]);
   const commitMs = latency.status === 'fulfilled' ? latency.value : undefined;
   // The transactions of a slow store may outlast every snapshot's wait, until barriers stop them.
@@ -107,11 +141,11 @@ async function probe(
 }
 
 /** Closes the snapshots unless it resolves with true. */
-async function keepsLayout(router: Router, { epoch }: Layout, snapshots: readonly Closable[]) {
+async function keepsLayout({ router, layout }: Planned<Closable>, snapshots: readonly Closable[]) {
   let isKept = false;
   try {
     await router.describe(0);
-    isKept = router.config.layout.epoch === epoch;
+    isKept = router.config.layout.epoch === layout.epoch;
     return isKept;
   } finally {
     if (!isKept) await closeAll(snapshots);
@@ -119,40 +153,60 @@ async function keepsLayout(router: Router, { epoch }: Layout, snapshots: readonl
 }
 
 /** Undefined if a shard has refused its barrier, or was too slow. */
-async function behindBarriers<Snapshot extends Closable>(
-  router: Router,
-  layout: Layout,
-  snapshotOf: SnapshotOf<Snapshot>,
+async function behindBarriers<Snapshot extends Closable, JournalSnapshot extends Closable>(
+  sources: readonly Planned<Snapshot>[],
   commitMs: number,
   signal: AbortSignal,
-): Promise<Snapshot[] | undefined> {
-  const barriers = new Barriers(router, layout, BASE_MS + commitMs);
-  using limit = deadline(router.clock, BASE_MS + COMMITS_PER_ATTEMPT * commitMs, signal);
-  let snapshots: Snapshot[] | undefined;
-  let wereInPlace: Promise<boolean>;
+  snapshotJournal: ((signal: AbortSignal) => Promise<JournalSnapshot>) | undefined,
+): Promise<Omit<Cut<Snapshot, JournalSnapshot>, 'pausedMs'> | undefined> {
+  const barriers = sources.map(
+    ({ router, layout }) => new Barriers(router, layout, BASE_LEASE_MS + commitMs),
+  );
+  const limitMs = BASE_MS + COMMITS_PER_ATTEMPT * commitMs;
+  using limit = deadline(sources[0]!.router.clock, limitMs, signal);
+  let snapshots: Snapshot[] = [];
+  let journal: JournalSnapshot | undefined;
+  let isComplete = false;
+  let failure: { readonly error: unknown } | undefined;
   try {
-    const areRaised = await barriers.raise(limit.signal);
-    if (areRaised) snapshots = await snapshotsOf(layout, snapshotOf, limit.signal);
+    const areRaised = await Promise.all(barriers.map((each) => each.raise(limit.signal)));
+    if (!areRaised.includes(false)) {
+      snapshots = await snapshotsOf(sources, limit.signal);
+      if (snapshotJournal) {
+        await Promise.all(
+          sources.map(({ router, layout }) => flushOutboxes(router, layout.shards, limit.signal)),
+        );
+        journal = await snapshotJournal(limit.signal);
+      }
+      isComplete = true;
+    }
   } catch (error) {
     // The next probe reports a shard that stays unavailable.
     const isUnavailable = error instanceof KvError && error.code === 'KV_UNAVAILABLE';
-    if (signal.aborted || !(limit.signal.aborted || isUnavailable)) throw error;
-  } finally {
-    wereInPlace = barriers.remove();
+    if (signal.aborted || !(limit.signal.aborted || isUnavailable)) failure = { error };
   }
-  if (snapshots === undefined || (await wereInPlace)) return snapshots;
-  await closeAll(snapshots);
-  return undefined;
+  const wereInPlace = Promise.all(barriers.map((each) => each.remove()));
+  if (!isComplete || (await wereInPlace).includes(false)) {
+    await closeAll(journal ? [...snapshots, journal] : snapshots);
+    if (failure) throw failure.error;
+    return undefined;
+  }
+  const stores = sources.map(({ layout }) => ({
+    layout,
+    snapshots: snapshots.splice(0, layout.shards),
+  }));
+  return { stores, journal };
 }
 
 /** Takes all of them or none. */
 async function snapshotsOf<Snapshot extends Closable>(
-  { shards }: Layout,
-  snapshotOf: SnapshotOf<Snapshot>,
+  sources: readonly Planned<Snapshot>[],
   signal: AbortSignal,
 ): Promise<Snapshot[]> {
   const results = await Promise.allSettled(
-    Array.from({ length: shards }, (_, shard) => snapshotOf(shard, signal)),
+    sources.flatMap(({ layout, snapshotOf }) =>
+      Array.from({ length: layout.shards }, (_, shard) => snapshotOf(shard, signal)),
+    ),
   );
   const taken = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
   const failure = results.find((result) => result.status === 'rejected');

@@ -7,7 +7,7 @@ import { backoffMs, eitherSignal, jitterMs } from '@ds/internal';
 import { type Bookmark, KvError } from '@ds/kv';
 import { textOf } from '../format/codec.ts';
 import { type Config, checkConfig } from '../format/config.ts';
-import type { Description, Progress } from '../format/messages.ts';
+import { type Description, FRESHNESS, type Freshness, type Progress } from '../format/messages.ts';
 import { Batcher } from './batcher.ts';
 import type { Network } from './network.ts';
 import { ReadBatcher } from './read-batcher.ts';
@@ -72,7 +72,7 @@ export class Router implements LinkParts {
   route(shard: number): Route {
     let route = this.#routes[shard];
     if (route === undefined) {
-      const link = new ShardLink(this, shard);
+      const link = this.linkTo(shard);
       route = {
         link,
         batcher: new Batcher(this, link, this.#writeRounds),
@@ -81,6 +81,10 @@ export class Router implements LinkParts {
       this.#routes[shard] = route;
     }
     return route;
+  }
+
+  protected linkTo(shard: number): ShardLink {
+    return new ShardLink(this, shard);
   }
 
   isRemoved(shard: number): boolean {
@@ -102,8 +106,11 @@ export class Router implements LinkParts {
   }
 
   /** Asks the shard's leader, and adopts its configuration if that is newer. */
-  async describe(shard: number, isConfirmed = true): Promise<Description & { config?: Config }> {
-    const request = Uint8Array.of(Number(isConfirmed));
+  async describe(
+    shard: number,
+    freshness: Freshness = 'confirmed',
+  ): Promise<Description & { config?: Config }> {
+    const request = Uint8Array.of(FRESHNESS.indexOf(freshness));
     const reply = await this.route(shard).link.request(
       'describe',
       request,
@@ -162,6 +169,11 @@ export class Router implements LinkParts {
   }
 
   close(reason: KvError): void {
+    this.closeRoutes(reason);
+    this.network.close();
+  }
+
+  protected closeRoutes(reason: KvError): void {
     this.#closing.abort(reason);
     for (const route of this.#routes) {
       route?.batcher.close();
@@ -169,7 +181,6 @@ export class Router implements LinkParts {
     }
     this.#writeRounds.close();
     this.#readRounds.close();
-    this.network.close();
   }
 
   get #bookmarkId(): string {
@@ -180,7 +191,7 @@ export class Router implements LinkParts {
   #refresh(shard: number): Promise<unknown> {
     let refreshing = this.#refreshing.get(shard);
     if (refreshing === undefined) {
-      refreshing = this.describe(shard, false)
+      refreshing = this.describe(shard, 'none')
         .catch((error) => {
           if (!(error instanceof ShardRemoved)) throw error;
         })

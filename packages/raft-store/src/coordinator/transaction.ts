@@ -24,10 +24,11 @@ import type {
   Expiry,
   IndexRequest,
   IndexRow,
+  JournalAppend,
   Scan,
   Value,
 } from '@ds/txn/backend';
-import { encode, textOf } from '../format/codec.ts';
+import { encode, NOTHING, textOf } from '../format/codec.ts';
 import type { Layout } from '../format/config.ts';
 import {
   after,
@@ -52,6 +53,7 @@ import { type ShardSpan, shardSpansOf } from '../format/placement.ts';
 import { matchingEntriesOf } from '../indexes/entries.ts';
 import { recordOf } from '../indexes/global-entries.ts';
 import { indexKeyOf, type Queries, replanning } from '../indexes/queries.ts';
+import { Appends, ONCE_TTL_MS, onceKey } from './appends.ts';
 import { ClaimHolder } from './claim-holder.ts';
 import type { CommittedReader } from './committed-reader.ts';
 import type { Committer } from './committer.ts';
@@ -92,6 +94,7 @@ export class StoreAttempt implements Attempt {
   #ttlKeepers: Set<Key> | undefined;
   #hidden: HiddenRows | undefined;
   readonly #spans: ShardSpanCheck[] = [];
+  #appends: Appends | undefined;
   #layoutEpoch: number | undefined;
   /** What it tried to commit, for the claims of the next attempt. */
   #plan: Plan | undefined;
@@ -235,9 +238,33 @@ export class StoreAttempt implements Attempt {
     this.#writes.add(put(key, value, (keepTtl && written?.ttlMs) || ttlMs));
   }
 
+  append(request: JournalAppend): number {
+    this.#appends ??= new Appends(this.#parts.router);
+    return this.#appends.add(request);
+  }
+
+  /** Of two transactions that find the key absent, only one can commit, as for any other key. */
+  async claimOnce(name: string): Promise<void> {
+    const { items, router } = this.#parts;
+    const key = onceKey(name);
+    const found = await this.#admitted(() => items.get(key, 'leader', router.begin()));
+    if (found.item) {
+      throw new TxnError('TXN_DUPLICATE', 'an earlier transaction has already completed this work');
+    }
+    this.#found.set(key, found);
+    this.#writes.add(put(key, NOTHING, ONCE_TTL_MS));
+  }
+
   commit(): Promise<void> {
     if (this.#ttlKeepers) return this.#commitKeepingTtls(this.#ttlKeepers);
-    return this.#conclude(this.#writes.mutations());
+    return this.#commitWrites();
+  }
+
+  #commitWrites(): Promise<void> {
+    const appends = this.#appends;
+    if (appends === undefined) return this.#conclude(this.#writes.mutations());
+    if (appends.isSupported) return this.#conclude(appends.after(this.#writes.mutations()));
+    return this.#admitted(() => appends.checkRelease()).then(() => this.#commitWrites());
   }
 
   async #commitKeepingTtls(keys: ReadonlySet<Key>): Promise<void> {
@@ -246,7 +273,7 @@ export class StoreAttempt implements Attempt {
     for (const key of keys) {
       this.#writes.add(keepingTtl(this.#writes.get(key)!, this.#found.get(key)!.item));
     }
-    await this.#conclude(this.#writes.mutations());
+    await this.#commitWrites();
   }
 
   /** The function's error counts only if its reads were consistent. */

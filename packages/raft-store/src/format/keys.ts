@@ -17,6 +17,11 @@ export const SPACE = {
   change: 'c',
   /** Followed by the user's key. */
   data: 'd',
+  /**
+   * Followed by a data key, which decides the shard. Nothing is stored under it: it is the key that
+   * a commit locks when it appends to the outbox.
+   */
+  append: 'e',
   /** The whole key: the shard's configuration. */
   config: 'f',
   /** Followed by an index id and a position: an entry on the shard of its index key. */
@@ -25,6 +30,10 @@ export const SPACE = {
   localIndex: 'i',
   /** The whole key: the counters. */
   counters: 'm',
+  /** The whole key: the first and the next offset of the outbox. */
+  outboxBounds: 'n',
+  /** Followed by an offset: an entry of the outbox. */
+  outbox: 'o',
   /** Followed by a transaction id and a part number. */
   transaction: 't',
   /** Followed by a time and the key that expires then. */

@@ -33,6 +33,13 @@ const KINDS = [
   'describe',
   /** A page of the change log. */
   'changes',
+  /** Since 0.6.0, the four requests of snapshots.ts. A member takes a snapshot of the whole store. */
+  'snapshot',
+  /** A replica takes its part of one, and keeps it under a lease. */
+  'pin',
+  /** A `'read'` of that part, which renews the lease. Without a read, it only renews. */
+  'read-pinned',
+  'unpin',
 ] as const;
 
 export type RequestKind = (typeof KINDS)[number];
@@ -209,7 +216,21 @@ export interface Description {
   readonly lastDeletion: number;
   /** The offset of the next change. */
   readonly logEnd: number;
+  /** The offset of the next entry of the outbox. Absent before 0.6.0. */
+  readonly outboxEnd?: number;
+  /** The journal has the entries before this offset. Only the leader knows of the latest. */
+  readonly relayedEnd?: number;
 }
+
+/** What a replica waits for before it answers `'describe'`. One of 0.5.0 knows only the first two. */
+export const FRESHNESS = [
+  'none',
+  /** It has every write that was applied before the request. */
+  'confirmed',
+  /** It leads, and has also resolved the parts that were prepared before the request. */
+  'resolved',
+] as const;
+export type Freshness = (typeof FRESHNESS)[number];
 
 export interface ChangePage {
   /** The offsets that the log holds. */

@@ -34,10 +34,13 @@ export interface SpanCheck extends Span {
 
 export const UNCHECKED = -1;
 
-const MUTATIONS = ['put', 'delete', 'increment', 'unlink', 'legacy-intent'] as const;
+const MUTATIONS = ['put', 'delete', 'increment', 'unlink', 'legacy-intent', 'append'] as const;
 
 export interface Mutation {
-  /** `'unlink'` deletes an index entry only if it names the record `value`. */
+  /**
+   * `'unlink'` deletes an index entry only if it names the record `value`. `'append'` adds `value`
+   * to the shard's outbox (replica/relay.ts).
+   */
   readonly type: (typeof MUTATIONS)[number];
   readonly key: Key;
   /** For `'increment'`, the amount in decimal. */
@@ -114,7 +117,7 @@ export interface Import {
   readonly items: readonly StoredItem[];
 }
 
-const SWEEPS = ['backfill', 'purge', 'drop-entries', 'trim'] as const;
+const SWEEPS = ['backfill', 'purge', 'drop-entries', 'trim', 'trim-outbox'] as const;
 
 /** One bounded step of a pass over a range. Its outcome has the key at which to continue. */
 export interface Sweep extends Span {
@@ -124,6 +127,7 @@ export interface Sweep extends Span {
    * - `'purge'`: deletes the keys that the shard does not own, among the first `argument`.
    * - `'drop-entries'`: deletes the first `argument` entries. For both, 0 means 4,000.
    * - `'trim'`: deletes the changes from before the time `argument`.
+   * - `'trim-outbox'`: deletes the entries of the outbox before the offset `argument`.
    */
   readonly task: (typeof SWEEPS)[number];
   readonly argument: number;
@@ -311,6 +315,12 @@ export function readPlacedKey(input: Decoder): Key {
   throw new RangeError('malformed key');
 }
 
+function readAppendKey(input: Decoder): Key {
+  const key = input.key();
+  if (key.startsWith(SPACE.append + SPACE.data)) return key;
+  throw new RangeError('malformed key');
+}
+
 const READABLE: readonly string[] = [SPACE.data, SPACE.globalIndex, SPACE.localIndex];
 
 /** Reads a range within the data or within the entries of indexes. */
@@ -336,7 +346,7 @@ function readSpanCheck(input: Decoder): SpanCheck {
 
 function readMutation(input: Decoder): Mutation {
   const type = input.choice(MUTATIONS);
-  const key = readPlacedKey(input);
+  const key = type === 'append' ? readAppendKey(input) : readPlacedKey(input);
   const value = input.field();
   const expiry = readBounded(input);
   if (expiry !== 0 && key[0] !== SPACE.data) throw new RangeError('an index entry cannot expire');

@@ -30,10 +30,11 @@ const DATA = spanOf(SPACE.data);
 const STRING_TAG = '\x60';
 const STRING_END = '\0\x01';
 
-/** The shard of a data key or of a global index entry. */
+/** The shard of a data key, of a global index entry, or of an append to the outbox. */
 export function shardOf(layout: Layout, key: Key): number {
   const { shards, splitAt } = layout;
   if (shards === 1) return 0;
+  if (key[0] === SPACE.append) return shardOf(layout, key.slice(1));
   if (key[0] === SPACE.globalIndex) {
     // A string, the usual first part, is hashed where it stands.
     const end =

@@ -210,6 +210,7 @@ export class CommitProtocol {
       if (type === 'increment') counter = this.#increment(changes, write, version, timeMs);
       else if (type === 'delete') state.write(changes, key, undefined, timeMs);
       else if (type === 'unlink') this.#unlink(changes, write, timeMs);
+      else if (type === 'append') state.outbox.append(changes, write.value, timeMs);
       else {
         const expiresAtMs = expiryOf(write, timeMs);
         const isLegacyIntent = type === 'legacy-intent';

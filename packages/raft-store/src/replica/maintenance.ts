@@ -71,6 +71,7 @@ export function sweep(state: ShardState, changes: Transaction, step: Sweep): Out
   const { config } = state;
   if (config?.epoch !== step.epoch) return STALE;
   if (step.task === 'trim') return trim(state, changes, step.argument);
+  if (step.task === 'trim-outbox') return state.outbox.trim(changes, step.argument);
   const maxKeys = step.task === 'backfill' ? SWEEP_KEYS : step.argument || SWEEP_KEYS;
   const rows: Row[] = [];
   let next: Key | undefined;

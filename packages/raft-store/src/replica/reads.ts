@@ -1,4 +1,5 @@
 /** Answers reads from the state of a replica. The server has already waited for its consistency. */
+import type { Reader } from '@ds/storage';
 import { type Encoder, NOTHING } from '../format/codec.ts';
 import type { IndexConfig } from '../format/config.ts';
 import { type StoredItem, writeStored } from '../format/items.ts';
@@ -20,13 +21,18 @@ const ENTRIES_END = spanOf(SPACE.globalIndex).upper;
 
 type Target = Key | ScanRequest;
 
+/** The current state of a shard, or a pinned one. */
+export interface ShardView extends Pick<ShardMachine, 'state' | 'visibleSequence'> {
+  readonly reader: Reader;
+}
+
 /**
  * Writes the findings of the leading targets that fit in `maxBytes`, and at least one.
  * @param isBlocked whether a target is still locked by a part that may have been acknowledged
  */
 export function writeFindings(
   out: Encoder,
-  machine: ShardMachine,
+  machine: ShardView,
   targets: readonly Target[],
   maxBytes: number,
   isBlocked: ((position: number) => boolean) | undefined,
@@ -104,7 +110,7 @@ export function isAnyPrepared({ state }: ShardMachine, parts: readonly Prepared[
   return parts.some(({ key }) => state.locks.prepared.has(key));
 }
 
-function isServed({ state: { config, shard } }: ShardMachine, target: Target): boolean {
+function isServed({ state: { config, shard } }: ShardView, target: Target): boolean {
   if (config === undefined) return false;
   if (typeof target === 'string') return serves(config, shard, target);
   const isQueried = (index: IndexConfig): boolean =>
@@ -116,7 +122,7 @@ function isServed({ state: { config, shard } }: ShardMachine, target: Target): b
 }
 
 /** A part that is prepared now will write with a version that the shard has already issued. */
-function sequenceOf({ state, visibleSequence }: ShardMachine, target: Target): number {
+function sequenceOf({ state, visibleSequence }: ShardView, target: Target): number {
   if (state.locks.isEmpty) return visibleSequence;
   const writers = state.locks.writersOf(target);
   return writers.reduce((lowest, { version }) => Math.min(lowest, version - 1), visibleSequence);

@@ -13,9 +13,11 @@
 import type { Clock } from '@ds/clock';
 import { onAbort, Waiters } from '@ds/internal';
 import { RaftError, type RaftNode } from '@ds/raft';
-import { Decoder, decode, encode, NOTHING, utf8 } from '../format/codec.ts';
+import { Decoder, decode, encode, NOTHING, textOf, utf8 } from '../format/codec.ts';
 import {
   type Description,
+  FRESHNESS,
+  type Freshness,
   type Level,
   type Progress,
   type Reply,
@@ -34,10 +36,12 @@ import {
   writeHeader,
 } from '../format/operations.ts';
 import { readOutcome } from '../format/outcomes.ts';
+import { decodeSnapshotRequest, encodeJson } from '../format/snapshots.ts';
 import { UnindexableError } from '../indexes/entries.ts';
 import { type Claim, Claims } from './claims.ts';
 import type { Footprint } from './locks.ts';
 import type { ShardMachine } from './machine.ts';
+import { Pins } from './pins.ts';
 import { isAnyPrepared, writeChangePage, writeFindings } from './reads.ts';
 import { failedRead, isRoutedHere } from './validation.ts';
 
@@ -74,9 +78,13 @@ export class ShardServer {
   readonly machine: ShardMachine;
   /** Checked after every applied batch. */
   readonly waiters: Waiters;
+  readonly pins: Pins = new Pins();
   leader: string | undefined;
   /** The batches and reads in progress. */
   busy = 0;
+  isClosed = false;
+  /** The journal has the entries of the outbox before this offset. Set by the relay. */
+  relayedEnd = 0;
   readonly #clock: Clock;
   readonly #maxBytes: number;
   readonly #claims = new Claims();
@@ -129,11 +137,14 @@ export class ShardServer {
       const message = `no quorum responded within ${QUORUM_MS} ms`;
       this.#limits.shift()!.controller.abort(new DOMException(message, 'TimeoutError'));
     }
+    this.pins.expire(nowMs);
     if (!this.#claims.isEmpty) this.#claims.expire(nowMs, nowMs + CLAIM_LEASE_MS - POLL_MS);
   }
 
   close(): void {
     const closed = new Error('the replica is closed');
+    this.isClosed = true;
+    this.pins.expire(Infinity);
     this.waiters.close(closed);
     this.#claims.expire(Infinity, Infinity);
     for (const { controller } of this.#limits.splice(0)) controller.abort(closed);
@@ -171,9 +182,18 @@ export class ShardServer {
       case 'session':
         return this.#register();
       case 'describe':
-        return this.#describe(body[0] === 1);
+        return this.#describe(FRESHNESS[body[0]!] ?? 'none');
       case 'changes':
         return this.#changes(new Decoder(body));
+      case 'pin':
+        return this.#pin(body);
+      case 'read-pinned':
+        return Promise.resolve(this.#readPinned(new Decoder(body)));
+      case 'unpin':
+        this.pins.release(textOf(body));
+        return Promise.resolve(NOTHING);
+      case 'snapshot':
+        throw new RangeError('a snapshot is taken by a member, not by one replica');
     }
   }
 
@@ -323,12 +343,17 @@ export class ShardServer {
     throw new Refusal('invalid-bookmark', `${problem}; discard it`);
   }
 
-  async #describe(isConfirmed: boolean): Promise<Uint8Array> {
-    await this.#catchUp(isConfirmed ? 'linearizable' : 'stale', NO_PROGRESS);
+  async #describe(freshness: Freshness): Promise<Uint8Array> {
+    if (freshness === 'resolved') this.#checkLeader();
+    await this.#catchUp(freshness === 'none' ? 'stale' : 'linearizable', NO_PROGRESS);
+    if (freshness === 'resolved') await this.#resolutions();
     while (!this.machine.isSettled) await this.settled();
-    const { config, counters, lastDeletion } = this.machine.state;
+    const { config, counters, lastDeletion, outbox } = this.machine.state;
     const { sequence, logEnd } = counters;
-    return utf8(JSON.stringify({ config, sequence, lastDeletion, logEnd } satisfies Description));
+    const outboxEnd = outbox.end;
+    const relayedEnd = Math.max(outbox.start, this.relayedEnd);
+    const description = { config, sequence, lastDeletion, logEnd, outboxEnd, relayedEnd };
+    return utf8(JSON.stringify(description satisfies Description));
   }
 
   async #changes(input: Decoder): Promise<Uint8Array> {
@@ -342,6 +367,33 @@ export class ShardServer {
     await this.until(waitMs, () => machine.state.counters.logEnd !== offset);
     while (!machine.isSettled) await this.settled();
     return encode((out) => writeChangePage(out, machine, offset, maxBytes), undefined);
+  }
+
+  /** The pin has every transaction that was acknowledged before the request. */
+  async #pin(body: Uint8Array): Promise<Uint8Array> {
+    const { machine, node } = this;
+    const request = decodeSnapshotRequest(body);
+    await this.confirm();
+    await this.#resolutions();
+    while (machine.isApplying) await this.until(QUORUM_MS, () => !machine.isApplying);
+    const timeMs = Math.max(0, Math.floor(this.#clock.now()));
+    const pinned = this.pins.add(request, machine, timeMs, this.#clock.monotonic());
+    const config = pinned.state.config!;
+    return encodeJson({ id: request.id, member: node.self, config, timeMs: pinned.timeMs });
+  }
+
+  /** The holder names the time of the snapshot, so that a key has expired on all shards or on none. */
+  #readPinned(input: Decoder): Uint8Array {
+    const pinned = this.pins.renew(input.key(), this.#clock.monotonic());
+    if (pinned === undefined) throw new Refusal('rejected', 'the replica no longer has it');
+    const timeMs = input.integer();
+    if (input.remaining === 0) return NOTHING;
+    const { maxBytes, targets } = decode(readReadRequest, input.bytes(input.remaining));
+    return encode((out) => {
+      writeProgress(out, NO_PROGRESS);
+      out.integer(timeMs);
+      writeFindings(out, pinned, targets, Math.min(maxBytes, this.#maxBytes), undefined);
+    }, undefined);
   }
 
   /** Waits for the writes that are prepared now, which may be acknowledged but not yet logged. */

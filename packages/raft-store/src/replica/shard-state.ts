@@ -25,6 +25,7 @@ import { isOwn } from '../format/placement.ts';
 import { entriesOf, isCovered, missingFrom, storedEntriesOf } from '../indexes/entries.ts';
 import { assert } from '../invariant.ts';
 import { type Footprint, Locks } from './locks.ts';
+import { Outbox } from './outbox.ts';
 
 export interface Counters {
   /** The highest version so far. */
@@ -60,6 +61,7 @@ export class ShardState {
   globalIndexes: readonly IndexConfig[] = [];
   counters: Counters = freshCounters();
   locks: Locks = new Locks();
+  readonly outbox: Outbox = new Outbox();
   /** No key was deleted after this sequence number. Not stored, so only an upper bound. */
   lastDeletion = 0;
   /** No key expires before this time. Not stored, so only a lower bound. */
@@ -83,6 +85,7 @@ export class ShardState {
     this.locks = new Locks();
     this.lastDeletion = this.counters.sequence;
     this.nextExpiryMs = 0;
+    this.outbox.load(reader);
   }
 
   saveCounters(changes: Transaction): void {

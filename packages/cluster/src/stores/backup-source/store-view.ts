@@ -12,7 +12,6 @@
 import { type Clock, deadline, sleep } from '@ds/clock';
 import { type Entry, KvError, type Page } from '@ds/kv';
 import { decodeStored, isReservedKey, recordKey } from '@ds/kv/intents';
-import { dataKey, type RaftStore, shardOf, takeCut } from '@ds/raft-store/host';
 import type { Cut, ShardedKv } from '@ds/shard';
 import type { ShardInfo, StoreDefinition, StoreInfo } from '../store.ts';
 import { recordOfEntry, type StoreRecord } from './records.ts';
@@ -23,11 +22,7 @@ export interface ViewParts {
   readonly clock: Clock;
   /** Undefined for a store with one shard. */
   readonly router: ShardedKv | undefined;
-  /** The latest placement, which an alteration may have extended. */
-  readonly shardInfo: (shard: number) => ShardInfo;
-  /** Defined for a Raft store, which takes its own cut. */
-  readonly raft?: RaftStore | undefined;
-  /** Replaces the consistent cut. */
+  /** Replaces the cut that this view would take, as for every Raft store. */
   readonly cut?: (() => Promise<Cut>) | undefined;
   readonly signal: AbortSignal;
 }
@@ -69,19 +64,13 @@ export class StoreView {
   }
 
   async #takeCut(): Promise<Cut> {
-    const { router, raft, signal } = this.#parts;
+    const { router, signal } = this.#parts;
     const { shards, definition } = this.#store;
     const open = (shard: ShardInfo, until: AbortSignal): Promise<ReplicaReader> => {
       if (definition.topology === 'leaderless') return this.#afterRepair(shard);
       if (definition.topology === 'multi-leader') return this.#afterAllLeaders(shard);
-      return this.#snapshot(shard, until);
+      return this.snapshotOf(shard, until);
     };
-    if (raft) {
-      const snapshotOf = (shard: number, until: AbortSignal) =>
-        open(this.#parts.shardInfo(shard), until);
-      const { snapshots, layout, pausedMs } = await takeCut(raft.router, snapshotOf, signal);
-      return cutOf(snapshots, (key) => shardOf(layout, dataKey(key)), pausedMs);
-    }
     // One replica group needs no pause.
     if (router === undefined) return cutOf([await open(shards[0]!, signal)], () => 0, 0);
     const snapshotOf = (id: string, until: AbortSignal) => open(shards[Number(id)]!, until);
@@ -89,7 +78,7 @@ export class StoreView {
   }
 
   /** Asks all replicas concurrently, so that one that hangs does not prolong the pause. */
-  async #snapshot(shard: ShardInfo, outer: AbortSignal): Promise<ReplicaReader> {
+  async snapshotOf(shard: ShardInfo, outer: AbortSignal): Promise<ReplicaReader> {
     const { readers, clock } = this.#parts;
     const target = this.#targetOf(shard, 'snapshot');
     using limit = deadline(clock, SNAPSHOT_MS, outer);
@@ -208,13 +197,15 @@ function holdersOf({ members, leaving }: ShardInfo): string[] {
   return [...new Set([...members, ...leaving])];
 }
 
-function cutOf(
+export function cutOf(
   readers: readonly ReplicaReader[],
   shardOf: (key: Uint8Array) => number,
   frozenMs: number,
 ): Cut {
+  let closing: Promise<unknown> | undefined;
   const close = async (): Promise<void> => {
-    await Promise.all(readers.map((reader) => reader.close()));
+    closing ??= Promise.all(readers.map((reader) => reader.close()));
+    await closing;
   };
   return {
     frozenMs,

@@ -1,4 +1,5 @@
 /** What a handle needs of an open store, and the handle that users get. */
+
 import type { Clock } from '@ds/clock';
 import {
   argument,
@@ -20,14 +21,16 @@ import { RaftStoreError } from '@ds/raft-store';
 import type { FeedEvent, FeedRequest } from '@ds/raft-store/host';
 import type { IndexPart, IndexQuery } from '@ds/shard';
 import { type DistributedTransactions, type Encoding, TxnError } from '@ds/txn';
+import { SCOPE } from '../../api/transaction-outbox.ts';
 import type { WaitOptions } from '../../cluster.ts';
 import { ClusterError } from '../../errors.ts';
 import { closable } from '../../keys/watcher.ts';
-import { checkDefinition, type HandleOptions } from '../definition.ts';
+import { checkDefinition, type StoreRequest } from '../definition.ts';
 import type { StoreRecord } from '../records.ts';
 import type { ChangesOptions, IncrementOptions, StoreChange, StoreHandle } from '../store.ts';
 import { withTimeouts } from './call-timeouts.ts';
 import { withSchema } from './schema-validation.ts';
+import { DEFAULT_LIFETIME_MS, SNAPSHOT, snapshotHandle } from './snapshot-handle.ts';
 
 /** A handle of any encoding. */
 export type AnyStore = StoreHandle<unknown, Input>;
@@ -48,6 +51,17 @@ export interface StoreAccess {
     signal: AbortSignal | undefined,
   ): Promise<{ entries: (Entry & { readonly indexKey: IndexPart[] })[]; cursor?: string }>;
   changes(request: FeedRequest): AsyncGenerator<FeedEvent>;
+  /** Only a Raft store has snapshots. */
+  snapshot?(
+    lifetimeMs: number,
+    signal: AbortSignal | undefined,
+  ): Promise<SnapshotAccess> | undefined;
+}
+
+export interface SnapshotAccess extends Pick<StoreAccess, 'query'> {
+  readonly kv: Kv;
+  readonly takenAtMs: number;
+  readonly expiresAtMs: number;
 }
 
 const AMOUNT = integer(Number.MIN_SAFE_INTEGER);
@@ -76,14 +90,19 @@ const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 export function openHandle(
   access: StoreAccess,
   record: () => StoreRecord,
-  { encoding = 'bytes', schema }: HandleOptions,
+  { encoding = 'bytes', schema, cluster }: StoreRequest,
   clock: Clock,
 ): AnyStore {
-  const handle = withTimeouts(plainHandle(access, record, encoding), clock);
+  const handle = withTimeouts(plainHandle(access, record, encoding, cluster), clock);
   return schema === undefined ? handle : withSchema(handle, schema);
 }
 
-function plainHandle(access: StoreAccess, record: () => StoreRecord, encoding: Encoding): AnyStore {
+function plainHandle(
+  access: StoreAccess,
+  record: () => StoreRecord,
+  encoding: Encoding,
+  cluster: object | undefined,
+): AnyStore {
   const closing = new AbortController();
   const kv = access.openKv(() => closing.abort(new KvError('KV_CLOSED', 'this handle is closed')));
   const refusal = (): unknown =>
@@ -154,7 +173,7 @@ function plainHandle(access: StoreAccess, record: () => StoreRecord, encoding: E
       if (signal !== undefined) argument('the signal', signal, signalKind);
       const opening = access.transactions(encoding);
       return (opening instanceof Promise ? await orAborted(opening, signal) : opening).run(
-        body,
+        (tx) => body(Object.assign(tx, { [SCOPE]: { cluster, tx } })),
         options,
       );
     },
@@ -177,6 +196,21 @@ function plainHandle(access: StoreAccess, record: () => StoreRecord, encoding: E
       checkOpen();
       const page = await access.query(index, query, signal);
       return { ...page, entries: page.entries.map((entry) => decoded(entry, encoding)) };
+    },
+    async snapshot(options) {
+      const { lifetimeMs = DEFAULT_LIFETIME_MS, signal } = checkOptions(
+        'snapshot',
+        options,
+        SNAPSHOT,
+      );
+      checkOpen();
+      const snapshot = await access.snapshot?.(lifetimeMs, signal);
+      if (snapshot === undefined) {
+        const message = `store '${record().name}' has no snapshots; they need the topology 'raft' or 'single', and a store of 0.4.0 must be converted with stores.alter()`;
+        throw new KvError('KV_UNSUPPORTED', message);
+      }
+      const view = VIEWS[encoding](snapshot.kv) as Kv<unknown, Input>;
+      return snapshotHandle(snapshot, view, (entry) => decoded(entry, encoding));
     },
     changes(options) {
       const withErrors = closable((end) => changes(options, end));

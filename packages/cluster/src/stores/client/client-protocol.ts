@@ -1,8 +1,10 @@
 /**
  * How a client learns the records of stores from a member. Messages are JSON text.
  *
- *     ['open', name, definition or null, format]  ->  { record } or { error: [code, message] }
- *     ['follow', [id, ...], null, format]         ->  { records, dropped: [id, ...], up: [member, ...], zones }
+ *     ['open', name, definition or null, format, buildIndexes]
+ *         ->  { record } or { error: [code, message] }
+ *     ['follow', [id, ...], null, format]
+ *         ->  { records, dropped: [id, ...], up: [member, ...], zones }
  *
  * `zones` lists `[member, zone]`, and is absent before 0.6.0. `format` is the latest that the client can use. A client of 0.4.0 sends none.
  */
@@ -19,14 +21,18 @@ import {
 } from '../records.ts';
 
 /** The other failures concern one member, so the client asks the next. */
-const FINAL: readonly string[] = ['CLUSTER_STORE_NOT_FOUND', 'CLUSTER_STORE_CONFLICT'];
+const FINAL: readonly string[] = [
+  'CLUSTER_STORE_NOT_FOUND',
+  'CLUSTER_STORE_CONFLICT',
+  'CLUSTER_UNSAFE_CHANGE',
+];
 
 export async function answerClient(
   host: StoreHost,
   request: string,
   signal: AbortSignal,
 ): Promise<string> {
-  const [kind, subject, definition, declared] = JSON.parse(request) as unknown[];
+  const [kind, subject, definition, declared, builds] = JSON.parse(request) as unknown[];
   const format = typeof declared === 'number' ? declared : FORMAT;
   const forClient = (record: StoreRecord): StoreRecord =>
     record.config && format < RAFT_STORE_FORMAT
@@ -47,8 +53,8 @@ export async function answerClient(
   }
   if (kind !== 'open') throw new TypeError('malformed request about a store');
   try {
-    const given = checkRequest(subject, definition ?? undefined, {});
-    const { record } = await host.ready(given.name, given.definition, signal, format);
+    const given = checkRequest(subject, definition ?? undefined, { buildIndexes: builds === true });
+    const { record } = await host.deployed(given, signal, format);
     return JSON.stringify({ record: forClient(record) });
   } catch (error) {
     if (error instanceof RangeError) return JSON.stringify({ error: [error.name, error.message] });
@@ -57,7 +63,7 @@ export async function answerClient(
   }
 }
 
-/** A Raft store for a client of 0.4.0, which every member serves (raft-store/legacy/client-view.ts). */
+/** A Raft store for a client of 0.4.0, which every member serves (legacy/client-view.ts of `@ds/raft-store`). */
 function asOneShard(
   { name, id, definition, isReady, guarantees }: StoreRecord,
   members: readonly string[],

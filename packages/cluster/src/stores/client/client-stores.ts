@@ -2,6 +2,7 @@
  * The stores of a client. It routes and coordinates transactions itself, and sends each call to a
  * replica of the key's shard. It asks a member for the placements once a second.
  */
+
 import type { Timer } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
 import { RaftStore } from '@ds/raft-store/host';
@@ -16,6 +17,7 @@ import { RAFT_STORE_FORMAT, type StoreRecord, serversOf } from '../records.ts';
 import { type AnyStore, openHandle } from './access.ts';
 import { decodeFollowed, decodeOpened } from './client-protocol.ts';
 import { connectShard, type RemoteShard } from './shard-route.ts';
+import { UniqueIndexWatch } from './unique-index-watch.ts';
 
 export { checkRequest } from '../definition.ts';
 
@@ -46,6 +48,7 @@ export class ClientStores {
   readonly #requests: Requests<string, string>;
   readonly #closing = new AbortController();
   /** By store id. */
+  readonly #uniqueIndexes = new UniqueIndexWatch((problem) => this.#parts.onProblem(problem));
   readonly #stores = new Map<string, Connected>();
   /** Counts the failed requests, each of which moves on to the next member. */
   #failures = 0;
@@ -73,6 +76,7 @@ export class ClientStores {
     signal.throwIfAborted();
     const store = this.#stores.get(record.id) ?? this.#connect(record);
     this.#adopt(store, record);
+    this.#uniqueIndexes.expect(store.record, request.definition);
     const kvs = store.shards.map(({ kv }) => kv);
     const access =
       store.raft ?? (await orAborted(store.shared.open(record, kvs, this.#parts), signal));
@@ -89,7 +93,10 @@ export class ClientStores {
     await Promise.all(ids.map((id) => this.#disconnect(id, 'the cluster is closed')));
   }
 
-  async #open({ name, definition }: StoreRequest, signal: AbortSignal): Promise<StoreRecord> {
+  async #open(
+    { name, definition, buildIndexes = false }: StoreRequest,
+    signal: AbortSignal,
+  ): Promise<StoreRecord> {
     const { clock, onProblem } = this.#parts;
     let obstacle = '';
     const alert = clock.setTimer(ALERT_MS, () => {
@@ -104,7 +111,10 @@ export class ClientStores {
       for (; ; await pause(clock, signal, RETRY_MS)) {
         try {
           return decodeOpened(
-            await this.#ask(['open', name, definition ?? null, RAFT_STORE_FORMAT], signal),
+            await this.#ask(
+              ['open', name, definition ?? null, RAFT_STORE_FORMAT, buildIndexes],
+              signal,
+            ),
           );
         } catch (error) {
           signal.throwIfAborted();
@@ -195,6 +205,7 @@ export class ClientStores {
       (record.config?.epoch ?? 0) >= (known.config?.epoch ?? 0) &&
       known.shards.every(({ epoch }, i) => (record.shards[i]?.epoch ?? epoch) >= epoch);
     if (isCurrent) store.record = record;
+    if (isCurrent && record.convertedTo === undefined) this.#uniqueIndexes.check(record);
     if (record.config) store.raft?.router.adopt(record.config);
   }
 

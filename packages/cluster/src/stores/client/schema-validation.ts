@@ -4,9 +4,11 @@
  * Reads are not validated. A stricter schema would otherwise make old records unreadable, stop every
  * scan and feed at the first of them, and prevent their repair by `update`.
  */
+
 import { argument, callable, show } from '@ds/internal';
 import { type Input, KvError, type Write } from '@ds/kv';
 import { TxnError } from '@ds/txn';
+import { SCOPE } from '../../api/transaction-outbox.ts';
 import type { SchemaIssue, SchemaResult, StandardSchema } from '../standard-schema.ts';
 import type { StoreHandle, StoreTransaction } from '../store.ts';
 
@@ -82,6 +84,7 @@ async function runValidated<T>(
   }
 
   const result = await body({
+    ...{ [SCOPE]: Object(tx)[SCOPE] },
     attempt: tx.attempt,
     get signal() {
       return tx.signal;

@@ -21,8 +21,10 @@ import { messageOf, pause, until, within } from '../../waiting.ts';
 import { ReplicaReaders } from '../backup-source/replica-readers.ts';
 import { type AnyStore, openHandle } from '../client/access.ts';
 import { answerClient } from '../client/client-protocol.ts';
+import { UniqueIndexWatch } from '../client/unique-index-watch.ts';
 import { Administration } from '../control-plane/administration.ts';
 import { Catalog } from '../control-plane/catalog.ts';
+import { besideNewIndexes, buildMissingIndexes } from '../control-plane/deploy-indexes.ts';
 import {
   CAN_LEAD,
   CAN_PLAN,
@@ -90,6 +92,7 @@ export class StoreHost {
   /** The unused directories that `sweep` kept. */
   setAside: readonly string[] = [];
   /** By store id. */
+  readonly #uniqueIndexes = new UniqueIndexWatch((problem) => this.parts.onProblem(problem));
   readonly #stores = new Map<string, HostedStore>();
   readonly #stopping = new Map<HostedStore, Promise<void>>();
   #isStarted = false;
@@ -118,15 +121,31 @@ export class StoreHost {
   }
 
   async store(request: StoreRequest, signal: AbortSignal): Promise<AnyStore> {
-    const hosted = await this.ready(request.name, request.definition, signal);
+    const hosted = await this.deployed(request, signal);
+    this.#uniqueIndexes.expect(hosted.latest.record, request.definition);
     const opened = await orAborted(hosted.open(), signal);
     return openHandle(opened, () => hosted.latest.record, request, this.parts.clock);
+  }
+
+  /** Like `ready`, and builds the missing indexes if the request asks for that. */
+  async deployed(
+    { name, definition, buildIndexes }: StoreRequest,
+    signal: AbortSignal,
+    format?: number,
+  ): Promise<HostedStore> {
+    if (!buildIndexes || definition === undefined)
+      return this.ready(name, definition, signal, format);
+    const compared = (record: StoreRecord): Definition => besideNewIndexes(record, definition);
+    await this.ready(name, definition, signal, format, [], compared);
+    await buildMissingIndexes(this, name, definition, signal);
+    return this.ready(name, undefined, signal, format);
   }
 
   /**
    * Creates the store if there is a definition, and waits until it accepts calls.
    * @param format the latest that the caller can use itself
    * @param former the earlier definitions of a store that is being restored
+   * @param compared the definition that an existing store must have, if it is not `definition`
    */
   async ready(
     name: string,
@@ -134,6 +153,7 @@ export class StoreHost {
     caller: AbortSignal,
     format: number = RAFT_STORE_FORMAT,
     former: readonly Definition[] = [],
+    compared?: (record: StoreRecord) => Definition,
   ): Promise<HostedStore> {
     const { catalog, parts } = this;
     const { clock } = parts;
@@ -156,7 +176,11 @@ export class StoreHost {
           const { indexes, changes } = record.definition;
           const named =
             format < RAFT_STORE_FORMAT ? { ...definition, indexes, changes } : definition;
-          checkSameDefinition(name, definitionsOf(record), named as Definition);
+          checkSameDefinition(
+            name,
+            definitionsOf(record),
+            compared?.(record) ?? (named as Definition),
+          );
         }
         const hosted = record && this.#stores.get(record.id);
         if (record?.isReady && hosted?.replicas.every((each) => each?.hasStarted ?? true)) {
@@ -327,6 +351,7 @@ export class StoreHost {
       const store = this.#stores.get(record.id) ?? new HostedStore(this, record, onReplicaClosed);
       this.#stores.set(record.id, store);
       store.tick(record);
+      if (record === catalog.stores.get(record.name)) this.#uniqueIndexes.check(record);
     }
     this.#isFull =
       isFull(problems) ||

@@ -193,6 +193,7 @@ export class HostedStore {
       clock,
       random,
       onProblem,
+      journal: this.#hosting.parts.journal,
       directory: {
         servers: (shard) => {
           const placed = this.record.shards[shard];

@@ -30,6 +30,7 @@ export function followConversion(
     increment: (key, amount, options) => current().increment(key, amount, options),
     query: (index, query, signal) => current().query(index, query, signal),
     changes: (request) => current().changes(request),
+    snapshot: (lifetimeMs, signal) => current().snapshot?.(lifetimeMs, signal),
   };
 }
 

@@ -1,0 +1,51 @@
+/** `buildIndexes`: opening a store with a definition that has new indexes builds them. */
+import { eitherSignal } from '@ds/internal';
+import { pause } from '../../waiting.ts';
+import type { Definition } from '../definition.ts';
+import type { StoreHost } from '../host/host.ts';
+import type { StoreRecord } from '../records.ts';
+import { alter } from './alter-calls.ts';
+
+/**
+ * The definition to compare with the stored ones. It has the store's indexes, and so conflicts only
+ * where `wanted` defines one of them differently.
+ */
+export function besideNewIndexes(record: StoreRecord, wanted: Definition): Definition {
+  const stored = Object.entries(record.definition.indexes ?? {});
+  const { indexes: own = {}, ...others } = wanted;
+  const indexes = stored.map(([name, spec]) => [
+    name,
+    Object.hasOwn(own, name) ? own[name]! : spec,
+  ]);
+  return indexes.length === 0 ? others : { ...others, indexes: Object.fromEntries(indexes) };
+}
+
+/**
+ * Resolves when the store has every index of `wanted`. Several processes may call it together.
+ * @throws {ClusterError} `CLUSTER_UNSAFE_CHANGE` if the records violate a new unique index
+ */
+export async function buildMissingIndexes(
+  host: StoreHost,
+  name: string,
+  wanted: Definition,
+  caller: AbortSignal,
+): Promise<void> {
+  const signal = eitherSignal(caller, host.closed);
+  for (; ; await pause(host.parts.clock, signal)) {
+    const record = host.catalog.stores.get(name);
+    if (record === undefined) throw host.catalog.notFound(name);
+    const { alteration } = record;
+    // An alteration records its target before the shards have been told that its indexes are ready.
+    const { indexes: present = {} } = alteration?.former ?? record.definition;
+    const missing = Object.entries(wanted.indexes ?? {}).filter(
+      ([index]) => !Object.hasOwn(present, index),
+    );
+    if (missing.length === 0) return;
+    try {
+      await alter(host, name, { indexes: Object.fromEntries(missing) }, undefined, signal);
+    } catch (error) {
+      // It was refused because of another alteration, such as that of another version of the program.
+      if (signal.aborted || !host.catalog.stores.get(name)?.alteration) throw error;
+    }
+  }
+}

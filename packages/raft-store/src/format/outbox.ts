@@ -1,0 +1,100 @@
+/**
+ * The bytes of the outbox. A commit appends *payloads*, each of which holds records for one stream
+ * of the journal. The shard stores a payload as an *entry*, behind the leader's time.
+ *
+ *     payload   version (a byte, 1), the stream, and a list of records
+ *     record    a JSON object with `type`, `id` and `metadata`; 1 if the data is bytes, else 0; the data
+ */
+
+import type { NewRecord, StreamWrite } from '@ds/journal';
+import { RESERVED_PREFIX } from '@ds/kv/intents';
+import { Decoder, decode, type Encoder, encode, textOf, utf8 } from './codec.ts';
+import { bytesOf, type Key, numberText, SPACE } from './keys.ts';
+
+export interface OutboxEntry {
+  /** By the clock of the leader that applied the commit. */
+  readonly timeMs: number;
+  readonly payload: Uint8Array;
+}
+
+/** The outbox holds the offsets from `start` up to `end`, which is excluded. */
+export interface OutboxBounds {
+  start: number;
+  end: number;
+}
+
+/** The first release whose replicas have an outbox. */
+export const OUTBOX_RELEASE = 6;
+/** Leaves room for a receipt in one append of a cluster's journal, which takes 1,000,000 bytes. */
+export const MAX_PAYLOAD_BYTES = 950_000;
+/** The start of the hidden keys that let an append happen only once. */
+export const ONCE_PREFIX: Key = `${SPACE.data}${RESERVED_PREFIX}once/`;
+const VERSION = 1;
+
+export function outboxKey(offset: number): Uint8Array {
+  return bytesOf(SPACE.outbox + numberText(offset));
+}
+
+/** Returns one payload, or several if the records exceed `maxBytes`. A single record is never split. */
+export function encodePayloads({ stream, records }: StreamWrite, maxBytes: number): Uint8Array[] {
+  if (records.length === 0) return [];
+  const payload = encode((out) => {
+    out.byte(VERSION);
+    out.field(utf8(stream));
+    out.list(records, writeRecord);
+  }, undefined);
+  if (payload.length <= maxBytes || records.length === 1) return [payload];
+  const middle = records.length >> 1;
+  return [records.slice(0, middle), records.slice(middle)].flatMap((half) =>
+    encodePayloads({ stream, records: half }, maxBytes),
+  );
+}
+
+/** @throws {RangeError | SyntaxError} for a malformed payload */
+export function decodePayload(payload: Uint8Array): StreamWrite {
+  return decode(
+    (input) => ({ stream: readStream(input), records: input.list(readRecord) }),
+    payload,
+  );
+}
+
+/** Reads no further than the name of the stream. @throws {RangeError} for a malformed payload */
+export function streamOfPayload(payload: Uint8Array): string {
+  return readStream(new Decoder(payload));
+}
+
+function readStream(input: Decoder): string {
+  if (input.byte() !== VERSION) throw new RangeError('unknown version of an outbox payload');
+  return textOf(input.field());
+}
+
+function writeRecord(out: Encoder, { type, id, metadata, data = null }: NewRecord): void {
+  const isBytes = ArrayBuffer.isView(data);
+  out.field(utf8(JSON.stringify({ type, id, metadata })));
+  out.byte(Number(isBytes));
+  out.field(isBytes ? (data as Uint8Array) : utf8(JSON.stringify(data)));
+}
+
+function readRecord(input: Decoder): NewRecord {
+  const { type, id, metadata } = Object(JSON.parse(textOf(input.field())));
+  const data = input.byte() === 1 ? input.field() : JSON.parse(textOf(input.field()));
+  return { type, id, metadata, data };
+}
+
+export function writeEntry(out: Encoder, { timeMs, payload }: OutboxEntry): void {
+  out.integer(timeMs);
+  out.bytes(payload);
+}
+
+export function readEntry(input: Decoder): OutboxEntry {
+  return { timeMs: input.integer(), payload: input.bytes(input.remaining) };
+}
+
+export function writeBounds(out: Encoder, { start, end }: OutboxBounds): void {
+  out.integer(start);
+  out.integer(end);
+}
+
+export function readBounds(input: Decoder): OutboxBounds {
+  return { start: input.integer(), end: input.integer() };
+}

@@ -1,0 +1,62 @@
+/** The messages by which a snapshot of a store is taken. They are rare, and so are JSON. */
+import { checked, list, natural, positive, record, text, within } from '@ds/internal/calls';
+import { textOf, utf8 } from './codec.ts';
+import { type Config, checkConfig } from './config.ts';
+
+/** The first release whose replicas keep snapshots. */
+export const SNAPSHOT_RELEASE = 6;
+export const MAX_LIFETIME_MS: number = 24 * 3_600_000;
+/** A replica releases its part if the holder has been silent for this long. */
+export const PIN_LEASE_MS = 60_000;
+
+/** The body of `'snapshot'` and `'pin'`. A repeated request has the same id. */
+export interface SnapshotRequest {
+  readonly id: string;
+  readonly lifetimeMs: number;
+}
+
+/** The reply to `'pin'`: where one shard's part is kept. */
+export interface Pin {
+  readonly id: string;
+  readonly member: string;
+  readonly config: Config;
+  /** The replica's clock, by which a key counts as expired in this part. */
+  readonly timeMs: number;
+}
+
+/** The reply to `'snapshot'`. */
+export interface SnapshotPins {
+  /** By shard. */
+  readonly pins: readonly Pick<Pin, 'id' | 'member'>[];
+  readonly config: Config;
+  readonly timeMs: number;
+}
+
+const isRequest = record({ id: text, lifetimeMs: within(1, MAX_LIFETIME_MS) });
+const isPin = record({
+  id: text,
+  member: text,
+  timeMs: natural,
+  config: record({ epoch: positive }),
+});
+
+export function encodeJson(message: SnapshotRequest | Pin | SnapshotPins): Uint8Array {
+  return utf8(JSON.stringify(message));
+}
+
+/** @throws {TypeError | RangeError | SyntaxError} for a malformed body */
+export function decodeSnapshotRequest(body: Uint8Array): SnapshotRequest {
+  if (body.length > 200) throw new RangeError('the id of a snapshot is too long');
+  return checked('request for a snapshot', JSON.parse(textOf(body)), isRequest);
+}
+
+export function decodePin(body: Uint8Array): Pin {
+  return checked('part of a snapshot', JSON.parse(textOf(body)), isPin);
+}
+
+export function decodePins(body: Uint8Array): SnapshotPins {
+  const shape = record({ pins: list(record({ id: text, member: text })), timeMs: natural });
+  const snapshot = checked<SnapshotPins>('snapshot', JSON.parse(textOf(body)), shape);
+  checkConfig(snapshot.config);
+  return snapshot;
+}
