@@ -429,8 +429,8 @@ export interface Cluster extends ClusterClient {
    * // A partitioned cache, from @ds/cache/cluster
    * new ClusterCache({ maxEntries, transport: cluster.transport, view: () => cluster.ring() });
    * // One rate limit for all members, from @ds/ratelimit/distributed
-   * const ownerOf = (key: string) => cluster.ring()?.ownerOf(key);
-   * new DistributedLimiter({ limit, per, leaseMs: 2_000, transport: cluster.transport, ownerOf });
+   * const view = () => cluster.ring();
+   * new DistributedLimiter({ limit, per, leaseMs: 2_000, transport: cluster.transport, view });
    * ```
    */
   ring(): HashRing | undefined;

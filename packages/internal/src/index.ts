@@ -121,4 +121,6 @@ export {
   runUntraced,
   type TraceScope,
 } from './observability/trace-scope.ts';
+export { UnknownOwners } from './placement/unknown-owners.ts';
+export { VIEW_OR_GETTER, viewGetter } from './placement/view-option.ts';
 export { type Coverage, type RuleTest, registerRules, unsupported } from './rule-tests.ts';

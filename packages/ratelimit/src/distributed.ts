@@ -5,5 +5,6 @@ export {
   DistributedLimiter,
   type DistributedLimiterOptions,
   type DistributedLimiterStatus,
-  type Owner,
+  type DistributedLimiterViewOptions,
 } from './leases/distributed-limiter.ts';
+export type { LimiterView, Owner } from './leases/owners.ts';

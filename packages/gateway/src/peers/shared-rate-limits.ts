@@ -56,7 +56,10 @@ export class Limits {
     // This frees the plan's channel synchronously.
     void old?.close();
     const ownerOf = (caller: string) => this.#ring!.ownerOf(caller);
-    const limiter = new PlanLimiter({ ...bucket, name, transport: this.#transport, ownerOf });
+    // The ring and the transport take their names from one setting, so they cannot differ.
+    const onProblem = (): void => {};
+    const transport = this.#transport;
+    const limiter = new PlanLimiter({ ...bucket, name, transport, ownerOf, onProblem });
     limiter.bucket = bucket;
     if (old) old.successor = limiter;
     return limiter;

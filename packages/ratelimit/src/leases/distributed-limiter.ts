@@ -9,9 +9,10 @@
 
 import { type Clock, systemClock } from '@ds/clock';
 import {
+  callable,
   checkOptions,
   type Fields,
-  validator as kindOf,
+  invokeSafely,
   LinkedQueue,
   name,
   number,
@@ -22,6 +23,8 @@ import {
   SharedTimer,
   syncFunction,
   TRANSPORT,
+  UnknownOwners,
+  VIEW_OR_GETTER,
 } from '@ds/internal';
 import type { Channel, Transport } from '@ds/transport';
 import type { WhenAway } from '../deprecated.ts';
@@ -32,21 +35,22 @@ import type { AsyncLimiter, Decision } from '../limiter.ts';
 import { nextTokenMs, provideNextQuota } from '../next-quota.ts';
 import { BUCKET_FIELDS, type BucketOptions, readPolicy } from '../policy.ts';
 import { checkKeyAndCost, RateLimiter } from '../rate-limiter.ts';
+import { warn } from '../warnings.ts';
 import { type Ended, LeaseClient } from './lease-client.ts';
 import { LeaseServer } from './lease-server.ts';
 import { decodeMessage, type LeaseResponse, type Message, maxParts } from './messages.ts';
 import { Outbox } from './outbox.ts';
+import {
+  type LimiterView,
+  type Owner,
+  type OwnerOptions,
+  type Owners,
+  ownersFrom,
+} from './owners.ts';
+import { RoundTrips } from './round-trips.ts';
 import { type LeaseRules, leaseRules } from './safety-rules.ts';
 
-/** A key's owner and the epoch in which it became the owner, as in a view of `@ds/hashring`. */
-export interface Owner {
-  /** The owner's name on the transport. */
-  readonly node: string;
-  /** Must increase with each change of the key's owner. */
-  readonly epoch: number;
-}
-
-/** The options of `new DistributedLimiter`. */
+/** The options of `new DistributedLimiter`, with a function that names each key's owner. */
 export interface DistributedLimiterOptions extends BucketOptions {
   /** Connects the processes, such as one from `@ds/transport-ws`. */
   readonly transport: Transport;
@@ -69,7 +73,8 @@ export interface DistributedLimiterOptions extends BucketOptions {
   readonly newOwner?: 'full' | 'empty';
   /**
    * How long a decision waits for the owner. If it is less than `leaseMs`, calls do not wait for a
-   * new owner, and `whenUnavailable` decides until that owner is active. @default leaseMs + 500
+   * new owner, and `whenUnavailable` decides until that owner is active.
+   * @default leaseMs plus three round trips to the owner, but at least 500 ms and at most 3 s more
    */
   readonly timeoutMs?: number;
   /** The fallback while the owner is unreachable. @default 'local' */
@@ -78,7 +83,23 @@ export interface DistributedLimiterOptions extends BucketOptions {
   readonly whenAway?: WhenAway;
   /** Chooses the first lease id. @default Math.random */
   readonly random?: () => number;
+  /**
+   * Called once for each owner that has never been connected, as when the view's names differ from
+   * the transport's. @default console.warn
+   */
+  readonly onProblem?: (problem: string) => void;
 }
+
+/** The options of `new DistributedLimiter`, with a ring or another view. */
+export interface DistributedLimiterViewOptions extends Omit<DistributedLimiterOptions, 'ownerOf'> {
+  /**
+   * Assigns keys to owners: a `HashRing`, or a function that returns the current one. While the
+   * function returns undefined, `whenUnavailable` decides.
+   */
+  readonly view: LimiterView | (() => LimiterView | undefined);
+}
+
+type AnyOptions = Omit<DistributedLimiterOptions, 'ownerOf'> & OwnerOptions;
 
 /** The result of {@link DistributedLimiter.status}. */
 export interface DistributedLimiterStatus {
@@ -96,26 +117,20 @@ export interface DistributedLimiterStatus {
   readonly messagesSent: number;
 }
 
-const FIELDS: Fields<Omit<DistributedLimiterOptions, 'whenAway'>> = {
+const FIELDS: Fields<Omit<AnyOptions, 'whenAway'>> = {
   ...BUCKET_FIELDS,
   transport: required(TRANSPORT),
-  ownerOf: required(syncFunction),
+  view: VIEW_OR_GETTER,
+  ownerOf: syncFunction,
   name,
   leaseMs: positive,
   newOwner: oneOf('full', 'empty'),
   timeoutMs: positive,
   whenUnavailable: WHEN_UNAVAILABLE,
   random: syncFunction,
+  onProblem: callable,
 };
 
-const OWNER = kindOf<Owner | undefined>(
-  '{ node, epoch } with a string and a non-negative integer, or undefined',
-  (value) => {
-    if (value === undefined) return true;
-    const { node, epoch } = (value ?? {}) as Partial<Owner>;
-    return typeof node === 'string' && Number.isSafeInteger(epoch) && epoch! >= 0;
-  },
-);
 const DRAW = number(0, 1);
 
 /** An operation that needs a lease. */
@@ -128,7 +143,7 @@ interface Need<Result> {
 }
 
 interface Waiter extends Need<unknown> {
-  readonly deadlineMs: number;
+  readonly sinceMs: number;
   resolve(result: unknown): void;
   reject(error: unknown): void;
 }
@@ -136,6 +151,8 @@ interface Waiter extends Need<unknown> {
 /** FIFO queue of the calls that are waiting for one key's owner. */
 interface Queue {
   readonly waiters: LinkedQueue<Waiter>;
+  /** The key's owner when the latest call was queued. */
+  owner: string;
   /** Total cost of the queued calls. */
   cost: number;
   /** Earliest time for the next lease request. */
@@ -148,8 +165,8 @@ interface Queue {
  *
  * @example
  * ```ts
- * const ownerOf = (key: string) => ring.ownerOf(key); // a HashRing of @ds/hashring
- * const limiter = new DistributedLimiter({ limit: 100, per: 'minute', transport, ownerOf });
+ * const ring = new HashRing({ epoch: 1, nodes: ['a', 'b', 'c'] }); // from @ds/hashring
+ * const limiter = new DistributedLimiter({ limit: 100, per: 'minute', transport, view: ring });
  * const { allowed } = await limiter.decide('user 7');
  * ```
  */
@@ -158,10 +175,12 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
   readonly #clock: Clock;
   readonly #channel: Channel<Message>;
   readonly #self: string;
-  /** Propagates exceptions from the user's callback. */
-  readonly #ownerOf: DistributedLimiterOptions['ownerOf'];
+  readonly #owners: Owners;
+  readonly #unknownOwners: UnknownOwners;
+  readonly #roundTrips = new RoundTrips();
   readonly #leaseMs: number;
-  readonly #timeoutMs: number;
+  /** Undefined if it follows the round trip. */
+  readonly #timeoutMs: number | undefined;
   readonly #server: LeaseServer;
   readonly #client: LeaseClient;
   readonly #fallback: FallbackLimiter;
@@ -176,33 +195,38 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
   #isClosed = false;
 
   /** @param rules replaced only by mutation tests */
-  constructor(options: DistributedLimiterOptions, rules: LeaseRules = leaseRules) {
-    const renamed = renameOptions('DistributedLimiter', options, { whenAway: 'whenUnavailable' });
+  constructor(
+    options: DistributedLimiterOptions | DistributedLimiterViewOptions,
+    rules: LeaseRules = leaseRules,
+  ) {
+    const renamed = renameOptions<AnyOptions>('DistributedLimiter', options, {
+      whenAway: 'whenUnavailable',
+    });
     const checked = checkOptions('DistributedLimiter', renamed, FIELDS);
     const { limit, per, windowMs, burst, maxKeys, clock = systemClock } = checked;
-    const { transport, leaseMs = 500, timeoutMs = leaseMs + 500, random = Math.random } = checked;
+    const { transport, leaseMs = 500, timeoutMs, random = Math.random, onProblem = warn } = checked;
     const bucket = { limit, per, windowMs, burst, maxKeys, clock } as BucketOptions;
     const { window, ticksPerMs, burst: capacity } = readPolicy(bucket, 'DistributedLimiter');
     this.policy = { limit, windowMs: window / ticksPerMs };
     provideNextQuota(this, nextTokenMs(this.policy, capacity));
     this.#clock = clock;
     this.#self = transport.self;
-    this.#ownerOf = (key) =>
-      invokeSync('DistributedLimiter', 'ownerOf', checked.ownerOf, key, OWNER);
+    this.#owners = ownersFrom(checked);
     this.#leaseMs = leaseMs;
     this.#timeoutMs = timeoutMs;
+    const draw = invokeSync('DistributedLimiter', 'random', random, undefined, DRAW);
+    const session = Math.floor(draw * 2 ** 52);
     this.#server = new LeaseServer({
       buckets: new RateLimiter(bucket),
       burst: capacity,
       refillPerMs: limit / this.policy.windowMs,
       leaseMs,
       startsEmpty: checked.newOwner === 'empty',
-      firstLease: Math.floor(
-        invokeSync('DistributedLimiter', 'random', random, undefined, DRAW) * 2 ** 52,
-      ),
+      firstLease: session,
       rules,
     });
-    this.#client = new LeaseClient({ burst: capacity, leaseMs, rules });
+    const roundTrips = this.#roundTrips;
+    this.#client = new LeaseClient({ burst: capacity, leaseMs, session, roundTrips, rules });
     this.#fallback = new FallbackLimiter(checked.whenUnavailable ?? 'local', bucket, {
       source: 'distributed',
       name: checked.name ?? 'default',
@@ -211,11 +235,16 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
     this.#channel.onMessage((from, message) => this.#receive(from, message));
     this.#outbox = new Outbox(this.#channel, clock, maxParts(transport.maxMessageBytes));
     this.#stopListening = transport.onPeer(({ kind, peer }) => {
-      if (kind === 'up') this.#unreachable.delete(peer);
+      if (kind === 'up') this.#reconnected(peer);
       else this.#unreachable.add(peer);
     });
-    // Warm up an `ownerOf` that starts its discovery on first use, as the one of `@ds/cluster`
-    // does.
+    this.#unknownOwners = new UnknownOwners({
+      transport,
+      clock,
+      consequence: 'whenUnavailable decides for its keys, outside the shared limit',
+      onProblem: (problem) => invokeSafely('@ds/ratelimit: onProblem', onProblem, problem),
+    });
+    // Warm up a view that starts its discovery on first use, as the one of `@ds/cluster` does.
     this.#knownOwnerOf('');
   }
 
@@ -284,6 +313,7 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
     this.#isClosed = true;
     this.#timer?.cancel();
     this.#stopListening();
+    this.#unknownOwners.close();
     for (const { waiters } of this.#queues.values()) {
       while (waiters.length > 0) waiters.shift()!.reject(closedError());
     }
@@ -327,22 +357,30 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
 
   /** Queues an operation until the owner of `key` responds. */
   async #wait<Result>(key: string, nowMs: number, need: Need<Result>): Promise<Result> {
-    const owner = this.#ownerOf(key);
+    const owner = this.#owners.of(key);
     if (!owner) return need.fallback(`the owner of '${key}' is unknown`);
     let queue = this.#queues.get(key);
     if (!queue) {
-      queue = { waiters: new LinkedQueue(), cost: 0, requestAtMs: nowMs };
+      queue = { waiters: new LinkedQueue(), owner: owner.node, cost: 0, requestAtMs: nowMs };
       this.#queues.set(key, queue);
     }
+    queue.owner = owner.node;
     queue.cost += need.cost;
     const isUnreachable = this.#unreachable.has(owner.node);
+    if (isUnreachable) this.#checkName(owner.node);
     const result = new Promise<unknown>((resolve, reject) => {
-      queue.waiters.push({ ...need, deadlineMs: nowMs + this.#timeoutMs, resolve, reject });
+      queue.waiters.push({ ...need, sinceMs: nowMs, resolve, reject });
     });
     this.#serve(key, queue, nowMs);
     // Fall back immediately. The request above still goes out, as a probe for the owner's recovery.
     if (isUnreachable) this.#giveUp(key, queue, Number.POSITIVE_INFINITY);
     return result as Promise<Result>;
+  }
+
+  /** Responses may have been lost with the previous connection. */
+  #reconnected(peer: string): void {
+    this.#unreachable.delete(peer);
+    for (const wish of this.#client.repeatTo(peer)) this.#outbox.to(peer).wishes.push(wish);
   }
 
   #giveBack(ended: readonly Ended[]): void {
@@ -366,12 +404,12 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
   }
 
   /**
-   * Like `#ownerOf`, for background work that has no caller to throw to. The next decision reports
+   * Like `Owners.of`, for background work that has no caller to throw to. The next decision reports
    * the error.
    */
   #knownOwnerOf(key: string): Owner | undefined {
     try {
-      return this.#ownerOf(key);
+      return this.#owners.of(key);
     } catch {
       return undefined;
     }
@@ -380,14 +418,29 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
   #requestLease(key: string, need: number, nowMs: number, waiting = 0): void {
     const owner = this.#knownOwnerOf(key);
     if (!owner) return;
-    const wish = this.#client.request(key, owner.epoch, need, waiting, nowMs);
+    const wish = this.#client.request(key, owner, need, waiting, nowMs);
     this.#outbox.to(owner.node).wishes.push(wish);
     this.#armTimer();
   }
 
+  /**
+   * When the first queued call stops waiting. By default it can wait for a request that is already
+   * in flight, for a response that a new owner is not active yet, and for the one that grants.
+   */
+  #deadlineOf({ waiters, owner }: Queue): number {
+    const timeoutMs =
+      this.#timeoutMs ?? this.#leaseMs + Math.max(500, 3 * this.#roundTrips.to(owner));
+    return waiters.first!.sinceMs + timeoutMs;
+  }
+
+  /** Call it right after the owner was looked up, so that the view is known not to throw. */
+  #checkName(owner: string): void {
+    this.#unknownOwners.check(owner, this.#owners.nodes());
+  }
+
   /** Applies the fallback to queued calls whose deadline has passed. */
   #giveUp(key: string, queue: Queue, nowMs: number): void {
-    while (queue.waiters.length > 0 && queue.waiters.first!.deadlineMs <= nowMs) {
+    while (queue.waiters.length > 0 && this.#deadlineOf(queue) <= nowMs) {
       const next = queue.waiters.shift()!;
       queue.cost -= next.cost;
       try {
@@ -412,7 +465,12 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
   }
 
   #onResponse(answer: LeaseResponse, from: string, nowMs: number): void {
-    if (!this.#client.receive(answer, from, nowMs)) return;
+    const outcome = this.#client.receive(answer, from, nowMs);
+    if (outcome === 'surplus') {
+      const { key, lease, tokens } = answer;
+      this.#giveBack([{ owner: from, rest: { key, lease, tokens } }]);
+    }
+    if (outcome !== 'accepted') return;
     const queue = this.#queues.get(answer.key);
     if (!queue) return;
     queue.requestAtMs = answer.isOpen ? nowMs : nowMs + answer.retryAfterMs;
@@ -424,6 +482,8 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
   /** Arms the single timer: a short delay while calls are queued, a longer one for cleanup. */
   #armTimer(): void {
     if (this.#isClosed || (this.#queues.size === 0 && this.#client.keys === 0)) return;
+    // No response can arrive any more, and the timer would keep the process alive.
+    if (this.#queues.size === 0 && this.#channel.isClosed()) return;
     const delayMs = this.#leaseMs / (this.#queues.size > 0 ? 100 : 10);
     const dueMs = this.#clock.monotonic() + delayMs;
     if (this.#timer?.check() && this.#timerDueMs <= dueMs) return;
@@ -439,9 +499,12 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
   #tick(nowMs: number): void {
     this.#giveBack(this.#client.clear(nowMs));
     for (const [key, queue] of this.#queues) {
-      if (queue.waiters.first!.deadlineMs <= nowMs) {
+      if (this.#deadlineOf(queue) <= nowMs) {
         const owner = this.#knownOwnerOf(key);
-        if (owner) this.#unreachable.add(owner.node);
+        if (owner) {
+          this.#unreachable.add(owner.node);
+          this.#checkName(owner.node);
+        }
         this.#giveUp(key, queue, nowMs);
       }
       this.#serve(key, queue, nowMs);

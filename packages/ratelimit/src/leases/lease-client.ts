@@ -3,14 +3,23 @@
  * more before they run out.
  *
  * Invariants:
- * 1. Each lease comes from one response to one request. Duplicate responses are ignored.
+ * 1. A request yields at most one lease, however often it is sent. A duplicate response is ignored,
+ *    and a second lease, from an owner that did not recognize the retry, is returned unspent.
  * 2. A token is either spent once or returned, and never spent after its lease expires.
  * 3. A refund is added to exactly one lease, so it reaches the owner at most once.
  *
  * Idle keys use no memory. Pure: each call passes the time. Cost: O(1) per decision.
  */
 import type { Decision } from '../limiter.ts';
-import type { LeaseRequest, LeaseResponse, LeaseReturn } from './messages.ts';
+import {
+  type LeaseRequest,
+  type LeaseResponse,
+  type LeaseReturn,
+  MAX_REMEMBERED,
+  REMEMBERED_LEASES,
+} from './messages.ts';
+import type { Owner } from './owners.ts';
+import type { RoundTrips } from './round-trips.ts';
 import type { LeaseRules } from './safety-rules.ts';
 
 interface Lease {
@@ -20,19 +29,36 @@ interface Lease {
   tokens: number;
 }
 
+/** A lease request that has been sent. */
+interface Sent {
+  readonly wish: LeaseRequest;
+  readonly owner: string;
+  /** The time of the first transmission. */
+  readonly atMs: number;
+  /** The cost of the call that it was made for. */
+  readonly need: number;
+  isRepeated: boolean;
+  /** The lease ids in its responses so far; 0 for a response without a lease. */
+  readonly answers: number[];
+}
+
 /** The state of one key. */
 interface Account {
   readonly key: string;
   /** Ordered by expiry. */
   leases: Lease[];
-  /** Unanswered lease requests, by serial number. */
-  readonly wishes: Map<number, { readonly atMs: number; readonly need: number }>;
+  /** The requests for which a response may still arrive, by serial number. */
+  readonly wishes: Map<number, Sent>;
+  /** The latest request, until it is answered. */
+  pending: Sent | undefined;
   requestedAtMs: number;
   /** Tokens demanded since the last request, which determines the size of the next one. */
   demand: number;
   /** The latest response and its arrival time. */
   lastResponse: LeaseResponse | undefined;
   receivedAtMs: number;
+  /** How long before the leases expire a prefetch must be sent, to be answered in time. */
+  leadMs: number;
   /** The token count that the owner's latest response could not cover, or 0. */
   refusedNeed: number;
   /** The time of the next cleanup. */
@@ -48,6 +74,9 @@ export interface Ended {
 export interface LeaseClientOptions {
   readonly burst: number;
   readonly leaseMs: number;
+  /** Random, so that an owner does not take a request for a retry of an earlier process. */
+  readonly session: number;
+  readonly roundTrips: RoundTrips;
   readonly rules: LeaseRules;
 }
 
@@ -113,34 +142,59 @@ export class LeaseClient {
     const account = this.#accounts.get(key);
     return (
       account !== undefined &&
-      account.wishes.size === 0 &&
-      account.demand > tokensOf(account, nowMs) &&
+      account.pending === undefined &&
+      account.demand > tokensOf(account, nowMs + account.leadMs) &&
       nowMs - account.requestedAtMs >= this.#pauseMs &&
       this.#refusedForMs(account, 1, nowMs) === 0
     );
   }
 
   /**
-   * Builds a lease request.
+   * Builds a lease request, or repeats the one that this owner has not answered yet.
    * @param need the cost of the first queued call, or 1 if none is queued
    * @param waiting the total cost of the queued calls
    */
-  request(key: string, epoch: number, need: number, waiting: number, nowMs: number): LeaseRequest {
+  request(
+    key: string,
+    { node: owner, epoch }: Owner,
+    need: number,
+    waiting: number,
+    nowMs: number,
+  ): LeaseRequest {
     let account = this.#accounts.get(key);
     if (!account) {
       account = accountOf(key);
       this.#accounts.set(key, account);
+    }
+    account.requestedAtMs = nowMs;
+    const { pending } = account;
+    if (pending?.owner === owner && pending.wish.epoch === epoch) {
+      pending.isRepeated = true;
+      return pending.wish;
     }
     this.#lastSerial += 1;
     // Queued calls can use the tokens that are already leased.
     const own = waiting > 0 ? tokensOf(account, nowMs) : 0;
     const want = Math.min(this.#options.burst, GROWTH * (account.demand + waiting));
     account.demand = 0;
-    account.requestedAtMs = nowMs;
-    account.wishes.set(this.#lastSerial, { atMs: nowMs, need });
     this.#schedule(account, nowMs);
     const lacking = { need: Math.max(0, need - own), waiting: Math.max(0, waiting - own) };
-    return { key, epoch, serial: this.#lastSerial, ...lacking, want };
+    const { session } = this.#options;
+    const wish = { key, epoch, serial: this.#lastSerial, session, ...lacking, want };
+    account.pending = { wish, owner, atMs: nowMs, need, isRepeated: false, answers: [] };
+    account.wishes.set(wish.serial, account.pending);
+    return wish;
+  }
+
+  /** Repeats the requests that `owner` has not answered, so that no granted lease stays unclaimed. */
+  repeatTo(owner: string): LeaseRequest[] {
+    const wishes: LeaseRequest[] = [];
+    for (const { pending } of this.#accounts.values()) {
+      if (pending?.owner !== owner) continue;
+      pending.isRepeated = true;
+      wishes.push(pending.wish);
+    }
+    return wishes;
   }
 
   /**
@@ -150,26 +204,50 @@ export class LeaseClient {
   mayRequest(key: string, nowMs: number): boolean {
     const account = this.#accounts.get(key);
     if (!account) return true;
-    const { leaseMs } = this.#options;
-    return nowMs - account.requestedAtMs >= (account.wishes.size > 0 ? leaseMs / 5 : leaseMs / 100);
+    const { leaseMs, roundTrips } = this.#options;
+    const sinceMs = nowMs - account.requestedAtMs;
+    if (account.pending === undefined) return sinceMs >= leaseMs / 100;
+    const expectedMs = Math.min(1.5 * roundTrips.to(account.pending.owner), leaseMs);
+    return sinceMs >= Math.max(leaseMs / 5, expectedMs);
   }
 
-  /** Processes a response. @returns false if it is a duplicate or matches no request */
-  receive(answer: LeaseResponse, owner: string, nowMs: number): boolean {
+  /**
+   * Processes a response.
+   * @returns `'surplus'` for a second lease for one request, which the caller must return, and
+   *   `'ignored'` for a duplicate or a response that matches no request
+   */
+  receive(answer: LeaseResponse, owner: string, nowMs: number): 'accepted' | 'surplus' | 'ignored' {
     const account = this.#accounts.get(answer.key);
-    const wish = account?.wishes.get(answer.serial);
-    if (!account || !wish) return false;
-    account.wishes.delete(answer.serial);
+    if (!account) return 'ignored';
+    this.#forgetRequests(account, nowMs);
+    const sent = account.wishes.get(answer.serial);
+    if (sent?.owner !== owner || sent.answers.includes(answer.lease)) return 'ignored';
+    sent.answers.push(answer.lease);
+    if (sent.answers.length > 1) return answer.tokens > 0 ? 'surplus' : 'ignored';
+    if (!sent.isRepeated) account.wishes.delete(answer.serial);
+    if (account.pending === sent) account.pending = undefined;
+    this.#options.roundTrips.record(owner, nowMs - sent.atMs);
+    account.leadMs = answer.mayExtend ? 1.25 * this.#options.roundTrips.to(owner) : 0;
     account.lastResponse = answer;
     account.receivedAtMs = nowMs;
     const isRefused = answer.isOpen && answer.retryAfterMs > 0;
-    account.refusedNeed = isRefused ? (answer.lease === 0 ? wish.need : 1) : 0;
+    account.refusedNeed = isRefused ? (answer.lease === 0 ? sent.need : 1) : 0;
     if (answer.lease !== 0) {
-      const endsAtMs = this.#options.rules.endsAtMs(wish.atMs, this.#options.leaseMs);
+      const endsAtMs = this.#endOfLease(sent, answer, nowMs);
       account.leases.push({ id: answer.lease, owner, endsAtMs, tokens: answer.tokens });
       account.leases.sort((a, b) => a.endsAtMs - b.endsAtMs);
     }
-    return true;
+    return 'accepted';
+  }
+
+  /**
+   * A lease must not arrive expired: its tokens have left the bucket, and calls are waiting for
+   * them. If the owner allows it, it lasts two round trips, so that the next lease arrives in time.
+   */
+  #endOfLease({ atMs, owner }: Sent, { mayExtend }: LeaseResponse, nowMs: number): number {
+    const { rules, leaseMs, roundTrips } = this.#options;
+    const usefulMs = mayExtend ? Math.min(2 * roundTrips.to(owner), 4 * leaseMs) : 0;
+    return Math.max(rules.endsAtMs(atMs, leaseMs), nowMs + Math.max(usefulMs, leaseMs / 100));
   }
 
   /**
@@ -212,14 +290,25 @@ export class LeaseClient {
         if (tokens > 0) rests.push({ owner, rest: { key: account.key, lease: id, tokens } });
       }
       const { leaseMs } = this.#options;
-      for (const [serial, { atMs }] of account.wishes) {
-        if (nowMs - atMs >= leaseMs) account.wishes.delete(serial);
-      }
+      this.#forgetRequests(account, nowMs);
       const isIdle = nowMs - Math.max(account.requestedAtMs, account.receivedAtMs) >= leaseMs;
-      if (isIdle && account.leases.length === 0) this.#accounts.delete(account.key);
+      if (isIdle && account.leases.length + account.wishes.size === 0)
+        this.#accounts.delete(account.key);
       else this.#schedule(account, nowMs);
     }
     return rests;
+  }
+
+  /** Stops expecting responses to old requests. Their tokens, if any were granted, count as spent. */
+  #forgetRequests(account: Account, nowMs: number): void {
+    const { leaseMs, roundTrips } = this.#options;
+    const isCrowded = this.#accounts.size > MAX_REMEMBERED;
+    for (const [serial, sent] of account.wishes) {
+      const keptMs = isCrowded ? leaseMs + roundTrips.to(sent.owner) : REMEMBERED_LEASES * leaseMs;
+      if (nowMs - sent.atMs < keptMs) break;
+      account.wishes.delete(serial);
+      if (account.pending === sent) account.pending = undefined;
+    }
   }
 
   /** The delay is constant, so insertion order is also due order. */
@@ -248,9 +337,17 @@ export class LeaseClient {
 
 function accountOf(key: string): Account {
   const never = Number.NEGATIVE_INFINITY;
-  const times = { requestedAtMs: never, receivedAtMs: never, dueAtMs: 0 };
+  const times = { requestedAtMs: never, receivedAtMs: never, leadMs: 0, dueAtMs: 0 };
   const counts = { demand: 0, refusedNeed: 0 };
-  return { key, leases: [], wishes: new Map(), lastResponse: undefined, ...times, ...counts };
+  return {
+    key,
+    leases: [],
+    wishes: new Map(),
+    pending: undefined,
+    lastResponse: undefined,
+    ...times,
+    ...counts,
+  };
 }
 
 function tokensOf({ leases }: Account, nowMs: number): number {

@@ -5,13 +5,19 @@
  * Invariants:
  * 1. Leased tokens are first removed from the key's bucket.
  * 2. A lease is returned at most once, by its holder, including any refunds added to it.
- * 3. No lease is granted until those of a previous owner or incarnation must have expired.
+ * 3. No lease is granted until a previous owner or incarnation must have stopped granting.
+ * 4. A repeated request gets the lease of the first one, and takes no further tokens.
  *
- * Pure: each call passes the time. Cost: O(1) per request, and a small record per outstanding
- * lease.
+ * Pure: each call passes the time. Cost: O(1) per request, and a small record per recent lease.
  */
 import type { Decision, Limiter } from '../limiter.ts';
-import type { LeaseRequest, LeaseResponse, LeaseReturn } from './messages.ts';
+import {
+  type LeaseRequest,
+  type LeaseResponse,
+  type LeaseReturn,
+  MAX_REMEMBERED,
+  REMEMBERED_LEASES,
+} from './messages.ts';
 import type { LeaseRules } from './safety-rules.ts';
 
 /** The operations that the owner needs on its token buckets. */
@@ -34,6 +40,10 @@ interface Lent {
   readonly holder: string;
   readonly tokens: number;
   readonly overAtMs: number;
+  /** Identifies the request, if its sender retries idempotently. */
+  readonly request: string | undefined;
+  readonly response: LeaseResponse;
+  isReturned: boolean;
 }
 
 /**
@@ -47,8 +57,12 @@ export class LeaseServer {
   readonly #options: LeaseServerOptions;
   /** When this node first saw each epoch, oldest first. */
   readonly #epochs: { readonly epoch: number; readonly sinceMs: number }[] = [];
-  /** Outstanding leases, in order of expiry. */
+  /** The leases of the last `leaseMs`, oldest first. */
   readonly #lent = new Map<number, Lent>();
+  /** Older leases, for which a retry or a return may still arrive over a slow link. */
+  readonly #overdue = new Map<number, Lent>();
+  /** The leases of both maps, by request. */
+  readonly #byRequest = new Map<string, Lent>();
   #lastLease: number;
 
   constructor(options: LeaseServerOptions) {
@@ -59,7 +73,7 @@ export class LeaseServer {
   /** Tokens in outstanding leases. */
   get lent(): number {
     let sum = 0;
-    for (const { tokens } of this.#lent.values()) sum += tokens;
+    for (const { tokens, isReturned } of this.#lent.values()) if (!isReturned) sum += tokens;
     return sum;
   }
 
@@ -72,7 +86,10 @@ export class LeaseServer {
   ): LeaseResponse {
     this.#forget(nowMs);
     const { rules, leaseMs, buckets } = this.#options;
-    const { key, need, waiting, want } = wish;
+    const { key, need, waiting, want, session, serial } = wish;
+    const request = session === undefined ? undefined : `${session} ${serial} ${holder}`;
+    const earlier = request === undefined ? undefined : this.#byRequest.get(request);
+    if (earlier?.key === key) return earlier.response;
     if (!rules.mayLend(wish.epoch, ownEpoch)) return closed(wish, DISAGREEMENT_MS);
     const opensAtMs = rules.opensAtMs(this.#since(ownEpoch ?? wish.epoch, nowMs), leaseMs);
     if (nowMs < opensAtMs) return closed(wish, Math.ceil(opensAtMs - nowMs));
@@ -83,36 +100,48 @@ export class LeaseServer {
     const decision = buckets.decide(key, tokens);
     // A request for 0 tokens always gets a lease, which carries later refunds back to the owner.
     if (!decision.allowed && tokens > 0) return answerTo(wish, 0, 0, decision);
-    const lease = this.#lend(key, holder, tokens, nowMs);
+    this.#lastLease += 1;
+    const lease = this.#lastLease;
     // Report the remaining level, so that the client can deny its other queued calls locally.
-    return answerTo(wish, lease, tokens, buckets.peek(key));
+    const response = answerTo(
+      wish,
+      lease,
+      tokens,
+      buckets.peek(key),
+      this.#overdue.size < MAX_REMEMBERED / 2,
+    );
+    const overAtMs = nowMs + leaseMs;
+    const lent: Lent = { key, holder, tokens, overAtMs, request, response, isReturned: false };
+    this.#lent.set(lease, lent);
+    if (request !== undefined) this.#byRequest.set(request, lent);
+    return response;
   }
 
   takeBack({ key, lease, tokens }: LeaseReturn, holder: string, nowMs: number): void {
     this.#forget(nowMs);
-    const lent = this.#lent.get(lease);
-    const isKnown = lent?.key === key && lent.holder === holder;
-    if (isKnown) this.#lent.delete(lease);
+    const lent = this.#lent.get(lease) ?? this.#overdue.get(lease);
+    const isKnown = lent?.key === key && lent.holder === holder && !lent.isReturned;
+    if (isKnown) lent.isReturned = true;
     const { buckets, rules } = this.#options;
     const change = rules.givenBack(tokens, isKnown);
     if (change < 0) buckets.penalize(key, -change);
     else buckets.refund(key, change);
   }
 
-  #lend(key: string, holder: string, tokens: number, nowMs: number): number {
-    this.#lastLease += 1;
-    const overAtMs = nowMs + this.#options.leaseMs;
-    this.#lent.set(this.#lastLease, { key, holder, tokens, overAtMs });
-    return this.#lastLease;
-  }
-
-  /** Drops expired leases. Their tokens count as spent, and the bucket refills over time. */
+  /** Ages the leases. Unless returned, their tokens count as spent, and the bucket refills over time. */
   #forget(nowMs: number): void {
-    const { buckets, rules } = this.#options;
-    for (const [lease, { key, tokens, overAtMs }] of this.#lent) {
-      if (overAtMs > nowMs) break;
+    const { buckets, rules, leaseMs } = this.#options;
+    for (const [lease, lent] of this.#lent) {
+      if (lent.overAtMs > nowMs) break;
       this.#lent.delete(lease);
-      buckets.refund(key, rules.unheardRest(tokens));
+      this.#overdue.set(lease, lent);
+      if (!lent.isReturned) buckets.refund(lent.key, rules.unheardRest(lent.tokens));
+    }
+    for (const [lease, { overAtMs, request }] of this.#overdue) {
+      const isRecent = nowMs < overAtMs + REMEMBERED_LEASES * leaseMs;
+      if (isRecent && this.#overdue.size <= MAX_REMEMBERED) break;
+      this.#overdue.delete(lease);
+      if (request !== undefined) this.#byRequest.delete(request);
     }
   }
 
@@ -150,11 +179,22 @@ function answerTo(
   lease: number,
   tokens: number,
   left: Decision,
+  mayExtend = false,
 ): LeaseResponse {
   const { remaining, resetAfterMs } = left;
   // `Infinity` cannot be encoded. It occurs only if a faulty peer requests more than the capacity.
   const retryAfterMs = Math.min(left.retryAfterMs, Number.MAX_SAFE_INTEGER);
-  return { key, serial, lease, tokens, remaining, retryAfterMs, resetAfterMs, isOpen: true };
+  return {
+    key,
+    serial,
+    lease,
+    tokens,
+    remaining,
+    retryAfterMs,
+    resetAfterMs,
+    isOpen: true,
+    mayExtend,
+  };
 }
 
 function closed({ key, serial }: LeaseRequest, retryAfterMs: number): LeaseResponse {

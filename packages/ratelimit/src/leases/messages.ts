@@ -1,15 +1,24 @@
 /**
  * Messages of the lease protocol. Requests (`wishes`) and returns (`rests`) go to a key's owner,
  * and responses (`answers`) come from it. One message carries those of many keys.
+ *
+ * Release 0.5.0 neither sends nor reads the optional fields.
  */
+
+/** Both sides remember a request for this many times `leaseMs`, to handle late messages. */
+export const REMEMBERED_LEASES = 10;
+/** Beyond this many keys or leases, they remember it only for about `leaseMs`. */
+export const MAX_REMEMBERED = 20_000;
 
 /** Requests tokens for a key. */
 export interface LeaseRequest {
   readonly key: string;
   /** The ownership epoch in the sender's view. The receiver grants nothing if its own differs. */
   readonly epoch: number;
-  /** Matches the response to this request. */
+  /** Matches the response to this request. A retry repeats it. */
   readonly serial: number;
+  /** Random for each start of the sender. With `serial`, it lets the owner recognize a retry. */
+  readonly session?: number;
   /** Minimum useful number of tokens. */
   readonly need: number;
   /** Tokens needed by queued calls. */
@@ -39,6 +48,8 @@ export interface LeaseResponse {
   readonly resetAfterMs: number;
   /** Whether the owner is active for this key. If not, `retryAfterMs` says when to retry. */
   readonly isOpen: boolean;
+  /** The owner takes this lease back even after `leaseMs`, so a distant holder may keep it longer. */
+  readonly mayExtend?: boolean;
 }
 
 export interface Message {
@@ -80,8 +91,9 @@ function isListOf<Part>(list: unknown, isPart: (part: Part) => boolean): boolean
   );
 }
 
-function isLeaseRequest({ key, epoch, serial, need, waiting, want }: LeaseRequest): boolean {
-  return isKey(key) && [epoch, serial, need, waiting, want].every(isCount);
+function isLeaseRequest(wish: LeaseRequest): boolean {
+  const { key, epoch, serial, session = 0, need, waiting, want } = wish;
+  return isKey(key) && [epoch, serial, session, need, waiting, want].every(isCount);
 }
 
 function isLeaseReturn({ key, lease, tokens }: LeaseReturn): boolean {
@@ -91,5 +103,6 @@ function isLeaseReturn({ key, lease, tokens }: LeaseReturn): boolean {
 function isLeaseResponse(answer: LeaseResponse): boolean {
   const { key, serial, lease, tokens, remaining, retryAfterMs, resetAfterMs, isOpen } = answer;
   const counts = [serial, lease, tokens, remaining, retryAfterMs, resetAfterMs];
-  return isKey(key) && counts.every(isCount) && typeof isOpen === 'boolean';
+  const flags = [isOpen, answer.mayExtend ?? false];
+  return isKey(key) && counts.every(isCount) && flags.every((flag) => typeof flag === 'boolean');
 }

@@ -2,14 +2,15 @@
  * The decisions that the bound of a distributed limit depends on. docs/distributed.md gives the
  * argument.
  *
- * All derive from `leaseMs`. Every node learns of a new view in its first half. Any lease that the
- * previous owner grants in that time expires by the end of the second half.
+ * All derive from `leaseMs`. Every node learns of a new view in its first half, so the previous
+ * owner has stopped granting leases before the new one starts.
  */
 export interface LeaseRules {
   /** When a node that learned of its ownership at `sinceMs` may start granting leases. */
   opensAtMs(sinceMs: number, leaseMs: number): number;
   /**
-   * When a lease requested at `askedAtMs` expires. Its unspent tokens may be returned afterwards.
+   * When a lease requested at `askedAtMs` expires, unless its response is slow. Its unspent tokens
+   * may be returned afterwards.
    */
   endsAtMs(askedAtMs: number, leaseMs: number): number;
   /**

@@ -16,6 +16,7 @@ import {
   World,
 } from '@ds/sim';
 import { DistributedLimiter, RateLimitError } from '../../src/distributed.ts';
+import { REMEMBERED_LEASES } from '../../src/leases/messages.ts';
 import { type LeaseRules, leaseRules } from '../../src/leases/safety-rules.ts';
 import { BoundChecker, type Rule } from './checker.ts';
 import { tap, type Wire } from './wire.ts';
@@ -122,7 +123,13 @@ class Group {
     this.#planted = planted;
     this.checker = new BoundChecker(story.rule);
     const doublesRests = story.isSteady;
-    this.wire = { world, inFlight: new Map(), keptMs: 2 * LEASE_MS, doublesRests, sent: 0 };
+    this.wire = {
+      world,
+      inFlight: new Map(),
+      keptMs: (REMEMBERED_LEASES + 1) * LEASE_MS,
+      doublesRests,
+      sent: 0,
+    };
   }
 
   async beClient(environment: NodeEnvironment): Promise<never> {
@@ -154,6 +161,7 @@ class Group {
         transport: tap(transport, this.wire),
         clock: this.#planted.usesWallClock ? byTheWall(clock) : clock,
         whenUnavailable: 'deny',
+        onProblem: () => {},
         ownerOf: () => this.#views.ownerFor(self),
       },
       { ...leaseRules, ...this.#planted.rules },

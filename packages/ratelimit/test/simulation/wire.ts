@@ -7,7 +7,7 @@ export interface Wire {
   readonly world: World;
   /** Keyed by direction and lease id. */
   readonly inFlight: Map<string, { readonly tokens: number; readonly atMs: number }>;
-  /** Leases that are in transit for longer expire before they arrive. */
+  /** Leases that are in transit for longer are ignored when they arrive. */
   readonly keptMs: number;
   /** Whether lease returns are duplicated. */
   readonly doublesRests: boolean;

@@ -70,3 +70,15 @@ it.each([
 ])('message %# is rejected', (message) => {
   expect(() => decodeMessage(message)).toThrow(TypeError);
 });
+
+it('a retry gets the same lease, but the same serial from another process does not', () => {
+  const { clock, buckets, lender } = owner();
+  const wish = { key: KEY, epoch: 1, serial: 7, session: 1, need: 2, waiting: 2, want: 2 };
+  const first = lender.answer(wish, 'b', 1, clock.monotonic());
+  clock.advance(2_000);
+  expect(lender.answer(wish, 'b', 1, clock.monotonic())).toEqual(first);
+  expect(buckets.peek(KEY).remaining).toBe(8);
+  lender.answer({ ...wish, session: 2 }, 'b', 1, clock.monotonic());
+  lender.answer(wish, 'c', 1, clock.monotonic());
+  expect(buckets.peek(KEY).remaining).toBe(4);
+});

@@ -1,0 +1,64 @@
+/**
+ * Detects a view whose node names differ from the transport's.
+ *
+ * To a mechanism, a misspelled owner looks like one that is down, so it would use its fallback
+ * forever. The difference is that such an owner has never been connected. That is also true of a
+ * node that is still starting, so the report waits, and is a warning instead of an error.
+ */
+import type { OwnerView } from './view-option.ts';
+
+export interface UnknownOwnersOptions {
+  readonly transport: {
+    readonly self: string;
+    peers?(): Iterable<string>;
+    onPeer(listener: (event: { readonly peer: string }) => void): () => void;
+  };
+  readonly clock: { monotonic(): number };
+  /** What the mechanism does without the owner, such as "its keys are not cached". */
+  readonly consequence: string;
+  readonly onProblem: (problem: string) => void;
+}
+
+/** The time that nodes get to connect: if the transport knows none of the view's, or only some. */
+const NONE_KNOWN_MS = 1_000;
+const SOME_KNOWN_MS = 5_000;
+/** Short-lived clients of the transport must not grow the set of names without bound. */
+const MAX_NAMES = 4_096;
+const MAX_LISTED = 8;
+
+export class UnknownOwners {
+  readonly #options: UnknownOwnersOptions;
+  /** This node, and every peer that has been connected. */
+  readonly #known: Set<string>;
+  readonly #reported = new Set<string>();
+  readonly #sinceMs: number;
+  readonly close: () => void;
+
+  constructor(options: UnknownOwnersOptions) {
+    const { transport, clock } = options;
+    this.#options = options;
+    this.#sinceMs = clock.monotonic();
+    this.#known = new Set([transport.self, ...(transport.peers?.() ?? [])]);
+    this.close = transport.onPeer(({ peer }) => {
+      if (this.#known.size < MAX_NAMES) this.#known.add(peer);
+    });
+  }
+
+  /** Call it when `owner` has not answered. Reports each owner at most once. */
+  check(owner: string, nodes: OwnerView['nodes'] = [owner]): void {
+    const known = this.#known;
+    if (known.has(owner) || this.#reported.has(owner)) return;
+    if (known.size + this.#reported.size >= MAX_NAMES) return;
+    const { clock, consequence, onProblem } = this.#options;
+    const isAnyKnown = nodes.some((node) => known.has(typeof node === 'string' ? node : node.id));
+    if (clock.monotonic() - this.#sinceMs < (isAnyKnown ? SOME_KNOWN_MS : NONE_KNOWN_MS)) return;
+    this.#reported.add(owner);
+    const names = [...known].slice(0, MAX_LISTED).map((name) => `'${name}'`);
+    if (known.size > MAX_LISTED) names.push('and others');
+    onProblem(
+      `the owner '${owner}' has never been connected, so ${consequence}. The transport knows ` +
+        `${names.join(', ')}. Start that node, or give the ring the names that the nodes have as ` +
+        'transport.self',
+    );
+  }
+}

@@ -1,0 +1,84 @@
+/** Finds a key's owner, through either the `view` or the `ownerOf` option. */
+import { argument, validator, viewGetter } from '@ds/internal';
+import { invokeSync } from '../invoke-callback.ts';
+
+/** A key's owner and the epoch in which it became the owner, as in a view of `@ds/hashring`. */
+export interface Owner {
+  /** The owner's name on the transport. */
+  readonly node: string;
+  /** Must increase with each change of the key's owner. */
+  readonly epoch: number;
+}
+
+/** An assignment of keys to nodes, such as a `HashRing` of `@ds/hashring`. */
+export interface LimiterView {
+  /** Increases with every change. */
+  readonly epoch: number;
+  /** Every node that may own a key, by its name on the transport. */
+  readonly nodes: readonly (string | { readonly id: string })[];
+  /** Returns the node that owns the key in this view. */
+  ownerOf(key: string): { readonly node: string };
+}
+
+export interface Owners {
+  /** Propagates exceptions from the user's callback. */
+  of(key: string): Owner | undefined;
+  /** Undefined without a view. */
+  nodes(): LimiterView['nodes'] | undefined;
+}
+
+export interface OwnerOptions {
+  readonly view?: LimiterView | (() => LimiterView | undefined) | undefined;
+  readonly ownerOf?: ((key: string) => Owner | undefined) | undefined;
+}
+
+const WHO = 'DistributedLimiter';
+
+const OWNER = validator<Owner | undefined>(
+  '{ node, epoch } with a string and a non-negative integer, or undefined',
+  (value) => {
+    if (value === undefined) return true;
+    const { node, epoch } = (value ?? {}) as Partial<Owner>;
+    return typeof node === 'string' && Number.isSafeInteger(epoch) && epoch! >= 0;
+  },
+);
+const VIEW = validator<LimiterView | undefined>(
+  'a view, such as a HashRing, or undefined',
+  (value) => value === undefined || typeof (value as LimiterView | null)?.ownerOf === 'function',
+);
+
+export function ownersFrom({ view, ownerOf }: OwnerOptions): Owners {
+  if (view !== undefined && ownerOf === undefined) return ownersInView(viewGetter(view));
+  if (ownerOf !== undefined && view === undefined) return ownersByCallback(ownerOf);
+  throw new TypeError(`${WHO}: pass either view, such as a HashRing, or ownerOf`);
+}
+
+function ownersInView(getView: () => LimiterView | undefined): Owners {
+  const current = () => invokeSync(WHO, 'view', getView, undefined, VIEW);
+  return {
+    of(key) {
+      const view = current();
+      if (view === undefined) return undefined;
+      const owner = { node: view.ownerOf(key).node, epoch: view.epoch };
+      return argument(`${WHO}: the owner in the view`, owner, OWNER);
+    },
+    nodes: () => current()?.nodes,
+  };
+}
+
+function ownersByCallback(ownerOf: (key: string) => Owner | undefined): Owners {
+  return {
+    of(key) {
+      try {
+        return invokeSync(WHO, 'ownerOf', ownerOf, key, OWNER);
+      } catch (cause) {
+        // `ownerOf: ring.ownerOf` calls a method without its object.
+        const isUnbound = cause instanceof TypeError && /^ownerOf\(.*\bthis\b/s.test(`${ownerOf}`);
+        if (!isUnbound) throw cause;
+        const message = `${WHO}: ownerOf is a method that was passed without its object; pass the ring itself as view`;
+        throw new TypeError(message, { cause });
+      }
+    },
+    nodes: () => undefined,
+  };
+}
