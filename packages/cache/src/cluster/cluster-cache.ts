@@ -14,10 +14,13 @@ import {
   callable,
   checkOptions,
   type Fields,
+  invokeSafely,
   orAborted,
   positive,
   signal as signalKind,
   text,
+  UnknownOwners,
+  viewGetter,
 } from '@ds/internal';
 import { type NodeId, Requests } from '@ds/transport';
 import { Cache, type CacheStatus, type FetchOptions, type Loader } from '../cache.ts';
@@ -95,7 +98,7 @@ const MAX_RECALLED = 1_000;
  *
  * @example
  * ```ts
- * const users = new ClusterCache({ maxEntries: 10_000, transport, view: () => ring });
+ * const users = new ClusterCache({ maxEntries: 10_000, transport, view: ring });
  * await users.fetch('user:7', loadUser); // loaded by one node
  * await users.delete('user:7'); // after writing to the database
  * ```
@@ -112,6 +115,7 @@ export class ClusterCache<V> implements AsyncDisposable {
   readonly #own = new Lease();
   readonly #ownership: OwnershipTracker;
   readonly #view: () => ClusterView | undefined;
+  readonly #unknownOwners: UnknownOwners;
   readonly #clock: Clock;
   readonly #self: NodeId;
   readonly #leaseMs: number;
@@ -145,7 +149,7 @@ export class ClusterCache<V> implements AsyncDisposable {
     const self = transport.self;
     const draw = (): number => Math.floor(random() * 2 ** 48);
     const life = draw();
-    this.#view = view;
+    this.#view = viewGetter(view);
     this.#clock = clock;
     this.#self = self;
     this.#leaseMs = leaseMs;
@@ -208,6 +212,13 @@ export class ClusterCache<V> implements AsyncDisposable {
       loadTimeoutMs,
       ownerOf: (key) => this.#observeView()?.ownerOf(key).node,
       request: (to, body, how) => this.#request(to, body, how),
+    });
+    const { onProblem = (problem) => console.warn(`@ds/cache: ${problem}`) } = given;
+    this.#unknownOwners = new UnknownOwners({
+      transport,
+      clock,
+      consequence: 'its keys are not cached and cannot be deleted',
+      onProblem: (problem) => invokeSafely('@ds/cache: onProblem', onProblem, problem),
     });
     this.#exchange.serve((from, request, context) => {
       this.#observeView();
@@ -334,6 +345,7 @@ export class ClusterCache<V> implements AsyncDisposable {
     if (this.#closed) return;
     this.#closed = true;
     this.#timer?.cancel();
+    this.#unknownOwners.close();
     this.#own.end();
     this.#cache.clear();
     for (const [owner, lease] of this.#leases) {
@@ -398,8 +410,13 @@ export class ClusterCache<V> implements AsyncDisposable {
     body: ClusterRequest,
     options: { readonly timeoutMs: number; readonly signal?: AbortSignal },
   ): Promise<ClusterResponse> {
-    if (to !== this.#self) return this.#exchange.request(to, body, options);
-    return this.#owner.answer(to, body, { signal: options.signal });
+    if (to === this.#self) return this.#owner.answer(to, body, { signal: options.signal });
+    try {
+      return await this.#exchange.request(to, body, options);
+    } catch (error) {
+      this.#unknownOwners.check(to, this.#ownership.view?.nodes);
+      throw error;
+    }
   }
 
   /** Prefetches an offered value through the normal read path, so the same guarantees apply. */

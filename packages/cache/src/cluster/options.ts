@@ -7,6 +7,7 @@ import {
   positive,
   required,
   TRANSPORT,
+  VIEW_OR_GETTER,
 } from '@ds/internal';
 import type { Transport } from '@ds/transport';
 import { CACHE_FIELDS, type CacheOptions } from '../options.ts';
@@ -34,11 +35,11 @@ export interface ClusterCacheOptions<V> extends LocalOptions<V> {
   /** Connects the nodes: from `@ds/transport-ws`, or `@ds/transport/memory` in tests. */
   readonly transport: Pick<Transport, 'self' | 'channel' | 'onPeer' | 'problemWith'>;
   /**
-   * Returns the current assignment of keys to owners. Called often, so it must be cheap. It must
-   * return `undefined` while this node cannot know the view, for example when it is partitioned
-   * from the membership service.
+   * Assigns keys to owners: a `HashRing`, or a function that returns the current one. The function
+   * is called often, so it must be cheap. It must return `undefined` while this node cannot know
+   * the view, for example when it is partitioned from the membership service.
    */
-  readonly view: () => ClusterView | undefined;
+  readonly view: ClusterView | (() => ClusterView | undefined);
   /** Caches with the same name form one cluster cache, one per node. @default 'cache' */
   readonly name?: string;
   /**
@@ -57,6 +58,11 @@ export interface ClusterCacheOptions<V> extends LocalOptions<V> {
    * requested keys are recalled. @default 100_000
    */
   readonly maxTrackedKeys?: number;
+  /**
+   * Called once for each owner that has never been connected, as when the view's names differ from
+   * the transport's. @default console.warn
+   */
+  readonly onProblem?: (problem: string) => void;
 }
 
 const { maxEntries, maxWeight, weigh, ttlMs, ttlJitter } = CACHE_FIELDS;
@@ -74,10 +80,11 @@ export const CLUSTER_FIELDS: Fields<ClusterCacheOptions<never>> = {
   clock,
   random,
   transport: required(TRANSPORT),
-  view: required(callable),
+  view: required(VIEW_OR_GETTER),
   name,
   leaseMs: positive,
   viewLagMs: number(0),
   maxClockDrift: number(0, 0.5),
   maxTrackedKeys: integer(1),
+  onProblem: callable,
 };
