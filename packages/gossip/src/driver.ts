@@ -76,7 +76,7 @@ export class GossipDriver implements Gossip {
     this.self = options.self;
     this.#options = options;
     this.#core = core;
-    this.#channel = transport.channel('gossip', (plain) => this.#decode(plain));
+    this.#channel = transport.channel(options.name, (plain) => this.#decode(plain));
     try {
       // The transport does not dial itself, so this call only validates the advertised address.
       if (options.address !== null) transport.setPeer?.(this.self, options.address);

@@ -34,10 +34,12 @@ export interface GossipOptions extends Partial<GossipSettings> {
   /** The cluster's name, up to 128 bytes. Messages that carry another name are dropped. */
   readonly cluster: string;
   /**
-   * Gossip opens the channel `gossip` on it, and does not close the transport. Its `self` is the
+   * Gossip opens one channel on it, and does not close the transport. Its `self` is the
    * node's id, and its `maxMessageBytes` must be at least 64 KiB.
    */
   readonly transport: Transport;
+  /** The transport channel, which must be equal on all members. @default 'gossip' */
+  readonly name?: string;
   /**
    * The members to join through: ids that the transport can already reach, or an address for each
    * id. This node is ignored, so all nodes can share one list. @default none
@@ -63,6 +65,7 @@ export interface GossipOptions extends Partial<GossipSettings> {
 
 export interface ResolvedOptions extends CoreOptions {
   readonly transport: Transport;
+  readonly name: string;
   readonly seedAddresses: ReadonlyMap<NodeId, string>;
   readonly clock: Clock;
   readonly onProblem: (problem: GossipError) => unknown;
@@ -73,6 +76,7 @@ const interval = number(1, 86_400_000);
 const FIELDS: Fields<GossipOptions> = {
   cluster: required(word(128)),
   transport: required(TRANSPORT_WITH_PEERS),
+  name: word(64),
   seeds: anyOf(
     'an array of node ids, or an object of node ids and addresses',
     arrayOf(text),
@@ -103,6 +107,7 @@ export function resolveOptions(options: GossipOptions): ResolvedOptions {
   const {
     cluster,
     transport,
+    name = 'gossip',
     seeds = [],
     address = null,
     metadata = {},
@@ -137,6 +142,7 @@ export function resolveOptions(options: GossipOptions): ResolvedOptions {
     settings,
     random,
     transport,
+    name,
     seedAddresses,
     clock,
     onProblem,

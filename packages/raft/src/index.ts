@@ -1,5 +1,10 @@
 export type { Transaction } from '@ds/storage';
-export { type CallOptions, RaftClient, type RaftClientOptions } from './clients/client.ts';
+export {
+  type CallOptions,
+  RaftClient,
+  type RaftClientOptions,
+  type RaftClientStatus,
+} from './clients/client.ts';
 export { ClientSession } from './clients/client-session.ts';
 export {
   Failover,
@@ -7,7 +12,11 @@ export {
   type Retry,
   type RetryPolicy,
 } from './clients/failover.ts';
-export { type ServeClientsOptions, serveClients } from './clients/serve-clients.ts';
+export {
+  type ClientServer,
+  type ServeClientsOptions,
+  serveClients,
+} from './clients/serve-clients.ts';
 export {
   type ContinueAloneOptions,
   type ContinuedAlone,

@@ -74,7 +74,7 @@ async function openSeparate(group: string): Promise<{ kv: Kv; node: RaftNode }> 
     directory: join(disk.directory, group),
     openStore: openLsmStore,
     openMachine: (store) => openCoordinationMachine({ store }),
-    raft: { ...timing, members, transport, channelName: group },
+    raft: { ...timing, members, transport, name: group },
   });
   const forwarding: Transport = {
     self,

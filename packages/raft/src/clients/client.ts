@@ -34,7 +34,7 @@ import {
 import type { BackoffOptions } from '@ds/resilience';
 import {
   type NodeId,
-  Requests,
+  type Requests,
   type Transport,
   TransportError,
   type Unsubscribe,
@@ -55,6 +55,7 @@ import {
   encodeRequest,
 } from './client-protocol.ts';
 import { Failover, type Retry } from './failover.ts';
+import { openClientChannel } from './open-channel.ts';
 import { ProposalBatcher } from './proposal-batcher.ts';
 import {
   CLIENT_CHANNEL,
@@ -93,6 +94,8 @@ export interface RaftClientOptions {
   /** Delays between attempts. @default 20 ms to 1 s, full jitter */
   readonly backoff?: BackoffOptions;
   /** The transport channel, which must be equal on clients and members. @default 'raft-client' */
+  readonly name?: string;
+  /** @deprecated Use `name`. */
   readonly channelName?: string;
   /**
    * Called with the cause when a call has been retrying for 10 seconds. The call keeps retrying.
@@ -110,6 +113,18 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
+/** The result of {@link RaftClient.status}. */
+export interface RaftClientStatus {
+  /** Whether `close` has been called. */
+  readonly state: 'open' | 'closed';
+  /** The member that gets the next proposal. */
+  readonly server: NodeId;
+  /** The given members, and the leaders that they have named. */
+  readonly servers: readonly NodeId[];
+  /** Why a call has been retrying for 10 seconds, until a call succeeds. */
+  readonly problem: string | undefined;
+}
+
 export interface QueryOptions extends CallOptions {
   /** As for `RaftNode.readIndex`. @default 0 */
   readonly maxStalenessMs?: number | undefined;
@@ -117,7 +132,7 @@ export interface QueryOptions extends CallOptions {
   readonly preferLeader?: boolean | undefined;
 }
 
-const FIELDS: Fields<Omit<RaftClientOptions, 'door'>> = {
+const FIELDS: Fields<Omit<RaftClientOptions, 'door' | 'channelName'>> = {
   servers: required(arrayOf(nodeId)),
   transport: required(transportKind),
   member: object<RaftNode>('a RaftNode', 'propose', 'readIndex', 'registerSession', 'status'),
@@ -126,7 +141,7 @@ const FIELDS: Fields<Omit<RaftClientOptions, 'door'>> = {
   random: callable,
   timeoutMs: positive,
   backoff: object('an object of options for Backoff'),
-  channelName: nameKind,
+  name: nameKind,
   onProblem: callable,
 };
 
@@ -160,7 +175,7 @@ interface PendingRequest {
  * const result = await client.propose(command, { signal: AbortSignal.timeout(10_000) });
  * ```
  */
-export class RaftClient {
+export class RaftClient implements Disposable {
   readonly #options: RaftClientOptions;
   readonly #clock: Clock;
   readonly #requests: Requests<unknown, unknown>;
@@ -189,10 +204,10 @@ export class RaftClient {
   #failure: unknown;
 
   constructor(given: RaftClientOptions) {
-    const options = renameOptions('RaftClient', given, { door: 'proxy' });
+    const options = renameOptions('RaftClient', given, { door: 'proxy', channelName: 'name' });
     checkOptions('RaftClient', options, FIELDS);
     const { servers, transport, clock = systemClock, random } = options;
-    const { channelName: name = CLIENT_CHANNEL, member, proxy } = options;
+    const { name = CLIENT_CHANNEL, member, proxy } = options;
     if (servers.length === 0)
       throw new RangeError('RaftClient: servers must name at least one server');
     if (proxy && !member)
@@ -208,7 +223,7 @@ export class RaftClient {
     this.#alerts = new OperatorAlerts({ self, onProblem: options.onProblem ?? warn });
     const codecs = { decodeRequest, decodeResponse };
     const common = { clock, name, ...codecs, ...(random && { random }) };
-    this.#requests = new Requests<unknown, unknown>({ transport, ...common });
+    this.#requests = openClientChannel('RaftClient', { transport, ...common });
     this.#batcher = new ProposalBatcher({
       maxMessageBytes: messageLimit(transport),
       request: (server, request) => this.#send(server, request, undefined),
@@ -216,7 +231,7 @@ export class RaftClient {
     this.#unsubscribe = transport.onPeer(({ peer }) => this.#batcher.forget(peer));
     if (member) serveOn(this.#requests, { node: member, transport, query: refuseQuery });
     if (member === undefined || proxy === undefined) return;
-    this.#served = new Requests<unknown, unknown>({ transport: proxy.transport, ...common });
+    this.#served = openClientChannel('RaftClient', { transport: proxy.transport, ...common });
     const askLeader = this.#requestFromLeader.bind(this);
     serveOn(this.#served, { node: member, ...proxy, askLeader });
   }
@@ -310,12 +325,23 @@ export class RaftClient {
     }
   }
 
+  /** Returns the state of this client, without sending a message. */
+  status(): RaftClientStatus {
+    const { server, servers } = this.#failover;
+    const state = this.#closed.signal.aborted ? 'closed' : 'open';
+    return { state, server, servers: [...servers], problem: this.#alertedCause };
+  }
+
   /** Rejects pending calls with `RAFT_CLOSED`. Idempotent. */
   close(): void {
     this.#closed.abort(new RaftError('RAFT_CLOSED', 'the client was closed'));
     this.#unsubscribe();
     this.#requests.close();
     this.#served?.close();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
   }
 
   #newFailover(servers: readonly NodeId[]): Failover {

@@ -10,10 +10,11 @@ import {
   integer,
   name,
   object,
+  renameOptions,
   required,
   validator,
 } from '@ds/internal';
-import { type NodeId, type RequestContext, Requests, type Transport } from '@ds/transport';
+import type { NodeId, RequestContext, Requests, Transport } from '@ds/transport';
 import { MESSAGE_OVERHEAD_BYTES } from '../core/message.ts';
 import { MAX_COUNT } from '../counts.ts';
 import { messageOf, RaftError } from '../errors.ts';
@@ -29,6 +30,7 @@ import {
   encodeBatchResponse,
   encodeResponse,
 } from './client-protocol.ts';
+import { openClientChannel } from './open-channel.ts';
 
 /** Default transport channel of the client protocol. */
 export const CLIENT_CHANNEL = 'raft-client';
@@ -63,12 +65,23 @@ export interface ServeClientsOptions {
    */
   readonly authorize?: ((command: Uint8Array) => void) | undefined;
   /** The transport channel, which must be equal on clients and members. @default 'raft-client' */
+  readonly name?: string;
+  /** @deprecated Use `name`. */
   readonly channelName?: string;
   /** Maximum concurrent requests, of up to 256 proposals each; further ones are rejected. @default 4096 */
   readonly maxServing?: number;
 }
 
-const FIELDS: Fields<ServeClientsOptions> = {
+/** The handle that {@link serveClients} returns. Calling it is the same as `close`. */
+export interface ClientServer extends Disposable {
+  (): void;
+  /** Returns whether it still serves. The node's `status` describes the group. */
+  status(): { readonly state: 'open' | 'closed' };
+  /** Stops serving. The node and the transport stay open. Idempotent. */
+  close(): void;
+}
+
+const FIELDS: Fields<Omit<ServeClientsOptions, 'channelName'>> = {
   node: required(
     object<RaftNode>('a RaftNode', 'propose', 'readIndex', 'registerSession', 'status'),
   ),
@@ -77,33 +90,36 @@ const FIELDS: Fields<ServeClientsOptions> = {
   random: callable,
   query: required(callable),
   authorize: callable,
-  channelName: name,
+  name,
   maxServing: integer(1),
 };
 
 /**
- * Serves clients until the returned function is called. Every peer of the transport has access.
+ * Serves clients until it is closed. Every peer of the transport has access.
  *
  * @example
  * ```ts
  * const query = (key: Uint8Array) => machine.get(key) ?? new Uint8Array();
- * const stop = serveClients({ node, transport, query });
+ * const server = serveClients({ node, transport, query });
  * ```
  */
-export function serveClients(options: ServeClientsOptions): () => void {
+export function serveClients(given: ServeClientsOptions): ClientServer {
+  const options = renameOptions('serveClients', given, { channelName: 'name' });
   checkOptions('serveClients', options, FIELDS);
   const { node, transport, clock = systemClock, random, query, maxServing = 4096 } = options;
-  const requests = new Requests<unknown, unknown>({
+  const requests = openClientChannel('serveClients', {
     transport,
     clock,
-    name: options.channelName ?? CLIENT_CHANNEL,
+    name: options.name ?? CLIENT_CHANNEL,
     decodeRequest,
     decodeResponse,
     maxServing,
     ...(random && { random }),
   });
   serveOn(requests, { node, transport, query, authorize: options.authorize });
-  return () => requests.close();
+  const close = (): void => requests.close();
+  const status = () => ({ state: requests.isClosed() ? 'closed' : 'open' }) as const;
+  return Object.assign(() => close(), { status, close, [Symbol.dispose]: close });
 }
 
 export interface ServeOnOptions

@@ -187,7 +187,7 @@ class RaftBackend {
           transport,
           clock,
           random,
-          channelName: CHANNEL,
+          name: CHANNEL,
           timeoutMs: Math.min(2_000, timeoutMs / 2),
           // Callers learn of an outage from their timeouts.
           onProblem: () => {},

@@ -145,7 +145,9 @@ export interface RaftNodeOptions {
   readonly snapshotChunkBytes?: number;
   /** Maximum unacknowledged snapshot chunks per follower. @default 8 */
   readonly snapshotWindowChunks?: number;
-  /** Name of the transport channel. @default 'raft' */
+  /** The transport channel. Groups that share a transport need different names. @default 'raft' */
+  readonly name?: string;
+  /** @deprecated Use `name`. */
   readonly channelName?: string;
   /**
    * Called once for each condition that needs an operator, such as a node of another cluster, a

@@ -25,9 +25,11 @@ import type { StateMachine } from '../state-machine/state-machine.ts';
 import { address, clock as clockKind, nodeId, transport } from '../validators.ts';
 import type { RaftNodeOptions } from './node.ts';
 
-type CurrentOptions = Omit<RaftNodeOptions, 'foundAlone'>;
+type CurrentOptions = Omit<RaftNodeOptions, 'foundAlone' | 'channelName'>;
 
 export interface ResolvedOptions extends Required<CurrentOptions> {
+  /** The `name` option. */
+  readonly channelName: string;
   /** The message size limit of this node's transport. */
   readonly maxMessageBytes: number;
   /** The largest command that still fits one message. */
@@ -72,11 +74,14 @@ const FIELDS: Fields<CurrentOptions> = {
   compactionTailEntries: integer(0),
   snapshotChunkBytes: integer(1),
   snapshotWindowChunks: limit,
-  channelName: name,
+  name,
 };
 
 export function resolveOptions(passed: RaftNodeOptions): ResolvedOptions {
-  const renamed = renameOptions('openRaftNode', passed, { foundAlone: 'bootstrapAlone' });
+  const renamed = renameOptions('openRaftNode', passed, {
+    foundAlone: 'bootstrapAlone',
+    channelName: 'name',
+  });
   const options = checkOptions('openRaftNode', renamed, FIELDS);
   const { random = Math.random } = options;
   const maxMessageBytes = Math.min(Math.floor(options.transport.maxMessageBytes), MAX_COUNT);
@@ -108,7 +113,7 @@ export function resolveOptions(passed: RaftNodeOptions): ResolvedOptions {
     compactionTailEntries: 10_000,
     snapshotChunkBytes: Math.min(64 * KIB, room - MAX_CONFIGURATION_BYTES),
     snapshotWindowChunks: 8,
-    channelName: 'raft',
+    name: 'raft',
   });
   const { electionTimeoutMs, maxBatchBytes, snapshotChunkBytes } = resolved;
   for (const interval of ['heartbeatIntervalMs', 'idleHeartbeatIntervalMs'] as const) {
@@ -122,7 +127,12 @@ export function resolveOptions(passed: RaftNodeOptions): ResolvedOptions {
     throw new RangeError(`maxBatchBytes and snapshotChunkBytes must fit a message: ${room} bytes`);
   }
   checkMembers(options);
-  return { ...resolved, maxMessageBytes, maxCommandBytes: room - ENTRY_OVERHEAD_BYTES };
+  return {
+    ...resolved,
+    channelName: resolved.name,
+    maxMessageBytes,
+    maxCommandBytes: room - ENTRY_OVERHEAD_BYTES,
+  };
 }
 
 function checkMembers({ self, members, transport }: RaftNodeOptions): void {
