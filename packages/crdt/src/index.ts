@@ -2,6 +2,7 @@ export * from './deprecated.ts';
 export type { Key } from './encoding/keys.ts';
 export type { Plain } from './encoding/plain.ts';
 export { CrdtError, type CrdtErrorCode } from './errors.ts';
+export { replicaIdOf } from './replica-name.ts';
 export type { Causal, StoreType } from './state-based/causal.ts';
 export { CausalContext } from './state-based/causal-context.ts';
 export { type CountPair, type Counts, gCounter, pnCounter } from './state-based/counters.ts';

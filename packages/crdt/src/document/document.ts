@@ -22,9 +22,9 @@ import {
 } from '@ds/internal';
 import { CrdtError, malformed } from '../errors.ts';
 import { Listeners } from '../listeners.ts';
+import { replicaIdOf, replicaOrName } from '../replica-name.ts';
 import { exceeds } from '../sync/version-vector.ts';
 import { type VersionVector, versionVector } from '../text/update.ts';
-import { replicaId } from '../validators.ts';
 import type { ReplicaState } from './base-snapshot.ts';
 import { BASE, Commits } from './commits.ts';
 import { ChangeEvent } from './document-change.ts';
@@ -115,7 +115,7 @@ export class Document<S extends DocumentSchema> {
 
   constructor(options: DocumentOptions<S>) {
     const given = checkOptions('Document', options, FIELDS as Fields<DocumentOptions<S>>);
-    this.replica = given.replica;
+    this.replica = replicaIdOf(given.replica);
     this.#options = { ...given, pruning: given.pruning ?? given.forgetting };
     this.#field = bind(given.schema);
     const commits = new Commits();
@@ -220,10 +220,12 @@ export class Document<S extends DocumentSchema> {
    */
   withNewReplicaId(options: {
     /** An id that no other replica uses. */
-    readonly replica: number;
+    readonly replica: number | string;
   }): Document<S> {
-    const { replica } = checkOptions('withNewReplicaId', options, { replica: required(replicaId) });
-    if (replica === this.replica) throw new RangeError('replica must be a new id');
+    const { replica } = checkOptions('withNewReplicaId', options, {
+      replica: required(replicaOrName),
+    });
+    if (replicaIdOf(replica) === this.replica) throw new RangeError('replica must be a new id');
     this.#checkIdle('withNewReplicaId');
     const replacement = new Document({ ...this.#options, replica });
     const until = new Map(this.version());
@@ -341,7 +343,8 @@ export class Document<S extends DocumentSchema> {
   }
 
   #begin({ commits, state }: ReplicaState): void {
-    const { replica, maxUndoSteps = 1000, maxPendingBytes = 16 * 2 ** 20 } = this.#options;
+    const { replica } = this;
+    const { maxUndoSteps = 1000, maxPendingBytes = 16 * 2 ** 20 } = this.#options;
     this.#commits = commits;
     this.#state = state;
     this.#inbox = new Inbox(commits, state, replica, maxPendingBytes);

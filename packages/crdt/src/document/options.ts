@@ -9,7 +9,7 @@ import {
   type Validator,
   validator,
 } from '@ds/internal';
-import { replicaId } from '../validators.ts';
+import { replicaOrName } from '../replica-name.ts';
 import type { DocumentChange } from './document-change.ts';
 import type { Pruning } from './prune.ts';
 import { isRecord, type Schema } from './schema.ts';
@@ -23,9 +23,10 @@ export interface DocumentSchema {
 export interface DocumentOptions<S extends DocumentSchema> {
   /**
    * This replica's id: an integer below 2^32 that no other replica of the document uses
-   * concurrently. Small ids give smaller updates. Rooms reserve 0 for the server.
+   * concurrently. Small ids give smaller updates. Rooms reserve 0 for the server. A name, such as
+   * `transport.self`, stands for its hash.
    */
-  readonly replica: number;
+  readonly replica: number | string;
   /** The document's fields and their merge semantics. Must be compatible on all replicas. */
   readonly schema: S;
   /** The maximum number of undo steps. The oldest are dropped. @default 1000 */
@@ -71,7 +72,7 @@ export const PRUNING: Validator<Pruning> = object<Pruning>(
 );
 
 export const FIELDS: Fields<DocumentOptions<DocumentSchema>> = {
-  replica: required(replicaId),
+  replica: required(replicaOrName),
   schema: required(validator('an object', isRecord)),
   maxUndoSteps: integer(1),
   maxPendingBytes: positive,

@@ -218,6 +218,11 @@ export class Room<P extends Presence = Presence> {
     this.#publishStatus();
   }
 
+  /** The same as {@link leave}, under the name that every other handle uses. */
+  close(): void {
+    this.leave();
+  }
+
   [Symbol.dispose](): void {
     this.leave();
   }

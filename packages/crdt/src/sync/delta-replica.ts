@@ -24,12 +24,12 @@ import {
 import { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 import { malformed } from '../errors.ts';
 import { Listeners } from '../listeners.ts';
+import { replicaIdOf, replicaOrName } from '../replica-name.ts';
 import type { Lattice, ReplicaId } from '../state-based/crdt.ts';
 import {
   changeCount,
   decodeVersion,
   encodeVersion,
-  replicaId,
   type VersionVector,
   versionVector,
 } from './version-vector.ts';
@@ -38,8 +38,8 @@ import {
 export interface DeltaReplicaOptions<State> {
   /** The CRDT, such as `orSet()`. It must be the same on all replicas. */
   readonly type: Lattice<State>;
-  /** This writer's id, which no other replica may use concurrently. */
-  readonly replica: ReplicaId;
+  /** This writer's id, which no other replica may use concurrently. A name stands for its hash. */
+  readonly replica: ReplicaId | string;
   /**
    * The minimum number of recent local and remote deltas to buffer. A peer that is further behind
    * gets the full state.
@@ -55,7 +55,7 @@ const FIELDS: Fields<DeltaReplicaOptions<unknown>> = {
       ...(['initial', 'value', 'join', 'absorb', 'write', 'read'] as const),
     ),
   ),
-  replica: required(replicaId),
+  replica: required(replicaOrName),
   maxDeltas: integer(1, 2 ** 30),
 };
 const state: Validator<never> = validator(
@@ -102,7 +102,7 @@ export class DeltaReplica<State> {
   constructor(options: DeltaReplicaOptions<State>) {
     checkOptions('DeltaReplica', options as DeltaReplicaOptions<unknown>, FIELDS);
     const { type, replica, maxDeltas = 1024 } = options;
-    this.replica = replica;
+    this.replica = replicaIdOf(replica);
     this.#type = type;
     this.#maxDeltas = maxDeltas;
     this.#state = argument('DeltaReplica: the result of type.initial()', type.initial(), state);

@@ -54,5 +54,25 @@ export function replicate(
   checkOptions('replicate', options, FIELDS);
   const { name = 'document', ...others } = options;
   const channel = transport.channel(name, decodeSyncMessage);
-  return new Replicator({ ...others, replicated: document, channel, neighbours: transport });
+  try {
+    return new ChannelOwner({ ...others, replicated: document, channel, neighbours: transport });
+  } catch (error) {
+    channel.close?.();
+    throw error;
+  }
+}
+
+/** Closes its channel too, so that the name can be used again. */
+class ChannelOwner extends Replicator {
+  readonly #channel: SyncChannel;
+
+  constructor(options: ReplicatorOptions) {
+    super(options);
+    this.#channel = options.channel;
+  }
+
+  override close(): void {
+    super.close();
+    this.#channel.close?.();
+  }
 }

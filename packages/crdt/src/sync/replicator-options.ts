@@ -54,6 +54,8 @@ export interface SyncChannel {
    * Whether the channel or its transport is closed. The replicator then stops its periodic timer.
    */
   isClosed?(): boolean;
+  /** Frees the channel's name. A replicator calls it only on a channel that `replicate` opened. */
+  close?(): void;
 }
 
 /** The source of connected peers. `Transport` of `@ds/transport` implements it. */

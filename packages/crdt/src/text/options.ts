@@ -1,6 +1,6 @@
 /** The options of `Text`. */
 import { type Fields, object, positive, required } from '@ds/internal';
-import { replicaId } from '../validators.ts';
+import { replicaOrName } from '../replica-name.ts';
 import type { Pruning } from './prune.ts';
 
 /** The options of `new Text` and {@link Text.load}. */
@@ -8,9 +8,9 @@ export interface TextOptions {
   /**
    * This replica's id: an integer below 2^32 that no other replica uses concurrently. A replica
    * that lost edits which others have received must not reuse its id. Small ids give smaller
-   * updates.
+   * updates. A name, such as `transport.self`, stands for its hash.
    */
-  readonly replica: number;
+  readonly replica: number | string;
   /** The size limit for buffered updates whose dependencies are missing. @default 16 MiB */
   readonly maxPendingBytes?: number;
   /**
@@ -31,7 +31,7 @@ const PRUNING = /* @__PURE__ */ object<Pruning>(
 );
 
 export const FIELDS: Fields<TextOptions> = {
-  replica: required(replicaId),
+  replica: required(replicaOrName),
   maxPendingBytes: positive,
   pruning: PRUNING,
   forgetting: PRUNING,

@@ -11,6 +11,7 @@
  *
  * Positions and lengths count UTF-16 code units, as in strings.
  */
+
 import {
   argument,
   bytes as bytesKind,
@@ -22,6 +23,7 @@ import {
 import { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 import { prunedError, replicaTaken } from '../errors.ts';
 import { Listeners } from '../listeners.ts';
+import { replicaIdOf } from '../replica-name.ts';
 import { exceeds } from '../sync/version-vector.ts';
 import { type CharacterPlace, charactersAt, checkRange, placeOf } from './characters.ts';
 import { updateBetween } from './encode-update.ts';
@@ -104,7 +106,7 @@ export class Text {
 
   constructor(options: TextOptions) {
     const given = checkOptions('Text', options, FIELDS);
-    this.replica = given.replica;
+    this.replica = replicaIdOf(given.replica);
     this.#pending = pendingSegments(given.maxPendingBytes ?? DEFAULT_MAX_PENDING_BYTES);
     this.#pruning = given.pruning ?? given.forgetting;
   }

@@ -27,6 +27,7 @@ sweepValidation(crdt, {
   CrdtError: 'constructed only by this package',
   encode: { args: () => [gCounter, [7, 3]], anyKey },
   decode: { args: () => [gCounter, crdt.encode(gCounter, [7, 3])], anyKey },
+  replicaIdOf: { args: () => ['a'] },
   gSet: none,
   twoPhaseSet: none,
   orSet: none,
