@@ -41,6 +41,7 @@ export type {
   SagaName,
   Sagas,
   SignalWithStartOptions,
+  StartOptions,
   WaitOptions,
 } from './driver/sagas.ts';
 export type { NextTime } from './driver/schedule.ts';

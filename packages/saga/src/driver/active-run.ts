@@ -88,6 +88,8 @@ export type EventProducer = (core: RunCore) => readonly SagaEvent[];
 /** `resolve` is called when the events are durable, `reject` when they cannot be applied. */
 interface PendingEvent {
   readonly produce: EventProducer;
+  /** Replaces the core of a saga whose end is durable, so that `produce` can start another. */
+  readonly replaceEnded?: ((ended: RunCore) => RunCore) | undefined;
   readonly resolve?: () => void;
   readonly reject?: (error: unknown) => void;
 }
@@ -162,7 +164,7 @@ export class ActiveRun<Tx> implements AttemptListener {
     if (this.#isStale) return void this.#load();
     // The saga's own functions may submit events re-entrantly; those wait for the next advance.
     this.#state = 'writing';
-    const core = this.#core!;
+    let core = this.#core!;
     const dueBefore = core.next();
     const events: SagaEvent[] = [];
     const applied: PendingEvent[] = [];
@@ -170,6 +172,10 @@ export class ActiveRun<Tx> implements AttemptListener {
     this.#pending = [];
     for (const pending of queued) {
       try {
+        if (pending.replaceEnded && core.ending !== undefined && events.length === 0) {
+          core = this.#core = pending.replaceEnded(core);
+          this.#inherited = [];
+        }
         for (const event of pending.produce(core)) {
           core.apply(event);
           events.push(event);

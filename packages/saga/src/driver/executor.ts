@@ -8,7 +8,7 @@
 import type { Clock } from '@ds/clock';
 import { InFlightMap, type TraceContext } from '@ds/internal';
 import type { SagaEvent } from '../core/history.ts';
-import { type IndexState, STATES } from '../core/index-entry.ts';
+import { type IndexState, indexStateOf, STATES } from '../core/index-entry.ts';
 import { isPivotInDoubt, type RunCore } from '../core/run-core.ts';
 import { titleOf } from '../definition/outline.ts';
 import type { Definition } from '../definition/steps.ts';
@@ -224,6 +224,50 @@ export class SagaExecutor<Tx> {
     }
   }
 
+  /**
+   * Like `begin`, but replaces a saga that has ended. The new one continues the same history as its
+   * next round. So the expected version lets only one of several callers start it, and its
+   * idempotency keys differ from those of its predecessors.
+   * @param events begins with `started`
+   * @returns false if the saga with this id has not ended
+   */
+  async beginAgain(
+    definition: Definition,
+    id: string,
+    [started, ...others]: readonly SagaEvent[],
+    trace?: TraceContext,
+  ): Promise<boolean> {
+    const release = await this.#retention.hold(id);
+    try {
+      for (;;) {
+        const run = this.find(id) ?? this.#load(id, this.histories.blank(definition, id));
+        let round: { readonly round: number } | undefined;
+        let found = 'running' as 'nothing' | 'running' | 'ending';
+        const replaceEnded = (ended: RunCore): RunCore => {
+          // Callers that still wait for the predecessor must not get the result of the new saga.
+          this.#waiters.notify(ended, indexStateOf(ended));
+          round = { round: ended.round + 1 };
+          return this.histories.blank(definition, id);
+        };
+        const produce: EventProducer = (core) => {
+          found = !core.hasStarted ? 'nothing' : core.ending ? 'ending' : 'running';
+          if (found !== 'nothing') return [];
+          core.trace = trace;
+          return [{ ...started!, ...round } as SagaEvent, ...others];
+        };
+        try {
+          await this.#submitTo(run, produce, replaceEnded);
+          // An end that was written together with this request is durable now.
+          if (found !== 'ending') return found === 'nothing';
+        } catch (error) {
+          if (!(error instanceof SagaError && error.code === 'SAGA_NOT_FOUND')) throw error;
+        }
+      }
+    } finally {
+      release();
+    }
+  }
+
   /** Appends an external event, such as a signal, to a saga's history. */
   async submit(id: string, event: (core: RunCore) => SagaEvent): Promise<void> {
     const run = this.find(id) ?? this.#load(id);
@@ -328,9 +372,13 @@ export class SagaExecutor<Tx> {
   }
 
   /** Resolves when the events are durable. Rejects if `produce` throws or they cannot be applied. */
-  #submitTo(run: ActiveRun<Tx>, produce: EventProducer): Promise<void> {
+  #submitTo(
+    run: ActiveRun<Tx>,
+    produce: EventProducer,
+    replaceEnded?: (ended: RunCore) => RunCore,
+  ): Promise<void> {
     return new Promise((resolve, reject) => {
-      run.enqueue({ produce, resolve, reject });
+      run.enqueue({ produce, replaceEnded, resolve, reject });
       this.#drive(run);
     });
   }

@@ -214,9 +214,10 @@ export class HistoryStore<Tx> {
    * Deletes a saga's history and frees its id. A choreography is kept while any of its service
    * sagas exists, because that saga may still have to compensate and reads the order from the
    * events. A reused id therefore never meets old data.
+   * @param endedAtMs the end of the saga that has expired, whose id another may have taken since
    * @returns false if the saga must be kept
    */
-  async remove(id: string): Promise<boolean> {
+  async remove(id: string, endedAtMs: number): Promise<boolean> {
     const { journal, services } = this.#options;
     const events = `saga-event/${id}`;
     if (services.size > 0 && (await journal.head(events)) > 0) {
@@ -225,8 +226,16 @@ export class HistoryStore<Tx> {
       }
       await journal.deleteStream(events);
     }
+    const last = await this.last(streamOf(id));
+    // An interrupted removal has left no history.
+    if (last !== undefined && !isEndBy(last, endedAtMs)) return false;
     await journal.deleteStream(streamOf(id));
     return true;
+  }
+
+  /** Whether the services of a choreography have recorded events under this id. */
+  async isChoreography(id: string): Promise<boolean> {
+    return (await this.#options.journal.head(`saga-event/${id}`)) > 0;
   }
 
   /**
@@ -323,7 +332,8 @@ export class HistoryStore<Tx> {
     let core: RunCore | undefined;
     const options = { stream: streamOf(id), follow: true, signal };
     while (core?.ending === undefined) {
-      if ((await this.version(id)) === 0) throw notFound(id);
+      const head = await this.version(id);
+      if (head === 0) throw notFound(id);
       let seen = 0;
       try {
         for await (const page of this.#options.journal.read(options)) {
@@ -333,6 +343,15 @@ export class HistoryStore<Tx> {
             const { event } = await this.#decode(id, record);
             if (event.type === 'started') core = await this.#blankFor(event, id);
             core!.apply(event);
+            // A later record would belong to the next saga with this id.
+            if (core!.ending !== undefined && seen >= head) break;
+          }
+          // An end before the head is that of an earlier saga with this id.
+          if (core!.ending !== undefined && seen < head) {
+            core = undefined;
+            // Unless the history was removed, and a shorter one has taken its place.
+            if ((await this.version(id)) < head) break;
+            continue;
           }
           yield core!;
           if (core!.ending !== undefined) return;
@@ -375,6 +394,10 @@ function recordOf(event: SagaEvent, trace: TraceContext | undefined): NewRecord 
   }
   const { type, ...data } = event;
   return trace && type === 'started' ? { type, data, metadata: { trace } } : { type, data };
+}
+
+function isEndBy({ type, data }: JournalRecord, atMs: number): boolean {
+  return (type === 'finished' || type === 'abandoned') && (data as { atMs: number }).atMs <= atMs;
 }
 
 function notFound(id: string): SagaError {

@@ -19,6 +19,8 @@ const EVERY_MS = 10_000;
 export class Retention<Tx> {
   readonly #options: RetentionOptions<Tx>;
   readonly #removals = new Map<string, Promise<boolean>>();
+  /** The number of calls that are about to reuse each id. */
+  readonly #holds = new Map<string, number>();
   #nextMs = 0;
 
   constructor(options: RetentionOptions<Tx>) {
@@ -28,6 +30,17 @@ export class Retention<Tx> {
   /** The removal in flight for this id. A new saga must wait for it, or could lose its results. */
   removalOf(id: string): Promise<unknown> | undefined {
     return this.#removals.get(id);
+  }
+
+  /** Waits for a removal in flight, and starts none for this id until the result is called. */
+  async hold(id: string): Promise<() => void> {
+    while (this.#removals.has(id)) await this.#removals.get(id);
+    this.#holds.set(id, (this.#holds.get(id) ?? 0) + 1);
+    return () => {
+      const left = this.#holds.get(id)! - 1;
+      if (left > 0) this.#holds.set(id, left);
+      else this.#holds.delete(id);
+    };
   }
 
   /**
@@ -70,8 +83,9 @@ export class Retention<Tx> {
   async #remove(entry: Entry): Promise<boolean> {
     const { histories, index } = this.#options;
     const { id } = entry;
+    if (this.#holds.has(id)) return false;
     // The history goes first, so that an interrupted removal is found again through the index.
-    const removal = histories.remove(id).then(async (isGone) => {
+    const removal = histories.remove(id, entry.atMs).then(async (isGone) => {
       if (isGone) await index.remove(entry);
       return isGone;
     });

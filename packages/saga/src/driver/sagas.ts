@@ -5,6 +5,7 @@ import {
   callable,
   checkOptions,
   type Fields,
+  flag,
   integer,
   jsonEqual,
   number,
@@ -54,8 +55,18 @@ export interface SagaName {
   readonly version?: number | undefined;
 }
 
+/** The options of {@link Sagas.start} and {@link Sagas.startByName}. */
+export interface StartOptions {
+  /**
+   * If the saga with this id has ended, starts a new one, which replaces its history. A repeated
+   * call is then idempotent only until the new saga ends. Not for choreographies.
+   * @default false
+   */
+  readonly reuseId?: boolean | undefined;
+}
+
 /** The options of {@link Sagas.signalWithStart}. */
-export interface SignalWithStartOptions<Input = unknown> {
+export interface SignalWithStartOptions<Input = unknown> extends StartOptions {
   /** The saga's input, if this call starts it. */
   readonly input?: Input | undefined;
   /** The name of the signal. */
@@ -64,7 +75,12 @@ export interface SignalWithStartOptions<Input = unknown> {
   readonly payload?: unknown;
 }
 
-type Signalling = Omit<SignalWithStartOptions, 'input'>;
+type Signalling = Pick<SignalWithStartOptions, 'name' | 'payload'>;
+
+/** What a start does besides creating the saga. */
+interface Starting extends StartOptions {
+  readonly signalling?: Signalling;
+}
 
 /** The options of {@link Sagas.result}. */
 export interface WaitOptions {
@@ -120,8 +136,10 @@ const scheduleName: Validator<string> = validator(
 );
 
 const NAME: Fields<SagaName> = { name: { ...stepName, needed: true }, version: integer(1) };
+const START: Fields<StartOptions> = { reuseId: flag };
 /** `recordable` validates the input and the payload. */
 const SIGNAL_WITH_START: Fields<SignalWithStartOptions> = {
+  ...START,
   input: anything,
   name: { ...text, needed: true },
   payload: anything,
@@ -164,12 +182,26 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
    * @param id chosen by the caller, such as an order number
    * @throws {SagaError} `SAGA_ID_TAKEN` if the id is in use with a different saga or input
    */
-  async start<Input, Results>(
+  start<Input, Results>(
     saga: Definition & Typed<Input, Results>,
     id: string,
     ...[input]: undefined extends Input ? [input?: Input] : [input: Input]
-  ): Promise<Run<Results>> {
-    return await this.#checkedStart(saga, id, input);
+  ): Promise<Run<Results>>;
+  /** Starts a saga with options, such as `reuseId` for the id of a saga that has ended. */
+  start<Input, Results>(
+    saga: Definition & Typed<Input, Results>,
+    id: string,
+    input: NoInfer<Input>,
+    options: StartOptions | undefined,
+  ): Promise<Run<Results>>;
+  async start(
+    saga: Definition,
+    id: string,
+    input?: unknown,
+    options?: StartOptions,
+  ): Promise<Run<unknown>> {
+    const starting = options === undefined ? options : checkOptions('start', options, START);
+    return await this.#checkedStart(saga, id, input, undefined, starting);
   }
 
   /** Like `start`, for a background loop, whose async context is unrelated to the saga. */
@@ -188,12 +220,20 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     id: string,
     input: unknown,
     causes?: readonly TraceContext[],
+    starting?: Starting,
   ): Promise<Run<never>> {
     argument('start: the saga', saga, sagaKind);
     argument('start: the id', id, idKind);
     const copy = recordable('start: the input', input) ?? null;
     this.#checkOpen();
-    return this.#start(this.#definitions.get(saga.name, saga.version, id), id, copy, causes);
+    return this.#start(
+      this.#definitions.get(saga.name, saga.version, id),
+      id,
+      copy,
+      causes,
+      undefined,
+      starting,
+    );
   }
 
   /**
@@ -201,8 +241,14 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
    * saga; if none is alive, the saga waits for one.
    * @throws {SagaError} `SAGA_UNKNOWN_DEFINITION` if no worker has ever registered it
    */
-  async startByName(saga: string | SagaName, id: string, input?: unknown): Promise<Run<unknown>> {
-    return await this.#startNamed('startByName', saga, id, input);
+  async startByName(
+    saga: string | SagaName,
+    id: string,
+    input?: unknown,
+    options?: StartOptions,
+  ): Promise<Run<unknown>> {
+    const starting = checkOptions('startByName', options, START);
+    return await this.#startNamed('startByName', saga, id, input, starting);
   }
 
   /**
@@ -224,27 +270,24 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     options: SignalWithStartOptions<NoInfer<Input>>,
   ): Promise<Run<Results>> {
     const who = 'signalWithStart';
-    const { input, name, payload } = checkOptions(
+    const { input, name, payload, reuseId } = checkOptions(
       who,
       options as SignalWithStartOptions,
       SIGNAL_WITH_START,
     );
     const signalling = { name, payload: recordable(`${who}: the payload`, payload) };
-    if (!sagaKind.accepts(saga)) return await this.#startNamed(who, saga, id, input, signalling);
+    const starting = { signalling, reuseId };
+    if (!sagaKind.accepts(saga)) return await this.#startNamed(who, saga, id, input, starting);
     argument(`${who}: the id`, id, idKind);
     const copy = recordable(`${who}: the input`, input) ?? null;
     this.#checkOpen();
     const { name: sagaName, version } = saga as Definition;
     const definition = this.#definitions.get(sagaName, version, id);
-    return await this.#start(definition, id, copy, undefined, undefined, signalling);
+    return await this.#start(definition, id, copy, undefined, undefined, starting);
   }
 
-  #signalExisting(id: string, { name }: Definition, signalling: Signalling): Promise<void> {
-    return this.#submit('signalWithStart', id, (core) => {
-      if (core.definition.name === name) return signalEvent(core, signalling);
-      const message = `the id '${id}' is in use by saga '${core.definition.name}'; choose another id`;
-      throw new SagaError('SAGA_ID_TAKEN', message, { id });
-    });
+  #signalExisting(id: string, definition: Definition, signalling: Signalling): Promise<void> {
+    return this.#submit('signalWithStart', id, (core) => signalFor(definition, core, signalling));
   }
 
   async #startNamed(
@@ -252,7 +295,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     saga: string | SagaName,
     id: string,
     input: unknown,
-    signalling?: Signalling,
+    starting: Starting,
   ): Promise<Run<never>> {
     const named = typeof saga === 'string' ? { name: saga } : saga;
     const { name, version } = checkOptions(who, named, NAME);
@@ -265,7 +308,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     const definition = await histories.definition(name, live ?? versions[0] ?? 1, id);
     const owner = definition.isOutline ? await this.#executor.ownerFor(definition, id) : undefined;
     this.#checkOpen();
-    return this.#start(definition, id, copy, undefined, owner, signalling);
+    return this.#start(definition, id, copy, undefined, owner, starting);
   }
 
   async #start(
@@ -274,7 +317,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     copy: unknown,
     causes: readonly TraceContext[] | undefined,
     by = this.#executor.name,
-    signalling?: Signalling,
+    { signalling, reuseId }: Starting = {},
   ): Promise<Run<never>> {
     const { name, version } = definition;
     const atMs = Math.floor(this.#executor.clock.now());
@@ -289,15 +332,48 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
       : undefined;
     try {
       // Not in the operation's scope, because the append is shared with other sagas.
-      const isNew = await this.#executor.begin(definition, id, events, operation?.context);
-      if (!isNew && signalling) await this.#signalExisting(id, definition, signalling);
-      else if (!isNew) await this.#checkSame(id, definition, copy);
+      const isNew = reuseId
+        ? await this.#startAgain(definition, id, events, operation?.context, signalling)
+        : await this.#executor.begin(definition, id, events, operation?.context);
+      if (!isNew && !signalling) await this.#checkSame(id, definition, copy, reuseId);
+      else if (!isNew && signalling && !reuseId)
+        await this.#signalExisting(id, definition, signalling);
       operation?.end({ isNew });
     } catch (error) {
       operation?.fail(error);
       throw error;
     }
     return { id, result: (options?: WaitOptions) => this.result(id, options) as never };
+  }
+
+  /** Starts the saga unless one with this id is running, which then gets the signal. */
+  async #startAgain(
+    definition: Definition,
+    id: string,
+    events: readonly SagaEvent[],
+    trace: TraceContext | undefined,
+    signalling: Signalling | undefined,
+  ): Promise<boolean> {
+    if (await this.#executor.histories.isChoreography(id)) {
+      const message = `the id '${id}' belongs to a choreography, whose services keep its events; choose another id`;
+      throw new SagaError('SAGA_ID_TAKEN', message, { id });
+    }
+    for (;;) {
+      this.#checkOpen();
+      if (await this.#executor.beginAgain(definition, id, events, trace)) return true;
+      if (signalling === undefined) return false;
+      let hasEnded = false;
+      try {
+        await this.#submit('signalWithStart', id, (core) => {
+          hasEnded = core.ending !== undefined;
+          return signalFor(definition, core, signalling);
+        });
+        return false;
+      } catch (error) {
+        // It has ended between the two requests, so the signal starts its successor.
+        if (!hasEnded) throw error;
+      }
+    }
   }
 
   /**
@@ -342,15 +418,22 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     };
   }
 
-  async #checkSame(id: string, definition: Definition, input: unknown): Promise<void> {
-    const { name } = definition;
+  async #checkSame(
+    id: string,
+    { name }: Definition,
+    input: unknown,
+    reuseId = false,
+  ): Promise<void> {
+    let isSame = false;
+    // The history of a reused id can still begin with the predecessor, so the last start counts.
     for await (const { event } of this.#executor.histories.read(id)) {
-      if (event.type !== 'started' || event.saga !== name) break;
+      if (event.type !== 'started') continue;
       const { firstInput = event.input } = event;
       // The version is ignored, because during a rolling deploy a retry can reach any version.
-      if (jsonEqual(firstInput, input)) return;
-      break;
+      isSame = event.saga === name && jsonEqual(firstInput, input);
+      if (isSame && !reuseId) break;
     }
+    if (isSame) return;
     const message = `the id '${id}' is in use by a different saga or with a different input; choose another id`;
     throw new SagaError('SAGA_ID_TAKEN', message, { id });
   }
@@ -528,6 +611,13 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     if (this.#closing === undefined) return;
     throw new SagaError('SAGA_CLOSED', 'the sagas are closed; reopen them with openSagas');
   }
+}
+
+function signalFor({ name }: Definition, core: RunCore, signalling: Signalling): SagaEvent {
+  if (core.definition.name === name) return signalEvent(core, signalling);
+  const { id } = core;
+  const message = `the id '${id}' is in use by saga '${core.definition.name}'; choose another id`;
+  throw new SagaError('SAGA_ID_TAKEN', message, { id });
 }
 
 function signalEvent(core: RunCore, { name, payload }: Signalling): SagaEvent {
