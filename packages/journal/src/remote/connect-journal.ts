@@ -52,6 +52,8 @@ export interface ConnectJournalOptions {
   readonly to: NodeId;
   /** Timeout of a request, including the wait for a connection. @default 15_000 */
   readonly timeoutMs?: number | undefined;
+  /** The transport channel, which must be equal on the server and its clients. @default 'journal' */
+  readonly name?: string | undefined;
   /** Drives timeouts. @default systemClock */
   readonly clock?: Clock | undefined;
 }
@@ -70,6 +72,7 @@ export function connectJournal(options: ConnectJournalOptions): Journal<never> {
   const given = checkOptions('connectJournal', options, {
     transport: required(TRANSPORT),
     to: required(name),
+    name,
     timeoutMs: positive,
     clock: CLOCK,
   });
@@ -86,10 +89,15 @@ class RemoteJournal implements Journal<never> {
   #lastReader = 0;
   #closed = false;
 
-  constructor({ transport, to, timeoutMs = 15_000, clock = systemClock }: ConnectJournalOptions) {
+  constructor({
+    transport,
+    to,
+    timeoutMs = 15_000,
+    name = REQUESTS,
+    clock = systemClock,
+  }: ConnectJournalOptions) {
     this.#to = to;
     this.#timeoutMs = timeoutMs;
-    const name = REQUESTS;
     this.#requests = new Requests({ transport, clock, name, decodeRequest, decodeResponse });
   }
 

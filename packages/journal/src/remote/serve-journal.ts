@@ -1,7 +1,15 @@
 /** The server of the remote journal. It serves every peer that the transport authenticates. */
 
 import { type Clock, systemClock } from '@ds/clock';
-import { assertArgument, CLOCK, checkOptions, object, required, TRANSPORT } from '@ds/internal';
+import {
+  assertArgument,
+  CLOCK,
+  checkOptions,
+  name as nameKind,
+  object,
+  required,
+  TRANSPORT,
+} from '@ds/internal';
 import { measurePlain, type NodeId, Requests, type Transport } from '@ds/transport';
 import { JournalError } from '../errors.ts';
 import type {
@@ -32,12 +40,16 @@ export interface ServeJournalOptions {
    * 1,000 open readers.
    */
   readonly transport: Transport;
+  /** The transport channel, which must be equal on the server and its clients. @default 'journal' */
+  readonly name?: string | undefined;
   /** Drives timeouts. @default systemClock */
   readonly clock?: Clock | undefined;
 }
 
 /** The handle that {@link serveJournal} returns. */
 export interface ServedJournal extends Disposable {
+  /** Returns the number of readers that clients have open. */
+  status(): { readonly readers: number };
   /** Stops serving. */
   close(): void;
 }
@@ -64,6 +76,7 @@ export function serveJournal(options: ServeJournalOptions): ServedJournal {
   const given = checkOptions('serveJournal', options, {
     journal: required(object<Journal<never>>('a Journal', 'append', 'read', 'checkpoint')),
     transport: required(TRANSPORT),
+    name: nameKind,
     clock: CLOCK,
   });
   return new JournalServer(given);
@@ -77,11 +90,10 @@ class JournalServer implements ServedJournal {
   readonly #maxPageBytes: number;
   readonly #unsubscribe: () => void;
 
-  constructor({ journal, transport, clock = systemClock }: ServeJournalOptions) {
+  constructor({ journal, transport, name = REQUESTS, clock = systemClock }: ServeJournalOptions) {
     this.#journal = journal;
     this.#clock = clock;
     this.#maxPageBytes = transport.maxMessageBytes - ENVELOPE_BYTES;
-    const name = REQUESTS;
     this.#requests = new Requests({ transport, clock, name, decodeRequest, decodeResponse });
     this.#unsubscribe = transport.onPeer(({ kind, peer }) => {
       if (kind === 'down') this.#endReaders(peer);
@@ -93,6 +105,10 @@ class JournalServer implements ServedJournal {
         return encodeError(error);
       }
     });
+  }
+
+  status(): { readonly readers: number } {
+    return { readers: [...this.#readers.values()].reduce((sum, { size }) => sum + size, 0) };
   }
 
   close(): void {
