@@ -459,6 +459,79 @@ importers:
         specifier: 0.23.2
         version: 0.23.2(rolldown@1.2.19)(typescript@5.9.3)
 
+  apps/compose:
+    dependencies:
+      '@ds/cache':
+        specifier: workspace:*
+        version: link:../../packages/cache
+      '@ds/clock':
+        specifier: workspace:*
+        version: link:../../packages/clock
+      '@ds/crdt':
+        specifier: workspace:*
+        version: link:../../packages/crdt
+      '@ds/hashring':
+        specifier: workspace:*
+        version: link:../../packages/hashring
+      '@ds/journal':
+        specifier: workspace:*
+        version: link:../../packages/journal
+      '@ds/raft':
+        specifier: workspace:*
+        version: link:../../packages/raft
+      '@ds/ratelimit':
+        specifier: workspace:*
+        version: link:../../packages/ratelimit
+      '@ds/saga':
+        specifier: workspace:*
+        version: link:../../packages/saga
+      '@ds/sim':
+        specifier: workspace:*
+        version: link:../../packages/sim
+      '@ds/storage':
+        specifier: workspace:*
+        version: link:../../packages/storage
+      '@ds/storage-btree':
+        specifier: workspace:*
+        version: link:../../packages/storage-btree
+      '@ds/storage-lsm':
+        specifier: workspace:*
+        version: link:../../packages/storage-lsm
+      '@ds/transport':
+        specifier: workspace:*
+        version: link:../../packages/transport
+      '@ds/transport-nats':
+        specifier: workspace:*
+        version: link:../../packages/transport-nats
+      '@ds/transport-ws':
+        specifier: workspace:*
+        version: link:../../packages/transport-ws
+      '@nats-io/transport-node':
+        specifier: 3.4.0
+        version: 3.4.0
+    devDependencies:
+      '@ds/demo':
+        specifier: workspace:*
+        version: link:../../packages/demo
+      '@ds/gossip':
+        specifier: workspace:*
+        version: link:../../packages/gossip
+      '@ds/kv':
+        specifier: workspace:*
+        version: link:../../packages/kv
+      '@ds/objects':
+        specifier: workspace:*
+        version: link:../../packages/objects
+      '@ds/paxos':
+        specifier: workspace:*
+        version: link:../../packages/paxos
+      '@ds/replication':
+        specifier: workspace:*
+        version: link:../../packages/replication
+      '@ds/streams':
+        specifier: workspace:*
+        version: link:../../packages/streams
+
   apps/flights:
     dependencies:
       '@ds/broker':

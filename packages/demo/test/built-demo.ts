@@ -1,6 +1,6 @@
 /** Builds a demo from the current sources and runs it as a process. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { build as bundle } from 'tsup';
@@ -75,7 +75,8 @@ export class BuiltDemo {
     const options = program(Object.fromEntries(sources), directory, [...external]);
     await bundle({ ...options, outExtension: () => ({ js: '.js' }) });
     const outDir = join(directory, 'web');
-    await buildPage({ root: join(root, 'web'), logLevel: 'error', build: { outDir } });
+    const web = join(root, 'web');
+    if (existsSync(web)) await buildPage({ root: web, logLevel: 'error', build: { outDir } });
     return new BuiltDemo(directory);
   }
 

@@ -1,0 +1,14 @@
+import type { Clock } from '@ds/clock';
+import type { FileSystem } from '@ds/storage';
+import type { Transport } from '@ds/transport';
+
+/** Everything that differs between a process and the simulator. */
+export interface Host {
+  readonly self: string;
+  readonly transport: Transport;
+  readonly fileSystem: FileSystem;
+  readonly directory: string;
+  readonly clock: Clock;
+  readonly random: () => number;
+  readonly onProblem: (problem: string) => void;
+}

@@ -1,0 +1,43 @@
+/** The program of one node: opens the chosen transport, and answers the demo's calls over IPC. */
+import { systemClock } from '@ds/clock';
+import { nodeFileSystem } from '@ds/storage/node';
+import type { Transport } from '@ds/transport';
+import { openNatsTransport } from '@ds/transport-nats';
+import { openWebSocketTransport } from '@ds/transport-ws';
+import { openNode } from './node.ts';
+import type { Call, Reply, Settings } from './processes.ts';
+import { codeOf, Shop } from './shop.ts';
+
+function openTransport({ self, key: hex, network }: Settings): Promise<Transport> {
+  const key = Buffer.from(hex, 'hex');
+  if ('servers' in network) return openNatsTransport({ self, key, cluster: 'shop', ...network });
+  const listen = { port: Number(new URL(network.peers[self]!).port) };
+  return openWebSocketTransport({ self, key, listen, ...network });
+}
+
+let shop: Shop;
+
+async function open(settings: Settings): Promise<void> {
+  const { self, directory } = settings;
+  const ports = {
+    transport: await openTransport(settings),
+    fileSystem: nodeFileSystem(),
+    clock: systemClock,
+  };
+  const onProblem = (problem: string): void => console.warn(`${self}: ${problem}`);
+  shop = new Shop(await openNode({ self, directory, ...ports, random: Math.random, onProblem }));
+}
+
+async function answer({ id, method, args }: Call): Promise<Reply> {
+  try {
+    const result =
+      method === 'open' ? open(args[0] as Settings) : Reflect.apply(shop[method], shop, args);
+    return { id, result: await result };
+  } catch (error) {
+    return { id, error: { message: String(error), code: codeOf(error) } };
+  }
+}
+
+process.on('message', async (call: Call) => process.send!(await answer(call)));
+// A node never outlives the demo.
+process.on('disconnect', () => process.exit());

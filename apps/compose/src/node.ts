@@ -1,0 +1,56 @@
+/** The whole assembly of one node: nine packages over one transport, clock and file system. */
+import { ClusterCache } from '@ds/cache/cluster';
+import { HybridLogicalClock } from '@ds/clock';
+import { Document } from '@ds/crdt/document';
+import { replicate } from '@ds/crdt/sync';
+import { HashRing } from '@ds/hashring';
+import { applyJournal, openReplicatedJournal } from '@ds/journal/machine';
+import { DistributedLimiter } from '@ds/ratelimit/distributed';
+import { openSagas, type Sagas } from '@ds/saga';
+import { openBtreeStore } from '@ds/storage-btree';
+import { openLsmStore } from '@ds/storage-lsm';
+import type { Host } from './host.ts';
+import { type Group, openGroup } from './raft-group.ts';
+import { applyStock, BOARD, LIMIT, NODES, type Order, orderSaga } from './rules.ts';
+
+export async function openNode(host: Host): Promise<ShopNode> {
+  const { self, transport, fileSystem, directory, clock, random, onProblem } = host;
+  const ports = { transport, clock, random, onProblem };
+
+  // Two Raft groups share the transport. One keeps its state in an LSM tree, the other in a B+tree.
+  const lsm = await openLsmStore({ fileSystem, directory: `${directory}/stock` });
+  const btree = await openBtreeStore({ fileSystem, directory: `${directory}/orders` });
+  const stock = await openGroup(host, 'stock', { store: lsm, apply: applyStock });
+  const orders = await openGroup(host, 'orders', { store: btree, apply: applyJournal });
+
+  // The cache and the limiter find each key's owner on one ring. It is fixed, so it has no lag.
+  const view = new HashRing({ epoch: 1, nodes: NODES });
+  const leases = { leaseMs: 1_000, viewLagMs: 0 };
+  const cache = new ClusterCache<number>({ ...ports, view, ...leases, maxEntries: 1_000 });
+  const limiter = new DistributedLimiter({ ...ports, view, ...LIMIT, whenUnavailable: 'deny' });
+
+  // The document is not saved, so each start writes under a new name and gets the rest from peers.
+  const board = new Document({ replica: `${self}/${random()}`, schema: BOARD });
+  replicate(board, transport, { clock });
+  const timestamps = new HybridLogicalClock({ clock });
+
+  // Saga histories are replicated, so any node can take over the sagas of one that has died.
+  const { machine, client, member } = orders;
+  const readIndex = member.readIndex.bind(member);
+  const journal = openReplicatedJournal({ machine, propose: client.propose, readIndex, clock });
+  const order = orderSaga(self, stock.client);
+  const sagas = await openSagas({ journal, sagas: [order], leaseMs: 3_000, clock, random });
+
+  return { stock, view, cache, limiter, board, timestamps, order, sagas };
+}
+
+export interface ShopNode {
+  readonly stock: Group;
+  readonly view: HashRing;
+  readonly cache: Pick<ClusterCache<number>, 'fetch' | 'delete' | 'status'>;
+  readonly limiter: Pick<DistributedLimiter, 'decide'>;
+  readonly board: Document<typeof BOARD>;
+  readonly timestamps: Pick<HybridLogicalClock, 'now' | 'update'>;
+  readonly order: Order;
+  readonly sagas: Sagas<never>;
+}

@@ -1,0 +1,35 @@
+/** A Raft group on one node: a log, a state machine, and a client that finds the leader. */
+import {
+  type KvStateMachine,
+  type KvStateMachineOptions,
+  openKvStateMachine,
+  openRaftLog,
+  openRaftNode,
+  RaftClient,
+  type RaftNode,
+} from '@ds/raft';
+import type { Host } from './host.ts';
+import { NODES } from './rules.ts';
+
+export interface Group {
+  readonly machine: KvStateMachine;
+  readonly member: RaftNode;
+  readonly client: Pick<RaftClient, 'propose'>;
+}
+
+export async function openGroup(
+  host: Host,
+  name: string,
+  state: KvStateMachineOptions,
+): Promise<Group> {
+  const { self, transport, fileSystem, clock, random, onProblem } = host;
+  const ports = { transport, clock, random, onProblem };
+  const identity = { self, clusterId: name };
+  const directory = `${host.directory}/${name}-log`;
+  const log = await openRaftLog({ ...identity, fileSystem, directory, segmentBytes: 2 ** 16 });
+  const machine = await openKvStateMachine(state);
+  const group = { ...identity, name, members: NODES, heartbeatIntervalMs: 200 };
+  const member = await openRaftNode({ ...group, ...ports, log, machine });
+  const client = new RaftClient({ ...ports, name: `${name}-client`, servers: NODES, member });
+  return { machine, member, client };
+}

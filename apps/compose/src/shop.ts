@@ -1,0 +1,104 @@
+/** The calls that a node offers. Arguments and results are JSON, so they can cross processes. */
+import type { HybridTimestamp } from '@ds/clock';
+import type { ShopNode } from './node.ts';
+import { type OrderResults, propose, readCounter } from './rules.ts';
+
+export interface Note extends HybridTimestamp {
+  readonly text: string;
+}
+
+export class Shop {
+  readonly #node: ShopNode;
+
+  constructor(node: ShopNode) {
+    this.#node = node;
+  }
+
+  async leader(): Promise<string | undefined> {
+    return this.#node.stock.member.status().leader;
+  }
+
+  async ownerOf(key: string): Promise<string> {
+    return this.#node.view.ownerOf(key).node;
+  }
+
+  increment(counter: string): Promise<number> {
+    return propose(this.#node.stock.client, 'increment', counter);
+  }
+
+  /** A linearizable read from this node's own LSM tree. */
+  async read(counter: string): Promise<number> {
+    const { member, machine } = this.#node.stock;
+    await member.readIndex();
+    return readCounter(machine, counter);
+  }
+
+  readCached(counter: string): Promise<number> {
+    return this.#node.cache.fetch(counter, () => this.read(counter));
+  }
+
+  /** Once this resolves, `readCached` returns no older value on any node. */
+  async incrementCached(counter: string): Promise<number> {
+    const value = await this.increment(counter);
+    await this.#node.cache.delete(counter);
+    return value;
+  }
+
+  async loads(): Promise<number> {
+    return this.#node.cache.status().loads;
+  }
+
+  async admit(user: string): Promise<boolean> {
+    return (await this.#node.limiter.decide(user)).allowed;
+  }
+
+  /** The note's timestamp exceeds those of all notes that this node has received. */
+  async addNote(text: string): Promise<Note> {
+    const { board, timestamps } = this.#node;
+    for (const { wallMs, logical } of board.value.notes) timestamps.update({ wallMs, logical });
+    const note = { text, ...timestamps.now() };
+    board.change(({ notes }) => notes.push(note));
+    return note;
+  }
+
+  async notes(): Promise<readonly Note[]> {
+    return this.#node.board.value.notes;
+  }
+
+  async placeOrder(id: string): Promise<void> {
+    await this.#node.sagas.start(this.#node.order, id, id);
+  }
+
+  async awaitsPayment(id: string): Promise<boolean> {
+    return (await this.#node.sagas.describe(id)).state === 'waiting';
+  }
+
+  pay(id: string, isAccepted: boolean): Promise<void> {
+    return this.#node.sagas.signal(id, 'paid', isAccepted);
+  }
+
+  /** Waits for the order to end, and reads its history from this node's own B+tree. */
+  async outcome(id: string): Promise<OrderResults | 'compensated'> {
+    try {
+      return (await this.#node.sagas.result(id)) as OrderResults;
+    } catch (error) {
+      if (codeOf(error) === 'SAGA_COMPENSATED') return 'compensated';
+      throw error;
+    }
+  }
+}
+
+export function codeOf(error: unknown): string | undefined {
+  return (error as { code?: string } | undefined)?.code;
+}
+
+/** Resolves with undefined if a call fails because a node that it needs does not answer. */
+export async function unlessUnavailable<T>(call: Promise<T>): Promise<T | undefined> {
+  try {
+    return await call;
+  } catch (error) {
+    if (['RATELIMIT_UNAVAILABLE', 'CACHE_NOT_INVALIDATED'].includes(codeOf(error) ?? ''))
+      return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,57 @@
+/** Runs the nodes in the simulator, with its network, disks and clocks. */
+import { World } from '@ds/sim';
+import type { Deployment } from './deployment.ts';
+import { openNode } from './node.ts';
+import { Shop } from './shop.ts';
+
+export class Simulated implements Deployment {
+  readonly #world: World;
+  readonly #onProblem: (problem: string) => void;
+
+  constructor(seed: number, onProblem: (problem: string) => void) {
+    this.#world = new World({ seed });
+    this.#onProblem = onProblem;
+  }
+
+  async start(id: string): Promise<void> {
+    const world = this.#world;
+    const onProblem = this.#onProblem;
+    if (world.nodes.some((node) => node.id === id)) world.restart(id);
+    else
+      world.addNode(
+        id,
+        async (host) => new Shop(await openNode({ ...host, directory: 'data', onProblem })),
+      );
+    while (world.node(id).state !== 'running') await this.sleep(50);
+  }
+
+  async kill(id: string): Promise<void> {
+    this.#world.crash(id);
+  }
+
+  shop(id: string): Shop {
+    return this.#world.node<Shop>(id).handle;
+  }
+
+  sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => this.#world.after(ms, resolve));
+  }
+
+  run<T>(work: Promise<T>): Promise<T> {
+    return runUntilSettled(this.#world, work);
+  }
+
+  close(): Promise<void> {
+    return this.#world.close();
+  }
+}
+
+export async function runUntilSettled<T>(world: World, work: Promise<T>): Promise<T> {
+  let isSettled = false;
+  const settle = (): void => {
+    isSettled = true;
+  };
+  work.then(settle, settle);
+  await world.runUntil(() => isSettled, { withinMs: 120_000 });
+  return work;
+}

@@ -1,0 +1,205 @@
+/** Every component that takes a transport spells the same ideas in the same way. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { Cache } from '@ds/cache';
+import { ClusterCache, InvalidationBus } from '@ds/cache/cluster';
+import { type Clock, systemClock } from '@ds/clock';
+import { Text } from '@ds/crdt';
+import { Document } from '@ds/crdt/document';
+import { serveOt } from '@ds/crdt/ot';
+import { joinRoom, Rooms } from '@ds/crdt/rooms';
+import { replicate } from '@ds/crdt/sync';
+import { openGossip } from '@ds/gossip';
+import { HashRing } from '@ds/hashring';
+import { openJournal } from '@ds/journal';
+import { connectJournal, serveJournal } from '@ds/journal/remote';
+import { createRemoteKv, openKv, serveKv } from '@ds/kv';
+import { openReplicatedObjects } from '@ds/objects';
+import { openBully, openPaxos, openPaxosKv } from '@ds/paxos';
+import { openKvStateMachine, openRaftLog, openRaftNode, RaftClient, serveClients } from '@ds/raft';
+import { DistributedLimiter } from '@ds/ratelimit/distributed';
+import { openChain, openLeaderless, openMultiLeader, openSingleLeader } from '@ds/replication';
+import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
+import { dataset, serveBatch } from '@ds/streams/batch';
+import type { Transport } from '@ds/transport';
+import { MemoryNetwork } from '@ds/transport/memory';
+import { describe, expect, it, onTestFinished } from 'vitest';
+
+interface Ports {
+  readonly transport: Transport;
+  readonly clock?: Clock;
+  readonly name?: string;
+}
+
+interface Handle {
+  readonly status?: unknown;
+  close(): unknown;
+}
+
+type Convention = 'name' | 'clock' | 'status';
+
+const members = ['a'];
+const view = new HashRing({ epoch: 1, nodes: members });
+const store = () => new MemoryStore();
+const disk = () => ({ fileSystem: new MemoryFileSystem(), directory: 'data' });
+const kv = () => openKv({ store: store() });
+const replica = () => ({ cluster: 'shop', store: store() });
+const query = (bytes: Uint8Array) => bytes;
+
+async function raftNode(ports: Ports & { readonly channelName?: string }) {
+  const identity = { self: 'a', clusterId: 'shop' };
+  const log = await openRaftLog({ ...identity, ...disk(), segmentBytes: 2 ** 16 });
+  const machine = await openKvStateMachine({ store: store(), apply: (_, command) => command });
+  return openRaftNode({ ...identity, ...ports, members, log, machine });
+}
+
+function closedLater<H extends Handle>(handle: H): H {
+  onTestFinished(async () => void (await handle.close()));
+  return handle;
+}
+
+const newTransport = (): Transport => closedLater(new MemoryNetwork().join('a'));
+const separateNode = async () => closedLater(await raftNode({ transport: newTransport() }));
+const journal = () => openJournal({ store: store() });
+
+const COMPONENTS: Readonly<Record<string, (ports: Ports) => Handle | Promise<Handle>>> = {
+  'cache ClusterCache': (ports) => new ClusterCache({ ...ports, view, maxEntries: 1 }),
+  'cache InvalidationBus': (ports) =>
+    new InvalidationBus({ ...ports, cache: new Cache<string, number>({ maxEntries: 1 }) }),
+  'crdt replicate': ({ transport, ...rest }) =>
+    replicate(new Text({ replica: transport.self }), transport, rest),
+  'crdt Rooms': (ports) => new Rooms({ ...ports, store: store(), access: () => 'write' }),
+  'crdt joinRoom': (ports) =>
+    joinRoom(new Document({ replica: 'a', schema: { title: '' } }), { name: 'room', ...ports }),
+  'crdt serveOt': async (ports) => serveOt({ ...ports, journal: await journal() }),
+  'gossip openGossip': (ports) => openGossip({ ...ports, cluster: 'shop' }),
+  'journal serveJournal': async (ports) => serveJournal({ ...ports, journal: await journal() }),
+  'journal connectJournal': (ports) => connectJournal({ ...ports, to: 'b' }),
+  'kv serveKv': async (ports) => serveKv(await kv(), ports),
+  'kv createRemoteKv': async (ports) =>
+    createRemoteKv({ ...ports, servers: ['b'], guarantees: (await kv()).guarantees }),
+  'objects openReplicatedObjects': async (ports) =>
+    openReplicatedObjects({ ...ports, ...disk(), kv: await kv(), view, replicas: 1 }),
+  'paxos openBully': (ports) => openBully({ ...ports, members }),
+  'paxos openPaxos': (ports) => openPaxos({ ...ports, members, store: store() }),
+  'paxos openPaxosKv': (ports) => openPaxosKv({ ...ports, members, store: store() }),
+  'raft openRaftNode': raftNode,
+  'raft RaftClient': (ports) => new RaftClient({ ...ports, servers: members }),
+  'raft serveClients': async (ports) =>
+    serveClients({ ...ports, node: await separateNode(), query }),
+  'ratelimit DistributedLimiter': (ports) =>
+    new DistributedLimiter({ ...ports, view, limit: 1, per: 'day' }),
+  'replication openChain': async (ports) =>
+    openChain({ ...ports, ...replica(), authority: await kv(), nodes: members }),
+  'replication openLeaderless': (ports) =>
+    openLeaderless({
+      ...ports,
+      ...replica(),
+      view: { epoch: 1, nodes: members },
+      replicas: 1,
+      bootstrap: true,
+    }),
+  'replication openMultiLeader': (ports) =>
+    openMultiLeader({ ...ports, ...replica(), neighbors: [] }),
+  'replication openSingleLeader': (ports) =>
+    openSingleLeader({ ...ports, ...replica(), replicas: members, leader: 'a' }),
+  'streams serveBatch': (ports) => serveBatch({ ...ports, job: dataset('rows'), scratch: store() }),
+};
+
+const EXCEPTIONS: Readonly<Record<string, Partial<Record<Convention, string>>>> = {
+  'crdt Rooms': { name: 'all rooms share one channel' },
+  'crdt joinRoom': { name: 'it names the room', status: 'it is a property, for rendering' },
+  'crdt serveOt': { name: 'all documents share one channel', clock: 'it has no timers' },
+  'journal connectJournal': { status: 'it is a Journal, and that port has none' },
+};
+
+/** Packages with a `transport` in their sources, but no component for users to put on one. */
+const WITHOUT_COMPONENTS = ['cluster', 'gateway', 'internal', 'raft-store', 'sim', 'transport'];
+
+describe.each(Object.entries(COMPONENTS))('%s', (title, open) => {
+  const follows = (convention: Convention): boolean => !EXCEPTIONS[title]?.[convention];
+
+  it('can be closed twice, which frees its channel and leaves the transport open', async () => {
+    const transport = newTransport();
+    const handle = await open({ transport });
+    await handle.close();
+    await handle.close();
+    closedLater(await open({ transport }));
+    expect(transport.channel('unrelated', String).isClosed()).toBe(false);
+  });
+
+  it('is closed by disposal', async () => {
+    const transport = newTransport();
+    const handle = (await open({ transport })) as Partial<AsyncDisposable & Disposable>;
+    const dispose = handle[Symbol.asyncDispose] ?? handle[Symbol.dispose];
+    expect(dispose).toBeTypeOf('function');
+    await dispose!.call(handle);
+    closedLater(await open({ transport }));
+  });
+
+  if (follows('name')) {
+    it('shares a transport under another `name`, but not under the same', async () => {
+      const transport = newTransport();
+      for (const name of ['one', 'two']) closedLater(await open({ transport, name }));
+      const again = async () => closedLater(await open({ transport, name: 'one' }));
+      await expect(again()).rejects.toThrow(/already/);
+    });
+  }
+
+  if (follows('clock')) {
+    it('takes a `clock`', async () => {
+      closedLater(await open({ transport: newTransport(), clock: systemClock }));
+      const invalid = async () => open({ transport: newTransport(), clock: 7 as never });
+      await expect(invalid()).rejects.toThrow(/clock/);
+    });
+  }
+
+  if (follows('status')) {
+    it('has a synchronous `status`', async () => {
+      const handle = closedLater(await open({ transport: newTransport() }));
+      expect(Object.keys((handle as { status(): object }).status())).not.toEqual([]);
+    });
+  }
+});
+
+it('every package that takes a transport is checked', () => {
+  const packages = fileURLToPath(new URL('../../../packages', import.meta.url));
+  const takesTransport = (name: string): boolean => {
+    const source = join(packages, name, 'src');
+    if (!existsSync(source)) return false;
+    return readdirSync(source, { recursive: true, encoding: 'utf8' })
+      .filter((file) => file.endsWith('.ts'))
+      .some((file) =>
+        /^ {2}readonly transport\??:/m.test(readFileSync(join(source, file), 'utf8')),
+      );
+  };
+  const known = [
+    ...Object.keys(COMPONENTS).map((title) => title.split(' ')[0]),
+    ...WITHOUT_COMPONENTS,
+  ];
+  expect(
+    readdirSync(packages).filter((name) => !known.includes(name) && takesTransport(name)),
+  ).toEqual([]);
+});
+
+it('`channelName` is still accepted in place of `name`', async () => {
+  const transport = newTransport();
+  const node = closedLater(await raftNode({ transport, channelName: 'x' }));
+  closedLater(new RaftClient({ transport, servers: members, channelName: 'y' }));
+  closedLater(serveClients({ transport, node, query, channelName: 'z' }));
+  for (const name of 'xyz') expect(() => transport.channel(name, String)).toThrow(name);
+});
+
+it('a RaftClient beside serveClients names the `member` option, in either order', async () => {
+  const node = await separateNode();
+  const openers = [
+    (transport: Transport): Handle => new RaftClient({ transport, servers: members }),
+    (transport: Transport): Handle => serveClients({ transport, node, query }),
+  ];
+  for (const [first, second] of [openers, openers.toReversed()]) {
+    const transport = newTransport();
+    closedLater(first!(transport));
+    expect(() => second!(transport)).toThrow('the member option of RaftClient');
+  }
+});

@@ -1,0 +1,7 @@
+/** The long simulation: `npm run soak -- compose`. */
+import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
+import { runShop } from './simulation/scenario.ts';
+
+export function run(options: SoakOptions): Promise<SoakResult> {
+  return soak(options, (seed) => runShop(seed));
+}
