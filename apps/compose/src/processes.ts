@@ -47,7 +47,8 @@ export class Processes implements Deployment {
 
   constructor(transport: 'websocket' | 'nats', signal: AbortSignal) {
     this.#transport = transport;
-    this.#ended = AbortSignal.any([signal, this.#failed.signal]);
+    this.#ended = this.#failed.signal;
+    signal.addEventListener('abort', () => this.#failed.abort(signal.reason), { once: true });
   }
 
   async start(self: string): Promise<void> {

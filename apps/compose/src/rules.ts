@@ -15,7 +15,7 @@ export const RESERVED = 'reserved';
 type Command = readonly [kind: 'increment' | 'reserve' | 'release', name: string];
 
 const encoder = new TextEncoder();
-const decoder = new TextDecoder();
+const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 const encode = (value: unknown): Uint8Array => encoder.encode(JSON.stringify(value));
 const decode = <T>(bytes: Uint8Array): T => JSON.parse(decoder.decode(bytes)) as T;
 
