@@ -26,35 +26,36 @@ const SAMPLE_LIFETIME_MS = 10_000;
 export class AgreedClock implements Clock {
   readonly monotonic: Clock['monotonic'];
   readonly setTimer: Clock['setTimer'];
-  readonly #local: Clock;
+  /** This member's own clock. */
+  readonly local: Clock;
   readonly #self: string;
   readonly #samples = new Map<string, Sample>();
   #agreedOffsetMs: number | undefined;
 
   constructor(local: Clock, self: string) {
-    this.#local = local;
+    this.local = local;
     this.#self = self;
     this.monotonic = () => local.monotonic();
     this.setTimer = (delayMs, fire) => local.setTimer(delayMs, fire);
   }
 
-  readonly now = (): number => {
-    const wallMs = this.#local.now();
+  now(): number {
+    const wallMs = this.local.now();
     if (this.#agreedOffsetMs === undefined) return wallMs;
-    const agreedMs = this.#local.monotonic() + this.#agreedOffsetMs;
+    const agreedMs = this.local.monotonic() + this.#agreedOffsetMs;
     return Math.abs(wallMs - agreedMs) > CLOCK_TOLERANCE_MS ? Math.round(agreedMs) : wallMs;
-  };
+  }
 
   /** `member` read `wallMs` in answer to a ping of the monotonic time `sentMs`. */
   observe(member: string, wallMs: number, sentMs: number): void {
-    const takenMs = this.#local.monotonic();
+    const takenMs = this.local.monotonic();
     if (takenMs - sentMs > MAX_ROUND_TRIP_MS) return;
     this.#samples.set(member, { offsetMs: wallMs - (sentMs + takenMs) / 2, takenMs });
   }
 
   /** Compares the clocks of `members`, which include this one. */
   compare(members: readonly string[]): void {
-    const nowMs = this.#local.monotonic();
+    const nowMs = this.local.monotonic();
     for (const [member, { takenMs }] of this.#samples) {
       const isCurrent = members.includes(member) && nowMs - takenMs < SAMPLE_LIFETIME_MS;
       if (!isCurrent) this.#samples.delete(member);
@@ -75,7 +76,7 @@ export class AgreedClock implements Clock {
   /** While no majority has agreed yet: the members whose clocks differ from this one's. */
   disputes(): Map<string, number> {
     if (this.#agreedOffsetMs !== undefined) return new Map();
-    return this.#apartFrom(this.#local.now() - this.#local.monotonic());
+    return this.#apartFrom(this.local.now() - this.local.monotonic());
   }
 
   #apartFrom(referenceMs: number): Map<string, number> {
@@ -84,7 +85,7 @@ export class AgreedClock implements Clock {
   }
 
   #offsets(): Map<string, number> {
-    const offsets = new Map([[this.#self, this.#local.now() - this.#local.monotonic()]]);
+    const offsets = new Map([[this.#self, this.local.now() - this.local.monotonic()]]);
     for (const [member, { offsetMs }] of this.#samples) offsets.set(member, offsetMs);
     return offsets;
   }

@@ -61,6 +61,7 @@ export class PeerMonitor {
   /** When the last two stalls ended. */
   #stallsMs: readonly number[] = [];
   #hadLeaderMs = Number.POSITIVE_INFINITY;
+  #tickDueMs = Number.POSITIVE_INFINITY;
   #transferDueMs = Number.NEGATIVE_INFINITY;
   #timer: Timer | undefined;
 
@@ -123,6 +124,8 @@ export class PeerMonitor {
 
   #ownReport(): Report {
     const { clock, isInLeaderZone, leaseReads, electionTimeoutMs } = this.#options;
+    // The pings that arrived during a stall may be read before the tick runs.
+    this.#noteStall();
     const [earlierMs, laterMs] = this.#stallsMs;
     return {
       release: RELEASE,
@@ -144,18 +147,24 @@ export class PeerMonitor {
     return true;
   }
 
-  #tick(node: RaftNode): void {
-    const { clock, members, electionTimeoutMs } = this.#options;
+  /** A stall of one interval plus an election timeout always makes the tick this late. */
+  #noteStall(): void {
+    const { clock, electionTimeoutMs } = this.#options;
     const nowMs = clock.monotonic();
-    this.#timer = clock.setTimer(INTERVAL_MS, () => {
-      // A stall of one interval plus an election timeout always makes the timer this late.
-      const firedMs = clock.monotonic();
-      const hasStalled = firedMs - nowMs - INTERVAL_MS >= electionTimeoutMs;
-      if (hasStalled) this.#stallsMs = [...this.#stallsMs.slice(-1), firedMs];
-      // After a stall, the member has yet to read the messages of its leader.
-      if (hasStalled) this.#hadLeaderMs += firedMs - nowMs;
-      this.#tick(node);
-    });
+    const lateMs = nowMs - this.#tickDueMs;
+    if (lateMs < electionTimeoutMs) return;
+    this.#tickDueMs = Number.POSITIVE_INFINITY;
+    this.#stallsMs = [...this.#stallsMs.slice(-1), nowMs];
+    // The member has yet to read what its leader sent meanwhile.
+    this.#hadLeaderMs += lateMs;
+  }
+
+  #tick(node: RaftNode): void {
+    const { clock, members } = this.#options;
+    const nowMs = clock.monotonic();
+    this.#noteStall();
+    this.#tickDueMs = nowMs + INTERVAL_MS;
+    this.#timer = clock.setTimer(INTERVAL_MS, () => this.#tick(node));
     const status = node.status();
     if (status.leader !== undefined) this.#hadLeaderMs = nowMs;
     this.#members = status.members.length > 0 ? status.members : members;

@@ -2,6 +2,7 @@
 import { integer, oneOf } from '@ds/internal';
 import { type Guarantees, KvError } from '@ds/kv';
 import { Requests } from '@ds/transport';
+import { fittest } from '../../network/leadership.ts';
 import { hasLeader } from '../definition.ts';
 import { decodeText } from '../keys-and-channels.ts';
 import { isStoreId, type StoreRecord } from '../records.ts';
@@ -120,8 +121,11 @@ export class MemberCalls {
     if (action === 'hand-off') await host.catalog.sync(signal);
     if (action === 'repair' || action === 'hand-off') await replica.repair?.(signal);
     if (action !== 'probe') return null;
-    // Otherwise a transfer of the leadership would interrupt the first writes.
-    if (hasLeader(store.record.definition) && replica.state().role !== 'leader') {
+    // Otherwise a transfer of the leadership would interrupt the first writes. It never comes to
+    // a member that is less fit to lead than another.
+    const members = store.record.shards[shard as number]?.members ?? [];
+    const isFittest = fittest([self, ...members], host.parts.fitnessOf) === self;
+    if (hasLeader(store.record.definition) && isFittest && replica.state().role !== 'leader') {
       throw new KvError('KV_UNAVAILABLE', `'${self}' does not lead shard ${shard} yet`);
     }
     if (replica.isReplicating?.() === false) {
