@@ -411,3 +411,58 @@ it('other operations answer NotImplemented, and leave the object as it was', asy
   for (const call of calls) expect(await outcome(call()), String(call)).toBe('NotImplemented');
   expect(await textAt(server.store, 'k')).toBe('kept');
 });
+
+it.each([1, 2, 1_000])('uploads are listed by key and time, in pages of %i', async (MaxUploads) => {
+  const created: [key: string, id: string | undefined][] = [];
+  for (const Key of ['b', 'd/2', '😀', 'a', 'b', 'd/1', '\ufb00', 'b', 'e/1']) {
+    created.push([Key, (await s3.createMultipartUpload({ Bucket, Key })).UploadId]);
+    // Uploads of one millisecond have no order.
+    for (const nowMs = Date.now(); Date.now() === nowMs; );
+  }
+  async function listAll(given: Partial<sdk.ListMultipartUploadsRequest>): Promise<unknown[]> {
+    const page = await s3.listMultipartUploads({ Bucket, MaxUploads, ...given });
+    const { Uploads = [], CommonPrefixes = [], NextKeyMarker, NextUploadIdMarker } = page;
+    const found = [...Uploads.map(({ Key, UploadId }) => [Key, UploadId]), ...CommonPrefixes];
+    const next = { ...given, KeyMarker: NextKeyMarker, UploadIdMarker: NextUploadIdMarker };
+    return page.IsTruncated ? [...found, ...(await listAll(next))] : found;
+  }
+  const all = created.toSorted(([a], [b]) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
+  expect(await listAll({})).toEqual(all);
+  expect(await listAll({ KeyMarker: 'b' })).toEqual(all.slice(4));
+  expect(await listAll({ UploadIdMarker: 'f' })).toEqual(all);
+  expect(await listAll({ Prefix: 'd/', Delimiter: '/' })).toEqual(all.slice(4, 6));
+  const grouped = await listAll({ Delimiter: '/' });
+  expect(grouped.filter(Array.isArray)).toEqual(all.filter(([key]) => !key.includes('/')));
+  expect(grouped.filter((each) => !Array.isArray(each))).toEqual([
+    { Prefix: 'd/' },
+    { Prefix: 'e/' },
+  ]);
+});
+
+it("a part's checksum is listed, and a wrong one fails the completion", async () => {
+  const at = { Bucket, Key: 'parts' };
+  const sha256 = { ChecksumAlgorithm: 'SHA256' } as const;
+  const upload = {
+    ...at,
+    UploadId: (await s3.createMultipartUpload({ ...at, ...sha256 })).UploadId,
+  };
+  const { ETag } = await s3.uploadPart({ ...upload, ...sha256, PartNumber: 1, Body: 'part' });
+  const digest = (name: string, text: string) => createHash(name).update(text).digest('base64');
+  const right = { ChecksumSHA256: digest('sha256', 'part') };
+  expect(await s3.listParts(upload)).toMatchObject({
+    ...sha256,
+    ChecksumType: 'COMPOSITE',
+    Parts: [right],
+  });
+  const complete = (stated: sdk.CompletedPart) =>
+    outcome(
+      s3.completeMultipartUpload({
+        ...upload,
+        MultipartUpload: { Parts: [{ PartNumber: 1, ETag, ...stated }] },
+      }),
+    );
+  expect(await complete({ ChecksumSHA256: digest('sha256', 'other') })).toBe('InvalidPart');
+  expect(await complete({ ChecksumSHA1: digest('sha1', 'other') })).toBe('InvalidPart');
+  expect(await server.store.head(at.Key)).toBeUndefined();
+  expect(await complete({ ...right, ChecksumSHA1: digest('sha1', 'part') })).toBe('ok');
+});

@@ -18,6 +18,12 @@ export interface ChecksumSettings {
   readonly checksumAlgorithm?: string | undefined;
 }
 
+type OpenPart = (
+  part: ObjectSummary,
+) => Promise<
+  Pick<ObjectContent, 'annotation' | 'size'> & { readonly body: AsyncIterable<Uint8Array> }
+>;
+
 export class Assembly {
   readonly #parts: readonly ObjectSummary[];
   readonly #stated: ReadonlyMap<string, string>;
@@ -48,14 +54,12 @@ export class Assembly {
     });
   }
 
-  body(open: (part: ObjectSummary) => Promise<ObjectContent>): AsyncIterable<Uint8Array> {
+  body(open: OpenPart): AsyncIterable<Uint8Array> {
     const others = new Map([...this.#stated].slice(1));
     return checksummed(this.#concatenated(open), this.#type === 'FULL_OBJECT' ? others : new Map());
   }
 
-  async *#concatenated(
-    open: (part: ObjectSummary) => Promise<ObjectContent>,
-  ): AsyncGenerator<Uint8Array> {
+  async *#concatenated(open: OpenPart): AsyncGenerator<Uint8Array> {
     const algorithm = this.#algorithm;
     if (algorithm === undefined) {
       for (const part of this.#parts) yield* (await open(part)).body;

@@ -27,6 +27,8 @@ const ALGORITHMS: Readonly<Record<string, () => Checksum>> = {
   sha512: () => createHash('sha512'),
 };
 
+export const ALGORITHM_NAMES: readonly string[] = Object.keys(ALGORITHMS);
+
 /** Whether the header carries a checksum, and not a setting about checksums. */
 export function isChecksumHeader(name: string): boolean {
   return /^x-amz-checksum-(?!(algorithm|mode|type)$)/.test(name);

@@ -110,7 +110,14 @@ const BUCKET_ROUTES: readonly Route[] = [
   {
     method: 'GET',
     selector: 'uploads',
-    parameters: ['prefix', 'encoding-type', 'max-uploads', 'key-marker', 'upload-id-marker'],
+    parameters: [
+      'prefix',
+      'encoding-type',
+      'max-uploads',
+      'delimiter',
+      'key-marker',
+      'upload-id-marker',
+    ],
     run: listUploads,
   },
   {

@@ -32,11 +32,24 @@ import { pageLimit } from './bucket-operations.ts';
 import { CHECKSUM_PREFIX, requestedAlgorithm } from './checksums.ts';
 import { type Exchange, isoTime, UPLOADS_PREFIX } from './exchange.ts';
 import { type Attributes, attributesOf, parseRange, writeCondition } from './headers.ts';
-import { annotationOfBody, checksumFields, layoutOf, MAX_PARTS } from './layout.ts';
+import {
+  annotationOfBody,
+  checksumElement,
+  checksumFields,
+  layoutOf,
+  MAX_PARTS,
+  type StoredChecksum,
+} from './layout.ts';
 import { openCopySource } from './object-operations.ts';
+import { statedChecksums, verifiedPart } from './part-checksums.ts';
 import { assertSize, payloadOf, readDocument } from './payload.ts';
 import { decimal, valid } from './request.ts';
 import { S3Error } from './s3-error.ts';
+import { type OpenUpload, replyWithUploads } from './upload-listing.ts';
+
+interface ChosenPart extends ObjectSummary {
+  readonly checksums: readonly StoredChecksum[];
+}
 
 interface Description extends Attributes, ChecksumSettings {
   readonly key: string;
@@ -46,6 +59,8 @@ const DESCRIPTIONS = `${UPLOADS_PREFIX}uploads/`;
 const PARTS = `${UPLOADS_PREFIX}parts/`;
 const RECEIPTS = `${UPLOADS_PREFIX}receipts/`;
 const PART_DIGITS = 5;
+const TIME_DIGITS = 12;
+const CONCURRENT_READS = 16;
 const SWEEP_INTERVAL_MS = 3_600_000;
 const RECEIPT_RETENTION_MS = 3_600_000;
 /** Bounds the delay that a busy hour adds to one request. The next upload continues the sweep. */
@@ -62,14 +77,20 @@ export async function createUpload(exchange: Exchange): Promise<void> {
     checksumAlgorithm,
   };
   await removeExpired(exchange);
-  const id = randomId(service.random);
+  // The id starts with the time, so that a listing has the uploads of one key in that order.
+  const time = Math.floor(service.clock.now()).toString(16).padStart(TIME_DIGITS, '0');
+  const id = time + randomId(service.random).slice(time.length);
   await store.put(DESCRIPTIONS + id, JSON.stringify(description), { signal });
   if (checksumAlgorithm !== undefined) {
-    const isFullObject = checksumType === 'FULL_OBJECT' || checksumAlgorithm === 'crc64nvme';
     reply.response.setHeader(`${CHECKSUM_PREFIX}algorithm`, checksumAlgorithm.toUpperCase());
-    reply.response.setHeader(`${CHECKSUM_PREFIX}type`, isFullObject ? 'FULL_OBJECT' : 'COMPOSITE');
+    reply.response.setHeader(`${CHECKSUM_PREFIX}type`, checksumTypeOf(description));
   }
   reply.document('InitiateMultipartUploadResult', { Bucket: bucket, Key: key, UploadId: id });
+}
+
+function checksumTypeOf({ checksumType, checksumAlgorithm }: ChecksumSettings): string {
+  const isFullObject = checksumType === 'FULL_OBJECT' || checksumAlgorithm === 'crc64nvme';
+  return isFullObject ? 'FULL_OBJECT' : 'COMPOSITE';
 }
 
 export async function uploadPart(exchange: Exchange): Promise<void> {
@@ -145,6 +166,7 @@ async function assemble(exchange: Exchange, xml: string, digest: string): Promis
     throw new S3Error('InvalidRequest', `the parts have ${size} bytes, not x-amz-mp-object-size`);
   }
 
+  const stated = new Map(parts.map(({ key, checksums }) => [key, checksums]));
   const open = async (part: ObjectSummary): Promise<ObjectContent> => {
     try {
       return (await store.get(part.key, { if: { version: part.version }, signal }))!;
@@ -153,7 +175,11 @@ async function assemble(exchange: Exchange, xml: string, digest: string): Promis
     }
   };
   const assembly = new Assembly(exchange, upload, parts);
-  const body = assembly.body(open);
+  const body = assembly.body(async (part) => {
+    const content = await open(part);
+    const verified = verifiedPart(content, numberOf(part), stated.get(part.key)!);
+    return { annotation: content.annotation, size: content.size, body: verified };
+  });
   const annotation = (): string | undefined => assembly.annotation();
   const complete = async (): Promise<string> => {
     const marked = condition.if ? { ...metadata, [COMPLETION_TOKEN]: digest } : metadata;
@@ -184,7 +210,8 @@ export async function abortUpload(exchange: Exchange): Promise<void> {
 
 export async function listParts(exchange: Exchange): Promise<void> {
   const { store, bucket, key, query, reply, signal } = exchange;
-  const { id } = await findUpload(exchange);
+  const upload = await findUpload(exchange);
+  const { id, checksumAlgorithm } = upload;
   const limit = pageLimit(exchange, 'max-parts');
   const marker = decimal(query.get('part-number-marker') || '0');
   valid('part-number-marker', marker, integer(0));
@@ -192,6 +219,11 @@ export async function listParts(exchange: Exchange): Promise<void> {
   const listing = { prefix: `${PARTS}${id}/`, after, limit: Math.max(1, limit), signal };
   const { objects, cursor } = await store.list(listing);
   const page = objects.slice(0, limit);
+  const Part: XmlFields[] = [];
+  for (let at = 0; at < page.length; at += CONCURRENT_READS) {
+    const batch = page.slice(at, at + CONCURRENT_READS);
+    Part.push(...(await Promise.all(batch.map((part) => partFields(exchange, part)))));
+  }
   reply.document('ListPartsResult', {
     Bucket: bucket,
     Key: key,
@@ -200,41 +232,46 @@ export async function listParts(exchange: Exchange): Promise<void> {
     NextPartNumberMarker: page.length > 0 ? numberOf(page.at(-1)!) : marker,
     MaxParts: limit,
     IsTruncated: cursor !== undefined || objects.length > limit,
-    Part: page.map((part) => ({
-      PartNumber: numberOf(part),
-      LastModified: isoTime(part.modifiedMs),
-      ETag: etagOf(part.version),
-      Size: part.size,
-    })),
+    Part,
+    ChecksumAlgorithm: checksumAlgorithm?.toUpperCase(),
+    ChecksumType: checksumAlgorithm && checksumTypeOf(upload),
   });
 }
 
-/** Lists uploads in the order of their ids, not of their keys as S3 does. */
-export async function listUploads(exchange: Exchange): Promise<void> {
-  const { store, bucket, query, reply, signal } = exchange;
-  const limit = Math.max(1, pageLimit(exchange, 'max-uploads'));
-  const marker = query.get('upload-id-marker') ?? '';
-  if (!/^[0-9a-f]{0,32}$/.test(marker)) throw new S3Error('InvalidArgument', 'invalid upload id');
-  const uploads: XmlFields[] = [];
-  const listing = { prefix: DESCRIPTIONS, after: DESCRIPTIONS + marker, signal };
-  for await (const { key, modifiedMs } of listAll(store, listing)) {
-    const UploadId = key.slice(DESCRIPTIONS.length);
-    const Key = (await describe(exchange, UploadId))?.key;
-    if (!Key?.startsWith(query.get('prefix') ?? '')) continue;
-    if (uploads.push({ Key, UploadId, Initiated: isoTime(modifiedMs) }) > limit) break;
+async function partFields({ store, signal }: Exchange, listed: ObjectSummary): Promise<XmlFields> {
+  // A listing has no annotations. If the part was replaced meanwhile, all fields are the new one's.
+  const current = await store.head(listed.key, { signal });
+  const checksum = current && layoutOf(current).checksum;
+  const { modifiedMs, version, size } = current ?? listed;
+  return {
+    PartNumber: numberOf(listed),
+    LastModified: isoTime(modifiedMs),
+    ETag: etagOf(version),
+    Size: size,
+    ...(checksum && { [checksumElement(checksum.algorithm)]: checksum.value }),
+  };
+}
+
+export function listUploads(exchange: Exchange): Promise<void> {
+  return replyWithUploads(exchange, openUploads(exchange));
+}
+
+async function* openUploads(exchange: Exchange): AsyncGenerator<OpenUpload> {
+  const { store, signal } = exchange;
+  const read = async ({ key: name, modifiedMs }: ObjectSummary): Promise<OpenUpload[]> => {
+    const id = name.slice(DESCRIPTIONS.length);
+    const description = await describe(exchange, id);
+    return description ? [{ key: description.key, id, initiatedMs: modifiedMs }] : [];
+  };
+  const batch: ObjectSummary[] = [];
+  for await (const summary of listAll(store, { prefix: DESCRIPTIONS, signal })) {
+    if (batch.push(summary) < CONCURRENT_READS) continue;
+    yield* (await Promise.all(batch.splice(0).map(read))).flat();
   }
-  const last = uploads.length > limit ? uploads[limit - 1] : undefined;
-  reply.document('ListMultipartUploadsResult', {
-    Bucket: bucket,
-    MaxUploads: limit,
-    IsTruncated: last !== undefined,
-    NextKeyMarker: last?.Key,
-    NextUploadIdMarker: last?.UploadId,
-    Upload: uploads.slice(0, limit),
-  });
+  yield* (await Promise.all(batch.map(read))).flat();
 }
 
-function chooseParts(xml: string, stored: readonly ObjectSummary[]): ObjectSummary[] {
+function chooseParts(xml: string, stored: readonly ObjectSummary[]): ChosenPart[] {
   const byNumber = new Map(stored.map((part) => [numberOf(part), part]));
   const listed = elementsOf(xml, 'Part');
   if (listed.length === 0) throw new S3Error('MalformedXML', 'the request must list a part');
@@ -245,7 +282,7 @@ function chooseParts(xml: string, stored: readonly ObjectSummary[]): ObjectSumma
     previous = number;
     const part = byNumber.get(number);
     if (part?.version !== versionOf(textOf(item, 'ETag') ?? '')) throw invalidPart(number);
-    return part;
+    return { ...part, checksums: statedChecksums(item) };
   });
 }
 

@@ -1,0 +1,38 @@
+/** The checksums that a completion states for each of its parts. */
+import type { ObjectContent } from '../../object-store.ts';
+import { textOf } from '../encoding.ts';
+import { ALGORITHM_NAMES, CHECKSUM_PREFIX, checksumFor } from './checksums.ts';
+import { checksumElement, layoutOf, type StoredChecksum } from './layout.ts';
+import { S3Error } from './s3-error.ts';
+
+/** @param part the contents of a `Part` element */
+export function statedChecksums(part: string): StoredChecksum[] {
+  if (!part.includes('<Checksum')) return [];
+  return ALGORITHM_NAMES.flatMap((algorithm) => {
+    const value = textOf(part, checksumElement(algorithm))?.trim();
+    return value ? { algorithm, value } : [];
+  });
+}
+
+/**
+ * The body of a part. It fails before its end if a stated checksum is wrong. Only those that were
+ * not verified when the part arrived are computed.
+ */
+export async function* verifiedPart(
+  content: ObjectContent,
+  number: number,
+  stated: readonly StoredChecksum[],
+): AsyncGenerator<Uint8Array> {
+  const stored = layoutOf(content).checksum;
+  const running = stated.map(({ algorithm }) =>
+    algorithm === stored?.algorithm ? undefined : checksumFor(CHECKSUM_PREFIX + algorithm),
+  );
+  for await (const piece of content.body) {
+    for (const checksum of running) checksum?.update(piece);
+    yield piece;
+  }
+  for (const [at, { algorithm, value }] of stated.entries()) {
+    if (value === (running[at]?.digest().toString('base64') ?? stored?.value)) continue;
+    throw new S3Error('InvalidPart', `part ${number} has another ${checksumElement(algorithm)}`);
+  }
+}
