@@ -3,6 +3,8 @@
 const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"\s*:?|-?\d[\d.eE+-]*|[{}]/gs;
 /** A double holds every decimal number of up to 15 digits. */
 const SURELY_EXACT = /^-?[\d.]{1,15}$/;
+/** `toExponential` gives at most 101 digits. */
+const MAX_EXPANSION_DIGITS = 98;
 const NEGATIVE_ZERO = /^-0(\.0+)?(e|$)/i;
 
 /**
@@ -13,14 +15,23 @@ const NEGATIVE_ZERO = /^-0(\.0+)?(e|$)/i;
  */
 export function parseExactJson(
   text: string,
-  options?: { readonly keepsNegativeZero?: boolean },
+  options?: {
+    readonly keepsNegativeZero?: boolean;
+    /** Limits the checks to some fields of the outermost object, if the caller ignores the others. */
+    readonly isRead?: ((field: string) => boolean) | undefined;
+  },
 ): unknown {
   const value: unknown = JSON.parse(text);
   const fieldsByDepth: Set<string>[] = [];
+  let isRead = true;
   for (const [token] of text.matchAll(TOKENS)) {
     if (token === '{') fieldsByDepth.push(new Set());
     else if (token === '}') fieldsByDepth.pop();
-    else if (token.endsWith(':')) addField(fieldsByDepth.at(-1)!, JSON.parse(token.slice(0, -1)));
+    else if (token.endsWith(':')) {
+      const name: string = JSON.parse(token.slice(0, -1));
+      if (fieldsByDepth.length === 1) isRead = options?.isRead?.(name) ?? true;
+      if (isRead) addField(fieldsByDepth.at(-1)!, name);
+    } else if (!isRead) continue;
     else if (NEGATIVE_ZERO.test(token) && !options?.keepsNegativeZero) throw negativeZero(token);
     else if (token[0] !== '"' && !SURELY_EXACT.test(token)) checkNumber(token);
   }
@@ -40,17 +51,28 @@ function addField(fields: Set<string>, name: string): void {
   fields.add(name);
 }
 
-/** Accepts a number that is written back with the same value, or that has 17 digits of a double. */
+/** Accepts a number that is written back with the same value, or a double printed in more digits. */
 function checkNumber(token: string): void {
   const number = Number(token);
   const written = digitsOf(token);
   const isFraction = Number.isFinite(number) && !Number.isInteger(number);
   if (written === digitsOf(String(number))) return;
-  // C's "%.17g" prints 0.1 as 0.10000000000000001.
-  if (isFraction && written === digitsOf(number.toPrecision(17))) return;
+  if (isFraction && isExpansionOf(number, written)) return;
   throw new RangeError(
     `the number ${token.slice(0, 80)} would be stored as ${number}; put it in quotes`,
   );
+}
+
+/**
+ * Whether the digits are the double's exact value, rounded to their length. C's "%.17g" prints 0.1
+ * as 0.10000000000000001, and pandas prints 12345678.9 as 12345678.9000000004. A tie may have been
+ * rounded either way, so the comparison has three further digits.
+ */
+function isExpansionOf(number: number, digits: string): boolean {
+  if (digits.length > MAX_EXPANSION_DIGITS) return false;
+  const exact = number.toExponential(digits.length + 2).replace(/e.*|[-.]/g, '');
+  const error = BigInt(`${digits}000`) - BigInt(exact);
+  return error >= -500n && error <= 500n;
 }
 
 /** The significant digits. A rounded number differs in these, whatever its notation. */

@@ -23,7 +23,10 @@ async function load(codec: string): Promise<Decompress> {
   if (codec === 'ZSTD') return loadZstandard();
   if (codec === 'GZIP') return loadGzip();
   if (Object.hasOwn(PORTABLE, codec)) {
-    return (await import('hyparquet-compressors'))[PORTABLE[codec as keyof typeof PORTABLE]];
+    const library = await import('hyparquet-compressors');
+    const decompress = library[PORTABLE[codec as keyof typeof PORTABLE]];
+    // A column of nulls has an empty dictionary page, whose LZ4 block the library rejects.
+    return (bytes, length) => (length === 0 ? new Uint8Array() : decompress(bytes, length));
   }
   throw new ParquetError(
     'unsupported',

@@ -500,3 +500,25 @@ describe.each([1, 2])('Parquet pages of version %i with checksums', (version) =>
     },
   );
 });
+
+describe('a JSON number with more digits than a double needs', () => {
+  it('is read if it is a double printed with ten decimals, as pandas does', async () => {
+    const cents = fc.sample(fc.integer({ min: -1e15, max: 1e15 }), { seed: 1, numRuns: 2_000 });
+    const values = cents.map((each) => each / 100).filter((each) => Math.abs(each) > 1e6);
+    const lines = values.map((each) => `{"a":${each.toFixed(10)}}`).join('\n');
+    expect((await read('a.jsonl', lines)).rows).toEqual(values.map((a) => ({ a })));
+    // The exact value ends in 25, and a writer may round that tie down.
+    const { rows } = await read('a.jsonl', '{"a":1000000000.0004882812}');
+    expect(rows).toEqual([{ a: 1e9 + 2 ** -11 }]);
+  });
+
+  it.each(['12345678.9000000001', '0.500000000000000001', '9007199254740993'])(
+    'fails the job only if its column is read: %s',
+    async (number) => {
+      const line = `{"b":{"a":[${number}]},"a":1,"c":${number}}`;
+      expect((await read('a.jsonl', line, { columns: { a: 'number' } })).rows).toEqual([{ a: 1 }]);
+      await expect(read('a.jsonl', line, { columns: { C: 'number' } })).rejects.toThrow(number);
+      await expect(read('a.jsonl', line)).rejects.toThrow(number);
+    },
+  );
+});

@@ -94,6 +94,8 @@ function jsonParser(options: InputOptions, warn: Warn) {
     return { name, convert: converter(name, type, options), isSeen: false };
   });
   const template = emptyRow(fields.map(({ name }) => name));
+  const isRead = (key: string): boolean =>
+    fields.length === 0 || fields.some(({ name }) => key === name || isSameName(key, name));
   let hasRows = false;
   /** An absent field is `null`, so a misspelled column would otherwise go unnoticed. */
   const finish = (): void => {
@@ -107,7 +109,7 @@ function jsonParser(options: InputOptions, warn: Warn) {
     let value: unknown;
     try {
       value = MAY_BE_ROUNDED.test(text)
-        ? parseExactJson(text, { keepsNegativeZero: true })
+        ? parseExactJson(text, { keepsNegativeZero: true, isRead })
         : JSON.parse(text);
     } catch (error) {
       const { message } = error as Error;
