@@ -11,9 +11,9 @@
 import { show, word } from '@ds/internal';
 import { corrupt, invalidQuery, invalidValue } from '../errors.ts';
 import { checkColumn, compareScalars, type Filter, parseFilter, type Test } from '../filter.ts';
-import { fieldOf } from '../stored-index.ts';
 import type { FieldTerms } from './analyzer.ts';
 import { afterPrefix, type Dictionary, type DocumentSet, justAfter } from './dictionary.ts';
+import { valueAt } from './field-paths.ts';
 import { combine, Matches } from './matches.ts';
 import { hasMoreIn, type RunCursor, Varints } from './pages.ts';
 import { KEYWORD, partitionOf, termOf, termOfBytes, withoutPartition, wordOf } from './terms.ts';
@@ -121,7 +121,7 @@ export class Keywords {
 
   /** Distinct and encoded. A field without a value has the value null. */
   #valuesOf(record: Readonly<Record<string, unknown>>, name: string, what: string): string[] {
-    const field = fieldOf(record, name);
+    const field = valueAt(record, name);
     const isPartition = name === this.#partitionBy;
     const items: unknown[] = Array.isArray(field) && !isPartition ? field : [field];
     if (items.length > MAX_VALUES) {

@@ -149,9 +149,14 @@ class Parser {
 
   #field(): number | undefined {
     const start = this.#at;
-    const [, name] = this.#take(/([A-Za-z_]\w*):(?=[^\s)])/y) ?? [];
+    const [, name] = this.#take(/([A-Za-z_][\w.]*):(?=[^\s)])/y) ?? [];
     if (name === undefined) return undefined;
     if (this.#fields.includes(name)) return this.#fields.indexOf(name);
+    if (name.includes('.')) {
+      // Text such as `example.com:8080` names no field.
+      this.#at = start;
+      return undefined;
+    }
     const remedy = `use one of ${this.#fields.join(', ')}, or quote the text`;
     throw this.#error(`the unknown field '${name}'`, remedy, start);
   }

@@ -29,7 +29,6 @@ import { Budget } from '../query-budget.ts';
 import {
   checkId,
   checkRecord,
-  fieldOf,
   INDEX_FIELDS,
   type Index,
   type IndexOptions,
@@ -50,6 +49,7 @@ import {
 } from './bm25-ranking.ts';
 import { checkStems, definitionOf } from './definition.ts';
 import { Dictionary } from './dictionary.ts';
+import { valueAt } from './field-paths.ts';
 import { Keywords } from './filters-and-facets.ts';
 import { withOtherEndings } from './format-1.ts';
 import { highlight, type TextMatch } from './highlight.ts';
@@ -70,7 +70,7 @@ export type TextDocument = object;
 /** The options of {@link openTextIndex}. */
 export interface TextIndexOptions extends IndexOptions {
   /**
-   * 1 to 16 field names with their weights, such as `{ title: 2, body: 1 }`. Weights may change
+   * 1 to 16 field names with their weights, such as `{ title: 2, 'author.name': 1 }`. Weights may change
    * without a rebuild.
    */
   readonly fields: Readonly<Record<string, number>>;
@@ -168,10 +168,10 @@ const MERGE_BASE_BYTES = 16_000;
 const MERGE_FACTOR = 16;
 const BYTES_PER_WORD = 4;
 
-const FIELD_NAME = /^[A-Za-z_]\w{0,63}$/;
+const FIELD_NAME = /^(?=.{1,64}$)[A-Za-z_]\w*(\.[A-Za-z_]\w*)*$/;
 const WEIGHTS = recordOf(number(0, 1e9));
 const FIELDS = validator(
-  `an object of 1 to ${MAX_FIELDS} field names (letters, digits and _) with weights from 0 to 1e9`,
+  `an object of 1 to ${MAX_FIELDS} field names (letters, digits and _, with dots for nested ones) with weights from 0 to 1e9`,
   (value) => {
     const names = WEIGHTS.accepts(value) ? Object.keys(value as object) : [];
     const areValid = names.every((name) => FIELD_NAME.test(name));
@@ -180,7 +180,7 @@ const FIELDS = validator(
 );
 
 const FILTERS = validator(
-  `an array of at most ${MAX_FILTERS} field names (letters, digits and _)`,
+  `an array of at most ${MAX_FILTERS} field names (letters, digits and _, with dots for nested ones)`,
   (value) => {
     const names = value as readonly string[];
     if (!arrayOf(string).accepts(value)) return false;
@@ -379,7 +379,7 @@ class InvertedIndex
   #textsOf(record: Readonly<Record<string, unknown>>, what: string): string[][] {
     let characters = 0;
     const texts = this.#fields.map((name) => {
-      const field = fieldOf(record, name) ?? '';
+      const field = valueAt(record, name) ?? '';
       // `filter` drops the holes of a sparse array.
       const items = Array.isArray(field) ? field.filter(() => true) : [field];
       for (const item of items) {

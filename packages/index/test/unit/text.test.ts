@@ -204,3 +204,30 @@ it("queries come to need no ranges, and still see another handle's merges", asyn
   await writer.put('b', { body: words });
   expect(found()).toEqual(new Set(['b']));
 });
+
+it('a path names a nested field, also through arrays, in queries and in filters', async () => {
+  const book = {
+    author: { name: 'Ada', born: 1815 },
+    notes: [{ text: 'red' }, {}, { text: ['fox', 'den'] }],
+  };
+  const options = { fields: { 'author.name': 2, 'notes.text': 1 }, filters: ['author.born'] };
+  const index = await open(options, [
+    ['book', book],
+    ['flat', { 'author.name': 'Ben', notes: { text: 'about Ada, at example.com:8080' } }],
+    ['empty', { author: null, notes: 'Ada' }],
+  ]);
+  const ids = (query: string, where = {}) =>
+    index
+      .search(query, { where })
+      .hits.map(({ id }) => id)
+      .sort();
+  expect(ids('ada')).toEqual(['book', 'flat']);
+  expect(ids('author.name:(ada OR ben)')).toEqual(['book', 'flat']);
+  expect(ids('notes.text:ada')).toEqual(['flat']);
+  expect(ids('example.com:8080')).toEqual(['flat']);
+  expect(ids('"red fox"')).toEqual([]);
+  expect(ids('ada', { 'author.born': { lt: 1900 } })).toEqual(['book']);
+  expect(index.highlight('den', book)).toMatchObject([{ field: 'notes.text', item: 2 }]);
+  await expect(index.put('bad', { author: { name: 7 } })).rejects.toThrow('author.name of');
+  await expect(open({ fields: { 'a..b': 1 } })).rejects.toThrow('field names');
+});
