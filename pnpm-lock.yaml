@@ -1234,6 +1234,9 @@ importers:
       '@types/ws':
         specifier: 8.18.1
         version: 8.18.1
+      playwright-core:
+        specifier: 1.65.1
+        version: 1.65.1
       ws:
         specifier: 8.23.0
         version: 8.23.0

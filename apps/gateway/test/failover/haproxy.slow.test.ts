@@ -97,6 +97,8 @@ async function deploy(plan: Plan, flags: string[] = [], env = {}) {
     ...[
       'option httpchk GET /ready',
       'option forwardfor',
+      'http-request del-header X-Forwarded-Host',
+      'http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)]',
       'option redispatch',
       'timeout tunnel 1h',
       'default-server inter 500ms fall 2 rise 1',

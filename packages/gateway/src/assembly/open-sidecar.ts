@@ -101,17 +101,21 @@ export async function openSidecar(given: SidecarOptions): Promise<Sidecar> {
     return { isReady: isReady(), peers: [], flows: metrics.flows(), breakers };
   };
   const inner = new Listening(createInternalServer({ metrics, isReady, status }));
-  const outboundListener = new HttpListener((...call) => toServices.serve(...call), undefined);
-  const inboundListener = new HttpListener((request, response) => {
-    if (isServing) toApp.serve(request, response);
-    else {
-      response.shouldKeepAlive = false;
-      // The health checks of other sidecars and gateways arrive here.
-      const { healthCheck } = current.settings.inbound!;
-      if (request.url === '/ready' || request.url === healthCheck) response.writeHead(503).end();
-      else toApp.serve(request, response);
-    }
-  }, first.inboundTls?.material);
+  const outboundListener = new HttpListener((...call) => toServices.serve(...call), log, undefined);
+  const inboundListener = new HttpListener(
+    (request, response) => {
+      if (isServing) toApp.serve(request, response);
+      else {
+        response.shouldKeepAlive = false;
+        // The health checks of other sidecars and gateways arrive here.
+        const { healthCheck } = current.settings.inbound!;
+        if (request.url === '/ready' || request.url === healthCheck) response.writeHead(503).end();
+        else toApp.serve(request, response);
+      }
+    },
+    log,
+    first.inboundTls?.material,
+  );
 
   async function apply(next: Prepared): Promise<void> {
     const { settings } = next;

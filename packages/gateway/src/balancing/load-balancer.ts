@@ -2,8 +2,8 @@
  * Load-balances over the backends of a service, any of which may be slow, failing or down.
  *
  * ```
- * load shedding, lowest priority first
- *   └─ retries, with a budget of 10% of calls (retries.ts)
+ * load shedding, lowest priority first; the streams of HTTP/2 wait before it (stream-queue.ts)
+ *   └─ retries and hedging, with a budget of 10% of calls (retries.ts)
  *        └─ the backend with the fewest outstanding requests, or that of the affinity key
  *             └─ its breaker ( bulkhead ( timeout ( request )))
  * ```
@@ -29,6 +29,7 @@ import type { BreakerSettings } from '../settings/settings.ts';
 import { affinityKey, fallbackKey } from './affinity.ts';
 import { BackendCircuit, type Verdict } from './backend-circuit.ts';
 import { type History, isUnavailable, NO_BACKEND, Retries, type RetryOptions } from './retries.ts';
+import { StreamQueue } from './stream-queue.ts';
 
 export interface ServiceOptions extends RetryOptions {
   readonly name: string;
@@ -55,6 +56,7 @@ export class Service {
   readonly name: string;
   readonly #options: ServiceOptions;
   readonly #concurrency: ConcurrencyLimiter;
+  readonly #streams: StreamQueue;
   readonly #retries: Retries;
   #balancer: LeastOutstanding | undefined;
   /** Maps affinity keys to backends, alike on all gateways. Built on first use. */
@@ -74,6 +76,7 @@ export class Service {
     // The limit scales with the number of backends, so a failure sheds low-priority requests first.
     const limit = (): number => options.maxConcurrent * Math.max(1, this.size);
     this.#concurrency = new ConcurrencyLimiter({ limit });
+    this.#streams = new StreamQueue(() => this.#concurrency.status(), options.timeoutMs);
   }
 
   /** Number of backends. */
@@ -108,8 +111,18 @@ export class Service {
   ask(request: ProxyRequest, options: ForwardOptions): Promise<ProxyResponse> {
     // The wait for a slot is so short that a disconnect need not end it.
     const { priority } = options;
-    const answer = this.#concurrency.run(() => this.#retries.run(request, options), { priority });
-    return fallbackKey(request) === undefined ? answer : answer.catch(asBackpressure);
+    const run = (): Promise<ProxyResponse> =>
+      this.#concurrency.run(() => this.#retries.run(request, options), { priority });
+    // A fallback client's message must not wait for the end of its own long poll.
+    if (fallbackKey(request) !== undefined) return this.#thenAdvance(run()).catch(asBackpressure);
+    if (request.multiplexed) return this.#streams.run(request.multiplexed, options, run);
+    return this.#thenAdvance(run());
+  }
+
+  /** The slot of any request may go to a waiting stream. */
+  #thenAdvance(answer: Promise<ProxyResponse>): Promise<ProxyResponse> {
+    answer.then(this.#streams.advance, this.#streams.advance);
+    return answer;
   }
 
   /**
@@ -173,7 +186,7 @@ export class Service {
       if (!wasAsked || isCallersFault) report('unknown');
       else report(wasSent ? 'failure' : 'unreachable');
       if (key !== undefined && wasNotSent(error)) this.#pinned?.delete(key);
-      end({ failed: !isCallersFault });
+      end({ failed: !isCallersFault || history.isAnswered });
       throw error;
     }
   }

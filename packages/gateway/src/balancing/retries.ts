@@ -4,6 +4,7 @@
  * A request is retried only if it was never sent or its method is idempotent. If no retry follows,
  * the last response is passed on, whatever its status. A retry avoids the backends that the request
  * has tried, or the balancer could make it the probe of a dead one and use up its attempts.
+ * A hedged attempt (hedging.ts) counts like a retry.
  */
 import { sleep, systemClock } from '@ds/clock';
 import { RateLimitError } from '@ds/ratelimit';
@@ -18,11 +19,13 @@ import {
 } from '../http/exchange.ts';
 import { Problem } from '../http/problem.ts';
 import type { RetrySettings } from '../settings/settings.ts';
+import { hedged, isHedgeable } from './hedging.ts';
 
 export interface RetryOptions {
   /** Undefined for the default, under which a backend receives a request at most twice. */
   readonly attempts: number | undefined;
   readonly retry?: RetrySettings | undefined;
+  readonly hedgeAfterMs?: number | false | undefined;
 }
 
 interface Backends {
@@ -37,10 +40,12 @@ export interface History {
   readonly tried: string[];
   /** The number of attempts that a backend has received. */
   sent: number;
+  /** Set once a response has won, which shows that the attempts still running were too slow. */
+  isAnswered: boolean;
 }
 
 export const ATTEMPTS = 3;
-/** A failed automatic retry should not be retried (RFC 9110, 9.2.2). */
+/** A failed automatic retry is not retried (RFC 9110, 9.2.2), except on an untried backend. */
 const DEFAULT_SENDS = 2;
 const UNAVAILABLE: readonly number[] = [502, 503, 504];
 const IDEMPOTENT = new Set(['GET', 'HEAD', 'OPTIONS', 'TRACE', 'PUT', 'DELETE']);
@@ -77,20 +82,44 @@ export class Retries {
   async run(request: ProxyRequest, options: ForwardOptions): Promise<ProxyResponse> {
     this.#budget.call();
     let backoff: Backoff | undefined;
-    const history: History = { tried: [], sent: 0 };
-    for (let attempt = 1; ; attempt += 1) {
+    const history: History = { tried: [], sent: 0, isAnswered: false };
+    for (;;) {
       try {
-        const answer = await this.#backends.askOne(request, options, history);
+        const answer = await this.#ask(request, options, history);
+        const attempt = history.tried.length;
         const wantsRetry = this.#isRetriedStatus(answer, attempt) && isRepeatable(request);
-        if (!wantsRetry || !this.#takeRetry(attempt, history)) return answer;
+        if (!wantsRetry || !this.#takeRetry(history)) return answer;
         discard(answer);
       } catch (error) {
+        const attempt = history.tried.length;
         const isFinal = isCancelled(options) || !this.#isRetriedError(error, request, attempt);
-        if (isFinal || !this.#takeRetry(attempt, history)) throw error;
+        if (isFinal || !this.#takeRetry(history)) throw error;
       }
       backoff ??= new Backoff({ initialMs: this.#options.retry?.backoffMs ?? 10 });
       await sleep(systemClock, backoff.nextMs(), options.signal);
     }
+  }
+
+  #ask(request: ProxyRequest, options: ForwardOptions, history: History): Promise<ProxyResponse> {
+    const { hedgeAfterMs } = this.#options;
+    if (!hedgeAfterMs || this.#backends.size() < 2 || !isHedgeable(request)) {
+      return this.#backends.askOne(request, options, history);
+    }
+    const attempt = async (): Promise<ProxyResponse> => {
+      const index = history.tried.length;
+      const answer = await this.#backends.askOne(request, options, history);
+      if (answer.status >= 500 || history.isAnswered) return answer;
+      history.isAnswered = true;
+      if (request.observer) request.observer.backend = history.tried[index];
+      return answer;
+    };
+    const mayHedge = (): boolean =>
+      !isCancelled(options) && this.#hasUntried(history) && this.#takeRetry(history);
+    return hedged(attempt, mayHedge, hedgeAfterMs);
+  }
+
+  #hasUntried({ tried }: History): boolean {
+    return new Set(tried).size < this.#backends.size();
   }
 
   #isRetriedStatus({ status, headers }: ProxyResponse, attempt: number): boolean {
@@ -107,10 +136,11 @@ export class Retries {
     return retry?.afterTimeout ?? (attempts !== undefined || attempt < this.#backends.size());
   }
 
-  #takeRetry(attempt: number, { sent }: History): boolean {
+  #takeRetry(history: History): boolean {
     const { attempts } = this.#options;
+    if (history.tried.length >= (attempts ?? ATTEMPTS)) return false;
     const isAllowed =
-      attempts === undefined ? attempt < ATTEMPTS && sent < DEFAULT_SENDS : attempt < attempts;
+      attempts !== undefined || history.sent < DEFAULT_SENDS || this.#hasUntried(history);
     return isAllowed && this.#budget.take();
   }
 }

@@ -1,16 +1,21 @@
 /**
  * A route with `cacheMs`: the shared cache, queried with anonymous requests.
  *
- * 1. The cache gets the request without the caller's headers, so nothing that it stores can depend
- *    on a user.
- * 2. If the response may be shared, it is the public page, and every caller gets it.
- * 3. Otherwise the page is personal. A caller who may be signed in gets the answer to their own
- *    request instead, and the URL bypasses the cache for a while.
+ * 1. The cache gets requests without the caller's headers, so nothing that it stores can depend on
+ *    a user. A response that may be shared is the public page, and every caller gets it.
+ * 2. Whether a URL is public is unknown until the service has answered, and asking twice would spend
+ *    a link that works once. So a caller whose headers may matter goes to an unknown URL with their
+ *    own request. Its response is never stored, but if it could be shared, the URL counts as public
+ *    and the next request fills the cache.
+ * 3. If a URL that counted as public gives a personal response, the caller needs a second request
+ *    with their own headers, and the URL bypasses the cache for a while.
  *
  * Invariant: a caller who may be signed in never gets a cookie that was set for nobody, because it
  * would replace their session.
  */
+import { hash } from 'node:crypto';
 import type { IncomingHttpHeaders as Headers } from 'node:http';
+import { Cache } from '@ds/cache';
 import type { Clock } from '@ds/clock';
 import {
   discard,
@@ -30,12 +35,15 @@ import {
   variedNames,
 } from './cacheability.ts';
 import { Identities } from './credentials.ts';
-import { type CacheParts, RouteCache } from './route-cache.ts';
+import { type CacheParts, MAX_WAIT_MS, RouteCache } from './route-cache.ts';
 import { hasCopy, notModified, withoutFields } from './stored-response.ts';
 import { UncacheableKeys } from './uncacheable-keys.ts';
 
 /** How long an expired response may be served while its service fails. */
 const STALE_IF_ERROR_MS = 60_000;
+const MAX_PUBLIC_URLS = 50_000;
+/** The headers by which services commonly select a response for an anonymous caller. */
+const NEGOTIATING = ['accept', 'accept-language', 'origin'];
 
 export class PublicPages {
   readonly #cache: RouteCache;
@@ -43,7 +51,14 @@ export class PublicPages {
   readonly #forward: Forward;
   readonly #clock: Clock;
   readonly #identities = new Identities({});
+  /** URLs whose anonymous response could not be shared. */
   readonly #personal: UncacheableKeys;
+  /** URLs whose response to a caller's own request could not be shared. */
+  readonly #unshared: UncacheableKeys;
+  /** Digests of the URLs that count as public, although no response may be stored. */
+  readonly #public = new Cache<string, true>({ maxEntries: MAX_PUBLIC_URLS });
+  /** For each unknown URL, the end of the request that will show whether it is public. */
+  readonly #verdicts = new Map<string, Promise<void>>();
 
   constructor(parts: CacheParts, cacheMs: number, forward: Forward) {
     this.#policy = { defaultTtlMs: cacheMs, cacheMs, staleIfErrorMs: STALE_IF_ERROR_MS };
@@ -51,6 +66,7 @@ export class PublicPages {
     this.#forward = forward;
     this.#clock = parts.clock;
     this.#personal = new UncacheableKeys(parts.clock);
+    this.#unshared = new UncacheableKeys(parts.clock);
   }
 
   readonly ask: Responder = (request, options) => {
@@ -62,10 +78,67 @@ export class PublicPages {
     if (wantsService || request.connection || this.#personal.has(urlOf(request))) {
       return this.#forward(request, options);
     }
+    const stored = this.#cache.peek(withoutCaller(request));
+    if (stored && variesFor(headers, stored)) return this.#forward(request, options);
+    if (stored || this.#isPlain(request) || this.#countsAsPublic(request)) {
+      return this.#askCache(request, options);
+    }
+    return this.#askUnknown(request, options);
+  };
+
+  /** An API key alone does not count: `cacheMs` says that the key only guards the page. */
+  #isPlain({ headers }: ProxyRequest): boolean {
+    if (NEGOTIATING.some((name) => selects(headers, name))) return false;
+    return this.#identities.isAnonymous({ ...headers, 'x-caller': undefined });
+  }
+
+  #countsAsPublic(request: ProxyRequest): boolean {
+    return this.#public.get(digestOf(request)) === true;
+  }
+
+  /** One request finds out about the URL. The others wait, so that a new page causes no stampede. */
+  async #askUnknown(request: ProxyRequest, options: ForwardOptions): Promise<ProxyResponse> {
+    const url = urlOf(request);
+    if (this.#unshared.has(url)) return this.#askAsCaller(request, options);
+    const verdict = this.#verdicts.get(url);
+    if (verdict) {
+      await verdict;
+      if (this.#countsAsPublic(request)) return this.#askCache(request, options);
+      return this.#askAsCaller(request, options);
+    }
+    const answer = this.#askAsCaller(request, options);
+    const ended = new Promise<void>((resolve) => {
+      const timer = this.#clock.setTimer(MAX_WAIT_MS, resolve);
+      const end = (): void => {
+        timer.cancel();
+        this.#verdicts.delete(url);
+        resolve();
+      };
+      answer.then(end, end);
+    });
+    this.#verdicts.set(url, ended);
+    return answer;
+  }
+
+  async #askAsCaller(request: ProxyRequest, options: ForwardOptions): Promise<ProxyResponse> {
+    const answer = await this.#forward(request, options);
+    // The answer to a condition or a range has the headers of the whole page.
+    const page =
+      answer.status === 304 || answer.status === 206 ? { ...answer, status: 200 } : answer;
+    if (this.#isShareable(page) && !variesFor(request.headers, page.headers)) {
+      this.#public.set(digestOf(request), true);
+    } else if (answer.status < 500) this.#unshared.add(urlOf(request));
+    return answer;
+  }
+
+  #askCache(
+    request: ProxyRequest,
+    options: ForwardOptions,
+  ): ProxyResponse | Promise<ProxyResponse> {
     const shared = this.#cache.ask(withoutCaller(request), options);
     if (shared instanceof Promise) return shared.then((it) => this.#answer(request, options, it));
     return this.#answer(request, options, shared);
-  };
+  }
 
   #answer(
     request: ProxyRequest,
@@ -73,11 +146,14 @@ export class PublicPages {
     shared: ProxyResponse,
   ): ProxyResponse | Promise<ProxyResponse> {
     const isPublic = shared.isCached || this.#isShareable(shared);
-    if (!isPublic && shared.status < 500) this.#personal.add(urlOf(request));
+    if (!isPublic && shared.status < 500) {
+      this.#personal.add(urlOf(request));
+      this.#public.delete(digestOf(request));
+    }
     const isAnonymous = !shared.isCached && this.#identities.isAnonymous(request.headers);
     // An outage is the same for all, and asking twice would add to it.
     const suitsCaller = isPublic || isAnonymous || shared.status > 500;
-    if (!suitsCaller || variesFor(request.headers, shared.headers)) {
+    if (!suitsCaller || (isPublic && variesFor(request.headers, shared.headers))) {
       discard(shared);
       return this.#forward(request, options);
     }
@@ -98,6 +174,10 @@ function urlOf({ path, headers }: ProxyRequest): string {
   return `${headers['x-forwarded-host']}\n${path}`;
 }
 
+function digestOf(request: ProxyRequest): string {
+  return hash('sha256', urlOf(request), 'base64');
+}
+
 /** Keeps only the headers that are part of the cache key, and the id for the service's log. */
 function withoutCaller(request: ProxyRequest): ProxyRequest {
   const given = request.headers;
@@ -115,6 +195,10 @@ function variesFor(request: Headers, response: Headers): boolean {
   return variedNames(response).some((name) => {
     if (name === 'accept-encoding' && response['content-encoding'] === undefined) return false;
     if (name === 'x-forwarded-host' || name === 'x-forwarded-proto') return false;
-    return Object.hasOwn(request, name) && request[name] !== '*' && request[name] !== '*/*';
+    return selects(request, name);
   });
+}
+
+function selects(request: Headers, name: string): boolean {
+  return Object.hasOwn(request, name) && request[name] !== '*' && request[name] !== '*/*';
 }

@@ -43,7 +43,7 @@ const SAFE = new Set(['OPTIONS', 'TRACE']);
 const PER_REQUEST = ['range', 'if-range', 'if-none-match', 'if-modified-since', 'cache-control'];
 /** One wait may only reveal `Vary`, and another may be ended by a purge. */
 const MAX_WAITS = 3;
-const MAX_WAIT_MS = 10_000;
+export const MAX_WAIT_MS = 10_000;
 
 let routeCount = 0;
 
@@ -103,6 +103,11 @@ export class RouteCache {
     const reason = 'the response is not cacheable, is too large, or was purged meanwhile';
     const isStoreDown = this.#parts.space.large?.isWritable === false;
     throw new Error(isStoreDown ? `the object store has failed, or ${reason}` : reason);
+  }
+
+  /** The headers of the response that is stored for a request, however old it is. */
+  peek(request: ProxyRequest): Headers | undefined {
+    return this.#find(this.#keyOf(request), request)?.head.headers;
   }
 
   #answer(request: ProxyRequest, options: ForwardOptions, demands: Demands, waits: number): Answer {

@@ -15,6 +15,8 @@ export interface ProxyRequest {
   readonly upgrade?: 'websocket' | undefined;
   /** Set once the caller has authenticated its connection, and not each request. */
   readonly connection?: CallerConnection | undefined;
+  /** Stands for the caller's HTTP/2 connection, which other requests share. */
+  readonly multiplexed?: object | undefined;
   readonly observer?: RequestObserver | undefined;
   /** Called whenever the request is about to be written to a backend. */
   readonly onSent?: (() => void) | undefined;

@@ -42,6 +42,15 @@ export function checkFraming(request: IncomingMessage): void {
   if (hosts > 1 || !isHost(hostOf(request) ?? '')) {
     throw new Problem(400, 'the request must have one Host header with a host and a port');
   }
+  const authority = headers[':authority'] as string | undefined;
+  if (hosts > 0 && authority !== undefined && originOf(authority) !== originOf(headers.host!)) {
+    throw new Problem(400, 'Host and :authority must name the same host');
+  }
+}
+
+/** HTTP/2 is served only over TLS, so the default port is 443 (RFC 9113, 8.3.1). */
+function originOf(authority: string): string {
+  return authority.toLowerCase().replace(/:(443)?$/, '');
 }
 
 export function declaresBody(request: IncomingMessage): boolean {
@@ -101,7 +110,9 @@ async function* limited(
   }
   if (bytes > maxBytes) throw tooLarge(maxBytes);
   // Node ends the body of an HTTP/2 stream that was reset as if it were whole.
-  if (request instanceof Http2ServerRequest && request.aborted) throw incomplete();
+  // `aborted` is not set if the response had already ended.
+  if (request instanceof Http2ServerRequest && (request.aborted || request.stream.closed))
+    throw incomplete();
 }
 
 function incomplete(): Problem {

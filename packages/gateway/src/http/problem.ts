@@ -28,12 +28,16 @@ export class Problem extends Error {
   }
 }
 
+export const OVERLOADED: Problem = new Problem(
+  503,
+  'the service is overloaded; retry later',
+  'shed',
+);
+
 /** Maps an error to a response that reveals no internal details. */
 export function problemOf(error: unknown): Problem {
   if (error instanceof Problem) return error;
-  if (error instanceof RateLimitError) {
-    return new Problem(503, 'the service is overloaded; retry later', 'shed');
-  }
+  if (error instanceof RateLimitError) return OVERLOADED;
   if (error instanceof ResilienceError) return new Problem(503, 'the service is down', 'broken');
   if ((error as Error).name === 'TimeoutError') {
     return new Problem(504, 'the service did not answer in time', 'broken');

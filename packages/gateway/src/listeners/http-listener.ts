@@ -1,4 +1,5 @@
 /** The server for callers: TLS termination, limits on slow requests, and WebSocket upgrades. */
+import { X509Certificate } from 'node:crypto';
 import {
   createServer,
   IncomingMessage,
@@ -13,13 +14,17 @@ import {
 } from 'node:https';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { declaresBody } from '../http/framing.ts';
+import { declaresBody, hostOf } from '../http/framing.ts';
+import { hostnameOf } from '../http/route-table.ts';
+import type { AccessLog } from '../monitoring/access-log.ts';
 import type { ConnectionSettings } from '../settings/settings.ts';
 import type { HostCertificates } from '../tls/host-certificates.ts';
 import type { TlsMaterial } from '../tls/tls-files.ts';
 import { Http1Connections } from './http1-connections.ts';
+import type { Http2Timeouts } from './http2-connection.ts';
 import { Http2Connections } from './http2-connections.ts';
 import { Listening } from './listening.ts';
+import { type OnRefusal, REFUSALS } from './refusals.ts';
 
 export const MAX_CONNECTIONS = 100_000;
 const HEADERS_TIMEOUT_MS = 60_000;
@@ -52,16 +57,25 @@ export function isWebSocket(request: IncomingMessage): boolean {
   return (request as CallerRequest).upgrade === true;
 }
 
+/** Requests for a host that has another certificate than their connection (RFC 9110, 7.4). */
+export const misdirectedRequests: WeakSet<IncomingMessage> = new WeakSet();
+
 export class HttpListener extends Listening {
   /** The certificates of further hosts, for new connections. */
   hostCertificates: HostCertificates | undefined;
   readonly #server: Server;
-  readonly #http1 = new Http1Connections();
+  readonly #http1: Http1Connections;
   readonly #http2: Http2Connections | undefined;
-  #drainTimeoutMs = DRAIN_TIMEOUT_MS;
+  #timeouts = timeoutsOf({});
+  #defaultCertificate: X509Certificate | undefined;
 
   /** @param tls with `ca`, callers must present a certificate that it issued */
-  constructor(serve: RequestListener, tls: TlsMaterial | undefined, offersHttp2 = false) {
+  constructor(
+    pipeline: RequestListener,
+    log: AccessLog,
+    tls: TlsMaterial | undefined,
+    offersHttp2 = false,
+  ) {
     const options = {
       IncomingMessage: CallerRequest,
       insecureHTTPParser: false,
@@ -83,7 +97,16 @@ export class HttpListener extends Listening {
     this.#server = server as Server;
     // Node would silently ignore further headers. Their total size is limited anyway.
     this.#server.maxHeadersCount = 0;
-    this.#http2 = tls && offersHttp2 ? new Http2Connections(serve) : undefined;
+    const serve: RequestListener = (request, response) => {
+      if (this.#isMisdirected(request)) misdirectedRequests.add(request);
+      pipeline(request, response);
+    };
+    const onRefusal: OnRefusal = (refusal, address) =>
+      log.reportRefusal(refusal, address, REFUSALS[refusal]);
+    server.on('drop', (peer) => onRefusal('connections', peer?.remoteAddress));
+    this.#http1 = new Http1Connections(onRefusal);
+    this.#http2 =
+      tls && offersHttp2 ? new Http2Connections(serve, () => this.#timeouts, onRefusal) : undefined;
     this.#dispatchConnections(tls ? 'secureConnection' : 'connection');
     this.#finishResponses();
     const onRequest: RequestListener = (request, response) => {
@@ -103,16 +126,11 @@ export class HttpListener extends Listening {
   }
 
   configure(settings: ConnectionSettings): void {
-    const { headersTimeoutMs = HEADERS_TIMEOUT_MS, requestTimeoutMs = REQUEST_TIMEOUT_MS } =
-      settings;
-    this.#server.headersTimeout = Math.min(headersTimeoutMs, requestTimeoutMs);
-    this.#server.requestTimeout = requestTimeoutMs;
+    this.#timeouts = timeoutsOf(settings);
+    this.#server.headersTimeout = this.#timeouts.headersTimeoutMs;
+    this.#server.requestTimeout = this.#timeouts.requestTimeoutMs;
+    this.#server.keepAliveTimeout = this.#timeouts.keepAliveTimeoutMs;
     this.#server.maxConnections = settings.maxConnections ?? MAX_CONNECTIONS;
-    this.#server.keepAliveTimeout = settings.keepAliveTimeoutMs ?? KEEP_ALIVE_MS;
-    this.#drainTimeoutMs = settings.drainTimeoutMs ?? DRAIN_TIMEOUT_MS;
-    if (this.#http2 === undefined) return;
-    this.#http2.requestTimeoutMs = requestTimeoutMs;
-    this.#http2.keepAliveTimeoutMs = this.#server.keepAliveTimeout;
   }
 
   /** After `graceMs`, only responses that have an end are waited for, up to `drainTimeoutMs`. */
@@ -121,14 +139,30 @@ export class HttpListener extends Listening {
       this.#http1.closeUnlessAnswering();
       this.#http2?.closeEndlessStreams();
     }, graceMs);
-    await super.close(this.#drainTimeoutMs);
+    await super.close(this.#timeouts.drainTimeoutMs);
     clearTimeout(graceTimer);
   }
 
   /** Sets the certificate for new connections. */
   readonly useTls = (tls: TlsMaterial): void => {
     (this.#server as TlsServer).setSecureContext(tls);
+    this.#defaultCertificate = new X509Certificate(tls.cert!);
   };
+
+  /**
+   * Only a client that can do better with a new connection is turned away. One that named no host
+   * (SNI), or asks for a host without any certificate here, relies on its own means to trust us.
+   */
+  #isMisdirected(request: IncomingMessage): boolean {
+    const certificates = this.hostCertificates;
+    if (!certificates?.size) return false;
+    const { servername } = request.socket as Socket & { servername?: string | false };
+    const host = hostnameOf(hostOf(request) ?? '');
+    if (!servername || host === servername || !/^[\w.-]+$/.test(host)) return false;
+    const certificateOf = (name: string): X509Certificate | undefined =>
+      certificates.leafFor(name) ?? this.#defaultCertificate;
+    return !certificateOf(servername)?.checkHost(host) && !!certificateOf(host)?.checkHost(host);
+  }
 
   /** Gives each connection to the protocol that it has chosen. */
   #dispatchConnections(event: string): void {
@@ -155,6 +189,16 @@ export class HttpListener extends Listening {
       if (!this.#http1.isFlushing) closeIdle();
     };
   }
+}
+
+function timeoutsOf(settings: ConnectionSettings): Http2Timeouts {
+  const { headersTimeoutMs = HEADERS_TIMEOUT_MS, requestTimeoutMs = REQUEST_TIMEOUT_MS } = settings;
+  return {
+    headersTimeoutMs: Math.min(headersTimeoutMs, requestTimeoutMs),
+    requestTimeoutMs,
+    keepAliveTimeoutMs: settings.keepAliveTimeoutMs ?? KEEP_ALIVE_MS,
+    drainTimeoutMs: settings.drainTimeoutMs ?? DRAIN_TIMEOUT_MS,
+  };
 }
 
 /** Lets a handshake pass through the pipeline. Any response but 101 closes the connection. */

@@ -9,6 +9,7 @@
  */
 import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import type { OnRefusal } from './refusals.ts';
 
 const PROBE_INTERVAL_MS = 500;
 /** Most responses come sooner, so that a client sees no probe. */
@@ -20,8 +21,21 @@ export const endlessResponses: WeakSet<object> = new WeakSet();
 export class Http1Connections {
   /** The latest response of each connection. Undefined before the first, and in a tunnel. */
   readonly #responses = new Map<Socket, ServerResponse | undefined>();
+  readonly #onRefusal: OnRefusal;
+
+  constructor(onRefusal: OnRefusal) {
+    this.#onRefusal = onRefusal;
+  }
 
   add(socket: Socket): void {
+    const address = socket.remoteAddress;
+    // Node answers these itself, and then destroys the socket with the cause.
+    socket.on('error', ({ code }: NodeJS.ErrnoException) => {
+      if (code === 'HPE_HEADER_OVERFLOW') this.#onRefusal('headers', address);
+      // Browsers open connections in advance, and may never use them.
+      if (code === 'ERR_HTTP_REQUEST_TIMEOUT' && socket.bytesRead > 0)
+        this.#onRefusal('time', address);
+    });
     this.#responses.set(socket, undefined);
     socket.allowHalfOpen = true;
     socket.once('close', () => this.#responses.delete(socket));

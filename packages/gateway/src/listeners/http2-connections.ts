@@ -8,72 +8,84 @@ import {
   createServer,
   type Http2ServerRequest,
   type Http2ServerResponse,
-  type ServerHttp2Session,
+  type Http2Session,
+  type IncomingHttpHeaders,
+  type ServerHttp2Stream,
 } from 'node:http2';
 import type { TLSSocket } from 'node:tls';
 import { endlessResponses } from './http1-connections.ts';
+import { Http2Connection, type Http2Timeouts } from './http2-connection.ts';
+import type { OnRefusal } from './refusals.ts';
+import { WINDOW_BYTES } from './upload-windows.ts';
 
+/** More than a backend takes by default. balancing/stream-queue.ts lets the others wait. */
 const MAX_STREAMS = 256;
 /** Node counts queued bodies, and refuses streams beyond this. Cached bodies are not copied. */
 const MAX_SESSION_MEGABYTES = 32_768;
-/** How long a client has to close a connection that the gateway has ended. */
-const LINGER_MS = 10_000;
+
+type StreamEvent = [
+  stream: ServerHttp2Stream,
+  headers: IncomingHttpHeaders,
+  flags: number,
+  raw?: string[],
+];
 
 export class Http2Connections {
-  requestTimeoutMs = 0;
-  keepAliveTimeoutMs = 0;
-  /** It never listens: the TLS server hands it the connections that chose `h2`. */
+  /**
+   * It never listens: the TLS server hands it the connections that chose `h2`.
+   *
+   * `maxHeaderListSize` is not set. Node applies it only once the client has acknowledged it, and
+   * then resets streams without a status or an event. Each connection checks the size instead.
+   */
   readonly #server = createServer({
     maxSessionMemory: MAX_SESSION_MEGABYTES,
-    // Browsers send each cookie as a field of its own. This is the limit of HTTP/1.1.
+    // Browsers send each cookie as a field of its own.
     maxHeaderListPairs: 2_000,
-    settings: { maxConcurrentStreams: MAX_STREAMS },
+    settings: { maxConcurrentStreams: MAX_STREAMS, initialWindowSize: WINDOW_BYTES },
   });
-  readonly #sessions = new Set<ServerHttp2Session>();
+  readonly #timeouts: () => Http2Timeouts;
+  readonly #onRefusal: OnRefusal;
+  readonly #connections = new Map<Http2Session | undefined, Http2Connection>();
   readonly #responses = new Set<Http2ServerResponse>();
 
-  constructor(serve: RequestListener) {
+  constructor(serve: RequestListener, timeouts: () => Http2Timeouts, onRefusal: OnRefusal) {
+    const server = this.#server;
+    this.#timeouts = timeouts;
+    this.#onRefusal = onRefusal;
     const onRequest = (request: Http2ServerRequest, response: Http2ServerResponse): void => {
-      this.#track(request, response);
+      this.#responses.add(response);
+      request.stream.once('close', () => this.#responses.delete(response));
       serve(request as unknown as IncomingMessage, response as unknown as ServerResponse);
     };
-    this.#server.on('request', onRequest).on('checkContinue', onRequest);
-    this.#server.on('session', (session) => {
-      this.#sessions.add(session);
-      session.once('close', () => this.#sessions.delete(session));
-      session.setTimeout(this.keepAliveTimeoutMs, () => session.close());
+    server.on('request', onRequest).on('checkContinue', onRequest);
+    // A refused stream must not become a request, which would keep its headers in memory.
+    const [toRequest] = server.listeners('stream') as [(...event: StreamEvent) => void];
+    server.off('stream', toRequest).on('stream', (...event: StreamEvent) => {
+      const [stream, headers, , raw = []] = event;
+      const connection = this.#connections.get(stream.session);
+      if (connection?.admit(stream, headers, raw)) toRequest.apply(server, event);
+      else stream.on('error', () => stream.destroy());
     });
   }
 
   add(socket: TLSSocket): void {
-    socket.once('finish', () => {
-      const timer = setTimeout(() => socket.destroy(), LINGER_MS).unref();
-      socket.once('close', () => clearTimeout(timer));
+    this.#server.once('session', (session) => {
+      const connection = new Http2Connection(session, socket, this.#timeouts, this.#onRefusal);
+      this.#connections.set(session, connection);
+      session.once('close', () => this.#connections.delete(session));
     });
+    // This emits `session` synchronously.
     this.#server.emit('connection', socket);
   }
 
   /** Sends GOAWAY. Each connection closes after its open streams. */
   retire(): void {
-    for (const session of this.#sessions) session.close();
+    for (const connection of this.#connections.values()) connection.retire();
   }
 
   closeEndlessStreams(): void {
     for (const response of this.#responses) {
       if (endlessResponses.has(response)) response.stream.close(constants.NGHTTP2_CANCEL);
     }
-  }
-
-  #track(request: Http2ServerRequest, response: Http2ServerResponse): void {
-    const { stream } = request;
-    const expire = (): void => {
-      if (!stream.state.remoteClose) stream.destroy(new Error('the request took too long'));
-    };
-    const timer = stream.endAfterHeaders ? undefined : setTimeout(expire, this.requestTimeoutMs);
-    this.#responses.add(response);
-    stream.once('close', () => {
-      clearTimeout(timer);
-      this.#responses.delete(response);
-    });
   }
 }

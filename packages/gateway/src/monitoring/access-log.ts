@@ -28,7 +28,7 @@ export interface AccessRecord {
   readonly durationMs: number;
   /** The pattern of the route that matched. */
   readonly route: string | undefined;
-  /** The backend that was asked last. */
+  /** The backend that answered, or else the one that was asked last. */
   readonly backend: string | undefined;
   /** How it counts in the metrics. */
   readonly outcome: Outcome;
@@ -36,7 +36,7 @@ export interface AccessRecord {
   readonly error: string | undefined;
 }
 
-/** An outage fails thousands of requests per second, so a route reports only one of them. */
+/** An outage fails thousands of requests per second, so each route or limit reports only one. */
 const FAILURE_INTERVAL_MS = 1_000;
 
 export class AccessLog {
@@ -62,14 +62,23 @@ export class AccessLog {
 
   /** Reports why a backend gave no complete response. */
   reportFailure(route: string, failure: string): void {
+    this.#report(route, `route '${route}': ${failure}`);
+  }
+
+  /** Reports that a caller has met a limit. */
+  reportRefusal(limit: string, address: string | undefined, reason: string): void {
+    this.#report(`refusal ${limit}`, `refused a request from ${address ?? 'unknown'}: ${reason}`);
+  }
+
+  #report(subject: string, problem: string): void {
     const nowMs = performance.now();
-    const last = this.#failures.get(route);
+    const last = this.#failures.get(subject);
     if (last !== undefined && nowMs - last.reportedAtMs < FAILURE_INTERVAL_MS) {
       last.omitted += 1;
       return;
     }
-    this.#failures.set(route, { reportedAtMs: nowMs, omitted: 0 });
+    this.#failures.set(subject, { reportedAtMs: nowMs, omitted: 0 });
     const others = last?.omitted ? ` (and ${last.omitted} more since the last report)` : '';
-    this.#onProblem(`route '${route}': ${failure}${others}`);
+    this.#onProblem(problem + others);
   }
 }

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { AsyncLimiter, Priority } from '@ds/ratelimit';
 import { addressKey, clientAddress, type NodeMiddleware, rateLimit } from '@ds/ratelimit/http';
+import { isPreflight } from '../http/preflight.ts';
 import { Problem } from '../http/problem.ts';
 import type { Match } from '../http/route-table.ts';
 import { isBelow, isPlain, lenientPath } from '../http/target.ts';
@@ -19,6 +20,8 @@ interface Caller {
 }
 
 const UNLIMITED: Caller = { name: undefined, priority: 'normal', limit: undefined };
+/** No plan limits it, so it is the first to be shed. */
+const PREFLIGHT: Caller = { ...UNLIMITED, priority: 'low' };
 
 export class Authenticator {
   /** Callers by key hash. Without any, `X-Api-Key` belongs to the services. */
@@ -53,35 +56,33 @@ export class Authenticator {
     this.#isSidecar = isSidecar;
   }
 
-  authenticate(
-    { headers }: IncomingMessage,
-    match: Match<Route> | undefined,
-    path: string,
-  ): Caller {
+  authenticate(request: IncomingMessage, match: Match<Route> | undefined, path: string): Caller {
     if (!this.#callers) {
       if (!match) return UNLIMITED;
-      const caller = this.#admitAnonymous(match, path);
+      const caller = this.#admitAnonymous(request, match, path);
       if (!caller) throw new Problem(400, 'the path must not contain an encoded dot segment');
       return caller;
     }
-    const key = headers['x-api-key'];
+    const key = request.headers['x-api-key'];
     const caller = key
       ? this.#callers.get(hashOf(String(key)))
-      : match && this.#admitAnonymous(match, path);
+      : match && this.#admitAnonymous(request, match, path);
     if (!caller) throw new Problem(401, 'the header X-Api-Key is missing or has an unknown key');
     return caller;
   }
 
   /** A path needs a key if a lenient backend could read it as one outside the route. */
-  #admitAnonymous(match: Match<Route>, path: string): Caller | undefined {
+  #admitAnonymous(request: IncomingMessage, match: Match<Route>, path: string): Caller | undefined {
     const { route, earlier } = match;
-    if (needsKey(route)) return undefined;
+    if (needsKey(route) && !(route.settings.forwardPreflights && isPreflight(request)))
+      return undefined;
     let guarded = this.#guarded.get(match);
     if (guarded === undefined) {
       guarded = earlier.filter(needsKey).map(({ prefix }) => lenientPath(prefix));
       this.#guarded.set(match, guarded);
     }
     if (!this.#isSidecar && isAmbiguous(path, guarded)) return undefined;
+    if (needsKey(route)) return PREFLIGHT;
     const { anonymousPlan } = route.settings;
     return anonymousPlan === undefined ? UNLIMITED : this.#anonymous.get(anonymousPlan);
   }
@@ -96,7 +97,7 @@ function isAmbiguous(path: string, guarded: readonly string[]): boolean {
   return guarded.some((prefix) => isBelow(lenient, prefix));
 }
 
-function needsKey({ settings }: Route): boolean {
+export function needsKey({ settings }: Route): boolean {
   return !settings.public && settings.anonymousPlan === undefined;
 }
 

@@ -4,6 +4,8 @@
  *
  * ```
  * framing          400   framing.ts
+ * certificate      421   if another connection would suit the host (http-listener.ts)
+ * preflight        204   of a browser, on a route that needs a key (preflight.ts)
  * authentication   401   by the X-Api-Key header, unless the route needs none (authentication.ts)
  * routing          404   by host and path prefix (route-table.ts)
  * rate limit       429   shared by all gateways (shared-rate-limits.ts)
@@ -13,6 +15,7 @@
  * ```
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { Http2ServerRequest } from 'node:http2';
 import type { Readable } from 'node:stream';
 import type { AsyncLimiter } from '@ds/ratelimit';
 import { CallerOptions } from '../http/disconnect.ts';
@@ -32,21 +35,22 @@ import {
   declaresBody,
   receiveBody,
 } from '../http/framing.ts';
+import { allowsOrigin, isPreflight, preflightResponse } from '../http/preflight.ts';
 import { Problem } from '../http/problem.ts';
 import { RouteTable } from '../http/route-table.ts';
 import { normalizePath, parseTarget } from '../http/target.ts';
-import { isWebSocket } from '../listeners/http-listener.ts';
+import { isWebSocket, misdirectedRequests } from '../listeners/http-listener.ts';
 import { closeAfter, requireHttp1 } from '../listeners/response-writer.ts';
 import type { AccessLog } from '../monitoring/access-log.ts';
 import type { Metrics } from '../monitoring/metrics.ts';
 import type { Settings } from '../settings/settings.ts';
-import { Authenticator } from './authentication.ts';
+import { Authenticator, needsKey } from './authentication.ts';
 import { authenticatesConnection, privateConnectionOf } from './private-connections.ts';
 import type { Route } from './route.ts';
 import { type Recorders, Visit } from './visit.ts';
 
 export interface PipelineOptions {
-  readonly settings: Pick<Settings, 'plans' | 'callers' | 'trustedProxies'>;
+  readonly settings: Pick<Settings, 'plans' | 'callers' | 'trustedProxies' | 'trustForwardedHost'>;
   readonly routes: readonly Route[];
   /** By plan. */
   readonly limiters: ReadonlyMap<string, AsyncLimiter>;
@@ -63,6 +67,8 @@ export class Pipeline {
   readonly #droppedIfCached: ReadonlySet<string>;
   readonly #recorders: Recorders;
   readonly #trustedProxies: number;
+  /** How many items of `X-Forwarded-Host` are believed. */
+  readonly #trustedHosts: number;
   readonly #isSidecar: boolean;
 
   constructor({ settings, routes, limiters, metrics, log, isSidecar }: PipelineOptions) {
@@ -75,6 +81,7 @@ export class Pipeline {
     this.#droppedIfCached = new Set([...this.#dropped, ...UNKEYED_FORWARDING]);
     this.#recorders = { metrics, log, trustedProxies };
     this.#trustedProxies = isSidecar ? Number.POSITIVE_INFINITY : trustedProxies;
+    this.#trustedHosts = settings.trustForwardedHost === false ? 0 : this.#trustedProxies;
     this.#isSidecar = isSidecar;
   }
 
@@ -92,8 +99,8 @@ export class Pipeline {
     try {
       checkFraming(request);
     } catch (error) {
-      // Where the next request starts is in doubt.
-      closeAfter(visit.response);
+      // Where the next request starts is in doubt, unless it has a stream of its own.
+      if (request.httpVersionMajor < 2) closeAfter(visit.response);
       throw error;
     }
     if (request.url === '*' && request.method === 'OPTIONS') {
@@ -103,18 +110,29 @@ export class Pipeline {
     }
     const { pathname, search, host } = parseTarget(request.url!);
     const path = normalizePath(pathname);
-    visit.host = publicHost(request, host, this.#trustedProxies);
+    visit.host = publicHost(request, host, this.#trustedHosts);
     const match = this.#routes.find(visit.host, path);
+    // Set first, because a page of another origin can read a refusal only with these.
+    visit.headerRules = match?.route.settings.responseHeaders;
+    // A proxy in front sends the requests for all hosts over its connections.
+    if (this.#trustedProxies === 0 && misdirectedRequests.has(request)) {
+      throw new Problem(421, 'this host has another certificate; open a new connection for it');
+    }
+    if (match && isPreflight(request) && isAnsweredHere(request, match.route)) {
+      visit.answer(preflightResponse(request, visit.headerRules));
+      return;
+    }
     const caller = this.#authenticator.authenticate(request, match, path);
     if (!match) throw new Problem(404, `no route matches ${path}`);
     const { route } = match;
     visit.callerName = caller.name;
     visit.route = route.path;
-    visit.headerRules = route.settings.responseHeaders;
     visit.options = new CallerOptions(caller.priority, request.socket);
+    // Over HTTP/2 a body needs no header, and a preflight must not carry one past the key.
+    const hasBody = declaresBody(request) && (caller.name !== undefined || !needsKey(route));
     const next = (error?: unknown): void => {
       if (error) visit.fail(error);
-      else if (!declaresBody(request)) this.#ask(visit, route, pathname + search, NO_BODY);
+      else if (!hasBody) this.#ask(visit, route, pathname + search, NO_BODY);
       else {
         const ask = (body: Buffer | Readable) => this.#ask(visit, route, pathname + search, body);
         receive(visit, route).then(ask, visit.fail);
@@ -148,6 +166,7 @@ export class Pipeline {
         body,
         upgrade,
         connection,
+        multiplexed: request instanceof Http2ServerRequest ? request.stream.session : undefined,
         observer: visit,
       } as const;
       const answer = ask(forwarded, visit.options!);
@@ -157,6 +176,13 @@ export class Pipeline {
       visit.fail(error);
     }
   }
+}
+
+/** Whether the gateway answers a preflight itself, so that no request without a key goes on. */
+function isAnsweredHere({ headers }: IncomingMessage, route: Route): boolean {
+  const { forwardPreflights, responseHeaders } = route.settings;
+  const lacksKey = needsKey(route) && !headers['x-api-key'];
+  return lacksKey && !forwardPreflights && allowsOrigin(responseHeaders);
 }
 
 async function receive({ request, response }: Visit, route: Route): Promise<Buffer | Readable> {

@@ -17,7 +17,12 @@ import {
 import { applyHeaderRules } from '../http/header-rules.ts';
 import { parsePattern } from '../http/route-table.ts';
 import { isBelow, normalizePath, prefixOf, replacePrefix, splitTarget } from '../http/target.ts';
-import { DEFAULT_TIMEOUT_MS, MAX_TIMER_MS, type RouteSettings } from '../settings/settings.ts';
+import {
+  DEFAULT_HEDGE_AFTER_MS,
+  DEFAULT_TIMEOUT_MS,
+  MAX_TIMER_MS,
+  type RouteSettings,
+} from '../settings/settings.ts';
 
 const LOCATIONS = ['location', 'content-location'] as const;
 
@@ -46,6 +51,9 @@ export class Route {
     const { service, fallback, rewrite, attempts, retry, breaker } = settings;
     const { maxConcurrent = 100 } = settings;
     const timeoutMs = Math.min(settings.timeoutMs ?? DEFAULT_TIMEOUT_MS, MAX_TIMER_MS);
+    // A route with a timeout of its own has said how long its requests may take.
+    const hedgesByDefault = settings.timeoutMs === undefined && retry?.afterTimeout !== false;
+    const hedgeAfterMs = retry?.hedgeAfterMs ?? (hedgesByDefault && DEFAULT_HEDGE_AFTER_MS);
     const { client, cache } = context;
     const onCircuitOpen = (address: string): void => context.onCircuitOpen?.(path, address);
     this.path = path;
@@ -58,6 +66,7 @@ export class Route {
           client,
           attempts,
           retry,
+          hedgeAfterMs,
           breaker,
           maxConcurrent,
           timeoutMs,

@@ -36,6 +36,8 @@ export interface Recorders {
 /** The status that nginx logs for a caller who left before the response. */
 const CLIENT_CLOSED = 499;
 
+const OVERLOAD_REASON = 'the service is overloaded; raise maxConcurrent, or add backends';
+
 /** The buffered responses of this turn of the event loop, whose headers are set. */
 const batch: { readonly response: ServerResponse; readonly body: Buffer }[] = [];
 
@@ -156,13 +158,22 @@ export class Visit implements RequestObserver {
   }
 
   /** The caller learns only that the service failed, so the operator is told why. */
-  #noteFailure(error: unknown, { status }: Problem): void {
-    this.#error = error;
+  #noteFailure(error: unknown, { status, outcome, message }: Problem): void {
+    // The limiter's own message names options that the settings do not have.
+    this.#error = outcome === 'shed' ? new Error(OVERLOAD_REASON) : error;
+    if (outcome === 'shed') this.#reportRefusal('maxConcurrent', OVERLOAD_REASON);
+    if (status === 413) this.#reportRefusal('maxBodyBytes', `${message}; raise maxBodyBytes`);
     const isFromBackend = !(error instanceof Problem) && (status === 502 || status === 504);
     if (!isFromBackend || this.route === undefined || this.socket.destroyed) return;
     const result = this.response.headersSent ? 'broke off' : `got ${status}`;
     const failure = `request ${this.id} to ${this.backend ?? 'the service'} ${result}`;
     this.#recorders.log.reportFailure(this.route, `${failure}: ${describe(error)}`);
+  }
+
+  #reportRefusal(setting: string, reason: string): void {
+    const { log, trustedProxies } = this.#recorders;
+    const address = this.#address || clientAddress(this.request, trustedProxies);
+    log.reportRefusal(`${setting} ${this.route}`, address, `route '${this.route}': ${reason}`);
   }
 
   #stream(body: Readable, outcome: Outcome): void {

@@ -24,7 +24,8 @@ export interface RouteCacheSettings {
   /**
    * Caches public pages for at most this long. They are requested without the caller's headers, and
    * served to all. A page that is `no-store`, `no-cache` or `private`, sets a cookie, or has another
-   * status than 200 is not cached, and is requested with them.
+   * status than 200 is not cached, and is requested with them. So is a URL that is new, if the
+   * caller has a cookie or other headers that may matter.
    * @default no caching
    */
   readonly cacheMs?: number;

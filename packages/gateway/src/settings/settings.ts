@@ -78,6 +78,12 @@ export interface Settings extends ConnectionSettings, CacheSettings {
    * @default 0
    */
   readonly trustedProxies?: number;
+  /**
+   * Whether the `X-Forwarded-Host` of `trustedProxies` names the host for routes, the cache and
+   * services. It must be false unless those proxies set or remove that header.
+   * @default true, with a warning at start
+   */
+  readonly trustForwardedHost?: boolean;
   /** Certificates for HTTPS backends. */
   readonly backendTls?: BackendTlsSettings;
   /** Name servers for `dns` and `srv` services, as `IP` or `IP:port`. @default the system's */
@@ -162,7 +168,7 @@ export interface ForwardingSettings {
   readonly timeoutMs?: number;
   /**
    * Maximum attempts of a request that is safe to repeat, from 1 to 10.
-   * @default 3, of which at most 2 reach a backend
+   * @default 3, of which at most 2 reach the same backend
    */
   readonly attempts?: number;
   /** Which failures are retried, and how often. */
@@ -182,6 +188,12 @@ export interface RetrySettings {
   readonly statuses?: readonly number[];
   /** Whether to retry after `timeoutMs`. @default only on another backend, unless `attempts` is set */
   readonly afterTimeout?: boolean;
+  /**
+   * After this time without a response to a GET, HEAD or OPTIONS, another backend is asked too, and
+   * the first answer wins. It counts as an attempt. `false` turns it off.
+   * @default 2_000, unless `timeoutMs` is set or `afterTimeout` is false
+   */
+  readonly hedgeAfterMs?: number | false;
   /** The delay before the first retry. It grows exponentially, with jitter. @default 10 */
   readonly backoffMs?: number;
   /** Retries per request in the long run, from 0 to 1. @default 0.1 */
@@ -208,6 +220,12 @@ export interface RouteSettings extends ForwardingSettings, RouteCacheSettings {
   readonly public?: boolean;
   /** Admits requests without a key, and limits them by this plan per client address. */
   readonly anonymousPlan?: string;
+  /**
+   * Passes CORS preflights to the service without a key, at low priority. Otherwise the gateway
+   * answers them if `responseHeaders` has `Access-Control-Allow-Origin`.
+   * @default false
+   */
+  readonly forwardPreflights?: boolean;
   /** Replaces the route's prefix in backend requests; `/` removes it. @default unchanged */
   readonly rewrite?: string;
   /**
@@ -235,6 +253,7 @@ export interface RouteSettings extends ForwardingSettings, RouteCacheSettings {
 }
 
 export const DEFAULT_TIMEOUT_MS = 30_000;
+export const DEFAULT_HEDGE_AFTER_MS = 2_000;
 
 /** The hash of an empty key, which results from hashing an unset shell variable. */
 const OF_NO_KEY = createHash('sha256').digest('hex');
@@ -275,6 +294,11 @@ export const FORWARDING_FIELDS: Fields<ForwardingSettings> = {
 const RETRY: Fields<RetrySettings> = {
   statuses: arrayOf(integer(400, 599)),
   afterTimeout: flag,
+  hedgeAfterMs: validator(
+    `an integer from 1 to ${MAX_TIMER_MS}, or false`,
+    (value) => value === false || integer(1, MAX_TIMER_MS).accepts(value),
+    'number',
+  ),
   backoffMs: integer(1, 10_000),
   budget: number(0, 1),
 };
@@ -291,6 +315,7 @@ const SETTINGS: Fields<Settings> = {
   plans: NAMED,
   callers: NAMED,
   trustedProxies: integer(0, 100),
+  trustForwardedHost: flag,
   backendTls: object('an object'),
   dnsServers: DNS_SERVERS,
   ...CONNECTION_FIELDS,
@@ -324,6 +349,7 @@ const ROUTE: Fields<RouteSettings> = {
   service: required(name),
   public: flag,
   anonymousPlan: name,
+  forwardPreflights: flag,
   rewrite: matching('a path that starts with /', /^\//),
   preserveHost: flag,
   requestHeaders: object('an object'),

@@ -3,9 +3,14 @@ import { X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { TlsFiles, type TlsPaths } from './tls-files.ts';
 
+interface Loaded {
+  readonly leaf: X509Certificate;
+  readonly context: SecureContext;
+}
+
 export class HostCertificates {
   readonly #files: readonly TlsFiles[];
-  readonly #current: { readonly leaf: X509Certificate; readonly context: SecureContext }[] = [];
+  readonly #current: Loaded[] = [];
 
   /**
    * @param field the setting to name in errors
@@ -25,11 +30,24 @@ export class HostCertificates {
     }
   }
 
+  get size(): number {
+    return this.#files.length;
+  }
+
   /** Undefined if the default certificate applies. */
   contextFor(name: string): SecureContext | undefined {
+    return this.#find(name)?.context;
+  }
+
+  /** Undefined if the default certificate applies. */
+  leafFor(name: string): X509Certificate | undefined {
+    return this.#find(name)?.leaf;
+  }
+
+  #find(name: string): Loaded | undefined {
     // The client chooses the name, and `checkHost` throws for some.
     if (!/^[\w.-]+$/.test(name)) return undefined;
-    return this.#current.find(({ leaf }) => leaf.checkHost(name))?.context;
+    return this.#current.find(({ leaf }) => leaf.checkHost(name));
   }
 
   close(): void {

@@ -364,17 +364,39 @@ describe('privacy', () => {
       if (path === '/news') return {};
       return cookie ? { body: cookie } : { headers: { 'set-cookie': ['guest'] } };
     };
-    for (const cookie of ['ada', 'ben']) {
-      expect(await edge.text('/news', { cookie })).toBe('1');
+    const news = [];
+    for (const cookie of ['ada', 'ben', 'eve']) {
+      news.push(await edge.text('/news', { cookie }));
       const { text, headers } = await edge.get('/account', { cookie });
       expect([text, headers['set-cookie']]).toEqual([cookie, undefined]);
     }
-    expect(edges.requests.map(({ headers }) => headers.cookie)).toEqual([
-      undefined,
-      undefined,
-      'ada',
-      'ben',
-    ]);
+    expect(news).toEqual(['1', '3', '3']);
+    const cookies = edges.requests.map(({ headers }) => headers.cookie);
+    // The account page does not say `private`, so only an anonymous request reveals that it is.
+    expect(cookies).toEqual(['ada', 'ada', undefined, undefined, 'ben', 'eve']);
+  });
+
+  it.each<Record<string, string>>([
+    {},
+    { cookie: 'visits=3' },
+    { authorization: 'Bearer a' },
+    { 'x-caller': 'ada', cookie: 'visits=3' },
+    { 'accept-language': 'de', origin: 'https://a.test' },
+  ])('with cacheMs, a link is requested once for a caller with %j', async (given) => {
+    await reopen({ route: { cacheMs: 60_000 } });
+    const replies = [
+      {},
+      { status: 302 },
+      { status: 404 },
+      { headers: { 'cache-control': 'no-store', vary: 'Accept-Language, Origin' } },
+      { headers: { 'set-cookie': ['session=new'] } },
+      { headers: { vary: 'Cookie' } },
+    ];
+    for (const [index, reply] of replies.entries()) {
+      edges.reply = () => reply;
+      await edge.get(`/confirm?code=${index}`, given);
+      expect(edges.requests).toHaveLength(index + 1);
+    }
   });
 
   it('a public response is shared without its cookie', async () => {

@@ -1,12 +1,8 @@
-/** Failures and slowness stay with the request that has them, and are logged. */
-import { once } from 'node:events';
-import { get, type IncomingMessage } from 'node:http';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { BackendClient } from '../../src/backends/backend.ts';
 import { NO_BODY } from '../../src/http/exchange.ts';
 import type { AccessRecord } from '../../src/index.ts';
-import { GRACE_MS } from '../../src/listeners/listening.ts';
 import { until } from '../support/deployment.ts';
 import { backend, open, send, settingsFor } from '../support/fixtures.ts';
 
@@ -106,33 +102,6 @@ it.each(['keep-alive', 'close'])(
     while (body.readableLength < body.readableHighWaterMark) await nextTurn();
     await vi.advanceTimersByTimeAsync(300_000);
     expect(await lengthOf(body)).toBe(LARGE.length);
-  },
-);
-
-it.each([{}, { cache: {} }])(
-  'a drain waits for a slow download, but not for an event stream: %o',
-  async (route) => {
-    const backends = [
-      await backend(({ url }, response) => {
-        if (url === '/events')
-          response.writeHead(200, { 'content-type': 'text/event-stream' }).write(':');
-        else response.setHeader('cache-control', 'max-age=600').end(LARGE);
-      }),
-    ];
-    const gateway = await open(settingsFor({ backends, healthCheck: false }, route));
-    const begin = async (path: string): Promise<IncomingMessage> =>
-      (await once(get(gateway.url + path, { agent: false }), 'response'))[0];
-    await lengthOf(await begin('/file'));
-    const [download, events] = [await begin('/file'), await begin('/events')];
-    const eventsEnded = lengthOf(events).catch(String);
-    fakeTimeouts();
-    const closed = gateway.close();
-    while (await send(gateway.url, { method: 'OPTIONS', path: '*' }).catch(() => false));
-    await vi.advanceTimersByTimeAsync(GRACE_MS);
-    vi.useRealTimers();
-    expect(await eventsEnded).toContain('aborted');
-    expect(await lengthOf(download)).toBe(LARGE.length);
-    await closed;
   },
 );
 

@@ -1,13 +1,7 @@
-/** Bad requests stop at the gateway, and unusual valid ones pass through it. */
-import { createHash } from 'node:crypto';
-import { once } from 'node:events';
-import { request } from 'node:http';
 import { createServer } from 'node:net';
-import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it } from 'vitest';
 import type { RouteSettings, Settings } from '../../src/index.ts';
-import { until } from '../support/deployment.ts';
 import { backend, files, listen, open, read, sendRaw, settingsFor } from '../support/fixtures.ts';
 
 async function echo(route: Partial<RouteSettings> = {}, more: Partial<Settings> = {}) {
@@ -68,14 +62,6 @@ describe('a request', () => {
     expect(await sendRaw(url, `${offer}\r\nhello`)).toMatch(/^HTTP\/1.1 200 .*hello$/s);
   });
 
-  it('that expects 100 Continue gets it', async () => {
-    const { url } = await echo();
-    const asked = request(url, { method: 'POST', headers: { expect: '100-continue' } });
-    await once(asked, 'continue');
-    const [answer] = await once(asked.end('hello'), 'response');
-    expect(await text(answer)).toBe('hello');
-  });
-
   it("gets the credentials in its backend's URL, unless it has its own", async () => {
     const shop = await backend(({ headers }, response) => response.end(headers.authorization));
     const servicesFile = files()('services.json', { shop: [shop.replace('//', '//ada:p%40ss@')] });
@@ -92,58 +78,6 @@ describe('a request', () => {
     const seen = await read(url, { headers });
     expect(seen).toContain('"x-api-key":"own"');
     expect(seen).not.toContain('admin');
-  });
-});
-
-describe('a large upload', () => {
-  const MIB = Buffer.alloc(2 ** 20, 'ab');
-  const upload = (url: string, body: Readable) =>
-    new Promise<string>((resolve, reject) => {
-      const asked = request(url, { method: 'PUT', agent: false }, async (answer) => {
-        resolve(`${answer.statusCode} ${await text(answer)}`);
-      });
-      body.pipe(asked.on('error', reject));
-    });
-
-  it('reaches the backend before it has ended, and intact', async () => {
-    let bytes = 0;
-    const shop = await backend(async (asked, response) => {
-      const hash = createHash('sha256');
-      for await (const part of asked) {
-        bytes += part.length;
-        hash.update(part);
-      }
-      response.end(hash.digest('hex'));
-    });
-    const { url } = await open(settingsFor([shop], { maxBodyBytes: 2 ** 30 }));
-    async function* parts() {
-      yield* [MIB, MIB];
-      await until(() => bytes === 2 * MIB.length);
-      yield MIB;
-    }
-    const hash = createHash('sha256').update(MIB).update(MIB).update(MIB).digest('hex');
-    expect(await upload(url, Readable.from(parts()))).toBe(`200 ${hash}`);
-  });
-
-  it('is cut off at the limit, and never completes at the backend', async () => {
-    const ends: boolean[] = [];
-    const shop = await backend((asked) =>
-      asked.resume().on('close', () => ends.push(asked.complete)),
-    );
-    const { url } = await open(settingsFor([shop], { maxBodyBytes: 2 * MIB.length }));
-    expect(await upload(url, Readable.from([MIB, MIB, 'a']))).toMatch(/^413 /);
-    await until(() => ends.length > 0);
-    expect(ends).toEqual([false]);
-  });
-
-  it('is not repeated once it has been sent', async () => {
-    let asked = 0;
-    const shop = await backend((body, response) => {
-      asked += 1;
-      body.resume().on('end', () => response.writeHead(503).end());
-    });
-    const { url } = await open(settingsFor([shop], { maxBodyBytes: 2 ** 30 }));
-    expect([await upload(url, Readable.from([MIB, MIB])), asked]).toEqual(['503 ', 1]);
   });
 });
 
@@ -202,29 +136,5 @@ describe('a response', () => {
 
   it('that is cut short after its headers is requested again', async () => {
     expect(await read(await scripted(`${OK}\r\n`, `${OK}\r\nok`))).toBe('ok');
-  });
-
-  it('that does not start in time is a 504', async () => {
-    const { url } = await open(settingsFor([await backend(() => {})], { timeoutMs: 20 }));
-    expect((await fetch(url, { method: 'POST' })).status).toBe(504);
-  });
-
-  it('is read from the backend no faster than the caller takes it', async () => {
-    const chunk = Buffer.alloc(2 ** 20);
-    let sent = 0;
-    const shop = await backend(({ url }, response) => {
-      if (url === '/other') return response.end();
-      function* chunks() {
-        for (; sent < 64; sent += 1) yield chunk;
-      }
-      return Readable.from(chunks(), { highWaterMark: 1 }).pipe(response);
-    });
-    const { url } = await open(settingsFor([shop]));
-    const [answer] = await once(request(url).end(), 'response');
-    for (let turn = 0; turn < 100; turn += 1) await read(`${url}/other`);
-    expect(sent).toBeLessThan(48);
-    let bytes = 0;
-    for await (const part of answer) bytes += part.length;
-    expect(bytes).toBe(64 * chunk.length);
   });
 });

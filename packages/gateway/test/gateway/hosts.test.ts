@@ -4,7 +4,7 @@ import type { OutgoingHttpHeaders, RequestListener } from 'node:http';
 import { type ClientHttp2Stream, connect, constants } from 'node:http2';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { RouteSettings, Settings, TlsSettings } from '../../src/index.ts';
+import type { RouteSettings } from '../../src/index.ts';
 import {
   CERTIFICATE,
   CERTIFICATE_KEY,
@@ -13,12 +13,7 @@ import {
 } from '../support/certificate.ts';
 import { until } from '../support/deployment.ts';
 import { backend, files, open, readTls, send, settingsFor } from '../support/fixtures.ts';
-
-function tlsGateways(more: Partial<TlsSettings> = {}): Settings['gateways'] {
-  const write = files();
-  const tls = { certFile: write('cert', CERTIFICATE), keyFile: write('key', CERTIFICATE_KEY) };
-  return { g: { listen: '127.0.0.1:0', tls: { ...tls, ...more } } };
-}
+import { tlsGateways } from '../support/protocols.ts';
 
 it('an exact host beats a wildcard, which beats a route for every host', async () => {
   const address = await backend(({ url }, response) => response.end(url));

@@ -1,6 +1,7 @@
 /**
  * A differential test: ordinary requests go to an origin directly, through nginx and through the
- * gateway. What the origin and the caller see must differ only as docs/http.md lists.
+ * gateway. What the origin and the caller see must differ only as docs/http.md lists. Over HTTP/2,
+ * curl, undici and Chromium each compare the gateway with nginx.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -13,6 +14,8 @@ import { freePorts } from '@ds/demo';
 import { expect, it, onTestFinished } from 'vitest';
 import { until } from '../support/deployment.ts';
 import { backend, files, linesOf, open, send, settingsFor } from '../support/fixtures.ts';
+import { CHROMIUM, CURL, HTTP2_CLIENTS, type Message } from '../support/http2-clients.ts';
+import { type Answer, tlsGateways } from '../support/protocols.ts';
 
 const NGINX = '/usr/sbin/nginx';
 
@@ -88,8 +91,17 @@ const OF_NGINX = {
   'own address': ['- < location: http://ORIGIN/a', '+ < location: http://PROXY/a'],
 };
 
-async function startNginx(origin: string): Promise<string> {
-  const [port] = await freePorts(1);
+/** From nginx to the gateway, over HTTP/2. */
+const FROM_NGINX = {
+  underscore: ['+ > x_tag: a'],
+  server: ['+ < server: shop'],
+  'own address': ['- < location: http://PROXY/a', '+ < location: /a'],
+};
+
+/** Returns its URLs for plain HTTP and for HTTP/2. */
+async function startNginx(origin: string): Promise<{ url: string; http2Url: string }> {
+  const [port, http2Port] = await freePorts(2);
+  const { certFile, keyFile } = tlsGateways().g!.tls!;
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'];
   const file = files()(
     'nginx.conf',
@@ -98,7 +110,11 @@ async function startNginx(origin: string): Promise<string> {
     http {
       access_log off; server_tokens off;
       ${temporary.map((kind) => `${kind}_temp_path ${kind};`).join(' ')}
-      server { listen 127.0.0.1:${port}; location / { proxy_pass ${origin}; proxy_http_version 1.1; } }
+      ssl_certificate ${certFile}; ssl_certificate_key ${keyFile};
+      server {
+        listen 127.0.0.1:${port}; listen 127.0.0.1:${http2Port} ssl http2;
+        location / { proxy_pass ${origin}; proxy_http_version 1.1; }
+      }
     }`,
   );
   const nginx = spawn(NGINX, ['-p', dirname(file), '-c', file, '-e', 'stderr'], {
@@ -117,52 +133,99 @@ async function startNginx(origin: string): Promise<string> {
       () => false,
     );
   });
-  return url;
+  return { url, http2Url: `https://127.0.0.1:${http2Port}` };
 }
 
-it.skipIf(!existsSync(NGINX) && process.env.CI !== 'true')(
+interface Route {
+  readonly url: string;
+  ask(exchange: Exchange): Promise<Answer<string>>;
+}
+
+/** An origin that plays each exchange, and a comparison of two ways to reach it. */
+async function startOrigin() {
+  let current: Exchange = {};
+  let received: string[] = [];
+  const serve: RequestListener = async (request, response) => {
+    if (request.url === '/favicon.ico') return void response.writeHead(404).end();
+    const { status = 200, reply = [], replyBody = 'page' } = current;
+    const lines = linesOf(request.rawHeaders).filter((line) => !OF_THE_HOP.test(line));
+    received = [`${request.method} ${request.url}`, ...lines, `body ${await text(request)}`];
+    const fields = reply.map((line) => line.replace('http://ORIGIN', origin).split(': '));
+    const hasBody = status !== 204 && status !== 304 && request.method !== 'HEAD';
+    if (hasBody) fields.push(['content-length', String(replyBody.length)]);
+    response.writeHead(status, fields.flat()).end(replyBody);
+  };
+  const origin = await backend(serve);
+
+  async function observe({ url, ask }: Route, exchange: Exchange): Promise<string[]> {
+    current = exchange;
+    received = [];
+    const { status, lines, body } = await ask(exchange);
+    expect(received).not.toEqual([]);
+    const own = lines.filter((line) => !OF_THE_HOP.test(line) && line !== 'server: nginx');
+    const response = [`status ${status}`, ...own, `body ${body}`];
+    return [...received.map((it) => `> ${it}`), ...response.map((it) => `< ${it}`)].map((line) =>
+      line.replace(origin, 'http://ORIGIN').replace(url, 'http://PROXY'),
+    );
+  }
+
+  async function compare(one: Route, other: Route): Promise<Record<string, string[]>> {
+    const differences: Record<string, string[]> = {};
+    for (const [name, exchange] of Object.entries(EXCHANGES)) {
+      const [before, after] = [await observe(one, exchange), await observe(other, exchange)];
+      const removed = before.filter((it) => !after.includes(it)).map((it) => `- ${it}`);
+      const added = after.filter((it) => !before.includes(it)).map((it) => `+ ${it}`);
+      if (removed.length + added.length > 0) differences[name] = [...removed, ...added];
+    }
+    return differences;
+  }
+  return { origin, compare };
+}
+
+function messageOf({ method = 'GET', path, headers = {}, body }: Exchange): Message {
+  // HTTP/2 has no transfer codings.
+  const given = Object.entries(headers).filter(([name]) => name !== 'transfer-encoding');
+  const fields = given.flatMap(([name, value]) =>
+    [value].flat().map((each): [string, string] => [name, String(each)]),
+  );
+  return { method, path: path ?? '/', fields, body };
+}
+
+function isMissing(...programs: string[]): boolean {
+  return !programs.every(existsSync) && process.env.CI !== 'true';
+}
+
+it.skipIf(isMissing(NGINX))(
   'the gateway changes only what its manual lists',
   async () => {
-    let current: Exchange = {};
-    let received: string[] = [];
-    const serve: RequestListener = async (request, response) => {
-      const { status = 200, reply = [], replyBody = 'page' } = current;
-      const lines = linesOf(request.rawHeaders).filter((line) => !OF_THE_HOP.test(line));
-      received = [`${request.method} ${request.url}`, ...lines, `body ${await text(request)}`];
-      const fields = reply.map((line) => line.replace('http://ORIGIN', origin).split(': '));
-      const hasBody = status !== 204 && status !== 304 && request.method !== 'HEAD';
-      if (hasBody) fields.push(['content-length', String(replyBody.length)]);
-      response.writeHead(status, fields.flat()).end(replyBody);
-    };
-    const origin = await backend(serve);
-
-    async function observe(url: string, exchange: Exchange): Promise<string[]> {
-      current = exchange;
-      const { status, lines, body } = await send(url, exchange, exchange.body);
-      const own = lines.filter((line) => !OF_THE_HOP.test(line) && line !== 'server: nginx');
-      const named = own.map((line) =>
-        line.replace(origin, 'http://ORIGIN').replace(url, 'http://PROXY'),
-      );
-      const response = [`status ${status}`, ...named, `body ${body}`];
-      return [...received.map((it) => `> ${it}`), ...response.map((it) => `< ${it}`)];
-    }
-
-    async function differencesOf(proxy: string): Promise<Record<string, string[]>> {
-      const differences: Record<string, string[]> = {};
-      for (const [name, exchange] of Object.entries(EXCHANGES)) {
-        const [direct, proxied] = [await observe(origin, exchange), await observe(proxy, exchange)];
-        const removed = direct.filter((it) => !proxied.includes(it)).map((it) => `- ${it}`);
-        const added = proxied.filter((it) => !direct.includes(it)).map((it) => `+ ${it}`);
-        if (removed.length + added.length > 0) differences[name] = [...removed, ...added];
-      }
-      return differences;
-    }
-
+    const { origin, compare } = await startOrigin();
+    const via = (url: string): Route => ({ url, ask: (it) => send(url, it, it.body) });
     const plain = await open(settingsFor([origin]));
     const caching = await open(settingsFor([origin], { cache: {} }));
-    expect(await differencesOf(plain.url)).toEqual(OF_THE_GATEWAY);
-    expect(await differencesOf(caching.url)).toEqual(OF_THE_CACHE);
-    expect(await differencesOf(await startNginx(origin))).toEqual(OF_NGINX);
+    expect(await compare(via(origin), via(plain.url))).toEqual(OF_THE_GATEWAY);
+    expect(await compare(via(origin), via(caching.url))).toEqual(OF_THE_CACHE);
+    expect(await compare(via(origin), via((await startNginx(origin)).url))).toEqual(OF_NGINX);
+  },
+  120_000,
+);
+
+it.skipIf(isMissing(NGINX, CURL, CHROMIUM)).each(['curl', 'undici', 'Chromium'] as const)(
+  'over HTTP/2, %s sees only the listed differences from nginx',
+  async (client) => {
+    const { origin, compare } = await startOrigin();
+    const via = async (url: string): Promise<Route> => {
+      const sendMessage = await HTTP2_CLIENTS[client](url);
+      return { url, ask: (exchange) => sendMessage(messageOf(exchange)) };
+    };
+    const protocols = new Set<string>();
+    const gateway = await open(settingsFor([origin], {}, { gateways: tlsGateways() }), {
+      onAccess: ({ protocol }) => protocols.add(protocol),
+    });
+    const nginx = await via((await startNginx(origin)).http2Url);
+    // A page cannot read a redirect.
+    const expected = { ...FROM_NGINX, ...(client === 'Chromium' && { 'own address': undefined }) };
+    expect(await compare(nginx, await via(gateway.url))).toEqual(expected);
+    expect([...protocols]).toEqual(['HTTP/2.0']);
   },
   120_000,
 );

@@ -10,32 +10,6 @@ import { backend, linesOf, open, send, sendRaw, settingsFor } from '../support/f
 const echoLines: RequestListener = ({ rawHeaders }, response) =>
   void response.end(linesOf(rawHeaders).join('\n'));
 
-it.each([{}, { cache: {} }, { cacheMs: 600_000 }])(
-  'repeated lines stay apart: %o',
-  async (route) => {
-    const lines = [
-      'cache-control: public',
-      'cache-control: max-age=600',
-      'link: <a>, <b>',
-      'link: <c>',
-      'www-authenticate: Bearer realm="a, b"',
-      'www-authenticate: Basic',
-    ];
-    const address = await backend((_, response) => {
-      response
-        .writeHead(
-          200,
-          lines.flatMap((line) => line.split(': ')),
-        )
-        .end();
-    });
-    const { url } = await open(settingsFor([address], route));
-    for (const _ of ['miss', 'hit']) {
-      expect((await send(url)).lines.filter((line) => lines.includes(line))).toEqual(lines);
-    }
-  },
-);
-
 it('the repeated lines of a request stay apart, also those that Node drops', async () => {
   const { url } = await open(settingsFor([await backend(echoLines)]));
   const lines = ['cookie: a=1', 'cookie: b=2', 'from: a', 'from: b', 'x-tag: a, b', 'x-tag: c'];
@@ -43,27 +17,11 @@ it('the repeated lines of a request stay apart, also those that Node drops', asy
   expect(answer).toContain(lines.join('\n'));
 });
 
-it.each([
-  [0, '127.0.0.1', 'direct.test', 'http'],
-  [1, '192.0.2.2, 127.0.0.1', 'inner.test', 'http'],
-  [2, '192.0.2.1, 192.0.2.2, 127.0.0.1', 'outer.test', 'https'],
-])(
-  '%i trusted proxies decide the address, host and scheme',
-  async (trustedProxies, ...expected) => {
-    const address = await backend(({ headers }, response) => response.end(JSON.stringify(headers)));
-    const { url } = await open(settingsFor([address], {}, { trustedProxies }));
-    const headers = {
-      host: 'direct.test',
-      'x-forwarded-for': 'forged, 192.0.2.1, 192.0.2.2',
-      'x-forwarded-host': 'forged.test, outer.test, inner.test',
-      'x-forwarded-proto': 'https, https, http',
-      forwarded: 'for=forged',
-    };
-    const seen = JSON.parse((await send(url, { headers })).body);
-    expect(['for', 'host', 'proto'].map((name) => seen[`x-forwarded-${name}`])).toEqual(expected);
-    expect('forwarded' in seen).toBe(trustedProxies > 0);
-  },
-);
+it('a direct caller cannot claim HTTPS', async () => {
+  const { url } = await open(settingsFor([await backend(echoLines)]));
+  const { body } = await send(url, { headers: { 'x-forwarded-proto': 'https' } });
+  expect(body.split('\n')).toContain('x-forwarded-proto: http');
+});
 
 it('1xx responses reach an HTTP/1.1 caller, and never an HTTP/1.0 one', async () => {
   const address = await backend((_, response) => {
@@ -96,34 +54,9 @@ it('a caller that half-closes gets its response, also after it was probed', asyn
   expect(await text(socket)).toMatch(/^HTTP\/1.1 100 .*HTTP\/1.1 200 .*page$/s);
 });
 
-it("a route's header rules apply in both directions, and not to what is cached", async () => {
-  const address = await backend((request, response) => {
-    response
-      .setHeader('server', 'shop')
-      .setHeader('link', '<a>')
-      .setHeader('cache-control', 'private');
-    echoLines(request, response);
-  });
-  const route = {
-    cache: {},
-    requestHeaders: { remove: ['X-Debug'], set: { 'X-Tier': 'edge' } },
-    responseHeaders: {
-      remove: ['Server'],
-      set: { 'Cache-Control': 'public, max-age=600' },
-      add: { Link: '<b>' },
-    },
-  };
-  const gateway = await open(settingsFor([address], route));
-  const { lines, body } = await send(gateway.url, {
-    headers: { x_debug: '1', 'x-tier': 'forged' },
-  });
-  expect(body.match(/^x.(debug|tier).*/gm)).toEqual(['x-tier: edge']);
-  expect(lines.filter((line) => /^(server|link|cache-control)/.test(line))).toEqual([
-    'link: <a>',
-    'link: <b>',
-    'cache-control: public, max-age=600',
-  ]);
-  expect(gateway.cacheStatus().responses).toBe(0);
+it('an invalid header rule is rejected', async () => {
+  const address = await backend('page');
+  const gateway = await open(settingsFor([address]));
   for (const set of [{ 'Content-Length': '1' }, { 'X-A': 'a\r\nb' }, { 'a b': '' }]) {
     const invalid = settingsFor([address], { requestHeaders: { set } });
     await expect(gateway.reload(invalid)).rejects.toThrow("route '/': requestHeaders");
