@@ -222,8 +222,13 @@ it.skipIf(isMissing(NGINX, CURL, CHROMIUM)).each(['curl', 'undici', 'Chromium'] 
       onAccess: ({ protocol }) => protocols.add(protocol),
     });
     const nginx = await via((await startNginx(origin)).http2Url);
-    // A page cannot read a redirect.
-    const expected = { ...FROM_NGINX, ...(client === 'Chromium' && { 'own address': undefined }) };
+    const expected = {
+      ...FROM_NGINX,
+      // A page cannot read a redirect.
+      ...(client === 'Chromium' && { 'own address': undefined }),
+      // This client sends its PROPFIND without the body.
+      ...(client === 'undici' && { WebDAV: ['+ > content-length: 0'] }),
+    };
     expect(await compare(nginx, await via(gateway.url))).toEqual(expected);
     expect([...protocols]).toEqual(['HTTP/2.0']);
   },

@@ -45,7 +45,7 @@ async function undici(url: string): Promise<Send> {
   const client = new Client(url, { allowH2: true, connect: { ca: CERTIFICATE } });
   onTestFinished(() => client.destroy());
   return async ({ method, path, fields, body: given = null }) => {
-    // A PROPFIND with a body never completes between undici 7 and nginx 1.22.
+    // A PROPFIND with a body hangs between undici 7 and nginx 1.22.
     const body = method === 'PROPFIND' ? null : given;
     const answer = await client.request({ method, path, headers: fields.flat(), body });
     const lines = Object.entries(answer.headers).flatMap(([name, value]) =>
@@ -72,4 +72,5 @@ async function browser(url: string): Promise<Send> {
     }, message);
 }
 
-export const HTTP2_CLIENTS = { curl, undici, Chromium: browser };
+export const HTTP2_CLIENTS: Record<'curl' | 'undici' | 'Chromium', (url: string) => Promise<Send>> =
+  { curl, undici, Chromium: browser };
