@@ -2,6 +2,7 @@
 import {
   arrayOf,
   type Fields,
+  isPromise,
   number,
   positive,
   signal,
@@ -58,7 +59,7 @@ export const KEYS: Validator<Iterable<never>> = validator(
  */
 export const KEY: Validator = validator(
   'a value other than undefined or a promise',
-  (value) => value !== undefined && !(value instanceof Promise),
+  (value) => value !== undefined && !isPromise(value),
 );
 
 const NOTHING_TO_LOAD_WITH = new Error('prefetch missed and has no loader');

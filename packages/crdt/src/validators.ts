@@ -1,5 +1,5 @@
 /** Argument validators for the state-based CRDTs, with fast paths for mutators. */
-import { argument, integer, type Validator, validator } from '@ds/internal';
+import { argument, integer, isPlainObject, type Validator, validator } from '@ds/internal';
 import type { Key } from './encoding/keys.ts';
 import type { Plain } from './encoding/plain.ts';
 import type { Lattice, ReplicaId } from './state-based/crdt.ts';
@@ -53,8 +53,7 @@ function isPlain(value: unknown, depth: number): boolean {
   if (isKey(value) || value instanceof Uint8Array) return true;
   if (typeof value !== 'object' || value === null || depth > 64) return false;
   if (Array.isArray(value)) return value.every((item) => isPlain(item, depth + 1));
-  const prototype = Object.getPrototypeOf(value);
-  const isRecord = prototype === Object.prototype || prototype === null;
+  const isRecord = isPlainObject(value);
   // The decoder rejects the key `__proto__`.
   if (!isRecord || Object.hasOwn(value, '__proto__')) return false;
   return Object.values(value).every((item) => isPlain(item, depth + 1));

@@ -1,4 +1,4 @@
-import { isPlainObject } from '@ds/internal';
+import { isDate, isMap, isPlainObject, isSet } from '@ds/internal';
 
 /**
  * Copies a command on submission, because it is queued and may be decided more than once. Later
@@ -26,14 +26,14 @@ function copyOf(value: unknown, copies: Map<unknown, unknown>): unknown {
     for (const item of value) list.push(copyOf(item, copies));
     return Object.freeze(list);
   }
-  if (value instanceof Date) return remember(new Date(value));
+  if (isDate(value)) return remember(new Date(value));
   if (value instanceof Uint8Array) return remember(new Uint8Array(value));
-  if (value instanceof Map) {
+  if (isMap(value)) {
     const map = remember(new Map());
     for (const [key, item] of value) map.set(copyOf(key, copies), copyOf(item, copies));
     return map;
   }
-  if (value instanceof Set) {
+  if (isSet(value)) {
     const set = remember(new Set());
     for (const item of value) set.add(copyOf(item, copies));
     return set;

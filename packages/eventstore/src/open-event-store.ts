@@ -7,10 +7,12 @@ import {
   type Fields,
   flag,
   integer,
+  isPromise,
   keyValueStore,
   messageOf,
   object,
   required,
+  sharedByCopies,
 } from '@ds/internal';
 import { type Journal, openJournal } from '@ds/journal';
 import type { KeyValueStore } from '@ds/storage';
@@ -76,7 +78,7 @@ const FIELDS: Fields<EventStoreOptions> = {
 };
 
 /** Stores with an open event store. A second one would write to the same read models. */
-const inUse = new WeakSet<object>();
+const inUse = /* @__PURE__ */ sharedByCopies('eventstore/stores', () => new WeakSet<object>());
 
 /**
  * Opens the event store and resumes its projections. Resolves when the inline projections have
@@ -165,7 +167,7 @@ function guarded(onProblem: (problem: unknown) => unknown): (problem: unknown) =
     try {
       const told = onProblem(problem);
       // An asynchronous callback can reject too.
-      if (told instanceof Promise) told.catch(report);
+      if (isPromise(told)) told.catch(report);
     } catch (thrown) {
       report(thrown);
     }

@@ -110,5 +110,5 @@ export abstract class View implements ViewOptions {
 
 export const VIEW: Validator<View> = /* @__PURE__ */ kindOf(
   'a view, such as a HashRing',
-  (value) => value instanceof View,
+  (value) => typeof (value as View)?.locate === 'function',
 );

@@ -2,7 +2,7 @@
  * Row filters, for bitmap indexes and Parquet scans. As in SQL, no comparison matches a null.
  * Values of different types are never equal, and have no order.
  */
-import { isPlainObject, show } from '@ds/internal';
+import { isDate, isPlainObject, show } from '@ds/internal';
 import { compareText } from './encoding.ts';
 import { IndexError, invalidQuery } from './errors.ts';
 
@@ -106,7 +106,7 @@ export function typeOf(value: unknown): ScalarType | undefined {
   if (typeof value === 'boolean') return 'boolean';
   if (typeof value === 'bigint') return 'number';
   if (typeof value === 'number') return Number.isNaN(value) ? undefined : 'number';
-  return value instanceof Date && !Number.isNaN(value.getTime()) ? 'timestamp' : undefined;
+  return isDate(value) && !Number.isNaN(value.getTime()) ? 'timestamp' : undefined;
 }
 
 /** NaN if the values have no order, so that every comparison of the result is false. */
@@ -135,5 +135,5 @@ export function predicateOf(test: Test): (value: unknown) => boolean {
 function identityOf(value: unknown): unknown {
   if (typeof value === 'bigint' && Number.isSafeInteger(Number(value))) return Number(value);
   if (Number.isInteger(value) && !Number.isSafeInteger(value)) return BigInt(value as number);
-  return value instanceof Date ? value.getTime() : (value ?? null);
+  return isDate(value) ? value.getTime() : (value ?? null);
 }

@@ -2,7 +2,7 @@
  * The base of every package's error class: an error with a `code` to match on.
  *
  * A program that loads a package through both `import` and `require` has two copies of each class.
- * `instanceof` recognises errors of either copy by their name and the prefix of their code.
+ * `instanceof` recognises errors of either copy by the prefix of their code.
  */
 export abstract class CodedError<Code extends string> extends Error {
   /** The prefix of all codes of a subclass, such as `STORAGE_`. */
@@ -20,7 +20,11 @@ export abstract class CodedError<Code extends string> extends Error {
   ): value is E {
     if (Function.prototype[Symbol.hasInstance].call(this, value)) return true;
     const { name, codePrefix } = this as unknown as typeof CodedError;
-    if (!(value instanceof Error) || value.name !== name) return false;
+    // A subclass without a prefix of its own means something narrower than the prefix does.
+    if (!(value instanceof Error && Object.hasOwn(this, 'codePrefix'))) return false;
+    // A bundler may have renamed both classes, so their prefixes are compared too.
+    const other = value.constructor as unknown as typeof CodedError;
+    if (value.name !== name && other.codePrefix !== codePrefix) return false;
     return String((value as { code?: unknown }).code).startsWith(codePrefix);
   }
 }

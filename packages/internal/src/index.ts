@@ -1,6 +1,6 @@
 export {
   assertArgument,
-  assertSameCopy,
+  assertInstance,
   checkFunctions,
   checkList,
   checkNames,
@@ -54,6 +54,7 @@ export {
   wellFormedTextOrBytes,
   word,
 } from './arguments/validators.ts';
+export { isWriteDenied } from './calls/denied-writes.ts';
 export { CodedError, messageOf } from './coded-error.ts';
 export { countWhile } from './collections/binary-search.ts';
 export { type Link, LinkedQueue } from './collections/linked-queue.ts';
@@ -71,6 +72,16 @@ export { Semaphore } from './concurrency/semaphore.ts';
 export { SharedTimer } from './concurrency/shared-timer.ts';
 export { Waiters } from './concurrency/waiters.ts';
 export { WriteWindow } from './concurrency/write-window.ts';
+export {
+  hasMethods,
+  isDate,
+  isError,
+  isErrorOf,
+  isMap,
+  isPromise,
+  isSet,
+  sharedByCopies,
+} from './copies.ts';
 export { byteString, fromBase64, toBase64, toBase64Url } from './encoding/base64.ts';
 export { pooledBytes, pooledCopy } from './encoding/byte-pool.ts';
 export { ByteReader, ByteWriter, grow } from './encoding/bytes.ts';

@@ -1,6 +1,7 @@
 import {
   argument,
   fromBase64,
+  hasMethods,
   integer,
   name,
   show,
@@ -81,10 +82,12 @@ export class Bookmark {
 
   /** Adds everything that `other` has seen. */
   merge(other: Bookmark): void {
-    if (!(other instanceof Bookmark)) {
+    if (!isBookmark(other)) {
       throw new TypeError(`merge: the argument must be a Bookmark, got ${show(other)}`);
     }
-    for (const [source, at] of other.#positions) this.advance(other.#store!, source, at);
+    const { store } = other;
+    if (store === undefined) return;
+    for (const [source, at] of other.positions(store)) this.advance(store, source, at);
   }
 
   /** For implementers: the store that the bookmark belongs to; undefined in a new session. */
@@ -141,4 +144,9 @@ export class Bookmark {
     // Each bookmark has one encoding, so this also checks the format version.
     if (this.toString() !== text) throw new RangeError('unknown format');
   }
+}
+
+/** True also for a bookmark of another copy of this package. */
+export function isBookmark(value: unknown): boolean {
+  return value instanceof Bookmark || hasMethods(value, 'positions', 'advance', 'forget');
 }

@@ -27,7 +27,7 @@ import {
   type ReadCall,
   type WriteCall,
 } from './backend.ts';
-import { Bookmark } from './bookmark.ts';
+import { type Bookmark, isBookmark } from './bookmark.ts';
 import { prefixEnd, showKey, successor, toBytes } from './bytes.ts';
 import { KvError } from './errors.ts';
 import { asStored, isAsStored } from './intents/as-stored.ts';
@@ -186,7 +186,7 @@ export function writeCall(offer: Guarantees, options: BatchOptions, names: Names
 }
 
 function checkBookmark({ bookmark }: CallOptions): Bookmark | undefined {
-  if (bookmark === undefined || bookmark instanceof Bookmark) return bookmark;
+  if (bookmark === undefined || isBookmark(bookmark)) return bookmark;
   throw new TypeError(`bookmark must be a Bookmark, got ${show(bookmark)}; use new Bookmark(text)`);
 }
 

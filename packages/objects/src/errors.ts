@@ -1,4 +1,4 @@
-import { CodedError, messageOf } from '@ds/internal';
+import { CodedError, isError, messageOf } from '@ds/internal';
 import type { Condition } from './object-store.ts';
 
 /** Error codes of this package. Each is described in docs/errors.md. */
@@ -36,7 +36,7 @@ export class ObjectsError extends CodedError<ObjectsErrorCode> {
 }
 
 export function hasCode(error: unknown, ...codes: readonly string[]): boolean {
-  return error instanceof Error && codes.includes((error as { code?: string }).code ?? '');
+  return isError(error) && codes.includes((error as { code?: string }).code ?? '');
 }
 
 export function conflict(key: string, condition: Condition): ObjectsError {
@@ -69,7 +69,7 @@ export function uncertain(key: string, cause: unknown): ObjectsError {
 
 /** Translates the errors of a file system or a `Kv`. Any other error is returned unchanged. */
 export function translate(cause: unknown): unknown {
-  if (!(cause instanceof Error) || !['StorageError', 'KvError'].includes(cause.name)) return cause;
+  if (!isError(cause) || !['StorageError', 'KvError'].includes(cause.name)) return cause;
   const as = (code: ObjectsErrorCode): ObjectsError =>
     new ObjectsError(code, cause.message, { cause });
   if (hasCode(cause, 'STORAGE_FULL')) return as('OBJECTS_FULL');

@@ -22,6 +22,7 @@ import {
   positive,
   required,
   SharedTimer,
+  sharedByCopies,
 } from '@ds/internal';
 import type { KeyValueStore, Operation } from '@ds/storage';
 import { saveFailed } from './diagnostics.ts';
@@ -72,7 +73,10 @@ interface Count {
 }
 
 /** Names of the open quotas in each store. Two with one name would mix their counts. */
-const open = new WeakMap<KeyValueStore, Set<string>>();
+const open = /* @__PURE__ */ sharedByCopies(
+  'ratelimit/quotas',
+  () => new WeakMap<KeyValueStore, Set<string>>(),
+);
 
 /** Entries checked for expiry per entry written. */
 const LOOKED_AT = 4;

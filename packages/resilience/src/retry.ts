@@ -17,6 +17,7 @@ import {
   checkOptions,
   type Fields,
   flag,
+  hasMethods,
   invokeSafely,
   object,
   positive,
@@ -29,7 +30,7 @@ import { Backoff, type BackoffOptions } from './backoff.ts';
 import { classifyError } from './classify-error.ts';
 import { checkResult, discardResult, isFailedResult } from './failed-result.ts';
 import { requestedDelayMs } from './retry-after.ts';
-import { RetryBudget } from './retry-budget.ts';
+import type { RetryBudget } from './retry-budget.ts';
 
 /** The argument of `onFailedAttempt`. */
 export interface FailedAttempt<T = unknown> {
@@ -107,7 +108,7 @@ const FIELDS: Fields<RetryOptions> = {
   },
   deadlineMs: positive,
   timeoutMs: positive,
-  budget: validator('a RetryBudget', (value) => value instanceof RetryBudget),
+  budget: validator('a RetryBudget', (value) => hasMethods(value, 'call', 'take')),
   signal: signalKind,
   retryable: syncFunction,
 };
@@ -140,7 +141,7 @@ export async function retry<T>(
   if (deadlineMs === undefined && attempts === Number.POSITIVE_INFINITY) {
     throw new RangeError('retry: retries must be bounded: pass attempts, deadlineMs, or both');
   }
-  const backoff = given.backoff instanceof Backoff ? given.backoff : new Backoff(given.backoff);
+  const backoff = isBackoff(given.backoff) ? given.backoff : new Backoff(given.backoff);
   const once = (attempt: number, leftMs: number): Promise<T> => {
     const limits = { clock, signal, timeoutMs: Math.min(timeoutMs, leftMs) };
     return checkResult(attemptOnce(operation, attempt, limits), given.retryOnResult);
@@ -231,4 +232,8 @@ function delayAfter({ clock, hooks }: RetryPlan, failure: unknown, waits: Backof
   if (typeof requestedMs !== 'number' || !(requestedMs > 0)) return backoffMs;
   // Add the backoff, so that clients that got the same delay do not return together.
   return requestedMs > maxRetryAfterMs ? Infinity : requestedMs + backoffMs;
+}
+
+function isBackoff(value: unknown): value is Backoff {
+  return hasMethods(value, 'nextMs', 'reset');
 }

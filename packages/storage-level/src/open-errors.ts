@@ -7,6 +7,7 @@
  * Cost: none while the database is open. The methods are wrapped when opening fails and restored
  * when it is retried.
  */
+import { isPromise } from '@ds/internal';
 import type { AbstractLevel } from 'abstract-level';
 
 const CALLS = [
@@ -62,7 +63,7 @@ function explainCall(database: object, name: string, explain: (error: unknown) =
   const explained: Call = (...parameters) => {
     try {
       const result = call.apply(database, parameters);
-      return result instanceof Promise ? result.catch(explain) : result;
+      return isPromise(result) ? result.catch(explain) : result;
     } catch (error) {
       return explain(error);
     }

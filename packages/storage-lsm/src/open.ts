@@ -1,5 +1,6 @@
 /** Opens a store: creates the directory, takes the lock and runs recovery. */
 
+import { sharedByCopies } from '@ds/internal';
 import { openDirectory } from '@ds/storage';
 import { readWhileWriterActive, takeLock } from '@ds/storage/engine';
 import type { Compactor } from './compaction/compactor.ts';
@@ -44,7 +45,10 @@ export async function openLsmStore(
 }
 
 /** A compactor reports to one store, which also closes it, so stores must not share one. */
-const compactorsInUse = new WeakSet<Compactor>();
+const compactorsInUse = /* @__PURE__ */ sharedByCopies(
+  'storage-lsm/compactors',
+  () => new WeakSet<Compactor>(),
+);
 
 /** @internal Lets mutation tests replace a safety rule. */
 export async function openWithDecisions(

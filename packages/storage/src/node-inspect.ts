@@ -3,7 +3,9 @@
  *
  * It does not use commander, because every program that imports `nodeFileSystem` would load that.
  */
+
 import { parseArgs } from 'node:util';
+import { isError } from '@ds/internal';
 import type { FileSystem } from './file-system.ts';
 import { nodeFileSystem } from './node-file-system.ts';
 
@@ -37,7 +39,7 @@ export function runInspect(
   try {
     for (const line of inspect(target)) process.stdout.write(`${line}\n`);
   } catch (error) {
-    if (!(error instanceof Error && 'code' in error)) throw error;
+    if (!(isError(error) && 'code' in error)) throw error;
     console.error(error.message);
     process.exitCode = 1;
   }
@@ -53,7 +55,7 @@ function parse(): InspectTarget | undefined {
     if (command !== 'inspect' || directory === undefined || rest.length > 0) return undefined;
     return { fileSystem: nodeFileSystem(), directory, entries: values.entries };
   } catch (error) {
-    console.error(error instanceof Error ? error.message : error);
+    console.error(isError(error) ? error.message : error);
     return undefined;
   }
 }

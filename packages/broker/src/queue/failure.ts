@@ -1,5 +1,5 @@
 /** Turns what a handler has thrown into the outcome that is stored. */
-import { isPlainObject, show } from '@ds/internal';
+import { isError, isPlainObject, show } from '@ds/internal';
 import type { Outcome } from './job-transitions.ts';
 import { isNonRetryable } from './non-retryable-error.ts';
 
@@ -19,7 +19,7 @@ function messageOf(error: unknown): string {
   if (typeof error === 'string') return error;
   const { message, code, name } = (error ?? {}) as Record<string, unknown>;
   // A refused connection, for example, is an AggregateError with a code and an empty message.
-  const texts = error instanceof Error ? [message, code, name] : [message];
+  const texts = isError(error) ? [message, code, name] : [message];
   for (const text of texts) if (typeof text === 'string' && text !== '') return text;
   return isPlainObject(error) ? JSON.stringify(error) : show(error);
 }

@@ -3,6 +3,7 @@
  *
  * A queue whose workers keep up never writes to the store. Nothing here is durable.
  */
+import { sharedByCopies } from '@ds/internal';
 import { type KeyValueStore, prefixBounds, WriteSet } from '@ds/storage';
 
 const encoder = /* @__PURE__ */ new TextEncoder();
@@ -34,7 +35,10 @@ function keyOf(prefix: Uint8Array, first: number, second?: number): Uint8Array {
 }
 
 /** The prefixes in use, so that brokers that share a store do not share an index. */
-const claimed = new WeakMap<KeyValueStore, Set<string>>();
+const claimed = /* @__PURE__ */ sharedByCopies(
+  'broker/spill-areas',
+  () => new WeakMap<KeyValueStore, Set<string>>(),
+);
 
 /** The key range of one index, with buffered writes. */
 export class SpillArea {

@@ -8,7 +8,7 @@
  * A crash cannot resurrect an older value, because the store persists batches in order: if the
  * deletion of a record is durable, so are the deletions of all earlier records of its key.
  */
-import { deepCopy } from '@ds/internal';
+import { deepCopy, sharedByCopies } from '@ds/internal';
 import { CacheError } from '../errors.ts';
 import type { Queued } from './queue.ts';
 
@@ -36,7 +36,10 @@ export interface ChangeStore {
 const HEADER = Uint8Array.of(0x77, 0x62, 1);
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 /** Names of the open logs in each store. Two logs with one name would overwrite each other. */
-const open = new WeakMap<ChangeStore, Set<string>>();
+const open = /* @__PURE__ */ sharedByCopies(
+  'cache/write-behind-logs',
+  () => new WeakMap<ChangeStore, Set<string>>(),
+);
 const ID_BYTES = 8;
 const MOST_NAME_BYTES = 255;
 

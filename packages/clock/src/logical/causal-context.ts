@@ -9,7 +9,7 @@
  * `covers` and `add` O(log n); `merge` and `compare` O(n + loose dots). Source: P. S. Almeida, A.
  * Shoker, C. Baquero, "Delta State Replicated Data Types", 2018, section 7.2.
  */
-import { assertSameCopy } from '@ds/internal';
+import { assertInstance } from '@ds/internal';
 import { ClockError } from '../errors.ts';
 import { checkCounter, checkReplicaId } from '../replica-id.ts';
 import { type Causality, causalityOf, LESS, MORE } from './causality.ts';
@@ -85,7 +85,9 @@ export class CausalContext {
   /** Adds all updates of `other` and returns whether any was new. */
   merge(other: CausalContext): boolean {
     checkContext(other);
-    let changed = this.#vector.merge(other.#vector);
+    let changed = this.#vector.merge(
+      #vector in other ? other.#vector : (other as CausalContext).vector,
+    );
     if (changed) for (const id of [...this.#loose.keys()]) this.#dropCovered(id);
     for (const { id, counter } of other.loose()) changed = this.add(id, counter) || changed;
     return changed;
@@ -94,6 +96,12 @@ export class CausalContext {
   /** Compares the two sets of updates by inclusion. */
   compare(other: CausalContext): Causality {
     checkContext(other);
+    if (!(#vector in other)) {
+      // It is of another copy of this package.
+      const own = new CausalContext();
+      own.merge(other);
+      return this.compare(own);
+    }
     let seen = 0;
     if (this.#lacks(other)) seen |= LESS;
     if (other.#lacks(this)) seen |= MORE;
@@ -146,5 +154,5 @@ export class CausalContext {
 }
 
 export function checkContext(context: CausalContext): void {
-  assertSameCopy(context instanceof CausalContext, 'CausalContext');
+  assertInstance(context, 'CausalContext', 'loose');
 }

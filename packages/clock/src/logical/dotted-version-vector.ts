@@ -10,7 +10,7 @@
  * Preguiça et al., "Dotted Version Vectors: Logical Clocks for Optimistic Replication", 2010.
  */
 
-import { assertArgument, assertSameCopy } from '@ds/internal';
+import { assertArgument, assertInstance } from '@ds/internal';
 import { ClockError } from '../errors.ts';
 import { checkCounter, checkReplicaId, nextCounter } from '../replica-id.ts';
 import type { Causality } from './causality.ts';
@@ -91,7 +91,8 @@ export class DottedVersionVector {
   compare(other: DottedVersionVector): Causality {
     checkVersion(other);
     if (equalDots(this.dot, other.dot)) return 'equal';
-    if (other.#context.covers(this.dot.id, this.dot.counter)) return 'before';
+    const theirs = #context in other ? other.#context : (other as DottedVersionVector).context;
+    if (theirs.covers(this.dot.id, this.dot.counter)) return 'before';
     return this.#context.covers(other.dot.id, other.dot.counter) ? 'after' : 'concurrent';
   }
 
@@ -102,11 +103,11 @@ export class DottedVersionVector {
 }
 
 export function checkVersion(version: DottedVersionVector): void {
-  assertSameCopy(version instanceof DottedVersionVector, 'DottedVersionVector');
+  assertInstance(version, 'DottedVersionVector', 'counterOf');
 }
 
 /** Checks the methods and not the class, so that the class is not bundled where it is not used. */
 function checkContext(context: VersionVector): VersionVector {
-  assertSameCopy(typeof context?.covers === 'function', 'VersionVector');
+  assertArgument(typeof context?.covers === 'function', 'expected a VersionVector');
   return context;
 }

@@ -17,7 +17,7 @@
  * Source: P. S. Almeida, C. Baquero, V. Fonte, "Interval Tree Clocks: A Logical Clock for Dynamic
  * Systems", 2008, section 5.
  */
-import { assertArgument, assertSameCopy } from '@ds/internal';
+import { assertArgument, assertInstance } from '@ds/internal';
 import { type Causality, causalityOf } from './causality.ts';
 import {
   compareEvents,
@@ -112,6 +112,6 @@ export class IntervalTreeClock {
 }
 
 export function checkStamp(stamp: IntervalTreeClock): IntervalTreeClock {
-  assertSameCopy(stamp instanceof IntervalTreeClock, 'IntervalTreeClock');
+  assertInstance(stamp, 'IntervalTreeClock', 'fork');
   return stamp;
 }

@@ -12,7 +12,7 @@
  * Sources: N. Preguiça et al., "Dotted Version Vectors", 2010; R. Gonçalves, P. S. Almeida et al.,
  * "Concise Server-Wide Causality Management for Eventually Consistent Data Stores", 2015.
  */
-import { assertArgument, assertSameCopy, checkList } from '@ds/internal';
+import { assertArgument, assertInstance, checkList } from '@ds/internal';
 import { ClockError } from '../errors.ts';
 import { checkCounter, checkReplicaId, MAX_REPLICAS, nextCounter } from '../replica-id.ts';
 import { type Causality, causalityOf, LESS, MORE } from './causality.ts';
@@ -186,5 +186,5 @@ function mergeEntries<V>(ours: SiblingEntry<V>, theirs: SiblingEntry<V>): Siblin
 }
 
 export function checkSiblings(set: SiblingSet<unknown>): void {
-  assertSameCopy(set instanceof SiblingSet, 'SiblingSet');
+  assertInstance(set, 'SiblingSet', 'sync');
 }

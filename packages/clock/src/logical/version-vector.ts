@@ -12,7 +12,7 @@
  *
  * Source: D. S. Parker et al., "Detection of Mutual Inconsistency in Distributed Systems", 1983.
  */
-import { assertSameCopy, checkList } from '@ds/internal';
+import { assertInstance, checkList } from '@ds/internal';
 import { ClockError } from '../errors.ts';
 import { checkCounter, checkReplicaId, MAX_REPLICAS, nextCounter } from '../replica-id.ts';
 import { BOTH, type Causality, causalityOf, LESS, MORE } from './causality.ts';
@@ -103,7 +103,8 @@ export class VersionVector implements Iterable<[id: string, counter: number]> {
 
   /** Compares the two sets of updates by inclusion. */
   compare(other: VersionVector): Causality {
-    if (this.#ids !== checkVector(other).#ids) return this.#compareWithDifferentIds(other);
+    other = checkVector(other);
+    if (this.#ids !== other.#ids) return this.#compareWithDifferentIds(other);
     const [ours, theirs] = [this.#counters, other.#counters];
     let seen = 0;
     for (let i = 0; i < ours.length; i += 1) {
@@ -115,7 +116,7 @@ export class VersionVector implements Iterable<[id: string, counter: number]> {
 
   /** Takes the pointwise maximum in place and returns whether this vector changed. */
   merge(other: VersionVector): boolean {
-    checkVector(other);
+    other = checkVector(other);
     if (this.#ids !== other.#ids) return this.#mergeWithDifferentIds(other);
     const [ours, theirs] = [this.#counters, other.#counters];
     let changed = false;
@@ -227,11 +228,14 @@ export class VersionVector implements Iterable<[id: string, counter: number]> {
   }
 }
 
-/** Checks the type of a vector. The JIT compiler removes the check once it knows the types. */
+/**
+ * Checks the type of a vector, and converts one of another copy of this package. The JIT compiler
+ * removes the check once it knows the types.
+ */
 export function checkVector(vector: VersionVector): VersionVector {
-  if (vector?.constructor !== VersionVector)
-    assertSameCopy(vector instanceof VersionVector, 'VersionVector');
-  return vector;
+  if (vector?.constructor === VersionVector) return vector;
+  assertInstance(vector, 'VersionVector', 'meet');
+  return VersionVector.from(vector);
 }
 
 function checkSize(size: number): void {

@@ -1,6 +1,6 @@
 /** What `@ds/cluster/services` needs from a member or client, beyond its public interface. */
 import { type Clock, deadline } from '@ds/clock';
-import { orAborted } from '@ds/internal';
+import { orAborted, sharedByCopies } from '@ds/internal';
 import type { LeaderCaller } from './leader-calls.ts';
 
 export interface ServiceContext {
@@ -15,7 +15,10 @@ export interface ServiceContext {
 }
 
 /** By member or client. */
-export const serviceContexts: WeakMap<object, ServiceContext> = new WeakMap();
+export const serviceContexts: WeakMap<object, ServiceContext> = /* @__PURE__ */ sharedByCopies(
+  'cluster/service-contexts',
+  () => new WeakMap(),
+);
 
 /** Never rejects. A service that is still busy after `timeoutMs` fails once the cluster has closed. */
 export async function closeServices(context: ServiceContext, timeoutMs: number): Promise<void> {

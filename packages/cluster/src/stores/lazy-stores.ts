@@ -4,7 +4,9 @@
  *
  * Cost for a cluster without stores: two idle channels, and one directory listing at start-up.
  */
+
 import type { Clock } from '@ds/clock';
+import { sharedByCopies } from '@ds/internal';
 import type { RaftClient, RaftNode } from '@ds/raft';
 import type { CoordinationMachine } from '@ds/raft/coordination';
 import type { FileSystem } from '@ds/storage';
@@ -64,7 +66,10 @@ function decodeFlags(plain: unknown): number {
   return plain as number;
 }
 
-const byAdministration = new WeakMap<Stores, LazyStores>();
+const byAdministration = /* @__PURE__ */ sharedByCopies(
+  'cluster/stores',
+  () => new WeakMap<Stores, LazyStores>(),
+);
 
 /** The host of a member's stores, for the other modules of this package. */
 export function storeHostOf(cluster: Cluster): Promise<StoreHost> {

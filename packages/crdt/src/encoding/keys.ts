@@ -87,7 +87,7 @@ export function readString(reader: ByteReader, head: number): string {
   try {
     return UTF_8.decode(reader.bytes(length));
   } catch (error) {
-    if (error instanceof TypeError) throw malformed('invalid UTF-8');
+    if ((error as Error).name === 'TypeError') throw malformed('invalid UTF-8');
     throw error;
   }
 }

@@ -16,6 +16,7 @@ import {
   checkOptions,
   type Fields,
   integer,
+  isPromise,
   object,
   required,
   type Validator,
@@ -60,7 +61,7 @@ const FIELDS: Fields<DeltaReplicaOptions<unknown>> = {
 };
 const state: Validator<never> = validator(
   'a state',
-  (value) => Object(value) === value && !(value instanceof Promise),
+  (value) => Object(value) === value && !isPromise(value),
 );
 
 /** The callback of {@link DeltaReplica.onChange}. */

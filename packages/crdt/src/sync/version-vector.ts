@@ -1,5 +1,12 @@
 /** Version vectors, which count the known changes of each replica, and their encoding. */
-import { argument, bytes as bytesKind, integer, type Validator, validator } from '@ds/internal';
+import {
+  argument,
+  bytes as bytesKind,
+  integer,
+  isMap,
+  type Validator,
+  validator,
+} from '@ds/internal';
 import { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 import { malformed } from '../errors.ts';
 import type { ReplicaId } from '../state-based/crdt.ts';
@@ -54,7 +61,7 @@ export const replicaId: Validator<ReplicaId> = /* @__PURE__ */ integer(0, 2 ** 3
 /** Checks only for a Map. The entries are validated when they are encoded. */
 export const versionVector: Validator<VersionVector> = /* @__PURE__ */ validator(
   'a Map from replica id to change count, as version() returns',
-  (value) => value instanceof Map,
+  (value) => isMap(value),
 );
 /** Validates a number of changes. */
 export const changeCount: Validator<number> = /* @__PURE__ */ integer(0);

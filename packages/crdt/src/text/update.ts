@@ -5,7 +5,7 @@
  * author's version. Positions are relative to the end of the author's previous edit. Most edits
  * continue there and omit the position, so a typed ASCII character takes one byte plus its id.
  */
-import { type Validator, validator } from '@ds/internal';
+import { isMap, type Validator, validator } from '@ds/internal';
 import { type ByteReader, type ByteWriter, readWord, writeWord } from '../encoding/bytes.ts';
 import { CrdtError, malformed } from '../errors.ts';
 import {
@@ -54,12 +54,12 @@ export interface Segment extends EventId {
 
 export const versionVector: Validator<VersionVector> = /* @__PURE__ */ validator(
   'a Map from version()',
-  (value) => value instanceof Map,
+  (value) => isMap(value),
 );
 
 export const reportMap: Validator<ReadonlyMap<number, VersionVector>> = /* @__PURE__ */ validator(
   'a Map from replica id to version()',
-  (value) => value instanceof Map && [...value.values()].every((each) => each instanceof Map),
+  (value) => isMap(value) && [...value.values()].every((each) => isMap(each)),
 );
 
 export const eventId: Validator<EventId> = /* @__PURE__ */ validator(

@@ -4,6 +4,7 @@ import {
   checkOptions,
   floorOf,
   integer,
+  isDate,
   isPlainObject,
   nanosecondsOf,
   required,
@@ -97,10 +98,10 @@ function timestamps(unitNs: bigint, range: string): Encoding {
     convert: (value) => {
       if (value === Infinity) return INFINITE_TICKS;
       if (value === -Infinity) return -INFINITE_TICKS;
-      const ms = value instanceof Date ? value.getTime() : value;
+      const ms = isDate(value) ? value.getTime() : value;
       if (!Number.isInteger(ms) || Math.abs(ms as number) > 8.64e15) return undefined;
       if (unitNs === 1_000_000n) return BigInt(ms as number);
-      const ns = nanosecondsOf(value instanceof Date ? value : new Date(ms as number));
+      const ns = nanosecondsOf(isDate(value) ? value : new Date(ms as number));
       const ticks = floorOf(ns, unitNs).value;
       return BigInt.asIntN(64, ticks) === ticks ? ticks : undefined;
     },

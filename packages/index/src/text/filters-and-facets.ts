@@ -8,7 +8,7 @@
  * whose prefix all its terms get. A search for that value reads one partition, and any other search
  * reads all. Each posting is stored once; a partition per value would repeat the dictionary in each.
  */
-import { show, word } from '@ds/internal';
+import { isDate, show, word } from '@ds/internal';
 import { corrupt, invalidQuery, invalidValue } from '../errors.ts';
 import { checkColumn, compareScalars, type Filter, parseFilter, type Test } from '../filter.ts';
 import type { FieldTerms } from './analyzer.ts';
@@ -241,7 +241,7 @@ function plainValue(value: unknown): Value | undefined {
   if (typeof value === 'bigint') {
     return Number.isSafeInteger(Number(value)) ? Number(value) : undefined;
   }
-  const number = value instanceof Date ? value.getTime() : value;
+  const number = isDate(value) ? value.getTime() : value;
   return Number.isFinite(number) ? (number as number) : undefined;
 }
 

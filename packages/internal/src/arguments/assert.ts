@@ -9,11 +9,12 @@ export function assertArgument(condition: unknown, message: string): asserts con
   if (!condition) throw new TypeError(message);
 }
 
-/**
- * Rejects an instance of another class, including the same class from a second copy of the package.
- */
-export function assertSameCopy(isOwn: boolean, name: string): void {
-  assertArgument(isOwn, `expected a ${name} from the same copy of the package`);
+/** Rejects anything but an instance of the class `name`, which `method` identifies in any copy. */
+export function assertInstance(value: unknown, name: string, method: string): void {
+  assertArgument(
+    typeof (value as Record<string, unknown>)?.[method] === 'function',
+    `expected a ${name}`,
+  );
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Errors for a promise passed where awaiting it is not the remedy. */
+import { isPromise } from '../copies.ts';
 import { argument } from './check.ts';
 import { callable } from './validators.ts';
 
@@ -7,7 +8,7 @@ import { callable } from './validators.ts';
  * unhandled rejection would terminate the process.
  */
 export function rejectPromise(value: unknown, message: string): void {
-  if (!(value instanceof Promise)) return;
+  if (!isPromise(value)) return;
   value.catch(() => {});
   throw new TypeError(message);
 }

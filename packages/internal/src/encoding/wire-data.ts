@@ -177,8 +177,9 @@ function checkDepth(depth: number): void {
 
 function checkPrototype(value: object): void {
   const prototype = Object.getPrototypeOf(value);
-  if (prototype !== Object.prototype && prototype !== null) {
-    throw new WireDataError(`an instance of ${prototype?.constructor?.name ?? 'a class'}`);
+  // Each realm has its own `Object.prototype`, and under Jest `structuredClone` uses another.
+  if (prototype !== Object.prototype && prototype && Object.getPrototypeOf(prototype)) {
+    throw new WireDataError(`an instance of ${prototype.constructor?.name ?? 'a class'}`);
   }
 }
 

@@ -1,4 +1,5 @@
 /** The decompressors of Parquet's codecs. Each is loaded when a file first needs it. */
+import { isErrorOf } from '../copies.ts';
 import { crc32 } from '../encoding/crc32.ts';
 import { ParquetError } from './errors.ts';
 
@@ -42,7 +43,7 @@ async function loadZstandard(): Promise<Decompress> {
     try {
       return decompress(bytes, output).subarray();
     } catch (error) {
-      if (!(error instanceof RangeError)) throw error;
+      if (!isErrorOf(error, RangeError)) throw error;
       // A page may have several frames, which fzstd can join only in a buffer of its own.
       return decompress(bytes);
     }

@@ -14,6 +14,7 @@ import {
   isPlainObject,
   keyValueStore,
   required,
+  sharedByCopies,
 } from '@ds/internal';
 import type { KeyValueStore } from '@ds/storage';
 import { nameKey, SPACE } from '../embedded/keys.ts';
@@ -54,7 +55,10 @@ export interface KeyVault {
  * Unserialized, two first calls for one person would create two keys and lose the data encrypted
  * with one of them.
  */
-const LAST = new WeakMap<KeyValueStore, Promise<unknown>>();
+const LAST = /* @__PURE__ */ sharedByCopies(
+  'journal/key-vault-writes',
+  () => new WeakMap<KeyValueStore, Promise<unknown>>(),
+);
 
 const KEY_BYTES = 32;
 const FINGERPRINT_BYTES = 8;

@@ -9,6 +9,7 @@ import {
   keyValueStore,
   orAborted,
   required,
+  sharedByCopies,
 } from '@ds/internal';
 import type { KeyValueStore, WriteSet } from '@ds/storage';
 import { Yielder } from '@ds/storage/engine';
@@ -71,7 +72,7 @@ export interface JournalOptions {
 }
 
 /** Stores with an open journal. */
-const inUse = new WeakSet<KeyValueStore>();
+const inUse = /* @__PURE__ */ sharedByCopies('journal/stores', () => new WeakSet<KeyValueStore>());
 
 /**
  * Opens the journal in `store`, creating it if necessary.

@@ -6,7 +6,7 @@
  * passes the compatibility check can be resolved.
  */
 import { Buffer } from 'node:buffer';
-import { isPlainObject, show } from '@ds/internal';
+import { isDate, isPlainObject, isPromise, show } from '@ds/internal';
 import type * as Avsc from 'avsc';
 import { unqualified } from './compatibility.ts';
 import { type LogicalType, logicalTypeOf } from './logical-types.ts';
@@ -216,7 +216,7 @@ function unionCorrectionsOf(type: Type): Partial<Type> {
   };
   return {
     _getIndex(value) {
-      if (value instanceof Date) return convertingIndex(value);
+      if (isDate(value)) return convertingIndex(value);
       const known = type._getIndex(value instanceof Uint8Array ? asBuffer(value) : value);
       return known ?? convertingIndex(value);
     },
@@ -269,8 +269,8 @@ function isMap(value: unknown): boolean {
 /** avsc would write a `Map` as an empty map, and a string or a promise as a record of defaults. */
 export function isPropertyBag(value: unknown): value is Readonly<Record<string, unknown>> {
   if (typeof value !== 'object' || value === null) return false;
-  if (Symbol.iterator in value || value instanceof Promise) return false;
-  return !(value instanceof Date);
+  if (Symbol.iterator in value || isPromise(value)) return false;
+  return !isDate(value);
 }
 
 /**

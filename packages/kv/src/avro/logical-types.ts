@@ -9,6 +9,7 @@ import {
   decimalText,
   fitsDate,
   floorOf,
+  isDate,
   NanosecondDate,
   nanosecondsOf,
   parseDecimal,
@@ -56,7 +57,7 @@ function isBetween(value: unknown, least: number, most: number): value is number
 function instant(name: string, unitNs: bigint, cast: (ticks: bigint) => unknown): LogicalType {
   return {
     isText: false,
-    accepts: (value) => value instanceof Date,
+    accepts: (value) => isDate(value),
     toUnderlying(value) {
       const date = value as Date;
       if (Number.isNaN(date.getTime())) throw new Error(`a ${name} must be a valid Date`);

@@ -5,7 +5,15 @@
  * Versions therefore do not recur even after the engine is restored from a backup.
  */
 import { type Clock, systemClock } from '@ds/clock';
-import { callable, checkOptions, integer, keyValueStore, object, required } from '@ds/internal';
+import {
+  callable,
+  checkOptions,
+  integer,
+  keyValueStore,
+  object,
+  required,
+  sharedByCopies,
+} from '@ds/internal';
 import type { KeyValueStore, Snapshot } from '@ds/storage';
 import type { ReadCall } from '../backend.ts';
 import type { Bookmark } from '../bookmark.ts';
@@ -79,7 +87,10 @@ export interface SingleNodeKv extends Kv {
 
 const SOURCE = '';
 /** Two stores on one engine would each evaluate conditions without the other's pending writes. */
-const enginesInUse = new WeakSet<KeyValueStore>();
+const enginesInUse = /* @__PURE__ */ sharedByCopies(
+  'kv/engines',
+  () => new WeakSet<KeyValueStore>(),
+);
 
 /**
  * Opens a single-node store on any engine. Concurrent writes share one sync. Reads and watches show

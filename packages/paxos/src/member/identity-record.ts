@@ -1,4 +1,5 @@
 /** The record that says whose data an engine holds. See docs/format.md. */
+import { sharedByCopies } from '@ds/internal';
 import { among, checked, list, natural, optional, record, text, tuple } from '@ds/internal/calls';
 import type { KeyValueStore } from '@ds/storage';
 import type { NodeId } from '@ds/transport';
@@ -31,7 +32,10 @@ export interface IdentityRecord {
 export const IDENTITY_KEY: Uint8Array = /* @__PURE__ */ new TextEncoder().encode('\0ds.paxos');
 
 /** Two members on one engine would overwrite each other's votes. */
-export const enginesInUse: WeakSet<KeyValueStore> = new WeakSet();
+export const enginesInUse: WeakSet<KeyValueStore> = /* @__PURE__ */ sharedByCopies(
+  'paxos/engines',
+  () => new WeakSet(),
+);
 
 const RECORD = record({
   kind: among('registers', 'kv'),

@@ -24,6 +24,7 @@ import {
   type Fields,
   flag,
   InFlightMap,
+  isError,
   name as nameKind,
   number,
   object,
@@ -563,7 +564,7 @@ function otherGroup(server: NodeId): RaftError {
 
 /** Returns the abort reason itself, adding the last failure as its `cause` if it has none. */
 function withCause(reason: unknown, server: NodeId, failure: unknown): unknown {
-  if (!(reason instanceof Error) || reason.cause !== undefined) return reason;
+  if (!isError(reason) || reason.cause !== undefined) return reason;
   const text = `'${server}' has not responded: check that it is up and serves clients`;
   const value = new Error(text, { cause: failure });
   Reflect.defineProperty(reason, 'cause', { value, configurable: true, writable: true });

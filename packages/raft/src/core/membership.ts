@@ -10,6 +10,7 @@
  * entry that added it yet.
  */
 
+import { isErrorOf } from '@ds/internal';
 import { RaftError } from '../errors.ts';
 import {
   type Configuration,
@@ -46,7 +47,7 @@ export function changeMembers(
     return command;
   } catch (error) {
     if (error instanceof RaftError) return error;
-    if (error instanceof TypeError || error instanceof RangeError) {
+    if (isErrorOf(error, TypeError) || error instanceof RangeError) {
       return refused('no-such-member', error.message);
     }
     throw error;

@@ -18,6 +18,7 @@
  * are deleted in order and durably, so a gap means a directory entry lost in a crash, or
  * corruption.
  */
+import { isErrorOf } from '@ds/internal';
 import type { File, FileSystem } from '@ds/storage';
 import { readFirstBytes, readWholeFile } from '@ds/storage/engine';
 import { RaftError } from '../errors.ts';
@@ -190,7 +191,7 @@ function indexRecord(
     return record !== undefined && index.replay(record, position) ? record : undefined;
   } catch (error) {
     // A `TypeError` means an invalid configuration.
-    if (!(error instanceof TypeError)) throw error;
+    if (!isErrorOf(error, TypeError)) throw error;
     return undefined;
   }
 }

@@ -6,6 +6,7 @@
  *
  * Cost: one chunk in memory while reading.
  */
+import { isErrorOf } from '@ds/internal';
 import { crc32, type File, type FileSystem, StorageError } from '@ds/storage';
 import { RaftError } from '../errors.ts';
 import type { Configuration } from '../members/configuration.ts';
@@ -175,7 +176,7 @@ function readConfiguration(file: File, path: string): Configuration {
   try {
     return decodeConfiguration(first ?? new Uint8Array(0));
   } catch (error) {
-    if (!(error instanceof TypeError)) throw error;
+    if (!isErrorOf(error, TypeError)) throw error;
     throw corrupt(path, HEADER_BYTES, 'its configuration is invalid');
   }
 }

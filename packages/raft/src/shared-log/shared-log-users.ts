@@ -5,6 +5,7 @@
  * Invariant: at most one shared log is open, and no group opens before it has recovered or after it
  * has failed.
  */
+import { isError } from '@ds/internal';
 import { isResourceExhausted } from '@ds/storage';
 import { messageOf, RaftError } from '../errors.ts';
 import { SharedLog, type SharedLogOptions } from './shared-log.ts';
@@ -66,7 +67,7 @@ export class SharedLogUsers {
 
 /** Exhaustion is reported without the errors that wrap it, whose remedy is for a standalone store. */
 function causeAndRemedy(failure: unknown): string {
-  for (let cause = failure; cause instanceof Error; cause = cause.cause) {
+  for (let cause = failure; isError(cause); cause = cause.cause) {
     if (!isResourceExhausted(cause)) continue;
     return (
       `${cause.message}; free space or raise the limit. The log recovers when all groups of this ` +

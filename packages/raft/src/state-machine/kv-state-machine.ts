@@ -28,6 +28,7 @@ import {
   checkOptions,
   type Fields,
   integer,
+  isPromise,
   number,
   prefixedKey,
   required,
@@ -451,7 +452,7 @@ export class KeyValueMachine implements KvStateMachine {
   ): Uint8Array {
     const entry = { index, term, kind, tag, command };
     const result: unknown = this.#apply(transaction, command, entry);
-    if (result instanceof Promise) {
+    if (isPromise(result)) {
       // The command is rejected below; an unhandled rejection would also terminate the process.
       result.catch(() => {});
       throw new TypeError(

@@ -1,5 +1,5 @@
 /** Resolves the middleware's `limit` argument to a limiter, once or per request. */
-import { argument, validator } from '@ds/internal';
+import { argument, isPromise, validator } from '@ds/internal';
 import { invokeAsync } from '../invoke-callback.ts';
 import type { AsyncLimiter } from '../limiter.ts';
 import { type RateLimiterOptions, readPolicy } from '../policy.ts';
@@ -68,6 +68,6 @@ export function chooseLimiter<Request>(
   };
   return (request) => {
     const chosen = invokeAsync(who, 'limit', limit, request, LIMIT);
-    return chosen instanceof Promise ? chosen.then(limiterOf) : limiterOf(chosen);
+    return isPromise(chosen) ? chosen.then(limiterOf) : limiterOf(chosen);
   };
 }

@@ -7,6 +7,7 @@ import {
   checkOptions,
   type Fields,
   integer,
+  isPromise,
   matching,
   object,
   oneOf,
@@ -190,5 +191,5 @@ function andThen<Value>(
   value: Value | Promise<Value>,
   next: (value: Value) => LimitResponse | Promise<LimitResponse>,
 ): LimitResponse | Promise<LimitResponse> {
-  return value instanceof Promise ? value.then(next) : next(value);
+  return isPromise(value) ? value.then(next) : next(value);
 }

@@ -1,5 +1,5 @@
 /** Decides whether to retry, compensate or park after a step or compensation fails. */
-import { show } from '@ds/internal';
+import { isError, show } from '@ds/internal';
 import { exponentialMs, fullJitterMs } from '@ds/resilience';
 import type { RetryPolicy } from '../definition/steps.ts';
 import { NonRetryableError } from '../non-retryable-error.ts';
@@ -76,7 +76,7 @@ export class ResultError extends TypeError {
 /** Converts any thrown value to the form stored in a history. */
 export function recorded(error: unknown): RecordedError {
   try {
-    const { name } = error instanceof Error ? error : { name: 'Error' };
+    const { name } = isError(error) ? error : { name: 'Error' };
     return { name: String(name).slice(0, 100), message: messageOf(error).slice(0, MAX_MESSAGE) };
   } catch {
     return { name: 'Error', message: 'something was thrown that cannot be shown' };

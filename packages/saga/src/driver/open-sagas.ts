@@ -11,6 +11,7 @@ import {
   object,
   renameOptions,
   required,
+  sharedByCopies,
 } from '@ds/internal';
 import { type Journal, openJournal } from '@ds/journal';
 import type { KeyValueStore, Transaction } from '@ds/storage';
@@ -95,7 +96,7 @@ export const SAGAS_FIELDS: Fields<SagasOptions> = {
 };
 
 /** Journals with open sagas. A second instance would take them over and repeat their steps. */
-const inUse = new WeakSet<object>();
+const inUse = /* @__PURE__ */ sharedByCopies('saga/journals', () => new WeakSet<object>());
 
 /**
  * Opens the sagas in a store and resumes the unfinished ones.

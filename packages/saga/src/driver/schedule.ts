@@ -2,7 +2,9 @@
  * Starts a saga on a recurring schedule. Each id contains the scheduled time, so each start happens
  * once despite crashes, and only the schedule's creation time is stored.
  */
+
 import type { Clock, Timer } from '@ds/clock';
+import { isDate } from '@ds/internal';
 import { MAX_TIMER_MS, RETRY_MS } from './constants.ts';
 
 /** Returns the first wall-clock time after `afterMs`, or null if there is none. */
@@ -104,7 +106,7 @@ function around(
 
 function timeAfter(next: NextTime, afterMs: number): number | undefined {
   const given = next(afterMs) ?? undefined;
-  const timeMs = given instanceof Date ? given.getTime() : given;
+  const timeMs = isDate(given) ? given.getTime() : given;
   if (timeMs === undefined || timeMs > afterMs) return timeMs;
   throw new TypeError(`schedule: next must return a time after ${afterMs}, in ms, got ${timeMs}`);
 }

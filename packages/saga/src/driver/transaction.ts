@@ -3,7 +3,7 @@
  *
  * The step is synchronous in an embedded store, and may be asynchronous on a remote database.
  */
-import { type RunningOperation, requireSync } from '@ds/internal';
+import { isError, type RunningOperation, requireSync } from '@ds/internal';
 import { recordable } from '../core/history.ts';
 import { contextOf, resultFor } from '../core/internal-transitions.ts';
 import type { RunCore } from '../core/run-core.ts';
@@ -79,5 +79,5 @@ export function faultOf(error: unknown): Error | undefined {
     return new Error('it went on after a query that failed; throw that error, or use a SAVEPOINT');
   }
   if (typeof code === 'string' && PERMANENT_SQLSTATE.test(code)) return error as Error;
-  return cause instanceof Error ? faultOf(cause) : undefined;
+  return isError(cause) ? faultOf(cause) : undefined;
 }

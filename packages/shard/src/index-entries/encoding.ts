@@ -5,7 +5,7 @@
  * Invariants: no encoded part is a prefix of another, and a key ends with a byte below every type
  * tag. So a key sorts before its extensions, and any bytes may follow it without changing the order.
  */
-import { ByteReader, ByteWriter, show } from '@ds/internal';
+import { ByteReader, ByteWriter, isDate, show } from '@ds/internal';
 
 /**
  * One part of an index key. Types sort in this order:
@@ -84,7 +84,7 @@ function writePart(out: ByteWriter, part: unknown): void {
   else if (typeof part === 'boolean') out.byte(part ? TRUE : FALSE);
   else if (typeof part === 'number') writeFloat(out, NUMBER, part);
   else if (typeof part === 'bigint') writeBigint(out, part);
-  else if (part instanceof Date) writeFloat(out, DATE, part.getTime());
+  else if (isDate(part)) writeFloat(out, DATE, part.getTime());
   else if (part instanceof Uint8Array) writeEscaped(out, BYTES, part);
   else if (typeof part !== 'string') {
     throw new TypeError(

@@ -4,11 +4,12 @@ import {
   argument,
   callable,
   checkOptions,
+  hasMethods,
   oneOf,
   validator,
   word,
 } from '@ds/internal';
-import { Bookmark, KvError } from '@ds/kv';
+import { KvError } from '@ds/kv';
 import type { TransactionHooks } from '@ds/kv/intents';
 import { hasCode, ShardError } from '../errors.ts';
 import { definitionOf, type ListedIndex, notReady } from '../index-entries/definition.ts';
@@ -136,7 +137,9 @@ export function indexMethods(router: Router): IndexMethods {
           const { reads } = router.limits;
           const { consistency = reads[0]!, ...rest } = checkOptions('query', options, {
             consistency: oneOf('linearizable', 'quorum', 'session', 'stale'),
-            bookmark: validator('a Bookmark', (value) => value instanceof Bookmark),
+            bookmark: validator('a Bookmark', (value) =>
+              hasMethods(value, 'positions', 'advance', 'forget'),
+            ),
             signal: abortSignal,
           });
           if (!reads.includes(consistency)) {

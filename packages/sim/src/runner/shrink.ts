@@ -14,6 +14,7 @@
  * many steps no more events. Cost: at most `maxRuns` runs, plus one to record the trace. Source:
  * Zeller and Hildebrandt, "Simplifying and isolating failure-inducing input", 2002.
  */
+import { isError } from '@ds/internal';
 import { SimulationError } from '../errors.ts';
 import type { TraceEvent } from '../kernel/trace.ts';
 import type { World } from '../world.ts';
@@ -68,7 +69,7 @@ export function failureSignature(error: unknown): string {
     const cause = error.cause === undefined ? '' : ` ${failureSignature(error.cause)}`;
     return `${error.code}${cause}`;
   }
-  if (!(error instanceof Error)) return typeof error;
+  if (!isError(error)) return typeof error;
   const words = error.message.split(/\s+/).map((word) => (/[\d"']/.test(word) ? '#' : word));
   return `${error.name} ${words.join(' ')}`;
 }

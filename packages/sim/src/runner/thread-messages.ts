@@ -2,6 +2,7 @@
  * Messages between the main thread and its workers. Errors are sent as plain data, because
  * structured cloning drops their class and custom fields.
  */
+import { isError } from '@ds/internal';
 import { SimulationError, type SimulationErrorCode } from '../errors.ts';
 import type { Failure } from './failure.ts';
 
@@ -58,7 +59,7 @@ export function failureOf({ shrunk, error, ...facts }: PlainFailure): Failure {
 }
 
 export function plainError(error: unknown): PlainError {
-  if (!(error instanceof Error)) {
+  if (!isError(error)) {
     const message = String(error);
     return { name: 'Error', message, stack: undefined, cause: undefined, simulation: undefined };
   }

@@ -1,6 +1,7 @@
 /** Decides which batches may use the space that an engine reserves for deletions. */
+import { sharedByCopies } from '@ds/internal';
 
-const marked = /* @__PURE__ */ new WeakSet<object>();
+const marked = /* @__PURE__ */ sharedByCopies('storage/deletions', () => new WeakSet<object>());
 
 /** Whether a batch must be accepted on a full disk: it has no puts, or came from `asDeletion`. */
 export function isDeletion(batch: readonly { readonly type: string }[]): boolean {

@@ -6,7 +6,7 @@
  * The path of a row has no closure of its task. V8 would specialize the code for that closure, and
  * so compile it again for each task, on a core that another task needs.
  */
-import { show } from '@ds/internal';
+import { isPromise, show } from '@ds/internal';
 import { StreamsError } from '../errors.ts';
 import type { Reducer, RowFunction } from './dataset.ts';
 import { BroadcastTable, type Downstream, partitionedJoin, sortMergeJoin } from './joins.ts';
@@ -124,10 +124,10 @@ class OperatorChain implements Downstream {
       const { kind, call, table } = this.#operators[at]!;
       if (kind === 'map') {
         row = call!(row);
-        if (row === undefined || row instanceof Promise) throw returned(kind, 'a row', row);
+        if (row === undefined || isPromise(row)) throw returned(kind, 'a row', row);
       } else if (kind === 'filter') {
         const isKept = call!(row);
-        if (isKept instanceof Promise) throw returned(kind, 'true or false', isKept);
+        if (isPromise(isKept)) throw returned(kind, 'true or false', isKept);
         if (!isKept) return;
       } else if (kind === 'limit') {
         const remaining = --this.#operators[at]!.remaining;

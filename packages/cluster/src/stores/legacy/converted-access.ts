@@ -49,7 +49,7 @@ function followingKv(initial: Kv, converted: () => Converted | undefined): Kv {
   /** A former bookmark cannot hold positions of the new store, so its reads are linearizable. */
   function translated<T extends ReadOptions>(options: T | undefined): T | undefined {
     const bookmark = options?.bookmark;
-    if (!switched || !(bookmark instanceof Bookmark) || bookmark.store !== switched.sealed.store) {
+    if (!switched || !bookmark || bookmark.store !== switched.sealed.store) {
       return options;
     }
     bookmark.merge(switched.sealed);

@@ -5,6 +5,7 @@
  * Invariant: a failing `onProblem` never stops the node. The alert and the thrown error then go to
  * the console.
  */
+import { isPromise } from '@ds/internal';
 import type { KvProblem } from '@ds/kv';
 import { diagnostics } from '../../diagnostics.ts';
 import { messageOf } from '../../errors.ts';
@@ -68,7 +69,7 @@ export class OperatorAlerts {
     try {
       const result = onProblem(problem);
       // An async `onProblem` can reject, for example if its log server is unreachable.
-      if (result instanceof Promise) result.catch(logFailure);
+      if (isPromise(result)) result.catch(logFailure);
     } catch (thrown) {
       logFailure(thrown);
     }

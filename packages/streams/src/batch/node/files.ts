@@ -3,6 +3,7 @@
 import type { Stats } from 'node:fs';
 import { mkdir, open, readdir, realpath, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve, sep } from 'node:path';
+import { isError } from '@ds/internal';
 import { retryWhileBusy } from '@ds/internal/busy-files';
 import { invalidInput, isSkipped } from '../formats/input.ts';
 import type { BatchObjects, ObjectVersion } from '../formats/objects.ts';
@@ -90,7 +91,7 @@ export const localFiles: BatchObjects = {
     } catch (error) {
       await rm(temporary, { force: true });
       // The error of a write names no file, so a full disk could also be that of the shuffle.
-      if (error instanceof Error && 'syscall' in error) {
+      if (isError(error) && 'syscall' in error) {
         error.message = `cannot write ${key}: ${error.message}`;
       }
       throw error;
