@@ -9,14 +9,20 @@
  *
  * Invariant: once a coordinator has read a key as absent, no unannounced delete of it is applied.
  * No step needs the map or a shard that its call would not use anyway.
+ *
+ * A router that may only read cannot take step 1, and reads without it. The invariant then holds
+ * for its coordinators only on shards whose flag another router has set.
  */
-import { equalBytes, orAborted } from '@ds/internal';
+import { equalBytes, isWriteDenied, orAborted } from '@ds/internal';
 import { type Kv, KvError, type Write } from '@ds/kv';
 import { isAsStored } from '@ds/kv/intents';
 import { hasCode } from '../errors.ts';
 import { EMPTY } from '../format/keys.ts';
 import { FLAG_KEY, hasFlag, putControl, type Shard } from '../shards.ts';
 import type { RoutedCall, Router } from './router.ts';
+
+/** How long a shard that has denied the flag is read without it, before the next attempt. */
+const DENIAL_MS = 60_000;
 
 const NO_FLAG: Write = { type: 'check', key: FLAG_KEY, if: 'absent' };
 
@@ -38,6 +44,8 @@ export class TransactionFlags {
   /** The generation in which each shard had the flag. A restore may have removed it since. */
   readonly #confirmed = new WeakMap<Shard, number>();
   readonly #running = new WeakMap<Shard, Promise<unknown>>();
+  /** On the monotonic clock. */
+  readonly #deniedUntilMs = new WeakMap<Shard, number>();
   #hasCoordinator = false;
 
   constructor(router: Router) {
@@ -54,14 +62,20 @@ export class TransactionFlags {
   isDue(shard: Shard, call: RoutedCall): boolean {
     if (!this.#hasCoordinator || call.consistency !== 'linearizable') return false;
     const mayValidate = isAsStored(call) || this.#router.showsIntents;
-    return mayValidate && this.#confirmed.get(shard) !== shard.state.generation;
+    return mayValidate && !this.#isSettled(shard);
+  }
+
+  #isSettled(shard: Shard): boolean {
+    if (this.#confirmed.get(shard) === shard.state.generation) return true;
+    const untilMs = this.#deniedUntilMs.get(shard);
+    return untilMs !== undefined && this.#router.clock.monotonic() < untilMs;
   }
 
   /** Step 1. Concurrent reads wait for one attempt, and make their own only if it has failed. */
   async set(shard: Shard, signal: AbortSignal | undefined): Promise<void> {
     const running = this.#running.get(shard);
     if (running) await orAborted(running, signal);
-    if (this.#confirmed.get(shard) === shard.state.generation) return;
+    if (this.#isSettled(shard)) return;
     const attempt = orAborted(this.#store(shard, signal), signal);
     const ended = () => this.#running.delete(shard);
     this.#running.set(shard, attempt.then(ended, ended));
@@ -78,6 +92,10 @@ export class TransactionFlags {
       if (hasCode(cause, 'KV_UNCERTAIN')) {
         const message = `shard '${shard.id}' did not answer the write that precedes its first transaction; retry`;
         throw new KvError('KV_UNAVAILABLE', message, { cause });
+      }
+      if (isWriteDenied(cause)) {
+        this.#deniedUntilMs.set(shard, this.#router.clock.monotonic() + DENIAL_MS);
+        return;
       }
       if (!isFlagConflict(cause)) throw cause;
     }

@@ -1,15 +1,18 @@
 /**
  * Waits for intents, and removes them.
  *
- * An intent is only ever replaced conditional on its version, and a transaction never uses the
- * values in it: it reads the key again. So a reader that pauses between the intent and the record,
+ * An intent is only ever replaced conditional on its version, and a transaction that replaces one
+ * never uses its values: it reads the key again. So a reader that pauses between the intent and the record,
  * and then mistakes a cleaned-up commit for an abort, changes nothing.
+ *
+ * A reader that may not write cannot replace an intent. It uses the decided value if the key still
+ * has the intent after the record was read, because a record outlives the intents of a commit.
  *
  * A coordinator never waits for another while it has intents, so these waits cannot deadlock.
  */
 
 import { deadline, sleep } from '@ds/clock';
-import { backoffMs, orAborted } from '@ds/internal';
+import { backoffMs, isWriteDenied, orAborted } from '@ds/internal';
 import type { Entry, Version } from '@ds/kv';
 import { hasCode } from '@ds/kv';
 import { encodeEnvelope, type Intent } from '@ds/kv/intents';
@@ -47,7 +50,7 @@ export class Intents {
   /** By id: the last heartbeat, and when it was first seen on this process's monotonic clock. */
   readonly #heartbeats = new Map<string, { version?: Version; sinceMs: number }>();
   /** By version and key: the removal of an intent, which all readers of this process share. */
-  readonly #removals = new Map<string, Promise<void>>();
+  readonly #removals = new Map<string, Promise<Outcome | undefined>>();
 
   constructor(context: Context, records: Records) {
     this.#context = context;
@@ -68,11 +71,17 @@ export class Intents {
         return { value: undefined, version };
       }
       if (stored.type !== 'intent') throw corrupt(key, 'it is neither a value nor an intent');
-      await orAborted(this.local.get(stored.id) ?? this.#remove(key, stored, version), signal);
+      const removal: Promise<unknown> =
+        this.local.get(stored.id) ?? this.#remove(key, stored, version);
+      const outcome = (await orAborted(removal, signal)) as Outcome | undefined;
+      if (outcome === undefined) continue;
+      if ((await this.#store.get(key, signal))?.version !== version) continue;
+      return { value: this.valueAfter(stored, outcome), version };
     }
   }
 
-  #remove(key: Uint8Array, intent: Intent, version: Version): Promise<void> {
+  /** Resolves with the intent's outcome only if the store has denied its replacement. */
+  #remove(key: Uint8Array, intent: Intent, version: Version): Promise<Outcome | undefined> {
     const name = `${version} ${keyOfBytes(key)}`;
     let removal = this.#removals.get(name);
     if (removal !== undefined) return removal;
@@ -80,14 +89,17 @@ export class Intents {
     // The removal outlives its first reader. After its timeout, the others start another.
     const limit = deadline(settings.clock, 2 * recoveryMs, closing);
     removal = this.outcomeOf(recordOf(intent), limit.signal)
-      .then((outcome) => this.#replace(key, intent, outcome, version, limit.signal))
-      .then(
-        () => {},
-        (error) => {
-          closing.throwIfAborted();
-          if (!limit.signal.aborted) throw error;
-        },
+      .then((outcome) =>
+        this.#replace(key, intent, outcome, version, limit.signal).then(
+          () => undefined,
+          (error) => (isWriteDenied(error) ? outcome : Promise.reject(error)),
+        ),
       )
+      .catch((error) => {
+        closing.throwIfAborted();
+        if (!limit.signal.aborted) throw error;
+        return undefined;
+      })
       .finally(() => {
         limit[Symbol.dispose]();
         this.#removals.delete(name);
