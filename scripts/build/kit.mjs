@@ -14,6 +14,7 @@ import { rolldown } from 'rolldown';
 import { dts } from 'rolldown-plugin-dts';
 import { build as vite } from 'vite';
 import { members, ROOT, readJson } from '../setup/workspace.mjs';
+import { withoutDynamicImports, withRequireProvided } from './interop.mjs';
 import { APP, commands, entryPoints, siblingPrograms } from './kit-contents.mjs';
 
 const DIST = join(ROOT, 'dist');
@@ -106,7 +107,11 @@ async function bundle(input, format) {
       chunkFileNames: `[name]-[hash].${extension}`,
     },
   );
-  for (const { fileName, code } of chunks) write(join(LIB, fileName), code);
+  for (const { fileName, code } of chunks) {
+    const portable =
+      format === 'esm' ? withRequireProvided(code, LIB) : withoutDynamicImports(code);
+    write(join(LIB, fileName), portable);
+  }
   return chunks;
 }
 

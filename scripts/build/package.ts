@@ -1,7 +1,17 @@
 import { readFileSync, rmSync } from 'node:fs';
+import { dirname } from 'node:path';
 import type { Options } from 'tsup';
 import { writeDeclarations } from './declarations.ts';
+import { withoutDynamicImports, withRequireProvided } from './interop.mjs';
 import { pureInitializers } from './pure-initializers.ts';
+
+const interop: NonNullable<Options['plugins']>[number] = {
+  name: 'interop',
+  renderChunk(code, { path }) {
+    if (path.endsWith('.cjs')) return { code: withoutDynamicImports(code) };
+    return path.endsWith('.js') ? { code: withRequireProvided(code, dirname(path)) } : undefined;
+  },
+};
 
 /** Builds a package. The entries are the `@ds/source` targets of its `exports`. */
 export default function config(more: Options = {}): Options[] {
@@ -18,6 +28,7 @@ export default function config(more: Options = {}): Options[] {
     // One copy of each class per format, also across entries: `instanceof` has to work.
     splitting: true,
     ...more,
+    plugins: [...(more.plugins ?? []), interop],
   };
   // tsup's `clean` would let each format delete the other's files.
   rmSync('dist', { recursive: true, force: true });
@@ -25,7 +36,7 @@ export default function config(more: Options = {}): Options[] {
     {
       ...both,
       format: 'esm',
-      plugins: [...(more.plugins ?? []), ...(manifest.ds?.browserSafe ? [pureInitializers] : [])],
+      plugins: [...both.plugins!, ...(manifest.ds?.browserSafe ? [pureInitializers] : [])],
       // Source maps reference the published sources instead of embedding them.
       sourcemap: true,
       esbuildOptions: (options) => {
