@@ -31,6 +31,7 @@ import { listenForClients } from './client-listener.ts';
 import { type OpenMemberOptions, openMember } from './open-member.ts';
 import { readFile } from './read-file.ts';
 import { removeTree } from './remove-tree.ts';
+import { openOrShare } from './shared-members.ts';
 
 /**
  * Each field is the path of a PEM file, or PEM text. The certificate authenticates the listening
@@ -258,6 +259,9 @@ export function isTls(value: unknown, names: readonly string[]): boolean {
  * Opens the local member. A new cluster bootstraps when all members are up; an existing one needs a
  * majority. Calls wait until then.
  *
+ * If this process already has the directory open with the same options, as after a dev server's
+ * reload, the result is that member. See docs/processes.md.
+ *
  * @example
  * ```ts
  * const members = { a: 'ws://10.0.0.1:7100', b: 'ws://10.0.0.2:7100', c: 'ws://10.0.0.3:7100' };
@@ -276,6 +280,10 @@ export async function openCluster(
   options: OpenClusterOptions | OpenClusterWithTransportOptions,
 ): Promise<MemberHandle> {
   const given = checkOptions<AnyOptions>('openCluster', options, FIELDS);
+  return openOrShare(nodeFileSystem().resolve(given.directory), given, () => openNew(given));
+}
+
+async function openNew(given: AnyOptions): Promise<MemberHandle> {
   const { transport, directory, leaseMs, onProblem, nonVoters, zone, merges } = given;
   if (nonVoters) checkNonVoters(nonVoters, given.members);
   const { admitClients, ...network } = transport

@@ -12,11 +12,12 @@ import {
   type EventStoreOptions,
   openEventStore as openEvents,
 } from '@ds/eventstore';
-import { argument, isPlainObject, validator } from '@ds/internal';
+import { argument, isPlainObject, sharedByCopies, validator } from '@ds/internal';
 import { openSagas as openSagasOn, type Sagas, type SagasOptions } from '@ds/saga';
 import { MemoryStore } from '@ds/storage/memory';
 import type { ClusterClient } from '../cluster.ts';
 import { adopt, contextOf } from './context.ts';
+import { replaceEarlier, replacingWorkers } from './reloads.ts';
 
 /** Options of {@link openSagas}, as in `@ds/saga`. */
 export type ClusterSagasOptions = Pick<SagasOptions, 'leaseMs' | 'maxRunning' | 'retentionMs'>;
@@ -29,7 +30,10 @@ export type ClusterEventStoreOptions = Partial<
 const OPTIONS = validator<object>('an object of options', isPlainObject);
 
 /** By journal handle, which the cluster replaces if the caller closes it. */
-const brokers = new WeakMap<object, Promise<Broker>>();
+const brokers = /* @__PURE__ */ sharedByCopies(
+  'cluster/brokers',
+  () => new WeakMap<object, Promise<Broker>>(),
+);
 
 function brokerOf(who: string, cluster: ClusterClient): Promise<Broker> {
   const context = contextOf(who, cluster);
@@ -59,7 +63,8 @@ export async function openQueue<Data = unknown>(
   name: string,
   options?: QueueOptions,
 ): Promise<Queue<Data>> {
-  return (await brokerOf('openQueue', cluster)).queue<Data>(name, options);
+  const broker = await brokerOf('openQueue', cluster);
+  return replacingWorkers(cluster, await broker.queue<Data>(name, options));
 }
 
 /** Opens or creates a topic of `@ds/broker` that all members and clients share. */
@@ -84,7 +89,12 @@ export async function openSagas(
   argument('openSagas: the options', options, OPTIONS);
   const { clock, random } = context;
   const { journal } = cluster;
-  return adopt(context, await openSagasOn({ ...options, sagas, journal, clock, random }));
+  const { running, closed } = replaceEarlier(cluster, 'sagas');
+  await closed;
+  const opened = await openSagasOn({ ...options, sagas, journal, clock, random });
+  running.clear();
+  running.add(opened);
+  return adopt(context, opened);
 }
 
 /**

@@ -102,6 +102,9 @@ export function locked(path: string, recordPath: string, record?: LockRecord): S
     if (record.owner === undefined) {
       return `by a later version of this package, ${since}; ${remove}`;
     }
+    if (record.liveness !== 'unknown' && record.owner.pid === process.pid) {
+      return `by this process (${process.pid}), ${since}; it is already open, so use that handle, or close it first`;
+    }
     const who = `by process ${record.owner.pid} on ${record.owner.host}, ${since}`;
     if (record.liveness !== 'unknown')
       return `${who}; stop that process, or open another directory`;
