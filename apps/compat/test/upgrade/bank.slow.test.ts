@@ -1,17 +1,17 @@
-/** Upgrades three members one at a time and converts their sharded store, while all run transactions. */
+/** Upgrades three members with a sharded Raft store, while they and old clients run transactions. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, onTestFinished, test, vi } from 'vitest';
-import { ROOT } from '../api/releases.ts';
+import { expect, onTestFinished, type TestContext, test, vi } from 'vitest';
+import { PREVIOUS_RELEASE, ROOT } from '../api/releases.ts';
 import { freeAddresses } from './addresses.ts';
 import type { Command, Outcome, Report, Transfer } from './bank.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 
 /** The last release whose Raft stores were layered. */
-const RELEASE = '0.4.0';
+const LAYERED = '0.4.0';
 const NAMES = ['a', 'b', 'c'];
 const KEY = 'a secret of more than 32 characters';
 const TOKEN = 'a token of more than 32 characters';
@@ -24,8 +24,8 @@ class Teller {
   readonly outcomes = new Map<string, Outcome>();
   readonly ready: Promise<unknown>;
 
-  constructor(program: string, run: string, options: object) {
-    this.child = fork(program, [JSON.stringify([run, options])], { execArgv: [] });
+  constructor(program: string, run: string, options: object, hasShop: boolean) {
+    this.child = fork(program, [JSON.stringify([run, options, hasShop])], { execArgv: [] });
     onTestFinished(() => void this.child.kill('SIGKILL'));
     this.child.on('message', (report: Report) => {
       if (report.type === 'transfer') this.outcomes.set(report.id, report.outcome);
@@ -47,25 +47,27 @@ class Teller {
   }
 }
 
-const TITLE = `a sharded store of ${RELEASE} loses no transfer while it is upgraded and converted`;
-
-test(TITLE, { timeout: 600_000 }, async (context) => {
-  if (!hasRelease(RELEASE)) {
-    const reason = `release ${RELEASE} is not in this clone: run git fetch --unshallow`;
+/** Processes of `releases` and of this checkout, which is called 'new'. */
+async function openBank(context: TestContext, releases: readonly string[], hasShop: boolean) {
+  for (const release of releases.filter((each) => !hasRelease(each))) {
+    const reason = `release ${release} is not in this clone: run git fetch --unshallow`;
     if (process.env.CI === 'true') throw new Error(reason);
     context.skip(reason);
   }
   const work = mkdtempSync(join(tmpdir(), 'ds-upgrade-'));
   onTestFinished(() => rmSync(work, { recursive: true, force: true, maxRetries: 5 }));
   const program = join(import.meta.dirname, 'bank.ts');
-  extractRelease(RELEASE, join(work, 'release'));
-  await bundle(program, join(work, 'release'), join(work, 'old.mjs'));
+  for (const release of releases) {
+    extractRelease(release, join(work, release));
+    await bundle(program, join(work, release), join(work, `${release}.mjs`));
+  }
   await bundle(program, ROOT, join(work, 'new.mjs'));
   const members = await freeAddresses(NAMES);
-
   const all: Teller[] = [];
   const running = new Map<string, Teller>();
-  function start(self: string, version: 'old' | 'new'): Promise<unknown> {
+
+  /** Any other name than a member's starts a client. */
+  function start(self: string, version: string): Promise<unknown> {
     const member = NAMES.includes(self) && {
       name: 'bank',
       self,
@@ -73,11 +75,21 @@ test(TITLE, { timeout: 600_000 }, async (context) => {
       directory: join(work, self),
     };
     const options = { members, token: TOKEN, ...member };
-    const teller = new Teller(join(work, `${version}.mjs`), `${self}-${version}`, options);
+    const file = join(work, `${version}.mjs`);
+    const teller = new Teller(file, `${self}-${version}`, options, hasShop && version !== LAYERED);
     all.push(teller);
     running.set(self, teller);
     return teller.ready;
   }
+
+  async function stop(self: string): Promise<void> {
+    const teller = running.get(self)!;
+    await teller.ask({ type: 'stop' });
+    teller.child.kill(self === 'b' ? 'SIGKILL' : 'SIGTERM');
+    await once(teller.child, 'close');
+    running.delete(self);
+  }
+
   async function progress(): Promise<void> {
     const goals = [...running].map(([self, each]) => ({ self, each, commits: each.commits }));
     await vi.waitFor(() => {
@@ -86,40 +98,63 @@ test(TITLE, { timeout: 600_000 }, async (context) => {
       }
     }, PATIENT);
   }
-  const alter = (changes: object) => running.get('a')!.ask({ type: 'alter', changes });
 
-  await Promise.all([...NAMES, 'client'].map((self) => start(self, 'old')));
-  await progress();
+  async function alter(changes: object): Promise<void> {
+    const ask = () => running.get('a')!.ask({ type: 'alter', changes });
+    await vi.waitFor(async () => expect(await ask()).toBe('altered'), PATIENT);
+    await progress();
+  }
+
+  /** Every process must read exactly the committed transfers, and the balances that they give. */
+  async function audit(): Promise<void> {
+    const tellers = [...running.values()];
+    await Promise.all(tellers.map((teller) => teller.ask({ type: 'stop' })));
+    const views = await Promise.all(tellers.map((teller) => teller.ask({ type: 'read' })));
+    const stored = views[0] as Record<string, unknown>;
+    expect(views).toEqual(tellers.map(() => stored));
+    const outcomes = all.flatMap((teller) => [...teller.outcomes]);
+    const balances: Record<string, number> = {};
+    const expected: Record<string, unknown> = {};
+    for (const [id, outcome] of outcomes) {
+      const receipt = stored[`receipt/${id}`] as Transfer | undefined;
+      if (outcome !== 'uncertain') expect(receipt !== undefined, id).toBe(outcome === 'committed');
+      if (receipt === undefined) continue;
+      expected[`receipt/${id}`] = receipt;
+      balances[receipt.from] = (balances[receipt.from] ?? 0) - 1;
+      balances[receipt.to] = (balances[receipt.to] ?? 0) + 1;
+    }
+    expect(stored).toEqual({ ...expected, ...balances });
+  }
+
+  return { start, stop, progress, alter, audit };
+}
+
+test(`Raft stores lose no transfer in a rolling upgrade from ${PREVIOUS_RELEASE}, beside old clients`, async (context) => {
+  const bank = await openBank(context, [LAYERED, PREVIOUS_RELEASE], true);
+  await Promise.all([...NAMES, 'client'].map((self) => bank.start(self, PREVIOUS_RELEASE)));
+  // It comes later, because it would create a layered store.
+  await bank.start('oldest-client', LAYERED);
+  await bank.progress();
   for (const self of NAMES) {
-    if (self === 'c') expect(await alter({ convert: true })).toContain('c must first run release');
-    const teller = running.get(self)!;
-    await teller.ask({ type: 'stop' });
-    teller.child.kill(self === 'b' ? 'SIGKILL' : 'SIGTERM');
-    await once(teller.child, 'close');
-    running.delete(self);
-    await progress();
-    await start(self, 'new');
-    await progress();
+    await bank.stop(self);
+    await bank.progress();
+    await bank.start(self, 'new');
+    await bank.progress();
+    // A new member plans the change, and old ones must carry it out.
+    if (self === 'a') await bank.alter({ shards: 2 });
   }
-  // The client of the release keeps the handle that it opened at the start.
-  await vi.waitFor(async () => expect(await alter({ shards: 2 })).toBe('altered'), PATIENT);
-  await progress();
+  await bank.alter({ shards: 3 });
+  await bank.audit();
+});
 
-  const tellers = [...running.values()];
-  await Promise.all(tellers.map((teller) => teller.ask({ type: 'stop' })));
-  const views = await Promise.all(tellers.map((teller) => teller.ask({ type: 'read' })));
-  const stored = views[0] as Record<string, unknown>;
-  expect(views).toEqual(tellers.map(() => stored));
-  const outcomes = all.flatMap((teller) => [...teller.outcomes]);
-  const balances: Record<string, number> = {};
-  const expected: Record<string, unknown> = {};
-  for (const [id, outcome] of outcomes) {
-    const receipt = stored[`receipt/${id}`] as Transfer | undefined;
-    if (outcome !== 'uncertain') expect(receipt !== undefined, id).toBe(outcome === 'committed');
-    if (receipt === undefined) continue;
-    expected[`receipt/${id}`] = receipt;
-    balances[receipt.from] = (balances[receipt.from] ?? 0) - 1;
-    balances[receipt.to] = (balances[receipt.to] ?? 0) + 1;
-  }
-  expect(stored).toEqual({ ...expected, ...balances });
+test(`a layered store of ${LAYERED} loses no transfer when all members skip to this release and convert it`, async (context) => {
+  const bank = await openBank(context, [LAYERED], false);
+  await Promise.all([...NAMES, 'client'].map((self) => bank.start(self, LAYERED)));
+  await bank.progress();
+  await Promise.all(NAMES.map(bank.stop));
+  await Promise.all(NAMES.map((self) => bank.start(self, 'new')));
+  await bank.progress();
+  // The client keeps the handle that it opened at the start.
+  await bank.alter({ shards: 2 });
+  await bank.audit();
 });

@@ -2,6 +2,7 @@
  * A member or a client that transfers money in a sharded store, and reports each outcome to its
  * parent. It is bundled twice: against a release and against this checkout.
  */
+import assert from 'node:assert/strict';
 import { setTimeout as wait } from 'node:timers/promises';
 import {
   type ConnectClusterOptions,
@@ -27,9 +28,10 @@ export interface Transfer {
 const ACCOUNTS = 20;
 const TRANSIENT = /^(KV|TXN)_(UNAVAILABLE|TIMEOUT|UNCERTAIN)$/;
 
-const [run, options] = JSON.parse(process.argv[2]!) as [
+const [run, options, hasShop] = JSON.parse(process.argv[2]!) as [
   string,
   OpenClusterOptions | ConnectClusterOptions,
+  boolean,
 ];
 const quiet = { ...options, onProblem: () => {} };
 const cluster = await ('directory' in quiet
@@ -55,11 +57,40 @@ async function transfer(id: string): Promise<Outcome> {
   }
 }
 
+const SHOP = {
+  topology: 'raft',
+  shards: 2,
+  indexes: { byId: { fields: 'id', unique: true } },
+  changes: true,
+} as const;
+const shop = hasShop ? await cluster.store('shop', SHOP, { encoding: 'json' }) : undefined;
+let lastCount = 0;
+
+/** Uses the commands that a transfer does not: a counter, a TTL, an index and a conditional delete. */
+async function order(id: string): Promise<void> {
+  if (shop === undefined) return;
+  try {
+    const count = await shop.increment('orders');
+    assert.ok(count > lastCount, `the counter went from ${lastCount} to ${count}`);
+    lastCount = count;
+    const version = await shop.put(`order/${id}`, { id }, { ttlMs: 3_600_000 });
+    const { entries } = await shop.query('byId', { eq: id });
+    assert.deepEqual(
+      entries.map(({ key }) => key),
+      [`order/${id}`],
+    );
+    if (count % 2 === 0) await shop.delete(`order/${id}`, { if: { version } });
+  } catch (error) {
+    if (!TRANSIENT.test((error as { code: string }).code)) throw error;
+  }
+}
+
 let isWriting = true;
 const writing = (async () => {
   for (let serial = 0; isWriting; serial += 1) {
     const id = `${run}-${serial}`;
     report({ type: 'transfer', id, outcome: await transfer(id) });
+    await order(id);
     await wait(150);
   }
 })();

@@ -21,23 +21,23 @@ const NODES = ['a', 'b', 'c', 'd'];
 type Open = typeof openLeaderless;
 type Conflicts = 'siblings' | 'last-wins';
 
-let released: Promise<Open> | undefined;
+const released = new Map<string, Open>();
 
-function importRelease(context: TestContext): Promise<Open> {
-  if (!hasRelease(RELEASE)) {
-    const reason = `release ${RELEASE} is not in this clone: run git fetch --unshallow`;
+async function importRelease(context: TestContext, version = RELEASE): Promise<Open> {
+  if (!hasRelease(version)) {
+    const reason = `release ${version} is not in this clone: run git fetch --unshallow`;
     if (process.env.CI === 'true') throw new Error(reason);
     context.skip(reason);
   }
-  released ??= (async () => {
+  if (!released.has(version)) {
     const work = mkdtempSync(join(tmpdir(), 'ds-leaderless-'));
     onTestFinished(() => rmSync(work, { recursive: true, force: true }));
-    const [checkout, file] = [join(work, RELEASE), join(work, 'leaderless.mjs')];
-    extractRelease(RELEASE, checkout);
+    const [checkout, file] = [join(work, version), join(work, 'leaderless.mjs')];
+    extractRelease(version, checkout);
     await bundle(join(import.meta.dirname, 'released-leaderless.ts'), checkout, file);
-    return (await import(pathToFileURL(file).href)).openLeaderless;
-  })();
-  return released;
+    released.set(version, (await import(pathToFileURL(file).href)).openLeaderless);
+  }
+  return released.get(version)!;
 }
 
 /** Nodes of either version, on one network and a manual clock. */
@@ -208,10 +208,12 @@ test(`a view change completes in a cluster that is partly of ${RELEASE}`, async 
   });
 });
 
+/** The last release whose views had no `replicas`. */
+const FIXED_REPLICAS = '0.4.0';
 const GROWN: ClusterView = { epoch: 2, nodes: NODES, replicas: 4 };
 
-test(`a view with replicas changes nothing until the last node of ${RELEASE} is upgraded`, async (context) => {
-  const old = await importRelease(context);
+test(`a view with replicas changes nothing until the last node of ${FIXED_REPLICAS} is upgraded`, async (context) => {
+  const old = await importRelease(context, FIXED_REPLICAS);
   const site = new Site('siblings', 1);
   await site.run(async () => {
     for (const id of NODES) await site.start(id, old);
@@ -230,8 +232,8 @@ test(`a view with replicas changes nothing until the last node of ${RELEASE} is 
   });
 });
 
-test(`a node of ${RELEASE} that missed a view with replicas joins no quorum until it is upgraded`, async (context) => {
-  const old = await importRelease(context);
+test(`a node of ${FIXED_REPLICAS} that missed a view with replicas joins no quorum until it is upgraded`, async (context) => {
+  const old = await importRelease(context, FIXED_REPLICAS);
   const site = new Site('siblings', 1);
   await site.run(async () => {
     for (const id of NODES) await site.start(id, id === 'd' ? old : openLeaderless);
@@ -247,5 +249,18 @@ test(`a node of ${RELEASE} that missed a view with replicas joins no quorum unti
     await site.start('d', openLeaderless);
     await change;
     expect((await textKv(site.node('d')).get('k', { consistency: 'stale' }))?.value).toBe('v');
+  });
+});
+
+test(`a view with replicas takes effect in a cluster that is partly of ${RELEASE}`, async (context) => {
+  const old = await importRelease(context);
+  const site = new Site('siblings', 1);
+  await site.run(async () => {
+    for (const id of NODES) await site.start(id, id < 'c' ? old : openLeaderless);
+    await site.ready();
+    for (const id of NODES) await site.node(id).put(id, 'v');
+    await site.node('c').setView(GROWN);
+    await site.until(() => NODES.every((id) => site.node(id).status().epoch === 2));
+    expect(NODES.map((id) => site.node(id).status().keys)).toEqual([4, 4, 4, 4]);
   });
 });

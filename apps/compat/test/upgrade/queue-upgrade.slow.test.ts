@@ -8,17 +8,22 @@ import { ManualClock } from '@ds/clock/memory';
 import { openJournal } from '@ds/journal';
 import { MemoryStore } from '@ds/storage/memory';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { PREVIOUS_RELEASE } from '../api/releases.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 
-const RELEASE = '0.3.0';
+/** It knows only the first format of a queue's records. */
+const OLDEST = '0.3.0';
+const RELEASES = [OLDEST, PREVIOUS_RELEASE];
 const QUIET = { onError: () => {} };
 
-describe.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(`a worker of ${RELEASE}`, () => {
+const isSkipped = !RELEASES.every(hasRelease) && process.env.CI !== 'true';
+
+describe.skipIf(isSkipped).each(RELEASES)('a worker of %s', (release) => {
   let released: typeof import('./released-broker.ts');
   beforeAll(async () => {
     const work = mkdtempSync(join(tmpdir(), 'ds-queue-'));
-    const [checkout, file] = [join(work, RELEASE), join(work, 'broker.mjs')];
-    extractRelease(RELEASE, checkout);
+    const [checkout, file] = [join(work, release), join(work, 'broker.mjs')];
+    extractRelease(release, checkout);
     await bundle(join(import.meta.dirname, 'released-broker.ts'), checkout, file);
     released = await import(pathToFileURL(file).href);
     return () => rmSync(work, { recursive: true, force: true });
@@ -54,6 +59,7 @@ describe.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(`a worker of 
     for (const each of [old, queue]) expect(each.status().acknowledged).toBeGreaterThan(0);
   });
 
+  if (release !== OLDEST) return;
   it.each<[string, (queue: Queue, broker: Broker) => Promise<unknown>]>([
     ['a schedule', (queue) => queue.schedule('s', { everyMs: 5, data: 1 })],
     ['a pause', (queue) => queue.pause().then(() => queue.add(1))],

@@ -1,5 +1,5 @@
 /**
- * A member that is two releases behind is refused, limits change only when all members know them,
+ * A member that is two releases behind is refused, limits hold beside the previous release,
  * and clients of every release are served.
  */
 import { fork } from 'node:child_process';
@@ -13,8 +13,9 @@ import { PREVIOUS_RELEASE } from '../api/releases.ts';
 import { freeAddresses } from './addresses.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 
-const TOO_OLD = ['0.2.0', '0.3.0'];
-const RELEASES = [...TOO_OLD, PREVIOUS_RELEASE];
+/** Releases before 0.4.0 cannot be told apart, so one stands for them. */
+const TOO_OLD = ['0.3.0', '0.4.0'];
+const RELEASES = ['0.2.0', ...TOO_OLD, PREVIOUS_RELEASE];
 const KEY = 'a secret of more than 32 characters';
 const TOKEN = 'a token of more than thirty-two characters';
 const TTL_KEYS = 10_000;
@@ -75,7 +76,8 @@ describe.skipIf(!RELEASES.every(hasRelease) && process.env.CI !== 'true')('the w
     // It cannot read the directory of a later release.
     const directory = join(work, `from-${release}`, 'old');
     const old = await startMember(release, { ...optionsOf('a'), directory });
-    const refusal = /'a' is refused: it runs release 0\.3\.0 or earlier.* to 0\.4\.0 first/;
+    const next = RELEASES[RELEASES.indexOf(release) + 1];
+    const refusal = new RegExp(`'a' is refused: it runs release ${release}.* to ${next} first`);
     await vi.waitFor(() => {
       const leader = [b, c].find((member) => member.status().role === 'leader');
       expect(leader?.status().problem).toMatch(refusal);
@@ -91,14 +93,14 @@ describe.skipIf(!RELEASES.every(hasRelease) && process.env.CI !== 'true')('the w
     }, PATIENT);
   });
 
-  test('keys with a TTL get their own limit only once no member runs 0.4.0', async () => {
+  test(`keys with a TTL have their own limit beside a member of ${PREVIOUS_RELEASE}`, async () => {
     const members = await freeAddresses(['a', 'b', 'c']);
     const optionsOf = (self: string) => {
       const directory = join(work, 'ttl', self);
       return { name: 'mixed', self, members, key: KEY, directory };
     };
     const open = (self: string) => openCluster({ ...optionsOf(self), onProblem: () => {} });
-    const old = await startMember('0.4.0', optionsOf('a'));
+    const old = await startMember(PREVIOUS_RELEASE, optionsOf('a'));
     await using b = await open('b');
     await using c = await open('c');
     // An election on a busy machine may fail a write, and repeating this one is harmless.
@@ -110,19 +112,16 @@ describe.skipIf(!RELEASES.every(hasRelease) && process.env.CI !== 'true')('the w
     });
     await Promise.all(writers);
 
-    // The old member would refuse the lock's command, so the others must refuse it too.
-    const locked = () => c.lock('job', () => 'held');
-    const isOverloaded = () => expect(locked()).rejects.toMatchObject({ code: 'RAFT_OVERLOADED' });
-    await vi.waitFor(isOverloaded, PATIENT);
-    expect(await old.get(`session/${TTL_KEYS - 1}`)).toBe('ada');
-
-    await old.stop();
-    await using a = await open('a');
+    // The limit is switched on by a write that finds all members up.
     await vi.waitFor(async () => {
       await store(0);
-      expect(await locked()).toBe('held');
+      expect(await c.lock('job', () => 'held')).toBe('held');
     }, PATIENT);
-    expect(await a.lock('job', () => a.get(`session/${TTL_KEYS - 1}`))).toBe('ada');
+    await b.put('after', 'the lock');
+    expect([await old.get(`session/${TTL_KEYS - 1}`), await old.get('after')]).toEqual([
+      'ada',
+      'the lock',
+    ]);
   });
 
   test.for(RELEASES)('serves a client of %s', async (release) => {
