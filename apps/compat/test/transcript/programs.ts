@@ -11,6 +11,7 @@ const SOURCES = {
   'dskv-server': 'apps/kv-store/src/server.ts',
   gateway: 'packages/gateway/src/bin.ts',
   'ds-cache': 'packages/cache/src/bin.ts',
+  'ds-cluster': 'packages/cluster/src/bin.ts',
   'ds-journal': 'packages/journal/src/bin.ts',
   'ds-saga': 'packages/saga/src/bin.ts',
   raft: 'packages/raft/src/bin.ts',

@@ -7,6 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { expect, onTestFinished, vi } from 'vitest';
+import { clusterRunbooks, gatewaySettings } from './manual.ts';
 import type { Service } from './programs.ts';
 import type { Transcript } from './transcript.ts';
 
@@ -19,6 +20,8 @@ export const SCENARIOS: Readonly<Record<string, (t: Transcript) => Promise<void>
   dskv,
   'dskv-server': server,
   gateway,
+  'gateway-settings': gatewaySettings,
+  'ds-cluster': clusterRunbooks,
   'ds-cache': cache,
   'ds-journal': journal,
   'ds-saga': saga,

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { RECORDED_CHECKOUT, RECORDED_RELEASE, ROOT } from '../api/releases.ts';
+import { recordSettings } from './manual.ts';
 import { Programs } from './programs.ts';
 import { SCENARIOS } from './scenarios.ts';
 import { Transcript } from './transcript.ts';
@@ -15,6 +16,8 @@ const recorded = (): string[][] =>
   readdirSync(GOLDEN).flatMap((release) =>
     readdirSync(join(GOLDEN, release)).map((file) => [release, file.replace('.json', '')]),
   );
+
+if (RECORDED_RELEASE !== undefined) recordSettings(RECORDED_RELEASE, RECORDED_CHECKOUT);
 
 beforeAll(() => programs.build(RECORDED_RELEASE ? RECORDED_CHECKOUT : ROOT));
 

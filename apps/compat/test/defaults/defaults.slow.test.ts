@@ -1,0 +1,56 @@
+/** No default changes, and no limit tightens, unless UPGRADING.md says so. */
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { RECORDED_CHECKOUT, RECORDED_RELEASE, ROOT } from '../api/releases.ts';
+import { changesSince, extract, extractFile, type Recording } from './extract.ts';
+
+/** The changes that harm no program, each with the text by which UPGRADING.md names it. */
+const ACCEPTED: Readonly<Record<string, string>> = {
+  '@ds/cluster RestoreStoresOptions.objects': 'skippedObjectStores',
+};
+const GOLDEN = join(import.meta.dirname, 'golden');
+
+if (RECORDED_RELEASE !== undefined) {
+  mkdirSync(GOLDEN, { recursive: true });
+  const text = `${JSON.stringify(extract(RECORDED_CHECKOUT), null, 2)}\n`;
+  writeFileSync(join(GOLDEN, `${RECORDED_RELEASE}.json`), text, { flag: 'wx' });
+}
+
+const current = extract(ROOT);
+
+test.for(readdirSync(GOLDEN))('the defaults and limits in %s still hold', (file) => {
+  const recorded: Recording = JSON.parse(readFileSync(join(GOLDEN, file), 'utf8'));
+  const changes = Object.entries(changesSince(recorded, current));
+  expect(changes.filter(([name]) => !Object.hasOwn(ACCEPTED, name))).toEqual([]);
+  // A declaration that is renamed escapes the comparison, so most must still be found.
+  for (const kind of ['defaults', 'maximums', 'minimums'] as const) {
+    const names = Object.keys(recorded[kind]);
+    const found = names.filter((name) => Object.hasOwn(current[kind], name));
+    expect(found.length, kind).toBeGreaterThan(0.8 * names.length);
+  }
+});
+
+test('UPGRADING.md names every accepted change', () => {
+  const guide = readFileSync(join(ROOT, 'UPGRADING.md'), 'utf8');
+  expect(Object.values(ACCEPTED).filter((text) => !guide.includes(text))).toEqual([]);
+});
+
+test('a changed default and a tighter limit are found, and a looser limit is not', () => {
+  function recordingOf(timeout: string, kilobytes: number, range: string): Recording {
+    const recording: Recording = { defaults: {}, maximums: {}, minimums: {} };
+    const source = `
+      interface Options { /** The limit. @default ${timeout} */ readonly timeoutMs?: number }
+      const MAX_BYTES = ${kilobytes} * 2 ** 10;
+      const FIELDS = { replicas: integer(${range}) };`;
+    extractFile('shop', source, new Set(['MAX_BYTES']), recording);
+    return recording;
+  }
+  const old = recordingOf('2,000', 4, '1, 16');
+  expect(changesSince(old, recordingOf('2000, which suits a LAN', 8, '0'))).toEqual({});
+  expect(changesSince(old, recordingOf('30000', 2, '2, 16'))).toEqual({
+    'shop Options.timeoutMs': 'the default was 2000, and is 30000',
+    'shop MAX_BYTES': 'the maximum was 4096, and is 2048',
+    'shop FIELDS.replicas': 'the minimum was 1, and is 2',
+  });
+});
