@@ -58,7 +58,7 @@ export interface CoreOptions {
   readonly quorumChoiceIntervalMs?: number | undefined;
   /** An empty follower gets a snapshot in place of a longer log, even if that is complete. */
   readonly maxReplayEntries?: number | undefined;
-  /** The random part of the election timer, in election timeouts. @default 1 */
+  /** The random part of a follower's wait for its leader, in election timeouts. @default 1 */
   readonly electionJitter?: number | undefined;
   readonly electionPriority: number;
   /** Whether a candidate never skips terms; see `skippedTerms` in election.ts. */
@@ -310,7 +310,9 @@ export class RaftState {
   /** A node that may not campaign never times out. A lower priority lengthens the timeout. */
   resetElectionTimer(): void {
     const { electionTimeoutMs, electionPriority, electionJitter = 1 } = this.options;
-    const timeouts = 1 + this.random * electionJitter + 2 * (1 - electionPriority);
+    // An election that is repeated needs the whole range, or slow disks would split its votes again.
+    const jitter = this.leader === undefined ? 1 : electionJitter;
+    const timeouts = 1 + this.random * jitter + 2 * (1 - electionPriority);
     this.electionDeadlineMs = this.mayCampaign
       ? this.nowMs + electionTimeoutMs * timeouts
       : Number.POSITIVE_INFINITY;
