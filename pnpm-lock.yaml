@@ -1610,6 +1610,9 @@ importers:
       '@ds/sim':
         specifier: workspace:*
         version: link:../sim
+      '@ds/storage-lsm':
+        specifier: workspace:*
+        version: link:../storage-lsm
 
   packages/ratelimit:
     dependencies:

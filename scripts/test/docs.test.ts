@@ -35,7 +35,7 @@ it('the journey of one put goes through files that are there', () => {
 
   const isThere = (file: string): boolean => {
     const [name = '', ...rest] = file.split('/');
-    const inStore = join(ROOT, 'packages/cluster/src/raft-store', file);
+    const inStore = join(ROOT, 'packages/raft-store/src', file);
     return existsSync(inStore) || existsSync(join(ROOT, 'packages', name, 'src', ...rest));
   };
   expect([...files].filter((file) => !isThere(file))).toEqual([]);

@@ -2,6 +2,7 @@
  * Mutants: members with one plausible bug each, which the simulation must detect from accepted
  * writes and running jobs. `npm run planted -- cluster` prints the table.
  */
+
 import { deadline } from '@ds/clock';
 import { type CaughtBug, hunt, type SoakOptions } from '@ds/sim';
 import type { FenceOptions, LockHandle, WaitOptions, WriteOptions } from '../src/index.ts';
@@ -15,6 +16,7 @@ import { runRecovery, type Tell } from './simulation/recovery-scenario.ts';
 import { runRing } from './simulation/ring-scenario.ts';
 import { runCluster } from './simulation/scenario.ts';
 import { neverMarksShards, runStoresWith, settlesBeforeCopying } from './stores/plants.ts';
+import { WORK_PLANTS } from './work/plants.ts';
 
 class WritesWithoutItsLock extends ClusterMember {
   override put(key: string, value: unknown, options: WriteOptions = {}): Promise<number> {
@@ -139,6 +141,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   'recovery reports no loss although the survivor was behind': plant(runRecovery, reportsNoLoss),
   ...BACKUP_PLANTS,
   ...RAFT_STORE_PLANTS,
+  ...WORK_PLANTS,
   ...CONVERSION_PLANTS,
   ...OPERATIONS_PLANTS,
   'a plain write replaces the intent of a transaction': plant(runStoresWith, neverMarksShards),

@@ -61,6 +61,7 @@ export { type Link, LinkedQueue } from './collections/linked-queue.ts';
 export { MinHeap } from './collections/min-heap.ts';
 export { ReplayWindow } from './collections/replay-window.ts';
 export { backoffMs, jitterMs } from './concurrency/backoff.ts';
+export { closable } from './concurrency/closable.ts';
 export { CommitQueue } from './concurrency/commit-queue.ts';
 export { DeadlineTimer } from './concurrency/deadline-timer.ts';
 export { eitherSignal } from './concurrency/either-signal.ts';

@@ -1,7 +1,7 @@
 import { CodedError } from '@ds/internal';
 
 /** Error codes; docs/errors.md explains each. */
-export type RaftStoreErrorCode = 'RAFT_STORE_POSITION_EXPIRED';
+export type RaftStoreErrorCode = 'RAFT_STORE_CONFLICT' | 'RAFT_STORE_POSITION_EXPIRED';
 
 /** Match on `code`. Reads and writes fail with `KvError`, and transactions with `TxnError`. */
 export class RaftStoreError extends CodedError<RaftStoreErrorCode> {

@@ -1,50 +1,39 @@
-/** The parts with which `@ds/cluster` hosts Raft stores. They may change in any release. */
+/**
+ * What a host needs to run Raft stores whose placement it manages itself, as `@ds/cluster` does. It
+ * may change in any release.
+ */
+
+// Define a store.
 /** @private */
-export { initialConfig, layoutOf } from './alter/configuration.ts';
+export { initialConfig } from './alter/configuration.ts';
+// Alter it.
 /** @private */
 export { Driver } from './alter/driver.ts';
 /** @private */
-export { ShardWork } from './alter/shard-work.ts';
-/** @private */
-export type { FeedEvent, FeedRequest } from './coordinator/change-feed.ts';
+export { configureShards } from './alter/shard-work.ts';
+// Back it up, and restore it.
 /** @private */
 export { type CutSource, takeCut } from './coordinator/cut.ts';
 /** @private */
-export { parsePublicId } from './coordinator/transaction.ts';
+export { checkIndex, STORE_NAME } from './definition.ts';
 /** @private */
-export { NOTHING, utf8 } from './format/codec.ts';
+export { type Config, checkConfig } from './format/config.ts';
+// Run it: a replica per shard, a coordinator per process, and a handle per caller.
 /** @private */
-export { type Config, checkConfig, type IndexConfig, type Layout } from './format/config.ts';
-/** @private */
-export { encodeItem, type StoredItem } from './format/items.ts';
-/** @private */
-export {
-  after,
-  bytesOf,
-  dataKey,
-  type Key,
-  restOf,
-  SPACE,
-  spanOf,
-  userKeyOf,
-} from './format/keys.ts';
-/** @private */
-export { shardOf, shardSpansOf } from './format/placement.ts';
+export { openHandle, type StoreAccess } from './handle/open-handle.ts';
 /** @private */
 export { HostedRaftStore } from './hosted-raft-store.ts';
 /** @private */
-export { entriesOf, type IndexEntry, UnindexableError } from './indexes/entries.ts';
+export { UnindexableError } from './indexes/entries.ts';
 /** @private */
-export { LEGACY } from './legacy/client-view.ts';
-/** @private */
-export { Pacer } from './pacer.ts';
+export { openShard } from './open-shard.ts';
 /** @private */
 export { RaftStore } from './raft-store.ts';
 /** @private */
-export { openLocalKv } from './replica/local-kv.ts';
+export type { ShardServer } from './replica/server.ts';
 /** @private */
-export { ShardMachine } from './replica/machine.ts';
-/** @private */
-export { ShardServer } from './replica/server.ts';
+export { type UniqueEntry, uniqueEntriesOf } from './unique-entries.ts';
+
+// Retry its background work.
 /** @private */
 export { codeOf, isTransient, messageOf, within } from './waiting.ts';

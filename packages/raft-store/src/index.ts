@@ -1,1 +1,4 @@
+export type { StoreIndex } from './definition.ts';
 export { RaftStoreError, type RaftStoreErrorCode } from './errors.ts';
+export type * from './handle/api.ts';
+export { type OpenRaftStoreOptions, openRaftStore } from './open-raft-store.ts';

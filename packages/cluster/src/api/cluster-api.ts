@@ -13,6 +13,7 @@ import {
   callable,
   checkConditions,
   checkOptions,
+  closable,
   eitherSignal,
   type Fields,
   flag,
@@ -61,7 +62,6 @@ import { SEND_WINDOW_BYTES } from '../keys/backpressure.ts';
 import { batchOperations } from '../keys/batch.ts';
 import { ExpiringKeys, type KeyLease } from '../keys/expiring-keys.ts';
 import { keyOf, lockOf, valueToPut } from '../keys/values.ts';
-import { closable } from '../keys/watcher.ts';
 import { CONDITION, type Expectation, expectationOf } from '../keys/write-conditions.ts';
 import { acquireNested, runLocked } from '../locks/critical-section.ts';
 import { LockAcquirer } from '../locks/lock-acquirer.ts';

@@ -6,6 +6,7 @@ import {
   argument,
   arrayOf,
   checkOptions,
+  closable,
   eitherSignal,
   type Fields,
   flag,
@@ -18,7 +19,6 @@ import type { Cut, ShardedKv } from '@ds/shard';
 import { streamSnapshot, streamState } from '../backup-format.ts';
 import type { Cluster, WaitOptions } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
-import { closable } from '../keys/watcher.ts';
 import { bytesOfRecord } from '../stores/backup-source/records.ts';
 import { StoreView } from '../stores/backup-source/store-view.ts';
 import { surveyOf } from '../stores/control-plane/status.ts';

@@ -7,18 +7,8 @@
  * An expired record is never a reason to reject a backup: it is omitted if an index might refuse it.
  * The others are written, so that the cluster's clock decides on them, and not this process's.
  */
-import { showKey, xxh32 } from '@ds/internal';
-import {
-  bytesOf,
-  dataKey,
-  entriesOf,
-  type IndexConfig,
-  type IndexEntry,
-  initialConfig,
-  type Key,
-  UnindexableError,
-  userKeyOf,
-} from '@ds/raft-store/host';
+import { byteString, showKey, xxh32 } from '@ds/internal';
+import { UnindexableError, type UniqueEntry, uniqueEntriesOf } from '@ds/raft-store/host';
 import { RELEASE } from '../membership/release-gate.ts';
 import type { StoreRecord } from '../stores/backup-source/records.ts';
 import { checkDefinition } from '../stores/definition.ts';
@@ -34,7 +24,7 @@ const EXPIRED = 1;
 
 export class IndexCheck {
   readonly name: string;
-  readonly #indexes: readonly IndexConfig[];
+  readonly #entriesOf: ReturnType<typeof uniqueEntriesOf>;
   readonly #nowMs: number;
   #hashes = new Float64Array(64);
   #count = 0;
@@ -43,11 +33,11 @@ export class IndexCheck {
   /** The hashes of this pass that several unexpired entries have. */
   readonly #suspects = new Set<number>();
   /** The first record of each entry with such a hash. */
-  readonly #holders = new Map<Key, Key>();
+  readonly #holders = new Map<string, Uint8Array>();
 
   constructor(name: string, definition: StoreDefinition, nowMs: number) {
     this.name = name;
-    this.#indexes = initialConfig(checkDefinition(definition), RELEASE).indexes;
+    this.#entriesOf = uniqueEntriesOf(checkDefinition(definition), RELEASE);
     this.#nowMs = nowMs;
   }
 
@@ -82,18 +72,13 @@ export class IndexCheck {
     if (this.#isExpired(record)) return;
     for (const entry of this.#uniqueEntries(record) ?? []) {
       if (!this.#suspects.has(hashOf(entry))) continue;
-      const key = dataKey(record.key);
-      const holder = this.#holders.get(entry.key) ?? key;
+      const holder = this.#holders.get(byteString(entry.key)) ?? record.key;
       // A backup without a quorum may have a moving key from both of its shards.
-      if (holder !== key) {
-        const records = `${showKey(userKeyOf(holder))} and ${showKey(record.key)}`;
-        throw rejected(
-          this,
-          `${records} collide in the unique index '${entry.index.name}'`,
-          REMEDY,
-        );
+      if (byteString(holder) !== byteString(record.key)) {
+        const records = `${showKey(holder)} and ${showKey(record.key)}`;
+        throw rejected(this, `${records} collide in the unique index '${entry.index}'`, REMEDY);
       }
-      this.#holders.set(entry.key, key);
+      this.#holders.set(byteString(entry.key), new Uint8Array(record.key));
     }
   }
 
@@ -121,10 +106,9 @@ export class IndexCheck {
   }
 
   /** Undefined for an expired record that an index cannot hold. */
-  #uniqueEntries(record: StoreRecord): IndexEntry[] | undefined {
+  #uniqueEntries(record: StoreRecord): UniqueEntry[] | undefined {
     try {
-      const entries = entriesOf(this.#indexes, dataKey(record.key), record.values[0]);
-      return entries.filter(({ isUnique }) => isUnique);
+      return this.#entriesOf(record.key, record.values[0]);
     } catch (error) {
       if (!(error instanceof UnindexableError)) throw error;
       if (this.#isExpired(record)) return undefined;
@@ -134,8 +118,7 @@ export class IndexCheck {
 }
 
 /** An even integer of 53 bits, which a number holds exactly. */
-function hashOf({ key }: IndexEntry): number {
-  const bytes = bytesOf(key);
+function hashOf({ key: bytes }: UniqueEntry): number {
   const high = xxh32(bytes, 0, bytes.length, 0) >>> 12;
   const low = xxh32(bytes, 0, bytes.length, 1) >>> 0;
   return 2 * (high * 2 ** 32 + low);

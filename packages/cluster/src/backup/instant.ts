@@ -4,7 +4,7 @@
  */
 import { KvError } from '@ds/kv';
 import type { MachineSnapshot } from '@ds/raft';
-import { type CutSource, dataKey, shardOf, takeCut } from '@ds/raft-store/host';
+import { type CutSource, takeCut } from '@ds/raft-store/host';
 import type { Cut } from '@ds/shard';
 import type { ReplicaReader } from '../stores/backup-source/replica-readers.ts';
 import { cutOf, StoreView } from '../stores/backup-source/store-view.ts';
@@ -56,8 +56,8 @@ export class Instant {
     const taken = await takeCut(sources, signal, hasState ? snapshotState : undefined);
     instant.state = taken.journal?.snapshot;
     for (const [position, store] of covered.entries()) {
-      const { snapshots: readers, layout } = taken.stores[position]!;
-      const cut = cutOf(readers, (key) => shardOf(layout, dataKey(key)), taken.pausedMs);
+      const { snapshots: readers, shardOf } = taken.stores[position]!;
+      const cut = cutOf(readers, shardOf, taken.pausedMs);
       instant.#waiting.set(store.name, { store, cut, readers });
     }
     return instant;

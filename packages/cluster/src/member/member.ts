@@ -10,6 +10,7 @@ import type { HashRing } from '@ds/hashring';
 import {
   argument,
   checkOptions,
+  closable,
   eitherSignal,
   flag,
   invokeSafely,
@@ -41,7 +42,7 @@ import { warn } from '../errors.ts';
 import { type KeyLease, keyLeaseIn } from '../keys/expiring-keys.ts';
 import { enableTtlAllowance } from '../keys/ttl-allowance.ts';
 import { decodeValue, KV_PREFIX, keyOf, lockOf, nameOf, ownerOf } from '../keys/values.ts';
-import { closable, Watcher } from '../keys/watcher.ts';
+import { Watcher } from '../keys/watcher.ts';
 import { deferringJoins } from '../locks/deferred-joins.ts';
 import { type Due, LockQueues, type Turn } from '../locks/lock-queues.ts';
 import { CurrentRing } from '../membership/current-ring.ts';

@@ -1,4 +1,5 @@
 /** Validates a store's definition, and fills in its defaults so that two can be compared. */
+
 import {
   argument,
   arrayOf,
@@ -12,10 +13,10 @@ import {
   positive,
   required,
   signal,
-  type Validator,
   validator,
   word,
 } from '@ds/internal';
+import { checkIndex, STORE_NAME } from '@ds/raft-store/host';
 import { compareBytes } from '@ds/storage';
 import type { Encoding } from '@ds/txn';
 import { ClusterError } from '../errors.ts';
@@ -53,14 +54,9 @@ export interface StoreRequest extends HandleOptions {
 const MAX_SHARDS = 64;
 const MAX_REPLICAS = 15;
 const MAX_INDEXES = 16;
-const MAX_INDEX_FIELDS = 8;
 const DAY_MS = 86_400_000;
 
-/** It is part of a directory name. */
-export const STORE_NAME: Validator<string> = matching(
-  "1 to 64 ASCII letters, digits, '_', '-' or '.', of which the first is a letter or digit",
-  /^[A-Za-z0-9][\w.-]{0,63}$/,
-);
+export { STORE_NAME } from '@ds/raft-store/host';
 
 const FIELDS: Fields<StoreDefinition> = {
   topology: required(
@@ -90,30 +86,6 @@ const FIELDS: Fields<StoreDefinition> = {
       typeof value === 'boolean' ||
       (integer(1_000).accepts(Object(value).retentionMs) &&
         Object.keys(value as object).length === 1),
-  ),
-};
-
-const isPath = (value: unknown): boolean =>
-  word(128).accepts(value) && (value as string).split('.').every((name) => name !== '');
-
-const INDEX_FIELDS: Fields<StoreIndex> = {
-  fields: required(
-    validator<StoreIndex['fields']>(
-      `a field path such as 'address.city', or an array of 1 to ${MAX_INDEX_FIELDS}`,
-      (value) =>
-        isPath(value) ||
-        (Array.isArray(value) &&
-          value.length > 0 &&
-          value.length <= MAX_INDEX_FIELDS &&
-          value.every(isPath)),
-    ),
-  ),
-  unique: flag,
-  scope: oneOf('local', 'global'),
-  prefix: validator(
-    'a string of at most 256 bytes',
-    (value) => value === '' || word(256).accepts(value),
-    'string',
   ),
 };
 
@@ -201,16 +173,6 @@ export function checkDefinition(plain: unknown): Definition {
 /** Lists the indexes by name only, to keep a message short. */
 function describe({ indexes, ...others }: StoreDefinition): string {
   return JSON.stringify({ ...others, indexes: indexes && Object.keys(indexes) });
-}
-
-function checkIndex([name, plain]: [string, StoreIndex]): [string, IndexSpec] {
-  argument('store: the name of an index', name, STORE_NAME);
-  const given = checkOptions(`store: index '${name}'`, plain ?? null, INDEX_FIELDS);
-  const { unique = false, scope = unique ? 'global' : 'local', prefix = '' } = given;
-  if (unique && scope === 'local') {
-    throw new RangeError(`store: index '${name}' is unique, and so must be global; omit its scope`);
-  }
-  return [name, { fields: [given.fields].flat(), unique, scope, prefix }];
 }
 
 /** Whether each shard is a Raft group. */

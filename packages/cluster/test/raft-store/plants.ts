@@ -13,21 +13,22 @@ import { runRaftStore } from './scenario.ts';
 
 type Run = (seed: number) => Promise<{ events: number }>;
 
-function replacing<T, Name extends keyof T>(
+export function replacing<T, Name extends keyof T>(
   prototype: T,
   name: Name,
   mutate: (sound: T[Name]) => T[Name] & ThisType<T>,
-) {
+  run: Run = runRaftStore,
+): { spoiled: Run; sound: Run } {
   const spoiled: Run = async (seed) => {
     const sound = prototype[name];
     prototype[name] = mutate(sound);
     try {
-      return await runRaftStore(seed);
+      return await run(seed);
     } finally {
       prototype[name] = sound;
     }
   };
-  return { spoiled, sound: runRaftStore };
+  return { spoiled, sound: run };
 }
 
 export const RAFT_STORE_PLANTS: Readonly<Record<string, { spoiled: Run; sound: Run }>> = {

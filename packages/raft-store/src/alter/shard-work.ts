@@ -345,3 +345,14 @@ function duplicateOrThrow(error: unknown): KvError {
 function deposed(shard: number): KvError {
   return new KvError('KV_UNAVAILABLE', `another member has reconfigured shard ${shard}`);
 }
+
+/** Gives `config` to the first `shards` shards. It may be repeated. */
+export async function configureShards(
+  store: RaftStore,
+  shards: number,
+  config: Config,
+  signal: AbortSignal,
+): Promise<void> {
+  const work = new ShardWork(store, signal);
+  await Promise.all(Array.from({ length: shards }, (_, shard) => work.configure(shard, config)));
+}

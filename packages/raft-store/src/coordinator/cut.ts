@@ -18,6 +18,8 @@
 import { deadline, sleep } from '@ds/clock';
 import { KvError } from '@ds/kv';
 import type { Layout } from '../format/config.ts';
+import { dataKey } from '../format/keys.ts';
+import { shardOf } from '../format/placement.ts';
 import { Barriers } from './barriers.ts';
 import { flushOutboxes } from './flush-outboxes.ts';
 import type { Router } from './router.ts';
@@ -36,6 +38,7 @@ export interface StoreCut<Snapshot> {
   /** By shard. */
   readonly snapshots: readonly Snapshot[];
   readonly layout: Layout;
+  shardOf(userKey: Uint8Array): number;
 }
 
 export interface Cut<Snapshot, JournalSnapshot> {
@@ -91,7 +94,7 @@ export async function takeCut<Snapshot extends Closable, JournalSnapshot extends
     } else if (planned.length === 1 && first.layout.shards === 1 && !snapshotJournal) {
       // One snapshot is one instant by itself.
       const snapshots = await snapshotsOf(planned, signal);
-      const stores = [{ snapshots, layout: first.layout }];
+      const stores = [storeCut(first.layout, snapshots)];
       if (await keepsLayout(first, snapshots)) return { stores, journal: undefined, pausedMs };
     } else {
       const measuredMs = await probe(planned, signal);
@@ -191,10 +194,7 @@ async function behindBarriers<Snapshot extends Closable, JournalSnapshot extends
     if (failure) throw failure.error;
     return undefined;
   }
-  const stores = sources.map(({ layout }) => ({
-    layout,
-    snapshots: snapshots.splice(0, layout.shards),
-  }));
+  const stores = sources.map(({ layout }) => storeCut(layout, snapshots.splice(0, layout.shards)));
   return { stores, journal };
 }
 
@@ -217,4 +217,8 @@ async function snapshotsOf<Snapshot extends Closable>(
 
 async function closeAll(snapshots: readonly Closable[]): Promise<void> {
   await Promise.all(snapshots.map((snapshot) => snapshot.close()));
+}
+
+function storeCut<Snapshot>(layout: Layout, snapshots: readonly Snapshot[]): StoreCut<Snapshot> {
+  return { layout, snapshots, shardOf: (userKey) => shardOf(layout, dataKey(userKey)) };
 }

@@ -2,11 +2,11 @@
  * One shard as a `Kv` that outlives the moves of its replicas. A call goes to the local replica if
  * that is serving, and otherwise to another member.
  */
+
 import type { Clock } from '@ds/clock';
-import { eitherSignal } from '@ds/internal';
+import { closable, eitherSignal } from '@ds/internal';
 import { type Change, createRemoteKv, type Guarantees, type Input, type Kv } from '@ds/kv';
 import type { Transport } from '@ds/transport';
-import { closable } from '../../keys/watcher.ts';
 import { codeOf, pause } from '../../waiting.ts';
 import { type StoreRecord, serversOf } from '../records.ts';
 

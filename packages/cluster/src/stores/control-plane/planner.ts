@@ -7,7 +7,7 @@
  * change is a compare-and-set, so it is harmless if two members do for a while.
  */
 
-import { ShardWork } from '@ds/raft-store/host';
+import { configureShards } from '@ds/raft-store/host';
 import { RELEASE } from '../../membership/release-gate.ts';
 import { messageOf } from '../../waiting.ts';
 import type { StoreHost } from '../host/host.ts';
@@ -103,8 +103,7 @@ export class Planner {
     const pending = store?.id === id && !store.alteration ? store.pending : undefined;
     const raft = host.hosted(id)?.raft;
     if (pending === undefined || raft === undefined) return;
-    const work = new ShardWork(raft.store, closed);
-    await Promise.all(store!.shards.map((_, shard) => work.configure(shard, pending)));
+    await configureShards(raft.store, store!.shards.length, pending, closed);
     const confirm = (latest: StoreRecord | undefined): StoreRecord | undefined =>
       latest?.id === id && latest.pending?.epoch === pending.epoch
         ? { ...latest, config: pending, pending: undefined }
@@ -135,8 +134,7 @@ export class Planner {
       });
       const guarantees = (await Promise.all(probes))[0]!;
       if (config) {
-        const work = new ShardWork(host.hosted(id)!.raft!.store, closed);
-        await Promise.all(store.shards.map((_, shard) => work.configure(shard, config)));
+        await configureShards(host.hosted(id)!.raft!.store, store.shards.length, config, closed);
       }
       if (config || definition.shards === 1) return await update({ guarantees, isReady: true });
       if (store.guarantees === undefined) await update({ guarantees });

@@ -31,7 +31,7 @@ import {
   shardSpansOf,
   spanOf,
   userKeyOf,
-} from '@ds/raft-store/host';
+} from '@ds/raft-store/legacy';
 import type { AlteredRecord } from '../alteration.ts';
 import { changesShards } from '../alteration.ts';
 import type { StoreHost } from '../host/host.ts';

@@ -4,7 +4,7 @@
  * continue through old-shard-view.ts.
  */
 import { Bookmark, type Kv, type ReadOptions } from '@ds/kv';
-import { parsePublicId, type RaftStore } from '@ds/raft-store/host';
+import { parsePublicId, type RaftStore } from '@ds/raft-store/legacy';
 import type { StoreAccess } from '../client/access.ts';
 import type { Predecessor } from '../records.ts';
 

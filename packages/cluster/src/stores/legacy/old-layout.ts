@@ -18,7 +18,7 @@ import {
   NOTHING,
   shardOf,
   utf8,
-} from '@ds/raft-store/host';
+} from '@ds/raft-store/legacy';
 import {
   DATA_START,
   decodeEnvelope,

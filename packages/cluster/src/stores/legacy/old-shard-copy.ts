@@ -29,7 +29,7 @@ import {
   LEGACY,
   NOTHING,
   type StoredItem,
-} from '@ds/raft-store/host';
+} from '@ds/raft-store/legacy';
 import { compareBytes } from '@ds/storage';
 import { pause } from '../../waiting.ts';
 import type { CopyPosition } from '../alteration.ts';

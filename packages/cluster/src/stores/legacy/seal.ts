@@ -7,14 +7,14 @@
  *
  * Invariant: while a shard is sealed, only its seal and its lock change.
  */
+
 import type { Clock } from '@ds/clock';
-import { eitherSignal } from '@ds/internal';
+import { closable, eitherSignal } from '@ds/internal';
 import { type BatchOptions, type Input, type Kv, KvError, WatchHub, type Write } from '@ds/kv';
 import { RESERVED_PREFIX } from '@ds/kv/intents';
 import type { CoordinationMachine } from '@ds/raft/coordination';
-import { utf8 } from '@ds/raft-store/host';
+import { utf8 } from '@ds/raft-store/legacy';
 import { compareBytes } from '@ds/storage';
-import { closable } from '../../keys/watcher.ts';
 import { codeOf, pause } from '../../waiting.ts';
 import { MARKER } from '../layered/transaction-gate.ts';
 

@@ -6,9 +6,9 @@
  */
 import type { KvProblem } from '@ds/kv';
 import type { MemberChange } from '@ds/raft';
-import { createRaftGroups, type RaftGroup, type RaftGroups, raftKvGuarantees } from '@ds/raft/kv';
+import { createRaftGroups, type RaftGroup, type RaftGroups } from '@ds/raft/kv';
 import { forceNewReplica } from '@ds/raft/server';
-import { openLocalKv, ShardMachine, ShardServer } from '@ds/raft-store/host';
+import { openShard } from '@ds/raft-store/host';
 import { SealableReplica } from '../legacy/seal.ts';
 import { hasSameMembers, isMoving, placementOf, proposed, type ShardRecord } from '../records.ts';
 import { withPrefix } from './channels.ts';
@@ -78,22 +78,16 @@ async function openGroup(
     const sealable = new SealableReplica(kv, machine!);
     return { kv: sealable.kv, node, close: () => close().finally(() => sealable.close()) };
   }
-  const group = await groups.openMachine(String(index), {
+  return openShard({
+    groups,
+    group: String(index),
+    shard: index,
     members,
     // Replicas of a removed shard of the same number may still be running.
     incarnation: context.shard().createdEpoch,
-    openMachine: (store) => ShardMachine.open(store, index),
-  });
-  const { node, machine } = group;
-  const messageBytes = Math.min(Math.floor(parts.transport.maxMessageBytes), 2 ** 20);
-  const server = new ShardServer({
-    node,
-    machine,
     clock: parts.agreedClock,
-    maxBytes: messageBytes - 320,
+    maxMessageBytes: parts.transport.maxMessageBytes,
   });
-  const kv = openLocalKv(server, raftKvGuarantees(messageBytes));
-  return { kv, node, server, close: () => kv.close().finally(group.close) };
 }
 
 export async function openRaftReplica(context: ReplicaContext): Promise<Replica> {

@@ -1,9 +1,8 @@
 /** The handle of `store.snapshot()`: it validates arguments, and decodes keys and values. */
 import { argument, checkOptions, type Fields, integer, signal, word } from '@ds/internal';
 import { type Entry, type Input, type Kv, scan } from '@ds/kv';
-import type { WaitOptions } from '../../cluster.ts';
-import type { StoreSnapshot, StoreSnapshotOptions } from '../store.ts';
-import type { SnapshotAccess } from './access.ts';
+import type { StoreSnapshot, StoreSnapshotOptions, WaitOptions } from './api.ts';
+import type { SnapshotAccess } from './open-handle.ts';
 
 export const SNAPSHOT: Fields<StoreSnapshotOptions> = {
   lifetimeMs: integer(1, 86_400_000),

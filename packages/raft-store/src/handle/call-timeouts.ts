@@ -2,9 +2,9 @@
 import { type Clock, deadline } from '@ds/clock';
 import { argument, positive, signal as signalKind } from '@ds/internal';
 import { type Input, KvError } from '@ds/kv';
-import type { StoreCallOptions, StoreHandle } from '../store.ts';
+import type { RaftStoreHandle, StoreCallOptions } from './api.ts';
 
-type Handle = StoreHandle<unknown, Input>;
+type Handle = RaftStoreHandle<unknown, Input>;
 
 /** Replaces methods of `handle`. A call without `timeoutMs` passes through unchanged. */
 export function withTimeouts(handle: Handle, clock: Clock): Handle {

@@ -1,0 +1,44 @@
+/** Mutants of the outbox and of the cut, which `runWork` must detect. */
+// @boundaries-ignore the test reaches into the store's protocol
+import { Barriers } from '../../../raft-store/src/coordinator/barriers.ts';
+// @boundaries-ignore the test reaches into the store's protocol
+import { Router } from '../../../raft-store/src/coordinator/router.ts';
+// @boundaries-ignore the test reaches into the store's protocol
+import { StoreAttempt } from '../../../raft-store/src/coordinator/transaction.ts';
+// @boundaries-ignore the test reaches into the store's protocol
+import { Relay } from '../../../raft-store/src/replica/relay.ts';
+import { replacing } from '../raft-store/plants.ts';
+import { runWork } from './scenario.ts';
+
+export const WORK_PLANTS: Readonly<Record<string, ReturnType<typeof replacing>>> = {
+  'a new leader relays the entries that its receipt covers': replacing(
+    Relay.prototype,
+    'firstUnrelayed',
+    (sound) =>
+      function (this: Relay, receipt) {
+        return sound.call(this, { ...receipt, end: 0 });
+      },
+    runWork,
+  ),
+  'a second delivery does not notice the completion of the first': replacing(
+    StoreAttempt.prototype,
+    'claimOnce',
+    () => async () => {},
+    runWork,
+  ),
+  'a backup does not wait for the outboxes': replacing(
+    Router.prototype,
+    'describe',
+    (sound) =>
+      async function (this: Router, ...given) {
+        return { ...(await sound.apply(this, given)), outboxEnd: 0 };
+      },
+    runWork,
+  ),
+  'a cut raises no barriers': replacing(
+    Barriers.prototype,
+    'raise',
+    () => async () => true,
+    runWork,
+  ),
+};

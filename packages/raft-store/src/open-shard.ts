@@ -1,0 +1,43 @@
+/** Opens one replica of one shard: its Raft group, its state machine and its server. */
+import type { Clock } from '@ds/clock';
+import type { Kv } from '@ds/kv';
+import type { RaftNode } from '@ds/raft';
+import { type RaftGroups, raftKvGuarantees } from '@ds/raft/kv';
+import { openLocalKv } from './replica/local-kv.ts';
+import { ShardMachine } from './replica/machine.ts';
+import { ShardServer } from './replica/server.ts';
+
+export interface ShardParts {
+  readonly groups: RaftGroups;
+  /** The name of the Raft group. */
+  readonly group: string;
+  readonly shard: number;
+  /** The initial voters, or none if the replica must wait to be added. */
+  readonly members: readonly string[];
+  readonly incarnation?: number | undefined;
+  /** The leader stamps commands with its time. */
+  readonly clock: Clock;
+  readonly maxMessageBytes: number;
+}
+
+export interface ShardReplica {
+  /** Read-only, for watches, backups and health reports. */
+  readonly kv: Kv;
+  readonly node: RaftNode;
+  readonly server: ShardServer;
+  close(): Promise<void>;
+}
+
+export async function openShard(parts: ShardParts): Promise<ShardReplica> {
+  const { groups, shard, members, incarnation, clock } = parts;
+  const group = await groups.openMachine(parts.group, {
+    members,
+    incarnation,
+    openMachine: (store) => ShardMachine.open(store, shard),
+  });
+  const { node, machine } = group;
+  const messageBytes = Math.min(Math.floor(parts.maxMessageBytes), 2 ** 20);
+  const server = new ShardServer({ node, machine, clock, maxBytes: messageBytes - 320 });
+  const kv = openLocalKv(server, raftKvGuarantees(messageBytes));
+  return { kv, node, server, close: () => kv.close().finally(group.close) };
+}
