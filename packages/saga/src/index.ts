@@ -40,6 +40,7 @@ export type {
   Run,
   SagaName,
   Sagas,
+  SendSignalOptions,
   SignalWithStartOptions,
   StartOptions,
   WaitOptions,

@@ -51,6 +51,11 @@ const STRANDED: IndexState = { state: 'parked', atMs: 0 };
 /** Index entries per read. */
 const PAGE = 100;
 
+interface NextRound {
+  readonly round: number;
+  readonly request?: number;
+}
+
 export class SagaExecutor<Tx> {
   readonly histories: HistoryStore<Tx>;
   readonly clock: Clock;
@@ -241,12 +246,10 @@ export class SagaExecutor<Tx> {
     try {
       for (;;) {
         const run = this.find(id) ?? this.#load(id, this.histories.blank(definition, id));
-        let round: { readonly round: number } | undefined;
+        let round: NextRound | undefined;
         let found = 'running' as 'nothing' | 'running' | 'ending';
         const replaceEnded = (ended: RunCore): RunCore => {
-          // Callers that still wait for the predecessor must not get the result of the new saga.
-          this.#waiters.notify(ended, indexStateOf(ended));
-          round = { round: ended.round + 1 };
+          round = this.#succeed(ended);
           return this.histories.blank(definition, id);
         };
         const produce: EventProducer = (core) => {
@@ -262,6 +265,62 @@ export class SagaExecutor<Tx> {
         } catch (error) {
           if (!(error instanceof SagaError && error.code === 'SAGA_NOT_FOUND')) throw error;
         }
+      }
+    } finally {
+      release();
+    }
+  }
+
+  /** Returns the fields by which a `started` event continues the history of `ended`. */
+  #succeed(ended: RunCore): NextRound {
+    // Callers that still wait for the predecessor must not get the result of the new saga.
+    this.#waiters.notify(ended, indexStateOf(ended));
+    const { round, lastRequest } = ended;
+    return { round: round + 1, ...(lastRequest > 0 && { request: lastRequest }) };
+  }
+
+  /**
+   * Applies the transactional request at `position`, unless the saga has done so already.
+   * @param start what begins the saga if its id is free, starting with `started`
+   * @param onExisting returns the event for a saga that exists, if there is to be one
+   */
+  async applyRequest(
+    id: string,
+    position: number,
+    start: { definition: Definition; events: readonly SagaEvent[]; reuseId: boolean } | undefined,
+    onExisting: (core: RunCore) => SagaEvent | undefined,
+  ): Promise<void> {
+    const tagged = (event: SagaEvent, more?: NextRound): SagaEvent =>
+      ({ ...event, ...more, request: position }) as SagaEvent;
+    const blank = (): RunCore => this.histories.blank(start!.definition, id);
+    const release = await this.#retention.hold(id);
+    try {
+      for (let isDone = false; !isDone; ) {
+        let round: NextRound | undefined;
+        const replaceEnded = (ended: RunCore): RunCore => {
+          if (ended.lastRequest >= position) return ended;
+          round = this.#succeed(ended);
+          return blank();
+        };
+        const produce: EventProducer = (core) => {
+          isDone = true;
+          if (core.lastRequest >= position) return [];
+          if (start && !core.hasStarted)
+            return [tagged(start.events[0]!, round), ...start.events.slice(1)];
+          // Its end is being written, and the next try replaces it.
+          isDone = !(start?.reuseId && core.ending);
+          const event = isDone ? onExisting(core) : undefined;
+          return event ? this.#withTakeover(core, tagged(event)) : [];
+        };
+        const run = this.find(id) ?? this.#load(id, start && blank());
+        await this.#submitTo(run, produce, start?.reuseId ? replaceEnded : undefined).catch(
+          (error) => {
+            // For a start, this comes from a concurrent lookup.
+            if (!start || !(error instanceof SagaError) || error.code !== 'SAGA_NOT_FOUND')
+              throw error;
+            isDone = false;
+          },
+        );
       }
     } finally {
       release();

@@ -87,6 +87,10 @@ export class HistoryStore<Tx> {
     this.#commits = index.isAsynchronous ? new GroupCommit(journal) : undefined;
   }
 
+  get journal(): Journal<Tx> {
+    return this.#options.journal;
+  }
+
   /** Keeps a background failure for `Sagas.status`. */
   readonly recordError = (error: unknown): void => {
     this.lastError = error;

@@ -26,6 +26,7 @@ import { Definitions } from './definitions.ts';
 import { SagaExecutor } from './executor.ts';
 import { HistoryStore } from './history-store.ts';
 import { JournalIndex } from './journal-index.ts';
+import { joinsTransactions, RequestReader, type SagaRequest } from './requests.ts';
 import { type RunIndex, StoreIndex } from './run-index.ts';
 import { Sagas } from './sagas.ts';
 
@@ -156,8 +157,10 @@ export async function openWith<Tx>(
     shared,
   });
   let listeners: Listeners<Transaction> | undefined;
+  let requests: RequestReader<Transaction> | undefined;
   const opened = new Sagas(executor, definitions, index, async () => {
     await listeners?.close();
+    await requests?.close();
     inUse.delete(journal);
     if (given.journal === undefined) await journal.close();
     await release?.();
@@ -168,6 +171,11 @@ export async function openWith<Tx>(
     const onError = histories.recordError;
     const submit = executor.submit.bind(executor);
     listeners = new Listeners({ choreographies, journal, clock, sagas: opened, submit, onError });
+    if (sagas.length > 0 && joinsTransactions(journal)) {
+      const apply = (request: SagaRequest, position: number): Promise<void> =>
+        Sagas.applyRequest(opened, request, position);
+      requests = new RequestReader({ journal, clock, apply, onError });
+    }
   } catch (error) {
     await opened.close();
     throw error;

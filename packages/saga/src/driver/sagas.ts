@@ -1,7 +1,9 @@
 /** The public API for starting, inspecting and administering sagas. */
+import { sleep } from '@ds/clock';
 import {
   anything,
   argument,
+  backoffMs,
   callable,
   checkOptions,
   type Fields,
@@ -31,6 +33,7 @@ import { startChannel } from '../diagnostics.ts';
 import { SagaError } from '../errors.ts';
 import type { Definitions } from './definitions.ts';
 import type { SagaExecutor } from './executor.ts';
+import { appendRequest, type SagaRequest, transaction as transactionKind } from './requests.ts';
 import type { Entry, RunIndex } from './run-index.ts';
 import { type RunStatus, statusOf } from './run-status.ts';
 import { type NextTime, Schedule } from './schedule.ts';
@@ -55,8 +58,18 @@ export interface SagaName {
   readonly version?: number | undefined;
 }
 
+/** The options of {@link Sagas.signal}. */
+export interface SendSignalOptions {
+  /**
+   * In a cluster: the `tx` of `store.transaction`. The call then takes effect exactly once, shortly
+   * after that transaction commits, and never otherwise. A request that the saga refuses then is
+   * reported, and kept in the journal's stream `saga-refused/requests`.
+   */
+  readonly transaction?: object | undefined;
+}
+
 /** The options of {@link Sagas.start} and {@link Sagas.startByName}. */
-export interface StartOptions {
+export interface StartOptions extends SendSignalOptions {
   /**
    * If the saga with this id has ended, starts a new one, which replaces its history. A repeated
    * call is then idempotent only until the new saga ends. Not for choreographies.
@@ -124,6 +137,8 @@ export interface ListOptions {
 /** Limits the signal backlog, which every round has to rewrite. */
 const MAX_UNREAD = 1_000;
 const MAX_UNREAD_LENGTH = 2 ** 20;
+/** Longer than a failover of the store and of the journal. */
+const REQUEST_WAIT_MS = 30_000;
 const MAX_ID_BYTES = 200;
 const idKind: Validator<string> = word(MAX_ID_BYTES);
 
@@ -136,7 +151,8 @@ const scheduleName: Validator<string> = validator(
 );
 
 const NAME: Fields<SagaName> = { name: { ...stepName, needed: true }, version: integer(1) };
-const START: Fields<StartOptions> = { reuseId: flag };
+const SIGNAL: Fields<SendSignalOptions> = { transaction: transactionKind };
+const START: Fields<StartOptions> = { ...SIGNAL, reuseId: flag };
 /** `recordable` validates the input and the payload. */
 const SIGNAL_WITH_START: Fields<SignalWithStartOptions> = {
   ...START,
@@ -270,13 +286,13 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     options: SignalWithStartOptions<NoInfer<Input>>,
   ): Promise<Run<Results>> {
     const who = 'signalWithStart';
-    const { input, name, payload, reuseId } = checkOptions(
+    const { input, name, payload, reuseId, transaction } = checkOptions(
       who,
       options as SignalWithStartOptions,
       SIGNAL_WITH_START,
     );
     const signalling = { name, payload: recordable(`${who}: the payload`, payload) };
-    const starting = { signalling, reuseId };
+    const starting = { signalling, reuseId, transaction };
     if (!sagaKind.accepts(saga)) return await this.#startNamed(who, saga, id, input, starting);
     argument(`${who}: the id`, id, idKind);
     const copy = recordable(`${who}: the input`, input) ?? null;
@@ -302,13 +318,85 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     argument(`${who}: the id`, id, idKind);
     const copy = recordable(`${who}: the input`, input) ?? null;
     this.#checkOpen();
+    if (starting.transaction) return this.#request({ name, version }, id, copy, starting);
+    const { definition, owner } = await this.#lookUp(name, version, id);
+    this.#checkOpen();
+    return this.#start(definition, id, copy, undefined, owner, starting);
+  }
+
+  /** The definition to start, and the worker that will run it if this one cannot. */
+  async #lookUp(name: string, version: number | undefined, id: string) {
     const { histories } = this.#executor;
     const versions = version === undefined ? await histories.versions(name) : [version];
     const live = versions.find((each) => this.#executor.canRun({ name, version: each }));
     const definition = await histories.definition(name, live ?? versions[0] ?? 1, id);
     const owner = definition.isOutline ? await this.#executor.ownerFor(definition, id) : undefined;
-    this.#checkOpen();
-    return this.#start(definition, id, copy, undefined, owner, starting);
+    return { definition, owner };
+  }
+
+  /** Leaves the start to the workers, if and when the transaction commits. */
+  async #request(
+    { name, version }: SagaName,
+    id: string,
+    input: unknown,
+    { transaction, signalling, reuseId = false }: Starting,
+  ): Promise<Run<never>> {
+    const start = { saga: name, input, reuseId, ...(version !== undefined && { version }) };
+    const request = { id, start, ...(signalling && { signal: signalling }) };
+    await appendRequest(this.#executor.histories.journal, transaction!, request);
+    return { id, result: (options?: WaitOptions) => this.#resultOnceStarted(id, options) as never };
+  }
+
+  /** The saga appears shortly after the commit. If it does not, the transaction has not committed. */
+  async #resultOnceStarted(id: string, options: WaitOptions | undefined): Promise<unknown> {
+    const { clock } = this.#executor;
+    const endsAtMs = clock.monotonic() + REQUEST_WAIT_MS;
+    for (let round = 0; ; round += 1) {
+      try {
+        return await this.result(id, options);
+      } catch (error) {
+        const isPending = error instanceof SagaError && error.code === 'SAGA_NOT_FOUND';
+        if (!isPending || clock.monotonic() >= endsAtMs) throw error;
+      }
+      await sleep(clock, backoffMs(round, 5, 250), options?.signal);
+    }
+  }
+
+  /** Applies a request of a committed transaction. See requests.ts. */
+  static async applyRequest<Tx>(
+    sagas: Sagas<Tx>,
+    { id, start, signal }: SagaRequest,
+    position: number,
+  ): Promise<void> {
+    argument('a request: the id', id, idKind);
+    sagas.#checkOpen();
+    const executor = sagas.#executor;
+    const signalling = signal && {
+      name: argument('a request: the signal', signal.name, text),
+      payload: recordable('a request: the payload', signal.payload),
+    };
+    if (start === undefined) {
+      return executor.applyRequest(id, position, undefined, (core) =>
+        signalEvent(core, signalling!),
+      );
+    }
+    const { definition, owner: by = executor.name } = await sagas.#lookUp(
+      start.saga,
+      start.version,
+      id,
+    );
+    const { name, version } = definition;
+    const input = recordable('a request: the input', start.input) ?? null;
+    const atMs = Math.floor(executor.clock.now());
+    const events: SagaEvent[] = [{ type: 'started', saga: name, version, input, atMs, by }];
+    if (signalling) events.push(signalEvent(executor.histories.blank(definition, id), signalling));
+    const reuseId = start.reuseId && !(await executor.histories.isChoreography(id));
+    await executor.applyRequest(id, position, { definition, events, reuseId }, (core) => {
+      if (signalling) return signalFor(definition, core, signalling);
+      if (core.definition.name === name && jsonEqual(core.firstInput, input)) return undefined;
+      const message = `the id '${id}' is in use by a different saga or with a different input; choose another id`;
+      throw new SagaError('SAGA_ID_TAKEN', message, { id });
+    });
   }
 
   async #start(
@@ -317,8 +405,9 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     copy: unknown,
     causes: readonly TraceContext[] | undefined,
     by = this.#executor.name,
-    { signalling, reuseId }: Starting = {},
+    starting: Starting = {},
   ): Promise<Run<never>> {
+    const { signalling, reuseId } = starting;
     const { name, version } = definition;
     const atMs = Math.floor(this.#executor.clock.now());
     const started: SagaEvent = { type: 'started', saga: name, version, input: copy, atMs, by };
@@ -327,6 +416,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
       const blank = this.#executor.histories.blank(definition, id);
       events.push(signalEvent(blank, signalling));
     }
+    if (starting.transaction) return this.#request(definition, id, copy, starting);
     const operation = startChannel.hasSubscribers
       ? startOperation(startChannel, { saga: name, sagaId: id }, causes)
       : undefined;
@@ -456,9 +546,21 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
    * name: `'manager/approve'`. In a fan-out, it is `'lines/3/approve'`.
    * @throws {SagaError} `SAGA_NOT_POSSIBLE`, for example if the saga has continued without it
    */
-  async signal(id: string, name: string, payload?: unknown): Promise<void> {
+  async signal(
+    id: string,
+    name: string,
+    payload?: unknown,
+    options?: SendSignalOptions,
+  ): Promise<void> {
     argument('signal: the name', name, text);
     const given = recordable('signal: the payload', payload);
+    const { transaction } = checkOptions('signal', options, SIGNAL);
+    if (transaction) {
+      argument('signal: the id', id, idKind);
+      this.#checkOpen();
+      const request = { id, signal: { name, payload: given } };
+      return appendRequest(this.#executor.histories.journal, transaction, request);
+    }
     await this.#submit('signal', id, (core) => signalEvent(core, { name, payload: given }));
   }
 
