@@ -2,7 +2,9 @@
 import type { PostgresPool } from '@ds/journal/postgres';
 import { peer } from '../contender.ts';
 import { startPostgres } from '../saga/postgres.ts';
-import { FOLDER } from './workload.ts';
+
+const FOLDER =
+  process.argv.find((each) => each.startsWith('--folder='))?.slice('--folder='.length) ?? '';
 
 interface Pool extends PostgresPool {
   query(text: string): Promise<unknown>;

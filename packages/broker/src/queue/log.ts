@@ -122,10 +122,10 @@ export class QueueLog {
     return `${this.instance}-${this.#ids}`;
   }
 
-  inboxRecords(jobs: readonly Submission[]): NewRecord[] {
+  inboxRecords(jobs: readonly Submission[], needsIds = true): NewRecord[] {
     return chunk(jobs, sizeOf).map((part) => ({
       type: 'jobs',
-      id: this.newId(),
+      id: needsIds ? this.newId() : undefined,
       data: { format: part.some((job) => formatOf(job) === 2) ? 2 : 1, jobs: part },
     }));
   }

@@ -394,11 +394,11 @@ class WorkQueue<Data> implements Queue<Data> {
     );
   }
 
-  #writes(jobs: readonly Submission[]): StreamWrite[] {
+  #writes(jobs: readonly Submission[], needsIds = true): StreamWrite[] {
     if (jobs.length === 0) return [];
     const { log } = this.#dispatcher;
     const build = (context?: TraceContext): StreamWrite[] => [
-      { stream: log.inbox, records: log.inboxRecords(withContext(jobs, context)) },
+      { stream: log.inbox, records: log.inboxRecords(withContext(jobs, context), needsIds) },
     ];
     return sent.hasSubscribers ? deferredSend(this.#factsOf(jobs), build) : build();
   }
@@ -409,7 +409,12 @@ class WorkQueue<Data> implements Queue<Data> {
   }
 
   async #addIn(transaction: object, jobs: readonly Submission[]): Promise<string[]> {
-    await appendByKey(this.journal, transaction, this.name, jobs, (some) => this.#writes(some));
+    const journal: JoinsTransactions = this.journal;
+    // A cluster relays each append once, so its journal need not index the ids of the records.
+    const needsIds = journal.appendOnceIn === undefined;
+    await appendByKey(journal, transaction, this.name, jobs, (some) =>
+      this.#writes(some, needsIds),
+    );
     return jobs.map(({ id }) => id);
   }
 
@@ -427,7 +432,7 @@ class WorkQueue<Data> implements Queue<Data> {
     }
     const { log } = this.#dispatcher;
     const data: InboxJobs = { format: 1, jobs: [], completed: [{ id: job.id, sequence }] };
-    const writes = [{ stream: log.inbox, records: [{ type: 'jobs', id: log.newId(), data }] }];
+    const writes = [{ stream: log.inbox, records: [{ type: 'jobs', data }] }];
     const once = `${this.name}/${job.id}/${job.scheduledAt ?? ''}`;
     return journal.appendOnceIn(transaction, writes, { once });
   }
