@@ -16,11 +16,10 @@ import {
 } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import type { Cut, ShardedKv } from '@ds/shard';
-import { streamSnapshot, streamState } from '../backup-format.ts';
+import { bytesOfRecord } from '../backup-source/records.ts';
+import { streamSnapshot, streamState } from '../backup-source/state-format.ts';
 import type { Cluster, WaitOptions } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
-import { bytesOfRecord } from '../stores/backup-source/records.ts';
-import { StoreView } from '../stores/backup-source/store-view.ts';
 import { surveyOf } from '../stores/control-plane/status.ts';
 import type { StoreHost } from '../stores/host/host.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
@@ -31,6 +30,7 @@ import { type Section, writeSections } from './format.ts';
 import { Instant } from './instant.ts';
 import { storesBeingRestored } from './restore-target.ts';
 import { STALE_WARNING, staleCut } from './stale-cut.ts';
+import { StoreView } from './store-view.ts';
 
 /** Options of {@link backupStores}. */
 export interface BackupStoresOptions extends WaitOptions {

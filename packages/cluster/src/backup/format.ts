@@ -12,14 +12,14 @@ import {
   RunningDigest,
   STORES_MAGIC,
   viewOf,
-} from '../backup-framing.ts';
-import { ClusterError } from '../errors.ts';
+} from '../backup-source/framing.ts';
 import {
   bytesOfRecord,
   decodeRecords,
   encodeRecords,
   type StoreRecord,
-} from '../stores/backup-source/records.ts';
+} from '../backup-source/records.ts';
+import { ClusterError } from '../errors.ts';
 import type { StoreDefinition } from '../stores/store.ts';
 import { decodePieces, encodePieces, type ObjectPiece, PieceCounter } from './object-pieces.ts';
 

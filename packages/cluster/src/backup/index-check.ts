@@ -9,8 +9,8 @@
  */
 import { byteString, showKey, xxh32 } from '@ds/internal';
 import { UnindexableError, type UniqueEntry, uniqueEntriesOf } from '@ds/raft-store/host';
+import type { StoreRecord } from '../backup-source/records.ts';
 import { RELEASE } from '../membership/release-gate.ts';
-import type { StoreRecord } from '../stores/backup-source/records.ts';
 import { checkDefinition } from '../stores/definition.ts';
 import type { StoreDefinition } from '../stores/store.ts';
 import { rejected } from './restore-target.ts';

@@ -6,11 +6,11 @@ import { KvError } from '@ds/kv';
 import type { MachineSnapshot } from '@ds/raft';
 import { type CutSource, takeCut } from '@ds/raft-store/host';
 import type { Cut } from '@ds/shard';
-import type { ReplicaReader } from '../stores/backup-source/replica-readers.ts';
-import { cutOf, StoreView } from '../stores/backup-source/store-view.ts';
+import type { ReplicaReader } from '../backup-source/replica-readers.ts';
 import type { StoreHost } from '../stores/host/host.ts';
 import { infoOf } from '../stores/records.ts';
 import type { StoreInfo } from '../stores/store.ts';
+import { cutOf, StoreView } from './store-view.ts';
 
 /** A replica releases a snapshot that has not been read for five minutes. */
 const KEEP_ALIVE_MS = 30_000;

@@ -4,7 +4,7 @@
  */
 import { isPlainObject } from '@ds/internal';
 import type { ObjectInfo } from '@ds/objects';
-import { decodeRecords, encodeRecords } from '../stores/backup-source/records.ts';
+import { decodeRecords, encodeRecords } from '../backup-source/records.ts';
 
 export interface ObjectPiece extends Omit<ObjectInfo, 'modifiedMs'> {
   readonly offset: number;

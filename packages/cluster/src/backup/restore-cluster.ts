@@ -16,7 +16,7 @@ import { encodeCommand, openCoordinationMachine } from '@ds/raft/coordination';
 import { type File, type FileSystem, StorageError } from '@ds/storage';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
-import { readBackup, verifyBackup } from '../backup-format.ts';
+import { readBackup, verifyBackup } from '../backup-source/state-format.ts';
 import { AUTHORITIES, OBJECTS, RECORDS } from '../stores/keys-and-channels.ts';
 
 /** Every object has at least two records. */

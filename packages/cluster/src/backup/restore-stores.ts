@@ -25,10 +25,9 @@ import {
   syncFunction,
 } from '@ds/internal';
 import { isReservedKey } from '@ds/kv/intents';
+import { bytesOfRecord, type StoreRecord } from '../backup-source/records.ts';
 import type { Cluster, WaitOptions } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
-import { bytesOfRecord, type StoreRecord } from '../stores/backup-source/records.ts';
-import { hasTransactions } from '../stores/backup-source/store-view.ts';
 import { isRaft } from '../stores/definition.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
 import type { StoreDefinition, StoreInfo } from '../stores/store.ts';
@@ -39,6 +38,7 @@ import { completesObject, type ObjectPiece } from './object-pieces.ts';
 import { MemberObjectsTarget, type ObjectsTarget } from './objects-target.ts';
 import { ObjectsRestore, type RestoredObjectStore } from './restore-objects.ts';
 import { MemberRestoreTarget, type RestoreTarget, rejected } from './restore-target.ts';
+import { hasTransactions } from './store-view.ts';
 import {
   type BackedUpObjectStore,
   type BackupSummary,

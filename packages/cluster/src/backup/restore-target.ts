@@ -6,9 +6,9 @@
  */
 import { type Kv, KvError, scan, type Write } from '@ds/kv';
 import { type CoordinationCommand, encodeCommand } from '@ds/raft/coordination';
+import { bytesOfRecord, entryOfRecord, type StoreRecord } from '../backup-source/records.ts';
 import type { Cluster } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
-import { bytesOfRecord, entryOfRecord, type StoreRecord } from '../stores/backup-source/records.ts';
 import { checkDefinition, checkRequest } from '../stores/definition.ts';
 import { markOf } from '../stores/keys-and-channels.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';

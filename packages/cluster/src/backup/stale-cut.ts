@@ -8,7 +8,7 @@ import { byteString } from '@ds/internal';
 import { type Entry, KvError } from '@ds/kv';
 import { isReservedKey } from '@ds/kv/intents';
 import type { Cut } from '@ds/shard';
-import type { ReplicaReader } from '../stores/backup-source/replica-readers.ts';
+import type { ReplicaReader } from '../backup-source/replica-readers.ts';
 import type { StoreHost } from '../stores/host/host.ts';
 import { userKeyOf } from '../stores/layered/router.ts';
 import type { StoreRecord } from '../stores/records.ts';

@@ -1,6 +1,6 @@
 /** Reads a backup without restoring it. */
 import { argument, type Validator, validator } from '@ds/internal';
-import type { StoreRecord } from '../stores/backup-source/records.ts';
+import type { StoreRecord } from '../backup-source/records.ts';
 import type { StoreDefinition } from '../stores/store.ts';
 import {
   type Bytes,

@@ -15,7 +15,7 @@ import {
 import { encodePieces } from '../backup/object-pieces.ts';
 import type { ObjectsTarget } from '../backup/objects-target.ts';
 import type { RestoreTarget } from '../backup/restore-target.ts';
-import { encodeRecords } from '../stores/backup-source/records.ts';
+import { encodeRecords } from '../backup-source/records.ts';
 import { CommandError, invalid } from './failure.ts';
 
 export interface AdminClientOptions {

@@ -24,7 +24,7 @@ import { createRaftKv } from '@ds/raft/kv';
 import type { Transport } from '@ds/transport';
 import { ClusterApi, WAIT } from '../api/cluster-api.ts';
 import { openMemberJournal } from '../api/cluster-journal.ts';
-import { streamState } from '../backup-format.ts';
+import { streamState } from '../backup-source/state-format.ts';
 import type {
   AddMemberOptions,
   Change,

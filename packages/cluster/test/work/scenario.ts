@@ -15,7 +15,7 @@ import { openCoordinationMachine } from '@ds/raft/coordination';
 import { chaos, drawInteger, drawOne, seededRandom } from '@ds/sim';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import { backupStores, extractClusterState } from '../../src/admin.ts';
-import { readBackup, verifyBackup } from '../../src/backup-format.ts';
+import { readBackup, verifyBackup } from '../../src/backup-source/state-format.ts';
 import type { ClusterHandle, StoreChanges } from '../../src/index.ts';
 import { openQueue, openTopic } from '../../src/services.ts';
 import { collect, contentsOf } from '../backup/contents.ts';

@@ -13,9 +13,13 @@ import { type Clock, deadline, sleep } from '@ds/clock';
 import { type Entry, KvError, type Page } from '@ds/kv';
 import { decodeStored, isReservedKey, recordKey } from '@ds/kv/intents';
 import type { Cut, ShardedKv } from '@ds/shard';
-import type { ShardInfo, StoreDefinition, StoreInfo } from '../store.ts';
-import { recordOfEntry, type StoreRecord } from './records.ts';
-import type { ReaderTarget, ReplicaReader, ReplicaReaders } from './replica-readers.ts';
+import { recordOfEntry, type StoreRecord } from '../backup-source/records.ts';
+import type {
+  ReaderTarget,
+  ReplicaReader,
+  ReplicaReaders,
+} from '../backup-source/replica-readers.ts';
+import type { ShardInfo, StoreDefinition, StoreInfo } from '../stores/store.ts';
 
 export interface ViewParts {
   readonly readers: ReplicaReaders;

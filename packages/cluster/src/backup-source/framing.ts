@@ -7,7 +7,7 @@
 import { createHash } from 'node:crypto';
 import { crc32 } from '@ds/internal';
 
-/** Begins a backup of the cluster's own state: backup-format.ts. */
+/** Begins a backup of the cluster's own state: state-format.ts. */
 export const CLUSTER_MAGIC = 'DSCLUSBK';
 /** Begins a backup of stores: backup/format.ts. */
 export const STORES_MAGIC = 'DSSTORES';

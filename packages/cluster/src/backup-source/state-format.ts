@@ -10,8 +10,8 @@ import { crc32 } from '@ds/internal';
 import type { LogPosition, MachineSnapshot } from '@ds/raft';
 import type { CoordinationMachine } from '@ds/raft/coordination';
 import type { File } from '@ds/storage';
-import { CLUSTER_MAGIC, encodeFrame, RunningDigest, viewOf } from './backup-framing.ts';
-import { ClusterError } from './errors.ts';
+import { ClusterError } from '../errors.ts';
+import { CLUSTER_MAGIC, encodeFrame, RunningDigest, viewOf } from './framing.ts';
 
 const MAGIC = new TextEncoder().encode(CLUSTER_MAGIC);
 const VERSION = 1;
