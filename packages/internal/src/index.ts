@@ -60,6 +60,7 @@ export { countWhile } from './collections/binary-search.ts';
 export { type Link, LinkedQueue } from './collections/linked-queue.ts';
 export { MinHeap } from './collections/min-heap.ts';
 export { ReplayWindow } from './collections/replay-window.ts';
+export { SortedKeys } from './collections/sorted-keys.ts';
 export { backoffMs, jitterMs } from './concurrency/backoff.ts';
 export { closable } from './concurrency/closable.ts';
 export { CommitQueue } from './concurrency/commit-queue.ts';

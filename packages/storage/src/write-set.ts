@@ -3,11 +3,11 @@
  * batch. The reader is never modified, and size limits are the caller's to check.
  *
  * Cost: one map entry per changed key. The first range read sorts the changed keys; later ones cost
- * only the changes within their bounds.
+ * only the changes that they pass, so a short read of a wide range is cheap.
  */
-import { argument, byteString, bytes, callable, show } from '@ds/internal';
+import { argument, byteString, bytes, callable, SortedKeys, show } from '@ds/internal';
 import { compareBytes } from './bytes.ts';
-import { KeyOrder } from './key-order.ts';
+import { halfOpen } from './key-range.ts';
 import type { Bounds, DeleteRange, Entry, Operation, Reader } from './key-value-store.ts';
 import type { Transaction } from './transaction.ts';
 import { checkBounds } from './validate.ts';
@@ -17,11 +17,23 @@ interface Change {
   readonly value: Uint8Array | undefined;
 }
 
+/** A range read in progress. It fetches the pending changes in pages, as they were at its start. */
+interface OpenRange {
+  /** The keys that it has yet to fetch; undefined once it has all. */
+  unread: { lower: string; upper: string | undefined } | undefined;
+  readonly reverse: boolean;
+  page: Change[];
+  position: number;
+  /** The former changes of the keys that were written since its start. */
+  formers: Map<string, Change | undefined> | undefined;
+}
+
 type Undo = readonly [text: string, former: Change | undefined];
 
 /** Shared and never mutated. Allocation would dominate the cost of a set without writes. */
 const NO_CHANGES = new Map<string, Change>();
 const NO_UNDO: Undo[] = [];
+const FIRST_PAGE_CHANGES = 4;
 
 /** Not `slice`, which does not copy a Node `Buffer`. */
 const newBuffer = (source: Uint8Array): Uint8Array => new Uint8Array(source);
@@ -43,7 +55,9 @@ export class WriteSet implements Transaction {
   readonly #copy: (source: Uint8Array) => Uint8Array;
   #changes = NO_CHANGES;
   /** Sorted keys of `#changes`. Built on the first range read, since most sets have none. */
-  #order: KeyOrder | undefined;
+  #order: SortedKeys | undefined;
+  /** The range reads that have yet to fetch some changes. */
+  #openRanges: Set<OpenRange> | undefined;
   /** Undo log since the savepoint; undefined without a savepoint. */
   #undo: Undo[] | undefined;
 
@@ -79,13 +93,16 @@ export class WriteSet implements Transaction {
     const { limit = Number.POSITIVE_INFINITY, ...unlimited } = bounds;
     let left = limit;
     if (left === 0) return;
-    const changes = this.#changesWithin(unlimited);
-    const stored = this.#reader.range(unlimited);
-    const entries = changes.length === 0 ? stored : this.#merge(stored, changes, bounds.reverse);
-    for (const entry of entries) {
-      yield entry;
-      left -= 1;
-      if (left === 0) return;
+    const changes = this.#open(unlimited);
+    try {
+      const stored = this.#reader.range(unlimited);
+      for (const entry of changes ? this.#merge(stored, changes) : stored) {
+        yield entry;
+        left -= 1;
+        if (left === 0) return;
+      }
+    } finally {
+      if (changes) this.#openRanges?.delete(changes);
     }
   }
 
@@ -113,6 +130,7 @@ export class WriteSet implements Transaction {
 
   /** Discards the changes since the savepoint, or all changes if there is none. */
   rollBack(): void {
+    for (const range of this.#openRanges ?? []) this.#fetch(range, Number.POSITIVE_INFINITY);
     if (this.#undo === undefined) {
       this.#changes = NO_CHANGES;
       this.#order = undefined;
@@ -120,7 +138,7 @@ export class WriteSet implements Transaction {
     }
     for (const [text, former] of this.#undo.reverse()) {
       if (former === undefined) {
-        this.#order?.remove(this.#changes.get(text)!.key);
+        this.#order?.delete(text);
         this.#changes.delete(text);
       } else this.#changes.set(text, former);
     }
@@ -141,7 +159,8 @@ export class WriteSet implements Transaction {
     if (this.#undo === NO_UNDO) this.#undo = [];
     const text = byteString(key);
     const former = this.#changes.get(text);
-    if (former === undefined) this.#order?.add(key);
+    if (former === undefined) this.#order?.add(text);
+    if (this.#openRanges !== undefined) this.#preserve(text, former);
     this.#undo?.push([text, former]);
     this.#changes.set(text, { key, value });
   }
@@ -150,20 +169,60 @@ export class WriteSet implements Transaction {
     return this.#changes.size === 0 ? undefined : this.#changes.get(byteString(key));
   }
 
-  #changesWithin(bounds: Bounds): Change[] {
-    if (this.#changes.size === 0) return [];
-    this.#order ??= new KeyOrder(Array.from(this.#changes.values(), ({ key }) => key));
-    return this.#order.within(bounds).map((key) => this.#changeOf(key)!);
+  #preserve(text: string, former: Change | undefined): void {
+    for (const range of this.#openRanges!) {
+      range.formers ??= new Map();
+      if (!range.formers.has(text)) range.formers.set(text, former);
+    }
+  }
+
+  /** Undefined if no change is within `bounds`. */
+  #open(bounds: Bounds): OpenRange | undefined {
+    if (this.#changes.size === 0) return undefined;
+    this.#order ??= new SortedKeys(this.#changes.keys());
+    const { lower, upper } = halfOpen(bounds);
+    const unread = { lower: lower ? byteString(lower) : '', upper: upper && byteString(upper) };
+    const reverse = bounds.reverse === true;
+    const range: OpenRange = { unread, reverse, page: [], position: 0, formers: undefined };
+    this.#fetch(range, FIRST_PAGE_CHANGES);
+    if (range.unread) this.#openRanges = (this.#openRanges ?? new Set()).add(range);
+    return range.page.length > 0 ? range : undefined;
+  }
+
+  /** Adds up to `count` changes to the page of `range`. */
+  #fetch(range: OpenRange, count: number): void {
+    const { unread: span, reverse, page, formers } = range;
+    const end = page.length + count;
+    for (const text of this.#order!.within({ span: span!, reverse })) {
+      const change = formers?.has(text) ? formers.get(text) : this.#changes.get(text);
+      if (change === undefined || page.push(change) < end) continue;
+      if (reverse) span!.upper = text;
+      else span!.lower = `${text}\0`;
+      return;
+    }
+    range.unread = undefined;
+    this.#openRanges?.delete(range);
+  }
+
+  /** The next change of `range`. Each page is twice as long as the one before. */
+  #next(range: OpenRange): Change | undefined {
+    const { length } = range.page;
+    if (range.position === length && range.unread) {
+      range.page = [];
+      range.position = 0;
+      this.#fetch(range, 2 * length);
+    }
+    return range.page[range.position++];
   }
 
   /** Merges two sequences of the same order. A change replaces a stored entry with its key. */
-  *#merge(stored: Iterable<Entry>, changes: readonly Change[], reverse = false): Iterable<Entry> {
-    const order = reverse ? -1 : 1;
-    let at = 0;
+  *#merge(stored: Iterable<Entry>, changes: OpenRange): Iterable<Entry> {
+    const order = changes.reverse ? -1 : 1;
+    let change = this.#next(changes);
     for (const entry of stored) {
       let isReplaced = false;
-      for (; at < changes.length && !isReplaced; at += 1) {
-        const { key, value } = changes[at]!;
+      for (; change !== undefined && !isReplaced; change = this.#next(changes)) {
+        const { key, value } = change;
         const distance = order * compareBytes(key, entry.key);
         if (distance > 0) break;
         isReplaced = distance === 0;
@@ -171,7 +230,8 @@ export class WriteSet implements Transaction {
       }
       if (!isReplaced) yield entry;
     }
-    for (const { key, value } of changes.slice(at)) {
+    for (; change !== undefined; change = this.#next(changes)) {
+      const { key, value } = change;
       if (value !== undefined) yield { key: this.#copy(key), value: this.#copy(value) };
     }
   }

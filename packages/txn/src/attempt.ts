@@ -1,6 +1,7 @@
 /** The interface between the retry loop and the two kinds of transactions. */
+
+import type { SortedKeys } from '@ds/internal';
 import type { Key, Span } from './keys.ts';
-import type { SortedKeys } from './sorted-keys.ts';
 import type { Isolation } from './transactions.ts';
 
 /** A result that is a native promise only if the call has to wait. */

@@ -25,7 +25,6 @@ export type {
   Scan,
   Value,
 } from './attempt.ts';
-export { SortedKeys } from './sorted-keys.ts';
 
 /**
  * The transactions of one backend and encoding.

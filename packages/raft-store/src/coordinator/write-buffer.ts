@@ -7,7 +7,7 @@
  * Cost: O(log n) per write once a range or a query has needed the order, and for each of those the
  * writes that it passes. A transaction that alternates reads and writes is thus linear in its size.
  */
-import { SortedKeys } from '@ds/txn/backend';
+import { SortedKeys } from '@ds/internal';
 import type { IndexConfig } from '../format/config.ts';
 import type { Key, Span } from '../format/keys.ts';
 import type { Mutation } from '../format/operations.ts';

@@ -1,7 +1,7 @@
 import { WriteSet } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 
 const of = (...values: number[]): Uint8Array => Uint8Array.from(values);
 const key = fc
@@ -91,4 +91,33 @@ it('rejects keys and values that are not bytes, and records nothing', () => {
   expect(() => writes.set(of(1), text)).toThrow('set: the value');
   expect(() => [...writes.range({ limit: -1 })]).toThrow('limit must be');
   expect(writes.size).toBe(0);
+});
+
+it('a range keeps the changes of its start, however many pages it fetches', () => {
+  for (const reverse of [false, true]) {
+    const writes = new WriteSet(new MemoryStore());
+    for (let n = 0; n < 100; n += 2) writes.put(of(n), of(1));
+    writes.savepoint();
+    writes.put(of(51), of(1));
+    const expected = [...writes.range({ reverse })];
+    const seen = [];
+    for (const entry of writes.range({ reverse })) {
+      if (seen.push(entry) === 20) writes.rollBack();
+      for (let n = 0; n < 100; n += 3) writes.put(of(n), of(2));
+      writes.delete(of(100 - entry.key[0]!));
+    }
+    expect(seen).toEqual(expected);
+    expect(seen).toHaveLength(51);
+  }
+});
+
+it('a short read of a wide range does not visit every pending change', () => {
+  const writes = new WriteSet(new MemoryStore());
+  for (let n = 0; n < 1_000; n += 1) writes.put(of(n >> 8, n & 255), of(1));
+  const lookups = vi.spyOn(Map.prototype, 'get');
+  const [last] = writes.range({ reverse: true, limit: 1 });
+  const count = lookups.mock.calls.length;
+  lookups.mockRestore();
+  expect(last?.key).toEqual(of(3, 231));
+  expect(count).toBeLessThan(50);
 });

@@ -7,7 +7,7 @@
  * aborted rival and a rewrite of the same value do not run the function again.
  */
 import { sleep } from '@ds/clock';
-import { eitherSignal, orAborted } from '@ds/internal';
+import { eitherSignal, orAborted, SortedKeys } from '@ds/internal';
 import { LockNames } from '@ds/kv/intents';
 import {
   type Attempt,
@@ -21,7 +21,6 @@ import {
 } from '../attempt.ts';
 import { TxnError } from '../errors.ts';
 import { ALL_KEYS, bytesOfKey, type Key } from '../keys.ts';
-import { SortedKeys } from '../sorted-keys.ts';
 import { Contender, type Contention } from './contender.ts';
 import type { Protocol } from './context.ts';
 import { isReserved } from './format.ts';

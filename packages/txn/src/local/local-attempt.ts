@@ -13,6 +13,8 @@
  * are one synchronous step. Locks are released before the sync, which is safe because a transaction
  * is acknowledged only when everything it has read or written is durable.
  */
+
+import { SortedKeys } from '@ds/internal';
 import { compareBytes, type KeyValueStore } from '@ds/storage';
 import {
   type Attempt,
@@ -26,7 +28,6 @@ import {
 } from '../attempt.ts';
 import { TxnError } from '../errors.ts';
 import { ALL_KEYS, bytesOfKey, type Key, keyError } from '../keys.ts';
-import { SortedKeys } from '../sorted-keys.ts';
 import { type ConflictGraph, ReadSet } from '../ssi-conflict-graph.ts';
 import type { Isolation } from '../transactions.ts';
 import type { CommitPipeline, Waiter } from './commit-pipeline.ts';

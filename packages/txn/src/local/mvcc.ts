@@ -6,10 +6,11 @@
  * key's oldest version. So a read that finds no version can use the store, and its result is
  * durable. A snapshot is only a sequence number and costs the engine nothing.
  */
+
+import { SortedKeys } from '@ds/internal';
 import type { Reader } from '@ds/storage';
 import { type Change, mergeRows, type Row, type Scan, type Value } from '../attempt.ts';
 import { boundsOf, bytesOfKey, type Key, keyOfBytes } from '../keys.ts';
-import { SortedKeys } from '../sorted-keys.ts';
 
 export interface Version {
   /** The commit that wrote it; 0 for a value saved from the store. */

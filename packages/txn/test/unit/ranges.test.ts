@@ -1,9 +1,9 @@
+import { SortedKeys } from '@ds/internal';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it, vi } from 'vitest';
 import { openTransactions } from '../../src/index.ts';
 import { inSpan } from '../../src/keys.ts';
 import { Versions } from '../../src/local/mvcc.ts';
-import { SortedKeys } from '../../src/sorted-keys.ts';
 
 const keyOf = (n: number): string => String(n).padStart(4, '0');
 
@@ -20,7 +20,7 @@ it('keeps keys in order while chunks split and empty', () => {
     for (const lower of ['', next()]) {
       for (const upper of [undefined, next()]) {
         const span = { lower, upper };
-        const within = (reverse: boolean) => [...keys.within({ span, reverse, limit: 1 })].join();
+        const within = (reverse: boolean) => [...keys.within({ span, reverse })].join();
         const expected = sorted.filter((key) => inSpan(key, span));
         expect(within(false)).toBe(expected.join());
         expect(within(true)).toBe(expected.reverse().join());

@@ -3,13 +3,20 @@
  * at their first range, since most transactions have none.
  */
 
-import type { Scan } from './attempt.ts';
-import { inSpan, type Key } from './keys.ts';
+import { countWhile } from './binary-search.ts';
+
+/** Keys are strings with one code unit per byte, so that `<` orders them as bytes. */
+type Key = string;
+
+interface Scan {
+  /** The keys in `[lower, upper)`. An undefined `upper` is above every key. */
+  readonly span: { readonly lower: Key; readonly upper: Key | undefined };
+  readonly reverse: boolean;
+}
 
 /** A chunk is halved above this size, which bounds the keys that an insertion shifts. */
 const MAX_CHUNK = 512;
 
-/** @private */
 export class SortedKeys {
   /** Sorted, and none is empty. */
   readonly #chunks: Key[][] = [];
@@ -42,7 +49,7 @@ export class SortedKeys {
   }
 
   /** The keys of the scan's span in its direction. The set must not change during the loop. */
-  *within({ span, reverse }: Pick<Scan, 'span' | 'reverse'>): Generator<Key> {
+  *within({ span, reverse }: Scan): Generator<Key> {
     const chunks = this.#chunks;
     const step = reverse ? -1 : 1;
     const start = reverse ? span.upper : span.lower;
@@ -50,8 +57,9 @@ export class SortedKeys {
     if (reverse) at -= 1;
     for (let chunk = chunks[index]; chunk !== undefined; ) {
       for (; at >= 0 && at < chunk.length; at += step) {
-        if (!inSpan(chunk[at]!, span)) return;
-        yield chunk[at]!;
+        const key = chunk[at]!;
+        if (key < span.lower || (span.upper !== undefined && key >= span.upper)) return;
+        yield key;
       }
       index += step;
       chunk = chunks[index];
@@ -63,19 +71,11 @@ export class SortedKeys {
   #locate(key: Key | undefined): [index: number, at: number] {
     const chunks = this.#chunks;
     const isBelow = (other: Key): boolean => key === undefined || other < key;
-    const index = countWhile(chunks.length - 1, (i) => isBelow(chunks[i]!.at(-1)!));
+    const index = Math.min(
+      countWhile(chunks, (chunk) => isBelow(chunk.at(-1)!)),
+      Math.max(0, chunks.length - 1),
+    );
     const chunk = chunks[index] ?? [];
-    return [index, countWhile(chunk.length, (i) => isBelow(chunk[i]!))];
+    return [index, countWhile(chunk, isBelow)];
   }
-}
-
-/** Binary search for the number of leading indexes below `length` that satisfy `test`. */
-function countWhile(length: number, test: (index: number) => boolean): number {
-  let low = 0;
-  for (let high = length; low < high; ) {
-    const middle = (low + high) >>> 1;
-    if (test(middle)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }
