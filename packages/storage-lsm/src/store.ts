@@ -38,6 +38,7 @@ import {
   StoreState,
   Yielder,
 } from '@ds/storage/engine';
+import { DeletionTrigger } from './compaction/deletion-trigger.ts';
 import {
   type CompactRangeBounds,
   type CompactRangeOptions,
@@ -87,6 +88,7 @@ export class LsmStore implements KeyValueStore {
   readonly #deletedRanges: DeletedRangeCache;
   readonly #yielder: Yielder;
   readonly #reserve: SpaceReserve;
+  readonly #deletions: DeletionTrigger;
   #memtable: Memtable;
   #segment: LogSegment;
   #lastSequence: number;
@@ -114,6 +116,7 @@ export class LsmStore implements KeyValueStore {
     log.reserve = this.#reserve;
     this.#state = new StoreState(options.directory, (error) => {
       this.#background.halt();
+      this.#deletions.stop();
       this.#commit.reject(error);
       this.#pressure.reject(error);
       this.#manual.reject(error);
@@ -156,6 +159,14 @@ export class LsmStore implements KeyValueStore {
       isWorking: () => this.#background.isRunning,
       merge: () => this.#background.merge,
       apply: (batch, durable) => this.#apply(batch, durable),
+    });
+    this.#deletions = new DeletionTrigger({
+      clock: options.fileSystem.clock,
+      layers: () => this.#layers(),
+      tableBytes: () => versions.current.bytes,
+      lastSequence: () => this.#lastSequence,
+      hasSnapshots: () => this.#snapshots.count > 0,
+      compactAll: () => this.compactRange(),
     });
     this.#background.wake();
   }
@@ -225,7 +236,10 @@ export class LsmStore implements KeyValueStore {
           this.#rangeSource(check, () => held.sequence),
           bounds,
         ),
-      onRelease: () => this.#snapshots.release(held),
+      onRelease: () => {
+        this.#snapshots.release(held);
+        this.#deletions.schedule();
+      },
     });
   }
 
@@ -349,6 +363,7 @@ export class LsmStore implements KeyValueStore {
     const hadFailed = this.#state.state === 'failed';
     const pending = this.#pressure.drained();
     this.#state.beginClosing();
+    this.#deletions.stop();
     try {
       await pending;
       await this.#yielder.turn;
@@ -429,6 +444,7 @@ export class LsmStore implements KeyValueStore {
         grownBytes = this.#memtable.bytes - formerBytes;
         this.#lastSequence += batch.length;
         this.#deletedRanges.written(operations, this.#lastSequence);
+        this.#deletions.onWrite(operations);
         if (this.#reserve.isShort) this.#background.wake();
       }
     } catch (error) {

@@ -90,6 +90,10 @@ export class ShardMachine implements StateMachine {
     this.#clock = clock;
   }
 
+  snapshotBytes(): number {
+    return this.#inner.health?.().usedBytes ?? Number.POSITIVE_INFINITY;
+  }
+
   probeSpace(): void {
     this.#inner.probeSpace?.();
   }

@@ -560,6 +560,7 @@ export class RaftDriver {
     for (const unsubscribe of this.#subscriptions) unsubscribe();
     this.#channel.close();
     this.space.close();
+    this.#compaction.close();
     this.#proposals.rejectAll(reason);
     this.#reads.rejectAll(reason);
     this.#conditions.close(reason);

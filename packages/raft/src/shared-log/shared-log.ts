@@ -8,8 +8,8 @@
  *  2. Their new bytes are appended to the shared log as one entry, and only that log is synced. The
  *     segments' own files are written later (shared-segment.ts). A segment that is alone in its
  *     round, or has changed its size, is synced itself instead.
- *  3. When the shared log is large, or a group closes, a checkpoint syncs the segments that depend on
- *     it, and then discards its entries.
+ *  3. When the shared log is large or has gone quiet, or a group closes, a checkpoint syncs the
+ *     segments that depend on it, and then discards its entries.
  *  4. After a crash, its entries are replayed into the segments before any group opens. Segments are
  *     append-only, so replaying a write that has survived changes nothing.
  *  5. A segment that cannot be written or synced fails only its group. Its writes are stranded: each
@@ -67,6 +67,9 @@ const CHECKPOINT_SEGMENTS = 16;
 const ROUNDS_BEFORE_RETRY = 1_000;
 /** How far a segment's file may lag behind the shared log. */
 const WRITE_BACK_MS = 250;
+/** A shared log of this size gets a checkpoint once it grows by less than a tenth in `QUIET_MS`. */
+const MIN_QUIET_BYTES = 2 ** 20;
+const QUIET_MS = 5_000;
 const TERM = 1;
 const NO_MEMBERS = /* @__PURE__ */ initialConfiguration([]);
 
@@ -91,6 +94,8 @@ export class SharedLog implements SegmentHost {
   #usualRequests = 0;
   #running: Promise<void> | undefined;
   #writeBackTimer: Timer | undefined;
+  #quietTimer: Timer | undefined;
+  #isQuiet = false;
   #failure: { readonly cause: unknown } | undefined;
 
   constructor(options: SharedLogOptions) {
@@ -190,8 +195,9 @@ export class SharedLog implements SegmentHost {
 
   /** Call it after the groups have closed. */
   async close(): Promise<void> {
-    await this.#running;
+    while (this.#running) await this.#running;
     this.#writeBackTimer?.cancel();
+    this.#quietTimer?.cancel();
     for (const { file } of this.#dependent) file.close();
     await this.#log?.close().catch((error: unknown) => {
       if (this.#failure === undefined) throw error;
@@ -237,7 +243,9 @@ export class SharedLog implements SegmentHost {
         await (requests.length === 1 ? syncAlone(requests[0]!) : this.#round(requests));
         const isLarge =
           this.#bytesSinceCheckpoint >= CHECKPOINT_SEGMENTS * this.#options.segmentBytes;
-        if (isLarge || detachRequests.length > 0) await this.#checkpoint();
+        const isQuiet = this.#isQuiet;
+        this.#isQuiet = false;
+        if (isLarge || isQuiet || detachRequests.length > 0) await this.#checkpoint();
         for (const request of detachRequests) await this.#detach(request);
       } catch (cause) {
         this.#failure ??= { cause };
@@ -295,7 +303,21 @@ export class SharedLog implements SegmentHost {
       this.#writeBackTimer = undefined;
       for (const segment of this.#dependent) segment.writeThrough();
     });
+    if (this.#quietTimer === undefined) this.#awaitQuiet();
     return true;
+  }
+
+  #awaitQuiet(): void {
+    const bytes = this.#bytesSinceCheckpoint;
+    if (bytes < MIN_QUIET_BYTES || this.#failure !== undefined) return;
+    this.#quietTimer = this.#fileSystem.clock?.setTimer(QUIET_MS, () => {
+      this.#quietTimer = undefined;
+      const grown = this.#bytesSinceCheckpoint - bytes;
+      this.#isQuiet = grown >= 0 && grown < MIN_QUIET_BYTES / 10 && this.#failure === undefined;
+      if (this.#isQuiet) this.#running ??= this.#run();
+      // A round that is running may be past its checkpoint.
+      this.#awaitQuiet();
+    });
   }
 
   #appendEntry(log: RaftLog, segments: Iterable<SegmentWrites>): void {

@@ -2,9 +2,13 @@
  * Triggers log compaction. Once the log is large enough, it syncs the state machine and reports the
  * durably applied index to the core.
  *
+ * Those thresholds are never reached once the writes stop. So a quiet node also discards its log if
+ * a snapshot would bring a lagging follower up to date about as cheaply, as after a mass deletion.
+ *
  * Invariants: at most one such sync is in flight; the log holds at most about 1.5 times
  * `snapshotEveryBytes`, unless more entries are still needed.
  */
+import type { Timer } from '@ds/clock';
 import { isResourceExhausted } from '@ds/storage';
 import type { RaftCore } from '../core/core.ts';
 import type { RaftEvent } from '../core/events.ts';
@@ -21,12 +25,22 @@ export interface CompactionOptions {
 
 /** A smaller log is not worth forcing snapshots on lagging followers. */
 const MIN_URGENT_BYTES = 8 * 2 ** 20;
+/** A node is quiet if it applies fewer than `QUIET_BYTES` in `QUIET_MS`. */
+const QUIET_MS = 3_000;
+const QUIET_BYTES = 2 ** 16;
+/** A quiet node keeps a smaller log, which would free at most a segment. */
+const MIN_QUIET_LOG_BYTES = 2 * 2 ** 20;
+const CHEAP_SNAPSHOT_BYTES = 16 * 2 ** 20;
 
 export class Compaction {
   readonly #context: CompactionOptions;
   #busy = false;
   /** Entry bytes applied since the last compaction. */
   #newBytes = 0;
+  /** Runs while the log is large enough for a quiet node to discard. */
+  #quietTimer: Timer | undefined;
+  #bytesSinceTimer = 0;
+  #isClosed = false;
 
   constructor(context: CompactionOptions) {
     this.#context = context;
@@ -34,9 +48,13 @@ export class Compaction {
 
   /** Starts a compaction if a threshold is reached. Cheap otherwise. */
   afterApply(entries: readonly LogEntry[], isLowOnSpace = false): void {
-    for (const entry of entries) this.#newBytes += entryBytes(entry);
-    const { core, step, options } = this.#context;
-    const { log, machine, snapshotEveryBytes, snapshotEveryEntries } = options;
+    let bytes = 0;
+    for (const entry of entries) bytes += entryBytes(entry);
+    this.#newBytes += bytes;
+    this.#bytesSinceTimer += bytes;
+    if (this.#quietTimer === undefined) this.#awaitQuiet();
+    const { core, options } = this.#context;
+    const { log, snapshotEveryBytes, snapshotEveryEntries } = options;
     const held = core.appliedIndex - core.baseIndex;
     // Require new bytes, or a log that could not shrink would trigger a sync on every entry.
     const isLarge = log.bytes >= snapshotEveryBytes && this.#newBytes * 4 >= snapshotEveryBytes;
@@ -44,11 +62,38 @@ export class Compaction {
     // On a full disk, the log holds copies of values that have been deleted.
     const isUrgent = isLowOnSpace && log.bytes >= MIN_URGENT_BYTES;
     if (this.#busy || held <= 1 || !(isLarge || isLong || isUrgent)) return;
+    // With large entries the log may hold fewer than the tail. Keep half of them in that case.
+    this.#compact(Math.min(options.compactionTailEntries, held >> 1));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#quietTimer?.cancel();
+  }
+
+  #awaitQuiet(): void {
+    const { core, options } = this.#context;
+    const { log, machine, clock } = options;
+    if (machine.snapshotBytes === undefined || this.#isClosed) return;
+    const { appliedIndex, baseIndex } = core;
+    if (log.bytes < MIN_QUIET_LOG_BYTES || appliedIndex <= baseIndex) return;
+    this.#bytesSinceTimer = 0;
+    this.#quietTimer = clock.setTimer(QUIET_MS, () => {
+      this.#quietTimer = undefined;
+      const isQuiet = this.#bytesSinceTimer < QUIET_BYTES && !this.#busy && !core.restoring;
+      // The entries since the timer was set stay, because a follower may still be receiving them.
+      if (isQuiet && machine.snapshotBytes!() <= Math.max(log.bytes, CHEAP_SNAPSHOT_BYTES)) {
+        this.#compact(core.appliedIndex - appliedIndex);
+      }
+      this.#awaitQuiet();
+    });
+  }
+
+  #compact(tailEntries: number): void {
+    const { core, step, options } = this.#context;
     this.#busy = true;
     this.#newBytes = 0;
-    // With large entries the log may hold fewer than the tail. Keep half of them in that case.
-    const tailEntries = Math.min(options.compactionTailEntries, held >> 1);
-    machine.sync().then((durable) => {
+    options.machine.sync().then((durable) => {
       this.#busy = false;
       const before = core.baseIndex;
       step({ kind: 'compact', index: Math.min(durable, core.appliedIndex), tailEntries });

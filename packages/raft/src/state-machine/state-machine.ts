@@ -75,6 +75,11 @@ export interface StateMachine {
    * the memory and the pauses of a member that is catching up.
    */
   isCostly?(command: Uint8Array): boolean;
+  /**
+   * Estimates the size of a snapshot. With it, a node that has gone quiet discards a log that is
+   * larger than that, or whose state is below 16 MiB, regardless of `compactionTailEntries`.
+   */
+  snapshotBytes?(): number;
   /** Whether the disk is full, so that `apply` uses up a reserve. */
   readonly isLowOnSpace?: boolean;
   /** Looks for free space in the background. Called every second while `isLowOnSpace`. */

@@ -1,0 +1,130 @@
+/**
+ * Frees the space of deleted entries in a store that receives too few writes to compact by itself.
+ *
+ * Compactions follow the sizes of the levels, and tombstones are small, so deleting everything
+ * would free nothing. Shortly after a deletion, this therefore samples the tables by size, and looks
+ * each sampled key up. If a third of them are deleted, it compacts the whole store.
+ *
+ * It samples instead of counting tombstones, because a count cannot tell a few large deleted values
+ * from a stream of short-lived keys that hide nothing.
+ *
+ * Cost: `SAMPLES` block reads and lookups per `DELAY_MS` while keys are being deleted. A compaction
+ * writes at most about twice the bytes that it frees.
+ */
+import type { Timer } from '@ds/clock';
+import { type Batch, type FileSystem, StorageError } from '@ds/storage';
+import { BlockCursor } from '../block/block-cursor.ts';
+import { hasAt, type Layers } from '../read/read-view.ts';
+import type { Table } from '../table/table.ts';
+
+/** Short, because a pending timer keeps the process alive. */
+const DELAY_MS = 2_000;
+const SAMPLES = 48;
+const MIN_DELETED_SHARE = 1 / 3;
+/** Smaller tables are not worth the syncs of a compaction. */
+const MIN_TABLE_BYTES = 2 ** 20;
+
+export interface DeletionTriggerOptions {
+  /** Without a clock, the trigger is off. */
+  readonly clock: FileSystem['clock'];
+  layers(): Layers;
+  tableBytes(): number;
+  lastSequence(): number;
+  hasSnapshots(): boolean;
+  compactAll(): Promise<void>;
+}
+
+export class DeletionTrigger {
+  readonly #options: DeletionTriggerOptions;
+  /** Whether keys were deleted since the last sample. */
+  #isDue = false;
+  #timer: Timer | undefined;
+  #isCompacting = false;
+  #isStopped = false;
+
+  /** A store that was closed soon after its deletions catches up when it is opened. */
+  constructor(options: DeletionTriggerOptions) {
+    this.#options = options;
+    const { memtable, version } = options.layers();
+    const facts = version.levels.flat().map((table) => table.facts);
+    const hasTombstones = facts.some((each) => each.tombstones + each.rangeTombstones > 0);
+    if (hasTombstones || !memtable.isEmpty) this.#markDue();
+  }
+
+  onWrite(batch: Batch): void {
+    if (this.#isDue) return;
+    for (const { type } of batch) {
+      if (type === 'put') continue;
+      this.#markDue();
+      return;
+    }
+  }
+
+  /** Sets the timer if a sample is due. Call it when a snapshot is released. */
+  schedule(): void {
+    if (!this.#isDue || this.#timer || this.#isCompacting || this.#isStopped) return;
+    this.#timer = this.#options.clock?.setTimer(DELAY_MS, () => {
+      this.#timer = undefined;
+      // A compaction would have to keep what a snapshot can read.
+      if (!this.#options.hasSnapshots()) void this.#compactIfWorthwhile();
+    });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+
+  #markDue(): void {
+    if (this.#options.tableBytes() < MIN_TABLE_BYTES) return;
+    this.#isDue = true;
+    this.schedule();
+  }
+
+  async #compactIfWorthwhile(): Promise<void> {
+    this.#isDue = false;
+    this.#isCompacting = true;
+    try {
+      if (this.#deletedShare() >= MIN_DELETED_SHARE) await this.#options.compactAll();
+    } catch (error) {
+      // The work is optional. A closed or failed store, a full disk and a corrupt block are each
+      // reported to the calls that meet them.
+      if (!(error instanceof StorageError)) throw error;
+    } finally {
+      this.#isCompacting = false;
+      this.schedule();
+    }
+  }
+
+  /** Samples at equal distances within the bytes of all tables. */
+  #deletedShare(): number {
+    const layers = this.#options.layers();
+    const { version, tables } = layers;
+    if (version.bytes < MIN_TABLE_BYTES) return 0;
+    const cursor = new BlockSampler();
+    const stride = version.bytes / SAMPLES;
+    let offset = stride / 2;
+    let deleted = 0;
+    for (const file of version.levels.flat()) {
+      const { bytes, entries } = file.facts;
+      for (; offset < bytes; offset += stride) {
+        const key = entries === 0 ? undefined : cursor.keyAt(tables.reader(file), offset / bytes);
+        if (key === undefined || !hasAt(layers, key, this.#options.lastSequence())) deleted += 1;
+      }
+      offset -= bytes;
+    }
+    return deleted / SAMPLES;
+  }
+}
+
+class BlockSampler extends BlockCursor {
+  /** The last key of the block at `share` of the table's bytes, because a large value ends its block. */
+  keyAt(table: Table, share: number): Uint8Array {
+    const offset = share * table.blockOffset(table.blockCount);
+    let index = 0;
+    while (index + 1 < table.blockCount && table.blockOffset(index + 1) <= offset) index += 1;
+    this.enter(table.block(index), table.file.path, table.blockOffset(index));
+    this.blockLast();
+    return this.keyBytes.slice(0, this.keyEnd);
+  }
+}
