@@ -70,6 +70,7 @@ export type {
   AlterationInfo,
   AlterOptions,
   ChangesOptions,
+  CheckIndexesOptions,
   IncrementOptions,
   MemberStatus,
   MergeFunction,

@@ -10,6 +10,8 @@ export { initialConfig } from './alter/configuration.ts';
 /** @private */
 export { Driver } from './alter/driver.ts';
 /** @private */
+export { auditIndexes } from './alter/index-audit.ts';
+/** @private */
 export { configureShards } from './alter/shard-work.ts';
 // Back it up, and restore it.
 /** @private */

@@ -1,3 +1,4 @@
+export type { IndexProblem, IndexReport } from './alter/index-audit.ts';
 export type { StoreIndex } from './definition.ts';
 export { RaftStoreError, type RaftStoreErrorCode } from './errors.ts';
 export type * from './handle/api.ts';

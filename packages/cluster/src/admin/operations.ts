@@ -16,6 +16,7 @@ import {
   validator,
 } from '@ds/internal';
 import { type Entry, scan } from '@ds/kv';
+import type { IndexProblem, IndexReport } from '@ds/raft-store';
 import { MemberObjectsTarget, type ObjectStorePlan } from '../backup/objects-target.ts';
 import { MemberRestoreTarget, type StorePlan } from '../backup/restore-target.ts';
 import { ClusterError } from '../errors.ts';
@@ -37,6 +38,10 @@ export interface WireEntry {
   readonly siblings?: readonly string[];
   /** Among lost writes: the transaction that staged the value. */
   readonly transaction?: string;
+}
+
+export interface WireIndexReport extends Omit<IndexReport, 'problems'> {
+  readonly problems: readonly (Omit<IndexProblem, 'key'> & { readonly key: string })[];
 }
 
 export type Operation<Arguments = never, Result = unknown> = (
@@ -80,6 +85,7 @@ export interface Operations {
   /** Both result in the definition that the store then has. */
   alter: Operation<OfStore & { changes: StoreChanges }, StoreDefinition>;
   'cancel-alteration': Operation<OfStore, StoreDefinition>;
+  'check-indexes': Operation<OfStore & { repair?: boolean | undefined }, WireIndexReport>;
   drop: Operation<OfStore, void>;
   promote: Operation<OfShard & { force?: boolean | undefined }, void>;
   repair: Operation<OfStore & { acceptDataLoss?: boolean | undefined }, void>;
@@ -178,6 +184,14 @@ export const OPERATIONS: Operations = {
     );
     return definitionOf(store, call);
   }),
+  'check-indexes': operation(
+    { ...STORE, repair: flag },
+    async ({ store, repair }: OfStore & { repair?: boolean | undefined }, { cluster, signal }) => {
+      const report = await cluster.stores.checkIndexes(store, { repair, signal });
+      const problems = report.problems.map((each) => ({ ...each, key: toBase64(each.key) }));
+      return { ...report, problems };
+    },
+  ),
   drop: operation(STORE, ({ store }: OfStore, { cluster, signal }) =>
     cluster.stores.drop(store, { signal }),
   ),

@@ -6,6 +6,7 @@ import { membersTable, replicasTable, showAlteration, storesTable } from '../adm
 import type { StoreDefinition, StoreInfo } from '../stores/store.ts';
 import { addAlterCommands } from './alter-commands.ts';
 import { CommandError, invalid } from './failure.ts';
+import { addIndexCommands } from './index-commands.ts';
 import { cancelledBy, moving, showingProgress } from './long-calls.ts';
 import { action, replicaCount, type Session } from './session.ts';
 import { entryLine, linesOf, tableOf } from './terminal.ts';
@@ -132,6 +133,7 @@ function addStores(stores: Command): void {
       }),
     );
   addAlterCommands(stores);
+  addIndexCommands(stores);
   stores
     .command('drop <store>')
     .description('Deletes a store and all its data.')

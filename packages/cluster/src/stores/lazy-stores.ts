@@ -90,6 +90,7 @@ export class LazyStores {
     localStatus: () => this.host?.localStatus() ?? [],
     alter: async (...args) => (await this.#administration()).alter(...args),
     cancelAlteration: async (...args) => (await this.#administration()).cancelAlteration(...args),
+    checkIndexes: async (...args) => (await this.#administration()).checkIndexes(...args),
     drop: async (...args) => (await this.#administration()).drop(...args),
     drain: async (...args) => (await this.#administration()).drain(...args),
     undrain: async (...args) => (await this.#administration()).undrain(...args),

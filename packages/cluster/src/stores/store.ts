@@ -1,6 +1,6 @@
 /** The public interfaces of a cluster's stores. */
 import type { Kv, KvProblem } from '@ds/kv';
-import type { RaftStoreHandle, StoreIndex } from '@ds/raft-store';
+import type { IndexReport, RaftStoreHandle, StoreIndex } from '@ds/raft-store';
 import type { DistributedTransaction, Encoding, KeyOf, RunOptions, ValueOf } from '@ds/txn';
 import type { CallOptions, WaitOptions } from '../cluster.ts';
 import type { StandardSchema } from './standard-schema.ts';
@@ -308,6 +308,12 @@ export interface RepairStoreOptions extends WaitOptions {
   readonly acceptDataLoss?: boolean | undefined;
 }
 
+/** Options of {@link StoresHandle.checkIndexes}. */
+export interface CheckIndexesOptions extends WaitOptions {
+  /** Deletes the orphan entries, and adds the missing ones. @default false */
+  readonly repair?: boolean | undefined;
+}
+
 /** A write that a replica has set aside, because the store's history lacks it. */
 export interface StoreLostWrite {
   /** The shard's number, from 0. */
@@ -338,6 +344,8 @@ export interface Stores {
   alter?: StoresHandle['alter'];
   /** Optional in a mock. See {@link StoresHandle.cancelAlteration}. */
   cancelAlteration?: StoresHandle['cancelAlteration'];
+  /** Optional in a mock. See {@link StoresHandle.checkIndexes}. */
+  checkIndexes?: StoresHandle['checkIndexes'];
   /** Deletes a store and, on each member as soon as it is reachable, its data. */
   drop(store: string, options?: WaitOptions): Promise<void>;
   /**
@@ -396,4 +404,9 @@ export interface StoresHandle extends Stores {
    * @throws {ClusterError} `CLUSTER_UNSAFE_CHANGE` once it is past its commit point
    */
   cancelAlteration(store: string, options?: WaitOptions): Promise<void>;
+  /**
+   * [Compares](../../docs/indexes.md#checking-an-index) every index of a store with its records,
+   * while the store serves. It reads all entries and all indexed records.
+   */
+  checkIndexes(store: string, options?: CheckIndexesOptions): Promise<IndexReport>;
 }

@@ -140,6 +140,19 @@ it('stores alter sends its flags as changes, and shows the progress that status 
   await expect(run('stores alter s')).rejects.toThrow('pass a change');
 });
 
+it('lists the problems of indexes', async () => {
+  const problems = [
+    { index: 'email', kind: 'orphan', key: 'YWRh', indexKey: ['a'], isRepaired: true },
+  ];
+  await run('stores check-indexes s --repair', (response) => {
+    const result = { entries: 3, found: 1, repaired: 1, problems };
+    response.writeHead(200, { 'Content-Type': 'application/x-ndjson' });
+    response.end(`${JSON.stringify({ result })}\n`);
+  });
+  expect(requests.at(-1)).toEqual(['check-indexes', { store: 's', repair: true }]);
+  expect(output).toMatch(/index 'email': orphan entry \["a"\] of .ada., repaired/);
+});
+
 it('takes the name of an option as a value', async () => {
   await expect(run('--token-file --json status')).rejects.toThrow(/ENOENT.*--json/);
 });

@@ -13,7 +13,7 @@ import type {
 } from '../../src/index.ts';
 
 type ReleasedStore = Kv & Pick<Store, 'name' | 'definition' | 'transaction' | 'resolveTransaction'>;
-type ReleasedStores = Omit<Stores, 'alter' | 'cancelAlteration'>;
+type ReleasedStores = Omit<Stores, 'alter' | 'cancelAlteration' | 'checkIndexes'>;
 
 it('a mock needs none of the members that later releases have added', () => {
   expectTypeOf<ReleasedStore>().toExtend<Store>();

@@ -129,6 +129,7 @@ export class KvFollower {
     signal?.throwIfAborted();
     const abort = (): void => this.#stop.abort(signal?.reason);
     onAbort(signal, abort);
+    let isCurrent = false;
     try {
       for await (const change of watch(this.#stop.signal, () => this.#checkpoint.position())) {
         if (!('type' in change)) {
@@ -136,7 +137,10 @@ export class KvFollower {
           continue;
         }
         await this.#receive(change);
-        if (change.type !== 'current') continue;
+        if (change.type === 'reset') isCurrent = false;
+        // A feed repeats `current` to renew its position.
+        if (change.type !== 'current' || isCurrent) continue;
+        isCurrent = true;
         onCurrent?.();
         if (once) return;
       }

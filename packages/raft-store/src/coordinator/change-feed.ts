@@ -120,6 +120,10 @@ export class ChangeFeed {
     if (!this.#isCatchingUp && (isListing || text === undefined))
       yield { type: 'current', position: this.#text() };
     for (;;) {
+      // A process that has not heard of a layout would take its new shards for removed ones.
+      if (this.#router.config.layout.epoch < this.#position.layoutEpoch) {
+        await this.#patiently(() => orAborted(this.#router.describe(0), this.#signal));
+      }
       const layout = yield* this.#untilCutover();
       const { offsets } = this.#position;
       this.#unreportedSinceMs ??= this.#router.clock.monotonic();

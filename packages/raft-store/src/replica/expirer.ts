@@ -10,6 +10,7 @@
  * It never waits for a claim, nor overtakes one: a transaction that has claimed a range would
  * otherwise lose to every expiry in it. Such keys stay for a later pass, and no reader sees them.
  */
+import { sleep } from '@ds/clock';
 import { byteString } from '@ds/internal';
 import type { Committer } from '../coordinator/committer.ts';
 import type { Call, Router } from '../coordinator/router.ts';
@@ -96,6 +97,8 @@ export class Expirer {
       const item = serves(state.config!, state.shard, key) && state.item(reader, key);
       if (item) checks.push({ key, type: 'overdue', version: item.version });
     }
+    // A pass over keys that are all moving away must yield to the event loop too.
+    if (checks.length === 0 && keys.length > 0) await sleep(this.#router.clock, 0);
     const isDone = await this.#deleteInPieces(checks, KEYS_PER_COMMIT, this.#router.begin());
     return isDone && checks.length === keys.length;
   }

@@ -146,8 +146,9 @@ function hasChanged(state: ShardState, reader: Reader, span: SpanCheck): boolean
 
 /** Writers stop maintaining an index that is dropped or replaced, so its entries prove nothing. */
 function isOfRetiredIndex({ config }: ShardState, { lower }: Span): boolean {
+  if (lower[0] !== SPACE.globalIndex && lower[0] !== SPACE.localIndex) return false;
   // A replica of 0.5.0 would accept the commit.
-  if (lower[0] === SPACE.data || config?.release === undefined) return false;
+  if (config?.release === undefined) return false;
   return !config.indexes.some((index) => index.isReady && lower.startsWith(entryPrefix(index)));
 }
 

@@ -117,6 +117,17 @@ it('rejects a malformed cursor, and one of another index or direction', () => {
   }
 });
 
+it('rejects an undefined eq, and a cursor of a replaced index', () => {
+  expect(() => planQuery('a', { eq: undefined })).toThrow(TypeError);
+  const position = encodeIndexKey('x');
+  const cursor = encodeCursor('a', false, position, 7);
+  expect(() => planQuery('a', { cursor }, 8)).toThrow('was replaced');
+  const firstVersion = Buffer.concat([encodeIndexKey([1n, 'a', false]), position]);
+  expect(planQuery('a', { cursor: firstVersion.toString('base64url') }, 8)).toEqual(
+    planQuery('a', { cursor }, 7),
+  );
+});
+
 it('encodes each type as docs/format.md specifies', () => {
   const key = [null, false, true, 1, -1, -256n, 0n, new Date(2), 'a\0', Uint8Array.of(0xff)];
   const hex =

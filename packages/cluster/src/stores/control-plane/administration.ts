@@ -15,6 +15,8 @@ import {
   orAborted,
   signal as signalKind,
 } from '@ds/internal';
+import type { IndexReport } from '@ds/raft-store';
+import { auditIndexes } from '@ds/raft-store/host';
 import type { WaitOptions } from '../../cluster.ts';
 import { ClusterError } from '../../errors.ts';
 import { messageOf, pause, until } from '../../waiting.ts';
@@ -39,6 +41,7 @@ import {
 } from '../records.ts';
 import type {
   AlterOptions,
+  CheckIndexesOptions,
   MoveOptions,
   PromoteStoreOptions,
   RepairStoreOptions,
@@ -59,6 +62,7 @@ import { statusOf } from './status.ts';
 const WAIT: Fields<WaitOptions> = { signal: signalKind };
 const MOVE: Fields<MoveOptions> = { ...WAIT, onProgress: callable };
 const ALTER: Fields<AlterOptions> = { ...WAIT, onProgress: callable };
+const CHECK_INDEXES: Fields<CheckIndexesOptions> = { ...WAIT, repair: flag };
 const SHARD: Fields<ShardOptions> = { ...WAIT, shard: integer(0) };
 const PROMOTE: Fields<PromoteStoreOptions> = { ...SHARD, force: flag };
 const REPAIR: Fields<RepairStoreOptions> = { ...WAIT, acceptDataLoss: flag };
@@ -102,6 +106,20 @@ export class Administration implements StoresHandle {
     argument('cancelAlteration: the store', name, STORE_NAME);
     const signal = await this.#begin(checkOptions('cancelAlteration', options, WAIT));
     await cancelAlteration(this.#host, name, signal);
+  }
+
+  async checkIndexes(name: string, options?: CheckIndexesOptions): Promise<IndexReport> {
+    argument('checkIndexes: the store', name, STORE_NAME);
+    const { repair = false, ...wait } = checkOptions('checkIndexes', options, CHECK_INDEXES);
+    const signal = await this.#begin(wait);
+    const { id, config } = this.#record(name);
+    // Only a Raft store in the current format can have indexes.
+    if (config === undefined) return { entries: 0, found: 0, repaired: 0, problems: [] };
+    const opened = () => this.#host.hosted(id)?.raft?.store;
+    await until(this.#host.parts.clock, signal, () => this.#record(name).id !== id || !!opened());
+    const store = opened();
+    if (store === undefined) throw this.#host.catalog.notFound(name);
+    return auditIndexes(store, repair, signal);
   }
 
   async drop(name: string, options?: WaitOptions): Promise<void> {
