@@ -336,14 +336,14 @@ class WriteBehindQueue<K, V> {
     else this.#pauseTimer?.check();
   }
 
-  /** Writes batches until the queue is empty. */
-  async #work(): Promise<void> {
+  /** Writes batches until the queue is empty, or until a pause, whose end resumes the work. */
+  async #work(isAfterPause = false): Promise<void> {
     const { delayMs = 100, maxBatch = 500 } = this.#options;
     this.#isWorking = true;
-    while (this.#queue.size > 0) {
+    for (let isDue = isAfterPause; this.#queue.size > 0; isDue = false) {
       const isHurried = this.#flushes.size > 0 || this.#queue.waiting >= maxBatch;
-      if (this.#failures > 0) await this.#pause(this.#retryMs());
-      else if (!isHurried) await this.#pause(delayMs);
+      if (!isDue && this.#failures > 0) return this.#pause(this.#retryMs());
+      if (!isDue && !isHurried) return this.#pause(delayMs);
       if (this.#aborted.signal.aborted) return;
       await this.#writeBatch(this.#queue.begin(this.#batchSize));
     }
@@ -389,15 +389,14 @@ class WriteBehindQueue<K, V> {
     return jitterMs(backoffMs(this.#failures - 1, FIRST_RETRY_MS, LONGEST_RETRY_MS), random);
   }
 
-  #pause(delayMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      this.#pauseTimer = new SharedTimer(this.#clock, delayMs, () => this.#wake?.());
-      this.#wake = () => {
-        this.#pauseTimer?.cancel();
-        this.#wake = undefined;
-        resolve();
-      };
-    });
+  /** Not a promise: workerd never resumes the code that awaits one after its request has ended. */
+  #pause(delayMs: number): void {
+    this.#pauseTimer = new SharedTimer(this.#clock, delayMs, () => this.#wake?.());
+    this.#wake = () => {
+      this.#pauseTimer?.cancel();
+      this.#wake = undefined;
+      void Promise.resolve().then(() => this.#work(true));
+    };
   }
 
   async #close(timeoutMs: number): Promise<void> {

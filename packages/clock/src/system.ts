@@ -51,6 +51,11 @@ function setImmediateTimer(fire: () => void): Timer {
     const host = setImmediate(fire);
     return { cancel: () => clearImmediate(host) };
   }
+  // workerd may lack both, depending on its compatibility date. Its timers have no minimum delay.
+  if (typeof MessageChannel !== 'function' || 'WebSocketPair' in globalThis) {
+    const host = setTimeout(fire, 0);
+    return { cancel: () => clearTimeout(host) };
+  }
   // Browsers lack `setImmediate`; a MessageChannel is the closest equivalent.
   let pending = true;
   const { port1, port2 } = new MessageChannel();

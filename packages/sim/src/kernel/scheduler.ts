@@ -68,6 +68,11 @@ export function everyTurn({ step, rest, onRejection }: Turns): void {
 
 /** Schedules macrotasks through a MessageChannel, because browsers lack `setImmediate`. */
 function nextTurnByMessage(): (next: () => void) => void {
+  // workerd may lack that too, but its timers have no minimum delay.
+  if (typeof MessageChannel !== 'function' || 'WebSocketPair' in globalThis) {
+    const timeout = setTimeout;
+    return (next) => void timeout(next, 0);
+  }
   const waiting: (() => void)[] = [];
   const { port1, port2 } = new MessageChannel();
   port1.onmessage = () => waiting.shift()?.();
