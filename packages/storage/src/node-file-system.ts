@@ -18,7 +18,7 @@ import { StorageError, type StorageErrorCode } from './errors.ts';
 import { checkOpening, checkPath, checkTransfer } from './file-arguments.ts';
 import type { File, FileSystem, Lock, OpenOptions } from './file-system.ts';
 import { checkInteger } from './limits.ts';
-import { askHost, STATFS } from './node-permissions.ts';
+import { askHost, isPermitted, STATFS } from './node-permissions.ts';
 import { isRemoved, removalCheck } from './node-removal.ts';
 
 const CODES: Readonly<Record<string, StorageErrorCode>> = {
@@ -120,7 +120,7 @@ function makeDirectory(directory: string): void {
     const found = fs.statSync(directory, { throwIfNoEntry: false });
     if (found?.isDirectory()) return;
     if (code === 'EEXIST' && found === undefined) throw danglingLink(directory, error);
-    if (code !== 'ENOENT' || parent === directory) throw error;
+    if (code !== 'ENOENT' || parent === directory || isBelowFile(directory)) throw error;
   }
   mapped('make', parent, () => makeDirectory(parent));
   try {
@@ -130,6 +130,13 @@ function makeDirectory(directory: string): void {
     const message = `cannot create entries in ${parent}: choose a different path than ${directory}`;
     throw new StorageError('STORAGE_IO', message, { path: directory, cause });
   }
+}
+
+/** Whether a path leads through a file, which Windows reports as ENOENT and not as ENOTDIR. */
+function isBelowFile(path: string): boolean {
+  const parent = dirname(path);
+  if (process.platform !== 'win32' || parent === path) return false;
+  return fs.existsSync(parent) ? !fs.statSync(parent).isDirectory() : isBelowFile(parent);
 }
 
 function danglingLink(link: string, cause: unknown): StorageError {
@@ -172,8 +179,9 @@ function openNodeFile(path: string, at: Finder, options: OpenOptions): File {
   const { mode } = checkOpening(path, options);
   return mapped('open', path, () => {
     const place = at(path);
-    // Opening a directory or a pipe for reading would succeed.
-    const isOther = mode === 'read' && fs.statSync(place).isFile() === false;
+    // Opening a directory or a pipe for reading would succeed, and on Windows also for writing.
+    const isChecked = mode === 'read' || (mode === 'write' && process.platform === 'win32');
+    const isOther = isChecked && fs.statSync(place, { throwIfNoEntry: false })?.isFile() === false;
     if (isOther) throw new StorageError('STORAGE_NOT_A_FILE', `${path} is not a file`, { path });
     return new NodeFile(path, fs.openSync(place, FLAGS[mode]), mode !== 'read');
   });
@@ -310,6 +318,11 @@ class NodeFile implements File {
 /** Windows cannot open directories, and need not sync them, because NTFS journals metadata. */
 async function syncDirectory(directory: string, directories: LockedDirectories): Promise<void> {
   checkPath(directory);
+  // Engines also try the parent of their directory, for which Deno should not ask the user.
+  if (!isPermitted({ name: 'read', path: directory })) {
+    const cause = Object.assign(new Error('it needs --allow-read'), { code: 'EACCES' });
+    throw storageError('sync', directory, cause);
+  }
   if (process.platform === 'win32') {
     mapped('sync', directory, () => fs.readdirSync(directories.find(directory)));
     return;
@@ -371,7 +384,8 @@ function storageError(
   codes = CODES,
 ): StorageError {
   if (cause instanceof StorageError) return cause;
-  const { code = '', message } = cause as NodeJS.ErrnoException;
+  const { code: reported = '', message } = cause as NodeJS.ErrnoException;
+  const code = reported === 'ENOENT' && isBelowFile(path) ? 'ENOTDIR' : reported;
   // Node's message ends with the call and the path, which our own message has already.
   const reason = message.replace(/, \w+ '.*'$/s, '');
   return new StorageError(codes[code] ?? 'STORAGE_IO', `cannot ${operation} ${path}: ${reason}`, {

@@ -31,11 +31,15 @@ export function deno(): Deno | undefined {
   return (globalThis as { Deno?: Deno }).Deno;
 }
 
+/** Whether Deno would neither refuse nor ask the user. Always true on other runtimes. */
+export function isPermitted(permission: Permission): boolean {
+  return (deno()?.permissions.querySync(permission).state ?? 'granted') === 'granted';
+}
+
 /** Runs a query of the host, and returns `null` if it is unsupported, fails or is not permitted. */
 export function askHost<T>(permission: Permission, ask: () => T): T | null {
   try {
-    const state = deno()?.permissions.querySync(permission).state ?? 'granted';
-    return state === 'granted' ? ask() : null;
+    return isPermitted(permission) ? ask() : null;
   } catch {
     return null;
   }

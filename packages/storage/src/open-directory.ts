@@ -25,11 +25,18 @@ export async function openDirectory(
     argument('openDirectory', fileSystem, FILE_SYSTEM).resolve?.(directory) ?? directory;
   const missing: string[] = [];
   let path = resolved;
-  while (!isRoot(path) && !exists(fileSystem, path)) {
-    missing.push(path);
-    path = parentOf(path);
+  let isReadable = true;
+  try {
+    while (!isRoot(path) && !exists(fileSystem, path)) {
+      missing.push(path);
+      path = parentOf(path);
+    }
+  } catch (error) {
+    // The process may be permitted to create a directory, and not to read the one above it.
+    if (missing.length === 0 || !isDenied(error)) throw error;
+    isReadable = false;
   }
-  if (!isRoot(path)) await syncName(fileSystem, path);
+  if (isReadable && !isRoot(path)) await syncName(fileSystem, path);
   for (const level of missing.reverse()) {
     fileSystem.mkdir(level);
     await syncName(fileSystem, level);
@@ -45,10 +52,15 @@ async function syncName(fileSystem: BasicFileSystem, directory: string): Promise
   try {
     await fileSystem.syncDirectory(parentOf(directory));
   } catch (error) {
-    const cause = (error as { cause?: { code?: unknown } }).cause;
-    if (cause?.code !== 'EACCES') throw error;
+    if (!isDenied(error)) throw error;
     await fileSystem.syncDirectory(directory);
   }
+}
+
+/** Whether the operating system or Deno has denied access. */
+function isDenied(error: unknown): boolean {
+  const cause = (error as { cause?: { code?: unknown; name?: unknown } }).cause;
+  return cause?.code === 'EACCES' || cause?.name === 'NotCapable';
 }
 
 function isRoot(path: string): boolean {

@@ -10,6 +10,8 @@ import { compile } from '../unit/compiled.ts';
 const compiled = compile();
 afterAll(() => compiled.dispose());
 
+const IS_WINDOWS = process.platform === 'win32';
+
 const LOCK_AND_DIE = `
   const { nodeFileSystem } = await import(process.argv[1]);
   nodeFileSystem().lock(process.argv[2]);
@@ -19,7 +21,8 @@ const LOCK_AND_DIE = `
 describe('nodeFileSystem', () => {
   const { uncovered } = fileSystemConformance({
     describe,
-    it,
+    // Windows cannot replace an open file, and may keep a removed one's name until it is closed.
+    it: (title, test) => it.skipIf(IS_WINDOWS && title.startsWith('rule 8'))(title, test),
     expect,
     create: () => {
       const root = mkdtempSync(join(tmpdir(), 'ds-storage-'));
@@ -33,8 +36,8 @@ describe('nodeFileSystem', () => {
     lockAndDie: (_subject, path) => {
       const { node } = compiled;
       const program = ['--input-type=module', '-e', LOCK_AND_DIE, node, path];
-      const { signal } = spawnSync(process.execPath, program);
-      expect(signal).toBe('SIGKILL');
+      const { signal, status } = spawnSync(process.execPath, program);
+      expect(signal ?? status).toBe(IS_WINDOWS ? 1 : 'SIGKILL');
     },
   });
 
