@@ -26,6 +26,29 @@ jobs:
           node-version: ${{ matrix.node }}
       - run: npm test
 
+  # A newcomer's first commands, and the tests of the code that differs between systems.
+  systems:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-latest, macos-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    defaults:
+      run:
+        # PowerShell would consume the `--` that separates npm's arguments from the script's.
+        shell: bash
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with:
+          node-version: "24"
+          package-manager-cache: false
+      - run: npm run demo -- --headless
+      - run: npm run pack -- cluster
+      - run: npx vitest run packages/storage/test/unit/other-systems packages/storage/test/conformance/node
+      - run: npm pack
+
   full:
     runs-on: ubuntu-latest
     timeout-minutes: 180

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Options } from 'tsup';
 import program from './program.ts';
@@ -26,6 +26,12 @@ function threadPrograms(folder: string): Record<string, string> {
     .map((file) => [basename(file, '.ts'), join(folder, file)]);
   const below = Object.keys(dependencies)
     .filter((name) => name.startsWith('@ds/'))
-    .map((name) => threadPrograms(join(folder, 'node_modules', name)));
+    .map((name) => threadPrograms(folderOf(name)));
   return Object.assign({}, ...below, Object.fromEntries(own));
+}
+
+/** The folder of a package or of another app, from that of the app being built. */
+function folderOf(name: string): string {
+  const folder = join('../../packages', basename(name));
+  return existsSync(folder) ? folder : join('..', basename(name));
 }

@@ -65,11 +65,26 @@ export function asCommonJs(code) {
 }
 
 /**
+ * The example as the `test` handler of a Cloudflare Worker, whose top level can set no timer.
+ * @param {string} code
+ */
+export function asWorker(code) {
+  const { imports, rest } = splitImports(code);
+  return asEsm(`${imports}\n\nexport default { async test() {\n${rest}\n} };\n`);
+}
+
+/**
  * The same program where a module's top level cannot await: its imports stay, the rest moves into
  * an async function. Still TypeScript.
  * @param {string} code
  */
 export function withoutTopLevelAwait(code) {
+  const { imports, rest } = splitImports(code);
+  return `${imports}\n\n(async () => {\n${rest}\n})();\n`;
+}
+
+/** @param {string} code */
+function splitImports(code) {
   const source = ts.createSourceFile('example.ts', code, ts.ScriptTarget.ES2022);
   const imports = source.statements.filter(ts.isImportDeclaration);
   const rest = source.statements.filter((statement) => !ts.isImportDeclaration(statement));
@@ -78,5 +93,5 @@ export function withoutTopLevelAwait(code) {
       .map((statement) => statement.getFullText(source))
       .join('')
       .trim();
-  return `${text(imports)}\n\n(async () => {\n${text(rest)}\n})();\n`;
+  return { imports: text(imports), rest: text(rest) };
 }

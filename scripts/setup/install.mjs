@@ -21,8 +21,7 @@ const FLAGS = [
  * @param {{ dir?: string, manifests?: string[], args?: string[] }} [options]
  */
 export async function install({ dir = ROOT, manifests = workspaceManifests(), args = [] } = {}) {
-  const stampFile = join(dir, 'node_modules', '.ds-installed');
-  const stamp = fingerprint([...manifests, join(dir, 'pnpm-lock.yaml')]);
+  const [stampFile, stamp] = stampOf(dir, manifests);
   if (existsSync(stampFile) && readFileSync(stampFile, 'utf8') === stamp) return;
 
   const progress = new Progress('installing the dependencies');
@@ -34,6 +33,12 @@ export async function install({ dir = ROOT, manifests = workspaceManifests(), ar
   if (code !== 0)
     throw explain('installing the dependencies', output, 'install.log', INSTALL_CAUSES);
   writeFileSync(stampFile, stamp);
+}
+
+/** The file that records an install, and the text that it has while that is up to date. */
+export function stampOf(dir = ROOT, manifests = workspaceManifests()) {
+  const stamp = fingerprint([...manifests, join(dir, 'pnpm-lock.yaml')]);
+  return [join(dir, 'node_modules', '.ds-installed'), stamp];
 }
 
 function workspaceManifests() {

@@ -1,21 +1,41 @@
 /**
- * Runs the first README example of the packages that use files, sockets and processes under the
- * newest Node, Bun and Deno. The runtimes are installed from npm into `.ds/runtimes` and reused for
- * a week.
+ * Runs the built packages under the Node that runs the tests, the newest Node, Bun, Deno and
+ * workerd. These are installed from npm into `.ds/runtimes` and reused for a week.
  */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeAll, describe, it } from 'vitest';
-import { asEsm, runnableExamples } from '../../checks/example.mjs';
+import { createInterface } from 'node:readline';
+import { beforeAll, describe, expect, it, onTestFinished, type TestContext } from 'vitest';
+import { reservePorts } from '../../../packages/internal/test/reserve-ports.ts';
+import { asEsm, asWorker, runnableExamples } from '../../checks/example.mjs';
 import { publicPackages, ROOT, SCRATCH } from '../../setup/workspace.mjs';
 import { attempt, run, TIMEOUT_MS, temporaryDirectory, unavailable, write } from './project.ts';
+import { testOnWorkerd } from './workerd.ts';
 
-const PACKAGES = ['transport-ws', 'storage-lsm', 'storage-btree', 'raft'];
-/** The arguments before the file, by the name of the npm package and of its program. */
-const RUNTIMES = { node: [], bun: [], deno: ['run', '--allow-all', '--no-lock'] };
+const PACKAGES = [
+  ...['clock', 'crdt', 'raft', 'storage-lsm', 'storage-btree', 'hashring', 'saga', 'cache'],
+  ...['ratelimit', 'transport-ws'],
+];
+/** Each is the name of an npm package and of its program. */
+const INSTALLED = ['node', 'bun', 'deno', 'workerd'];
 const FRESH_MS = 7 * 24 * 3_600_000;
 const MANIFEST = '{ "private": true, "type": "module" }';
 const HOME = join(SCRATCH, 'runtimes');
+
+/** The permissions that docs/install.md names. The packages are linked, not in `node_modules`. */
+const DENO_FLAGS = [
+  ...['--no-lock', '--no-prompt', `--allow-read=.,${join(ROOT, 'packages')}`, '--allow-write=.'],
+  ...['--allow-net', '--allow-env=WS_NO_BUFFER_UTIL'],
+];
+/** The command before the file. */
+const RUNTIMES: Record<string, readonly [string, ...string[]]> = {
+  [`Node ${process.versions.node}`]: [process.execPath],
+  'the newest Node': [programOf('node')],
+  Bun: [programOf('bun')],
+  Deno: [programOf('deno'), 'run', ...DENO_FLAGS],
+};
 
 const project = temporaryDirectory();
 let installFailure = 'npm installed no such program';
@@ -29,30 +49,127 @@ beforeAll(async () => {
   await installRuntimes();
 }, TIMEOUT_MS);
 
-describe.each(Object.entries(RUNTIMES))('under %s', (runtime, args) => {
-  it.for(PACKAGES)('the example of @ds/%s runs', { timeout: TIMEOUT_MS }, async (name, context) => {
-    if (!existsSync(programOf(runtime))) {
-      unavailable(context, `${runtime} cannot be installed: ${installFailure}`);
+describe.each(Object.entries(RUNTIMES))('under %s', (runtime, [program, ...args]) => {
+  it.for(PACKAGES)('the examples of @ds/%s run', async (name, context) => {
+    need(program, context);
+    for (const { code, line } of examplesOf(name)) {
+      const cwd = join(project, runtime, `${name}-${line}`);
+      // An example that starts itself as a child process needs Deno's permission for that.
+      const isSpawning = runtime === 'Deno' && code.includes('node:child_process');
+      const more = isSpawning ? ['--allow-run', '--allow-env', '--allow-read'] : [];
+      const flags = args.filter((flag) => !more.some((wider) => flag.startsWith(wider)));
+      await run(cwd, program, ...flags, ...more, write(cwd, 'example.mjs', asEsm(code)));
     }
-    const readme = readFileSync(join(ROOT, 'packages', name, 'README.md'), 'utf8');
-    const cwd = join(project, name, runtime);
-    write(cwd, 'example.mjs', asEsm(runnableExamples(readme)[0]!.code));
-    await run(cwd, programOf(runtime), ...args, 'example.mjs');
+  });
+
+  it('a cluster of three processes keeps every write while each is killed', async (context) => {
+    need(program, context);
+    const cwd = join(project, runtime, 'cluster');
+    const file = write(cwd, 'member.mjs', beside('runtime-member.mjs'));
+    // Deno may touch only the data directory, which does not exist yet.
+    const flags = args.map((flag) => flag.replace('=.', '=data'));
+    const names = ['a', 'b', 'c'];
+    const ports = await reservePorts(names.length);
+    const addresses = names.map((name, index) => [name, `ws://127.0.0.1:${ports[index]}`]);
+    const start = (name: string) =>
+      startMember(cwd, program, [
+        ...flags,
+        file,
+        name,
+        JSON.stringify(Object.fromEntries(addresses)),
+      ]);
+
+    const members = await Promise.all(names.map(start));
+    let count = 0;
+    for (const [index, name] of names.entries()) {
+      // The kill interrupts these writes, or the following ones find the member gone.
+      const survivor = members[(index + 1) % names.length]!;
+      const writing = survivor.ask('put', count, (count += 50));
+      await members[index]!.kill();
+      expect(await writing).toBe('50');
+      expect(await survivor.ask('put', count, (count += 50))).toBe('50');
+      members[index] = await start(name);
+      expect(await members[index].ask('get', 0, count)).toBe(`${count}`);
+    }
+    await Promise.all(members.map((member) => member.close()));
   });
 });
+
+describe('on workerd', () => {
+  const workerd = programOf('workerd');
+  const names = publicPackages()
+    .filter(({ manifest }) => manifest.ds?.browserSafe === true)
+    .map(({ name }) => name);
+
+  it.for(names)('the first example of @ds/%s runs', async (name, context) => {
+    need(workerd, context);
+    const code = asWorker(examplesOf(name)[0]!.code);
+    await testOnWorkerd(workerd, join(project, 'workerd', name), code);
+  });
+
+  it('objects that outlive a request work without the timers that it set', async (context) => {
+    need(workerd, context);
+    await testOnWorkerd(workerd, join(project, 'lost-timers'), beside('lost-timers-worker.mjs'));
+  });
+});
+
+/** Resolves when the member has opened its store. */
+async function startMember(cwd: string, program: string, args: string[]) {
+  const child = spawn(program, args, { cwd, env: { PATH: process.env.PATH, NO_COLOR: '1' } });
+  const closed = once(child, 'close');
+  onTestFinished(() => void child.kill('SIGKILL'));
+  let log = '';
+  child.stderr.on('data', (text) => (log += text));
+  const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
+  const answer = async (): Promise<string> => {
+    const { done, value } = await lines.next();
+    if (!done) return value;
+    throw new Error(`the member ended with ${await closed}\n${log}`);
+  };
+  expect(await answer()).toBe('ready');
+  return {
+    ask(command: 'put' | 'get', from: number, to: number): Promise<string> {
+      child.stdin.write(`${JSON.stringify([command, from, to])}\n`);
+      return answer();
+    },
+    async kill(): Promise<void> {
+      child.kill('SIGKILL');
+      await closed;
+    },
+    async close(): Promise<void> {
+      child.stdin.end();
+      expect(await closed, log).toEqual([0, null]);
+    },
+  };
+}
+
+function examplesOf(name: string) {
+  const examples = runnableExamples(
+    readFileSync(join(ROOT, 'packages', name, 'README.md'), 'utf8'),
+  );
+  expect(examples).not.toEqual([]);
+  return examples;
+}
+
+function beside(file: string): string {
+  return readFileSync(new URL(file, import.meta.url), 'utf8');
+}
+
+function need(program: string, context: TestContext): void {
+  if (!existsSync(program)) unavailable(context, `cannot install ${program}: ${installFailure}`);
+}
 
 function programOf(runtime: string): string {
   return join(HOME, 'node_modules/.bin', runtime);
 }
 
 async function installRuntimes(): Promise<void> {
-  const names = Object.keys(RUNTIMES);
   const manifest = join(HOME, 'package.json');
   const isFresh = existsSync(manifest) && Date.now() - statSync(manifest).mtimeMs < FRESH_MS;
-  if (isFresh && names.every((name) => existsSync(programOf(name)))) return;
+  if (isFresh && INSTALLED.every((name) => existsSync(programOf(name)))) return;
   rmSync(HOME, { recursive: true, force: true });
   write(HOME, 'package.json', MANIFEST);
-  const newest = names.map((name) => `${name}@latest`);
+  const newest = INSTALLED.map((name) => `${name}@latest`);
   const { code, output } = await attempt(HOME, 'npm', 'install', ...newest, '--loglevel=error');
   if (code !== 0) installFailure = output.trim().split('\n')[0]!;
 }
