@@ -40,7 +40,7 @@ export class Directory extends View {
     if (this.#entries.size < owners.length) {
       throw new RangeError('Directory: owners must not contain a key twice');
     }
-    this.#points = pointsOf(this);
+    this.#points = pointsOf(this, options);
   }
 
   /**

@@ -37,7 +37,7 @@ export class HashRing extends View {
 
   constructor(options: HashRingOptions) {
     super('HashRing', options, { points: WEIGHT }, { points: 160 });
-    this.#points = pointsOf(this);
+    this.#points = pointsOf(this, options);
   }
 
   positionOf(key: Key): number {

@@ -11,7 +11,7 @@ import { oneOf } from '@ds/internal';
 import type { Key } from './hash/key.ts';
 import { md5 } from './hash/md5.ts';
 import { oneAtATime } from './hash/one-at-a-time.ts';
-import { Points } from './points.ts';
+import { type PointOf, Points, sortedPoints } from './points.ts';
 import { type IsOut, View, type ViewOptions } from './view.ts';
 
 const CLIENTS = [
@@ -59,15 +59,17 @@ export class Ketama extends View {
     // With this behaviour, libmemcached ignores weights unless one is above 1.
     if (client === 'libmemcached-ketama' && nodes.every(({ weight }) => weight <= 1)) {
       const counts = nodes.map(({ weight }) => (weight > 0 ? 100 : 0));
-      this.#points = new Points(counts, (node, i) => oneAtATime(`${nameOf(node)}-${i}`));
+      const pointOf: PointOf = (node, i) => oneAtATime(`${nameOf(node)}-${i}`);
+      this.#points = new Points(sortedPoints(counts, pointOf));
       return;
     }
     const counts = nodes.map(({ weight }) => 4 * digestsOf(client, weight, nodes));
     let digest: Uint32Array = new Uint32Array(4);
-    this.#points = new Points(counts, (node, i) => {
+    const pointOf: PointOf = (node, i) => {
       if (i % 4 === 0) digest = md5(`${nameOf(node)}-${i / 4}`);
       return digest[i % 4]!;
-    });
+    };
+    this.#points = new Points(sortedPoints(counts, pointOf));
   }
 
   positionOf(key: Key): number {

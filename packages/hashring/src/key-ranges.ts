@@ -10,7 +10,7 @@ import { byteLength, bytesOf, compareBytes, type Key } from './hash/key.ts';
 import { frozen, numbering, type Owned, pairs } from './owners.ts';
 import { Successors } from './successors.ts';
 import { type IsOut, View, type ViewOptions } from './view.ts';
-import { nextView } from './view-changes.ts';
+import { changedView } from './view-changes.ts';
 
 /** Options of {@link KeyRanges}. */
 export interface KeyRangesOptions extends ViewOptions {
@@ -72,7 +72,7 @@ export class KeyRanges extends View {
     const range = this.positionOf(argument('split: at', at, text));
     const isStart = Number(this.owners[range]![0] === at);
     const owners = this.owners.toSpliced(range + 1 - isStart, isStart, [at, node]);
-    return nextView(this as KeyRanges, { epoch, owners }) as this;
+    return changedView(this as KeyRanges, { epoch, owners }) as this;
   }
 
   /** Returns the next view, with the range that starts at `at` merged into its predecessor. */
@@ -81,7 +81,7 @@ export class KeyRanges extends View {
     if (at === '' || owners.length === this.owners.length) {
       throw new RangeError(`merge: no range other than the first starts at ${JSON.stringify(at)}`);
     }
-    return nextView(this as KeyRanges, { epoch, owners }) as this;
+    return changedView(this as KeyRanges, { epoch, owners }) as this;
   }
 
   override carryOver(nodes: View['nodes']): Partial<KeyRangesOptions> {

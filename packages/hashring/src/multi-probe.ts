@@ -40,7 +40,7 @@ export class MultiProbe extends View {
   constructor(options: MultiProbeOptions) {
     const fields = { probes: PROBES, points: WEIGHT };
     super('MultiProbe', options, fields, { probes: 21, points: 1 });
-    this.#points = pointsOf(this);
+    this.#points = pointsOf(this, options);
   }
 
   positionOf(key: Key): number {

@@ -50,6 +50,8 @@ export const NODES: RequiredValidator<readonly GivenNode[]> = /* @__PURE__ */ re
 
 export function readNodes(who: string, given: readonly GivenNode[]): readonly Node[] {
   const nodes = given.map((node) => {
+    // A valid name needs none of the checks of an object, which take most of the time.
+    if (NAME.accepts(node)) return Object.freeze({ id: node as string, weight: 1 });
     const options = typeof node === 'string' ? { id: node } : node;
     const { weight = 1, ...others } = checkOptions(`${who}: a node`, options, FIELDS);
     return Object.freeze({ ...others, weight });

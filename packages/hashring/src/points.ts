@@ -1,17 +1,23 @@
 /**
  * The points of a ring of 2^32 positions. A position belongs to the first point at or after it.
  *
- * An index over the high bits of a position gives the search's starting point, so a lookup reads
- * about two points regardless of ring size. Cost: 10 to 12 bytes per point.
+ * The ring is divided into equal buckets, of one or two points on average. An index of the buckets gives the
+ * search's starting point, so a lookup reads about two points regardless of ring size. The same
+ * buckets sort the points in linear time, because hashes are evenly spread.
+ *
+ * Invariant: points are ordered by position, and equal positions by node.
+ * Cost: 10 to 12 bytes per point.
  */
 import { mix, murmur3 } from './hash/murmur3.ts';
 import type { IsOut, View } from './view.ts';
 
-/**
- * For sorting, a point is packed into one exact double: position times this value, plus the node's
- * index. This bounds the number of nodes and points.
- */
 const MAX_POINTS = 2 ** 21;
+
+/** The position of each point, and the index of its node. */
+export type PointList = readonly [positions: Uint32Array, nodes: Uint32Array];
+
+/** Returns the position of a node's point. Called in index order. */
+export type PointOf = (node: number, index: number) => number;
 
 export class Points {
   /** Ascending. */
@@ -21,44 +27,21 @@ export class Points {
   /** For each bucket of the ring, the index of the first point in or after it. */
   declare private readonly firsts: Uint32Array;
 
-  /**
-   * @param shares the number of points of each node, before rounding
-   * @param pointOf returns a node's points; called in index order
-   */
-  constructor(shares: readonly number[], pointOf: (node: number, index: number) => number) {
-    // Rounding changes a count of 5 or more by at most 10%. Smaller fractional counts would distort
-    // the shares, so they are rejected.
-    const total = shares.reduce(
-      (sum, share) => sum + (share < 5 && Math.fround(share) % 1 ? Number.NaN : Math.round(share)),
-      0,
-    );
-    if (!(total > 0 && total <= MAX_POINTS)) {
-      throw new RangeError(`a ring needs 1 to ${MAX_POINTS} whole points: scale the weights`);
-    }
-    const points = new Float64Array(total);
-    let index = 0;
-    shares.forEach((share, node) => {
-      for (let i = 0; i + 0.5 <= share; i += 1)
-        points[index++] = pointOf(node, i) * MAX_POINTS + node;
-    });
-    const positions = new Uint32Array(points.sort().map((point) => point / MAX_POINTS));
+  constructor([positions, nodes]: PointList) {
     this.positions = positions;
-    this.nodes = new Uint32Array(points.map((point) => point % MAX_POINTS));
-    const width = 2 ** Math.clz32(total);
-    index = 0;
-    this.firsts = new Uint32Array(2 ** 32 / width).map((_, part) => {
-      while (positions[index]! < part * width) index += 1;
-      return index;
-    });
+    this.nodes = nodes;
+    this.firsts = bucketStarts(positions);
   }
 
   /** Returns the index of the point that owns `position`, skipping excluded nodes, or -1. */
   find(position: number, isOut?: IsOut): number {
-    const { length } = this.positions;
-    let index = this.firsts[position >>> Math.clz32(length)]!;
-    while (this.positions[index]! < position) index += 1;
-    for (const end = index + length; index < end; index += 1) {
-      if (!isOut?.(this.nodes[index % length]!)) return index % length;
+    const { positions } = this;
+    const { length } = positions;
+    let index = this.firsts[position >>> shiftOf(length)]!;
+    while (index < length && positions[index]! < position) index += 1;
+    for (let left = length; left > 0; left -= 1, index += 1) {
+      if (index === length) index = 0;
+      if (!isOut?.(this.nodes[index]!)) return index;
     }
     return -1;
   }
@@ -69,10 +52,83 @@ export class Points {
   }
 }
 
-/** Derives each node's points from its id, in proportion to its weight. */
-export function pointsOf({ nodes, seed, points }: View & { readonly points: number }): Points {
-  return new Points(
-    nodes.map(({ weight }) => weight * points),
-    (node, i) => murmur3(nodes[node]!.id, (seed ^ mix(i)) >>> 0),
+/** The bits to drop from a position to get its bucket, in a ring of `count` points. */
+function shiftOf(count: number): number {
+  return Math.clz32((count + 1) >> 1);
+}
+
+/** For each bucket, the number of `positions` in the buckets before it. They need not be sorted. */
+function bucketStarts(positions: Uint32Array): Uint32Array {
+  const shift = shiftOf(positions.length);
+  const starts = new Uint32Array(2 ** (32 - shift) + 1);
+  for (let i = 0; i < positions.length; i += 1) starts[(positions[i]! >>> shift) + 1]! += 1;
+  for (let i = 0, sum = 0; i < starts.length; i += 1) starts[i] = sum += starts[i]!;
+  return starts;
+}
+
+/**
+ * Returns the number of points of a ring.
+ * @param shares the number of points of each node, before rounding
+ */
+export function countPoints(shares: readonly number[]): number {
+  // Rounding changes a count of 5 or more by at most 10%. Smaller fractional counts would distort
+  // the shares, so they are rejected.
+  const total = shares.reduce(
+    (sum, share) => sum + (share < 5 && Math.fround(share) % 1 ? Number.NaN : Math.round(share)),
+    0,
   );
+  if (total > 0 && total <= MAX_POINTS) return total;
+  throw new RangeError(`a ring needs 1 to ${MAX_POINTS} whole points: scale the weights`);
+}
+
+/** Computes the points of all nodes, and sorts them by bucket and then by insertion. */
+export function sortedPoints(shares: readonly number[], pointOf: PointOf): PointList {
+  const total = countPoints(shares);
+  const hashes = new Uint32Array(total);
+  const positions = new Uint32Array(total);
+  const nodes = new Uint32Array(total);
+  let index = 0;
+  shares.forEach((share, node) => {
+    for (let i = 0; i + 0.5 <= share; i += 1) hashes[index++] = pointOf(node, i);
+  });
+  const starts = bucketStarts(hashes);
+  const ends = starts.slice();
+  index = 0;
+  shares.forEach((share, node) => {
+    for (let i = 0; i + 0.5 <= share; i += 1) {
+      const position = hashes[index++]!;
+      const bucket = position >>> shiftOf(total);
+      let at = ends[bucket]!++;
+      for (; at > starts[bucket]! && positions[at - 1]! > position; at -= 1) {
+        positions[at] = positions[at - 1]!;
+        nodes[at] = nodes[at - 1]!;
+      }
+      positions[at] = position;
+      nodes[at] = node;
+    }
+  });
+  return [positions, nodes];
+}
+
+/** A view whose nodes have `points` points per unit of weight. */
+export type RingView = View & { readonly points: number };
+
+/** Makes the points of `view` from each node's share of them. */
+export type PointSource = (shares: number[], pointOf: PointOf, view: RingView) => PointList;
+
+/** The key under which `nextView` adds a {@link PointSource} to a view's options. */
+export const POINT_SOURCE: unique symbol = /* @__PURE__ */ Symbol('point source');
+
+/** The points of each view that {@link pointsOf} was called for. */
+export const pointsByView: WeakMap<View, Points> = /* @__PURE__ */ new WeakMap();
+
+/** Derives each node's points from its id, in proportion to its weight. */
+export function pointsOf(view: RingView, options: object): Points {
+  const { nodes, seed } = view;
+  const source = (options as { [POINT_SOURCE]?: PointSource })[POINT_SOURCE] ?? sortedPoints;
+  const shares = nodes.map(({ weight }) => weight * view.points);
+  const pointOf: PointOf = (node, i) => murmur3(nodes[node]!.id, (seed ^ mix(i)) >>> 0);
+  const points = new Points(source(shares, pointOf, view));
+  pointsByView.set(view, points);
+  return points;
 }

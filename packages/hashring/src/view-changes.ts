@@ -1,8 +1,10 @@
 /** Membership changes: deriving and comparing views, and locating data across them. */
 import { argument, validator } from '@ds/internal';
+import { derivedFrom } from './derived-points.ts';
 import { HashringError } from './errors.ts';
 import type { Key } from './hash/key.ts';
 import { NODES, readNodes } from './nodes.ts';
+import { POINT_SOURCE } from './points.ts';
 import { preferenceList } from './preference-list.ts';
 import { type Owner, VIEW, type View, type ViewOptions } from './view.ts';
 
@@ -14,7 +16,8 @@ export type Change = Partial<ViewOptions> & {
 
 /**
  * Derives a view of the same kind and settings that moves as few keys as the algorithm allows.
- * `Slots`, `KeyRanges`, `Jump` and `Directory` carry their tables over.
+ * `Slots`, `KeyRanges`, `Jump` and `Directory` carry their tables over. `HashRing`, `MultiProbe`
+ * and `Directory` reuse the points of unchanged nodes, which is much faster than a new ring.
  *
  * @param change may also hold the class's own options, such as `owners`
  * @throws {HashringError} `HASHRING_EPOCH` if the epoch does not increase
@@ -27,13 +30,20 @@ export function nextView<V extends View>(
   view: V,
   change: Change & Partial<Omit<V, keyof ViewOptions>>,
 ): V {
+  return changedView(view, change, { [POINT_SOURCE]: derivedFrom(view) });
+}
+
+/** {@link nextView} with `hints` for the constructor. A view without points needs none. */
+export function changedView<V extends View>(
+  view: V,
+  change: Change & Partial<Omit<V, keyof ViewOptions>>,
+  hints?: object,
+): V {
   const { epoch } = argument('nextView: the view', view, VIEW);
-  const nodes = readNodes(
-    'nextView',
-    argument('nextView: nodes', change?.nodes ?? view.nodes, NODES),
-  );
+  const nodes = argument('nextView: nodes', change?.nodes ?? view.nodes, NODES);
+  const inherited = view.carryOver?.(readNodes('nextView', nodes));
   const Placement = view.constructor as new (options: ViewOptions) => V;
-  const later = new Placement({ ...view, ...view.carryOver?.(nodes), ...change });
+  const later = new Placement({ ...view, ...hints, ...inherited, ...change });
   if (later.epoch > epoch) return later;
   const message = `nextView: the epoch must be above ${epoch}, got ${later.epoch}`;
   throw new HashringError('HASHRING_EPOCH', message);

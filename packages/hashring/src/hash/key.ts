@@ -31,7 +31,8 @@ export let byteLength = 0;
  * @throws {TypeError} for an invalid key, {RangeError} for a seed out of range
  */
 export function bytesOf(key: Key, seed: number): Uint8Array {
-  argument('the seed', seed, SEED);
+  // `argument` calls the validators of every caller, so V8 cannot inline it.
+  if (!SEED.accepts(seed)) argument('the seed', seed, SEED);
   if (typeof key !== 'string') {
     byteLength = argument('the key', key, KEY).length;
     return key;

@@ -11,7 +11,7 @@ import { byteLength, bytesOf, type Key } from './key.ts';
 export function murmur3(key: Key, seed = 0): number {
   const bytes = bytesOf(key, seed);
   const length = byteLength;
-  let hash = seed;
+  let hash = seed | 0;
   let at = 0;
   for (; at + 4 <= length; at += 4) {
     const word =

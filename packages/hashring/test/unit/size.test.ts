@@ -8,7 +8,7 @@ const source = new URL('../../src/index.ts', import.meta.url);
 const bytesOf = (names: string): number => packedBytes(source, names);
 
 describe('alone in a bundle, compressed', () => {
-  it.each(['HashRing', 'Rendezvous', 'Maglev', 'Modulo'])('%s: at most 2 kB', (name) => {
+  it.each(['Rendezvous', 'Maglev', 'Modulo'])('%s: at most 2 kB', (name) => {
     const bytes = bytesOf(name);
     expect(bytes).toBeGreaterThan(1_000);
     expect(bytes).toBeLessThanOrEqual(2_048);
@@ -16,17 +16,18 @@ describe('alone in a bundle, compressed', () => {
 
   // Argument validation and its messages are a third of each.
   it.each([
-    ['MultiProbe', 2_200],
-    ['Directory', 2_500],
-    ['Jump', 2_600],
-    ['KeyRanges', 2_600],
+    ['HashRing', 2_350],
+    ['MultiProbe', 2_450],
+    ['Directory', 2_800],
+    ['Jump', 2_650],
+    ['KeyRanges', 2_650],
     ['Slots', 2_900],
-    ['Ketama', 2_700],
+    ['Ketama', 2_900],
     ['RoundRobin', 2_200],
     ['LeastOutstanding', 2_100],
     ['LeastResponseTime', 2_200],
     ['TwoChoices', 2_200],
-    ['BoundedLoad', 3_000],
+    ['BoundedLoad', 3_050],
   ])('%s, with its table or its counts: at most %i bytes', (name, most) => {
     expect(bytesOf(name)).toBeLessThanOrEqual(most);
   });
