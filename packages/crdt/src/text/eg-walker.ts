@@ -54,6 +54,8 @@ export class Tracker {
   /** The first event that has not been replayed. */
   #end: number;
   #version: Version;
+  /** The last events before `#end` that {@link type} accepted and the tree does not have yet. */
+  #typed = 0;
 
   /**
    * Creates a tracker that starts after the critical event `base`, with `before` placeholder
@@ -78,9 +80,30 @@ export class Tracker {
     return this.#end - this.base - 1;
   }
 
+  /**
+   * Accepts `count` characters typed directly behind the one that the last replayed event inserted.
+   * They enter the tree as one run in {@link catchUp}, which must precede any other call.
+   */
+  type(count: number): void {
+    this.#typed += count;
+    this.#end += count;
+  }
+
+  #insertTyped(): void {
+    const { tree } = this;
+    const first = this.#end - this.#typed;
+    this.moveTo([first - 1]);
+    tree.seekId(first - 1);
+    tree.offset += 1;
+    tree.insert(first, this.#typed, first - 1, NO_ID);
+    this.#typed = 0;
+    this.#finish(this.#end);
+  }
+
   /** Replays all known events up to, not including, `until`. */
   catchUp(until: number = this.#graph.length): this {
     const graph = this.#graph;
+    if (this.#typed > 0) this.#insertTyped();
     while (this.#end < until) {
       let isThere = false;
       const end = Math.min(until, this.#end + graph.contiguous(this.#end));

@@ -46,13 +46,24 @@ export function isSame(a: ArrayLike<number>, b: ArrayLike<number>): boolean {
   return true;
 }
 
-/** The events of `version` that are not among `others`. */
-function without(version: Version, others: Version): number[] {
+/** Whether `version` consists of `event` alone. */
+export function isOnly(version: Version, event: number): boolean {
+  return version.length === 1 && version[0] === event;
+}
+
+/** The heads after appending `event`: those that are not its `parents`, and the event itself. */
+function headsAfter(heads: Version, parents: Version, event: number): Version {
+  if (isSame(parents, heads)) return [event];
+  // Two authors who type concurrently. A literal costs a fraction of a growing array.
+  if (heads.length === 2 && isOnly(parents, heads[1] as number)) return [heads[0] as number, event];
+  const after: number[] = [];
   let at = 0;
-  return version.filter((event) => {
-    while (at < others.length && (others[at] as number) < event) at += 1;
-    return others[at] !== event;
-  });
+  for (const head of heads) {
+    while (at < parents.length && (parents[at] as number) < head) at += 1;
+    if (at === parents.length || parents[at] !== head) after.push(head);
+  }
+  after.push(event);
+  return after;
 }
 
 const NO_REPLICA = -1;
@@ -151,8 +162,7 @@ export class EventGraph {
     const index = this.#indexOf(replica);
     const sequence = this.#counts[index] as number;
     const last = this.#starts.length - 1;
-    const follows = parents.length === 1 && parents[0] === start - 1;
-    if (!(follows && this.#replicas.at(last) === index)) {
+    if (!(isOnly(parents, start - 1) && this.#replicas.at(last) === index)) {
       this.#starts.push(start);
       this.#replicas.push(index);
       this.#sequences.push(sequence);
@@ -163,9 +173,7 @@ export class EventGraph {
     this.#counts[index] = sequence + count;
     this.#length = start + count;
     const newest = start + count - 1;
-    this.#heads = isSame(parents, this.#heads)
-      ? [newest]
-      : [...without(this.#heads, parents), newest];
+    this.#heads = headsAfter(this.#heads, parents, newest);
     this.#lasts[index] = newest;
     return start;
   }

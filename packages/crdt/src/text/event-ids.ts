@@ -74,5 +74,7 @@ export function endBefore({ graph, log, base }: History, { replica, sequence }: 
 export function missingFor({ graph }: History, segment: Segment): EventId | undefined {
   const { replica, sequence, parents } = segment;
   if (sequence > graph.count(replica)) return { replica, sequence: sequence - 1 };
-  return parents?.find((parent) => parent.sequence >= graph.count(parent.replica));
+  if (parents === undefined) return undefined;
+  for (const parent of parents) if (parent.sequence >= graph.count(parent.replica)) return parent;
+  return undefined;
 }

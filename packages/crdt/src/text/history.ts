@@ -10,7 +10,7 @@
 import { malformed, PRUNED_REMEDY, prunedError } from '../errors.ts';
 import type { BaseSnapshot } from './base-snapshot.ts';
 import { type Changes, Tracker } from './eg-walker.ts';
-import { BEGINNING, EventGraph, insert, isSame, type Version } from './event-graph.ts';
+import { BEGINNING, EventGraph, insert, isOnly, isSame, type Version } from './event-graph.ts';
 import {
   eventsOf,
   firstOf,
@@ -50,6 +50,8 @@ export interface RevertPromise {
 /** A tracker that lags by at most this many events is caught up. Otherwise it may be rebuilt. */
 const MAX_LAG = 2048;
 
+const NOT_TYPING = -1;
+
 export class History {
   readonly graph: EventGraph;
   readonly log: OperationLog = new OperationLog();
@@ -61,6 +63,8 @@ export class History {
   /** The latest undo promise of each replica. A replica without one may not revert anything. */
   readonly promises: Map<number, RevertPromise> = new Map();
   #tracker: Tracker | undefined;
+  /** The position in the rope behind the newest event, if the tracker placed that insertion. */
+  #typedEnd = NOT_TYPING;
 
   constructor(rope: Rope = new Rope(), base?: BaseSnapshot) {
     this.rope = rope;
@@ -96,13 +100,40 @@ export class History {
       if (this.#tracker !== undefined && this.#isBehind(this.#tracker)) this.#tracker = undefined;
       return;
     }
+    if (this.#continuesTyping(operation, parents)) {
+      const { count, text } = operation;
+      const position = this.#typedEnd;
+      this.#record(replica, operation, parents);
+      this.#tracker?.type(count);
+      this.rope.insert(position, text);
+      this.#typedEnd = position + count;
+      changed?.({ position, deleted: 0, inserted: text });
+      return;
+    }
     const tracker = this.#trackerFor(parents);
     // The tracker's placeholder span may count this many more characters than exist.
     const surplus = tracker.tree.newest - this.rope.length;
     tracker.moveTo(parents);
     checkPosition(operation, tracker.tree.current - surplus);
     const event = this.#record(replica, operation, parents);
-    tracker.apply(event, operation, this.#changes(operation.text, changed));
+    const changes = new RopeChanges(this, operation.text, changed);
+    tracker.apply(event, operation, changes);
+    this.#typedEnd = changes.insertedEnd;
+  }
+
+  /**
+   * Whether `operation` inserts directly behind the character of the newest event, and depends on
+   * nothing else. No other character can have that one as its origin, so the two are also adjacent
+   * in the newest version, and nothing needs to be transformed.
+   */
+  #continuesTyping({ kind, position, count }: NewOperation, parents: Version): boolean {
+    return (
+      this.#typedEnd !== NOT_TYPING &&
+      kind === INSERT &&
+      isOnly(parents, this.graph.length - 1) &&
+      position === this.log.end &&
+      this.rope.length + count < BEFORE
+    );
   }
 
   /** Returns a tracker that has replayed the full history and is at the newest version. */
@@ -151,28 +182,12 @@ export class History {
     if (!tracker.canRevert(ranges)) throw malformed('invalid revert');
     tracker.moveTo(parents);
     const event = this.#record(replica, operation, parents);
-    tracker.apply(event, operation, this.#changes('', changed));
-  }
-
-  /** Returns callbacks that apply a tracker's output to the rope and report it to `changed`. */
-  #changes(text: string, changed: ((change: TextChange) => void) | undefined): Changes {
-    const { rope } = this;
-    const insert = (position: number, inserted: string): void => {
-      rope.insert(position, inserted);
-      changed?.({ position, deleted: 0, inserted });
-    };
-    return {
-      inserted: (position) => insert(position, text),
-      shown: (position, id, count) => insert(position, this.textOf(id, count)),
-      deleted(position, count) {
-        rope.delete(position, count);
-        changed?.({ position, deleted: count, inserted: '' });
-      },
-    };
+    tracker.apply(event, operation, new RopeChanges(this, '', changed));
   }
 
   #record(replica: number, operation: NewOperation, parents: Version): number {
     const { kind, position, count, text } = operation;
+    this.#typedEnd = NOT_TYPING;
     if (kind === INSERT) this.log.insert(position, text);
     else if (kind === REVERT) this.log.revert(position, count);
     else this.log.delete(kind, position, count);
@@ -254,6 +269,36 @@ export class History {
   #isBehind(tracker: Tracker): boolean {
     const lag = this.graph.length - tracker.end;
     return lag > MAX_LAG && lag > tracker.replayed >> 2;
+  }
+}
+
+/** Applies a tracker's output to the rope, and reports it to `changed`. */
+class RopeChanges implements Changes {
+  /** The position behind the last insertion. */
+  insertedEnd = NOT_TYPING;
+  readonly #history: History;
+  readonly #text: string;
+  readonly #changed: ((change: TextChange) => void) | undefined;
+
+  constructor(history: History, text: string, changed: ((change: TextChange) => void) | undefined) {
+    this.#history = history;
+    this.#text = text;
+    this.#changed = changed;
+  }
+
+  inserted(position: number, inserted: string = this.#text): void {
+    this.#history.rope.insert(position, inserted);
+    this.insertedEnd = position + inserted.length;
+    this.#changed?.({ position, deleted: 0, inserted });
+  }
+
+  shown(position: number, id: number, count: number): void {
+    this.inserted(position, this.#history.textOf(id, count));
+  }
+
+  deleted(position: number, count: number): void {
+    this.#history.rope.delete(position, count);
+    this.#changed?.({ position, deleted: count, inserted: '' });
   }
 }
 

@@ -22,13 +22,14 @@ export class LeafIndex {
   /** Sets the entries in [`from`, `to`) to `value`. */
   fill(value: number, from: number, to: number): void {
     for (let at = from; at < to; ) {
-      if (at % PAGE === 0 && at + PAGE <= to) {
-        this.#pages[at >>> PAGE_BITS] = value;
-        at += PAGE;
-      } else {
-        this.set(at, value);
-        at += 1;
+      const start = at & (PAGE - 1);
+      const end = Math.min(PAGE, start + to - at);
+      if (end - start === PAGE) this.#pages[at >>> PAGE_BITS] = value;
+      else {
+        const page = this.#open(at >>> PAGE_BITS);
+        for (let index = start; index < end; index += 1) page[index] = value;
       }
+      at += end - start;
     }
   }
 

@@ -6,7 +6,7 @@
  *
  * A leaf is a byte array while all its code units fit, and a 16-bit array otherwise. Its length in
  * the tree is updated lazily, when another leaf is edited, so typing only shifts data within one
- * leaf.
+ * leaf. Consecutive keystrokes are collected, and shift it once.
  *
  * Cost: O(log n) per edit; about 1.5 bytes per character of Latin text.
  * Source: H.-J. Boehm, R. Atkinson, M. Plass, "Ropes: an alternative to strings", 1995.
@@ -21,6 +21,9 @@ const NONE = -1;
 /** An insertion of at least this length is stored as a string. */
 const LARGE = 2048;
 
+/** The most characters that are collected before they are written to a leaf. */
+const MAX_TYPED = 64;
+
 type Units = Uint8Array | Uint16Array;
 
 export class Rope {
@@ -33,6 +36,9 @@ export class Rope {
   #leaf: number = NONE;
   #start = 0;
   #pendingDelta = 0;
+  /** The latest consecutive insertions, which no leaf has yet, and their position. */
+  #typed = '';
+  #typedAt = 0;
 
   constructor(text = '') {
     this.#leaf = this.#newLeaf(NONE);
@@ -40,10 +46,22 @@ export class Rope {
   }
 
   get length(): number {
-    return this.#length;
+    return this.#length + this.#typed.length;
   }
 
   insert(position: number, text: string): void {
+    if (position !== this.#typedAt + this.#typed.length || text.length > MAX_TYPED) {
+      this.#flushTyped();
+      this.#typedAt = position;
+    }
+    this.#typed += text;
+    if (this.#typed.length > MAX_TYPED) this.#flushTyped();
+  }
+
+  #flushTyped(): void {
+    const text = this.#typed;
+    const position = this.#typedAt;
+    this.#typed = '';
     if (text.length >= LARGE) {
       this.#insertLarge(position, text);
       return;
@@ -66,6 +84,7 @@ export class Rope {
   }
 
   delete(position: number, count: number): void {
+    this.#flushTyped();
     let rest = count;
     while (rest > 0) {
       this.#seek(position);
@@ -87,6 +106,7 @@ export class Rope {
   }
 
   slice(from: number, to: number): string {
+    this.#flushTyped();
     this.#flushDelta();
     let text = '';
     let leaf = this.#tree.find(0, from, true);
@@ -101,7 +121,7 @@ export class Rope {
   }
 
   toString(): string {
-    return this.slice(0, this.#length);
+    return this.slice(0, this.length);
   }
 
   #size(leaf: number): number {

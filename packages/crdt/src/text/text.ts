@@ -210,8 +210,36 @@ export class Text {
    *   not given.
    */
   apply(update: Uint8Array): VersionVector {
-    const reader = new ByteReader(argument('apply: the update', update, bytesKind));
-    const segments: Segment[] = [];
+    if (!(update instanceof Uint8Array)) argument('apply: the update', update, bytesKind);
+    const reader = new ByteReader(update);
+    if (update.length === 0 || update[0] === BASE) return this.#applyRest(reader, []);
+    const first = readSegment(reader, reader.byte(), undefined);
+    if (reader.remaining > 0 || !this.#isNext(first)) return this.#applyRest(reader, [first]);
+    try {
+      this.#merge(first);
+    } finally {
+      this.#listeners.emit(this.#events);
+    }
+    return new Map().set(first.replica, sequenceAfter(first));
+  }
+
+  /**
+   * Whether `segment` is the usual update of a live session, which can be merged directly: the next
+   * edit of another replica, with nothing to compare, to wait for or to wake.
+   */
+  #isNext(segment: Segment): boolean {
+    const history = this.#history;
+    return (
+      segment.replica !== this.replica &&
+      segment.checksum === undefined &&
+      this.#pending.size === 0 &&
+      segment.sequence === history.graph.count(segment.replica) &&
+      missingFor(history, segment) === undefined
+    );
+  }
+
+  /** Applies the decoded `segments` and the rest of their update. */
+  #applyRest(reader: ByteReader, segments: Segment[]): VersionVector {
     const detector = new ReplicaIdConflictDetector();
     const pruning = this.#pruning;
     try {

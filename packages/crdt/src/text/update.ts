@@ -241,6 +241,11 @@ export function writeText(writer: ByteWriter, text: string): void {
 
 /** Reads text of `units` UTF-16 code units. */
 export function readText(reader: ByteReader, units: number): string {
+  if (units === 1) {
+    const point = readPoint(reader);
+    if (point > 0xffff) throw malformed('invalid UTF-8');
+    return String.fromCharCode(point);
+  }
   let text = '';
   let count = 0;
   while (count < units) {
