@@ -1,4 +1,5 @@
 /** Encodes a list of segments as one page. See page.ts for the layout. */
+import { viewOf } from '@ds/storage/engine';
 import { getU48, setU16, setU48 } from './numbers.ts';
 import {
   CHILD_BYTES,
@@ -143,7 +144,7 @@ function putTag(bytes: Uint8Array, at: number, tag: number): number {
   return at + 2;
 }
 
-/** Copies `source[start, end)`. For short ranges a loop is faster than `subarray` and `set`. */
+/** Copies `source[start, end)`. For short ranges a loop is faster than a view and `set`. */
 function put(
   bytes: Uint8Array,
   at: number,
@@ -152,7 +153,7 @@ function put(
   end: number,
 ): number {
   const length = end - start;
-  if (length > 64) bytes.set(source.subarray(start, end), at);
+  if (length > 64) bytes.set(viewOf(source, start, end), at);
   else for (let i = 0; i < length; i += 1) bytes[at + i] = source[start + i]!;
   return at + length;
 }

@@ -13,22 +13,23 @@
 
 import type { BoundedBatch } from './bounded-batch.ts';
 import { ByteReader } from './byte-reader.ts';
-import type { ByteWriter } from './byte-writer.ts';
+import { type ByteWriter, setVarint } from './byte-writer.ts';
 import type { Memtable } from './memtable.ts';
 
 export const KIND_PUT = 0;
 export const KIND_DELETE = 1;
 export const KIND_DELETE_RANGE = 2;
 
+const MAX_VARINT_BYTES = 8;
+/** Up to this length, a loop is faster than a native copy. */
+const MAX_LOOP_BYTES = 16;
+
 /** @private */
 export function encodeBatch(out: ByteWriter, batch: BoundedBatch): void {
   out.varint(batch.length);
   for (const operation of batch) {
-    if (operation.type === 'put') {
-      out.u8(KIND_PUT);
-      out.prefixed(operation.key);
-      out.prefixed(operation.value);
-    } else if (operation.type === 'delete') {
+    if (operation.type === 'put') encodePut(out, operation.key, operation.value);
+    else if (operation.type === 'delete') {
       out.u8(KIND_DELETE);
       out.prefixed(operation.key);
     } else {
@@ -37,6 +38,20 @@ export function encodeBatch(out: ByteWriter, batch: BoundedBatch): void {
       out.prefixed(operation.lt);
     }
   }
+}
+
+/** Nearly every operation is a put, so it is written in place after one check for room. */
+function encodePut(out: ByteWriter, key: Uint8Array, value: Uint8Array): void {
+  const keyLength = key.length;
+  out.reserve(1 + 2 * MAX_VARINT_BYTES + keyLength + value.length);
+  const { bytes } = out;
+  bytes[out.length] = KIND_PUT;
+  let at = setVarint(bytes, out.length + 1, keyLength);
+  if (keyLength > MAX_LOOP_BYTES) bytes.set(key, at);
+  else for (let i = 0; i < keyLength; i += 1) bytes[at + i] = key[i]!;
+  at = setVarint(bytes, at + keyLength, value.length);
+  bytes.set(value, at);
+  out.length = at + value.length;
 }
 
 /**

@@ -5,6 +5,7 @@
  * Cost: amortised O(1) per byte. The buffer is reused after `clear`.
  */
 import { grow, writeVarint } from '@ds/internal';
+import { viewOf } from './slab-copy.ts';
 
 /** @private */
 export class ByteWriter {
@@ -54,11 +55,7 @@ export class ByteWriter {
     const { bytes, length } = this;
     // For short inputs such as keys, a loop is faster than creating a view for the native copy.
     if (count <= 48) for (let i = 0; i < count; i += 1) bytes[length + i] = source[start + i]!;
-    else
-      bytes.set(
-        start === 0 && end === source.length ? source : source.subarray(start, end),
-        length,
-      );
+    else bytes.set(count === source.length ? source : viewOf(source, start, end), length);
     this.length = length + count;
   }
 

@@ -3,8 +3,8 @@
  * stored in one Int32Array and keys and values in one Uint8Array, so the garbage collector sees two
  * objects regardless of the number of entries.
  *
- * Each node caches the four key bytes that follow the prefix common to all keys, so most
- * comparisons use one integer stored next to the links. A key that shortens the common prefix
+ * Each node caches the eight key bytes that follow the prefix common to all keys, so most
+ * comparisons use one or two integers stored next to the links. A key that shortens the common prefix
  * forces these words to be recomputed, at most once per prefix byte. A key greater than all others,
  * as in a sequential load, is appended without a search.
  *
@@ -27,7 +27,8 @@ const VALUE_LENGTH = 2;
 /** Relative to the table's first sequence. */
 const SEQUENCE = 3;
 const WORD = 4;
-const LINKS = 5;
+const SECOND_WORD = 5;
+const LINKS = 6;
 
 const MAX_HEIGHT = 12;
 /** Size of the first allocation. Many stores hold only a few entries before they are closed. */
@@ -98,9 +99,10 @@ export class Memtable implements MemtableMemory {
     return this.entries === 0 && this.tombstones.isEmpty;
   }
 
-  /** Memory used by the entries, in bytes. */
+  /** The size of the entries in bytes. Each takes four more in memory, for its second word. */
   get bytes(): number {
-    return this.#dataEnd + (this.#nodesEnd - LINKS - MAX_HEIGHT) * 4 + this.#tombstoneBytes;
+    const words = this.#nodesEnd - LINKS - MAX_HEIGHT - this.entries;
+    return this.#dataEnd + words * 4 + this.#tombstoneBytes;
   }
 
   /**
@@ -110,11 +112,12 @@ export class Memtable implements MemtableMemory {
   insert(sequence: number, key: Uint8Array, value: Uint8Array | undefined): void {
     const keyStart = this.#store(key, value);
     const word = this.#wordForInsert(key, keyStart);
+    const second = wordAt(this.data, keyStart, key.length, this.#prefixLength + 4);
     const height = this.#randomHeight();
-    const before = this.#before;
     const last = this.#tails[0]!;
-    if (last === HEAD || this.#orderOf(last, word, key) < 0) before.set(this.#tails);
-    else this.#findBefore(word, key, NEWEST, before);
+    const isAppended = last === HEAD || this.#isBefore(last, word, second, key);
+    const before = isAppended ? this.#tails : this.#before;
+    if (!isAppended) this.#findBefore(word, second, key, NEWEST, before);
     const node = this.#newNode(height);
     const { nodes } = this;
     nodes[node + KEY_START] = keyStart;
@@ -122,6 +125,7 @@ export class Memtable implements MemtableMemory {
     nodes[node + VALUE_LENGTH] = value === undefined ? -1 : value.length;
     nodes[node + SEQUENCE] = sequence - this.firstSequence;
     nodes[node + WORD] = word;
+    nodes[node + SECOND_WORD] = second;
     for (let level = 0; level < height; level += 1) {
       const link = before[level]! + LINKS + level;
       const next = nodes[link]!;
@@ -254,7 +258,7 @@ export class Memtable implements MemtableMemory {
       this.data = grown;
     }
     const { data } = this;
-    if (key.length <= 48) for (let i = 0; i < key.length; i += 1) data[start + i] = key[i]!;
+    if (key.length <= 16) for (let i = 0; i < key.length; i += 1) data[start + i] = key[i]!;
     else data.set(key, start);
     if (value !== undefined) data.set(value, start + key.length);
     this.#dataEnd = end;
@@ -275,12 +279,10 @@ export class Memtable implements MemtableMemory {
     this.#prefixLength = length;
     const { nodes, data } = this;
     for (let node = nodes[HEAD + LINKS]!; node !== 0; node = nodes[node + LINKS]!) {
-      nodes[node + WORD] = wordAt(
-        data,
-        nodes[node + KEY_START]!,
-        nodes[node + KEY_LENGTH]!,
-        length,
-      );
+      const start = nodes[node + KEY_START]!;
+      const keyLength = nodes[node + KEY_LENGTH]!;
+      nodes[node + WORD] = wordAt(data, start, keyLength, length);
+      nodes[node + SECOND_WORD] = wordAt(data, start, keyLength, length + 4);
     }
   }
 
@@ -308,7 +310,8 @@ export class Memtable implements MemtableMemory {
       return isBefore ? HEAD : this.#tails[0]!;
     }
     const word = wordAt(key, 0, key.length, prefixLength);
-    return this.#findBefore(word, key, highest, undefined);
+    const second = wordAt(key, 0, key.length, prefixLength + 4);
+    return this.#findBefore(word, second, key, highest, undefined);
   }
 
   /**
@@ -319,6 +322,7 @@ export class Memtable implements MemtableMemory {
    */
   #findBefore(
     word: number,
+    second: number,
     key: Uint8Array,
     highest: number,
     before: Int32Array | undefined,
@@ -333,7 +337,9 @@ export class Memtable implements MemtableMemory {
       for (let next = nodes[node + LINKS + level]!; next !== limit; ) {
         const nextWord = nodes[next + WORD]!;
         let precedes = nextWord < word;
-        if (nextWord === word) {
+        if (nextWord === word && nodes[next + SECOND_WORD] !== second) {
+          precedes = nodes[next + SECOND_WORD]! < second;
+        } else if (nextWord === word) {
           const shared = this.#sharedBytes(next, key, Math.min(sharedBelow, sharedAbove));
           const order = this.#orderAt(next, key, shared);
           precedes = order < 0 || (order === 0 && nodes[next + SEQUENCE]! > highest);
@@ -368,10 +374,12 @@ export class Memtable implements MemtableMemory {
     return this.data[nodes[node + KEY_START]! + shared]! - key[shared]!;
   }
 
-  #orderOf(node: number, word: number, key: Uint8Array): number {
-    const nodeWord = this.nodes[node + WORD]!;
-    if (nodeWord !== word) return nodeWord - word;
-    return this.#orderAt(node, key, this.#sharedBytes(node, key, this.#prefixLength));
+  /** Whether the node's key sorts before `key`, whose cached words are given. */
+  #isBefore(node: number, word: number, second: number, key: Uint8Array): boolean {
+    const { nodes } = this;
+    if (nodes[node + WORD] !== word) return nodes[node + WORD]! < word;
+    if (nodes[node + SECOND_WORD] !== second) return nodes[node + SECOND_WORD]! < second;
+    return this.#orderAt(node, key, this.#sharedBytes(node, key, this.#prefixLength)) < 0;
   }
 
   #newNode(height: number): number {
