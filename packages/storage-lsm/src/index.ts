@@ -1,4 +1,4 @@
-export type { BlockCodec } from './block/block-codec.ts';
+export { type BlockCodec, snappyCodec } from './block/block-codec.ts';
 export type { CompactionJob, JobShape } from './compaction/compaction-job.ts';
 export type { Compactor, CompactorEvent } from './compaction/compactor.ts';
 export type {

@@ -18,7 +18,7 @@ const SLICE_BYTES = 4 * 1024 * 1024;
 export interface RunJobOptions {
   /** Must expose the store's directory under the same path as the store's own file system. */
   readonly fileSystem: FileSystem;
-  /** Codecs for reading and writing compressed tables. @default none */
+  /** Codecs other than Snappy, for reading and writing compressed tables. @default none */
   readonly codecs?: readonly BlockCodec[];
   /** Bytes to read before reporting progress and yielding. @default 4194304 (4 MiB) */
   readonly sliceBytes?: number;

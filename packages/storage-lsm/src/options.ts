@@ -59,7 +59,7 @@ export interface LsmStoreOptions {
    */
   readonly maxOpenTables?: number;
   /**
-   * Target size of a data block in bytes. Use 16 KiB with compression.
+   * Target size of a data block in bytes. Use 16 KiB with `deflateCodec()`.
    * @default 2048 (2 KiB)
    */
   readonly blockBytes?: number;
@@ -70,8 +70,8 @@ export interface LsmStoreOptions {
    */
   readonly bloomBitsPerKey?: number;
   /**
-   * Codec for new blocks, such as `deflateCodec()` of `@ds/storage-lsm/node`. Uncompressed tables,
-   * and tables written with one of `codecs`, remain readable.
+   * Codec for new blocks: `snappyCodec()`, or the slower `deflateCodec()` of `@ds/storage-lsm/node`.
+   * Tables that are uncompressed, or written with Snappy or one of `codecs`, remain readable.
    * @default none
    */
   readonly compression?: BlockCodec | undefined;

@@ -1,12 +1,17 @@
 /**
  * Cache of data blocks with a byte budget and CLOCK eviction (second chance, Corbató 1968).
  *
+ * Once the cache is full, most new blocks are on probation: the next miss replaces them unless they
+ * have been read again (bimodal insertion, Qureshi et al. 2007). Random reads over a large store
+ * then reuse one frame that is in the CPU's cache, and displace fewer hot blocks.
+ *
  * Each table references its cached blocks from its own array, so a hit costs one array access and
  * setting one flag.
  *
  * Blocks of normal size are stored in fixed-size frames, carved from slabs of up to 1 MiB and
  * reused, which minimizes garbage collection. (With one array per block, a 64 MiB cache used 35 MB
- * more.) Oversized and decompressed blocks are allocated individually.
+ * more.) Oversized blocks, and those that a codec other than Snappy returns, are allocated
+ * individually.
  *
  * Invariant: slabs plus individually allocated blocks never exceed the budget. Entire slabs are
  * freed to make space for individually allocated blocks.
@@ -65,6 +70,8 @@ const MAX_SLAB_BYTES = 1024 * 1024;
 const MAX_SLAB_SHARE = 1 / 16;
 /** The buffer of an uncached block is reused for the next one, up to this size. */
 const MAX_SCRATCH_BYTES = 64 * 1024;
+/** One in this many new blocks skips probation. */
+const ADMIT_EVERY = 4;
 const NO_WORDS = new DataView(new ArrayBuffer(0));
 
 export class BlockCache {
@@ -73,6 +80,8 @@ export class BlockCache {
   readonly #framesPerSlab: number;
   readonly #clock: CachedBlock[] = [];
   #hand = 0;
+  #probation: CachedBlock | undefined;
+  #addedSinceAdmission = 0;
   readonly #slabs: Slab[] = [];
   /** Unused frames. */
   #free: CachedBlock[] = [];
@@ -90,7 +99,10 @@ export class BlockCache {
 
   /** Allocates a buffer for a block of `length` bytes. Fill it, then call `add` or `giveBack`. */
   take(length: number): CachedBlock {
-    return (length <= this.#frameBytes ? this.#takeFrame() : undefined) ?? this.#takeOther(length);
+    const frame = length <= this.#frameBytes ? this.#takeFrame() : undefined;
+    const block = frame ?? this.#takeOther(length);
+    block.length = length;
+    return block;
   }
 
   /** Returns a buffer from `take` that is no longer in use. */
@@ -125,6 +137,8 @@ export class BlockCache {
     owner.cachedBlocks += 1;
     owner.blocks[index] = block;
     this.#clock.push(block);
+    this.#addedSinceAdmission = (this.#addedSinceAdmission + 1) % ADMIT_EVERY;
+    this.#probation = this.#addedSinceAdmission === 0 ? undefined : block;
   }
 
   /** Evicts all blocks of a closed table. */
@@ -192,6 +206,11 @@ export class BlockCache {
 
   /** Evicts the block that the clock hand selects; returns `undefined` if the cache is empty. */
   #evictNext(): CachedBlock | undefined {
+    const newest = this.#probation;
+    if (newest !== undefined && !newest.used) {
+      this.#evict(newest);
+      return newest;
+    }
     const clock = this.#clock;
     while (clock.length > 0) {
       if (this.#hand >= clock.length) this.#hand = 0;
@@ -225,6 +244,7 @@ export class BlockCache {
       newest.place = block.place;
     }
     block.owner = undefined;
+    if (block === this.#probation) this.#probation = undefined;
     if (block.slab === undefined) this.bytes -= costOf(block.capacity);
     else this.#free.push(block);
   }

@@ -10,6 +10,9 @@
  */
 import { StorageError } from '@ds/storage';
 import { ByteReader, type ByteWriter, corrupt } from '@ds/storage/engine';
+import type { BlockBytes } from './block-cache.ts';
+import { compressInto, decompressInto, MAX_EXPANSION, maxCompressedBytes } from './snappy.ts';
+import { inWords, type Words } from './xxhash32.ts';
 
 /** Codec id of an uncompressed block. */
 export const STORED = 0;
@@ -19,8 +22,8 @@ const MAX_BLOCK_BYTES = 1024 * 1024 * 1024;
 /** Compresses blocks of a few kilobytes independently. Must be synchronous and stateless. */
 export interface BlockCodec {
   /**
-   * Id stored in files, from 1 to 255. 1 is raw deflate (RFC 1951); use 128 and above for custom
-   * codecs.
+   * Id stored in files, from 1 to 255. 1 is raw deflate (RFC 1951) and 83 is Snappy; use 128 and
+   * above for custom codecs.
    */
   readonly id: number;
   /** Upper bound on the ratio of uncompressed to compressed length. */
@@ -29,6 +32,87 @@ export interface BlockCodec {
   compress(block: Uint8Array): Uint8Array;
   /** Returns exactly `length` bytes, or throws. Must not modify or retain `compressed`. */
   decompress(compressed: Uint8Array, length: number): Uint8Array;
+}
+
+/**
+ * Tables call {@link appendSnappy} and {@link decompressSnappy} instead of these methods, which
+ * allocate.
+ */
+export const SNAPPY: BlockCodec = {
+  // 'S', far from the small ids that a custom codec might have taken in spite of the reservation.
+  id: 83,
+  maxExpansion: MAX_EXPANSION,
+  compress(block) {
+    const output = inWords(new Uint8Array(maxCompressedBytes(block.length)));
+    return output.bytes.subarray(0, compressInto(inWords(block), block.length, output, 0));
+  },
+  decompress(compressed, length) {
+    const output = inWords(new Uint8Array(length));
+    if (decompressInto(inWords(compressed), 0, compressed.length, output, 0, length)) {
+      return output.bytes;
+    }
+    throw new RangeError(`the data is not a Snappy block of ${length} bytes`);
+  },
+};
+
+/**
+ * Codec 83: Snappy, for the `compression` option. It is much faster than deflate, suits the default
+ * block size, and needs no entry in `codecs`: every store and compactor can read it.
+ */
+export function snappyCodec(): BlockCodec {
+  return SNAPPY;
+}
+
+/** A block that Snappy shrinks by less than this share is not worth decompressing on each read. */
+const MIN_SAVING = 1 / 8;
+
+/**
+ * Appends the first `length` bytes of `block` compressed, and returns true; or appends nothing if
+ * that saves too little. `memory` must return the views of the current buffer of `out`.
+ */
+export function appendSnappy(
+  out: ByteWriter,
+  memory: () => Words,
+  block: Words,
+  length: number,
+): boolean {
+  const start = out.length;
+  out.varint(length);
+  out.reserve(maxCompressedBytes(length));
+  const end = compressInto(block, length, memory(), out.length);
+  const isWorthIt = end - start <= length * (1 - MIN_SAVING);
+  out.length = isWorthIt ? end : start;
+  return isWorthIt;
+}
+
+/** Where a block is in its file, for error messages. */
+interface Place {
+  readonly path: string;
+  readonly offset: number;
+}
+
+/** Decompresses `stored[start, end)` into memory that `space` provides. */
+export function decompressSnappy<Block extends BlockBytes & Words>(
+  stored: Words,
+  start: number,
+  end: number,
+  space: { take(length: number): Block; giveBack?(block: Block): void },
+  { path, offset }: Place,
+): Block {
+  const reader = new ByteReader(stored.bytes, path, offset - start, start, end);
+  const length = reader.varint();
+  checkLength(reader, length, end - reader.at, SNAPPY);
+  const block = space.take(length);
+  if (decompressInto(stored, reader.at, end, block, block.start, block.start + length))
+    return block;
+  space.giveBack?.(block);
+  throw corrupt(path, offset, 'a block cannot be decompressed');
+}
+
+function checkLength(reader: ByteReader, length: number, stored: number, codec: BlockCodec): void {
+  if (length > MAX_BLOCK_BYTES || length > stored * codec.maxExpansion) {
+    throw reader.corrupt(`${stored} compressed bytes cannot expand to ${length}`);
+  }
 }
 
 /** Appends `block`, compressed if that makes it shorter, and returns the id of the codec used. */
@@ -57,7 +141,7 @@ export function decompressed(
   stored: Uint8Array,
   id: number,
   codecs: ReadonlyMap<number, BlockCodec>,
-  { path, offset }: { readonly path: string; readonly offset: number },
+  { path, offset }: Place,
 ): Uint8Array {
   const codec = codecs.get(id);
   if (codec === undefined) {
@@ -67,9 +151,7 @@ export function decompressed(
   const reader = new ByteReader(stored, path, offset);
   const length = reader.varint();
   const compressed = reader.take(stored.length - reader.at);
-  if (length > MAX_BLOCK_BYTES || length > compressed.length * codec.maxExpansion) {
-    throw reader.corrupt(`${compressed.length} compressed bytes cannot expand to ${length}`);
-  }
+  checkLength(reader, length, compressed.length, codec);
   let block: Uint8Array;
   try {
     block = codec.decompress(compressed, length);
@@ -81,7 +163,10 @@ export function decompressed(
   return block;
 }
 
-/** Indexes codecs by id. @throws {RangeError} for an out-of-range or duplicate id */
+/**
+ * Indexes codecs by id, and adds Snappy.
+ * @throws {RangeError} for an out-of-range or duplicate id
+ */
 export function codecsByNumber(codecs: readonly BlockCodec[]): ReadonlyMap<number, BlockCodec> {
   const byNumber = new Map<number, BlockCodec>();
   for (const codec of codecs) {
@@ -94,5 +179,6 @@ export function codecsByNumber(codecs: readonly BlockCodec[]): ReadonlyMap<numbe
     }
     byNumber.set(codec.id, codec);
   }
+  if (!byNumber.has(SNAPPY.id)) byNumber.set(SNAPPY.id, SNAPPY);
   return byNumber;
 }

@@ -8,7 +8,7 @@
  */
 import type { FileSystem } from '@ds/storage';
 import { MergeCursor, mergeFragments } from '@ds/storage/engine';
-import { type BlockCodec, STORED } from '../block/block-codec.ts';
+import { type BlockCodec, SNAPPY, STORED } from '../block/block-codec.ts';
 import { endsBefore, type KeyExtent, unionOverlaps } from '../table/key-range.ts';
 import { RunCursor } from '../table/run-cursor.ts';
 import type { TableSet } from '../table/table-cache.ts';
@@ -84,7 +84,7 @@ export async function runCompactionJob(
 ): Promise<Written | undefined> {
   const { fileSystem, tables, decisions, sliceBytes, fileOf, onSlice } = context;
   const { codec, ...shape } = job.shape;
-  const compression = context.codecs.find(({ id }) => id === codec);
+  const compression = [...context.codecs, SNAPPY].find(({ id }) => id === codec);
   if (codec !== STORED && compression === undefined) {
     throw new RangeError(`unknown codec ${codec}; add it to the compactor's codecs`);
   }

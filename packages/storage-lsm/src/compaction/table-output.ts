@@ -1,13 +1,15 @@
 /**
  * Writes a sorted stream of entries and range tombstones to one or more tables, in slices.
  *
- * Between slices it yields to the event loop by awaiting the file system, which also works under
- * an application's fake timers: a `datasync` after each MiB, which spreads out the sync cost, and
- * otherwise a directory sync. Syncing one 128 KiB slice takes as long as syncing eight.
+ * Between slices it yields to the event loop by starting a sync, which also works under an
+ * application's fake timers: a `datasync` after each MiB, which spreads out the sync cost, and
+ * otherwise a directory sync. If the file system has a clock, work resumes on the next turn of the
+ * event loop while that sync is still running, so a slow sync does not hold up throttled writers.
  *
  * Output tables are disjoint: all versions of a key go to one table, and a range tombstone that
  * crosses a table boundary is split there.
  */
+import type { Timer } from '@ds/clock';
 import { compareBytes, type FileSystem, isResourceExhausted } from '@ds/storage';
 import { type Cursor, startsBy, type TombstoneFragment } from '@ds/storage/engine';
 import { tableName } from '../files/file-names.ts';
@@ -66,6 +68,8 @@ export class TableOutput {
   #writer: TableWriter | undefined;
   /** Size of the current table at its last `datasync`. */
   #syncedBytes = 0;
+  /** The sync that the last pause started, until it has succeeded. */
+  #syncing: Promise<void> | undefined;
   #resumedAtMs = Number.NEGATIVE_INFINITY;
   #entriesRead = 0;
   #entriesDropped = 0;
@@ -93,6 +97,7 @@ export class TableOutput {
         if (cut !== undefined) await this.#finishTable(cut);
         else await this.#pause();
         if (!(await onSlice(this.#entriesRead))) {
+          if (this.#syncing) await this.#syncing;
           this.#removeAll();
           return undefined;
         }
@@ -101,6 +106,8 @@ export class TableOutput {
       await fileSystem.syncDirectory(directory);
       return { tables: this.#finished, entriesDropped: this.#entriesDropped };
     } catch (error) {
+      // No file is closed during its sync. The first error is the one to report.
+      if (this.#syncing) await Promise.allSettled([this.#syncing]);
       // After resource exhaustion the work is retried from the start, with new files.
       if (isResourceExhausted(error)) this.#removeAll();
       else this.#writer?.file.close();
@@ -189,6 +196,8 @@ export class TableOutput {
       await this.#pause();
       step = slices.next();
     } while (!step.done);
+    // A failed sync may have dropped pages, and a later one would not report that.
+    if (this.#syncing) await this.#syncing;
     await writer.file.datasync();
     writer.file.close();
     this.#writer = undefined;
@@ -197,17 +206,35 @@ export class TableOutput {
 
   /** Yields to the event loop, unless it has just done so. */
   async #pause(): Promise<void> {
-    const { fileSystem, directory } = this.#output;
-    const { clock } = fileSystem;
-    const writer = this.#writer;
-    if (writer !== undefined && writer.bytes - this.#syncedBytes >= SYNC_BYTES) {
-      this.#syncedBytes = writer.bytes;
-      await writer.file.datasync();
-    } else {
-      if (clock !== undefined && clock.monotonic() - this.#resumedAtMs < MIN_WORK_MS) return;
-      await fileSystem.syncDirectory(directory);
+    const { clock } = this.#output.fileSystem;
+    if (clock === undefined) {
+      await this.#sync();
+      return;
     }
-    this.#resumedAtMs = clock?.monotonic() ?? 0;
+    if (clock.monotonic() - this.#resumedAtMs < MIN_WORK_MS) return;
+    this.#syncing ??= this.#sync().then(() => {
+      this.#syncing = undefined;
+    });
+    let timer: Timer | undefined;
+    const nextTurn = new Promise<void>((resolve) => {
+      timer = clock.setTimer(0, resolve);
+    });
+    try {
+      await Promise.race([this.#syncing, nextTurn]);
+    } finally {
+      timer?.cancel();
+    }
+    this.#resumedAtMs = clock.monotonic();
+  }
+
+  #sync(): Promise<void> {
+    const { fileSystem, directory } = this.#output;
+    const writer = this.#writer;
+    if (writer === undefined || writer.bytes - this.#syncedBytes < SYNC_BYTES) {
+      return fileSystem.syncDirectory(directory);
+    }
+    this.#syncedBytes = writer.bytes;
+    return writer.file.datasync();
   }
 
   #removeAll(): void {

@@ -16,6 +16,7 @@ import {
   readWholeFile,
   scanLogInSlices,
 } from '@ds/storage/engine';
+import { BlockSpace } from '../block/block-space.ts';
 import { LOG_FORMAT } from '../files/file-formats.ts';
 import { CURRENT_NAME, manifestName } from '../files/file-names.ts';
 import { decodeManifest, readCurrent } from '../levels/manifest.ts';
@@ -110,6 +111,7 @@ export async function verifyFiles(
   }
   source.releaseLogs?.();
   const reused: RunMemory = { memory: undefined };
+  const space = new BlockSpace(false);
   for (const { facts } of source.levels.flat()) {
     const table = source.tables.openOnce(facts);
     try {
@@ -117,6 +119,7 @@ export async function verifyFiles(
       let unread = 0;
       for (let block = 0; block < table.blockCount; ) {
         const run = table.readRun(block, SLICE_BYTES, reused);
+        for (const stored of run) table.contentsOf(stored, space);
         block += run.length;
         const read = table.blockOffset(block) - unread;
         unread = table.blockOffset(block);

@@ -4,8 +4,8 @@
  */
 import type { File } from '@ds/storage';
 import { ByteWriter } from '@ds/storage/engine';
-import { appendCompressed, type BlockCodec } from '../block/block-codec.ts';
-import { inWords } from '../block/xxhash32.ts';
+import { appendCompressed, appendSnappy, type BlockCodec, SNAPPY } from '../block/block-codec.ts';
+import { inWords, type Words } from '../block/xxhash32.ts';
 import { checksumOf, type Extent } from './table-format.ts';
 
 const WRITE_BYTES = 256 * 1024;
@@ -15,6 +15,10 @@ export class BlockWriter {
   #memory = inWords(this.#out.bytes);
   /** File offset of the start of `#out`. */
   #origin = 0;
+  /** The views of the buffer that the last compressed block came from. */
+  #source: Words | undefined;
+  /** The id of the codec of the last block. */
+  lastCodec = 0;
 
   /** Buffer capacity in bytes. */
   get bytes(): number {
@@ -45,14 +49,28 @@ export class BlockWriter {
     const out = this.#out;
     const { offset } = this;
     const start = out.length;
-    const id = appendCompressed(out, part, codec);
+    const id = codec === SNAPPY ? this.#appendSnappy(part) : appendCompressed(out, part, codec);
+    this.lastCodec = id;
     const length = out.length - start;
     out.u8(id);
     out.reserve(4);
-    if (this.#memory.bytes !== out.bytes) this.#memory = inWords(out.bytes);
-    out.u32(checksumOf(this.#memory, start, { offset, length }));
+    out.u32(checksumOf(this.#views(), start, { offset, length }));
     return { offset, length };
   }
+
+  /** `part` must start at the beginning of its buffer. */
+  #appendSnappy(part: Uint8Array): number {
+    if (this.#source?.bytes.buffer !== part.buffer) {
+      this.#source = inWords(new Uint8Array(part.buffer));
+    }
+    if (appendSnappy(this.#out, this.#views, this.#source!, part.length)) return SNAPPY.id;
+    return appendCompressed(this.#out, part, undefined);
+  }
+
+  readonly #views = (): Words => {
+    if (this.#memory.bytes !== this.#out.bytes) this.#memory = inWords(this.#out.bytes);
+    return this.#memory;
+  };
 
   /** Writes the buffer to `file` if it is full or `all` is set. */
   flush(file: File, all: boolean): void {

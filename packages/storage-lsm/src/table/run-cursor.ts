@@ -8,8 +8,9 @@
 
 import type { Cursor } from '@ds/storage/engine';
 import { BlockCursor } from '../block/block-cursor.ts';
+import { BlockSpace } from '../block/block-space.ts';
 import { endsBefore } from './key-range.ts';
-import type { RunMemory } from './table.ts';
+import type { RunMemory, StoredBlock } from './table.ts';
 import type { TableSet } from './table-cache.ts';
 import type { TableFile } from './table-file.ts';
 
@@ -21,10 +22,11 @@ export class RunCursor extends BlockCursor implements Cursor {
   #table = 0;
   #block = 0;
   /** The readahead window, starting at block `#runStart` of the current table. */
-  #run: Uint8Array[] = [];
+  #run: StoredBlock[] = [];
   #runStart = 0;
   #readAheadBytes: number;
   readonly #reused: RunMemory | undefined;
+  readonly #space: BlockSpace;
 
   /**
    * `scan` enables full readahead from the first block. `keepsValues` keeps values valid after the
@@ -40,6 +42,7 @@ export class RunCursor extends BlockCursor implements Cursor {
     this.#set = set;
     this.#readAheadBytes = scan ? MAX_READ_AHEAD_BYTES : 0;
     this.#reused = keepsValues ? undefined : { memory: undefined };
+    this.#space = new BlockSpace(keepsValues);
   }
 
   get newest(): number {
@@ -154,7 +157,6 @@ export class RunCursor extends BlockCursor implements Cursor {
       this.#run = reader.readRun(index, this.#readAheadBytes, this.#reused);
       this.#runStart = index;
     }
-    const bytes = this.#run[isAhead ? ahead : 0]!;
-    this.enter({ bytes, start: 0, length: bytes.length }, path, origin);
+    this.enter(reader.contentsOf(this.#run[isAhead ? ahead : 0]!, this.#space), path, origin);
   }
 }

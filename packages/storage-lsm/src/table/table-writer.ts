@@ -12,7 +12,7 @@ import {
   type TombstoneFragment,
 } from '@ds/storage/engine';
 import { BlockBuilder } from '../block/block-builder.ts';
-import type { BlockCodec } from '../block/block-codec.ts';
+import { type BlockCodec, STORED } from '../block/block-codec.ts';
 import { TABLE_FORMAT } from '../files/file-formats.ts';
 import { BlockWriter } from './block-writer.ts';
 import { buildFilter, hashKey } from './bloom.ts';
@@ -76,6 +76,8 @@ export class TableWriter {
   readonly #index: ByteWriter;
   /** Target file offset of the current block's end, including its trailer. */
   #blockEnd: number;
+  /** Whether the current block is expected to be stored uncompressed, as the last one was. */
+  #isAligned: boolean;
   #smallest: Uint8Array | undefined;
   /** The last key added, without prefix compression. */
   #last = new ByteWriter(64);
@@ -100,6 +102,7 @@ export class TableWriter {
     this.#index = scratch.index;
     const header = { format: TABLE_FORMAT, number, firstSequence: 0, storeId: shape.storeId };
     this.#parts.appendPlain(encodeFileHeader(header));
+    this.#isAligned = shape.compression === undefined;
     this.#blockEnd = this.#nextBlockEnd();
   }
 
@@ -176,8 +179,9 @@ export class TableWriter {
 
   #finishBlock(): void {
     const { compression } = this.#shape;
-    const block = this.#block.finish(compression === undefined ? this.#zeros() : 0);
+    const block = this.#block.finish(this.#isAligned ? this.#zeros() : 0);
     this.#blockBytes = this.#parts.append(block, compression).length;
+    this.#isAligned = this.#parts.lastCodec === STORED;
     this.#block.reset();
     this.#parts.flush(this.file, false);
     this.#blockEnd = this.#nextBlockEnd();
@@ -186,10 +190,12 @@ export class TableWriter {
   /**
    * Blocks end at file offsets that are multiples of `blockBytes`, so a read touches one page
    * instead of two. After an oversized block, picks a multiple that leaves at least half a block.
+   * The end of a compressed block is not known in advance, so that one fills a frame of the cache.
    */
   #nextBlockEnd(): number {
     const { blockBytes } = this.#shape;
     const { offset } = this.#parts;
+    if (!this.#isAligned) return offset + blockBytes;
     return Math.ceil((offset + blockBytes / 2) / blockBytes) * blockBytes;
   }
 

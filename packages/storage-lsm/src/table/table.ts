@@ -18,8 +18,15 @@ import {
   viewOf,
 } from '@ds/storage/engine';
 import type { BlockBytes, BlockCache, BlockOwner, CachedBlock } from '../block/block-cache.ts';
-import { type BlockCodec, decompressed, STORED } from '../block/block-codec.ts';
+import {
+  type BlockCodec,
+  decompressed,
+  decompressSnappy,
+  SNAPPY,
+  STORED,
+} from '../block/block-codec.ts';
 import { BlockCursor } from '../block/block-cursor.ts';
+import type { BlockSpace } from '../block/block-space.ts';
 import { inWords, type Words } from '../block/xxhash32.ts';
 import { TABLE_FORMAT } from '../files/file-formats.ts';
 import { filterMayContain } from './bloom.ts';
@@ -39,6 +46,12 @@ import { decodeFragments } from './tombstone-codec.ts';
 /** Reusable readahead buffer, for a reader that retains no blocks. */
 export interface RunMemory {
   memory: Words | undefined;
+}
+
+/** A verified block as it is in the file, which {@link Table.contentsOf} decompresses. */
+export interface StoredBlock extends BlockBytes, Words {
+  readonly codec: number;
+  readonly offset: number;
 }
 
 /** State shared by all tables of a store. */
@@ -154,7 +167,7 @@ export class Table implements BlockOwner {
    * Reads consecutive blocks from `index` in one call, bypassing the cache: at least one, and up to
    * about `maxBytes`. Overwrites the contents of `reused`.
    */
-  readRun(index: number, maxBytes: number, reused?: RunMemory): Uint8Array[] {
+  readRun(index: number, maxBytes: number, reused?: RunMemory): StoredBlock[] {
     const offset = this.#offsets[index]!;
     let end = index + 1;
     while (end < this.blockCount && this.#offsets[end + 1]! - offset <= maxBytes) end += 1;
@@ -168,15 +181,33 @@ export class Table implements BlockOwner {
     this.#statistics.tableBytesRead += bytes.length;
     const read = this.file.read(offset, bytes);
     if (read < bytes.length) throw corrupt(this.file.path, offset + read, 'the file is truncated');
-    const run: Uint8Array[] = [];
+    const run: StoredBlock[] = [];
     for (let i = index; i < end; i += 1) {
       const extent = this.#extent(i);
       const start = extent.offset - offset;
       const codec = checkTrailer(memory, start, extent, this.file.path, this.#decisions);
-      const stored = bytes.subarray(start, start + extent.length);
-      run.push(codec === STORED ? stored : this.#decompressed(stored, codec, extent));
+      const { length } = extent;
+      run.push({
+        bytes: memory.bytes,
+        words: memory.words,
+        start,
+        length,
+        codec,
+        offset: extent.offset,
+      });
     }
     return run;
+  }
+
+  /** Returns the contents of a block of {@link readRun}. Snappy decompresses into `space`. */
+  contentsOf(stored: StoredBlock, space: BlockSpace): BlockBytes {
+    const { codec, start, length, offset } = stored;
+    if (codec === STORED) return stored;
+    const place = { path: this.file.path, offset };
+    if (this.#isSnappy(codec)) return decompressSnappy(stored, start, start + length, space, place);
+    const compressed = viewOf(stored.bytes, start, start + length);
+    const bytes = decompressed(compressed, codec, this.#codecs, place);
+    return { bytes, start: 0, length: bytes.length };
   }
 
   close(): void {
@@ -225,15 +256,23 @@ export class Table implements BlockOwner {
       this.#cache.add(block, this, index);
       return block;
     }
-    const stored = viewOf(bytes, start, start + extent.length);
-    const decompressed = this.#cache.wrap(this.#decompressed(stored, codec, extent));
+    const contents = this.#decompress(block, codec, extent.offset);
+    // The next miss reads into the same frame, which thus stays in the CPU's cache.
     this.#cache.giveBack(block);
-    this.#cache.add(decompressed, this, index);
-    return decompressed;
+    this.#cache.add(contents, this, index);
+    return contents;
   }
 
-  #decompressed(stored: Uint8Array, codec: number, { offset }: Extent): Uint8Array {
-    return decompressed(stored, codec, this.#codecs, { path: this.file.path, offset });
+  #decompress(block: CachedBlock, codec: number, offset: number): CachedBlock {
+    const { bytes, start } = block;
+    const end = start + block.length;
+    const place = { path: this.file.path, offset };
+    if (this.#isSnappy(codec)) return decompressSnappy(block, start, end, this.#cache, place);
+    return this.#cache.wrap(decompressed(viewOf(bytes, start, end), codec, this.#codecs, place));
+  }
+
+  #isSnappy(codec: number): boolean {
+    return this.#codecs.get(codec) === SNAPPY;
   }
 
   #extent(index: number): { offset: number; length: number } {

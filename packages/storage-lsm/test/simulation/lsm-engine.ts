@@ -8,6 +8,7 @@ import {
   type LsmStoreOptions,
   openLsmStore,
   type ReadOnlyLsmStore,
+  snappyCodec,
 } from '../../src/index.ts';
 import { deflateCodec } from '../../src/node.ts';
 import { openWithDecisions } from '../../src/open.ts';
@@ -39,7 +40,7 @@ function limitsOf(seed: number): Partial<LsmStoreOptions> {
     logPreallocateBytes: drawOne(random, [0, 512, 2048]),
     manifestGrowthBytes: drawOne(random, [0, 1024]),
     mergeSliceBytes: drawOne(random, [1024, 4096]),
-    compression: random() < 0.3 ? deflateCodec() : undefined,
+    compression: random() < 0.3 ? [deflateCodec, snappyCodec][seed % 2]!() : undefined,
   };
 }
 

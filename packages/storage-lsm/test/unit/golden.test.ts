@@ -9,7 +9,7 @@ import type { Batch } from '@ds/storage';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 import { parseFileName } from '../../src/files/file-names.ts';
-import { type LsmStoreOptions, openLsmStore } from '../../src/index.ts';
+import { type LsmStoreOptions, openLsmStore, snappyCodec } from '../../src/index.ts';
 import { deflateCodec } from '../../src/node.ts';
 import { text, toText } from '../text.ts';
 import { TINY } from '../tiny.ts';
@@ -29,6 +29,11 @@ const VARIANTS: Record<string, Variant> = {
     folder: new URL('../golden/v2-deflate/', import.meta.url),
     options: { ...SMALL, compression: deflateCodec() },
     last: [] as Batch,
+  },
+  'v2-snappy': {
+    folder: new URL('../golden/v2-snappy/', import.meta.url),
+    options: { ...SMALL, compression: snappyCodec() },
+    last: [],
   },
   // Deleted ranges in a table and in the log.
   'v2-ranges': {

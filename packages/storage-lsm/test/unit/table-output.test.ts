@@ -1,5 +1,6 @@
-/** Table boundaries in compaction output. */
+/** Table boundaries and syncs in compaction output. */
 
+import type { FileSystem } from '@ds/storage';
 import { Memtable } from '@ds/storage/engine';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
@@ -63,4 +64,54 @@ it('a range tombstone that starts at a table boundary goes entirely into the nex
     { entries: 1, ranges: [] },
     { entries: 1, ranges: [['b', end]] },
   ]);
+});
+
+it('writing continues during a slow sync, and fails if that sync does', async () => {
+  const disk = new MemoryFileSystem();
+  disk.mkdir('d');
+  const failure = new Error('the device failed');
+  let failSync: (error: Error) => void = () => {};
+  let nowMs = 0;
+  const fileSystem = {
+    open: disk.open.bind(disk),
+    syncDirectory: () =>
+      new Promise<void>((_, reject) => {
+        failSync = reject;
+      }),
+    clock: {
+      monotonic: () => (nowMs += 2),
+      setTimer: (_: number, fire: () => void) => {
+        queueMicrotask(fire);
+        return { cancel: () => {} };
+      },
+    },
+  } as unknown as FileSystem;
+  const memtable = new Memtable(1, 4096);
+  for (let i = 1; i <= 10; i += 1) memtable.insert(i, text(`key ${i}`), new Uint8Array(1024));
+  const cursor = memtable.cursor();
+  cursor.first();
+  const slices: number[] = [];
+  const output = new TableOutput({
+    fileSystem,
+    directory: 'd',
+    shape: { storeId: 1, blockBytes: 256, bloomBitsPerKey: 10 },
+    retention: { keeps: () => true, *keptFragments() {} },
+    tableBytes: Number.POSITIVE_INFINITY,
+    sliceBytes: 1024,
+    newFileNumber: () => 1,
+    onSlice: async (entriesRead) => {
+      slices.push(entriesRead);
+      // After the last slice, when only the final sync is left.
+      if (entriesRead === 9) setImmediate(failSync, failure);
+      return true;
+    },
+  });
+  const written = output.write({
+    get top() {
+      return cursor.valid ? cursor : undefined;
+    },
+    advance: () => cursor.next(),
+  });
+  await expect(written).rejects.toBe(failure);
+  expect(slices).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9]);
 });
