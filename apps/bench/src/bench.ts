@@ -40,6 +40,8 @@ export interface Bench {
   /** The programs beside the bench's index.ts, without extension: ours first, then the peers. */
   readonly ours: string;
   readonly peers: readonly string[];
+  /** Those of `peers` that run only if `--peers` names them, because they take minutes. */
+  readonly slowPeers?: readonly string[];
   readonly measures: readonly Measure[];
   /** Command-line options and their defaults, passed to the programs as `--name=value`. */
   readonly settings?: Readonly<Record<string, string>>;

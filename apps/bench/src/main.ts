@@ -33,7 +33,7 @@ if (other !== undefined) {
   console.log(json ? JSON.stringify(result) : table(result));
 }
 
-function parse({ settings = {}, instead = {}, peers }: Bench): {
+function parse({ settings = {}, instead = {}, peers, slowPeers = [] }: Bench): {
   rounds: number;
   syncs: boolean;
   json: boolean;
@@ -46,7 +46,7 @@ function parse({ settings = {}, instead = {}, peers }: Bench): {
     args,
     options: {
       rounds: { type: 'string', default: String(bench.rounds ?? DEFAULT_ROUNDS) },
-      peers: { type: 'string', default: peers.join() },
+      peers: { type: 'string', default: peers.filter((peer) => !slowPeers.includes(peer)).join() },
       rows: { type: 'string', default: '' },
       syncs: { type: 'boolean', default: false },
       json: { type: 'boolean', default: false },

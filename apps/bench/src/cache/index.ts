@@ -3,7 +3,8 @@
  * `tiny-lru`: with the default policy, and with LRU, which the peers implement.
  *
  * `--capacity N` sets the number of entries. `--against PEER` runs only the default configurations
- * of ours and that peer, which is much quicker.
+ * of ours and that peer, which is much quicker. `--keys fresh` parses each key anew, as a server
+ * does with each request, and `--keys numbers` uses integers.
  */
 import { parseArgs } from 'node:util';
 import type { Bench, Measure } from '../bench.ts';
@@ -33,6 +34,7 @@ export const bench: Bench = {
   ours: 'ours',
   peers: chosenPeers(),
   settings: { capacity: '10000', keys: 'strings', against: 'all' },
+  keepsData: true,
   measures: [
     ...OPERATIONS.map((each) => measure(`default: ${each}`, 'CPU ns', 'ratio >= 1', 'lru-cache')),
     ...OPERATIONS.map((each) => measure(`LRU: ${each}`, 'CPU ns', 'ratio >= 1')),

@@ -6,12 +6,15 @@
  * (policy, TTL) and the memory measurement run in separate processes.
  */
 import { execFileSync } from 'node:child_process';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { RoundReport } from '../bench.ts';
-import { type Measurements, runContender } from '../contender.ts';
+import { isSelected, type Measurements, runContender } from '../contender.ts';
 import { draws, zipfIndexes } from '../random.ts';
+import { cpuMs } from '../timing.ts';
 import { OPERATIONS } from './operations.ts';
 
 const { values: given } = parseArgs({
@@ -21,6 +24,7 @@ const { values: given } = parseArgs({
     against: { type: 'string', default: 'all' },
     variant: { type: 'string' },
     only: { type: 'string' },
+    folder: { type: 'string' },
   },
 });
 const CAPACITY = Number(given.capacity);
@@ -55,7 +59,7 @@ export async function run<Name extends string>(
   if (given.variant !== undefined) {
     const make = variants[given.variant as Name];
     const measurements = given.only === 'bytes' ? { bytes: weigh(make) } : operations(make);
-    await runContender(about, measurements, { warmUpMs: 250, durationMs: 300 });
+    await runContender(about, measurements, { warmUpMs: 150, durationMs: 200 });
     return;
   }
   if (given.against !== 'all') {
@@ -66,9 +70,10 @@ export async function run<Name extends string>(
     return;
   }
   const measured = Object.keys(variants).map((variant) => {
-    return [variant, { ...apart(variant, 'operations'), ...apart(variant, 'bytes') }];
+    return [variant, { ...apart(variant, 'operations'), ...weighed(about.name, variant) }];
   });
-  const figures = name(Object.fromEntries(measured) as Record<Name, Figures>);
+  const all = Object.entries(name(Object.fromEntries(measured) as Record<Name, Figures>));
+  const figures = Object.fromEntries(all.filter(([row]) => isSelected(row)));
   console.log(JSON.stringify({ ...about, figures } satisfies RoundReport));
 }
 
@@ -94,9 +99,20 @@ export function asPeer(plain: Figures): Record<string, number> {
   return Object.assign({}, ...variants.flatMap((each) => [times(each, plain), bytes(each, plain)]));
 }
 
+/** Memory does not vary between rounds, so the first one measures it for all. */
+function weighed(library: string, variant: string): RoundReport['figures'] {
+  if (!isSelected('LRU: an entry', 'default: an entry', 'with TTL: an entry')) return {};
+  if (given.folder === undefined) return apart(variant, 'bytes');
+  const path = join(given.folder, encodeURIComponent(`${library} ${variant}`));
+  if (!existsSync(path)) writeFileSync(path, JSON.stringify(apart(variant, 'bytes')));
+  return JSON.parse(readFileSync(path, 'utf8')) as RoundReport['figures'];
+}
+
 function apart(variant: string, only: string): RoundReport['figures'] {
   const args = [...process.argv.slice(1), `--variant=${variant}`, `--only=${only}`];
-  const output = execFileSync(process.execPath, args, { encoding: 'utf8' });
+  // `--rows` names the rows of the report, which the child process does not know.
+  const env = { ...process.env, DS_BENCH_ROWS: '' };
+  const output = execFileSync(process.execPath, args, { encoding: 'utf8', env });
   return (JSON.parse(output) as RoundReport).figures;
 }
 
@@ -130,22 +146,22 @@ function operations(make: Variant): Measurements {
   };
 }
 
-function reads(cache: Store, keys: readonly Key[]): Measurements[string] {
+function reads(cache: Store, all: readonly Key[]): Measurements[string] {
   let found = 0;
-  return cpuNsPerKey(keys, (from, to) => {
+  return cpuNsPerKey(all, (keys, from, to) => {
     for (let i = from; i < to; i += 1) if (cache.get(keys[i]!) !== undefined) found += 1;
     return found;
   });
 }
 
-function writes(cache: Store, keys: readonly Key[]): Measurements[string] {
-  return cpuNsPerKey(keys, (from, to) => {
+function writes(cache: Store, all: readonly Key[]): Measurements[string] {
+  return cpuNsPerKey(all, (keys, from, to) => {
     for (let i = from; i < to; i += 1) cache.set(keys[i]!, i);
   });
 }
 
-function readsOrWrites(cache: Store, keys: readonly Key[]): Measurements[string] {
-  return cpuNsPerKey(keys, (from, to) => {
+function readsOrWrites(cache: Store, all: readonly Key[]): Measurements[string] {
+  return cpuNsPerKey(all, (keys, from, to) => {
     for (let i = from; i < to; i += 1) {
       if (cache.get(keys[i]!) === undefined) cache.set(keys[i]!, i);
     }
@@ -161,21 +177,21 @@ function zipf(all: readonly Key[], draw: () => number): Key[] {
 /** Runs `work` on successive ranges of the keys, for about `durationMs` of CPU time. */
 function cpuNsPerKey(
   keys: readonly Key[],
-  work: (from: number, to: number) => unknown,
+  work: (keys: readonly Key[], from: number, to: number) => unknown,
 ): Measurements[string] {
   let from = 0;
   return async (durationMs) => {
-    const start = process.cpuUsage();
-    for (let done = 0; ; ) {
+    let spentUs = 0;
+    let done = 0;
+    while (spentUs < durationMs * 1_000) {
       const to = Math.min(keys.length, from + REQUESTS);
-      work(from, to);
+      // V8 stores a string's hash in the string, so a key that is used again is cheaper in a `Map`.
+      const fresh = given.keys === 'fresh' && JSON.parse(JSON.stringify(keys.slice(from, to)));
+      spentUs += 1_000 * cpuMs(() => (fresh ? work(fresh, 0, to - from) : work(keys, from, to)));
       done += to - from;
       from = to % keys.length;
-      const { user, system } = process.cpuUsage(start);
-      if (user + system >= durationMs * 1_000) {
-        return ((user + system) * 1_000) / done;
-      }
     }
+    return (spentUs * 1_000) / done;
   };
 }
 

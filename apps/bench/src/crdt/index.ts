@@ -12,6 +12,7 @@ export const bench: Bench = {
   package: 'crdt',
   ours: 'ours',
   peers: ['yjs', 'json-joy', 'loro', 'automerge', 'diamond-types', 'bare-loops'],
+  slowPeers: ['loro', 'automerge', 'diamond-types'],
   measures: [
     {
       name: 'paper, an update per edit',

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { gunzipSync } from 'node:zlib';
-import type { Measurements } from '../contender.ts';
+import { isSelected, type Measurements } from '../contender.ts';
 import { cpuMs } from '../timing.ts';
 
 const ROOT = import.meta.url.replace(/\/apps\/bench\/.*$/, '');
@@ -78,7 +78,7 @@ export function textMeasurements<Document>(library: Library<Document>): Measurem
   };
   if (!library.flush) measurements['paper, bytes per edit'] = async () => bytesPerEdit;
   const { apply } = library;
-  if (apply) {
+  if (apply && isSelected('story, updates applied one by one')) {
     const story = read('friendsforever');
     const updates = write(story, library, apply);
     measurements['story, updates applied one by one'] = async () => {
@@ -91,7 +91,17 @@ export function textMeasurements<Document>(library: Library<Document>): Measurem
       return repeat(() => void follow(), library.slow ? 1 : 5);
     };
   }
-  return measurements;
+  if (!library.slow) return measurements;
+  // A run of seconds is its own warm-up.
+  return Object.fromEntries(
+    Object.entries(measurements).map(([name, measure]) => {
+      let figure: Promise<number> | undefined;
+      return [
+        name,
+        name === edits || name.includes('memory') ? (ms) => (figure ??= measure(ms)) : measure,
+      ];
+    }),
+  );
 }
 
 /**

@@ -19,8 +19,8 @@ export const bench: Bench = {
     cost('a. look-up, HashRing', 'CPU ns', 'ratio >= 10', 'hashring'),
     cost('b. look-up, Maglev', 'CPU ns', 'ratio >= 20', 'hashring'),
     cost('c. look-up, HashRing beside the quickest peer', 'CPU ns', 'ratio >= 1', 'node-hashring'),
-    cost('d. a ring of 1,000 nodes is made', 'CPU ms'),
-    cost('e. one of 1,000 nodes leaves a ring', 'CPU ms'),
+    cost('d. a ring of 1,000 nodes is made', 'CPU ms', 'ratio >= 1'),
+    cost('e. one of 1,000 nodes leaves a ring', 'CPU ms', 'ratio >= 0.5', 'node-hashring'),
   ],
   instead: { growth },
 };

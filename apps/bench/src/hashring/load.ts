@@ -6,13 +6,14 @@
  */
 import { parseArgs } from 'node:util';
 import { type Measurements, runContender } from '../contender.ts';
-import { meanCpuMs } from '../timing.ts';
+import { cpuMs, meanCpuMs } from '../timing.ts';
 
 const { values } = parseArgs({
   options: { nodes: { type: 'string', default: '100' }, only: { type: 'string' } },
 });
 const NODES = Number(values.nodes);
 const MANY_NODES = 1_000;
+const REMOVALS_PER_VIEW = 50;
 
 /** More than any of them caches, so that each look-up is a whole one; the same for all. */
 const KEYS: readonly string[] = Array.from({ length: 20_000 }, (_, i) => `user:${i}:session-data`);
@@ -50,18 +51,28 @@ export function build<View>({ make }: Placement<View>): Measurements[string] {
   return async (durationMs) => meanCpuMs(durationMs, () => make(nodes));
 }
 
-/** Milliseconds of CPU time to remove one of many nodes, each time another one. */
+/**
+ * Milliseconds of CPU time to remove one of many nodes, each time another one. The view is built
+ * again, outside the measurement, before it has shrunk noticeably.
+ */
 export function change<View>({ make, find, remove }: Placement<View>): Measurements[string] {
-  const nodes = names(MANY_NODES);
   return async (durationMs) => {
-    let view = make(nodes);
-    return meanCpuMs(durationMs, () => {
-      if (nodes.length < MANY_NODES / 2) throw new Error('too few nodes are left to measure this');
-      const node = nodes.pop()!;
-      view = remove!(view, node, nodes);
-      // Some libraries do the work at the next look-up.
-      find(view, 'key');
-    });
+    let spentMs = 0;
+    let removals = 0;
+    while (spentMs < durationMs) {
+      const nodes = names(MANY_NODES);
+      let view = make([...nodes]);
+      for (let left = REMOVALS_PER_VIEW; left > 0 && spentMs < durationMs; left -= 1) {
+        const node = nodes.pop()!;
+        spentMs += cpuMs(() => {
+          view = remove!(view, node, nodes);
+          // Some libraries do the work at the next look-up.
+          find(view, 'key');
+        });
+        removals += 1;
+      }
+    }
+    return spentMs / removals;
   };
 }
 

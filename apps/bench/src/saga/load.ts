@@ -46,6 +46,6 @@ export async function measure(
       }),
       ...more,
     },
-    { warmUpMs: 1_000, durationMs: 3_000 },
+    { warmUpMs: 1_000, durationMs: 1_500 },
   );
 }

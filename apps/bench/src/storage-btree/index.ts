@@ -23,10 +23,12 @@ export const bench: Bench = {
   package: 'storage-btree',
   ours: 'ours',
   peers: [LMDB, 'storage-lsm'],
-  settings: { records: '1000000' },
+  slowPeers: ['storage-lsm'],
+  // A random load takes LMDB half a minute. `--random-loads every` repeats it in each round.
+  settings: { records: '1000000', 'random-loads': 'first' },
   keepsData: true,
   measures: [
-    cost('a. sequential load', 'ratio >= 1'),
+    cost('a. sequential load', 'ratio >= 1.1'),
     rate('a. sequential load', 'ratio >= 1'),
     cost('b. random load', 'ratio >= 2'),
     rate('b. random load', 'ratio >= 2'),

@@ -1,14 +1,14 @@
 /** `@ds/storage-lsm` as it is, on the machine's files. */
 import { nodeFileSystem } from '@ds/storage/node';
-import { openLsmStore } from '@ds/storage-lsm';
-import { deflateCodec, workerCompactor } from '@ds/storage-lsm/node';
+import { openLsmStore, snappyCodec } from '@ds/storage-lsm';
+import { workerCompactor } from '@ds/storage-lsm/node';
 import { ownVersion } from '../contender.ts';
 import { type EngineOptions, engineOf, type OpenEngine, runEngine } from './workload.ts';
 
 await runEngine({
   name: '@ds/storage-lsm',
   version: ownVersion('@ds/storage-lsm'),
-  configuration: 'defaults, merging in a worker thread; compressed: deflate',
+  configuration: 'defaults, merging in a worker thread; compressed: Snappy',
   open: openOurs,
   compresses: false,
 });
@@ -21,7 +21,7 @@ async function openOurs(
     directory,
     fileSystem: nodeFileSystem(),
     compactor: workerCompactor(),
-    ...(compressed && { compression: deflateCodec() }),
+    ...(compressed && { compression: snappyCodec() }),
   });
   return engineOf(store);
 }

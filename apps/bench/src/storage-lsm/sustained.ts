@@ -55,7 +55,11 @@ export async function sustainedLoad(
 export async function measureSustained({ folder, settings, progress }: RunContext): Promise<Row[]> {
   const run = async (program: string): Promise<RoundReport> => {
     progress(`${SUSTAINED}: ${program}`);
-    const given = ['--only=sustained', `--sustained-seconds=${settings['sustained-seconds']}`];
+    const given = [
+      '--only=sustained',
+      `--sustained-seconds=${settings['sustained-seconds']}`,
+      `--compression=${settings.compression}`,
+    ];
     const output = await runProgram([process.execPath, `${folder}/${program}.js`, ...given]);
     return JSON.parse(output.trimEnd().split('\n').at(-1) ?? '');
   };
@@ -81,7 +85,7 @@ export async function measureSustained({ folder, settings, progress }: RunContex
   };
   return [
     row('', 'megabytesPerSecond', 'megabytesPerSecond', null),
-    row(': p99', 'p99Ms', 'p99Ms', null),
+    row(': p99', 'p99Ms', 'p99Ms', 'ratio >= 1'),
     row(': longest', 'maxMs', 'maxMs', null),
     row(": longest, against the peer's p99", 'maxMs', 'p99Ms', 'ratio >= 0.1'),
   ];

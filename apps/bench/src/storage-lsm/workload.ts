@@ -4,8 +4,9 @@
  *
  * `--records N` makes it smaller. `--only=writers` runs 12,800 durable puts of 64 writers and
  * nothing else: the part whose syncs are counted. `--only=growth` loads at random and reads.
- * `--only=sustained` runs the load of sustained.ts. `--rows c.` of the harness runs only the reads,
- * and `--rows h.` only that load.
+ * `--only=sustained` runs the load of sustained.ts. With `--random-loads=first`, later rounds read
+ * the store that the first one loaded, and report no random load and no peak of memory. Parts that
+ * `--rows` does not select are skipped. `--compression=on` compresses in all parts.
  */
 import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,6 +14,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { KeyValueStore } from '@ds/storage';
 import type { RoundReport } from '../bench.ts';
+import { isSelected } from '../contender.ts';
 import { openRawFile, type RawFile } from './raw-file.ts';
 import { KEY_BYTES, type Put, Records, VALUE_BYTES, writeAbsentKey, writeKey } from './records.ts';
 import { sustainedLoad } from './sustained.ts';
@@ -22,8 +24,8 @@ const WARM_UP_READS = 20_000;
 const KEYS_AHEAD = 1000;
 const WRITERS = 64;
 export const COUNTED_PUTS = 12_800;
-const DURABLE_MS = 2_000;
-const RAW_TURNS = 6;
+const DURABLE_MS = 1_000;
+const RAW_TURNS = 4;
 const QUIET_MS = 100;
 
 /** An engine, open in a directory. */
@@ -58,7 +60,7 @@ type Figures = Record<string, number>;
 
 /** Runs everything and prints the report. */
 export async function runEngine({
-  open,
+  open: openAsGiven,
   compresses,
   caches = false,
   ...about
@@ -68,9 +70,14 @@ export async function runEngine({
       records: { type: 'string', default: '1000000' },
       only: { type: 'string' },
       folder: { type: 'string' },
+      compression: { type: 'string', default: 'default' },
+      'random-loads': { type: 'string', default: 'every' },
       'sustained-seconds': { type: 'string', default: '20' },
     },
   });
+  const compressed = values.compression === 'on';
+  const open: Contender['open'] = (directory, options) =>
+    openAsGiven(directory, { compressed, ...options });
   // Not on a disk in memory, where a sync costs nothing: choose with TMPDIR.
   const folder = mkdtempSync(join(tmpdir(), 'bench-lsm-'));
   const figures: Figures = {};
@@ -82,35 +89,20 @@ export async function runEngine({
       const durationMs = 1_000 * Number(values['sustained-seconds']);
       Object.assign(figures, await sustainedLoad(engine.load, records, durationMs));
       await engine.close();
-    } else if (selectsOnly('h.')) {
-      // The harness runs that load once, after the rounds.
-    } else if (selectsOnly('c.')) {
-      const kept = join(values.folder ?? folder, about.name.replaceAll('/', '-'));
-      await readsOnly({ open, records, folder: kept, figures }, caches);
     } else if (values.only === 'growth') {
-      const engine = await load('load', 'random', { open, records, folder, figures });
+      const context = { open, records, folder, figures };
+      await load('load', 'random', context);
+      const engine = await reopen(context);
       await reads(engine, records, figures);
       await engine.close();
     } else {
-      const context = { open, records, folder, figures };
-      await (await load('a. sequential load', 'sequential', context)).close();
-      const engine = await load('b. random load', 'random', context);
-      await reads(engine, records, figures);
-      await scans(engine, records, figures);
-      await engine.close();
-      const raw = await openRawFile(folder);
-      await durablePuts(await open(join(folder, 'durable')), raw, figures);
-      raw.close();
-      figures['g. peak of memory'] = (process.resourceUsage().maxRSS * 1024) / 1e6;
-      if (caches) await cachedReads(context);
+      const isKept = values['random-loads'] === 'first' || !selects('b.', 'f.', 'g.');
+      const kept = join(values.folder ?? folder, about.name.replaceAll('/', '-'));
+      await round({ open, records, folder, figures }, isKept ? kept : folder, caches);
       const name = 'f. size after a sequential load';
-      const compressed = `${name}, compressed`;
-      if (compresses === true) figures[compressed] = figures[name]!;
-      else if (compresses === false) {
-        const options = { compressed: true };
-        const directory = join(folder, 'compressed');
-        await fill(await open(directory, options), records, 'sequential');
-        figures[compressed] = directoryBytes(directory) / records.bytes;
+      if (compresses !== undefined && selects('f.')) {
+        figures[`${name}, compressed`] =
+          compresses || compressed ? figures[name]! : await compressedSize(open, records, kept);
       }
     }
   } finally {
@@ -119,8 +111,48 @@ export async function runEngine({
   console.log(JSON.stringify({ ...about, figures } satisfies RoundReport));
 }
 
-function selectsOnly(prefix: string): boolean {
-  return process.env.DS_BENCH_ROWS?.split(',').every((row) => row.startsWith(prefix)) ?? false;
+/** The size does not vary, so the first round loads the store for all. */
+async function compressedSize(
+  open: Contender['open'],
+  records: Records,
+  kept: string,
+): Promise<number> {
+  const directory = join(kept, 'compressed');
+  if (!existsSync(directory))
+    await fill(await open(directory, { compressed: true }), records, 'sequential');
+  return directoryBytes(directory) / records.bytes;
+}
+
+/** Whether `--rows` selects any row of these parts. */
+function selects(...parts: readonly string[]): boolean {
+  const rows = (process.env.DS_BENCH_ROWS ?? '').split(',');
+  return isSelected(...parts) || parts.some((part) => rows.some((row) => row.startsWith(part)));
+}
+
+/** The parts a to g. The store that is loaded at random is in `readFolder`, perhaps already. */
+async function round(context: LoadContext, readFolder: string, caches: boolean): Promise<void> {
+  const { open, records, folder, figures } = context;
+  const random = { ...context, folder: readFolder };
+  const isLoaded = existsSync(join(readFolder, 'random'));
+  if (selects('a.', 'f.', 'g.')) await load('a. sequential load', 'sequential', context);
+  if (!isLoaded && selects('b.', 'c.', 'd.', 'f.', 'g.')) {
+    await load('b. random load', 'random', random);
+  }
+  if (selects('c.', 'd.', 'g.')) {
+    const engine = await reopen(random);
+    await reads(engine, records, figures);
+    if (selects('d.', 'g.')) await scans(engine, records, figures);
+    await engine.close();
+  }
+  if (selects('e.', 'g.')) {
+    const raw = await openRawFile(folder);
+    await durablePuts(await open(join(folder, 'durable')), raw, figures);
+    raw.close();
+  }
+  if (!isLoaded && selects('g.')) {
+    figures['g. peak of memory'] = (process.resourceUsage().maxRSS * 1024) / 1e6;
+  }
+  if (caches && selects('c.')) await cachedReads(random);
 }
 
 interface LoadContext {
@@ -130,21 +162,25 @@ interface LoadContext {
   readonly figures: Figures;
 }
 
-/** Loads all records into a new directory and closes it; opens it again, and lets it settle. */
+/** Loads all records into a new directory and closes it. */
 async function load(
   name: string,
   order: 'sequential' | 'random',
   { open, records, folder, figures }: LoadContext,
-): Promise<OpenEngine> {
+): Promise<void> {
   const directory = join(folder, order);
   const engine = await open(directory);
   const spent = await measured(() => fill(engine, records, order));
   figures[`${name}, CPU`] = spent.cpuUs / records.count;
   figures[name] = records.count / spent.wallMs;
   figures[`f. size after a ${order} load`] = directoryBytes(directory) / records.bytes;
-  const again = await open(directory);
+}
+
+/** Opens the store that was loaded at random, and lets it settle. */
+async function reopen({ open, folder }: LoadContext): Promise<OpenEngine> {
+  const engine = await open(join(folder, 'random'));
   await quiet();
-  return again;
+  return engine;
 }
 
 /** Waits until background work has finished, observed externally so that it is fair to all. */
@@ -164,18 +200,6 @@ export async function fill(
 ): Promise<void> {
   for (const batch of records.batches(order)) await engine.load(batch);
   await engine.close();
-}
-
-/** Reads from a reopened store, which the first round has loaded for all rounds. */
-async function readsOnly(context: LoadContext, caches: boolean): Promise<void> {
-  const { open, records, folder, figures } = context;
-  const directory = join(folder, 'random');
-  if (!existsSync(directory)) await fill(await open(directory), records, 'random');
-  const engine = await open(directory);
-  await quiet();
-  await reads(engine, records, figures);
-  await engine.close();
-  if (caches) await cachedReads(context);
 }
 
 /** Runs after peak memory is recorded, so that the peak reflects the default settings. */
@@ -219,15 +243,16 @@ async function reads(
 }
 
 async function scans(engine: OpenEngine, records: Records, figures: Figures): Promise<void> {
-  for (const [name, scan] of [
-    ['d. scan, copies', () => engine.scanCopies()],
-    ['d. scan, views', () => engine.scanViews()],
-  ] as const) {
+  const cost = async (scan: () => Promise<number>): Promise<number> => {
     const spent = await measured(async () => {
-      if ((await scan()) !== records.bytes) throw new Error(`${name} has not seen all`);
+      if ((await scan()) !== records.bytes) throw new Error('a scan has not seen all');
     });
-    figures[`${name}, CPU`] = spent.cpuUs / records.count;
-  }
+    return spent.cpuUs / records.count;
+  };
+  const copies = await cost(() => engine.scanCopies());
+  const hasViews = engine.scanViews !== engine.scanCopies;
+  figures['d. scan, copies, CPU'] = copies;
+  figures['d. scan, views, CPU'] = hasViews ? await cost(() => engine.scanViews()) : copies;
 }
 
 async function durablePuts(engine: OpenEngine, raw: RawFile, figures: Figures): Promise<void> {
