@@ -59,7 +59,7 @@ export async function run<Name extends string>(
   if (given.variant !== undefined) {
     const make = variants[given.variant as Name];
     const measurements = given.only === 'bytes' ? { bytes: weigh(make) } : operations(make);
-    await runContender(about, measurements, { warmUpMs: 150, durationMs: 200 });
+    await runContender(about, measurements, { warmUpMs: 250, durationMs: 300 });
     return;
   }
   if (given.against !== 'all') {
