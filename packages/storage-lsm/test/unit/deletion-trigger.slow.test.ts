@@ -1,0 +1,65 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { systemClock } from '@ds/clock';
+import { ManualClock } from '@ds/clock/memory';
+import { nodeFileSystem } from '@ds/storage/node';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { openLsmStore } from '../../src/index.ts';
+
+const KEYS = Array.from({ length: 200 }, (_, n) => Uint8Array.of(1, n));
+const deletionsOf = (keys: readonly Uint8Array[]) =>
+  keys.map((key) => ({ type: 'delete', key }) as const);
+
+/** A store with 4 MB in its tables. */
+async function openFilled() {
+  const directory = mkdtempSync(join(tmpdir(), 'deletions-'));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const clock = new ManualClock();
+  // The short timers, with which the engine yields, run in real time.
+  const mixed = {
+    monotonic: () => systemClock.monotonic(),
+    setTimer: (delayMs: number, fire: () => void) =>
+      (delayMs < 1_000 ? systemClock : clock).setTimer(delayMs, fire),
+  };
+  const open = () => openLsmStore({ fileSystem: { ...nodeFileSystem(), clock: mixed }, directory });
+  const store = await open();
+  await store.write(KEYS.map((key) => ({ type: 'put', key, value: new Uint8Array(20_000) })));
+  await store.compactRange();
+  return { store, clock, open };
+}
+
+const untilEmpty = (store: { approximateSize(): number }) =>
+  vi.waitFor(() => expect(store.approximateSize()).toBe(0), { timeout: 20_000 });
+
+it('deleted entries free their space without further writes, once no snapshot needs them', async () => {
+  const { store, clock } = await openFilled();
+  const compact = vi.spyOn(store, 'compactRange');
+  const snapshot = store.snapshot();
+  await store.write(deletionsOf(KEYS));
+  clock.advance(10_000);
+  expect(compact).not.toHaveBeenCalled();
+  snapshot.release();
+  clock.advance(2_000);
+  await untilEmpty(store);
+  await store.close();
+});
+
+it('a store that was closed right after its deletions frees their space when it is opened', async () => {
+  const { store, clock, open } = await openFilled();
+  await store.write(deletionsOf(KEYS));
+  await store.close();
+  await using reopened = await open();
+  clock.advance(2_000);
+  await untilEmpty(reopened);
+});
+
+it('many tombstones that hide little cause no compaction', async () => {
+  const { store, clock } = await openFilled();
+  const compact = vi.spyOn(store, 'compactRange');
+  const absent = Array.from({ length: 2_000 }, (_, n) => Uint8Array.of(2, n >> 8, n & 255));
+  await store.write(deletionsOf([...absent, ...KEYS.slice(0, 20)]));
+  clock.advance(10_000);
+  expect(compact).not.toHaveBeenCalled();
+  await store.close();
+});
