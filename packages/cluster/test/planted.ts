@@ -10,6 +10,7 @@ import { ClusterMember, type MemberParts } from '../src/member/member.ts';
 import { BACKUP_PLANTS } from './backup/plants.ts';
 import { OPERATIONS_PLANTS } from './operations/plants.ts';
 import { CONVERSION_PLANTS } from './raft-store/conversion-plants.ts';
+import { MODEL_PLANTS } from './raft-store/model-plants.ts';
 import { RAFT_STORE_PLANTS } from './raft-store/plants.ts';
 import { runJournal } from './simulation/journal-scenario.ts';
 import { runRecovery, type Tell } from './simulation/recovery-scenario.ts';
@@ -142,6 +143,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   ...BACKUP_PLANTS,
   ...RAFT_STORE_PLANTS,
   ...WORK_PLANTS,
+  ...MODEL_PLANTS,
   ...CONVERSION_PLANTS,
   ...OPERATIONS_PLANTS,
   'a plain write replaces the intent of a transaction': plant(runStoresWith, neverMarksShards),

@@ -6,6 +6,7 @@
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { runOperations } from './operations/scenario.ts';
 import { runConversion } from './raft-store/conversion-scenario.ts';
+import { runModel } from './raft-store/model-scenario.ts';
 import { runRaftStore } from './raft-store/scenario.ts';
 import { runBackup } from './simulation/backup-scenario.ts';
 import { runJournal } from './simulation/journal-scenario.ts';
@@ -20,6 +21,7 @@ const COSTLY: Readonly<Record<string, [run: (seed: number) => Promise<object>, e
   operations: [(seed) => runOperations(seed), 20],
   'raft-store': [runRaftStore, 50],
   work: [runWork, 50],
+  features: [runModel, 50],
   stores: [runStores, 50],
   conversion: [runConversion, 100],
   backup: [runBackup, 100],
