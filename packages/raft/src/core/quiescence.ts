@@ -18,6 +18,8 @@ import { heardFromLeader } from './role.ts';
 
 /** The followers to which another heartbeat would tell nothing new. */
 export function idleFollowers(raft: RaftState): NodeId[] {
+  // Only the group's own heartbeats renew a read lease.
+  if (raft.options.leaseReads) return [];
   const idle = [...raft.progress.values()].filter((progress) => isIdle(raft, progress));
   return idle.map(({ peer }) => peer);
 }
