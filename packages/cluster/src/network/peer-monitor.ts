@@ -28,6 +28,9 @@ export interface PeerMonitorOptions {
 }
 
 const INTERVAL_MS = 500;
+/** A pong is overdue by half an interval. */
+const SILENT_MS = 750;
+/** How long the problems in a report are listed. */
 const REPORT_LIFETIME_MS = 3_000;
 /** A member keeps stalling if it has stalled twice within this time. */
 const STALL_WINDOW_MS = 60_000;
@@ -90,12 +93,13 @@ export class PeerMonitor {
     this.#relay.close();
   }
 
-  /** A clock counts as wrong if either side thinks so, or two members could hand over in turns. */
   readonly fitnessOf = (member: string): Fitness => {
     const report = member === this.direct.self ? this.#ownReport() : this.#reports.get(member);
     return {
+      // If either side thinks so, or two members could hand over in turns.
       hasWrongClock: report?.hasWrongClock === true || this.agreedClock.outliers().has(member),
-      isStalling: report?.isStalling === true,
+      // A member that is stalled right now cannot say so.
+      isStalling: report?.isStalling === true || this.#silentMs(member) >= SILENT_MS,
       isInLeaderZone: report?.isInLeaderZone === true,
     };
   };
@@ -106,6 +110,7 @@ export class PeerMonitor {
     const own = this.#ownReport();
     const problems: ClusterProblem[] = [];
     for (const [member, report] of [[self, own] as const, ...this.#reports]) {
+      if (this.#silentMs(member) >= REPORT_LIFETIME_MS) continue;
       for (const other of report.relayed) problems.push(brokenLink(member, other));
       if (report.isStalling) problems.push(stalling(member));
       if (report.readLeaseMs !== own.readLeaseMs) problems.push(mixedLeaseReads(member, self));
@@ -120,6 +125,12 @@ export class PeerMonitor {
     if (this.watches > 0 && leaderlessMs >= CUT_OFF_MS) problems.push(cutOff(self));
     // Both ends report a broken link.
     return [...new Map(problems.map((problem) => [problem.message, problem])).values()];
+  }
+
+  /** 0 without a report, as for this member and for one before 0.6.0. */
+  #silentMs(member: string): number {
+    const report = this.#reports.get(member);
+    return report ? this.#options.clock.monotonic() - report.receivedMs : 0;
   }
 
   #ownReport(): Report {
@@ -168,8 +179,8 @@ export class PeerMonitor {
     const status = node.status();
     if (status.leader !== undefined) this.#hadLeaderMs = nowMs;
     this.#members = status.members.length > 0 ? status.members : members;
-    for (const [member, { receivedMs }] of this.#reports) {
-      if (nowMs - receivedMs >= REPORT_LIFETIME_MS) this.#reports.delete(member);
+    for (const member of this.#reports.keys()) {
+      if (this.#silentMs(member) >= STALL_WINDOW_MS) this.#reports.delete(member);
     }
     this.agreedClock.compare(this.#members);
     this.#relay.probe(this.#members);
@@ -193,7 +204,8 @@ export class PeerMonitor {
   #handOver(node: RaftNode, { self, configuration, peers, commitIndex }: RaftStatus): void {
     const candidates = configuration.voters.filter((id) => {
       const peer = peers[id];
-      return id !== self && peer?.active && commitIndex - peer.matchIndex < MAX_TRANSFER_LAG;
+      const hasAnswered = peer?.active === true && peer.matchIndex > 0;
+      return hasAnswered && commitIndex - peer.matchIndex < MAX_TRANSFER_LAG;
     });
     const to = betterLeader(self, candidates, undefined, this.fitnessOf);
     if (to === undefined) return;

@@ -108,7 +108,9 @@ export async function openRaftReplica(context: ReplicaContext): Promise<Replica>
   function isCaughtUp(member: string): boolean {
     const { configuration, peers, commitIndex } = node.status();
     const peer = configuration.voters.includes(member) ? peers[member] : undefined;
-    return peer?.active === true && commitIndex - peer.matchIndex < MAX_TRANSFER_LAG;
+    // A new leader takes every peer for active, also a silent predecessor that has matched nothing.
+    if (peer?.active !== true || peer.matchIndex === 0) return false;
+    return commitIndex - peer.matchIndex < MAX_TRANSFER_LAG;
   }
 
   /** A new voter acknowledges entries while it still restores its snapshot, which is most of the work. */
