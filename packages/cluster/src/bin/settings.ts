@@ -30,8 +30,10 @@ const PATHS = [
   ...SECRETS.map((s) => `${s}File`),
 ];
 const ADDRESSES = ['listen', 'http'];
-const TEXTS = ['name', 'self', 'zone', ...ADDRESSES, ...PATHS];
-const NAMES = [...TEXTS, ...SECRETS, 'members', 'nonVoters'];
+const TEXTS = ['name', 'self', 'zone', 'leaderZone', ...ADDRESSES, ...PATHS];
+/** Numbers and booleans, which the environment spells as JSON does. */
+const SCALARS = ['electionTimeoutMs', 'leaseReads'];
+const NAMES = [...TEXTS, ...SECRETS, 'members', 'nonVoters', ...SCALARS];
 /** The HTTP port is this far above the member's own, unless it is set. */
 const HTTP_OFFSET = 1_000;
 const ALONE: Address = { host: '127.0.0.1', port: 7_100 };
@@ -89,6 +91,8 @@ function fromEnvironment(environment: NodeJS.ProcessEnv): Given {
     checkUnpadded(variableOf(name), name, text);
     const items = text.split(',').map((item) => item.trim());
     if (name === 'members') given[name] = membersOf(items);
+    else if (SCALARS.includes(name) && /^([1-9]\d*|true|false)$/.test(text))
+      given[name] = JSON.parse(text);
     else given[name] = name === 'nonVoters' ? items : text;
   }
   return given;
@@ -152,6 +156,9 @@ async function settingsOf(given: Given): Promise<Settings> {
     self,
     members,
     zone,
+    leaderZone: given.leaderZone,
+    electionTimeoutMs: given.electionTimeoutMs,
+    leaseReads: given.leaseReads,
     nonVoters,
     listen,
     key: keys[0],

@@ -26,6 +26,8 @@ describe('the settings of a member', () => {
       DS_CLUSTER_MEMBERS: 'a=ws://a.example:7100, b=ws://b.example:7200',
       DS_CLUSTER_NON_VOTERS: 'b',
       DS_CLUSTER_ZONE: '',
+      DS_CLUSTER_ELECTION_TIMEOUT_MS: '1500',
+      DS_CLUSTER_LEASE_READS: 'false',
       DS_CLUSTER_SERVICE_HOST: '10.0.0.1',
     });
     expect(settings).toEqual({
@@ -36,6 +38,8 @@ describe('the settings of a member', () => {
         key: secret('k'),
         members: { a: 'ws://a.example:7100', b: 'ws://b.example:7200' },
         nonVoters: ['b'],
+        electionTimeoutMs: 1_500,
+        leaseReads: false,
       },
       http: { host: '0.0.0.0', port: 8200 },
       adminTokens: [secret('a'), secret('b')],
