@@ -8,6 +8,7 @@ import { type CaughtBug, hunt, type SoakOptions } from '@ds/sim';
 import type { FenceOptions, LockHandle, WaitOptions, WriteOptions } from '../src/index.ts';
 import { ClusterMember, type MemberParts } from '../src/member/member.ts';
 import { BACKUP_PLANTS } from './backup/plants.ts';
+import { NETWORK_PLANTS } from './networks/plants.ts';
 import { OPERATIONS_PLANTS } from './operations/plants.ts';
 import { CONVERSION_PLANTS } from './raft-store/conversion-plants.ts';
 import { MODEL_PLANTS } from './raft-store/model-plants.ts';
@@ -146,6 +147,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   ...MODEL_PLANTS,
   ...CONVERSION_PLANTS,
   ...OPERATIONS_PLANTS,
+  ...NETWORK_PLANTS,
   'a plain write replaces the intent of a transaction': plant(runStoresWith, neverMarksShards),
   'a move settles before its data is copied': plant(runStoresWith, settlesBeforeCopying),
 };

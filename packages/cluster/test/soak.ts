@@ -4,6 +4,7 @@
  */
 
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
+import { runAvailability } from './networks/scenario.ts';
 import { runOperations } from './operations/scenario.ts';
 import { runConversion } from './raft-store/conversion-scenario.ts';
 import { runModel } from './raft-store/model-scenario.ts';
@@ -18,6 +19,7 @@ import { runWork } from './work/scenario.ts';
 
 /** By name: a scenario of stores, and one of how many seeds runs it. */
 const COSTLY: Readonly<Record<string, [run: (seed: number) => Promise<object>, every: number]>> = {
+  availability: [runAvailability, 10],
   operations: [(seed) => runOperations(seed), 20],
   'raft-store': [runRaftStore, 50],
   work: [runWork, 50],

@@ -21,6 +21,10 @@ const FIRST_SEEDS: Record<string, number> = {
   'a new global index gets no entries for existing records': 0,
   'a member is removed without handing over its replicas': 1,
   'a command waits for moves that are complete': 0,
+  'a member never looks for a relay': 0,
+  'a path through two relays is ignored': 25,
+  'a member compares its clock with no other': 4,
+  'a member reports its wrong clock, but stamps with it': 4,
   'a plain write replaces the intent of a transaction': 4,
 };
 

@@ -1,0 +1,97 @@
+/** The lasting faults of the availability simulation. */
+import { drawOne, drawPartition, type Random } from '@ds/sim';
+import { exactly, type Network } from './network.ts';
+
+export interface Fault {
+  /** The blocked directions. */
+  readonly cut?: readonly (readonly [from: string, to: string])[];
+  readonly paused?: string;
+  readonly wrongClock?: string;
+}
+
+type Inject = (network: Network, nodes: readonly string[], random: Random) => Fault;
+
+/** Usually a leader. */
+function victim(network: Network, random: Random): string {
+  const { cluster, shards } = network.leaders();
+  const any = drawOne(random, network.members);
+  return drawOne(random, [cluster, shards[0], any]) ?? any;
+}
+
+function block({ world }: Network, cut: NonNullable<Fault['cut']>): Fault {
+  for (const [from, to] of cut) world.block(from, to);
+  return { cut };
+}
+
+export const FAULTS: Readonly<Record<string, Inject>> = {
+  /** Between a member and another, or a client, in one direction or both. */
+  brokenLink(network, nodes, random) {
+    const one = victim(network, random);
+    const other = drawOne(
+      random,
+      nodes.filter((id) => id !== one),
+    );
+    const [there, back] = [[one, other] as const, [other, one] as const];
+    return block(network, drawOne(random, [[there], [back], [there, back]]));
+  },
+  /** Halves, a bridge, a ring, a line, or a member that is isolated, mute or deaf. */
+  partition(network, _nodes, random) {
+    const { members } = network;
+    if (random() < 0.75) return block(network, drawPartition(random, members).cut);
+    return block(
+      network,
+      members.flatMap((one, i) => members.slice(i + 2).map((other) => [one, other] as const)),
+    );
+  },
+  /** Each direction by chance, which yields lines, stars and every other shape. */
+  randomLinks(network, nodes, random) {
+    const share = 0.1 + 0.3 * random();
+    const directions = nodes.flatMap((from) => nodes.map((to) => [from, to] as const));
+    return block(
+      network,
+      directions.filter(([from, to]) => from !== to && random() < share),
+    );
+  },
+  pause(network, _nodes, random) {
+    const paused = victim(network, random);
+    network.world.pause(paused);
+    return { paused };
+  },
+  wrongClock(network, _nodes, random) {
+    const wrongClock = victim(network, random);
+    const offsetMs = drawOne(random, [-1, 1]) * drawOne(random, [30_000, 600_000, 864_000_000]);
+    network.world.node(wrongClock).clock.step(offsetMs);
+    return { wrongClock };
+  },
+  /** A round trip of 300 ms, to one member or between all nodes. */
+  latency(network, nodes, random) {
+    const slow = random() < 0.5 ? [victim(network, random)] : nodes;
+    for (const from of nodes) {
+      for (const to of nodes.filter((id) => id !== from)) {
+        if (!slow.includes(from) && !slow.includes(to)) continue;
+        network.world.link(from, to).configure({ delay: exactly(150) });
+      }
+    }
+    return {};
+  },
+};
+
+/**
+ * The members that `caller` reaches over links that work in both directions, through any number of
+ * other members. A client reaches several such groups if they are partitioned from each other.
+ */
+export function groupsOf(caller: string, members: readonly string[], fault: Fault): string[][] {
+  const isLinked = (one: string, other: string): boolean =>
+    one !== fault.paused &&
+    other !== fault.paused &&
+    !fault.cut?.some((ends) => ends.includes(one) && ends.includes(other) && one !== other);
+  const entries = members.includes(caller) ? [caller] : members;
+  return entries
+    .filter((entry) => isLinked(caller, entry))
+    .map((entry) => {
+      const group = new Set([entry]);
+      for (const reached of group)
+        for (const id of members) if (isLinked(reached, id)) group.add(id);
+      return [...group];
+    });
+}

@@ -1,0 +1,190 @@
+/**
+ * Availability during a fault. Three or five members and a client keep calling a Raft store, keys,
+ * locks, a queue and a rate limiter. One fault begins, and never ends. Then:
+ *
+ * - each caller that reaches a majority, directly or through other members, completes each of its
+ *   calls within `BOUND_MS`, retries included;
+ * - the store's history is linearizable, also for the callers that are cut off;
+ * - a wrong clock is reported, does not lead, and makes no key expire early or late.
+ */
+import {
+  checkLinearizability,
+  drawOne,
+  History,
+  type RegisterInput,
+  type RegisterOutput,
+  registerModel,
+  seededRandom,
+} from '@ds/sim';
+import type { ClusterHandle } from '../../src/index.ts';
+import { openQueue, openRateLimiter } from '../../src/services.ts';
+import { FAULTS, type Fault, groupsOf } from './faults.ts';
+import { FIVE, Network, THREE } from './network.ts';
+
+/** The transport's 3 s for a silent peer, an election with a split vote, and a timed-out attempt. */
+export const BOUND_MS = 10_000;
+/** Longer than the transport and the relays take to notice a fault. */
+const SETTLED_MS = 4_000;
+const THINK_MS = 1_500;
+const RETRY_MS = 100;
+const JSON_VALUES = { encoding: 'json' } as const;
+
+interface Caller {
+  readonly node: string;
+  readonly kind: string;
+  /** When its current call began, or undefined between calls. */
+  waitingSinceMs?: number | undefined;
+  /** When its latest completed call began. */
+  completedMs: number;
+  longestWaitMs: number;
+  lastError?: unknown;
+}
+
+export interface AvailabilityRun {
+  readonly events: number;
+  /** The callers that had to make progress, and those that were cut off from a majority. */
+  readonly checkedCallers: number;
+  readonly cutOffCallers: number;
+  readonly relayedLinks: number;
+  readonly maxWaitMs: number;
+}
+
+export async function runAvailability(seed: number): Promise<AvailabilityRun> {
+  const random = seededRandom(seed, 'availability');
+  const names = Object.keys(FAULTS);
+  const name = names[seed % names.length]!;
+  const members =
+    name === 'partition' || name === 'randomLinks' ? FIVE : drawOne(random, [THREE, THREE, FIVE]);
+  const leaseReads = random() < 0.25;
+  await using network = new Network(members, () => ({ leaseReads }), { seed });
+  const { world } = network;
+  await network.started();
+  const nodes = [...members, 'client'];
+  await network.client('client');
+  const store = await network.run(network.at('a').store('s', { topology: 'raft' }, JSON_VALUES));
+  const replicas = (await network.run(network.at('a').stores.list()))[0]!.shards[0]!.members;
+  await network.run(store.put('lasting', 0, { ttlMs: 25_000 }));
+
+  const history = new History<RegisterInput, RegisterOutput>();
+  const callers: Caller[] = [];
+  const calls = await network.run(Promise.all(nodes.map((id) => callsOf(network.at(id), history))));
+  const stop = new AbortController();
+  for (const [i, node] of nodes.entries()) {
+    for (const [kind, call] of Object.entries(calls[i]!)) {
+      const caller: Caller = { node, kind, completedMs: -1, longestWaitMs: 0 };
+      callers.push(caller);
+      void keepCalling(network, caller, call, random, stop.signal);
+    }
+  }
+  try {
+    await world.runFor(200 + 600 * random());
+    const fault = FAULTS[name]!(network, nodes, random);
+    const settledMs = world.now + SETTLED_MS;
+    const checked = callers.filter(({ node, kind }) => {
+      const voters = kind === 'put' || kind === 'get' ? replicas : members;
+      const isMajority = (group: string[]): boolean =>
+        voters.filter((id) => group.includes(id)).length * 2 > voters.length;
+      return groupsOf(node, members, fault).some(isMajority);
+    });
+    const waitOf = ({ longestWaitMs, waitingSinceMs = world.now }: Caller): number =>
+      Math.max(longestWaitMs, world.now - waitingSinceMs);
+    do {
+      await world.runFor(250);
+      const stuck = checked.find((caller) => waitOf(caller) > BOUND_MS);
+      if (stuck === undefined) continue;
+      const under = `${name} ${JSON.stringify(fault)} among ${members}, with replicas on ${replicas}`;
+      const text = `a ${stuck.kind} waited over ${BOUND_MS} ms (${stuck.lastError}) under ${under}`;
+      throw world.violated('availability', text, stuck.node);
+    } while (world.now < settledMs || checked.some(({ completedMs }) => completedMs < settledMs));
+    stop.abort();
+
+    const { verdict, violation } = checkLinearizability(registerModel(), history.operations);
+    if (verdict !== 'linearizable')
+      throw world.violated('linearizability', `${violation?.message}`);
+    await checkClock(network, fault);
+    const problems = members.flatMap((id) => network.at(id).status().problems!);
+    const links = problems.filter(({ kind }) => kind === 'broken-link');
+    return {
+      events: world.counts().events,
+      checkedCallers: checked.length,
+      cutOffCallers: callers.length - checked.length,
+      relayedLinks: new Set(links.map(({ message }) => message)).size,
+      maxWaitMs: Math.round(Math.max(0, ...checked.map(waitOf))),
+    };
+  } finally {
+    stop.abort();
+  }
+}
+
+async function callsOf(
+  cluster: ClusterHandle,
+  history: History<RegisterInput, RegisterOutput>,
+): Promise<Record<string, () => Promise<unknown>>> {
+  const { self } = cluster;
+  const [store, queue, limiter] = await Promise.all([
+    cluster.store('s', undefined, JSON_VALUES),
+    openQueue(cluster, self),
+    openRateLimiter(cluster, self, { limit: 1_000, windowMs: 1_000, whenUnavailable: 'deny' }),
+  ]);
+  let puts = 0;
+  return {
+    async put() {
+      const value = `${self} ${++puts}`;
+      const call = history.call({ kind: 'write', value });
+      await store.put('register', value);
+      call.returned({});
+    },
+    async get() {
+      const call = history.call({ kind: 'read' });
+      call.returned({ value: (await store.get('register'))?.value ?? null });
+    },
+    key: () => cluster.put(self, 1).then(() => cluster.get(self)),
+    lock: () => cluster.lock(self, () => {}),
+    job: () => queue.add(1),
+    decision: () => limiter.decide('key'),
+  };
+}
+
+async function keepCalling(
+  { world }: Network,
+  caller: Caller,
+  call: () => Promise<unknown>,
+  random: () => number,
+  stop: AbortSignal,
+): Promise<void> {
+  const elapse = (ms: number) => new Promise<void>((resolve) => world.after(ms, resolve));
+  for (await elapse(THINK_MS * random()); !stop.aborted; ) {
+    // A paused process makes no calls.
+    if (world.node(caller.node).paused) return;
+    const startMs = world.now;
+    caller.waitingSinceMs ??= startMs;
+    try {
+      await call();
+      caller.longestWaitMs = Math.max(caller.longestWaitMs, world.now - caller.waitingSinceMs);
+      caller.waitingSinceMs = undefined;
+      caller.completedMs = startMs;
+    } catch (error) {
+      caller.lastError = error;
+    }
+    await elapse(caller.waitingSinceMs === undefined ? THINK_MS : RETRY_MS);
+  }
+}
+
+async function checkClock(network: Network, { wrongClock }: Fault): Promise<void> {
+  if (wrongClock === undefined) return;
+  const { world, members } = network;
+  const check = (holds: boolean, text: string): void => {
+    if (!holds) throw world.violated('one wrong clock is harmless', text, wrongClock);
+  };
+  const { cluster, shards } = network.leaders();
+  check(![cluster, ...shards].includes(wrongClock), 'it leads');
+  for (const id of members) {
+    const problems = network.at(id).status().problems!;
+    check(problems.length === 1 && problems[0]!.node === wrongClock, `'${id}' does not report it`);
+  }
+  const store = await network.run(network.at(wrongClock).store('s', undefined, JSON_VALUES));
+  await network.run(store.put('brief', 0, { ttlMs: 200 }));
+  await world.runFor(250);
+  check((await network.run(store.get('brief'))) === undefined, 'a key outlives its TTL');
+  check((await network.run(store.get('lasting'))) !== undefined, 'a key has expired early');
+}
