@@ -17,6 +17,7 @@ const COMMANDS = [
   'compare',
   'soak',
   'planted',
+  'faults',
 ];
 
 const [major, minor] = process.versions.node.split('.').map(Number);

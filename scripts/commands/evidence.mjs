@@ -114,7 +114,7 @@ function parse(name, defaultSeeds, defaultFirstSeed, args) {
   };
 }
 
-function wholeNumber(option, text, least) {
+export function wholeNumber(option, text, least) {
   const number = Number(text);
   if (text.trim() !== '' && Number.isSafeInteger(number) && number >= least) return number;
   throw new Stop(`${option} must be an integer of at least ${least}, got '${text}'.`);
@@ -124,7 +124,7 @@ function wholeNumber(option, text, least) {
  * Bundles and imports a TypeScript module. Loading it module by module, as vitest does, makes
  * cross-module calls slower and a long simulation 50% slower.
  */
-async function load(file, dist) {
+export async function load(file, dist) {
   const { build } = await import('vite');
   const conditions = [...(dist ? [] : ['@ds/source']), 'module', 'node', 'import', 'default'];
   const outDir = join(ROOT, '.ds', 'evidence', String(process.pid));
