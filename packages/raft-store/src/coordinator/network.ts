@@ -74,6 +74,8 @@ export class Network {
   readonly #unsubscribe: () => void;
   readonly #isMember: boolean;
   #lastId = 0;
+  /** Counts only relayed attempts, so that no cycle of retries meets the same relay each time. */
+  #relayed = 0;
 
   /** @param serve given on a member, which answers the other members on the same channel */
   constructor(endpoint: Endpoint, directory: Directory, serve?: Serve) {
@@ -130,6 +132,6 @@ export class Network {
 
   #anyMember(): string | undefined {
     const members = [...this.#connected];
-    return members[this.#lastId % members.length];
+    return members[this.#relayed++ % members.length];
   }
 }
