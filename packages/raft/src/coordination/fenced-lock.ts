@@ -236,8 +236,10 @@ function releaseLateLock(
     if (status === 'ok') await held(number).release();
   };
   // If the outcome is unknown, only ending the lease is sure to free the lock. That also deletes
-  // the lease's other keys.
-  asked.then(release, () => void lease.release());
+  // the lease's other keys, so a refusal, which has had no effect, must not cause it.
+  asked.then(release, (error) => {
+    if (Object(error).code !== 'RAFT_REFUSED') void lease.release();
+  });
 }
 
 /** Waits until a key is deleted or a delay has passed. Without a state machine it only sleeps. */
