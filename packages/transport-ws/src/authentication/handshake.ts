@@ -65,6 +65,8 @@ interface Transcript {
 export interface HandshakeOptions {
   readonly self: NodeId;
   readonly key: Uint8Array;
+  /** A listener also accepts a proof under one of these, and then answers under that key. */
+  readonly acceptedKeys?: readonly Uint8Array[] | undefined;
   readonly instance: Buffer;
   /** Must be fresh and cryptographically random. */
   readonly nonce: Buffer;
@@ -188,8 +190,11 @@ export class ListenerHandshake {
     const lost = fields.take(MAC_BYTES);
     const mac = fields.take(MAC_BYTES);
     fields.end();
-    const { key } = this.#options;
-    check(mac, prove(key, 'dialer', transcript, lost));
+    const { key: first, acceptedKeys = [] } = this.#options;
+    const key = [first, ...acceptedKeys].find((each) =>
+      timingSafeEqual(mac, prove(each, 'dialer', transcript, lost)),
+    );
+    if (key === undefined) throw wrongKey();
     const own = prove(key, 'listener', transcript);
     return {
       peer: transcript.dialer,
@@ -221,9 +226,11 @@ function prove(
 }
 
 function check(claimed: Buffer, expected: Buffer): void {
-  if (!timingSafeEqual(claimed, expected)) {
-    throw new ProtocolError('wrong-key', 'the proof does not match the cluster key');
-  }
+  if (!timingSafeEqual(claimed, expected)) throw wrongKey();
+}
+
+function wrongKey(): ProtocolError {
+  return new ProtocolError('wrong-key', 'the proof does not match the cluster key');
 }
 
 function frame(kind: number, ...fields: readonly Buffer[]): Buffer {

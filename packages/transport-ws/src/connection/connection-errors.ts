@@ -78,10 +78,14 @@ export function notConnected(
   const message =
     url === undefined && ending === undefined
       ? `no address is known for ${name}, and it has not connected`
-      : `no connection with ${name}${url === undefined ? '' : ` at ${url}`}: ${why}${hint}`;
+      : `no connection with ${name}${url === undefined ? '' : ` at ${withoutPassword(url)}`}: ${why}${hint}`;
   const { reason } = ending ?? {};
   const code = isUntrusted ? 'WS_TRANSPORT_UNTRUSTED' : 'WS_TRANSPORT_NOT_CONNECTED';
   return new WebSocketTransportError(code, message, { peer, reason });
+}
+
+function withoutPassword(url: string): string {
+  return url.replace(/(?<=[/][/])[^/]*@/, '');
 }
 
 export class ConnectionErrors {

@@ -94,6 +94,10 @@ export class InboundClient {
     return this.#identity;
   }
 
+  get address(): string | undefined {
+    return this.#opening.address;
+  }
+
   submit(channel: string, message: unknown, bytes: number): SendResult {
     this.#host.unflushed.add(this);
     return this.#session.submit(channel, message, bytes);

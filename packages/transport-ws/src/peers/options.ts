@@ -50,6 +50,11 @@ export interface WebSocketTransportOptions {
    */
   readonly key: Uint8Array;
   /**
+   * Further keys that a dialling node may use, during a rotation. Restart every node with the new
+   * key here, then with the two swapped, and then without the old one. @default none
+   */
+  readonly acceptedKeys?: readonly Uint8Array[] | undefined;
+  /**
    * Decides which authenticated nodes may connect. They need not be in `peers`, because a joining
    * node is not listed anywhere yet. @default all
    */
@@ -132,6 +137,11 @@ const FIELDS: Fields<Omit<WebSocketTransportOptions, 'heartbeatMs'>> = {
   listen: object('{ host, port } or { server, path }'),
   peers: addresses,
   key: required(key),
+  acceptedKeys: validator(
+    'an array of keys of 16 bytes or more',
+    (value) => Array.isArray(value) && value.every(key.accepts),
+    'object',
+  ),
   accept: callable,
   ca: pem,
   tls: callable,
@@ -147,6 +157,7 @@ export interface ResolvedOptions extends ResolvedCommonOptions {
   readonly self: NodeId;
   readonly listen: ResolvedListenOn | undefined;
   readonly peers: ReadonlyMap<NodeId, string>;
+  readonly acceptedKeys: readonly Uint8Array[];
   readonly key: Uint8Array;
   readonly accept: (id: NodeId) => boolean;
   readonly tls: () => DialTls;
@@ -177,6 +188,7 @@ export function resolveOptions(options: WebSocketTransportOptions): ResolvedOpti
     listen: listen && resolveListenOn(listen),
     peers: others,
     key: Uint8Array.from(given.key),
+    acceptedKeys: (given.acceptedKeys ?? []).map((each) => Uint8Array.from(each)),
     accept: given.accept ?? (() => true),
     tls: tls ?? (() => (ca === undefined ? {} : { ca })),
     maxConnections: given.maxConnections ?? 256,

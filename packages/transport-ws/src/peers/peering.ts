@@ -26,6 +26,7 @@ import type { Backoff } from '@ds/resilience';
 import type { NodeId, PeerEvent } from '@ds/transport';
 import {
   type Authenticated,
+  type HandshakeOptions,
   INSTANCE_BYTES,
   NO_SESSION,
   NONCE_BYTES,
@@ -342,9 +343,9 @@ export class Peering implements ConnectionHost {
     return count;
   }
 
-  #handshake(): Pick<ResolvedOptions, 'self' | 'key'> & { instance: Buffer; nonce: Buffer } {
-    const { self, key } = this.options;
+  #handshake(): HandshakeOptions {
+    const { self, key, acceptedKeys } = this.options;
     const nonce = offerNumbers(this.#network.randomBytes(NONCE_BYTES));
-    return { self, key, instance: this.#instance, nonce };
+    return { self, key, acceptedKeys, instance: this.#instance, nonce };
   }
 }
