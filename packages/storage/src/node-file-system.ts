@@ -64,6 +64,16 @@ const ZEROS: Uint8Array = new Uint8Array(16 * 1024);
  * ```
  */
 export function nodeFileSystem(): FileSystem {
+  return hostFileSystem(0o777);
+}
+
+/** Like {@link nodeFileSystem}, but only their owner may use the files and directories that it creates. */
+export function privateFileSystem(): FileSystem {
+  return hostFileSystem(0o700);
+}
+
+/** @param permissions of new directories, and without the execute bits of new files */
+function hostFileSystem(permissions: number): FileSystem {
   // Absent before Node 20.15 and 22.2.
   if (typeof zlib.crc32 === 'function') useHostCrc32(zlib.crc32);
   const directories = new LockedDirectories();
@@ -73,14 +83,15 @@ export function nodeFileSystem(): FileSystem {
     memoryBytes: askHost({ name: 'sys', kind: 'systemMemoryInfo' }, memoryBytes) ?? undefined,
     resolve: (path) =>
       mapped('resolve', path, () => directories.present(absolute(checkPath(path)))),
-    open: (path, options) => openNodeFile(path, at, options),
+    open: (path, options) => openNodeFile(path, at, options, permissions & 0o666),
     rename: (from, to) =>
       mapped('rename', from, () => retryWhileBusySync(() => fs.renameSync(at(from), at(to)))),
     link: (existing, added) => mapped('link', existing, () => fs.linkSync(at(existing), at(added))),
     remove: (path) =>
       mapped('remove', path, () => retryWhileBusySync(() => fs.unlinkSync(at(path)))),
     list: (directory) => mapped('list', directory, () => fs.readdirSync(at(directory)).sort()),
-    mkdir: (directory) => mapped('make', directory, () => makeDirectory(checkPath(directory))),
+    mkdir: (directory) =>
+      mapped('make', directory, () => makeDirectory(checkPath(directory), permissions)),
     lock: (path) => mapped('lock', path, () => lockDirectory(path, directories)),
     syncDirectory: (directory) => syncDirectory(directory, directories),
     freeBytes: (directory) => volumeOf(directory, at)?.freeBytes,
@@ -110,10 +121,10 @@ function memoryBytes(): number {
  * Creates a directory and its parents. Node's `recursive` option loops indefinitely if a parent
  * exists but rejects new entries, such as `/proc` or a link to an unmounted disk.
  */
-function makeDirectory(directory: string): void {
+function makeDirectory(directory: string, permissions: number): void {
   const parent = dirname(directory);
   try {
-    fs.mkdirSync(directory);
+    fs.mkdirSync(directory, permissions);
     return;
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code;
@@ -122,9 +133,9 @@ function makeDirectory(directory: string): void {
     if (code === 'EEXIST' && found === undefined) throw danglingLink(directory, error);
     if (code !== 'ENOENT' || parent === directory || isBelowFile(directory)) throw error;
   }
-  mapped('make', parent, () => makeDirectory(parent));
+  mapped('make', parent, () => makeDirectory(parent, permissions));
   try {
-    fs.mkdirSync(directory);
+    fs.mkdirSync(directory, permissions);
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') throw cause;
     const message = `cannot create entries in ${parent}: choose a different path than ${directory}`;
@@ -175,7 +186,7 @@ function lockDirectory(path: string, directories: LockedDirectories): Lock {
 /** Maps a path to its current location; see {@link LockedDirectories}. */
 type Finder = (path: string) => string;
 
-function openNodeFile(path: string, at: Finder, options: OpenOptions): File {
+function openNodeFile(path: string, at: Finder, options: OpenOptions, permissions: number): File {
   const { mode } = checkOpening(path, options);
   return mapped('open', path, () => {
     const place = at(path);
@@ -183,7 +194,7 @@ function openNodeFile(path: string, at: Finder, options: OpenOptions): File {
     const isChecked = mode === 'read' || (mode === 'write' && process.platform === 'win32');
     const isOther = isChecked && fs.statSync(place, { throwIfNoEntry: false })?.isFile() === false;
     if (isOther) throw new StorageError('STORAGE_NOT_A_FILE', `${path} is not a file`, { path });
-    return new NodeFile(path, fs.openSync(place, FLAGS[mode]), mode !== 'read');
+    return new NodeFile(path, fs.openSync(place, FLAGS[mode], permissions), mode !== 'read');
   });
 }
 

@@ -1,3 +1,3 @@
 /** Node-specific exports: the disk file system and the `inspect` command line. */
-export { nodeFileSystem } from './node-file-system.ts';
+export { nodeFileSystem, privateFileSystem } from './node-file-system.ts';
 export { type InspectTarget, runInspect } from './node-inspect.ts';

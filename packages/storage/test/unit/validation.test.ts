@@ -155,6 +155,7 @@ sweepValidation(
 
 sweepValidation(node, {
   nodeFileSystem: none,
+  privateFileSystem: none,
   runInspect: 'a complete program: it reads the command line, prints and sets the exit code',
 });
 
