@@ -1,5 +1,6 @@
 /** Runs a gateway until shutdown. */
 import { readFileSync } from 'node:fs';
+import { whyNoSecretFile } from '@ds/internal/command';
 import { openGateway, prepare } from '../assembly/open-gateway.ts';
 import { readSettings } from '../settings/settings.ts';
 import { type Flags, importOptions } from './command-flags.ts';
@@ -40,6 +41,8 @@ export async function runGateway(self: string | undefined, flags: Flags): Promis
 }
 
 function readKey(file: string): Uint8Array {
+  const problem = whyNoSecretFile(file);
+  if (problem !== undefined) throw new RangeError(`cannot read --key-file: ${problem}`);
   const key = readFileSync(file);
   if (key.length >= 16) return key;
   throw new RangeError(`--key-file: ${file} must hold 16 bytes or more, got ${key.length}`);

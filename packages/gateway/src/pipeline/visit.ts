@@ -24,6 +24,7 @@ import {
 import { tunnel } from '../listeners/tunnel.ts';
 import type { AccessLog } from '../monitoring/access-log.ts';
 import { ANONYMOUS, type Metrics, type Outcome } from '../monitoring/metrics.ts';
+import { withoutCredentials } from '../monitoring/redaction.ts';
 
 /** Where a request is recorded when it has ended. */
 export interface Recorders {
@@ -218,7 +219,7 @@ export class Visit implements RequestObserver {
       caller: this.callerName,
       method: request.method!,
       host: this.host,
-      target: request.url!,
+      target: withoutCredentials(request.url!),
       protocol: `HTTP/${request.httpVersion}`,
       status: this.#status,
       bytes: this.#sentBytes,

@@ -10,3 +10,4 @@ export {
   runProgram,
   UsageError,
 } from './program.ts';
+export { whyNoSecretFile } from './secret-file.ts';

@@ -64,6 +64,8 @@ class Program extends Command {
   override error(message: string, options?: { code?: string }): never {
     const cause = message
       .replace(/^error: /, '')
+      // There is no option for a secret, so that none shows in the list of processes.
+      .replace(/^(unknown option '--[\w-]*(?:token|key|password|secret))=.*'/i, "$1'")
       .replace('\n(Did you mean', ' (did you mean')
       .replace(INVALID_VALUE, "$1 must be $3, got '$2'");
     throw new UsageError(cause, this, options?.code);

@@ -108,20 +108,26 @@ function replyOf(status: number, type: string, text: string): Reply {
   return { status, headers: { ...PAGE_HEADERS, 'Content-Type': type }, text };
 }
 
-/** @throws {RangeError} if the body is too large */
+/** @throws {RangeError} as soon as the body is known to be too large, by its header if it has one */
 export async function bodyOf(
-  request: AsyncIterable<Uint8Array>,
+  request: AsyncIterable<Uint8Array> & { readonly headers?: Readonly<Record<string, unknown>> },
   maxBytes: number,
 ): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
-  for await (const chunk of request) {
-    bytes += chunk.length;
-    // The rest is drained, because otherwise the response cannot be delivered.
-    if (bytes <= maxBytes) chunks.push(chunk);
-  }
-  if (bytes > maxBytes) {
-    throw new RangeError(`the request must have at most ${maxBytes} bytes, got ${bytes}`);
+  const tooLarge = (got: number | string): RangeError =>
+    new RangeError(`the request must have at most ${maxBytes} bytes, got ${got}`);
+  const declared = Number(request.headers?.['content-length']);
+  if (declared > maxBytes) throw tooLarge(declared);
+  const reader = request[Symbol.asyncIterator]();
+  for (let next = await reader.next(); !next.done; next = await reader.next()) {
+    bytes += next.value.length;
+    if (bytes > maxBytes) {
+      // Ending the reader would close the connection before the response is delivered.
+      void Promise.allSettled([discardRest(reader)]);
+      throw tooLarge('more');
+    }
+    chunks.push(next.value);
   }
   const body = new Uint8Array(bytes);
   let offset = 0;
@@ -130,4 +136,8 @@ export async function bodyOf(
     offset += chunk.length;
   }
   return body;
+}
+
+async function discardRest(reader: AsyncIterator<Uint8Array>): Promise<void> {
+  while (!(await reader.next()).done);
 }
