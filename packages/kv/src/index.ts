@@ -56,6 +56,7 @@ export {
 } from './remote/connect-kv.ts';
 export {
   type DrainOptions,
+  type KvAccess,
   type KvServer,
   type ServeKvOptions,
   serveKv,

@@ -1,3 +1,8 @@
+/** @private */
+export type { ClientRequest, ClientResponse } from './clients/client-protocol.ts';
+export type { Interceptor } from './clients/serve-clients.ts';
+/** @private */
+export { encodeResult } from './coordination/results.ts';
 export {
   isNotAppended,
   LeaderRouter,

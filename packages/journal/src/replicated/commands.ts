@@ -97,6 +97,18 @@ export function decodeCommand(command: Uint8Array): Command {
   return { now, writes };
 }
 
+/** A valid `command` with its time lowered to `maxNow`, for a proposer whose clock is not trusted. */
+export function notLaterThan(command: Uint8Array, maxNow: number): Uint8Array {
+  const reader = new ByteReader(command, 'a command of a journal');
+  const kind = reader.u8();
+  if (reader.varint() <= maxNow) return command;
+  const writer = new ByteWriter();
+  writer.u8(kind);
+  writer.varint(maxNow);
+  writer.append(reader.take(reader.end - reader.at));
+  return writer.copy();
+}
+
 function checkOperation(given: unknown): Operation {
   assertArgument(Array.isArray(given), 'an operation must be an array');
   const [name, first, second] = given as unknown[];

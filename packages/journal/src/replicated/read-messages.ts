@@ -110,6 +110,24 @@ export function decodePage(bytes: Uint8Array): PageResponse {
   return { ...head, records };
 }
 
+/**
+ * The response to a `'page'`, with only the position and time of each record.
+ * @throws the error that the member returned
+ */
+export function withoutContents(response: Uint8Array): Uint8Array {
+  const { state, place, records } = decodePage(response);
+  const blank = {
+    stream: '',
+    version: 0,
+    type: '',
+    data: null,
+    metadata: undefined,
+    id: undefined,
+  };
+  const blanked = records.map((record) => encodeRecord({ ...record, ...blank }));
+  return encodePage(state, place, blanked);
+}
+
 function encodeRecord(record: JournalRecord): Uint8Array {
   const { position, stream, version, type, data, metadata, id, recordedAt } = record;
   const isBytes = data instanceof Uint8Array;

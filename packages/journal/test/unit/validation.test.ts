@@ -77,6 +77,10 @@ const replicated = {
 
 sweepValidation(machine, {
   checkWrites: 'the validation of append, which the conformance suite covers',
+  decodeJournalCommand: 'the decoder of applyJournal, which its own tests cover',
+  decodeJournalQuery: 'the decoder of serveReplicatedJournal, which its own tests cover',
+  withoutContents: 'called only with a response of serveReplicatedJournal',
+  notLaterThan: 'called only with a command that has been decoded',
   applyJournal: 'called only by the state machine, with commands from the journal',
   openReplicatedJournal: {
     args: () => [new OneMember().options],

@@ -11,6 +11,7 @@
 import { type Clock, sleep, systemClock } from '@ds/clock';
 import {
   argument,
+  callable,
   checkOptions,
   eitherSignal,
   type Fields,
@@ -72,7 +73,21 @@ import {
 import { type Oversize, ServedWatches } from './served-watches.ts';
 
 /** Options of {@link serveKv}. */
-export type ServeKvOptions = EndpointOptions;
+export interface ServeKvOptions extends EndpointOptions {
+  /**
+   * Called before each read, write and poll of a watch. If it throws, the client's call rejects with
+   * `KV_REJECTED` and the error's message. @default every call is allowed
+   */
+  readonly authorize?: ((client: NodeId, access: KvAccess) => void) | undefined;
+}
+
+/** What a client's call would do. See {@link ServeKvOptions.authorize}. */
+export interface KvAccess {
+  /** A batch that only checks conditions is a write too. */
+  readonly type: 'read' | 'write';
+  /** All keys of the call start with these bytes. */
+  readonly prefix: Uint8Array;
+}
 
 /** Options of {@link KvServer.drain}. */
 export interface DrainOptions {
@@ -101,6 +116,7 @@ export interface KvServer extends Disposable {
 
 /** Further calls are rejected with `KV_UNAVAILABLE`. */
 const MAX_CALLS = 16_384;
+const EMPTY = /* @__PURE__ */ new Uint8Array(0);
 
 /**
  * A client learns of a drain only from a rejection, so its next writes may be in transit when the
@@ -111,10 +127,11 @@ const LINGER_TICKS = 10;
 const DRAIN_TICK_MS = 20;
 
 const DRAIN: Fields<DrainOptions> = { timeoutMs: positive, signal: signalKind };
+const FIELDS: Fields<ServeKvOptions> = { ...ENDPOINT_FIELDS, authorize: callable };
 const KV = object<Kv>('a Kv', 'get', 'range', 'batch', 'watch');
 
 /**
- * Serves `kv` until `close`. Every peer of the transport has full access.
+ * Serves `kv` until `close`. Every peer of the transport has full access, unless `authorize` limits it.
  *
  * @example
  * ```ts
@@ -123,7 +140,7 @@ const KV = object<Kv>('a Kv', 'get', 'range', 'batch', 'watch');
  */
 export function serveKv(kv: Kv, options: ServeKvOptions): KvServer {
   argument('serveKv: the store', kv, KV);
-  return new Server(kv, checkOptions('serveKv', options, ENDPOINT_FIELDS));
+  return new Server(kv, checkOptions('serveKv', options, FIELDS));
 }
 
 class Server implements KvServer {
@@ -137,6 +154,7 @@ class Server implements KvServer {
   readonly #unsubscribe: () => void;
   readonly #fences = new FenceDecoder();
   readonly #clock: Clock;
+  readonly #authorize: ServeKvOptions['authorize'];
   readonly #closing = new AbortController();
   #calls = 0;
   /** The calls that a drain waits for. Watches and handshakes repeat indefinitely. */
@@ -153,6 +171,7 @@ class Server implements KvServer {
     } = options;
     this.#kv = kv;
     this.#clock = clock;
+    this.#authorize = options.authorize;
     this.#maxMessageBytes = messageBytesOf('serveKv', transport);
     const instance = randomId(random);
     this.#large = new LargeEntries(clock, instance);
@@ -251,6 +270,7 @@ class Server implements KvServer {
       if (this.#calls > MAX_CALLS) {
         throw new KvError('KV_UNAVAILABLE', `the server has ${MAX_CALLS} calls in progress`);
       }
+      if (this.#authorize) authorize(this.#authorize, from, request);
       switch (request[0]) {
         case HELLO:
           return [true, this.#hello(from, request), null];
@@ -347,6 +367,49 @@ class Server implements KvServer {
   #room(clientMessageBytes: number): number {
     return Math.min(this.#maxMessageBytes, clientMessageBytes) - ENVELOPE_BYTES;
   }
+}
+
+function authorize(
+  check: NonNullable<ServeKvOptions['authorize']>,
+  from: NodeId,
+  request: UnwrappedRequest,
+): void {
+  const access = accessOf(request);
+  try {
+    if (access) check(from, access);
+  } catch (cause) {
+    throw new KvError('KV_REJECTED', cause instanceof Error ? cause.message : `${cause}`, {
+      cause,
+    });
+  }
+}
+
+/** Undefined for the requests that name no key. A piece continues a read that was allowed. */
+function accessOf(request: UnwrappedRequest): KvAccess | undefined {
+  switch (request[0]) {
+    case GET:
+      return { type: 'read', prefix: request[5] };
+    case RANGE:
+      return { type: 'read', prefix: request[6] ? sharedPrefix(request[5], request[6]) : EMPTY };
+    case POLL:
+      return { type: 'read', prefix: request[3] };
+    case WRITE:
+    case RESERVE_WRITE: {
+      const keys = request[6].map(([, key]) => key);
+      return { type: 'write', prefix: keys.reduce(sharedPrefix, keys[0] ?? EMPTY) };
+    }
+    case HELLO:
+    case HEALTH:
+    case PIECE:
+    case UNWATCH:
+      return undefined;
+  }
+}
+
+function sharedPrefix(a: Uint8Array, b: Uint8Array): Uint8Array {
+  let length = 0;
+  while (length < a.length && a[length] === b[length]) length += 1;
+  return length === a.length ? a : a.subarray(0, length);
 }
 
 function unwrap(request: Request): UnwrappedRequest {

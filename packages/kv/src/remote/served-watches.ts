@@ -14,6 +14,7 @@
  * Cost: two pages per watch. A cursor expires `IDLE_MS` after its last poll.
  */
 import type { Clock, Timer } from '@ds/clock';
+import { byteString } from '@ds/internal';
 import { measurePlain, type NodeId } from '@ds/transport';
 import { KvError } from '../errors.ts';
 import { asStored } from '../intents/as-stored.ts';
@@ -66,13 +67,16 @@ export class ServedWatches {
       }
       const name = `${this.#instance}.${this.#cursorCount++}`;
       const cursor = new Cursor(name, from, this.#clock, () => this.#cursors.delete(key));
+      cursor.prefix = byteString(prefix);
       this.#cursors.set(key, cursor);
       void cursor.fill(this.#kv, prefix, room, oversize, isPlain);
     }
     const cursor = this.#cursors.get(key);
-    const page = await cursor?.page(number, Math.min(waitMs, MAX_WAIT_MS));
+    // `authorize` has seen the prefix of this poll, so that must be the one that the cursor reads.
+    if (cursor?.prefix !== byteString(prefix)) return null;
+    const page = await cursor.page(number, Math.min(waitMs, MAX_WAIT_MS));
     if (page?.length === 0) void this.#probe();
-    return cursor && page ? [cursor.name, page] : null;
+    return page ? [cursor.name, page] : null;
   }
 
   end(from: NodeId, id: string): void {
@@ -107,6 +111,7 @@ function keyOf(from: NodeId, id: string): string {
 class Cursor {
   readonly name: string;
   readonly client: NodeId;
+  prefix = '';
   readonly #clock: Clock;
   readonly #onClose: () => void;
   readonly #closing = new AbortController();

@@ -60,6 +60,7 @@ import { openClientChannel } from './open-channel.ts';
 import { ProposalBatcher } from './proposal-batcher.ts';
 import {
   CLIENT_CHANNEL,
+  type Interceptor,
   messageLimit,
   type ServeClientsOptions,
   serveOn,
@@ -106,7 +107,10 @@ export interface RaftClientOptions {
 }
 
 /** See {@link ServeClientsOptions}. */
-export type ProxyOptions = Pick<ServeClientsOptions, 'transport' | 'query' | 'authorize'>;
+export type ProxyOptions = Pick<ServeClientsOptions, 'transport' | 'query' | 'authorize'> & {
+  /** @private */
+  readonly intercept?: Interceptor | undefined;
+};
 
 /** Options of {@link RaftClient.propose}. */
 export interface CallOptions {

@@ -122,8 +122,21 @@ export function serveClients(given: ServeClientsOptions): ClientServer {
   return Object.assign(() => close(), { status, close, [Symbol.dispose]: close });
 }
 
+/**
+ * Stands between a client and the server. It answers `request` itself, or passes it or a changed
+ * one to `serve`. The proposals of a batch arrive one by one.
+ *
+ * @private
+ */
+export type Interceptor = (
+  client: NodeId,
+  request: ClientRequest,
+  serve: (request: ClientRequest) => Promise<ClientResponse>,
+) => Promise<ClientResponse>;
+
 export interface ServeOnOptions
   extends Pick<ServeClientsOptions, 'node' | 'transport' | 'query' | 'authorize'> {
+  readonly intercept?: Interceptor | undefined;
   /** Forwards a request to the leader. @default the client gets a leader hint */
   readonly askLeader?: (
     leader: NodeId,
@@ -135,7 +148,7 @@ export interface ServeOnOptions
 /** Serves requests on a channel that may also carry this node's outgoing requests. */
 export function serveOn(
   requests: Requests<unknown, unknown>,
-  { node, transport, query, authorize, askLeader }: ServeOnOptions,
+  { node, transport, query, authorize, askLeader, intercept }: ServeOnOptions,
 ): void {
   const maxMessageBytes = messageLimit(transport);
 
@@ -159,15 +172,17 @@ export function serveOn(
     return limitSize(response, maxMessageBytes);
   }
 
-  requests.serve(async (_from, request, context) => {
+  requests.serve(async (from, request, context) => {
+    const serve = (each: ClientRequest): Promise<ClientResponse> => respond(each, context);
+    const handle = intercept ? (each: ClientRequest) => intercept(from, each, serve) : serve;
     const { group: meant, body } = request as Addressed<ClientRequest | BatchRequest>;
     const { group } = node.status().configuration;
     const isOther = meant > 0 && group > 0 && meant !== group;
     if (body.kind !== 'batch') {
-      return encodeResponse(group, isOther ? OTHER_GROUP : await respond(body, context));
+      return encodeResponse(group, isOther ? OTHER_GROUP : await handle(body));
     }
     const responses = await Promise.all(
-      body.proposals.map((proposal) => (isOther ? OTHER_GROUP : respond(proposal, context))),
+      body.proposals.map((proposal) => (isOther ? OTHER_GROUP : handle(proposal))),
     );
     const maxBytes = Math.min(maxMessageBytes, body.maxMessageBytes) - MESSAGE_OVERHEAD_BYTES;
     return encodeBatchResponse(group, { kind: 'batch', maxMessageBytes, responses }, maxBytes);

@@ -167,6 +167,7 @@ const opening = (): server.OpenReplicaOptions<raft.StateMachine> => ({
 });
 
 sweepValidation(server, {
+  encodeResult: 'private, and called only with a decoded result',
   isNotAppended: 'a predicate over any value',
   LeaderRouter: {
     args: () => [{ node: leader, clock: new ManualClock() }],
