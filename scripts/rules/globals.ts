@@ -62,6 +62,8 @@ const ALLOWED = [
   /^packages\/migrate\/src\/(node-host|old-lock)\.ts$/,
   // Deleting the directory of a replica, which the file system port cannot do.
   /^packages\/cluster\/src\/member\/remove-tree\.ts$/,
+  // The permissions of a member's directory, and the secrets of new tokens.
+  /^packages\/cluster\/src\/(member\/member-file-system|admin\/tokens)\.ts$/,
   // The gzip streams of a batch job, which are deterministic.
   /^packages\/streams\/src\/batch\/formats\/compression\.ts$/,
   // The threads, local files and job file of a batch job.

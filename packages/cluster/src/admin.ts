@@ -1,9 +1,11 @@
 /** Backups of stores and remote administration. A separate entry point, loaded only on request. */
+
 export {
   type AdminHandler,
   type AdminHandlerOptions,
   createAdminHandler,
 } from './admin/handler.ts';
+export { type TokenInfo, type Tokens, tokensOf } from './admin/tokens.ts';
 export { type BackupStoresOptions, backupStores } from './backup/backup-stores.ts';
 export type { RestoredObjectStore } from './backup/restore-objects.ts';
 export {

@@ -15,6 +15,8 @@ export type ClusterErrorCode =
   | 'CLUSTER_STALLED'
   | 'CLUSTER_TIMEOUT'
   | 'CLUSTER_FOREIGN_DISK'
+  | 'CLUSTER_UNAUTHENTICATED'
+  | 'CLUSTER_PERMISSION_DENIED'
   | 'CLUSTER_CLOSED';
 
 /** The facts that a {@link ClusterError} carries. */

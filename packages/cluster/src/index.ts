@@ -1,3 +1,4 @@
+export type { AuditEntry } from './access/audit-log.ts';
 export {
   type ForceNewClusterOptions,
   type ForceNewClusterResult,

@@ -32,6 +32,8 @@ export { openShard } from './open-shard.ts';
 /** @private */
 export { RaftStore } from './raft-store.ts';
 /** @private */
+export type { StoreRights } from './replica/client-guard.ts';
+/** @private */
 export type { ShardServer } from './replica/server.ts';
 /** @private */
 export { type UniqueEntry, uniqueEntriesOf } from './unique-entries.ts';

@@ -10,6 +10,7 @@ import { openChannel } from './coordinator/network.ts';
 import { utf8 } from './format/codec.ts';
 import type { Reply, WireCall, WireResult } from './format/messages.ts';
 import { RaftStore, type RaftStoreParts } from './raft-store.ts';
+import { ClientGuard, type StoreRights } from './replica/client-guard.ts';
 import { Janitor } from './replica/janitor.ts';
 import { Relay, type RelayJournal } from './replica/relay.ts';
 import type { ShardServer } from './replica/server.ts';
@@ -19,6 +20,8 @@ import { isTransient, messageOf } from './waiting.ts';
 export interface HostedRaftStoreParts extends Omit<RaftStoreParts, 'serve'> {
   readonly clock: Clock;
   readonly clientTransport: Transport | undefined;
+  /** Undefined for a client that may do everything. */
+  rightsOf?(client: string): StoreRights | undefined;
   /** The servers of all open local replicas. */
   servers(): readonly ShardServer[];
   /** Why the member has no serving replica of `shard`. */
@@ -33,6 +36,7 @@ export class HostedRaftStore {
   isStopping = false;
   readonly #parts: HostedRaftStoreParts;
   readonly #clients: CallChannel<WireCall, WireResult> | undefined;
+  readonly #guard: ClientGuard;
   readonly #janitors = new WeakMap<ShardServer, Janitor>();
   readonly #relays = new WeakMap<ShardServer, Relay>();
   readonly #snapshots: SnapshotServer;
@@ -43,9 +47,12 @@ export class HostedRaftStore {
     this.#parts = parts;
     this.store = new RaftStore({ ...parts, serve: (call) => this.#serve(call, true) });
     this.#snapshots = new SnapshotServer(this.store.router);
+    this.#guard = new ClientGuard(this.store.router);
     this.#clients =
       clientTransport &&
-      openChannel({ ...parts, transport: clientTransport }, (call) => this.#serve(call, false));
+      openChannel({ ...parts, transport: clientTransport }, (call, from) =>
+        this.#serveClient(call, from),
+      );
   }
 
   get isBusy(): boolean {
@@ -82,6 +89,15 @@ export class HostedRaftStore {
   async close(why: string): Promise<void> {
     await this.store.close(why);
     this.#clients?.close();
+  }
+
+  #serveClient(call: WireCall, client: string): Promise<Reply> {
+    const rights = this.#parts.rightsOf?.(client);
+    if (rights === undefined) return this.#serve(call, false);
+    const [id, shard, kind, route, body] = call;
+    return this.#guard.serve(rights, shard, kind, body, (checked) =>
+      this.#serve([id, shard, kind, route, checked], false),
+    );
   }
 
   /** A relayed request keeps the rights of the client that sent it. */

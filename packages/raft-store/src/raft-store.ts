@@ -42,6 +42,8 @@ export interface RaftStoreParts extends Endpoint {
   /** A shard's replicas as a read-only `Kv`, once its placement is known. */
   shardKv(shard: number): Kv | undefined;
   onProblem(problem: string): void;
+  /** Given on a client with a named token: its id. */
+  readonly owner?: string | undefined;
   /** Given on a member. */
   readonly serve?: Serve;
 }
@@ -66,7 +68,7 @@ export class RaftStore {
     const declared = parts.guarantees ?? own;
     this.#parts = parts;
     this.#limits = own.maxBatchBytes < declared.maxBatchBytes ? own : declared;
-    this.router = new Router({ name, storeId, network, clock, random, config });
+    this.router = new Router({ name, storeId, network, clock, random, config, owner: parts.owner });
     this.#cutOffAlarm = new CutOffAlarm(this.router, parts.onProblem);
     this.items = new ItemReader(this.router);
     this.committer = new Committer(this.router, this.items, (key, call) =>

@@ -8,6 +8,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openCluster } from '@ds/cluster';
+import { tokensOf } from '@ds/cluster/admin';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { PREVIOUS_RELEASE } from '../api/releases.ts';
 import { freeAddresses } from './addresses.ts';
@@ -56,6 +57,21 @@ describe.skipIf(!RELEASES.every(hasRelease) && process.env.CI !== 'true')('the w
       },
     };
   }
+
+  test('creates no named token until the last member of 0.5.0 is upgraded', async () => {
+    const members = await freeAddresses(['a', 'b']);
+    const optionsOf = (self: string) => {
+      const directory = join(work, 'tokens', self);
+      return { name: 'mixed', self, members, key: KEY, directory, onProblem: () => {} };
+    };
+    const old = await startMember('0.5.0', optionsOf('a'));
+    await using b = await openCluster(optionsOf('b'));
+    const create = () => tokensOf(b).create('app', ['read:key:k']);
+    await expect(create()).rejects.toMatchObject({ code: 'CLUSTER_UNSAFE_CHANGE' });
+    await old.stop();
+    await using _upgraded = await openCluster(optionsOf('a'));
+    await vi.waitFor(create, PATIENT);
+  });
 
   test.for(TOO_OLD)('refuses a member of %s until it is upgraded', async (release) => {
     const members = await freeAddresses(['a', 'b', 'c']);

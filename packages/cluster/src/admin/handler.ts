@@ -21,6 +21,7 @@ import {
 } from '@ds/internal';
 import { bodyOf, hasToken, PAGE_HEADERS } from '@ds/internal/operator-pages';
 import { Gauge } from 'prom-client';
+import { accessControls } from '../access/access-control.ts';
 import { type BackupStoresOptions, backupStores, MEMBER } from '../backup/backup-stores.ts';
 import { failureFrame } from '../backup/format.ts';
 import { decodePieces } from '../backup/object-pieces.ts';
@@ -31,6 +32,7 @@ import type { Cluster, MemberHandle } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
 import { ClusterMetrics } from '../metrics/cluster-metrics.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
+import { describeRequest } from './access-operations.ts';
 import { reportOf, whyNotReady } from './health.ts';
 import { OPERATIONS, type Operation, type Operations } from './operations.ts';
 import {
@@ -172,7 +174,13 @@ class Routes {
     signal: AbortSignal,
   ): Promise<void> {
     const refusal = this.#refusalOf(request);
-    if (refusal) return sendError(response, 401, { code: 'UNAUTHORIZED', message: refusal });
+    const { audit } = accessControls.get(this.#cluster)!.parts;
+    const address = request.socket.remoteAddress;
+    if (refusal) {
+      audit.refused('administer without the administration token', { address });
+      return sendError(response, 401, { code: 'UNAUTHORIZED', message: refusal });
+    }
+    const actor = { token: '(admin)', address };
     if (request.method !== 'POST')
       throw new RangeError(`the method must be POST, got ${request.method}`);
     signal.throwIfAborted();
@@ -202,6 +210,7 @@ class Routes {
       );
       // Only on request, because a client of 0.4.0 cannot read them.
       const objects = url.searchParams.get('objects') === 'true';
+      audit.changed(describeRequest(operation, {})!, actor);
       return this.#sendBackup({ ...options, objects }, response, signal);
     }
     if (!Object.hasOwn(OPERATIONS, operation)) {
@@ -211,7 +220,12 @@ class Routes {
     // In the query, which members of earlier releases ignore.
     const stallTimeoutMs = Number(url.searchParams.get('stallTimeoutMs') ?? STALL_TIMEOUT_MS);
     argument('the request: stallTimeoutMs', stallTimeoutMs, integer(1));
-    await this.#run(response, signal, (call) => run(given as never, { ...call, stallTimeoutMs }));
+    // Before it runs, because an operation that fails or is interrupted may have had an effect.
+    const action = describeRequest(operation, given);
+    if (action !== undefined) audit.changed(action, actor);
+    await this.#run(response, signal, (call) =>
+      run(given as never, { ...call, stallTimeoutMs, actor }),
+    );
   }
 
   #refusalOf(request: IncomingMessage): string | undefined {
@@ -223,7 +237,7 @@ class Routes {
   async #run(
     response: ServerResponse,
     signal: AbortSignal,
-    run: (call: Omit<Call, 'stallTimeoutMs'>) => Promise<unknown>,
+    run: (call: Omit<Call, 'stallTimeoutMs' | 'actor'>) => Promise<unknown>,
   ): Promise<void> {
     const clock = this.#clock;
     response.writeHead(200, { ...PAGE_HEADERS, 'Content-Type': 'application/x-ndjson' });

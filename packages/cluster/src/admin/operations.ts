@@ -26,6 +26,7 @@ import type { StoreHost } from '../stores/host/host.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
 import { infoOf, isMoving, leaversOf, type ShardRecord } from '../stores/records.ts';
 import type { StoreChanges, StoreDefinition, StoreInfo } from '../stores/store.ts';
+import { ACCESS_OPERATIONS, type AccessOperations } from './access-operations.ts';
 import { type ClusterReport, reportOf } from './health.ts';
 import type { Call } from './protocol.ts';
 import { type Needs, supervised } from './supervisor.ts';
@@ -74,7 +75,7 @@ function operation<Arguments, Result>(
   return async (given, call) => run(checkOptions('the request', given, fields), call);
 }
 
-export interface Operations {
+export interface Operations extends AccessOperations {
   status: Operation<object, ClusterReport>;
   'add-member': Operation<OfMember & { voter?: boolean | undefined }, void>;
   'remove-member': Operation<OfMember & { wait: boolean }, void>;
@@ -106,6 +107,7 @@ export interface Operations {
 }
 
 export const OPERATIONS: Operations = {
+  ...ACCESS_OPERATIONS,
   status: operation({}, (_: object, { cluster, clock, signal }) =>
     reportOf(cluster, clock, signal),
   ),

@@ -1,5 +1,6 @@
 /** What both ends of the administration protocol share (docs/cli.md). */
 import type { Clock } from '@ds/clock';
+import type { Actor } from '../access/audit-log.ts';
 import type { MemberHandle } from '../cluster.ts';
 import type { AlterationInfo } from '../stores/store.ts';
 
@@ -14,6 +15,8 @@ export const STALL_TIMEOUT_MS = 60_000;
 export interface Call {
   readonly cluster: MemberHandle;
   readonly clock: Clock;
+  /** For the audit log. */
+  readonly actor?: Actor;
   /** Aborts when the caller disconnects. */
   readonly signal: AbortSignal;
   readonly stallTimeoutMs: number;

@@ -5,8 +5,8 @@
 import { checkOptions, type Fields, name, required } from '@ds/internal';
 import { forceNewReplica } from '@ds/raft/server';
 import type { FileSystem } from '@ds/storage';
-import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
+import { memberFileSystem } from '../member/member-file-system.ts';
 
 /** Options of {@link forceNewCluster}. */
 export interface ForceNewClusterOptions {
@@ -50,7 +50,7 @@ export async function forceNewCluster(
   options: ForceNewClusterOptions,
 ): Promise<ForceNewClusterResult> {
   const given = checkOptions('forceNewCluster', options, FIELDS);
-  return forceNewClusterOn(nodeFileSystem(), given);
+  return forceNewClusterOn(memberFileSystem(given.directory), given);
 }
 
 /** `forceNewCluster` on an injected file system. */

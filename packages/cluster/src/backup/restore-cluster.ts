@@ -14,9 +14,9 @@ import { checkOptions, type Fields, integer, name, required } from '@ds/internal
 import { type Configuration, type LogBase, openRaftLog, type RaftLog } from '@ds/raft';
 import { encodeCommand, openCoordinationMachine } from '@ds/raft/coordination';
 import { type File, type FileSystem, StorageError } from '@ds/storage';
-import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
 import { readBackup, verifyBackup } from '../backup-source/state-format.ts';
+import { memberFileSystem } from '../member/member-file-system.ts';
 import { AUTHORITIES, OBJECTS, RECORDS } from '../stores/keys-and-channels.ts';
 
 /** Every object has at least two records. */
@@ -68,7 +68,8 @@ const FIELDS: Fields<RestoreClusterOptions> = {
 export async function restoreCluster(
   options: RestoreClusterOptions,
 ): Promise<RestoreClusterResult> {
-  return restoreClusterOn(nodeFileSystem(), checkOptions('restoreCluster', options, FIELDS));
+  const given = checkOptions('restoreCluster', options, FIELDS);
+  return restoreClusterOn(memberFileSystem(given.directory), given);
 }
 
 /** `restoreCluster` on an injected file system. */

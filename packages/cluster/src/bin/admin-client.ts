@@ -53,9 +53,12 @@ export class AdminClient {
     for (const endpoint of options.endpoints) {
       if (/^https?:[/][/]/i.test(endpoint) && URL.canParse(endpoint)) continue;
       const wanted = "an endpoint must be a member's HTTP address, such as http://10.0.0.1:8100";
-      throw invalid(`${wanted}, got '${endpoint}'`);
+      const mayBeSecret = options.endpoints.some((each) => each.includes('@'));
+      throw invalid(mayBeSecret ? `${wanted}, without a password` : `${wanted}, got '${endpoint}'`);
     }
-    this.#options = options;
+    // The token takes the place of a URL's credentials, and errors quote the endpoint.
+    const endpoints = options.endpoints.map((each) => each.replace(/(?<=[/][/]).*@/, ''));
+    this.#options = { ...options, endpoints };
   }
 
   call<Name extends keyof Operations>(

@@ -2,6 +2,7 @@
 import { createProgram as emptyProgram, integerFrom } from '@ds/internal/command';
 import { type Command, Option } from 'commander';
 import { STALL_TIMEOUT_MS } from '../admin/protocol.ts';
+import { addAccessCommands } from './access-commands.ts';
 import { addBackupCommands } from './backup-commands.ts';
 import { addClusterCommands } from './cluster-commands.ts';
 import { EXIT_CODES } from './failure.ts';
@@ -17,6 +18,7 @@ Examples:
   ds-cluster stores create orders --topology raft --shards 8
   ds-cluster put orders greeting hello
   ds-cluster members add d
+  ds-cluster tokens create billing write:store:orders write:queue:emails
   ds-cluster backup monday.backup
   ds-cluster restore monday.backup --define 'orders={"topology":"chain"}'
 
@@ -56,6 +58,7 @@ export function createProgram(): Command {
     .addHelpText('after', EXAMPLES);
   addLocalCommands(program.commandsGroup("On a member's host:"));
   addClusterCommands(program.commandsGroup('Members and stores:'));
+  addAccessCommands(program.commandsGroup('Access:'));
   addBackupCommands(program.commandsGroup('Backups:'));
   addKeyCommands(program.commandsGroup('Keys:'));
   return program;

@@ -6,10 +6,12 @@ import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { escapeControls } from '@ds/internal/terminal';
 import { Certificates } from '@ds/transport-ws';
+import type { AuditEntry } from '../access/audit-log.ts';
 import { createAdminHandler } from '../admin/handler.ts';
 import { withCommands } from '../admin/health.ts';
 import type { Cluster } from '../cluster.ts';
 import { openCluster } from '../member/open-cluster.ts';
+import { auditLine } from './access-commands.ts';
 import { CommandError, invalid } from './failure.ts';
 import type { Settings } from './settings.ts';
 
@@ -28,6 +30,7 @@ export async function serve(settings: Settings, isJson: boolean, stop: AbortSign
   let opened: Cluster | undefined;
   const onProblem = (problem: string): void =>
     log('warn', opened ? withCommands(problem, opened) : problem);
+  const onAudit = (entry: AuditEntry): void => log('info', `audit: ${auditLine(entry)}`);
   // A closed terminal or a log rotation must not stop a member.
   const onHangUp = (): void => log('info', 'ignoring SIGHUP; settings are read only at the start');
   process.on('SIGHUP', onHangUp);
@@ -36,7 +39,7 @@ export async function serve(settings: Settings, isJson: boolean, stop: AbortSign
   const server = await listen(settings, (...exchange) => answer(...exchange), onProblem);
   let failure: string | undefined;
   try {
-    await using cluster = await openCluster({ ...settings.member, onProblem });
+    await using cluster = await openCluster({ ...settings.member, onProblem, onAudit });
     opened = cluster;
     const { adminTokens } = settings;
     using handler = createAdminHandler(

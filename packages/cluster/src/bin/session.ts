@@ -1,7 +1,7 @@
 /** What the remote commands share: the global options, the client, output and confirmation. */
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { integerFrom, onInterrupt, writeOut } from '@ds/internal/command';
+import { integerFrom, onInterrupt, whyNoSecretFile, writeOut } from '@ds/internal/command';
 import { printableJson } from '@ds/internal/terminal';
 import type { Command } from 'commander';
 import { AdminClient } from './admin-client.ts';
@@ -42,7 +42,7 @@ export class Session {
     const { endpoints, tokenFile, ca, timeout, stallTimeout } = this.#options;
     if (this.#client) return this.#client;
     const text = tokenFile
-      ? readText('--token-file', tokenFile)
+      ? readSecrets('--token-file', tokenFile)
       : process.env.DS_CLUSTER_ADMIN_TOKEN;
     const [token] = secretsOf(text ?? '');
     if (token === undefined || !/^[!-~]+$/.test(token)) {
@@ -92,6 +92,13 @@ export function readText(what: string, path: string): string {
   } catch (cause) {
     throw invalid(`cannot read ${what}: ${(cause as Error).message}`, cause);
   }
+}
+
+/** Like `readText`. Its error omits a path that may be the secret itself, given by mistake. */
+export function readSecrets(what: string, path: string): string {
+  const problem = whyNoSecretFile(path);
+  if (problem !== undefined) throw invalid(`cannot read ${what}: ${problem}`);
+  return readText(what, path);
 }
 
 /** node:tls ignores a CA that it cannot read, and then rejects every member. */

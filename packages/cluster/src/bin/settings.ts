@@ -5,7 +5,7 @@ import { explainSyntaxError, isPlainObject } from '@ds/internal';
 import { isAdminToken } from '../admin/handler.ts';
 import { listenAt, type OpenClusterOptions } from '../member/open-cluster.ts';
 import { invalid } from './failure.ts';
-import { readText, secretsOf } from './session.ts';
+import { readSecrets, readText, secretsOf } from './session.ts';
 
 export interface Address {
   readonly host: string;
@@ -134,7 +134,6 @@ async function settingsOf(given: Given): Promise<Settings> {
     throw invalid(`${name} is not set: put it in the file of --config, or set ${variableOf(name)}`);
   }
   const [keys = [], tokens = [], adminTokens = []] = SECRETS.map((name) => secretsIn(given, name));
-  if (keys.length > 1) throw invalid(`key must be one secret, got ${keys.length}`);
   if (!adminTokens.every(isAdminToken)) {
     throw invalid(
       'adminToken must have 32 to 4,096 visible ASCII characters: openssl rand -hex 32',
@@ -161,7 +160,7 @@ async function settingsOf(given: Given): Promise<Settings> {
     leaseReads: given.leaseReads,
     nonVoters,
     listen,
-    key: keys[0],
+    key: keys.length > 1 ? keys : keys[0],
     token: tokens.length > 0 ? tokens : undefined,
     tls: (tlsCert ?? tlsKey ?? tlsCa) ? { cert: tlsCert, key: tlsKey, ca: tlsCa } : undefined,
     merges: merges && { ...merges },
@@ -179,7 +178,7 @@ function secretsIn(given: Given, name: string): string[] {
   if (value === undefined && file === undefined) return [];
   if (value !== undefined && file !== undefined)
     throw invalid(`set ${name} or ${name}File, not both`);
-  const texts = file === undefined ? [value].flat() : [readText(`${name}File`, file)];
+  const texts = file === undefined ? [value].flat() : [readSecrets(`${name}File`, file)];
   const secrets = texts.flatMap((text) => (typeof text === 'string' ? secretsOf(text) : ['']));
   // The errors of `openCluster` would quote a secret that is too short.
   if (secrets.length > 0 && secrets.every((secret) => secret.length >= 32)) return secrets;

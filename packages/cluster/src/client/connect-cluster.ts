@@ -13,6 +13,7 @@ import {
   validator,
 } from '@ds/internal';
 import { type ClientTransport, openClientTransport, readPem } from '@ds/transport-ws';
+import { identityOf, idOfToken } from '../access/token-format.ts';
 import type { ClusterClient, ClusterHandle } from '../cluster.ts';
 import { ClusterError, warn } from '../errors.ts';
 import { CLIENT, clientUrl } from '../member/client-listener.ts';
@@ -21,6 +22,7 @@ import { checkAddresses, isTls, TOKEN } from '../member/open-cluster.ts';
 import { readFile } from '../member/read-file.ts';
 import { followMembers } from '../membership/member-discovery.ts';
 import { LEASE_TTL, ZONE } from '../validators.ts';
+import { Admission } from './admission.ts';
 import { RemoteClient } from './remote-client.ts';
 
 /** Options of {@link connectCluster}. */
@@ -31,7 +33,10 @@ export interface ConnectClusterOptions {
    * one until that member moves. A client with only `wss://` addresses never dials `ws://`.
    */
   readonly members: Readonly<Record<string, string>>;
-  /** The `token` that the members were opened with. Never their `key`. */
+  /**
+   * A named token from `ds-cluster tokens create`, or the `token` that the members were opened with.
+   * Never their `key`.
+   */
   readonly token: string;
   /**
    * The CA of the members' certificates, for `wss://` addresses: a PEM file or PEM text.
@@ -70,9 +75,9 @@ const FIELDS: Fields<ConnectClusterOptions> = {
 const CONNECT_TIMEOUT_MS = 10_000;
 
 /**
- * Connects a process that is not a member. The members must be opened with a `token`. Resolves when
- * one of them has authenticated this client. Lost connections are reestablished automatically, and
- * calls wait meanwhile.
+ * Connects a process that is not a member. Resolves when a member has authenticated this client.
+ * Lost connections are reestablished automatically, and calls wait meanwhile. They fail immediately
+ * while the members refuse the token.
  *
  * @throws {ClusterError} `CLUSTER_NOT_CONNECTED` if no member accepts within 10 seconds, or as soon
  *   as all have rejected the client
@@ -114,8 +119,12 @@ export async function connectWithClock(
   const problems: string[] = [];
   const gaveUp = new AbortController();
   let isConnected = false;
-  const transport = openClientTransport({
-    self: `${CLIENT}/${Math.floor(random() * 2 ** 52).toString(36)}`,
+  const id = idOfToken(token);
+  const admission = new Admission();
+  let servers: readonly string[] = [...names.slice(first), ...names.slice(0, first)];
+  const updateAdmission = (): void => admission.update(transport, servers, id !== undefined);
+  const transport: ClientTransport = openClientTransport({
+    self: `${id === undefined ? CLIENT : identityOf(id)}/${Math.floor(random() * 2 ** 52).toString(36)}`,
     nodes: Object.fromEntries(names.map((member) => [member, clientUrl(members[member]!)])),
     token,
     clock,
@@ -127,9 +136,10 @@ export async function connectWithClock(
       const isUntrusted = problem.code === 'WS_TRANSPORT_UNTRUSTED';
       if (isUntrusted || problem.reason !== undefined) refused.add(problem.peer);
       if (refused.size === names.length) gaveUp.abort();
+      if (isConnected) updateAdmission();
     },
   });
-  let servers: readonly string[] = [...names.slice(first), ...names.slice(0, first)];
+  transport.onPeer(updateAdmission);
   let leader: string | undefined;
   let client: RemoteClient | undefined;
   // A client that was given only encrypted addresses must never send its token in plain text.
@@ -157,12 +167,22 @@ export async function connectWithClock(
     const why = names.map((member) => transport.problemWith(member)?.message).join('; ');
     await transport.close();
     signal?.throwIfAborted();
+    const needed = id ? 'the token must not be revoked' : 'opened with the same token';
     const message =
-      `no member accepted this client: ${why}. Members must be running and opened with the ` +
-      'same token; with TLS, their addresses must begin with wss://';
+      `no member accepted this client: ${why}. Members must be running and ${needed}; ` +
+      'with TLS, their addresses must begin with wss://';
     throw new ClusterError('CLUSTER_NOT_CONNECTED', message, { cause });
   }
-  client = new RemoteClient({ servers, transport, clock, random, leaseMs, onProblem, zone });
+  client = new RemoteClient({
+    servers,
+    transport,
+    clock,
+    random,
+    leaseMs,
+    onProblem,
+    zone,
+    admission,
+  });
   if (leader !== undefined) client.setLeader(leader);
   return client;
 }

@@ -5,7 +5,7 @@
  * it. Any other member forwards them. See read-server.ts for scans and watches.
  */
 import { type Clock, sleep } from '@ds/clock';
-import { WriteWindow } from '@ds/internal';
+import { eitherSignal, WriteWindow } from '@ds/internal';
 import { createKv, createRemoteKv, type Kv, KvError } from '@ds/kv';
 import { RaftClient, RaftError } from '@ds/raft';
 import { raftKvGuarantees } from '@ds/raft/kv';
@@ -31,6 +31,7 @@ import { connectToLeader, type LeaderCaller } from '../services/leader-calls.ts'
 import type { AnyStore } from '../stores/client/access.ts';
 import type { ClientStores } from '../stores/client/client-stores.ts';
 import type { StoreRequest } from '../stores/definition.ts';
+import type { Admission } from './admission.ts';
 
 export interface RemoteClientOptions {
   /** Members to contact, in order of preference. */
@@ -44,6 +45,8 @@ export interface RemoteClientOptions {
   readonly leaseMs?: number | undefined;
   readonly onProblem: (problem: string) => void;
   readonly zone?: string | undefined;
+  /** @default the token is never refused */
+  readonly admission?: Admission | undefined;
   /** For simulations, which cannot wait for an import. */
   readonly storesModule?: StoresModule | undefined;
 }
@@ -63,6 +66,7 @@ const KV_MAX_WAIT_MS = 15_000;
 export class RemoteClient extends ClusterApi {
   readonly #client: RaftClient;
   readonly #transport: Transport;
+  readonly #admission: Admission | undefined;
   readonly #clock: Clock;
   readonly #random: () => number;
   readonly #onProblem: (problem: string) => void;
@@ -75,16 +79,33 @@ export class RemoteClient extends ClusterApi {
   #servers: readonly string[];
   #leader: string | undefined;
 
-  constructor({ onProblem, leaseMs, storesModule, zone, ...options }: RemoteClientOptions) {
+  constructor({
+    onProblem,
+    leaseMs,
+    storesModule,
+    zone,
+    admission,
+    ...options
+  }: RemoteClientOptions) {
     const { transport, clock, random = Math.random } = options;
     const client = new RaftClient({
       ...options,
       random,
       onProblem: () => onProblem(whyWaiting(transport)),
     });
+    if (admission) {
+      const [propose, query] = [client.propose, client.query.bind(client)];
+      const limited = <Options extends { signal?: AbortSignal | undefined }>(given?: Options) => ({
+        ...given,
+        signal: eitherSignal(given?.signal, admission.signal),
+      });
+      client.propose = (command, given) => propose(command, limited(given));
+      client.query = (question, given) => query(question, limited(given));
+    }
     super({ self: transport.self, client, clock, random, leaseMs, onProblem });
     this.#client = client;
     this.#transport = transport;
+    this.#admission = admission;
     this.#clock = clock;
     this.#random = random;
     this.#servers = options.servers;
@@ -121,6 +142,7 @@ export class RemoteClient extends ClusterApi {
       servers: () => this.#servers,
       onProblem: this.#onProblem,
       zone: this.#zone,
+      admission: this.#admission,
     });
     return this.#stores.store(request, signal);
   }
@@ -232,12 +254,13 @@ export class RemoteClient extends ClusterApi {
       servers: () => this.#servers,
     });
     const window = this.#kvWindow;
-    return withBackpressure(kv, { window, maxWaitMs: KV_MAX_WAIT_MS, clock: this.#clock });
+    const guarded = this.#admission?.guard(kv) ?? kv;
+    return withBackpressure(guarded, { window, maxWaitMs: KV_MAX_WAIT_MS, clock: this.#clock });
   }
 
   protected leaderCaller(): LeaderCaller {
     const ports = { transport: this.#transport, clock: this.#clock, random: this.#random };
-    this.#leaderCaller ??= connectToLeader(ports, () => this.#servers);
+    this.#leaderCaller ??= connectToLeader(ports, () => this.#servers, this.#admission?.refusal);
     return this.#leaderCaller;
   }
 

@@ -1,18 +1,22 @@
 /**
  * The listener for clients. It shares the member's port, under its own path and with its own
- * secret. A client with a token can read and write like a member, but can neither impersonate one
- * nor see traffic between members. See also client-permissions.ts.
+ * secrets. A client with the plain token can read and write like a member, but can neither impersonate
+ * one nor see traffic between members; see client-permissions.ts. Named tokens are limited by access/.
  */
 import type { Clock } from '@ds/clock';
+import { orAborted } from '@ds/internal';
 import {
   type ClientListener,
   ClientTokens,
   openClientListener,
   type WebSocketTransport,
 } from '@ds/transport-ws';
+import type { AccessControl } from '../access/access-control.ts';
+import type { AuditLog } from '../access/audit-log.ts';
+import { idOfToken } from '../access/token-format.ts';
 import { within } from '../waiting.ts';
 
-/** The identity shared by all clients; each appends a random suffix. */
+/** The identity shared by all clients with the plain token; each appends a random suffix. */
 export const CLIENT = 'client';
 
 const PATH = '/clients';
@@ -26,6 +30,9 @@ const MAX_STARTUP_WAIT_MS = 4_000;
 export interface ListenForClientsOptions {
   /** Resolves when the member has opened its channels. An earlier request would be dropped. */
   readonly ready: Promise<void>;
+  /** Defined once the member is ready. @default named tokens are refused */
+  readonly access?: () => AccessControl | undefined;
+  readonly audit?: AuditLog;
   readonly clock: Clock;
   readonly onProblem?: (problem: Error) => void;
 }
@@ -33,7 +40,7 @@ export interface ListenForClientsOptions {
 export function listenForClients(
   transport: WebSocketTransport,
   tokens: readonly string[],
-  { ready, ...options }: ListenForClientsOptions,
+  { ready, access, audit, ...options }: ListenForClientsOptions,
 ): Promise<ClientListener> {
   const known = new ClientTokens(new Map(tokens.map((token, index) => [`${index}`, token])));
   return openClientListener({
@@ -42,10 +49,17 @@ export function listenForClients(
     listen: { server: transport.server!, path: PATH },
     maxClients: MAX_CLIENTS,
     maxPerIdentity: MAX_CLIENTS,
-    authenticate: async (token, { signal }) => {
-      if (!known.ownerOf(token)) return undefined;
-      await within(options.clock, MAX_STARTUP_WAIT_MS, signal, () => ready);
-      return { id: CLIENT };
+    authenticate: async (token, { signal, address }) => {
+      if (known.ownerOf(token)) {
+        await within(options.clock, MAX_STARTUP_WAIT_MS, signal, () => ready);
+        return { id: CLIENT };
+      }
+      if (idOfToken(token) === undefined) {
+        audit?.refused('connect with an unknown token', { address });
+        return undefined;
+      }
+      await orAborted(ready, signal);
+      return access?.()?.identify(token, address, signal);
     },
   });
 }

@@ -22,6 +22,9 @@ import type { ReplicatedObjects } from '@ds/objects';
 import { RaftClient, type RaftNode } from '@ds/raft';
 import { createRaftKv } from '@ds/raft/kv';
 import type { Transport } from '@ds/transport';
+import { AccessControl, accessControls, type ClientTransport } from '../access/access-control.ts';
+import type { AuditLog } from '../access/audit-log.ts';
+import { serveLimited } from '../access/raft-requests.ts';
 import { ClusterApi, WAIT } from '../api/cluster-api.ts';
 import { openMemberJournal } from '../api/cluster-journal.ts';
 import { streamState } from '../backup-source/state-format.ts';
@@ -65,7 +68,8 @@ export interface MemberParts extends CoreParts {
   /** The monitor of which `transport` is the side with relays. */
   readonly monitor: PeerMonitor;
   /** The transport on which clients connect. */
-  readonly clientTransport: Transport | undefined;
+  readonly clientTransport: ClientTransport | undefined;
+  readonly audit: AuditLog;
   readonly leaseMs: number | undefined;
   /** Whether `close` drains the clients of `kv`. A drain would hang on a manual clock. */
   readonly drainsOnClose?: boolean | undefined;
@@ -98,18 +102,26 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
 
   constructor(parts: MemberParts) {
     const { node, machine, transport, clientTransport, clock, random, leaseMs, onProblem } = parts;
+    const alert = (problem: string): void => invokeSafely('cluster', onProblem ?? warn, problem);
+    const access = new AccessControl({ ...parts, onProblem: alert });
     const others = node.status().members.filter((member) => member !== node.self);
     const maxBytes = (clientTransport?.maxMessageBytes ?? 0) / 2;
     const queues = new LockQueues(machine, () => announceCommit(node));
     const readServer =
       clientTransport && new ReadServer({ self: node.self, machine, queues, clock, maxBytes });
-    const client = new RaftClient({
+    const client: RaftClient = new RaftClient({
       servers: [node.self, ...others],
       member: deferringJoins(node, queues, clock),
       proxy: readServer && {
         transport: clientTransport,
         query: (query) => readServer.answer(query),
         authorize: (command) => authorizeClient(machine, command),
+        intercept: (from, request, serve) => {
+          const rights = access.rightsOf(from);
+          return rights
+            ? serveLimited({ client, clock: parts.monitor.agreedClock }, rights, request, serve)
+            : serve(request);
+        },
       },
       transport,
       clock,
@@ -118,12 +130,13 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
     });
     const { agreedClock } = parts.monitor;
     super({ self: node.self, client, clock, agreedClock, random, leaseMs, onProblem });
+    accessControls.set(this, access);
     this.#queues = queues;
     this.transport = parts.gate?.ungated ?? parts.monitor.direct;
     this.#parts = parts;
     this.#changes = new MemberChanges(parts);
     parts.gate?.start((member) => this.#changes.releaseOf(member));
-    this.#leaderServer = new LeaderServer(parts);
+    this.#leaderServer = new LeaderServer({ ...parts, access });
     this.#readServer = readServer;
     this.#stopAnnouncing = clientTransport && announceMembers(node, clientTransport, clock);
     this.#stopEnabling = enableTtlAllowance(parts);
@@ -140,17 +153,23 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
       machine,
       client,
       transport,
-      clientTransport,
+      clientTransport: access.unchecked,
+      access,
       clock,
       random,
       journal: () => this.journal,
       lock: (lock, work, options) => this.lockUnchecked(lock, work, options),
-      onProblem: (problem) => invokeSafely('cluster', onProblem ?? warn, problem),
+      onProblem: alert,
     });
     this.stores = this.#lazyStores.administration;
     if (clientTransport === undefined) return;
     const kv = this.openKv();
-    this.#served = { kv, server: serveKv(kv, { transport: clientTransport, clock, random }) };
+    const authorize = (from: string): void => {
+      const denial = access.rightsOf(from)?.deny('use cluster.kv, which has no grants');
+      if (denial) throw denial;
+    };
+    const server = serveKv(kv, { transport: clientTransport, clock, random, authorize });
+    this.#served = { kv, server };
   }
 
   members(): Members {
@@ -219,6 +238,7 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
     const { voter = !this.#parts.nonVoters.includes(node) } = given;
     const signal = this.callSignal(given.signal);
     await this.#changes.change({ type: voter ? 'voter' : 'learner', id: node }, signal);
+    this.#parts.audit.changed(`add member '${node}'`);
     await this.#lazyStores.host?.administration.readmit(node, signal);
     if (isMarkedRemoved(node, this.#parts.machine)) {
       await this.#client.propose(unmarkRemoved(node), { signal });
@@ -237,6 +257,7 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
       await this.#client.propose(markRemoved(node, status), { signal });
     }
     await this.#changes.change({ type: 'remove', id: node }, signal);
+    this.#parts.audit.changed(`remove member '${node}'`);
   }
 
   /** The stores close first, because their leaders hand over while they still hold their locks. */
@@ -338,6 +359,7 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
     this.#served?.server.close();
     this.#stopAnnouncing?.();
     this.#stopEnabling();
+    accessControls.get(this)!.close();
     this.#readServer?.close();
     this.#ring?.close();
     this.#changes.close();

@@ -10,6 +10,7 @@ import {
   callable,
   checkOptions,
   type Fields,
+  invokeSafely,
   name,
   object,
   recordOf,
@@ -22,12 +23,15 @@ import { nodeFileSystem } from '@ds/storage/node';
 import type { Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { Certificates, openWebSocketTransport } from '@ds/transport-ws';
+import { type AccessControl, accessControls } from '../access/access-control.ts';
+import { type AuditEntry, AuditLog } from '../access/audit-log.ts';
 import type { Cluster, MemberHandle } from '../cluster.ts';
 import { warn } from '../errors.ts';
 import { ReleaseGate } from '../membership/release-gate.ts';
 import type { MergeFunction } from '../stores/store.ts';
 import { LEASE_TTL, REGION_FIELDS } from '../validators.ts';
 import { listenForClients } from './client-listener.ts';
+import { memberFileSystem } from './member-file-system.ts';
 import { type OpenMemberOptions, openMember } from './open-member.ts';
 import { readFile } from './read-file.ts';
 import { removeTree } from './remove-tree.ts';
@@ -62,15 +66,15 @@ export interface OpenClusterOptions {
   readonly members?: Readonly<Record<string, string>> | undefined;
   /**
    * The secret shared by all members: at least 16 random bytes or 32 random characters. Required
-   * with `members`.
+   * with `members`. Pass several during rotation: the member dials with the first, and accepts all.
    */
-  readonly key?: Uint8Array | string | undefined;
+  readonly key?: Uint8Array | string | readonly (Uint8Array | string)[] | undefined;
   /**
    * The secret that clients pass to `connectCluster`, of 32 to 4,096 characters. It must differ
    * from `key` and be the same on every member. Pass several during rotation. Each member accepts
-   * up to 1,000 client connections.
+   * up to 1,000 client connections. These clients may use everything; named tokens have grants.
    *
-   * @default clients are not accepted
+   * @default only named tokens are accepted
    */
   readonly token?: string | readonly string[] | undefined;
   /**
@@ -149,6 +153,8 @@ export interface OpenClusterOptions {
   readonly merges?: Readonly<Record<string, MergeFunction>> | undefined;
   /** Receives a message for each condition that needs an operator. @default console.warn */
   readonly onProblem?: ((problem: string) => void) | undefined;
+  /** Receives each entry of this member's audit log, which is also stored in `directory`/audit. */
+  readonly onAudit?: ((entry: AuditEntry) => void) | undefined;
 }
 
 /**
@@ -168,6 +174,7 @@ export interface OpenClusterWithTransportOptions
     | 'leaseReads'
     | 'merges'
     | 'onProblem'
+    | 'onAudit'
   > {
   /**
    * Connects the members, and must authenticate them: every peer is trusted. It serves one cluster
@@ -195,14 +202,16 @@ type MemberNetwork = Pick<
   'self' | 'members' | 'address' | 'transport' | 'clientTransport' | 'closeNetwork'
 > & {
   /** Completes the handshakes of clients, once the member serves them. */
-  readonly admitClients?: () => void;
+  readonly admitClients?: (member: MemberHandle) => void;
 };
 
-const KEY = validator<Uint8Array | string>(
+const isKey = (value: unknown): boolean =>
+  (value instanceof Uint8Array && value.length >= 16) ||
+  (typeof value === 'string' && value.length >= 32);
+
+const KEY = validator<NonNullable<OpenClusterOptions['key']>>(
   'a secret of 16 random bytes or 32 random characters, the same on every member',
-  (value) =>
-    (value instanceof Uint8Array && value.length >= 16) ||
-    (typeof value === 'string' && value.length >= 32),
+  (value) => [value].flat().length > 0 && [value].flat().every(isKey),
   'object',
 );
 
@@ -243,6 +252,7 @@ const FIELDS: Fields<AnyOptions> = {
   ...REGION_FIELDS,
   merges: recordOf(syncFunction),
   onProblem: callable,
+  onAudit: callable,
 };
 
 /** Whether `value` has every field in `names`, and no other except `ca`. */
@@ -286,9 +296,16 @@ export async function openCluster(
 async function openNew(given: AnyOptions): Promise<MemberHandle> {
   const { transport, directory, leaseMs, onProblem, nonVoters, zone, merges } = given;
   if (nonVoters) checkNonVoters(nonVoters, given.members);
+  const fileSystem = memberFileSystem(directory);
+  const audit = new AuditLog({
+    clock: systemClock,
+    onAudit: given.onAudit,
+    onProblem: (problem) => invokeSafely('cluster', onProblem ?? warn, problem),
+    files: { fileSystem, directory: `${fileSystem.resolve(directory)}/audit` },
+  });
   const { admitClients, ...network } = transport
     ? borrowNetwork(transport, given)
-    : await openOwnNetwork(given);
+    : await openOwnNetwork(given, audit);
   const gate = new ReleaseGate(network.transport, onProblem);
   const member = await openMember({
     ...network,
@@ -305,11 +322,12 @@ async function openNew(given: AnyOptions): Promise<MemberHandle> {
     leaseReads: given.leaseReads,
     merges,
     removeTree,
-    fileSystem: nodeFileSystem(),
+    fileSystem,
+    audit,
     clock: systemClock,
     drainsOnClose: true,
   });
-  admitClients?.();
+  admitClients?.(member);
   return member;
 }
 
@@ -348,7 +366,7 @@ function borrowNetwork(transport: Transport, given: AnyOptions): MemberNetwork {
   return { self, members: [...members], transport, closeNetwork: async () => {} };
 }
 
-async function openOwnNetwork(given: AnyOptions): Promise<MemberNetwork> {
+async function openOwnNetwork(given: AnyOptions, audit: AuditLog): Promise<MemberNetwork> {
   if (Array.isArray(given.members)) {
     const advice = "pass a transport, or addresses such as { a: 'ws://10.0.0.1:7100' }";
     throw new TypeError(`openCluster: members is an array, which has no addresses: ${advice}`);
@@ -369,7 +387,7 @@ async function openOwnNetwork(given: AnyOptions): Promise<MemberNetwork> {
   checkAddresses('openCluster', members);
   checkEncryption(members, given.tls);
   return {
-    ...(await openTransports(given, self, members)),
+    ...(await openTransports(given, self, members, audit)),
     self,
     members: names.length > 0 ? names : [self],
     address: members[self],
@@ -385,16 +403,20 @@ export function checkAddresses(who: string, members: Readonly<Record<string, str
       const wanted = `the address of '${member}' must be a URL like ws://10.0.0.1:7100`;
       const isNats = /^(nats|tls):[/][/]/i.test(address);
       const advice = isNats ? ": members use NATS through openCluster's option transport" : '';
-      throw new TypeError(`${who}: ${wanted}, got '${address}'${advice}`);
+      throw new TypeError(`${who}: ${wanted}, got '${withoutPassword(address)}'${advice}`);
     }
     const { href } = new URL(address);
     const other = known.get(href);
     if (other !== undefined) {
-      const both = `'${other}' and '${member}' have the same address, '${address}'`;
+      const both = `'${other}' and '${member}' have the same address, '${withoutPassword(address)}'`;
       throw new TypeError(`${who}: ${both}: addresses must be unique`);
     }
     known.set(href, member);
   }
+}
+
+function withoutPassword(address: string): string {
+  return address.replace(/^(\w+:[/][/])?.*@/, '$1');
 }
 
 function checkEncryption(
@@ -405,14 +427,14 @@ function checkEncryption(
   const addresses = Object.values(members);
   const other = addresses.find((address) => /^wss:/i.test(address) !== isEncrypted);
   if (isEncrypted && (other !== undefined || addresses.length === 0)) {
-    const got = other === undefined ? 'got no members' : `got '${other}'`;
+    const got = other === undefined ? 'got no members' : `got '${withoutPassword(other)}'`;
     throw new TypeError(
       `openCluster: with tls, all addresses in members must begin with wss://, ${got}`,
     );
   }
   if (other === undefined) return;
   throw new TypeError(
-    `openCluster: '${other}' requires tls: { cert, key, ca }; see docs/operations.md`,
+    `openCluster: '${withoutPassword(other)}' requires tls: { cert, key, ca }; see docs/operations.md`,
   );
 }
 
@@ -420,6 +442,7 @@ async function openTransports(
   { key, token, tls, listen, onProblem }: AnyOptions,
   self: string,
   members: Readonly<Record<string, string>>,
+  audit: AuditLog,
 ): Promise<Omit<MemberNetwork, 'self' | 'members' | 'address'>> {
   const address = members[self];
   if (address === undefined) {
@@ -437,7 +460,8 @@ async function openTransports(
     throw new TypeError('openCluster: members requires a key, the same on every member');
   }
   const tokens = token === undefined ? [] : [token].flat();
-  if (tokens.some((one) => one === key)) {
+  const keys = [key].flat();
+  if (tokens.some((one) => keys.includes(one))) {
     throw new TypeError('openCluster: token must differ from key');
   }
   const reporting = onProblem && {
@@ -451,10 +475,14 @@ async function openTransports(
       host: new URL(address).hostname.replace(/[[\]]/g, ''),
       onProblem: onProblem ?? warn,
     });
+  const [first, ...acceptedKeys] = keys.map((each) =>
+    typeof each === 'string' ? new TextEncoder().encode(each) : each,
+  );
   const transport = await openWebSocketTransport({
     self,
     peers: members,
-    key: typeof key === 'string' ? new TextEncoder().encode(key) : key,
+    key: first!,
+    acceptedKeys,
     listen: {
       ...(listen ?? listenAt(address)),
       ...(certificates && { tls: () => certificates.pem }),
@@ -462,10 +490,14 @@ async function openTransports(
     ...(certificates && { tls: () => certificates.pem }),
     ...reporting,
   });
-  if (tokens.length === 0) return { transport };
-  let admitClients = (): void => {};
-  const ready = new Promise<void>((resolve) => (admitClients = resolve));
-  const listening = { ...reporting, ready, clock: systemClock };
+  let access: AccessControl | undefined;
+  let start = (): void => {};
+  const ready = new Promise<void>((resolve) => (start = resolve));
+  const admitClients = (member: MemberHandle): void => {
+    access = accessControls.get(member);
+    start();
+  };
+  const listening = { ...reporting, ready, audit, access: () => access, clock: systemClock };
   const clientTransport = await listenForClients(transport, tokens, listening);
   const closeNetwork = async (): Promise<void> => {
     await clientTransport.close();

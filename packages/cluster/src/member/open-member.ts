@@ -4,6 +4,7 @@ import { applyJournal } from '@ds/journal/machine';
 import type { RaftLogOptions } from '@ds/raft';
 import { type LsmStoreOptions, openLsmStore } from '@ds/storage-lsm';
 import type { Transport } from '@ds/transport';
+import { AuditLog } from '../access/audit-log.ts';
 import type { MemberHandle } from '../cluster.ts';
 import { type CoreOptions, type CoreParts, openCore } from '../core/open-core.ts';
 import { warn } from '../errors.ts';
@@ -39,6 +40,8 @@ export interface OpenMemberOptions
   readonly gate?: ReleaseGate | undefined;
   /** The transport on which clients connect. */
   readonly clientTransport?: Transport | undefined;
+  /** @default entries are discarded */
+  readonly audit?: AuditLog | undefined;
   /** Closes both transports, on close or after a failed open. @default closes `transport` */
   readonly closeNetwork?: (() => Promise<void>) | undefined;
   readonly onProblem?: ((problem: string) => void) | undefined;
@@ -147,6 +150,7 @@ function openMonitored(
       ...core,
       node,
       clientTransport,
+      audit: options.audit ?? new AuditLog({ clock, onProblem: alert }),
       leaseMs,
       drainsOnClose: options.drainsOnClose,
       onProblem,

@@ -1,5 +1,6 @@
 /** The steps that the opening of every service shares. */
 import { argument, eitherSignal, type Validator, validator } from '@ds/internal';
+import { idOfClient } from '../access/token-format.ts';
 import type { ClusterClient } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
 import { type ServiceContext, serviceContexts } from './service-context.ts';
@@ -39,14 +40,17 @@ export async function adopt<T extends { close(): unknown }>(
 export async function awaitLeader(
   cluster: ClusterClient,
   { leader, closed }: ServiceContext,
+  service: readonly [kind: 'cache' | 'limiter', name: string],
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  await cluster.get('any', { signal });
+  // A named token may have no key to read. Its call to the leader then does the waiting.
+  if (idOfClient(cluster.self) === undefined) await cluster.get('any', { signal });
   const until = eitherSignal(signal, closed);
   try {
-    await leader().ask(['ping'], FIRST_CALL_MS, until);
+    await leader().ask(['ping', ...service], FIRST_CALL_MS, until);
   } catch (cause) {
     until.throwIfAborted();
+    if (cause instanceof ClusterError) throw cause;
     const message = `the leader did not answer (${(cause as Error).message}); shared caches and rate limiters need members of release 0.5.0 or later`;
     throw new ClusterError('CLUSTER_NOT_CONNECTED', message, { cause });
   }

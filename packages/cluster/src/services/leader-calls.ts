@@ -9,6 +9,9 @@
 import { type Clock, deadline, sleep } from '@ds/clock';
 import { RaftError, type RaftNode } from '@ds/raft';
 import { Requests, type Transport, TransportError } from '@ds/transport';
+import type { AccessControl } from '../access/access-control.ts';
+import { checkLeaderCall } from '../access/service-requests.ts';
+import { ClusterError } from '../errors.ts';
 import type { SharedState } from './shared-state.ts';
 
 export type LeaderCall = readonly unknown[];
@@ -27,7 +30,7 @@ interface Ports {
 
 export interface LeaderServerParts extends Ports {
   readonly node: RaftNode;
-  readonly clientTransport: Transport | undefined;
+  readonly access: Pick<AccessControl, 'checked' | 'rightsOf'>;
   /** For simulations, which cannot wait for an import. */
   readonly sharedStateModule?: typeof import('./shared-state.ts') | undefined;
 }
@@ -46,14 +49,18 @@ export class LeaderServer implements LeaderCaller {
   #isClosed = false;
 
   constructor(parts: LeaderServerParts) {
-    const { transport, clientTransport, clock } = parts;
+    const { transport, access, clock } = parts;
     this.#parts = parts;
     // The start time distinguishes this member's requests from those before its restart.
     const random = (): number => (Math.abs(clock.now()) % 2 ** 44) / 2 ** 44;
     this.#members = openRequests({ transport, clock, random });
     this.#members.serve((_from, call, { signal }) => this.#answer(call, signal));
-    this.#clients = clientTransport && openRequests({ transport: clientTransport, clock, random });
-    this.#clients?.serve((_from, call, { signal }) => this.#route(call, signal));
+    this.#clients = access.checked && openRequests({ transport: access.checked, clock, random });
+    this.#clients?.serve(async (from, call, { signal }) => {
+      const rights = access.rightsOf(from);
+      if (rights) checkLeaderCall(rights, call);
+      return this.#route(call, signal);
+    });
   }
 
   ask(call: LeaderCall, timeoutMs: number, signal?: AbortSignal): Promise<unknown> {
@@ -87,13 +94,21 @@ export class LeaderServer implements LeaderCaller {
   }
 }
 
-/** @param servers the members, starting with the leader if it is known */
-export function connectToLeader(ports: Ports, servers: () => readonly string[]): LeaderCaller {
+/**
+ * @param servers the members, starting with the leader if it is known
+ * @param refusal the reason, while they refuse this client's token
+ */
+export function connectToLeader(
+  ports: Ports,
+  servers: () => readonly string[],
+  refusal?: () => Error | undefined,
+): LeaderCaller {
   const requests = openRequests(ports);
   return {
     ask(call, timeoutMs, signal) {
       let attempts = 0;
       return retrying(ports.clock, timeoutMs, signal, async (limit) => {
+        if (refusal?.()) throw refusal();
         const peers = [...ports.transport.peers()];
         const connected = servers().filter((member) => peers.includes(member));
         const member = connected[attempts++ % connected.length];
@@ -118,6 +133,9 @@ async function retrying(
     } catch (error) {
       const code =
         error instanceof TransportError ? (error.remoteCode ?? error.code) : Object(error).code;
+      if (code === 'CLUSTER_PERMISSION_DENIED') {
+        throw new ClusterError(code, (error as Error).message, { cause: error });
+      }
       if (code !== 'RAFT_NOT_LEADER' && code !== 'REQUEST_UNREACHABLE') throw error;
     }
   }

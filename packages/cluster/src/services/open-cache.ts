@@ -47,7 +47,7 @@ export async function openCache<V = unknown>(
   const isBounded = local.maxEntries !== undefined || local.maxWeight !== undefined;
   const bound = isBounded ? {} : { maxEntries: MAX_ENTRIES };
   const cache = new TieredCache<V>({ ...local, ...bound, tier, clock, random });
-  await awaitLeader(cluster, context, given);
+  await awaitLeader(cluster, context, ['cache', name], given);
   await tier.start();
   return adopt(context, cache);
 }

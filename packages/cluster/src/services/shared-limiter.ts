@@ -19,6 +19,7 @@ import {
   type RateLimiterOptions,
 } from '@ds/ratelimit';
 import type { ClusterClient, WaitOptions } from '../cluster.ts';
+import { ClusterError } from '../errors.ts';
 import { NAME } from '../validators.ts';
 import { awaitLeader, contextOf } from './context.ts';
 import type { LimiterOperation } from './limiter-server.ts';
@@ -106,7 +107,7 @@ export async function openRateLimiter(
   argument('openRateLimiter: the name', name, NAME);
   const given = checkOptions('openRateLimiter', options, FIELDS);
   const limiter = new LeaderLimiter(context, name, given);
-  await awaitLeader(cluster, context, given.signal);
+  await awaitLeader(cluster, context, ['limiter', name], given.signal);
   return limiter;
 }
 
@@ -194,6 +195,8 @@ class LeaderLimiter implements SharedLimiter {
       return answer;
     } catch (cause) {
       closed.throwIfAborted();
+      // A refused token is no outage, and a fallback would hide it.
+      if (cause instanceof ClusterError) throw cause;
       const message = `the cluster's leader did not answer: ${(cause as Error).message}`;
       if (this.#outage === undefined) {
         onProblem(

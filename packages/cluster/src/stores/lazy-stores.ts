@@ -12,6 +12,7 @@ import type { CoordinationMachine } from '@ds/raft/coordination';
 import type { FileSystem } from '@ds/storage';
 import type { LsmStoreOptions } from '@ds/storage-lsm';
 import { auxiliary, type Channel, Requests, type Transport } from '@ds/transport';
+import type { AccessControl } from '../access/access-control.ts';
 import type { Cluster } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
 import type { Fitness } from '../network/leadership.ts';
@@ -51,7 +52,9 @@ export interface HostParts extends StoreSettings {
   readonly lock: Cluster['lock'];
   readonly journal: () => Cluster['journal'];
   readonly transport: Transport;
+  /** Closed to named tokens. A server that checks their requests uses `access.checked`. */
   readonly clientTransport: Transport | undefined;
+  readonly access: AccessControl;
   readonly heartbeats: Channel<number>;
   readonly clock: Clock;
   /** For wall times that are stored, or compared with stored ones. See agreed-clock.ts. */
@@ -88,23 +91,32 @@ export class LazyStores {
     list: async (...args) => (await this.#administration()).list(...args),
     status: async (...args) => (await this.#administration()).status(...args),
     localStatus: () => this.host?.localStatus() ?? [],
-    alter: async (...args) => (await this.#administration()).alter(...args),
-    cancelAlteration: async (...args) => (await this.#administration()).cancelAlteration(...args),
+    alter: (...args) => this.#recorded('alter store', args[0], (it) => it.alter(...args)),
+    cancelAlteration: (...args) =>
+      this.#recorded('cancel the alteration of store', args[0], (it) =>
+        it.cancelAlteration(...args),
+      ),
     checkIndexes: async (...args) => (await this.#administration()).checkIndexes(...args),
-    drop: async (...args) => (await this.#administration()).drop(...args),
-    drain: async (...args) => (await this.#administration()).drain(...args),
-    undrain: async (...args) => (await this.#administration()).undrain(...args),
+    drop: (...args) => this.#recorded('drop store', args[0], (it) => it.drop(...args)),
+    drain: (...args) => this.#recorded('drain member', args[0], (it) => it.drain(...args)),
+    undrain: (...args) => this.#recorded('undrain member', args[0], (it) => it.undrain(...args)),
     settle: async (...args) => (await this.#administration()).settle(...args),
-    promote: async (...args) => (await this.#administration()).promote(...args),
-    repair: async (...args) => (await this.#administration()).repair(...args),
-    rebuild: async (...args) => (await this.#administration()).rebuild(...args),
+    promote: (...args) =>
+      this.#recorded('promote a replica of store', args[0], (it) => it.promote(...args)),
+    repair: (...args) => this.#recorded('repair store', args[0], (it) => it.repair(...args)),
+    rebuild: (...args) =>
+      this.#recorded('rebuild a replica of store', args[0], (it) => it.rebuild(...args)),
     lostWrites: (...args) => this.#lostWrites(...args),
-    clearLostWrites: async (...args) => (await this.#administration()).clearLostWrites(...args),
+    clearLostWrites: (...args) =>
+      this.#recorded('clear the lost writes of store', args[0], (it) =>
+        it.clearLostWrites(...args),
+      ),
     handOver: async (...args) => (await this.#administration()).handOver(...args),
   };
 
   constructor(parts: Omit<HostParts, 'heartbeats'>) {
-    const { transport, clientTransport, clock } = parts;
+    const { transport, clock } = parts;
+    const clientTransport = parts.access.checked;
     const heartbeats = transport.channel('cluster-hosts', auxiliary(decodeFlags));
     this.#parts = { ...parts, heartbeats };
     byAdministration.set(this.administration, this);
@@ -120,8 +132,8 @@ export class LazyStores {
         decodeRequest: auxiliary(decodeText),
         decodeResponse: decodeText,
       });
-    this.#clients?.serve(async (_from, request, { signal }) =>
-      (await this.load()).answerClient(request, signal),
+    this.#clients?.serve(async (from, request, { signal }) =>
+      (await this.load()).answerClient(from, request, signal),
     );
     const parent = parts.directory.slice(0, parts.directory.lastIndexOf('/'));
     if (parts.fileSystem.list(parent).includes('stores')) this.#wake();
@@ -164,6 +176,17 @@ export class LazyStores {
 
   async #administration(): Promise<StoresHandle> {
     return (await this.load()).administration;
+  }
+
+  /** Adds the change to the audit log once it has succeeded. */
+  async #recorded<T>(
+    action: string,
+    subject: string,
+    change: (administration: StoresHandle) => Promise<T>,
+  ): Promise<T> {
+    const result = await change(await this.#administration());
+    this.#parts.access.parts.audit.changed(`${action} '${subject}'`);
+    return result;
   }
 
   async *#lostWrites(

@@ -91,6 +91,7 @@ describe('the HTTP interface', () => {
 sweepValidation(admin, {
   backupStores: { args: () => [cluster, {}] },
   restoreStores: { args: () => [cluster, { read: () => backup }] },
+  tokensOf: { args: () => [cluster] },
   verifyBackup: { args: () => [backup] },
   extractClusterState: { args: () => [backup] },
   createAdminHandler: {

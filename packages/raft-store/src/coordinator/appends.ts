@@ -16,7 +16,7 @@ import type { Router } from './router.ts';
 /** Longer than a cluster is likely to be down between a commit and its relay. */
 export const ONCE_TTL_MS: number = 7 * 86_400_000;
 /** Order keys that begin alike may share a lock, which only costs concurrency. */
-const MAX_ORDER_KEY_BYTES = 600;
+export const MAX_ORDER_KEY_BYTES = 600;
 
 export class Appends {
   readonly #router: Router;

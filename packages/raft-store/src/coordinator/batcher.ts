@@ -14,7 +14,7 @@
 import { DeadlineTimer, offAbort, onAbort } from '@ds/internal';
 import { Decoder, encode, NOTHING, textOf } from '../format/codec.ts';
 import type { Key } from '../format/keys.ts';
-import { type Progress, type Reply, readProgress } from '../format/messages.ts';
+import { type Progress, type Reply, readDenial, readProgress } from '../format/messages.ts';
 import {
   addsData,
   bytesOfOperation,
@@ -194,6 +194,7 @@ export class Batcher implements Sender {
     this.#isPaused = true;
     const reply = await this.#link.attempt('session', NOTHING);
     this.#isPaused = false;
+    if (reply.status === 'denied') return this.#rejectQueued(() => true, this.#link.errorOf(reply));
     if (reply.status !== 'ok') return this.#backOff(reply);
     this.#session = { id: new Decoder(reply.body).integer(), lastSequence: 0, inFlight: new Set() };
     this.#schedule();
@@ -268,7 +269,8 @@ export class Batcher implements Sender {
     if (reply.status === 'ok') this.#schedule();
     else if (!isInDoubt) await this.#refused(batch, reply);
     else {
-      for (const pending of batch) fail(pending, this.#link.uncertain(textOf(reply.body)));
+      const cause = reply.status === 'denied' ? readDenial(reply).message : textOf(reply.body);
+      for (const pending of batch) fail(pending, this.#link.uncertain(cause));
       await this.#backOff(reply);
     }
   }
@@ -287,8 +289,10 @@ export class Batcher implements Sender {
   /** The batch had no effect. On a full disk, its deletes can still succeed by themselves. */
   #refused(batch: readonly Pending[], reply: Reply): Promise<void> {
     const again: Pending[] = [];
-    for (const pending of batch) {
+    const denial = reply.status === 'denied' ? readDenial(reply) : undefined;
+    for (const [position, pending] of batch.entries()) {
       const isFinal =
+        (denial !== undefined && (denial.position ?? position) === position) ||
         reply.status === 'rejected' ||
         (reply.status === 'disk-full' && addsData(pending.operation));
       if (isFinal) fail(pending, this.#link.errorOf(reply));
@@ -298,7 +302,8 @@ export class Batcher implements Sender {
       again.push(pending);
     }
     this.#queue = [...again, ...this.#queue];
-    return this.#backOff(reply);
+    // The shard is healthy, so the allowed operations need not wait.
+    return denial ? Promise.resolve(this.#schedule()) : this.#backOff(reply);
   }
 
   async #backOff(reply: Reply): Promise<void> {

@@ -34,6 +34,7 @@ import type { Found, ItemReader } from './item-reader.ts';
 import { type Decision, ParallelCommit } from './parallel-commit.ts';
 import { commitOf, type Plan, type PlannedPart, partsOf } from './plan.ts';
 import type { Call, Router } from './router.ts';
+import { PermissionDenied } from './shard-link.ts';
 
 export type CommitResult = Committed | FailedCheck;
 
@@ -170,9 +171,14 @@ export class Committer {
       checks: [{ key, type: 'overdue', version: item.version }],
       writes: [deletion(key)],
     };
-    const { status, version } = await this.#tidy(plan, 'the expiry of a key', call);
-    if (status === 'committed' || version === undefined) return 'removed';
-    return version === item.version ? 'kept' : 'replaced';
+    try {
+      const { status, version } = await this.#tidy(plan, 'the expiry of a key', call);
+      if (status === 'committed' || version === undefined) return 'removed';
+      return version === item.version ? 'kept' : 'replaced';
+    } catch (error) {
+      if (error instanceof PermissionDenied) return this.#awaitExpiry(key, item, call);
+      throw error;
+    }
   }
 
   /**
@@ -190,6 +196,20 @@ export class Committer {
       'a repair of an index',
       call,
     );
+  }
+
+  /** A client that may not delete the entries of an expired record waits for the shard's janitor. */
+  async #awaitExpiry(key: Key, { version }: Item, call: Call): Promise<Settlement> {
+    for (let round = 0; ; round += 1) {
+      await this.#router.backOff(round, call);
+      const { item, nowMs } = await this.#items.get(key, 'leader', {
+        ...call,
+        bookmark: undefined,
+      });
+      if (item?.version !== version) return item ? 'replaced' : 'removed';
+      if (!isOverdue(item, nowMs)) return 'kept';
+      this.#router.checkTime(call, 'an expired key was not deleted');
+    }
   }
 
   async settleKey(key: Key, call: Call): Promise<void> {

@@ -4,6 +4,7 @@ import { CallChannel, type CallChannelOptions, type CallFailure } from '@ds/inte
 import type { Transport } from '@ds/transport';
 import { utf8 } from '../format/codec.ts';
 import {
+  denied,
   PROTOCOL_VERSION,
   type Reply,
   type RequestKind,
@@ -34,9 +35,11 @@ export interface Endpoint {
   readonly clock: Clock;
   readonly random: () => number;
   readonly storeId: string;
+  /** On a client: the reason, while the members refuse its token. */
+  readonly refusal?: (() => Error | undefined) | undefined;
 }
 
-export type Serve = (call: WireCall) => Promise<Reply>;
+export type Serve = (call: WireCall, from: string) => Promise<Reply>;
 
 /** Longer than a replica waits for a quorum. */
 const ATTEMPT_MS = 4_500;
@@ -47,8 +50,8 @@ export function openChannel(
   serve: Serve | undefined,
 ): CallChannel<WireCall, WireResult> {
   const server: CallChannelOptions<WireCall, WireResult>['server'] = serve && {
-    serve: (_from, call) =>
-      serve(call).then(({ status, leader, body }) => [call[0], status, leader, body]),
+    serve: (from, call) =>
+      serve(call, from).then(({ status, leader, body }) => [call[0], status, leader, body]),
     substitute: ([id], error) => [id, 'uncertain', null, utf8(`${error ?? 'the caller is slow'}`)],
   };
   return new CallChannel({
@@ -73,6 +76,7 @@ export class Network {
   readonly #connected: Set<string>;
   readonly #unsubscribe: () => void;
   readonly #isMember: boolean;
+  readonly #refusal: Endpoint['refusal'];
   #lastId = 0;
   /** Counts only relayed attempts, so that no cycle of retries meets the same relay each time. */
   #relayed = 0;
@@ -83,6 +87,7 @@ export class Network {
     this.self = transport.self;
     this.directory = directory;
     this.#clock = clock;
+    this.#refusal = endpoint.refusal;
     this.#isMember = serve !== undefined;
     this.#channel = openChannel(endpoint, serve);
     this.maxBytes = Math.min(this.#channel.room, 2 ** 20) - 256;
@@ -105,6 +110,8 @@ export class Network {
     isRelayed: boolean,
     signal?: AbortSignal,
   ): Promise<Reply> {
+    const refusal = this.#refusal?.();
+    if (refusal) return denied({ message: refusal.message });
     const relay = this.#isMember || this.#connected.has(member) ? undefined : this.#anyMember();
     const call: WireCall = [
       ++this.#lastId,

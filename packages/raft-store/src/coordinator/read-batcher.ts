@@ -11,7 +11,13 @@ import {
   writeReadRequest,
 } from '../format/messages.ts';
 import type { Round, Rounds, Sender } from './rounds.ts';
-import { type LinkParts, type ShardLink, ShardRemoved, TIMEOUT_MS } from './shard-link.ts';
+import {
+  type LinkParts,
+  PermissionDenied,
+  type ShardLink,
+  ShardRemoved,
+  TIMEOUT_MS,
+} from './shard-link.ts';
 
 type Target = Key | ScanRequest;
 
@@ -98,7 +104,13 @@ export class ReadBatcher implements Sender {
         left = left.slice(findings.length);
       }
     } catch (error) {
-      for (const { reject } of left) reject(error);
+      // A denied target must not fail the other reads of its turn.
+      const mustSplit = error instanceof PermissionDenied && left.length > 1;
+      for (const { target, resolve, reject } of left) {
+        if (mustSplit)
+          this.readAlone(target, level).then(({ finding }) => resolve(finding), reject);
+        else reject(error);
+      }
     }
     this.#inFlight -= 1;
     if (isCounted) this.#rounds.returned(round);

@@ -21,6 +21,8 @@ export interface RouterParts {
   readonly clock: Clock;
   readonly random: () => number;
   readonly config: Config;
+  /** The id of a client's named token, which must be part of the ids of its transactions. */
+  readonly owner?: string | undefined;
 }
 
 /** The limits of one public call. */
@@ -66,7 +68,9 @@ export class Router implements LinkParts {
     this.closed = this.#closing.signal;
     this.#writeRounds = new Rounds(parts.clock);
     this.#readRounds = new Rounds(parts.clock);
-    this.#idPrefix = [0, 1].map(() => Math.floor(this.random() * 2 ** 36).toString(36)).join('');
+    const halves = [0, 1].map(() => Math.floor(this.random() * 2 ** 36).toString(36));
+    const ownHalves = halves.map((half) => half.padStart(5, '0').slice(-5));
+    this.#idPrefix = parts.owner ? parts.owner + ownHalves.join('') : halves.join('');
   }
 
   route(shard: number): Route {

@@ -3,7 +3,7 @@ import { type Clock, sleep } from '@ds/clock';
 import { backoffMs, jitterMs } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import { textOf, utf8 } from '../format/codec.ts';
-import type { Reply, RequestKind } from '../format/messages.ts';
+import { type Reply, type RequestKind, readDenial } from '../format/messages.ts';
 import type { Network } from './network.ts';
 import { PendingAttempts } from './pending-attempts.ts';
 
@@ -20,6 +20,9 @@ export interface LinkParts {
 
 /** The request had no effect, and must be routed again. */
 export class ShardRemoved extends KvError {}
+
+/** The request had no effect, because the client's token does not allow it. */
+export class PermissionDenied extends KvError {}
 
 /** How long a call waits for its shard, through failovers. */
 export const TIMEOUT_MS = 15_000;
@@ -85,6 +88,7 @@ export class ShardLink {
       // After a failure of the local replica, every other attempt goes to another one.
       const reply = await this.attempt(kind, body, mayStayLocal && round % 2 === 0);
       if (reply.status === 'ok') return reply.body;
+      if (reply.status === 'denied') throw this.errorOf(reply);
       const isFinal = reply.status === 'rejected' || reply.status === 'invalid-bookmark';
       if (isFinal || this.#parts.clock.monotonic() >= deadlineMs) throw this.errorOf(reply);
       await this.pause(round);
@@ -114,7 +118,9 @@ export class ShardLink {
   }
 
   /** The error of a request that had no effect. */
-  errorOf({ status, body, leader }: Reply): KvError {
+  errorOf(reply: Reply): KvError {
+    const { status, body, leader } = reply;
+    if (status === 'denied') return new PermissionDenied('KV_REJECTED', readDenial(reply).message);
     const cause = textOf(body);
     if (status === 'invalid-bookmark') return new KvError('KV_INVALID_BOOKMARK', cause);
     if (status === 'rejected') {

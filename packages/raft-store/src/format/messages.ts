@@ -14,7 +14,7 @@ import {
   tuple,
   within,
 } from '@ds/internal/calls';
-import { type Decoder, type Encoder, NOTHING } from './codec.ts';
+import { type Decoder, type Encoder, NOTHING, textOf, utf8 } from './codec.ts';
 import { MAX_SHARDS } from './config.ts';
 import { type LoggedChange, readChange, readStored, type StoredItem } from './items.ts';
 import type { Key, Span } from './keys.ts';
@@ -54,6 +54,8 @@ const STATUSES = [
   /** The session has expired, so an earlier attempt of the request may have been applied. */
   'session-expired',
   'uncertain',
+  /** No effect. Only a client with a named token gets it; see `readDenial`. */
+  'denied',
 ] as const;
 
 export interface Reply {
@@ -62,6 +64,21 @@ export interface Reply {
   readonly leader: string | null;
   /** After a failure, its cause as text. */
   readonly body: Uint8Array;
+}
+
+/** A request exceeds the client's rights, or the members no longer accept its token. */
+export interface Denial {
+  readonly message: string;
+  /** The one operation of a batch that is denied. Absent if the whole request is. */
+  readonly position?: number | undefined;
+}
+
+export function denied(denial: Denial): Reply {
+  return { status: 'denied', leader: null, body: utf8(JSON.stringify(denial)) };
+}
+
+export function readDenial({ body }: Reply): Denial {
+  return JSON.parse(textOf(body)) as Denial;
 }
 
 /** With `'relay'`, a client that cannot reach the leader asks a member to pass the request on. */

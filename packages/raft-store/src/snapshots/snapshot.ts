@@ -55,6 +55,7 @@ class PinnedLink extends ShardLink {
       router.closed.throwIfAborted();
       const reply = await askReplica(router, this.shard, member, 'read-pinned', request);
       if (reply.status === 'ok') return reply.body;
+      if (reply.status === 'denied') throw this.errorOf(reply);
       const part = `shard ${this.shard} of the snapshot of store '${router.name}' is on '${member}'`;
       const problem = `${part}: ${textOf(reply.body)}`;
       if (reply.status === 'rejected')

@@ -9,11 +9,14 @@
  * `zones` lists `[member, zone]`, and is absent before 0.6.0. `format` is the latest that the client can use. A client of 0.4.0 sends none.
  */
 import { arrayOf, text } from '@ds/internal';
+import type { Rights } from '../../access/rights.ts';
+import { maySee } from '../../access/store-requests.ts';
 import { ClusterError, type ClusterErrorCode } from '../../errors.ts';
-import { checkRequest } from '../definition.ts';
+import { checkRequest, checkSameDefinition, type StoreRequest } from '../definition.ts';
 import type { StoreHost } from '../host/host.ts';
 import {
   checkStoreRecord,
+  definitionsOf,
   FORMAT,
   newShard,
   RAFT_STORE_FORMAT,
@@ -25,12 +28,15 @@ const FINAL: readonly string[] = [
   'CLUSTER_STORE_NOT_FOUND',
   'CLUSTER_STORE_CONFLICT',
   'CLUSTER_UNSAFE_CHANGE',
+  'CLUSTER_PERMISSION_DENIED',
 ];
 
+/** @param rights undefined for a client with the plain token */
 export async function answerClient(
   host: StoreHost,
   request: string,
   signal: AbortSignal,
+  rights: Rights | undefined,
 ): Promise<string> {
   const [kind, subject, definition, declared, builds] = JSON.parse(request) as unknown[];
   const format = typeof declared === 'number' ? declared : FORMAT;
@@ -41,7 +47,9 @@ export async function answerClient(
   if (kind === 'follow' && arrayOf(text).accepts(subject)) {
     await host.started(signal);
     const ids = subject as string[];
-    const hosted = ids.flatMap((id) => host.hosted(id) ?? []);
+    const hosted = ids
+      .flatMap((id) => host.hosted(id) ?? [])
+      .filter(({ record }) => rights === undefined || maySee(rights, record.name));
     const successors = format < RAFT_STORE_FORMAT ? [] : hosted.map(({ latest }) => latest);
     const records = [...new Set([...hosted, ...successors])].map(({ record }) => forClient(record));
     // A conversion drops the data of the former id, but still serves it.
@@ -54,13 +62,42 @@ export async function answerClient(
   if (kind !== 'open') throw new TypeError('malformed request about a store');
   try {
     const given = checkRequest(subject, definition ?? undefined, { buildIndexes: builds === true });
-    const { record } = await host.deployed(given, signal, format);
+    const { record } = await (rights
+      ? openLimited(host, rights, given, signal, format)
+      : host.deployed(given, signal, format));
     return JSON.stringify({ record: forClient(record) });
   } catch (error) {
     if (error instanceof RangeError) return JSON.stringify({ error: [error.name, error.message] });
     if (!(error instanceof ClusterError && FINAL.includes(error.code))) throw error;
     return JSON.stringify({ error: [error.code, error.message] });
   }
+}
+
+/** Without the grant to create the store, a definition is only compared with the stored one. */
+async function openLimited(
+  host: StoreHost,
+  rights: Rights,
+  request: StoreRequest,
+  signal: AbortSignal,
+  format: number,
+): ReturnType<StoreHost['ready']> {
+  const { name, definition, buildIndexes } = request;
+  if (!maySee(rights, name)) throw rights.deny(`read store '${name}'`);
+  if (buildIndexes) rights.require('create', 'store', name);
+  if (rights.has('create', 'store', name)) {
+    if (definition && (buildIndexes || !host.catalog.stores.has(name))) {
+      const operation = buildIndexes ? 'build-indexes' : 'create';
+      rights.record(`request ${operation} ${JSON.stringify({ store: name })}`);
+    }
+    return host.deployed(request, signal, format);
+  }
+  const hosted = await host.ready(name, undefined, signal, format).catch((error: unknown) => {
+    const isAbsent = error instanceof ClusterError && error.code === 'CLUSTER_STORE_NOT_FOUND';
+    throw isAbsent && definition ? rights.deny(`create store '${name}'`) : error;
+  });
+  if (hosted.record.config === undefined) rights.require('read', 'store', name);
+  if (definition) checkSameDefinition(name, definitionsOf(hosted.record), definition);
+  return hosted;
 }
 
 /** A Raft store for a client of 0.4.0, which every member serves (legacy/client-view.ts of `@ds/raft-store`). */

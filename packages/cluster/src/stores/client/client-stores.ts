@@ -7,6 +7,8 @@ import type { Timer } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
 import { RaftStore } from '@ds/raft-store/host';
 import { auxiliary, Requests, type Transport, TransportError } from '@ds/transport';
+import { idOfClient } from '../../access/token-format.ts';
+import type { Admission } from '../../client/admission.ts';
 import { messageOf, pause } from '../../waiting.ts';
 import { isRaft, type StoreRequest } from '../definition.ts';
 import { CLIENT_CHANNEL, decodeText } from '../keys-and-channels.ts';
@@ -27,6 +29,7 @@ export interface ClientStoresParts extends Ports {
   readonly servers: () => readonly string[];
   readonly onProblem: (problem: string) => void;
   readonly zone?: string | undefined;
+  readonly admission?: Admission | undefined;
 }
 
 interface Connected {
@@ -118,6 +121,7 @@ export class ClientStores {
           );
         } catch (error) {
           signal.throwIfAborted();
+          this.#parts.admission?.signal.throwIfAborted();
           if (!(error instanceof TransportError)) throw error;
           obstacle = messageOf(error);
         }
@@ -167,6 +171,8 @@ export class ClientStores {
       storeId: id,
       config: config!,
       guarantees,
+      owner: idOfClient(transport.self),
+      refusal: this.#parts.admission?.refusal,
       transport,
       clock,
       random,
@@ -187,14 +193,10 @@ export class ClientStores {
   }
 
   #shardOf(store: Connected, shard: number): RemoteShard {
-    const { transport, clock, random } = this.#parts;
-    store.shards[shard] ??= connectShard({
-      transport,
-      clock,
-      random,
-      shard,
-      record: () => store.record,
-    });
+    const { transport, clock, random, admission } = this.#parts;
+    if (store.shards[shard]) return store.shards[shard];
+    const remote = connectShard({ transport, clock, random, shard, record: () => store.record });
+    store.shards[shard] = admission ? { ...remote, kv: admission.guard(remote.kv) } : remote;
     return store.shards[shard];
   }
 

@@ -256,8 +256,8 @@ export class StoreHost {
     return this.#replicas(listed).map((replica) => replica.status());
   }
 
-  answerClient(request: string, signal: AbortSignal): Promise<string> {
-    return answerClient(this, request, signal);
+  answerClient(client: string, request: string, signal: AbortSignal): Promise<string> {
+    return answerClient(this, request, signal, this.parts.access.rightsOf(client));
   }
 
   /** Gives up the leadership of every shard. Resolves with the failures. */
@@ -510,6 +510,7 @@ export class StoreHost {
       ...(keepsHistory && { formerDefinitions }),
     };
     await this.catalog.updateStore(name, (existing) => existing ?? fresh, signal);
+    this.parts.access.parts.audit.changed(`create store '${name}'`);
     return 'its replicas have not started';
   }
 

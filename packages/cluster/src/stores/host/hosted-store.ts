@@ -7,8 +7,17 @@
  * A Raft store uses those routes only for watches. Its calls go through raft-store/. Once a store of
  * 0.4.0 is converted, its routes and servers stay, and lead to its successor.
  */
-import { createKv, type Guarantees, type Kv, KvError, type KvServer, serveKv } from '@ds/kv';
+import {
+  createKv,
+  type Guarantees,
+  type Kv,
+  type KvAccess,
+  KvError,
+  type KvServer,
+  serveKv,
+} from '@ds/kv';
 import { HostedRaftStore } from '@ds/raft-store/host';
+import { checkShardAccess } from '../../access/store-requests.ts';
 import { messageOf } from '../../waiting.ts';
 import type { StoreAccess } from '../client/access.ts';
 import {
@@ -174,13 +183,7 @@ export class HostedStore {
   }
 
   #hostRaftStore(): HostedRaftStore {
-    const {
-      transport,
-      clientTransport,
-      agreedClock: clock,
-      random,
-      onProblem,
-    } = this.#hosting.parts;
+    const { transport, access, agreedClock: clock, random, onProblem } = this.#hosting.parts;
     const { name, id, config, guarantees } = this.record;
     const { isAlive } = this.#hosting.heartbeats;
     return new HostedRaftStore({
@@ -189,7 +192,8 @@ export class HostedStore {
       config: config!,
       guarantees,
       transport,
-      clientTransport,
+      clientTransport: access.checked,
+      rightsOf: (client) => access.rightsOf(client)?.ofStore(name),
       clock,
       random,
       onProblem,
@@ -239,7 +243,7 @@ export class HostedStore {
   }
 
   #connect(shard: number): void {
-    const { transport, clientTransport, clock, random } = this.#hosting.parts;
+    const { transport, access, clock, random } = this.#hosting.parts;
     const name = channelOf(this.record, shard);
     const channels = duplex(transport);
     const record = (): StoreRecord => this.record;
@@ -253,13 +257,18 @@ export class HostedStore {
     this.routes.push(patient(route, OWN_SEALED_MS));
     const { guarantees } = route;
     const refusal = unavailable(guarantees, () => this.#absenceOf(shard));
+    const authorize = (client: string, wanted: KvAccess): void => {
+      const rights = access.rightsOf(client);
+      if (rights) checkShardAccess(rights, this.record, wanted);
+    };
     const serve = (over: typeof transport, target: () => Kv | undefined): void => {
       const kv = delegate(guarantees, () => (!this.#isStopping && target()) || refusal);
       const served = patient(kv, SERVED_SEALED_MS);
-      this.#servers.push(serveKv(served, { transport: over, name, clock, random }));
+      const checks = over === access.checked && { authorize };
+      this.#servers.push(serveKv(served, { transport: over, name, clock, random, ...checks }));
     };
     serve(channels.server, local);
-    if (clientTransport) serve(clientTransport, () => route);
+    if (access.checked) serve(access.checked, () => route);
   }
 }
 

@@ -1,20 +1,6 @@
 /** Views of a transport that give each store and shard channels of its own. */
 import type { Channel, Transport } from '@ds/transport';
-
-function view(transport: Transport, channel: Transport['channel']): Transport {
-  return {
-    self: transport.self,
-    maxMessageBytes: transport.maxMessageBytes,
-    channel,
-    peers: () => transport.peers(),
-    onPeer: (listener) => transport.onPeer(listener),
-    problemWith: (peer) => transport.problemWith?.(peer),
-    flush: () => transport.flush?.(),
-    status: () => transport.status(),
-    // Connections belong to the member, so the view also omits `setPeer` and `removePeer`.
-    close: async () => {},
-  };
-}
+import { view } from '../../transport-view.ts';
 
 export function withPrefix(transport: Transport, prefix: string): Transport {
   return view(transport, (name, decode) => transport.channel(prefix + name, decode));

@@ -1,0 +1,141 @@
+/**
+ * A member's access control: it authenticates named tokens, and tells the servers what a client may do.
+ *
+ * Access is denied by default. A server gets one of two views of the clients' transport:
+ *
+ * - `unchecked` drops every message of a client with a named token. A new server gets this one.
+ * - `checked` delivers them. A server that takes it must ask `rightsOf` about every request.
+ */
+import type { Clock } from '@ds/clock';
+import { sharedByCopies, show } from '@ds/internal';
+import type { RaftNode } from '@ds/raft';
+import type { CoordinationMachine } from '@ds/raft/coordination';
+import type { Channel, Transport } from '@ds/transport';
+import type { ClientIdentity } from '@ds/transport-ws';
+import { view } from '../transport-view.ts';
+import { pause, within } from '../waiting.ts';
+import type { AuditLog } from './audit-log.ts';
+import { Rights } from './rights.ts';
+import { SealedIds } from './sealed-ids.ts';
+import { identityOf, idOfClient } from './token-format.ts';
+import { type Token, TokenTable } from './token-table.ts';
+
+export type ClientTransport = Transport & { addressOf?(client: string): string | undefined };
+
+export interface AccessControlParts {
+  readonly node: RaftNode;
+  readonly machine: CoordinationMachine;
+  readonly clientTransport: ClientTransport | undefined;
+  readonly clock: Clock;
+  readonly audit: AuditLog;
+  readonly onProblem: (problem: string) => void;
+}
+
+/** How long a handshake waits for a quorum, before it trusts this member's own copy of a token. */
+const CONFIRM_MS = 500;
+
+/** By member. */
+export const accessControls: WeakMap<object, AccessControl> = /* @__PURE__ */ sharedByCopies(
+  'cluster/access-controls',
+  () => new WeakMap(),
+);
+
+export class AccessControl {
+  readonly parts: AccessControlParts;
+  readonly tokens: TokenTable;
+  readonly checked: Transport | undefined;
+  readonly unchecked: Transport | undefined;
+  readonly #rights = new Map<string, Rights>();
+  readonly #unsubscribe: (() => void) | undefined;
+
+  constructor(parts: AccessControlParts) {
+    const { machine, clientTransport: transport, onProblem } = parts;
+    this.parts = parts;
+    this.tokens = new TokenTable(machine, onProblem);
+    this.checked = transport;
+    this.unchecked =
+      transport && view(transport, (name, decode) => this.#closed(transport.channel(name, decode)));
+    this.#unsubscribe = transport?.onPeer(({ peer }) => this.#rights.delete(peer));
+  }
+
+  /** Undefined for a client with the plain token, which may do everything. */
+  rightsOf(client: string): Rights | undefined {
+    const id = idOfClient(client);
+    if (id === undefined) return undefined;
+    const token = this.tokens.get(id) ?? deletedToken(id);
+    let rights = this.#rights.get(client);
+    if (rights?.token !== token) {
+      const { audit, clientTransport } = this.parts;
+      rights = new Rights(token, audit, clientTransport?.addressOf?.(client));
+      this.#rights.set(client, rights);
+    }
+    return rights;
+  }
+
+  /**
+   * Resolves with undefined to refuse a client. The client takes that as final, so a member refuses
+   * an unknown token only when it has applied all earlier changes, and otherwise waits.
+   */
+  async identify(
+    text: string,
+    address: string | undefined,
+    signal: AbortSignal,
+  ): Promise<ClientIdentity | undefined> {
+    const { node, clock, audit } = this.parts;
+    let token = this.tokens.find(text);
+    if (!token?.revocation.signal.aborted) {
+      const confirm = async (limit: AbortSignal): Promise<void> => {
+        // It fails while there is no leader.
+        while (
+          !(await node.readIndex({ signal: limit }).then(
+            () => true,
+            () => false,
+          ))
+        ) {
+          await pause(clock, limit);
+        }
+      };
+      await (token ? within(clock, CONFIRM_MS, signal, confirm) : confirm(signal));
+      token = this.tokens.find(text);
+    }
+    if (token && !token.revocation.signal.aborted) {
+      return { id: identityOf(token.record.id), until: token.revocation.signal };
+    }
+    const action = `connect with ${token ? 'a revoked' : 'an unknown'} token`;
+    audit.refused(action, { token: token?.record.name, address });
+    return undefined;
+  }
+
+  close(): void {
+    this.#unsubscribe?.();
+    this.tokens.close();
+  }
+
+  #closed<M>(channel: Channel<M>): Channel<M> {
+    return {
+      name: channel.name,
+      send: (to, message) => (idOfClient(to) ? 'unreachable' : channel.send(to, message)),
+      onMessage: (handle) =>
+        channel.onMessage((from, message) => {
+          const rights = this.rightsOf(from);
+          if (rights === undefined) handle(from, message);
+          else rights.deny(`use the channel ${show(channel.name)}`);
+        }),
+      onDrain: (listener) => channel.onDrain(listener),
+      isClosed: () => channel.isClosed(),
+      close: () => channel.close(),
+    };
+  }
+}
+
+/** For the last messages of a client whose token has been replaced by another of the same name. */
+function deletedToken(id: string): Token {
+  const record = { format: 1, name: id, id, hash: '', sealKey: '', grants: [] } as const;
+  return {
+    record: { ...record, createdAtMs: 0, revokedAtMs: 0 },
+    version: 0,
+    grants: [],
+    ids: new SealedIds(''),
+    revocation: new AbortController(),
+  };
+}
