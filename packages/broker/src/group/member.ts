@@ -127,6 +127,8 @@ export class GroupMember<Tx> {
     const isChanged = next.owners.some((owner, index) => owner !== this.#state.owners[index]);
     if (isChanged || evicted.length > 0 || nowMs >= heartbeatAtMs) {
       await this.#write(next);
+      // The lease counts from before the write was sent. The others count from when they read it,
+      // which is later, so this member stops before they can evict it.
       this.#renew(nowMs);
       for (const member of evicted) emit('evicted', { group: this.#options.group, member });
       this.#startOwned();
@@ -198,6 +200,7 @@ export class GroupMember<Tx> {
   }
 
   #observe(state: GroupState, version: number): void {
+    // The watch and this member's own writes both report states, so an older one can arrive late.
     if (version <= this.#version) return;
     this.#state = state;
     this.#version = version;
@@ -211,6 +214,7 @@ export class GroupMember<Tx> {
         peer?.heartbeat === heartbeat ? peer.expiresAtMs : nowMs + sessionTimeoutMs;
       this.#peers.set(id, { heartbeat, expiresAtMs });
     }
+    // An evicted member has no lease, and starts nothing until it has joined again.
     if (!this.#isMember()) this.#renewedAtMs = Number.NEGATIVE_INFINITY;
     for (const [partition, run] of this.#runs) {
       if (!this.#owns(partition)) this.#revoke(partition, this.#fenced('it was reassigned'));
@@ -225,6 +229,8 @@ export class GroupMember<Tx> {
 
   #owns(partition: number): boolean {
     const { owners, targets } = this.#state;
+    // As the owner, this member knows that the previous one has stopped. As the target, it has not
+    // been asked to hand the partition on.
     return owners[partition] === this.#id && targets[partition] === this.#id;
   }
 
@@ -247,6 +253,7 @@ export class GroupMember<Tx> {
 
   #startOwned(): void {
     const { stop, partitions, group, handler } = this.#options;
+    // Without a lease this member may have been evicted already, whatever its last state says.
     if (this.#leaseLeftMs() <= 0) return;
     for (let partition = 0; partition < partitions && !stop.signal.aborted; partition += 1) {
       if (!this.#owns(partition) || this.#runs.has(partition)) continue;
@@ -290,6 +297,8 @@ export class GroupMember<Tx> {
   #reap(): number {
     const nowMs = this.#session.clock.monotonic();
     for (const [partition, { controller, settled, abandonAtMs }] of this.#runs) {
+      // Forgetting a run releases its partition. So the run must have been revoked, and its handler
+      // must have returned or used up its time. An abandoned handler may overlap the next owner.
       if (controller.signal.aborted && (settled || nowMs >= abandonAtMs))
         this.#runs.delete(partition);
     }

@@ -52,7 +52,8 @@ export function rebalance(
 
 /**
  * The state after a write by `self`: it joins or renews its session, removes `departed` members,
- * releases the revoked partitions that it has stopped, and claims its unowned ones.
+ * releases the revoked partitions that it has stopped, and takes the unowned ones that are
+ * meant for it.
  */
 export function nextState(
   state: GroupState,
@@ -68,7 +69,13 @@ export function nextState(
   const targets = rebalance(state.targets, ids);
   const owners = state.owners.map((owner, partition) => {
     const isTarget = targets[partition] === self.id;
+    // Nobody can be processing a partition that was released, or whose owner has left the group. A
+    // member takes such a partition only for itself, and only if it is the target.
     if (owner === null || !ids.includes(owner)) return isTarget ? self.id : null;
+    // A partition is released only if all of this holds:
+    // - This member owns it. No other member knows whether the owner's handler has stopped.
+    // - It is meant for another member now.
+    // - Its handler has stopped. Otherwise the next owner's handler would overlap it.
     return owner === self.id && !isTarget && !isRunning(partition) ? null : owner;
   });
   return { epoch: state.epoch, members, targets, owners };

@@ -135,9 +135,13 @@ export class Decision {
   settle(sequence: number, token: number, outcome: Outcome): boolean {
     const entry = this.#backlog.jobs.get(sequence);
     const state = entry && this.#stateOf(entry);
+    // The job is gone, or its lease has ended or passed to another worker. In each case the outcome
+    // comes from a former holder, and must not change the job.
     if (!entry || state?.lease?.token !== token) return false;
     const { job } = entry;
     const { attempts, crashes, isSuspect } = state;
+    // A cancelled job keeps its lease while its handler runs, so that the next job with its key
+    // waits. An outcome that ends the handler removes the job.
     if (state.isCancelled && outcome.type !== 'extend') {
       if (outcome.type !== 'progress') this.#remove.add(sequence);
       return false;
@@ -145,6 +149,8 @@ export class Decision {
     if (outcome.type === 'complete') {
       this.#complete(sequence, state, outcome.result);
     } else if (state.isCommitted && outcome.type !== 'extend' && outcome.type !== 'progress') {
+      // The handler's transaction has stored its result, so the job must not run again, even if
+      // the handler then failed, timed out or was interrupted.
       this.#complete(sequence, state, undefined);
     } else if (outcome.type === 'fail') {
       const delayMs = this.#policy.backoffMs(attempts, job.backoff);
@@ -187,6 +193,8 @@ export class Decision {
   noteCommitted({ id, sequence }: Completion): void {
     const entry = this.#backlog.jobs.get(sequence);
     const state = entry?.job.id === id ? this.#stateOf(entry) : undefined;
+    // There is nothing to do if the job is gone, has completed and is only retained, or has been
+    // noted before. So a repeated completion is counted once.
     if (state === undefined || state.keepUntil !== undefined || state.isCommitted) return;
     if (state.lease) this.#set(sequence, { ...state, isCommitted: true });
     else if (state.error === undefined) this.#complete(sequence, state, undefined);
@@ -220,6 +228,7 @@ export class Decision {
   /** Ends the delay or backoff of a job. */
   promote(entry: Entry): boolean {
     const state = this.#stateOf(entry);
+    // Only a job that is waiting has a delay to end.
     if (!state || isFinished(state) || state.lease) return false;
     if ((dueAtOf(entry.job, state) ?? 0) <= this.#now.wallMs) return false;
     this.#setInFormat2(entry.sequence, { ...state, dueAt: 0 });
@@ -504,6 +513,9 @@ export class Decision {
     } else if (state.isCommitted) {
       this.#complete(sequence, state, undefined);
     } else if (attempts >= maxAttempts && maxAttempts > 1 && !state.isSuspect) {
+      // The job would become a dead letter, but it has not run as a suspect, so another job may
+      // have caused the crash. It gets its last attempt again. A job with a single attempt does
+      // not, because it must never start twice.
       this.#set(sequence, { attempts: maxAttempts - 1, crashes, isSuspect: true });
     } else {
       const isSuspect = crashes > 1 || attempts + 1 === maxAttempts || undefined;
@@ -516,6 +528,7 @@ export class Decision {
     const { attempts, lease } = state;
     const { error, stack, isFinal } = failure;
     const startedAt = startedAtOf(state);
+    // A job is retried unless its handler has ruled that out, or it has no attempt left.
     if (!isFinal && attempts < (job.maxAttempts ?? this.#policy.maxAttempts)) {
       this.#set(sequence, { ...retry, startedAt, lastError: error, stack });
     } else {

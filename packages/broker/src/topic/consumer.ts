@@ -1,7 +1,7 @@
 /**
  * A group member that processes its partitions with exactly-once commits.
  *
- * 1. A new owner appends the committed offset again. This claim advances the version of the
+ * 1. A new owner appends the committed offset again. This write advances the version of the
  *    partition's offset stream, and so fences every earlier owner and every delayed commit.
  * 2. A batch commits its offset, its output and `with` in one append that expects that version.
  * 3. After any failure, including a commit with an unknown outcome, the owner returns to step 1.
@@ -199,6 +199,7 @@ export class GroupConsumer<V, Tx> implements Consumer {
         if (skip) offset = Math.max(offset, await log.resolve(partition, 'earliest'));
         skip = false;
         revoked.throwIfAborted();
+        // Step 1: from here on, no commit of an earlier owner or attempt has the expected version.
         await this.#commit(partition, offset, version++);
         const pages = log.read<V>(partition, { after: offset, follow: true, signal: revoked });
         for await (const page of pages) {
@@ -230,7 +231,7 @@ export class GroupConsumer<V, Tx> implements Consumer {
         }
         if (this.#timeouts.has(error as object)) limit = Math.ceil(count / 2);
         this.#report(error);
-        // Also lets an overdue session timer fire before a stale owner can claim again.
+        // Also lets an overdue session timer fire before a stale owner repeats step 1.
         await log.session.backoff(failures++, MAX_BACKOFF_MS, revoked);
       }
     }

@@ -34,6 +34,8 @@ export class CommittedReader {
       const { item, nowMs } = found;
       if (item === undefined) return found;
       if (!this.#isLegacy && isReserved(key)) return { ...found, item: undefined };
+      // An item is *unsettled* if it has expired but is not deleted yet, or is an intent of 0.4.0.
+      // A strong read must have the log decide its fate before it answers.
       if (!this.#isUnsettled(item, nowMs)) return found;
       if (isWeak(level)) return { ...found, item: weakView(key, item, nowMs) };
       const settlement = await this.#committer.settle(key, item, call);

@@ -189,6 +189,8 @@ async function behindBarriers<Snapshot extends Closable, JournalSnapshot extends
     if (signal.aborted || !(limit.signal.aborted || isUnavailable)) failure = { error };
   }
   const wereInPlace = Promise.all(barriers.map((each) => each.remove()));
+  // The snapshots are one instant only if all were taken, and no barrier's lease had expired.
+  // Otherwise a transaction may have committed between two of them.
   if (!isComplete || (await wereInPlace).includes(false)) {
     await closeAll(journal ? [...snapshots, journal] : snapshots);
     if (failure) throw failure.error;

@@ -95,9 +95,12 @@ export class ParallelCommit {
         if (!refusal || rankOf(refused) < rankOf(refusal)) refusal = refused;
       }
     }
+    // Three cases follow. First: a part was refused, or certainly had no effect. It is never sent
+    // again, so the transaction cannot commit, and the other parts may be aborted.
     const failure = errors.findIndex((error) => !isUncertain(error));
     if (refusal || failure >= 0) {
       const mayBePrepared = (part: number): boolean => {
+        // A part whose answer was lost may hold locks too.
         const vote = votes[part]!;
         return vote.status === 'rejected' ? isUncertain(vote.reason) : isYes(vote.value);
       };
@@ -105,11 +108,14 @@ export class ParallelCommit {
       if (refusal) return refusal;
       throw errors[failure];
     }
+    // Second: no part was refused, but an answer is missing. That part may be prepared, and the
+    // transaction therefore committed. Only an inquiry can tell, so nothing is aborted here.
     if (errors.length > 0) {
       // If this fails too, the janitors of the shards recover it.
       if (parts.length > 1) void Promise.allSettled([this.recover(name, router.begin())]);
       throw new UncertainCommit(errors[0] as KvError, { id, participants, layoutEpoch });
     }
+    // Third: every part is prepared, so the transaction has committed.
     const committed: Committed = { status: 'committed', version };
     if (parts.length > 1) this.#resolveCommitted(name, parts, committed, claim);
     else router.route(participants[0]!).batcher.defer({ type: 'forget', id, part: 0 });
@@ -158,7 +164,9 @@ export class ParallelCommit {
       void Promise.allSettled(inquiries).then((answers) => {
         let version = 0;
         for (const answer of answers) {
+          // A shard that did not answer may be prepared or not, so there is no decision yet.
           if (answer.status === 'rejected') return reject(answer.reason);
+          // A shard that no longer belongs to the store cannot say what it had answered.
           if (answer.value.status === 'stale') return reject(shardRemoved());
           if (answer.value.status !== 'prepared') return resolve(answer.value);
           version = Math.max(version, answer.value.version);
@@ -226,6 +234,8 @@ export class ParallelCommit {
     parts: readonly number[],
   ): void {
     void Promise.allSettled(resolving).then((results) => {
+      // That part may still be prepared. If the others were forgotten, its recovery would hear
+      // "aborted" from them, and abort one part of a committed transaction.
       if (results.some(({ status }) => status === 'rejected')) return;
       for (const part of parts) {
         this.#router.route(participants[part]!).batcher.defer({ type: 'forget', id, part });

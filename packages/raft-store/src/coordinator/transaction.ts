@@ -335,8 +335,12 @@ export class StoreAttempt implements Attempt {
     reverse: boolean,
   ): R[] {
     const { pages, layoutEpoch } = scanned;
+    // A commit names one layout for all its ranges. If the store was resharded between two scans,
+    // the shards could not validate both.
     if ((this.#layoutEpoch ??= layoutEpoch) !== layoutEpoch) throw conflict();
     const result = rows.sort((a, b) => (a.key < b.key === reverse ? 1 : -1)).slice(0, limit);
+    // A full page depends only on the keys up to its last row. A shorter one also says that the
+    // rest of the range is empty, so all of the range must be validated.
     const last = result.length === limit ? result.at(-1)!.key : undefined;
     const lower = last !== undefined && reverse ? last : span.lower;
     const upper = last !== undefined && !reverse ? after(last) : span.upper;
@@ -382,6 +386,8 @@ export class StoreAttempt implements Attempt {
     const plan = this.#planOf(writes);
     this.#plan ??= plan;
     this.#earlyValidation?.cancel();
+    // An early validation is the commit point only if the attempt writes nothing, and has read
+    // nothing since.
     if (writes.length === 0 && this.#validatedReads === this.#readCount) return;
     try {
       if (this.#admission) await this.#admission;

@@ -113,11 +113,15 @@ export class Claims {
     const own = this.#byId.get(id);
     const asking = new Claim(id, footprint);
     if (own?.isGranted) {
+      // It is this operation's turn, so the claims that still wait are behind it. It may touch more
+      // keys than it claimed, and must not take those from another claim whose turn it is.
       for (const other of this.#granted) if (other !== own && conflict(asking, other)) return true;
       return false;
     }
     for (const [key, mode] of asking.modes) {
       const queue = this.#keys.get(key);
+      // The operation may pass only if it could join the key's last group, and that group is not
+      // itself waiting for an earlier one.
       if (queue && (queue.previous.size > 0 || !areCompatible(queue.mode, mode))) return true;
     }
     return this.#inTheWayOfRanges(asking).length > 0;

@@ -153,6 +153,8 @@ export class Janitor {
     const beforeMs = router.clock.now() - OUTCOME_RETENTION_MS;
     const old = [];
     for (const [part, { state: resolution, participants, timeMs }] of partRecords(reader)) {
+      // A prepared part still awaits its outcome, and `resolveTransaction` may still ask for a
+      // recent one.
       if (resolution.status === 'prepared' || timeMs >= beforeMs) continue;
       if (old.push({ ...part, resolution, participants }) === 10_000) break;
     }

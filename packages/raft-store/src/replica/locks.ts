@@ -85,14 +85,20 @@ export class Locks {
     if (this.isEmpty) return false;
     const isOther = (holder: Prepared | undefined): boolean =>
       holder !== undefined && holder.transaction.id !== id;
+    // A read conflicts with a prepared write. That transaction may be committed already, in which
+    // case the value that was read is no longer current.
     for (const key of reads) if (isOther(this.#writers.get(key))) return true;
+    // The same holds for a range that contains a prepared write, also of a key that is new.
     if (spans.length > 0) {
       const read = SpanSet.of(spans);
       for (const [key, writer] of this.#writers) if (isOther(writer) && read.has(key)) return true;
     }
     for (const key of writes) {
+      // Two prepared writes of a key could be applied in either order. A write of a key that a
+      // prepared part has read would change that read after it was validated.
       if (isOther(this.#writers.get(key)) || this.#readers.get(key)?.some(isOther)) return true;
     }
+    // So would a write into a range that a prepared part has read: it would be a phantom.
     for (const holder of this.#withSpans) {
       if (isOther(holder) && SpanSet.of(holder.footprint.spans).hasAny(writes)) return true;
     }

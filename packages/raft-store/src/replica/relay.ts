@@ -112,10 +112,14 @@ export class Relay {
   firstUnrelayed(receipt: Receipt): number {
     const { reader, state } = this.#parts.server.machine;
     const { start, end } = state.outbox;
+    // Everything that the receipt covers has been trimmed, so every stored entry is new.
     if (receipt.end <= start) return start;
     const timeAt = (offset: number): number =>
       decode(readEntry, reader.get(outboxKey(offset))!).timeMs;
+    // The shard has the receipt's last entry, and it is the same entry, not a later one at its
+    // offset.
     if (receipt.end <= end && timeAt(receipt.end - 1) === receipt.timeMs) return receipt.end;
+    // The shard has lost entries. Those that it has written since are later than the receipt.
     let offset = Math.min(end, receipt.end);
     while (offset > start && timeAt(offset - 1) > receipt.timeMs) offset -= 1;
     return offset;

@@ -26,16 +26,25 @@ import { indexedValueOf, type ShardState } from './shard-state.ts';
 
 /** Whether the coordinator has routed `commit` by the configuration that the shard has. */
 export function isRoutedHere({ config, shard }: ShardState, commit: Commit): boolean {
+  // A shard that has not been configured yet owns no keys.
   if (config === undefined) return false;
+  // The coordinator has derived global index entries for another set of indexes, so the commit
+  // could leave an index without its entry. An epoch of 0 means that it has derived none.
   if (commit.indexEpoch !== 0 && commit.indexEpoch !== config.indexEpoch) return false;
+  // A range was read from the shards of one layout. Under another, or while keys are being handed
+  // over, a key could appear in that range on a shard that does not validate it.
   const hasSameLayout = commit.layoutEpoch === config.layout.epoch && !config.previous;
   if (commit.spans.length > 0 && !hasSameLayout) return false;
+  // Only the shard that owns a key knows its current version, and may write it.
   for (const { key } of commit.checks) if (!serves(config, shard, key)) return false;
   for (const { key } of commit.writes) if (!serves(config, shard, key)) return false;
   return true;
 }
 
-/** The first check or span that does not hold. */
+/**
+ * Validates the reads of a commit. A *check* is a condition on one key, and a *span* a range that the
+ * transaction has read. Returns the refusal for the first that no longer holds.
+ */
 export function failedRead(
   state: ShardState,
   reader: Reader,
@@ -45,6 +54,8 @@ export function failedRead(
   for (let position = 0; position < checks.length; position += 1) {
     const check = checks[position]!;
     const item = state.item(reader, check.key);
+    // An expired item or an intent of 0.4.0 is neither clearly present nor absent, so the
+    // coordinator must remove it first. An 'overdue' check is how it removes an expired item.
     const mustSettle = item && check.type !== 'overdue' && isUnsettled(item, isLegacy, timeMs);
     if (mustSettle) return unsettled(check.key);
     if (!holds(check, item, timeMs))
@@ -94,6 +105,8 @@ export function refusedWrite(
     );
     const after = added.filter(({ index }) => index.scope === 'global');
     const isUnchanged = before.length === after.length && missingFrom(before, after).length === 0;
+    // The commit carries no global entries, which is right only if the write changes none. They may
+    // belong to other shards, so the coordinator must derive them and commit again.
     if (!isUnchanged) return NEEDS_ENTRIES;
   }
   return undefined;
@@ -139,8 +152,11 @@ function hasChanged(state: ShardState, reader: Reader, span: SpanCheck): boolean
   for (const row of state.rows(reader, span)) {
     if (!state.isOwnRow(row)) continue;
     count += 1;
+    // More rows than were read means that one was inserted. A version above the shard's sequence
+    // number at the read means that a row was written since, even if the count is the same.
     if (count > span.count || row.item.version > span.sequence) return true;
   }
+  // Fewer rows means that one was deleted.
   return count !== span.count;
 }
 

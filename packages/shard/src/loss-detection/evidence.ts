@@ -124,6 +124,8 @@ async function readAll(kv: Kv, prefix: Uint8Array, signal: AbortSignal | undefin
 }
 
 export function isSettled(map: ShardMap, id: string): boolean {
+  // While the store is being created, or a mover has listed the shard, its ownership keys may
+  // differ from the map without any fault.
   return !map.creating && !map.unsettled?.some(({ shard }) => shard === id);
 }
 
@@ -193,7 +195,10 @@ export function evidenceFault(
 ): Error | undefined {
   const fault = identityFault(map, entry, identity);
   if (fault) return fault;
+  // The map has committed a piece to this shard that the store never received.
   if (seal < (entry.seal ?? 0)) return staleShard(entry.id, 'has received data since');
+  // A watermark reaches the shard before any copy of it, so a store that is behind a copy has lost
+  // writes.
   const expected = Math.max(witnessed, entry.watermark ?? 0);
   if (watermark >= expected) return undefined;
   return staleShard(entry.id, `was written since (watermark ${watermark}, expected ${expected})`);

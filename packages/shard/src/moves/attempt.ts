@@ -68,6 +68,8 @@ export class Attempt {
   async readMap(): Promise<ShardMap> {
     const known = this.router.stored;
     const stored = await this.call((signal) => this.router.mapStore.read(known, signal));
+    // The map must still be that of this store, and must not have gone back. A mover that followed
+    // a foreign or restored map would take ranges from their true owners.
     if (stored?.map.storeId !== known.map.storeId || stored.map.epoch < known.map.epoch) {
       // The router names the fault: a missing, foreign or restored map.
       await this.call((signal) => this.router.refresh(signal));
@@ -203,6 +205,8 @@ export class Attempt {
   }
 
   mayLock(holder: number): boolean {
+    // A higher number is that of a later attempt, which must not be displaced. An equal number is
+    // this attempt's own, which locks again after a failure.
     return holder <= this.number!;
   }
 
@@ -265,6 +269,9 @@ export class Attempt {
         const held = decodeOwnership(value);
         if (!range) obsolete.push({ type: 'delete', key });
         else if (held.state === 'serving' && held.epoch >= minEpoch && isSameSpan(held, range)) {
+          // The key can stay. A frozen one would block its range forever, one of an older epoch
+          // would admit routers that lack a new index, and one with another span is left from a
+          // piece that did not finish.
           missing.delete(toHex(key));
         }
       }

@@ -1,10 +1,12 @@
 /**
  * Moves one piece from the start of a range (docs/moves.md):
  *
- * 1. Cut the piece, and record in the map that the target is about to hold garbage.
+ * 1. Choose where the piece ends. Record in the map that the target is about to hold *garbage*:
+ *    records that it does not own, which the next attempt deletes if this one fails.
  * 2. Copy it while the source serves.
  * 3. Freeze it: shrink the source's ownership key, which rejects all calls routed before.
- * 4. Catch up: copy the records that changed since step 2, and seal the target's copy.
+ * 4. Catch up: copy the records that changed since step 2. Then write the target's *seal*, a counter
+ *    that proves later that it has the whole piece (loss-detection/evidence.ts).
  * 5. Commit, by one conditional write of the map. The garbage is now the source's.
  * 6. Serve it from the target, then delete it from the source.
  *
@@ -45,7 +47,7 @@ export class PieceMove {
   /** The source's range, which starts with the piece. */
   readonly range: MapRange & Span;
   readonly to: string;
-  /** The piece, once it is cut. */
+  /** The piece, once its end is chosen. */
   span: Span;
   bytes = 0;
   records = 0;
@@ -181,6 +183,7 @@ export class PieceMove {
         const held = old && compare(old.key, entry.key) === 0 ? old : undefined;
         // Advance first, so that the scan of the target never meets this loop's own writes.
         if (held) old = (await copies.next()).value;
+        // A version never recurs with another value, so the copy of step 2 is still current.
         if (held?.sourceVersion === entry.version) continue;
         const copy = this.encode(entry);
         if (!held || compare(held.value, copy.value) !== 0) {
