@@ -168,7 +168,9 @@ export class ShardMachine implements StateMachine {
 
   #run(changes: Transaction, bytes: Uint8Array, index: number): Uint8Array {
     const { operations, refused, timeMs } = decode(readCommand, bytes);
-    // A batch runs again after the engine has failed a read. A failed command is rolled back.
+    // The memory may be ahead of the stored state in two cases, and is then loaded again:
+    // - The previous command threw, so its changes to the engine were rolled back.
+    // - This entry has run before, because the engine failed a read and the batch is repeated.
     if (!this.#isCacheValid || index <= this.#lastRunIndex) {
       this.#load(changes);
       this.state.events?.splice(0, Infinity, 'reset');

@@ -160,7 +160,10 @@ export class ShardServer {
     return this.waiters.until(holds, { deadline: this.#clock.monotonic() + ms });
   }
 
-  /** Await this while the machine is not settled, and read in the same turn in which it is. */
+  /**
+   * Waits until the machine's memory and its engine agree (`isSettled` in machine.ts). The next batch
+   * may begin before the caller resumes, so check again, and read in the same turn as that check.
+   */
   async settled(): Promise<void> {
     if (await this.until(QUORUM_MS, () => this.machine.isSettled)) return;
     throw new Refusal('redirect', 'the replica is restoring a snapshot, or waiting for its disk');
@@ -249,13 +252,17 @@ export class ShardServer {
     return operations.flatMap((operation, position) => {
       if (operation.type !== 'commit') return [];
       const isPrepare = (operation.transaction?.participants.length ?? 1) > 1;
+      // The configuration can change only while no part is prepared, so new prepares must wait.
       if (isPrepare && this.#draining > 0) return [position];
       if (operation.claim === BYPASS_CLAIMS || this.#claims.isEmpty) return [];
       return this.#claims.refuses(this.#footprintOf(operation), operation.claim) ? [position] : [];
     });
   }
 
-  /** Saves the next in the queue the coordinator's round trip. A prepared part has its locks. */
+  /**
+   * Releases the claims of the operations that have committed, so that the next claim in the queue
+   * need not wait for their coordinators to do so.
+   */
   #releaseUsedClaims(operations: readonly Operation[], encoded: Uint8Array): void {
     const input = new Decoder(encoded);
     for (const operation of operations.slice(0, input.integer())) {
@@ -273,8 +280,10 @@ export class ShardServer {
     const claim = known ?? this.#claims.add(commit.claim, this.#footprintOf(commit));
     claim.expiresAtMs = this.#clock.monotonic() + CLAIM_LEASE_MS;
     if (!claim.isGranted) await nextWake(claim);
+    // Earlier claims still block it, or it has lapsed during the wait. The coordinator asks again.
     if (!claim.isGranted || claim.isReleased) return 'waiting';
     await this.#barrier();
+    // It is this claim's turn, but a transaction from before it may still hold locks on its keys.
     const isUnlocked = (): boolean => !this.machine.state.locks.conflictsWith(claim.footprint);
     if (!(await this.until(POLL_MS, isUnlocked))) return 'waiting';
     while (!this.machine.isSettled) await this.settled();
@@ -284,11 +293,15 @@ export class ShardServer {
   async #validate(commit: Commit): Promise<Verdict> {
     const { machine } = this;
     await this.confirm();
+    // The quorum has confirmed that this replica has every acknowledged write. A part that is
+    // prepared on the keys may be acknowledged too, so its outcome must be awaited.
     const footprint = this.#footprintOf(commit);
     const targets = [...footprint.reads, ...footprint.spans];
     const writers = targets.flatMap((target) => machine.state.locks.writersOf(target));
     if (!(await this.until(POLL_MS, () => !isAnyPrepared(machine, writers)))) return 'waiting';
     while (!machine.isSettled) await this.settled();
+    // A part that was prepared during that wait is not awaited, or the validation could starve. It
+    // may be committed already, so the reads count as changed.
     if (machine.state.locks.conflictsWith(footprint)) return 'changed';
     const verdict = this.#verdictOn(commit);
     // The check of an absent key carries the sequence number of its read.
@@ -308,6 +321,8 @@ export class ShardServer {
   async #read(body: Uint8Array): Promise<Uint8Array> {
     const { machine } = this;
     const { level, seen, waitMs, maxBytes, targets } = decode(readReadRequest, body);
+    // A transaction's read needs no quorum. If this replica is a deposed leader, the commit's
+    // validation finds that the value was stale.
     if (level === 'leader') this.#checkLeader();
     else await this.#catchUp(level, seen);
     let isBlocked: ((position: number) => boolean) | undefined;
@@ -328,15 +343,21 @@ export class ShardServer {
     }, undefined);
   }
 
-  /** A replica that has applied a later layout than the bookmark's has all that it has seen. */
+  /**
+   * Waits until this replica may serve a read of `level`. A replica that has applied a later layout
+   * than the bookmark's has every write that the session has seen.
+   */
   async #catchUp(level: Level, seen: Progress): Promise<void> {
     const isBehind = (): boolean => {
       const { epoch, position } = this.#progress();
       return (epoch - seen.epoch || position - seen.position) < 0;
     };
+    // A stale read accepts any state, and a session read any that includes its bookmark.
     if (level === 'stale' || (level === 'session' && !isBehind())) return;
     await this.confirm();
     if (!isBehind()) return;
+    // This replica now has all committed entries, and is still behind. Either the shard has yet to
+    // get a layout that others have, or the bookmark is from a history that was lost.
     if (this.#progress().epoch < seen.epoch)
       throw new Refusal('redirect', 'a cutover is under way');
     const problem = `the bookmark has seen log index ${seen.position}, which this shard has not committed`;
@@ -466,5 +487,6 @@ function statusOf(error: unknown, kind: RequestKind): Reply['status'] {
   if (code === 'RAFT_REFUSED') return 'rejected';
   if (code === 'RAFT_SESSION_EXPIRED' || code === 'RAFT_SESSION_STALE') return 'session-expired';
   const isNotAppended = code === 'RAFT_NOT_LEADER' || code === 'RAFT_OVERLOADED';
+  // Only a proposal that reached the log can still take effect. All else is safe to send elsewhere.
   return kind !== 'apply' || isNotAppended ? 'redirect' : 'uncertain';
 }

@@ -542,6 +542,8 @@ export class Router {
       });
       return;
     }
+    // A shard has seen a newer map. Either the cached one is merely old, or the stored one was
+    // restored from a backup, which `checkMap` then reports.
     if (this.map.epoch < this.#minEpoch) await this.refresh();
     this.checkMap();
     const { state } = shard;
@@ -564,6 +566,11 @@ export class Router {
     };
     const expected = spanIn(map);
     const isServing = ownership?.state === 'serving';
+    // The ownership key must equal the map's range if all of this holds:
+    // - It was read linearizably, so it is not just a lagging replica's.
+    // - The map gives the range to this shard, and no mover is changing the shard.
+    // - The router has seen no newer map during the read.
+    // A difference then suggests that the shard was restored.
     if (!isStale && expected && isSettled(map, shard.id) && this.map.epoch === map.epoch) {
       if (!isServing || !isSameSpan(ownership, expected)) {
         await this.monitor.confirmMismatch(shard, map, this.signal);
@@ -571,6 +578,8 @@ export class Router {
       }
     }
     const current = spanIn(this.map);
+    // A key is served only if both the shard and the latest map say so. A frozen range is about to
+    // move, and a map that is older than a shard has seen proves nothing.
     const served = isServing && current && intersect(ownership, current);
     if (!entry || !served || this.map.epoch < this.#minEpoch) return;
     const { start, end } = served;
@@ -596,11 +605,14 @@ export class Router {
   ): boolean {
     const { state } = route.shard;
     if (this.map.fixed) return true;
+    // The shard is known to be empty, foreign or restored, so even a stale read could be wrong.
     if (state.fault) return false;
     if (consistency === 'stale') return true;
     // A lagging replica may pass an old fence although the session has written elsewhere since.
     if (consistency === 'session')
       return !bookmark || route.epoch >= sessionEpoch(this.map, bookmark);
+    // A restore brings an old ownership key back, which would pass this route's fence. So the route
+    // counts only until the shard's state is reset, and while its last check is recent.
     return route.generation === state.generation && nowMs < state.trustedUntilMs;
   }
 
