@@ -181,6 +181,8 @@ export class Driver {
     // An outbox does not move. Its jobs must precede those of the new shard, and outlast this one.
     await flushOutboxes(this.#store.router, config.previous!.shards, this.#signal);
     const described = await this.#describe(config.previous!.shards);
+    // A key that was deleted before its move left no version behind. So every shard continues above
+    // the highest version of all, and no key can get an earlier version again.
     const minVersion = Math.max(...described.map(({ sequence }) => sequence));
     await this.#install({ ...config, previous: undefined, minVersion });
   }

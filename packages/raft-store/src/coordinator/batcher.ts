@@ -250,6 +250,9 @@ export class Batcher implements Sender {
     let reply = await this.#link.attempt('apply', body);
     // After this turn, in which its waiting operations ask for the next round.
     void Promise.resolve().then(() => this.#rounds.returned(round));
+    // Once an attempt may have reached the log, no later refusal shows that the batch had no
+    // effect. It may then only be repeated under the same sequence number, or be reported as
+    // uncertain.
     const isInDoubt = reply.status === 'uncertain';
     try {
       for (let retry = 1; isInDoubt && isWorthRepeating(reply); retry += 1) {
@@ -291,6 +294,8 @@ export class Batcher implements Sender {
     const again: Pending[] = [];
     const denial = reply.status === 'denied' ? readDenial(reply) : undefined;
     for (const [position, pending] of batch.entries()) {
+      // An operation is not queued again if the token lacks its grant, if the leader has rejected
+      // the batch itself, or if it needs space on a full disk.
       const isFinal =
         (denial !== undefined && (denial.position ?? position) === position) ||
         reply.status === 'rejected' ||

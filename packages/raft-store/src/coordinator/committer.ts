@@ -97,6 +97,7 @@ export class Committer {
     try {
       for (let round = 0; ; round += 1) {
         const { config } = router;
+        // Ranges were read shard by shard, and cannot be validated under another layout.
         if (plan.spans?.length && plan.layoutEpoch !== config.layout.epoch) return UNKNOWN_CONFLICT;
         needsEntries ||= writesIndexedValue(config, plan.writes);
         const extended = needsEntries
@@ -262,15 +263,21 @@ export class Committer {
   async #rejectDuplicate(plan: Plan, check: Check, addition: Addition, given: Call): Promise<void> {
     const call = { ...given, bookmark: undefined };
     const { item: entry } = await this.#items.get(check.key, 'linearizable', call);
+    // A duplicate is final, so each other explanation of the conflict is ruled out first.
+    // The entry is free by now, or belongs to the record that is being written.
     if (entry === undefined || compareBytes(entry.value, check.holder!) === 0) return;
     const holder = recordOf({ item: entry });
+    // This plan itself takes the entry away from its holder, as in a swap.
     if (addition.formerRecords?.includes(holder)) return;
     const { item, nowMs } = await this.#items.get(holder, 'linearizable', call);
+    // The holder has expired, and deleting it has freed the entry.
     if (item && isOverdue(item, nowMs) && (await this.settle(holder, item, call)) !== 'kept')
       return;
+    // The plan has read the holder in another state, so this is an ordinary conflict.
     const isOutdated = ({ key, type, version }: Check): boolean =>
       key === holder && (type === 'absent' || (type === 'version' && version !== item?.version));
     if (item && plan.checks.some(isOutdated)) return;
+    // The entry is an orphan: its record does not have this index key.
     const held = storedEntriesOf([addition.entry.index], holder, item?.value);
     if (!item?.isLegacyIntent && !held.some(({ key }) => key === check.key)) {
       await this.removeOrphan(check.key, holder, item, call);

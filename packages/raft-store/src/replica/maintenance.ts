@@ -37,6 +37,7 @@ export function configure(
   timeMs: number,
 ): Outcome<'configure'> {
   const { epoch = 0 } = state.config ?? {};
+  // An older epoch comes from a deposed driver. An equal one has the same content, and is a repeat.
   if (config.epoch < epoch) return STALE;
   if (config.epoch === epoch) return DONE;
   if (!state.locks.isEmpty) return CONTENDED;
@@ -55,6 +56,8 @@ export function importItems(
 ): Outcome<'import'> {
   const { config, shard } = state;
   if (config?.epoch !== epoch) return STALE;
+  // An import overwrites without a check, so users must be unable to write these keys here. Either
+  // they are moving in and are not served yet, or the whole store is still being filled.
   const isArriving = config.isMoving && !items.some(({ key }) => serves(config, shard, key));
   if (!isArriving && !config.isFilling) return STALE;
   for (const { key, stored } of items) {
@@ -90,6 +93,7 @@ export function sweep(state: ShardState, changes: Transaction, step: Sweep): Out
   } else if (step.task === 'drop-entries') {
     for (const { key } of rows) changes.delete(bytesOf(key));
   } else {
+    // A shard deletes the keys that it has given away only after the cutover has ended.
     if (config.previous) return STALE;
     for (const row of rows)
       if (!state.isOwnRow(row)) state.store(changes, row.key, undefined, row.item);

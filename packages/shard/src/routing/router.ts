@@ -611,8 +611,8 @@ export class Router {
     // A lagging replica may pass an old fence although the session has written elsewhere since.
     if (consistency === 'session')
       return !bookmark || route.epoch >= sessionEpoch(this.map, bookmark);
-    // A restore brings an old ownership key back, which would pass this route's fence. So the route
-    // counts only until the shard's state is reset, and while its last check is recent.
+    // A restore brings an old ownership key back, which would pass this route's fence. So the
+    // monitor must trust the shard now, and that trust must not have lapsed since the key was read.
     return route.generation === state.generation && nowMs < state.trustedUntilMs;
   }
 
