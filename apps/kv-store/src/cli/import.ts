@@ -13,8 +13,8 @@ import { eitherSignal, parseExactJson, RepeatedKeys } from '@ds/internal';
 import {
   type DataRecord,
   DecodedText,
-  type Field,
-  isSameName,
+  entryOfRecord,
+  formatOfFile,
   type RecordFormat,
   type RecordsOptions,
   readRecords,
@@ -161,14 +161,14 @@ function unreadable(file: string, error: unknown): InputError {
 
 function checkOptions({ file, key, value, columns, format }: ImportOptions): void {
   if (key !== undefined) return;
-  const usual = ['jsonl', 'json'].includes(format ?? formatOf(file));
+  const usual = ['jsonl', 'json'].includes(format ?? formatOfFile(file));
   if (usual && value === undefined && columns === undefined) return;
   throw new InputError("--key is required: it names the column that becomes the entry's key");
 }
 
 function recordsOptions({ file, format, columns, key, value }: ImportOptions): RecordsOptions {
   return {
-    format: format ?? formatOf(file),
+    format: format ?? formatOfFile(file),
     isFormatExplicit: format !== undefined,
     columns: columns?.split(','),
     key,
@@ -176,14 +176,6 @@ function recordsOptions({ file, format, columns, key, value }: ImportOptions): R
     warn,
     spelling: { key: '--key', columns: '--columns', csv: '--format csv', tsv: '--format tsv' },
   };
-}
-
-function formatOf(file: string): RecordFormat {
-  if (file === STANDARD_INPUT) return 'jsonl';
-  const ending = /\.(jsonl|ndjson|json|csv|tsv)$/i.exec(file)?.[1]?.toLowerCase();
-  if (ending === undefined)
-    throw new InputError(`--format is required for ${file}: pass jsonl, json, csv or tsv`);
-  return ending === 'ndjson' ? 'jsonl' : (ending as RecordFormat);
 }
 
 interface Entry {
@@ -205,16 +197,7 @@ function entryOf(
   { key, value }: ImportOptions,
 ): { key: Uint8Array; value: Uint8Array } {
   if (key === undefined) return scannedEntry(record);
-  const field = fieldOf(record, key);
-  if (field === '') throw new InputError(`'${key}' is empty`);
-  if (typeof field !== 'string' && /^(null|[[{])/.test(field.json)) {
-    const kind = field.json === 'null' ? 'null' : field.json[0] === '[' ? 'an array' : 'an object';
-    throw new InputError(`'${key}' is ${kind}, but a key must be a string, number or boolean`);
-  }
-  return {
-    key: encode(field, key),
-    value: value === undefined ? Buffer.from(record.json) : encode(fieldOf(record, value), value),
-  };
+  return entryOfRecord(record, key, value);
 }
 
 function scannedEntry(record: DataRecord): { key: Uint8Array; value: Uint8Array } {
@@ -225,24 +208,6 @@ function scannedEntry(record: DataRecord): { key: Uint8Array; value: Uint8Array 
     const text = "not the output of 'dskv scan --json'; for other records, --key must name the";
     throw new InputError(`${text} field that becomes the key`);
   }
-}
-
-/** Case and surrounding spaces are ignored unless a field has exactly that name. */
-function fieldOf({ fields }: DataRecord, name: string): Field {
-  const exact = fields.filter(([each]) => each === name);
-  const found = exact.length > 0 ? exact : fields.filter(([each]) => isSameName(each, name));
-  if (found.length === 1) return found[0]![1];
-  if (found.length > 1) {
-    throw new InputError(`several fields are named '${name}': give each a distinct name`);
-  }
-  const known = fields.slice(0, 20).map(([each]) => each.slice(0, 80));
-  throw new InputError(`there is no '${name}' field; the fields are: ${known.join(', ')}`);
-}
-
-function encode(field: Field, name: string): Buffer {
-  const text = typeof field === 'string' ? field : field.json;
-  if (text.isWellFormed()) return Buffer.from(text);
-  throw new InputError(`'${name}' contains an unpaired surrogate, which UTF-8 cannot represent`);
 }
 
 /** Adds the position if the record, rather than the cluster, caused the error. */

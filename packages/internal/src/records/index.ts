@@ -2,6 +2,7 @@
 export { containerOf, SIGNATURE_BYTES } from '../input-files/signatures.ts';
 export { DecodedText } from './decode.ts';
 export { isSameName } from './dialect.ts';
+export { entryOfRecord, formatOfFile } from './entries.ts';
 export { InputError } from './input-error.ts';
 export {
   type DataRecord,
