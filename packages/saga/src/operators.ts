@@ -1,3 +1,4 @@
+export { sagaCounter } from './operators/counter.ts';
 export {
   type IncomingRequest,
   type OperatorOptions,

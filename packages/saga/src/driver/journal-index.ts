@@ -78,6 +78,11 @@ export class JournalIndex<Tx> implements RunIndex<Tx> {
       .map(({ id, atMs }) => ({ id, state, atMs }));
   }
 
+  async counts(): Promise<Record<string, number>> {
+    await this.#refresh();
+    return Object.fromEntries([...this.#entries].map(([state, { size }]) => [state, size]));
+  }
+
   #refresh(): Promise<void> {
     const read = (): Promise<void> => this.#read();
     const reading = this.#reading.then(read, read);

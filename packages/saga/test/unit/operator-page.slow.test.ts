@@ -65,6 +65,7 @@ const post = (body: string, secret = token): Promise<Response> =>
 const options = { sagas: { show: () => {}, list: () => {} }, token };
 sweepValidation(operators, {
   operatorPage: { args: () => [options], anyKey: ['0.sagas'] },
+  sagaCounter: { args: () => [{ read: () => {}, retain: () => {} }], anyKey: ['0'] },
   operatorFetch: { args: () => [options], anyKey: ['0.sagas'] },
 });
 
