@@ -1058,6 +1058,9 @@ importers:
       commander:
         specifier: 14.0.3
         version: 14.0.3
+      csv-parse:
+        specifier: 7.0.3
+        version: 7.0.3
       prom-client:
         specifier: 15.1.3
         version: 15.1.3
@@ -1077,6 +1080,9 @@ importers:
       '@nats-io/transport-node':
         specifier: 3.4.0
         version: 3.4.0
+      playwright-core:
+        specifier: 1.65.1
+        version: 1.65.1
       zod:
         specifier: ^4.6.7
         version: 4.6.7

@@ -53,6 +53,7 @@ export const ACCESS_OPERATIONS: AccessOperations = {
 const UNRECORDED = new Set([
   ...Object.keys(ACCESS_OPERATIONS),
   ...['status', 'list', 'get', 'scan', 'lost-writes', 'check-objects-restore'],
+  ...['query', 'count', 'broker', 'import'],
 ]);
 /** The arguments that name what is changed. The others may hold values. */
 const SUBJECTS = ['store', 'member', 'shard', 'force', 'repair', 'acceptDataLoss', 'key'];

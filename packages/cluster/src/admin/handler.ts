@@ -31,10 +31,10 @@ import { decodeRecords } from '../backup-source/records.ts';
 import type { Cluster, MemberHandle } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
 import { ClusterMetrics } from '../metrics/cluster-metrics.ts';
-import { storeHostOf } from '../stores/lazy-stores.ts';
 import { describeRequest } from './access-operations.ts';
-import { reportOf, whyNotReady } from './health.ts';
+import { whyNotReady } from './health.ts';
 import { OPERATIONS, type Operation, type Operations } from './operations.ts';
+import { Pages } from './pages.ts';
 import {
   ADMIN_PATH,
   type Call,
@@ -44,7 +44,6 @@ import {
   type WireError,
   wireError,
 } from './protocol.ts';
-import { statusPage } from './status-page.ts';
 
 /** Options of {@link createAdminHandler}. */
 export interface AdminHandlerOptions {
@@ -109,6 +108,7 @@ class Routes {
   readonly #tokens: readonly string[];
   readonly #clock: Clock;
   readonly #metrics: ClusterMetrics;
+  readonly #pages: Pages;
   readonly #lastBackup: Gauge;
   readonly #closing = new AbortController();
 
@@ -117,6 +117,7 @@ class Routes {
     this.#tokens = tokens;
     this.#clock = clock;
     this.#metrics = new ClusterMetrics(cluster);
+    this.#pages = new Pages(cluster, tokens, clock, this.#metrics.registry);
     this.#lastBackup = new Gauge({
       name: 'ds_backup_last_success_timestamp_seconds',
       help: 'When this member last sent a complete backup; 0 if it has not since it started.',
@@ -139,6 +140,8 @@ class Routes {
       const url = new URL(request.url ?? '/', 'http://member');
       if (url.pathname.startsWith(ADMIN_PATH))
         await this.#administer(url, request, response, signal);
+      else if (this.#pages.has(url.pathname))
+        await this.#pages.serve(url.pathname, request, response, signal);
       else if (request.method === 'GET' || request.method === 'HEAD') {
         await this.#show(url.pathname, response, signal);
       } else send(response, 405, 'only GET is allowed here\n', { Allow: 'GET, HEAD' });
@@ -157,14 +160,18 @@ class Routes {
     else if (path === '/ready') {
       probe(signal.aborted ? 'shutting down' : await whyNotReady(cluster, this.#clock));
     } else if (path === '/metrics') {
+      await this.#pages.updateMetrics(signal);
       send(response, 200, await this.#metrics.text(), {
         'Content-Type': this.#metrics.contentType,
       });
     } else if (path === '/') {
-      const { name } = (await storeHostOf(cluster)).parts;
-      const page = statusPage(name, await reportOf(cluster, this.#clock, signal));
+      const page = await this.#pages.status(signal);
       send(response, 200, page, { 'Content-Type': 'text/html; charset=utf-8' });
-    } else send(response, 404, 'not found; the paths are /, /live, /ready and /metrics\n');
+    } else {
+      const paths =
+        '/, /live, /ready, /metrics and, with an adminToken, /browse, /queues and /sagas';
+      send(response, 404, `not found; the paths are ${paths}\n`);
+    }
   }
 
   async #administer(

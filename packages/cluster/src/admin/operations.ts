@@ -27,7 +27,9 @@ import { storeHostOf } from '../stores/lazy-stores.ts';
 import { infoOf, isMoving, leaversOf, type ShardRecord } from '../stores/records.ts';
 import type { StoreChanges, StoreDefinition, StoreInfo } from '../stores/store.ts';
 import { ACCESS_OPERATIONS, type AccessOperations } from './access-operations.ts';
-import { type ClusterReport, reportOf } from './health.ts';
+import { type BrokerRequest, callBroker } from './broker-operation.ts';
+import { DATA_OPERATIONS, type DataOperations } from './data-operations.ts';
+import { type Overview, overviewOf } from './overview.ts';
 import type { Call } from './protocol.ts';
 import { type Needs, supervised } from './supervisor.ts';
 
@@ -75,8 +77,9 @@ function operation<Arguments, Result>(
   return async (given, call) => run(checkOptions('the request', given, fields), call);
 }
 
-export interface Operations extends AccessOperations {
-  status: Operation<object, ClusterReport>;
+export interface Operations extends AccessOperations, DataOperations {
+  status: Operation<object, Overview>;
+  broker: Operation<BrokerRequest>;
   'add-member': Operation<OfMember & { voter?: boolean | undefined }, void>;
   'remove-member': Operation<OfMember & { wait: boolean }, void>;
   drain: Operation<OfMember, void>;
@@ -109,8 +112,10 @@ export interface Operations extends AccessOperations {
 export const OPERATIONS: Operations = {
   ...ACCESS_OPERATIONS,
   status: operation({}, (_: object, { cluster, clock, signal }) =>
-    reportOf(cluster, clock, signal),
+    overviewOf(cluster, clock, signal),
   ),
+  broker: callBroker,
+  ...DATA_OPERATIONS,
 
   'add-member': operation(
     { ...MEMBER, voter: flag },

@@ -2,7 +2,13 @@
 import { integerFrom, note, repeated, writeOut } from '@ds/internal/command';
 import { type Command, Option } from 'commander';
 import type { WireEntry } from '../admin/operations.ts';
-import { membersTable, replicasTable, showAlteration, storesTable } from '../admin/tables.ts';
+import {
+  inventoryTables,
+  membersTable,
+  replicasTable,
+  showAlteration,
+  storesTable,
+} from '../admin/tables.ts';
 import type { StoreDefinition, StoreInfo } from '../stores/store.ts';
 import { addAlterCommands } from './alter-commands.ts';
 import { CommandError, invalid } from './failure.ts';
@@ -18,7 +24,9 @@ interface ShardOption {
 export function addClusterCommands(program: Command): void {
   program
     .command('status')
-    .description('Shows members, stores and problems. Exits with 1 if there are problems.')
+    .description(
+      'Shows what the cluster holds, and its problems. Exits with 1 if there are problems.',
+    )
     .action(action(status));
   addMembers(program.command('members').description('Lists, adds and removes members.'));
   addStores(
@@ -148,7 +156,7 @@ function addStores(stores: Command): void {
 
 async function status(session: Session): Promise<void> {
   const report = await session.client.call('status', {});
-  const { problems, stores } = report;
+  const { problems, stores, warnings = [] } = report;
   const setAside = report.members.flatMap((member) =>
     member.setAside.map((path) => `${member.name}: ${path}`),
   );
@@ -156,8 +164,10 @@ async function status(session: Session): Promise<void> {
   const parts = [
     tableOf(membersTable(report)),
     stores.length === 0 ? linesOf('no stores') : tableOf(storesTable(report)),
+    ...inventoryTables(report).map(tableOf),
     ...(alterations.length === 0 ? [] : [linesOf('ALTERATIONS', ...alterations)]),
     ...(setAside.length === 0 ? [] : [linesOf('SET ASIDE (unused; delete by hand)', ...setAside)]),
+    ...(warnings.length === 0 ? [] : [linesOf('WARNINGS', ...warnings)]),
     problems.length === 0 ? linesOf('no problems') : linesOf('PROBLEMS', ...problems),
   ];
   await session.print(report, parts.join('\n'));

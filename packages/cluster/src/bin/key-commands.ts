@@ -6,6 +6,7 @@ import { integerFrom, note, writeOut } from '@ds/internal/command';
 import { printable } from '@ds/internal/terminal';
 import type { Command } from 'commander';
 import type { WireEntry } from '../admin/operations.ts';
+import { addDataCommands } from './data-commands.ts';
 import { CommandError } from './failure.ts';
 import { action, type Session } from './session.ts';
 import { entryJson, entryLine } from './terminal.ts';
@@ -41,6 +42,7 @@ export function addKeyCommands(program: Command): void {
     .option('--limit <count>', 'at most this many keys', integerFrom(1))
     .option('--keys-only', 'omit the values')
     .action(action(scan));
+  addDataCommands(program);
 }
 
 async function get(session: Session, store: string, key: string): Promise<void> {

@@ -56,6 +56,7 @@ import {
 import type { ReplicaStatus } from '../store.ts';
 import { isFull } from '../topologies/raft.ts';
 import type { Replica } from '../topologies/replica.ts';
+import { DiskMeter } from './disk-usage.ts';
 import { HostedObjects } from './hosted-objects.ts';
 import { HostedStore } from './hosted-store.ts';
 import { MemberCalls } from './member-calls.ts';
@@ -85,6 +86,7 @@ export class StoreHost {
   readonly moves: MoveProgress;
   readonly readers: ReplicaReaders;
   readonly objects: HostedObjects;
+  readonly disk: DiskMeter;
   readonly planner: Planner = new Planner(this);
   readonly administration: Administration = new Administration(this);
   readonly #closing = new AbortController();
@@ -117,6 +119,7 @@ export class StoreHost {
     this.calls = new MemberCalls(this);
     this.readers = new ReplicaReaders({ ...parts, localReplica: this.localReplica.bind(this) });
     this.objects = new HostedObjects(this);
+    this.disk = new DiskMeter(parts, this.closed);
     void this.#start();
   }
 

@@ -24,6 +24,7 @@ import { delegate } from '../client/shard-route.ts';
 import { OBJECT_STORES_SHIFT } from '../control-plane/heartbeats.ts';
 import { OBJECTS } from '../keys-and-channels.ts';
 import type { StoreHost } from './host.ts';
+import type { RepairFindings } from './vitals.ts';
 
 interface Definition {
   readonly format: number;
@@ -53,6 +54,8 @@ export class HostedObjects {
   readonly #opened = new Map<string, ReplicatedObjects>();
   /** By store: the alert about its last repair, so that it is raised once. */
   readonly #alerts = new Map<string, string | undefined>();
+  /** When this member first saw each report of a repair. */
+  readonly #reportedAtMs = new WeakMap<RepairReport, number>();
   readonly #unwatch: () => void;
   #kv: Kv | undefined;
   #definitions: ReadonlyMap<string, number> = new Map();
@@ -70,7 +73,9 @@ export class HostedObjects {
   tick(): void {
     const { catalog, parts } = this.#host;
     for (const [name, store] of this.#opened) {
-      const alert = alertOf(name, store.status().lastRepair);
+      const { lastRepair } = store.status();
+      if (lastRepair) this.#ageOf(lastRepair);
+      const alert = alertOf(name, lastRepair);
       if (alert !== undefined && alert !== this.#alerts.get(name)) parts.onProblem(alert);
       this.#alerts.set(name, alert);
     }
@@ -120,6 +125,18 @@ export class HostedObjects {
         ] as const,
     );
     return (this.#definitions = new Map(entries));
+  }
+
+  /** What this member's repair passes have found in each store. */
+  repairs(): RepairFindings[] {
+    return [...this.#opened].map(([name, store]) => {
+      const { lastRepair, repairError } = store.status();
+      const error = repairError === undefined ? undefined : messageOf(repairError);
+      if (lastRepair === undefined) return { name, error };
+      const { chunks, underReplicated, lost, unreachable } = lastRepair;
+      const last = { chunks, underReplicated, lost, unreachable };
+      return { name, last, ageMs: this.#ageOf(lastRepair), error };
+    });
   }
 
   /** The stores that were created before the call. */
@@ -181,6 +198,13 @@ export class HostedObjects {
       if (result.status === 'fulfilled') await result.value.close();
     }
     await this.#kv?.close();
+  }
+
+  /** The first call for a report starts its age. */
+  #ageOf(report: RepairReport): number {
+    const nowMs = this.#host.parts.clock.monotonic();
+    if (!this.#reportedAtMs.has(report)) this.#reportedAtMs.set(report, nowMs);
+    return nowMs - this.#reportedAtMs.get(report)!;
   }
 
   #open(name: string): Promise<ReplicatedObjects> {

@@ -9,6 +9,7 @@ import { isStoreId, type StoreRecord } from '../records.ts';
 import type { ReplicaStatus } from '../store.ts';
 import type { StoreHost } from './host.ts';
 import { hasFiles } from './replica-directories.ts';
+import { type Vitals, vitalsOf } from './vitals.ts';
 
 export interface MemberReport {
   readonly replicas: readonly ReplicaStatus[];
@@ -56,6 +57,13 @@ export class MemberCalls {
     throw new TypeError(`'${member}' sent a malformed status`);
   }
 
+  /** Rejects for a member before 0.6.0. */
+  async vitals(member: string, signal: AbortSignal): Promise<Vitals> {
+    const vitals = Object(await this.#ask(member, ['vitals'], STATUS_TIMEOUT_MS, signal));
+    if (Array.isArray(vitals.logs) && Array.isArray(vitals.repairs)) return vitals;
+    throw new TypeError(`'${member}' sent malformed vitals`);
+  }
+
   async probe(member: string, id: string, shard: number, signal: AbortSignal): Promise<Guarantees> {
     return (await this.#ask(member, ['probe', id, shard], PROBE_TIMEOUT_MS, signal)) as Guarantees;
   }
@@ -100,6 +108,7 @@ export class MemberCalls {
 
   async #answer([action, id, shard]: unknown[], signal: AbortSignal): Promise<unknown> {
     const host = this.#host;
+    if (action === 'vitals') return vitalsOf(host, signal);
     if (action === 'status') {
       // An operator may have deleted some since the last sweep.
       const setAside = host.setAside.filter((directory) => hasFiles(host.parts, directory));

@@ -157,6 +157,7 @@ export async function openRaftReplica(context: ReplicaContext): Promise<Replica>
         role: state === 'failed' ? 'failed' : role,
         canServe: isComplete && !isStalled,
         isComplete: isComplete && !isRestoring,
+        appliedIndex: status.appliedIndex,
         needsReopening: wasForced || (state === 'failed' && !isStale()),
         problems: lacksData ? [...problems, empty] : problems,
       };

@@ -54,6 +54,8 @@ export interface ReplicaState {
   readonly isComplete: boolean;
   /** Whether it must be closed and opened again, as after a failed sync. */
   readonly needsReopening: boolean;
+  /** Of a member of a Raft group. */
+  readonly appliedIndex?: number;
   readonly problems: readonly KvProblem[];
 }
 
