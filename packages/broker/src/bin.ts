@@ -6,7 +6,7 @@ import { printable } from './bin/output.ts';
 
 const DESCRIPTION = `Inspects and controls topics, groups and queues.
 
-<journal> is the directory of a store, or a postgres:// URL. Commands that write, and ui, require that no process has the directory open. A time is written as 2026-12-24 or 2026-12-24T18:00Z.`;
+<journal> is the directory of a store, a postgres:// URL, or the http:// address of a cluster's member, whose adminToken is in DS_CLUSTER_ADMIN_TOKEN. Commands that write, and ui, require that no process has the directory open. A time is written as 2026-12-24 or 2026-12-24T18:00Z.`;
 
 const program = createProgram('ds-broker', DESCRIPTION)
   .option('--json', 'print a table as JSON Lines')

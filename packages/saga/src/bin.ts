@@ -10,7 +10,7 @@ import type { Call } from './operators/calls.ts';
 
 const program = createProgram(
   'ds-saga',
-  "Administers sagas. Set DS_SAGA_TOKEN to the token of the worker's operatorPage.",
+  "Administers sagas. Set DS_SAGA_TOKEN to the token of the worker's operatorPage.\n\nFor a cluster, pass --at http://MEMBER:8100/sagas, and the members' adminToken as DS_SAGA_TOKEN.",
 )
   .option('--at <url>', 'the operator page (default: DS_SAGA_URL, or http://127.0.0.1:7300)')
   .option('--schema <name>', 'the schema for migrate (default: saga)')

@@ -11,6 +11,7 @@ import {
   type StartPosition,
   type Topic,
 } from '../index.ts';
+import { clusterBroker, isMemberUrl } from './cluster-broker.ts';
 import { withJournal } from './open-target.ts';
 import { jsonLine, print, table } from './output.ts';
 import { serveDashboard } from './ui.ts';
@@ -50,7 +51,7 @@ export function addCommands(program: Command): void {
     .option('--limit <N>', 'messages per partition (default: 10)', count)
     .addOption(new Option('--since <time>', 'all messages since then instead').conflicts('limit'))
     .option('--partition <N>', 'only this partition', count)
-    .option('--follow', 'then print new messages as they arrive (PostgreSQL only)');
+    .option('--follow', 'then print new messages as they arrive (not from a directory)');
   writer('reset <journal> <topic> <group>', 'Moves the offsets of a group.', reset)
     .option('--to <position>', 'earliest, latest, a time, or the last offset to skip')
     .option('--partition <N>', 'only this partition', count);
@@ -98,9 +99,14 @@ function withBroker(run: Action, readOnly: boolean): (this: Command) => Promise<
   return async function () {
     const [place = '', ...args] = this.args;
     const flags = this.optsWithGlobals<Flags>();
+    if (isMemberUrl(place)) {
+      if (flags.schema !== undefined) throw new Error('--schema requires a postgres:// URL');
+      if (run === ui) throw new Error('a member serves the dashboard itself, at /queues');
+      return run(clusterBroker(place), args, flags);
+    }
     if (flags.follow && !isPostgresUrl(place)) {
       throw new Error(
-        '--follow requires a postgres:// URL, because a directory is read as it was when the command started',
+        '--follow requires a postgres:// URL or a cluster, because a directory is read as it was when the command started',
       );
     }
     await withJournal(place, { schema: flags.schema, readOnly }, async (journal) => {

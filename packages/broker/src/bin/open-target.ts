@@ -26,7 +26,10 @@ export async function withJournal(
   if (isPostgresUrl(place)) return withDatabase(place, schema ?? 'journal', use);
   // The rest of a URL may hold a password.
   const [scheme] = /^[\w+.-]+:\/\//.exec(place) ?? [];
-  if (scheme) throw new Error(`JOURNAL must be a directory or a postgres:// URL, got ${scheme}...`);
+  if (scheme)
+    throw new Error(
+      `JOURNAL must be a directory, or a postgres://, http:// or https:// URL, got ${scheme}...`,
+    );
   if (schema !== undefined) throw new Error('--schema requires a postgres:// URL');
   if (!hasStore(place)) {
     throw new Error(`there is no store in ${place}; name the directory of the journal`);
