@@ -1,6 +1,8 @@
 /** Checks of a project that `ds new` wrote, once it is installed and built. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, onTestFinished, vi } from 'vitest';
 import { toolEnvironment } from '../../setup/child.mjs';
 import { freePort } from '../../testing/free-port.ts';
@@ -37,6 +39,12 @@ export async function checkService(project: string, script: string, nodes: numbe
     const invalid = await fetch(`${url}/transfers?id=2&from=a&to=b&amount=-1`, { method: 'POST' });
     expect(invalid.status).toBe(400);
   }
+  const [admin] = /(?<=status page at )http:\S+/.exec(output) ?? [];
+  const headers = { authorization: `Bearer ${readFileSync(join(project, 'data/admin-token'))}` };
+  await vi.waitFor(async () => {
+    const stores = await fetch(`${admin}/admin/v1/list`, { method: 'POST', headers });
+    expect(await stores.text()).toContain('"topology":"raft"');
+  }, PATIENT);
   // As Ctrl-C does. The pipes close only when every node has exited.
   process.kill(-child.pid!, 'SIGINT');
   await ended;

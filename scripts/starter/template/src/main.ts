@@ -2,10 +2,12 @@
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { openCluster } from '@ds/cluster';
+import { serveAdmin } from './admin.ts';
 import { openBank } from './bank.ts';
 import { createBankServer } from './http.ts';
 
 const { SELF, KEY, MEMBERS, HOST = '127.0.0.1', PORT = '3000' } = process.env;
+const { ADMIN_PORT = PORT === '0' ? '0' : '8100' } = process.env;
 
 const cluster = await openCluster({
   name: 'bank',
@@ -14,6 +16,7 @@ const cluster = await openCluster({
   key: KEY,
   members: MEMBERS === undefined ? undefined : JSON.parse(MEMBERS),
 });
+const stopAdmin = await serveAdmin(cluster, Number(ADMIN_PORT));
 const server = createBankServer(await openBank(cluster));
 await once(server.listen(Number(PORT), HOST), 'listening');
 const { port } = server.address() as AddressInfo;
@@ -23,4 +26,5 @@ for (const signal of ['SIGINT', 'SIGTERM']) {
   process.on(signal, () => server.close());
 }
 await once(server, 'close');
+stopAdmin();
 await cluster.close();

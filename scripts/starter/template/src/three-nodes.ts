@@ -1,15 +1,19 @@
 /** Runs three members on this machine. In production, run main.ts on each of three hosts. */
 import { fork } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { adminToken } from './admin.ts';
 
 const LOCAL = { a: 'ws://127.0.0.1:7100', b: 'ws://127.0.0.1:7101', c: 'ws://127.0.0.1:7102' };
 const { MEMBERS = JSON.stringify(LOCAL), PORT = '3000' } = process.env;
+const { ADMIN_PORT = PORT === '0' ? '0' : '8100' } = process.env;
+const ADMIN_TOKEN = adminToken();
 const KEY = randomBytes(32).toString('hex');
 
 const children = Object.keys(JSON.parse(MEMBERS)).map((SELF, index) => {
   // Port 0 lets the system choose.
-  const port = PORT === '0' ? 0 : Number(PORT) + index;
-  const env = { ...process.env, SELF, KEY, MEMBERS, PORT: String(port) };
+  const own = (first: string): string => (first === '0' ? first : String(Number(first) + index));
+  const ports = { PORT: own(PORT), ADMIN_PORT: own(ADMIN_PORT) };
+  const env = { ...process.env, SELF, KEY, MEMBERS, ADMIN_TOKEN, ...ports };
   return fork(new URL('main.js', import.meta.url), { env }).on('exit', (code, signal) => {
     console.log(`${SELF} exited with ${signal ?? code}`);
     if (code) process.exitCode = code;
