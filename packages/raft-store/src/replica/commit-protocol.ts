@@ -32,7 +32,6 @@ import {
   type Resolve,
   readCommit,
   readShard,
-  UNCHECKED,
   writeCommit,
   writeShard,
 } from '../format/operations.ts';
@@ -52,6 +51,7 @@ import {
 } from '../format/outcomes.ts';
 import { UnindexableError } from '../indexes/entries.ts';
 import { assert } from '../invariant.ts';
+import { isBarrier } from './locks.ts';
 import type { ShardState } from './shard-state.ts';
 import { failedRead, incremented, isRoutedHere, refusedWrite } from './validation.ts';
 
@@ -257,11 +257,6 @@ export function* partRecords(reader: Reader): Generator<readonly [Part, PartReco
       decode(readRecord, entry.value),
     ];
   }
-}
-
-/** The barrier of coordinator/cut.ts reads nothing, and only keeps later writes out. */
-function isBarrier({ spans, checks, writes }: Commit): boolean {
-  return checks.length + writes.length === 0 && spans.every(({ count }) => count === UNCHECKED);
 }
 
 function expiryOf({ ttlMs, expiresAtMs }: Mutation, timeMs: number): number {

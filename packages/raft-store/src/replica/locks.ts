@@ -6,8 +6,8 @@
  * Cost of a test: one lookup per key, and one pass over the locks for all ranges together.
  */
 
-import { contains, type Key, type Span } from '../format/keys.ts';
-import type { Commit, Transaction } from '../format/operations.ts';
+import { contains, type Key, SPACE, type Span } from '../format/keys.ts';
+import { type Commit, type Transaction, UNCHECKED } from '../format/operations.ts';
 import { SpanSet } from '../format/span-set.ts';
 import { assert } from '../invariant.ts';
 
@@ -30,10 +30,17 @@ export interface Prepared {
   readonly timeMs: number;
 }
 
+/** The barrier of coordinator/cut.ts reads nothing, and only keeps later writes out. */
+export function isBarrier({ spans, checks, writes }: Commit): boolean {
+  return checks.length + writes.length === 0 && spans.every(({ count }) => count === UNCHECKED);
+}
+
 export class Locks {
   /** By the key of the record. */
   readonly prepared: Map<Key, Prepared> = new Map();
   readonly #writers = new Map<Key, Prepared>();
+  /** The keys that several parts of one transaction write, as the parts of a large append do. */
+  readonly #coWriters = new Map<Key, Set<Prepared>>();
   readonly #readers = new Map<Key, Prepared[]>();
   readonly #withSpans = new Set<Prepared>();
 
@@ -51,6 +58,9 @@ export class Locks {
         holder === undefined || holder.transaction.id === prepared.transaction.id,
         'at most one transaction holds the write lock of a key',
       );
+      if (holder !== undefined && holder !== prepared) {
+        this.#coWriters.set(key, (this.#coWriters.get(key) ?? new Set([holder])).add(prepared));
+      }
       this.#writers.set(key, prepared);
     }
     for (const key of reads) this.#readers.set(key, [...(this.#readers.get(key) ?? []), prepared]);
@@ -60,13 +70,26 @@ export class Locks {
   remove(prepared: Prepared): void {
     const { reads, writes } = prepared.footprint;
     assert(this.prepared.delete(prepared.key), 'only a prepared part releases locks');
-    for (const key of writes) this.#writers.delete(key);
+    for (const key of writes) this.#unlockWrite(key, prepared);
     for (const key of reads) {
       const others = this.#readers.get(key)?.filter((each) => each !== prepared) ?? [];
       if (others.length === 0) this.#readers.delete(key);
       else this.#readers.set(key, others);
     }
     this.#withSpans.delete(prepared);
+  }
+
+  /** A key stays locked until the last part that writes it is resolved. */
+  #unlockWrite(key: Key, prepared: Prepared): void {
+    const holders = this.#coWriters.size > 0 ? this.#coWriters.get(key) : undefined;
+    holders?.delete(prepared);
+    const next = holders?.values().next().value;
+    if (next !== undefined) {
+      this.#writers.set(key, next);
+      return;
+    }
+    this.#writers.delete(key);
+    if (holders) this.#coWriters.delete(key);
   }
 
   /** The parts that will write `target` if they commit. */
@@ -100,7 +123,10 @@ export class Locks {
     }
     // So would a write into a range that a prepared part has read: it would be a phantom.
     for (const holder of this.#withSpans) {
-      if (isOther(holder) && SpanSet.of(holder.footprint.spans).hasAny(writes)) return true;
+      if (!isOther(holder)) continue;
+      if (SpanSet.of(holder.footprint.spans).hasAny(writes)) return true;
+      // No span covers an append. A backup could otherwise have only some jobs of a transaction.
+      if (isBarrier(holder.commit) && writes.some((key) => key[0] === SPACE.append)) return true;
     }
     return false;
   }

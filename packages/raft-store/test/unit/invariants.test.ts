@@ -1,8 +1,17 @@
 import { MemoryStore } from '@ds/storage/memory';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { initialConfig } from '../../src/alter/configuration.ts';
 import { encode, utf8 } from '../../src/format/codec.ts';
-import { type Operation, put, writeHeader, writeOperation } from '../../src/format/operations.ts';
+import { SPACE, spanOf } from '../../src/format/keys.ts';
+import {
+  type Commit,
+  type Operation,
+  put,
+  UNCHECKED,
+  writeHeader,
+  writeOperation,
+} from '../../src/format/operations.ts';
+import { ABORTED } from '../../src/format/outcomes.ts';
 import { ShardMachine } from '../../src/replica/machine.ts';
 
 function entryOf(index: number, operation: Operation) {
@@ -13,7 +22,7 @@ function entryOf(index: number, operation: Operation) {
   return { index, term: 1, kind: 'command', tag: undefined, command } as const;
 }
 
-function commitOf(key: string, id?: string): Operation {
+function commitOf(key: string, id?: string): Commit {
   return {
     type: 'commit',
     claim: 0,
@@ -46,4 +55,49 @@ it('a violated invariant stops the replica with its cause, and its batch is not 
   await machine.close();
   expect(machine.appliedIndex).toBe(2);
   expect([...store.range()]).toEqual(before);
+});
+
+/** A part with two appends under one order key. */
+function appendOf(id: string, part = 0): Commit {
+  const append = { ...put(`${SPACE.append}da`, utf8('job')), type: 'append' } as const;
+  const transaction = { id, part, participants: [0, 0] };
+  return { ...commitOf('da'), writes: [append, append], transaction };
+}
+
+function abortOf(id: string, part = 0): Operation {
+  return { type: 'resolve', id, part, resolution: ABORTED };
+}
+
+/** Returns a function that applies operations to a new shard, and lists the prepared transactions. */
+async function openConfigured() {
+  const machine = await ShardMachine.open(new MemoryStore(), 0);
+  let index = 0;
+  const apply = async (...operations: Operation[]): Promise<string[]> => {
+    await machine.apply(operations.map((operation) => entryOf(++index, operation)));
+    return [...machine.state.locks.prepared.values()].map(({ transaction }) => transaction.id);
+  };
+  await apply({ type: 'configure', config: initialConfig({ shards: 1 }) });
+  onTestFinished(() => machine.close());
+  return apply;
+}
+
+// Otherwise two transactions hold one lock, and a replica that rebuilds its locks stops.
+it.each([0, 1])('a key of two parts stays locked after part %i is resolved', async (first) => {
+  const apply = await openConfigured();
+  expect(await apply(appendOf('x', 0), appendOf('x', 1))).toEqual(['x', 'x']);
+  expect(await apply(abortOf('x', first), appendOf('y'))).toEqual(['x']);
+  expect(await apply(abortOf('x', 1 - first), appendOf('y'))).toEqual(['y']);
+});
+
+it('a barrier holds back an append, and the read of a range does not', async () => {
+  const apply = await openConfigured();
+  const lockOfAll = (id: string, count: number): Commit => {
+    const spans = [{ ...spanOf(SPACE.data), count, sequence: 0 }];
+    return { ...commitOf('da', id), layoutEpoch: 1, spans, writes: [] };
+  };
+  expect(await apply(lockOfAll('barrier', UNCHECKED), appendOf('x'))).toEqual(['barrier']);
+  expect(await apply(abortOf('barrier'), lockOfAll('read', 0), appendOf('x'))).toEqual([
+    'read',
+    'x',
+  ]);
 });
