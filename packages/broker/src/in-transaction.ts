@@ -5,7 +5,10 @@ import type { StreamWrite } from '@ds/journal';
 export interface AppendOrder {
   /** The appends with one key reach the journal in the order of their commits. */
   readonly orderKey?: string | undefined;
-  /** Only one transaction with this name commits. A later one fails with `TXN_DUPLICATE`. */
+  /**
+   * Only one transaction with this name commits. A later one fails with `TXN_DUPLICATE`, and has the
+   * name in the error's `keys`.
+   */
   readonly once?: string | undefined;
 }
 
@@ -30,6 +33,14 @@ export const transaction: Validator<object> = validator(
       (member) => (value as Record<string | symbol, unknown> | null)?.[member] !== undefined,
     ),
 );
+
+/** The `once` of the transaction that completes a job. */
+export function completionName(
+  queue: string,
+  job: { readonly id: string; readonly scheduledAt?: number | undefined },
+): string {
+  return `${queue}/${job.id}/${job.scheduledAt ?? ''}`;
+}
 
 /**
  * Appends `items` if and when `given` commits. A cluster orders only the appends that share a key,

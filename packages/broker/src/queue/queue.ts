@@ -21,7 +21,7 @@ import {
 import type { StreamWrite } from '@ds/journal';
 import { type SendFacts, sent } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
-import { appendByKey, type JoinsTransactions } from '../in-transaction.ts';
+import { appendByKey, completionName, type JoinsTransactions } from '../in-transaction.ts';
 import { deferredSend } from '../trace-contexts.ts';
 import type {
   AddOptions,
@@ -433,8 +433,7 @@ class WorkQueue<Data> implements Queue<Data> {
     const { log } = this.#dispatcher;
     const data: InboxJobs = { format: 1, jobs: [], completed: [{ id: job.id, sequence }] };
     const writes = [{ stream: log.inbox, records: [{ type: 'jobs', data }] }];
-    const once = `${this.name}/${job.id}/${job.scheduledAt ?? ''}`;
-    return journal.appendOnceIn(transaction, writes, { once });
+    return journal.appendOnceIn(transaction, writes, { once: completionName(this.name, job) });
   }
 
   #add(jobs: readonly Submission[], transaction: object | undefined): Promise<string[]> {

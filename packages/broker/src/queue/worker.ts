@@ -11,7 +11,7 @@ import {
 } from '@ds/internal';
 import { type JobEvent, jobEvents, type ProcessFacts, processed } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
-import { transaction } from '../in-transaction.ts';
+import { completionName, transaction } from '../in-transaction.ts';
 import { causesOf } from '../trace-contexts.ts';
 import type { CompleteOptions, FullJobContext, FullJobHandler, Job, WorkOptions } from './api.ts';
 import { failureOf } from './failure.ts';
@@ -211,7 +211,10 @@ export class Worker {
     try {
       await this.#completeIn(run.grant, given.transaction);
     } catch (error) {
-      run.wasCompleted ||= Object(error).code === 'TXN_DUPLICATE';
+      // An aborted transaction repeats its first error, which may be about another job.
+      const { code, keys } = Object(error);
+      const name = completionName(this.#host.name, run.grant.job);
+      run.wasCompleted ||= code === 'TXN_DUPLICATE' && keys?.[0] === name;
       throw error;
     }
   }

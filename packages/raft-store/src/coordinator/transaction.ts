@@ -249,7 +249,8 @@ export class StoreAttempt implements Attempt {
     const key = onceKey(name);
     const found = await this.#admitted(() => items.get(key, 'leader', router.begin()));
     if (found.item) {
-      throw new TxnError('TXN_DUPLICATE', 'an earlier transaction has already completed this work');
+      const message = 'an earlier transaction has already completed this work';
+      throw new TxnError('TXN_DUPLICATE', message, { keys: [name] });
     }
     this.#found.set(key, found);
     this.#writes.add(put(key, NOTHING, ONCE_TTL_MS));
