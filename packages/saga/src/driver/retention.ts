@@ -19,6 +19,8 @@ const EVERY_MS = 10_000;
 export class Retention<Tx> {
   readonly #options: RetentionOptions<Tx>;
   readonly #removals = new Map<string, Promise<boolean>>();
+  /** The removals that have failed, perhaps halfway. They must finish before their ids are used. */
+  readonly #failed = new Map<string, Entry>();
   /** The number of calls that are about to reuse each id. */
   readonly #holds = new Map<string, number>();
   #nextMs = 0;
@@ -27,14 +29,18 @@ export class Retention<Tx> {
     this.#options = options;
   }
 
-  /** The removal in flight for this id. A new saga must wait for it, or could lose its results. */
+  /**
+   * The removal in flight for this id, which repeats a failed one. A new saga must wait for it, or
+   * could lose its results.
+   */
   removalOf(id: string): Promise<unknown> | undefined {
-    return this.#removals.get(id);
+    const failed = this.#failed.get(id);
+    return failed ? this.#remove(failed) : this.#removals.get(id);
   }
 
   /** Waits for a removal in flight, and starts none for this id until the result is called. */
   async hold(id: string): Promise<() => void> {
-    while (this.#removals.has(id)) await this.#removals.get(id);
+    while (this.#removals.has(id) || this.#failed.has(id)) await this.removalOf(id);
     this.#holds.set(id, (this.#holds.get(id) ?? 0) + 1);
     return () => {
       const left = this.#holds.get(id)! - 1;
@@ -84,15 +90,22 @@ export class Retention<Tx> {
     const { histories, index } = this.#options;
     const { id } = entry;
     if (this.#holds.has(id)) return false;
+    const running = this.#removals.get(id);
+    if (running) return running;
+    this.#failed.delete(id);
     // The history goes first, so that an interrupted removal is found again through the index.
     const removal = histories.remove(id, entry.atMs).then(async (isGone) => {
       if (isGone) await index.remove(entry);
       return isGone;
     });
     this.#removals.set(id, removal);
-    const isGone = await removal;
-    // Skipped on failure: the removal will be retried and must not hit a new saga with this id.
-    this.#removals.delete(id);
-    return isGone;
+    try {
+      return await removal;
+    } catch (error) {
+      this.#failed.set(id, entry);
+      throw error;
+    } finally {
+      this.#removals.delete(id);
+    }
   }
 }

@@ -85,6 +85,28 @@ describe('the expiry of the predecessor', () => {
   );
 });
 
+it.each([AGAIN, {}])('a failed removal does not block a start with %o', async (options) => {
+  const { cart, place, buy } = shop(60_000);
+  const embedded = await openJournal({ store: place.store, clock: place.clock });
+  let failures = 0;
+  const deleteStream = async (stream: string): Promise<void> => {
+    await embedded.deleteStream(stream);
+    if (failures++ === 0) throw new Error('the reply is lost');
+  };
+  const journal = new Proxy(embedded, {
+    get: (_, key) => (key === 'deleteStream' ? deleteStream : bound(embedded, key)),
+  });
+  const sagas = await place.open({ journal });
+  await place.until(buy(sagas, 'ada', 'book'));
+  await place.clock.run(100_000);
+  // The end of this saga starts a sweep.
+  await place.until(sagas.start(other, 'o'));
+  await place.clock.run(1_000);
+  expect(failures).toBe(1);
+  await place.until(sagas.start(cart, 'c', 'bob', options));
+  expect(await place.until(buy(sagas, 'eve', 'pen'))).toBe('bob: pen');
+});
+
 it('of two workers that reuse an id concurrently, one starts the saga', async () => {
   const { keys, cart, place, buy } = shop();
   const journal = await openJournal({ store: place.store, clock: place.clock });
