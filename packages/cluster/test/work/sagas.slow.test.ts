@@ -58,7 +58,12 @@ it('a saga starts with its record, and a request that it refuses is kept and rep
     return run;
   };
   expect(await cluster.run((await cluster.run(shipOnce(4))).result())).toEqual({ paid: 4 });
-  await cluster.run(shipOnce(5));
+  const again = await cluster.run(
+    shop.transaction((tx) => sagas.start(ship, 's', 'tea', { transaction: tx, reuseId: true })),
+  );
+  const result = again.result();
+  await cluster.run(shop.transaction((tx) => sagas.signal('s', 'paid', 5, { transaction: tx })));
+  expect(await cluster.run(result)).toEqual({ paid: 5 });
   await cluster.run(
     shop.transaction((tx) => sagas.signal('unknown', 'paid', 1, { transaction: tx })),
   );

@@ -237,6 +237,12 @@ export class HistoryStore<Tx> {
     return true;
   }
 
+  /** The journal position of the event that ended the saga. Undefined unless it has ended. */
+  async endPosition(id: string): Promise<number | undefined> {
+    const last = await this.last(streamOf(id));
+    return last && isEndBy(last, Number.POSITIVE_INFINITY) ? last.position : undefined;
+  }
+
   /** Whether the services of a choreography have recorded events under this id. */
   async isChoreography(id: string): Promise<boolean> {
     return (await this.#options.journal.head(`saga-event/${id}`)) > 0;

@@ -343,16 +343,30 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   ): Promise<Run<never>> {
     const start = { saga: name, input, reuseId, ...(version !== undefined && { version }) };
     const request = { id, start, ...(signalling && { signal: signalling }) };
-    await appendRequest(this.#executor.histories.journal, transaction!, request);
-    return { id, result: (options?: WaitOptions) => this.#resultOnceStarted(id, options) as never };
+    const { histories } = this.#executor;
+    await appendRequest(histories.journal, transaction!, request);
+    const formerEnd = reuseId ? await histories.endPosition(id) : undefined;
+    const result = (options?: WaitOptions) => this.#resultOnceStarted(id, formerEnd, options);
+    return { id, result: result as never };
   }
 
-  /** The saga appears shortly after the commit. If it does not, the transaction has not committed. */
-  async #resultOnceStarted(id: string, options: WaitOptions | undefined): Promise<unknown> {
-    const { clock } = this.#executor;
+  /**
+   * The saga appears shortly after the commit, if a worker is running.
+   * @param formerEnd the end of the saga that it replaces, whose result is not the one to return
+   */
+  async #resultOnceStarted(
+    id: string,
+    formerEnd: number | undefined,
+    options: WaitOptions | undefined,
+  ): Promise<unknown> {
+    const { clock, histories } = this.#executor;
     const endsAtMs = clock.monotonic() + REQUEST_WAIT_MS;
     for (let round = 0; ; round += 1) {
       try {
+        if (formerEnd !== undefined && (await histories.endPosition(id)) === formerEnd) {
+          const message = `saga '${id}' has not started again; check that the transaction has committed, and that a worker is running`;
+          throw new SagaError('SAGA_NOT_FOUND', message, { id });
+        }
         return await this.result(id, options);
       } catch (error) {
         const isPending = error instanceof SagaError && error.code === 'SAGA_NOT_FOUND';
