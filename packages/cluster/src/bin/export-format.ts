@@ -42,13 +42,14 @@ function cellOf(text: string): string {
 }
 
 /**
- * @param fields those of a line of JSON, or the cells of a row by column
+ * @param given the fields of a line of JSON, or the cells of a row by column
  * @returns undefined unless `export` could have written them
  */
 export function parseExported(
-  fields: Readonly<Record<string, unknown>>,
+  given: Readonly<Record<string, unknown>>,
   isTable: boolean,
 ): Exported | undefined {
+  const fields = isTable ? byColumn(given) : given;
   // Another file that happens to have a key and a value must not lose its other fields.
   const known = isTable ? CSV_COLUMNS : JSON_FIELDS;
   if (!Object.keys(fields).every((name) => known.includes(name))) return undefined;
@@ -59,6 +60,13 @@ export function parseExported(
   const expiry = String(fields.expiresAtMs ?? '');
   if (expiry === '') return { key, value };
   return /^\d{1,15}$/.test(expiry) ? { key, value, expiresAtMs: Number(expiry) } : undefined;
+}
+
+/** Ignores the case of the names, and spaces around them. */
+function byColumn(cells: Readonly<Record<string, unknown>>): Record<string, unknown> {
+  const columnOf = (name: string): string =>
+    CSV_COLUMNS.find((column) => column.toLowerCase() === name.trim().toLowerCase()) ?? name;
+  return Object.fromEntries(Object.entries(cells).map(([name, cell]) => [columnOf(name), cell]));
 }
 
 function fromCell(cell: unknown, encoding: unknown): unknown {

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { scan } from '@ds/kv';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it, vi } from 'vitest';
+import { accessControls } from '../../src/access/access-control.ts';
 import { openQueue } from '../../src/services.ts';
 import { addWork, dsCluster, loseObject, openSite, PATIENT, runCommand } from './site.ts';
 
@@ -17,6 +18,8 @@ afterAll(async () => {
 });
 await addWork(member);
 
+const audited = vi.spyOn(accessControls.get(member)!.parts.audit, 'changed');
+const changes = (): string => audited.mock.calls.map(([action]) => action).join('\n');
 const run = (...args: string[]) => dsCluster(site, ...args);
 const metrics = async (): Promise<string> => (await fetch(`${url}/metrics`)).text();
 
@@ -105,6 +108,12 @@ describe('export and import', () => {
     expect((await run('count', copy)).stdout).toBe(`${expected.length}\n`);
   });
 
+  it('read an export whose header has another case, or spaces', async () => {
+    await member.store('edited', { topology: 'single' });
+    await run('import', 'edited', fileOf('edited.csv', 'Key ,VALUE,Encoding\na,b,text\n'));
+    expect((await run('get', 'edited', 'a')).stdout).toBe('b');
+  });
+
   it('write no formula into CSV', async () => {
     const store = await member.store('sheet', { topology: 'single' });
     await store.put('=1+1', '@SUM(A1)');
@@ -167,6 +176,7 @@ it('ds-broker reads and changes the queues and topics of a cluster, and creates 
   expect((await broker('tail', 'events')).stdout).toMatch(/"n":1.*\n.*"valueBase64":"\/w=="/);
   expect((await broker('retry', 'emails', '--all')).stderr).toContain('retried 1 of 1');
   expect(await (await openQueue(member, 'emails')).counts()).toMatchObject({ waiting: 2, dead: 0 });
+  expect(changes()).toContain('"queue":"emails","method":"retry"');
   expect((await broker('pause', 'emials')).stderr).toContain("there is no queue 'emials'");
   const { stderr } = await runCommand('broker', ['queues', url], 'wrong');
   expect(stderr).toContain('authentication failed');
@@ -177,6 +187,7 @@ it('ds-saga reaches the sagas of a member whose process also runs them', async (
   expect((await saga('list')).stdout).toContain('order-1');
   expect(await saga('give-up', 'order-1')).toMatchObject({ stdout: 'done\n' });
   await expect.poll(metrics, PATIENT).toContain('ds_sagas{state="parked"} 0');
+  expect(changes()).toContain('"call":"giveUp","id":"order-1"');
 });
 
 it.each(['browse', 'queues', 'sagas'])('/%s answers no call without the token', async (path) => {
