@@ -28,7 +28,7 @@ export async function withJournal(
   const [scheme] = /^[\w+.-]+:\/\//.exec(place) ?? [];
   if (scheme)
     throw new Error(
-      `JOURNAL must be a directory, or a postgres://, http:// or https:// URL, got ${scheme}...`,
+      `JOURNAL must be a directory, a member's http:// URL or a postgres:// URL, got ${scheme}...`,
     );
   if (schema !== undefined) throw new Error('--schema requires a postgres:// URL');
   if (!hasStore(place)) {
