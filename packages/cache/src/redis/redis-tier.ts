@@ -108,6 +108,8 @@ export class RedisTier implements Tier {
   readonly #missedKeys = new Set<string>();
   readonly #missedTags = new Set<string>();
   #missedClear = false;
+  /** The session that is replaying the missed deletions. It takes invalidations, but no reads. */
+  #replaying: Session | undefined;
   #retries = 0;
   #timer: Timer | undefined;
   #closed = false;
@@ -207,10 +209,10 @@ export class RedisTier implements Tier {
     this.#lease?.end();
   }
 
-  async #use<T>(work: (session: Session) => Promise<T>): Promise<T> {
+  async #use<T>(work: (session: Session) => Promise<T>, fallback?: Session): Promise<T> {
     // Wait only for the initial connection. During a reconnect, fail fast.
     if (this.#session === undefined && this.#problem === undefined) await this.#connected;
-    const session = this.#session;
+    const session = this.#session ?? fallback;
     if (session === undefined)
       throw unavailableError(this.#problem ?? new Error('the tier is closed'));
     try {
@@ -223,7 +225,7 @@ export class RedisTier implements Tier {
   /** Runs a write that makes a value obsolete. If it fails, `remember` records it for replay. */
   async #invalidate<T>(work: (session: Session) => Promise<T>, remember: () => void): Promise<T> {
     try {
-      return await this.#use(work);
+      return await this.#use(work, this.#replaying);
     } catch (error) {
       if (this.#missed < MAX_MISSED_DELETIONS) remember();
       else this.#missedClear = true;
@@ -246,6 +248,7 @@ export class RedisTier implements Tier {
     const finish = (): void => {
       timer.cancel();
       this.#opening = undefined;
+      this.#replaying = undefined;
       done();
     };
     const session = new Session({
@@ -261,7 +264,8 @@ export class RedisTier implements Tier {
       session.lease.extend(instant(clock), this.maxStaleMs);
       await session.open();
       const full = await session.ping();
-      // More deletions may be buffered during the replay.
+      // New deletions use this session already. If they were buffered, the replay might never end.
+      if (!session.redis.isEnded) this.#replaying = session;
       while (this.#missedClear || this.#missed > 0) await this.#replayDeletions(session);
       if (session.redis.isEnded) return;
       finish();

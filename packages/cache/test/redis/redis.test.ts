@@ -1,4 +1,5 @@
 /** Tests against a real server that is paused, killed and restarted. */
+import { setImmediate } from 'node:timers/promises';
 import { ManualClock } from '@ds/clock/memory';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { RedisTier, type RedisTierOptions, TieredCache } from '../../src/redis.ts';
@@ -195,6 +196,28 @@ describe.skipIf(!hasRedis)('a cache in memory over Redis', () => {
       expect(one.status().problem).toBeUndefined();
     });
     expect(await other.fetch('key', () => 'new')).toBe('new');
+  });
+
+  it('recovers from an outage while a key is deleted in every turn of the event loop', async () => {
+    const cache = open<string>();
+    await cache.delete('first');
+    await server.kill();
+    await until(() => expect(cache.status().problem).toBeDefined());
+    let [isDeleting, failed] = [true, 0];
+    const deleting = (async () => {
+      for (let key = 0; isDeleting; key += 1) {
+        cache.delete(`${key % 100}`).catch(() => (failed += 1));
+        await setImmediate();
+      }
+    })();
+    try {
+      await server.run();
+      await until(() => expect(cache.status().problem).toBeUndefined());
+    } finally {
+      isDeleting = false;
+      await deleting;
+    }
+    expect(failed).toBeGreaterThan(0);
   });
 
   // redis/redis-py#2624

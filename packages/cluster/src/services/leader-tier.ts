@@ -6,6 +6,9 @@
  *
  * Invariant: a value gets that lease only if every later change of its key is yet to be polled, or
  * was reported while the read was in flight.
+ *
+ * After an outage, reads fail until the invalidations that failed have been repeated. New
+ * invalidations are sent as soon as the leader answers again, so they cannot prolong that replay.
  */
 import { CacheError } from '@ds/cache';
 import {
@@ -37,6 +40,7 @@ interface Session {
 const RETRY_MS = 200;
 /** Beyond it, the whole cache is cleared instead. */
 const MAX_UNSENT = 10_000;
+const CONCURRENT_REPLAYS = 100;
 const REPLY = validator<CacheReply>('[epoch, sequence, result]', (value) => {
   return Array.isArray(value) && typeof value[0] === 'string' && Number.isSafeInteger(value[1]);
 });
@@ -51,10 +55,12 @@ export class LeaderTier implements Tier {
   readonly #closing = new AbortController();
   readonly #closed: AbortSignal;
   readonly #claims = new Set<string>();
-  /** The invalidations that failed. They are repeated before anything else is sent. */
+  /** The invalidations that failed. They are repeated before the next read is sent. */
   readonly #unsent = new Map<string, LeaderCall>();
   /** The leader does not report a change to its author. */
   #author: string;
+  /** Whether the last call to end was answered. It may be true while `problem` is still set. */
+  #isAnswering = true;
   #session: Session | undefined;
   #onChange: (key: string | undefined) => void = () => {};
 
@@ -162,13 +168,26 @@ export class LeaderTier implements Tier {
 
   async #invalidate(call: LeaderCall, repeat: LeaderCall = call): Promise<void> {
     try {
-      await this.#call(call);
+      if (this.problem !== undefined && !this.#isAnswering) throw this.problem;
+      await this.#send(call, this.#timeoutMs);
     } catch (error) {
       const isFull = this.#unsent.size >= MAX_UNSENT;
       if (isFull) this.#unsent.clear();
-      const unsent = isFull ? ['clear', ''] : repeat;
+      const unsent = isFull ? ['clear', ''] : [...repeat];
       this.#unsent.set(String(unsent), unsent);
       throw error;
+    }
+  }
+
+  /** The first round has one call, which finds out whether the leader is back. */
+  async #replayUnsent(): Promise<void> {
+    for (let count = 1; this.#unsent.size > 0; count = CONCURRENT_REPLAYS) {
+      const round = [...this.#unsent].slice(0, count).map(async ([id, call]) => {
+        await this.#send(call, this.#timeoutMs);
+        // An invalidation that has failed meanwhile may be newer than the effect of this one.
+        if (this.#unsent.get(id) === call) this.#unsent.delete(id);
+      });
+      await Promise.all(round);
     }
   }
 
@@ -189,8 +208,11 @@ export class LeaderTier implements Tier {
         timeoutMs,
         this.#closed,
       );
-      return argument("the leader's reply", reply, REPLY);
+      argument("the leader's reply", reply, REPLY);
+      this.#isAnswering = true;
+      return reply as CacheReply;
     } catch (cause) {
+      this.#isAnswering = false;
       // The call may still take effect, and this process must then hear of it.
       this.#author = random().toString(36);
       const message = `the cluster's leader did not answer: ${(cause as Error).message}`;
@@ -203,10 +225,7 @@ export class LeaderTier implements Tier {
   async #poll(): Promise<void> {
     const { clock } = this.#context;
     try {
-      for (const [id, call] of this.#unsent) {
-        await this.#send(call, this.#timeoutMs);
-        this.#unsent.delete(id);
-      }
+      await this.#replayUnsent();
       const sent = instant(clock);
       const { epoch = '', position = 0 } = this.#session ?? {};
       const call = ['poll', epoch, position, [...this.#claims]];

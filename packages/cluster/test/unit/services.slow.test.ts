@@ -159,6 +159,43 @@ describe('a cache', () => {
     expect(await fetchAll()).toEqual([9, 9, 9]);
   });
 
+  it('recovers from an outage while keys are deleted faster than one per round trip', async () => {
+    await using cluster = new SimulatedCluster({ options });
+    const { world } = cluster;
+    const [leader, , client] = await processesOf(cluster);
+    const cache = await cluster.run(openCache<number>(client, 'users'));
+    const other = await cluster.run(openCache<number>(leader, 'users'));
+    await cluster.run(other.set('user 0', 1));
+    const context = serviceContexts.get(client)!;
+    const caller = context.leader();
+    const ask = caller.ask.bind(caller);
+    let isAway = true;
+    caller.ask = async (...given) => {
+      await pause(client, 20);
+      if (isAway) throw new Error('no answer');
+      return ask(...given);
+    };
+    let [keys, failed] = [0, 0];
+    const deleteFor = async (durationMs: number): Promise<void> => {
+      for (let ms = 0; ms < durationMs; ms += 5) {
+        cache.delete(`user ${keys++}`).catch(() => (failed += 1));
+        await pause(client, 5);
+      }
+    };
+    await cluster.run(deleteFor(2_000));
+    expect(failed).toBeGreaterThan(300);
+    isAway = false;
+    await cluster.run(deleteFor(2_000));
+    failed = 0;
+    await cluster.run(deleteFor(500));
+    expect(failed).toBe(0);
+    // The deletion that failed was repeated, and reads reach the leader again.
+    await cluster.run(other.set('shared', 7));
+    expect(await cluster.run(cache.fetch('shared', async () => 0))).toBe(7);
+    await world.runFor(1_000);
+    expect(await cluster.run(other.fetch('user 0', async () => 2))).toBe(2);
+  });
+
   it.each([1, 2, 3])(
     'serves no value 5 s after its deletion, under faults (seed %i)',
     async (seed) => {
