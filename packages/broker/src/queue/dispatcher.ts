@@ -5,8 +5,8 @@
  * `Committer` makes each attempt, `CommitLock` orders or `Contention` paces the attempts,
  * `Ownership` leaves short jobs to one process, and
  * `Follower` reports the records of other processes. A process that only adds jobs appends to the
- * inbox and builds no backlog, and one that only reads writes nothing. Without workers, an
- * `Excerpt` replaces a large backlog.
+ * inbox and keeps no backlog (see `InboxUpkeep`), and one that only reads writes nothing. Without
+ * workers, an `Excerpt` replaces a large backlog.
  */
 import { type Clock, sleep } from '@ds/clock';
 import { backoffMs, DeadlineTimer, runUntraced } from '@ds/internal';
@@ -20,11 +20,12 @@ import { Committer } from './committer.ts';
 import { Contention } from './contention.ts';
 import { Follower } from './follower.ts';
 import { Admission } from './inbox-admission.ts';
+import { InboxUpkeep } from './inbox-upkeep.ts';
 import { Indexer } from './indexer.ts';
 import type { Grant, Outcome, Policy } from './job-transitions.ts';
 import { missingRecord, QueueLog, type QueuePorts } from './log.ts';
 import { Ownership } from './ownership.ts';
-import { readChanges } from './records.ts';
+import { readChanges, sizeOf } from './records.ts';
 import { Scheduler } from './scheduler.ts';
 import { TimeSlice } from './time-slice.ts';
 import type { Run, Worker, WorkerHost } from './worker.ts';
@@ -74,6 +75,8 @@ export class Dispatcher implements WorkerHost {
   readonly #excerpt: Excerpt;
   readonly #indexer: Indexer;
   readonly #follower: Follower;
+  readonly #upkeep: InboxUpkeep;
+  readonly #ports: QueuePorts;
   readonly #timer: DeadlineTimer;
   readonly #slice: TimeSlice;
   readonly #closing = new AbortController();
@@ -137,6 +140,9 @@ export class Dispatcher implements WorkerHost {
       },
       idle: () => this.#loop,
     });
+    this.#ports = ports;
+    const admit = (): Promise<void> => this.#admitApart();
+    this.#upkeep = new InboxUpkeep({ log, clock, admit, report: pool.report });
     this.#slice = new TimeSlice(clock);
     this.#timer = new DeadlineTimer(clock, () => {
       this.wake();
@@ -180,6 +186,7 @@ export class Dispatcher implements WorkerHost {
     await this.#loop;
     await this.#committer.trimming;
     await this.#archiveTrim;
+    await this.#upkeep.task;
     await this.#indexer.close();
     await this.log.close();
   }
@@ -244,10 +251,7 @@ export class Dispatcher implements WorkerHost {
   async #serve(batch: Call[]): Promise<void> {
     const { log, pool, policy } = this;
     if (!pool.isWorking && batch.every(({ operation }) => operation.blind)) {
-      const jobs = batch.flatMap(({ operation }) => operation.blind?.jobs ?? []);
-      if (jobs.length > 0) await log.append(log.inbox, log.inboxRecords(jobs));
-      for (const { operation, resolve } of batch) resolve(operation.blind?.result);
-      return;
+      return this.#appendToInbox(batch);
     }
     const mayUseExcerpt =
       pool.workers.size === 0 &&
@@ -268,6 +272,33 @@ export class Dispatcher implements WorkerHost {
       this.#isStale = true;
     }
     return this.#serveFromBacklog(batch);
+  }
+
+  async #appendToInbox(batch: readonly Call[]): Promise<void> {
+    const { log } = this;
+    const jobs = batch.flatMap(({ operation }) => operation.blind?.jobs ?? []);
+    const records = log.inboxRecords(jobs);
+    const appended = jobs.length > 0 ? await log.append(log.inbox, records) : undefined;
+    for (const { operation, resolve } of batch) resolve(operation.blind?.result);
+    // No other process reads an embedded journal's store, and this one keeps what it has read.
+    // The descriptor is read, because a caller's proxy may expect only methods to be used.
+    const store = Object.getOwnPropertyDescriptor(this.#ports.journal, 'store')?.value;
+    const isEmbedded = typeof store?.snapshot === 'function';
+    // The records of a worker of 0.4.0 would have to be replayed at every step.
+    if (appended === undefined || isEmbedded || !this.#ports.isUpgraded()) return;
+    const size = jobs.reduce((sum, job) => sum + sizeOf(job), 0);
+    const wait = this.#upkeep.appended(appended.versions[0]!, records.length, size);
+    if (wait) await wait;
+  }
+
+  /** Another dispatcher does it, so that neither its failure nor its memory affects this one. */
+  async #admitApart(): Promise<void> {
+    const other = new Dispatcher(this.name, this.#ports, { ...this.policy, whenRemoved: 'fail' });
+    try {
+      await other.submit({ decide: () => {}, needsSync: true, size: 0, terms: [] });
+    } finally {
+      await other.close(new BrokerError('BROKER_CLOSED', `queue '${this.name}' is closed`));
+    }
   }
 
   async #serveFromBacklog(batch: Call[]): Promise<void> {

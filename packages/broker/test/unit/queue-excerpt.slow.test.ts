@@ -326,3 +326,39 @@ it.each(['queue-index-1.json', 'queue-index-1-states.json'])('opens %s', async (
   expect(await listAll([queue], 'waiting', 1)).toMatchObject([{ data: 'first' }, { data: 'last' }]);
   expect(await listAll([queue], 'delayed', 1)).toMatchObject([{ data: 'later' }]);
 });
+
+it('while no worker runs, a lookup reads no more behind a longer backlog', async () => {
+  const bytesBehind = async (count: number): Promise<number> => {
+    const fixture = await setUp();
+    const producer = (await startMetered(fixture)).queue;
+    const jobs = Array.from({ length: 500 }, () => ({ data: 'x'.repeat(200) }));
+    const ids: string[] = [];
+    while (ids.length < count) ids.push(...(await producer.addMany(jobs)));
+    await producer.close();
+    const { meter, queue } = await startMetered(fixture);
+    expect((await queue.counts()).waiting).toBe(count);
+    expect((await queue.get(ids[count / 2]!))?.state).toBe('waiting');
+    await queue.add(0, { deduplicationId: 'one' });
+    return meter.bytes;
+  };
+  expect(await bytesBehind(12_000)).toBeLessThan(2 * (await bytesBehind(3_000)));
+});
+
+it('a producer that may not write the log keeps adding jobs', async () => {
+  const { journal, clock, start } = await setUp();
+  let refusals = 0;
+  const port: Partial<Journal> = {
+    read: journal.read.bind(journal),
+    head: journal.head.bind(journal),
+    retain: journal.retain.bind(journal),
+    async append(writes) {
+      if (!writes.some(({ stream }) => stream === 'ds-queue/q')) return journal.append(writes);
+      refusals += 1;
+      throw new Error('permission denied');
+    },
+  };
+  const queue = await (await openBroker({ journal: port as Journal, clock })).queue('q');
+  for (let count = 0; count < 800; count += 1) await queue.add(count);
+  expect(refusals).toBe(1);
+  expect((await (await start()).queue.counts()).waiting).toBe(800);
+});
