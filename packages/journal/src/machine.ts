@@ -20,7 +20,11 @@
  */
 export { applyJournal } from './replicated/apply-journal.ts';
 /** @private */
-export { decodeCommand as decodeJournalCommand, notLaterThan } from './replicated/commands.ts';
+export {
+  decodeCommand as decodeJournalCommand,
+  isMaintenanceCommand,
+  notLaterThan,
+} from './replicated/commands.ts';
 export type { JournalMachine } from './replicated/machine-reads.ts';
 /** @private */
 export { decodeQuery as decodeJournalQuery, withoutContents } from './replicated/read-messages.ts';

@@ -25,6 +25,7 @@ import { ItemReader } from './coordinator/item-reader.ts';
 import { type Directory, type Endpoint, Network, type Serve } from './coordinator/network.ts';
 import { CURRENT, PlainCalls } from './coordinator/plain-calls.ts';
 import { Router } from './coordinator/router.ts';
+import { sliced } from './coordinator/sliced.ts';
 import { asTxnError, parsePublicId, StoreAttempt } from './coordinator/transaction.ts';
 import { watchShards } from './coordinator/watch.ts';
 import type { Config } from './format/config.ts';
@@ -169,7 +170,8 @@ export class RaftStore {
   }
 
   changes(request: FeedRequest): AsyncGenerator<FeedEvent> {
-    return this.#cutOffAlarm.guard(new ChangeFeed(this.router, this.reader, request).events());
+    const events = new ChangeFeed(this.router, this.reader, request).events();
+    return this.#cutOffAlarm.guard(sliced(events, this.router.clock));
   }
 
   snapshot(lifetimeMs: number, signal: AbortSignal | undefined): Promise<Snapshot> {

@@ -362,7 +362,9 @@ export class Topic<V = unknown, Tx = Transaction> {
     log.session.assertOpen();
     const groups = consumed ? await log.groupNames() : [];
     const jobs = consumed ? await jobOffsets(log.session as Session, this.name) : undefined;
-    const removed = await log.each(async (partition) => {
+    let removed = 0;
+    // One partition at a time, because concurrent steps would share a turn of the event loop.
+    for (let partition = 0; partition < log.partitions; partition += 1) {
       const commits = await Promise.all(groups.map((group) => log.committed(group, partition)));
       const offsets = [
         ...commits.map(({ offset }) => offset),
@@ -373,9 +375,9 @@ export class Topic<V = unknown, Tx = Transaction> {
       const count = await log.session.call(() =>
         log.session.journal.retain(stream, { ...limits, fromVersion }),
       );
-      return count === 0 ? 0 : count + (await log.partition(partition).dropDetached());
-    });
-    return removed.reduce((sum, count) => sum + count, 0);
+      if (count > 0) removed += count + (await log.partition(partition).dropDetached());
+    }
+    return removed;
   }
 
   /**

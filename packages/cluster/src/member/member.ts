@@ -332,6 +332,7 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
     return openMemberJournal({
       machine,
       clock,
+      hostClock: this.#parts.clock,
       propose: (command, options) => this.apply(command, options),
       readIndex: async ({ signal }) =>
         this.whileOpen(signal, (signal) => node.readIndex({ signal })),

@@ -1,6 +1,6 @@
 /** Opens a member on injected ports: real ones in production, simulated ones in tests. */
 import { invokeSafely } from '@ds/internal';
-import { applyJournal } from '@ds/journal/machine';
+import { applyJournal, isMaintenanceCommand } from '@ds/journal/machine';
 import type { RaftLogOptions } from '@ds/raft';
 import { type LsmStoreOptions, openLsmStore } from '@ds/storage-lsm';
 import type { Transport } from '@ds/transport';
@@ -127,7 +127,11 @@ function openMonitored(
     random,
     ...options.log,
     openStore: (location) => openLsmStore({ ...options.store, ...location }),
-    machine: { apply: applyJournal, secondAllowance: TTL_ALLOWANCE },
+    machine: {
+      apply: applyJournal,
+      isCostly: isMaintenanceCommand,
+      secondAllowance: TTL_ALLOWANCE,
+    },
     raft: {
       mayJoin: (member) => admits?.(member) ?? false,
       deferredAppendIntervalMs: DEFERRED_APPEND_INTERVAL_MS,

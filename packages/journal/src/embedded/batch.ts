@@ -5,16 +5,17 @@
  * is found without a search. Addresses are ordered like positions.
  */
 import type { Reader } from '@ds/storage';
-import { getU32 } from '@ds/storage/engine';
+import { getU32, setU32 } from '@ds/storage/engine';
 import { JournalError } from '../errors.ts';
 import type { JournalRecord } from '../journal.ts';
-import { ENTRY_BYTES, encodeBatch, HEAD_BYTES, MAX_OFFSET } from './batch-builder.ts';
-import { encodeRecord, KIND } from './encode-record.ts';
+import { ENTRY_BYTES, HEAD_BYTES, MAX_OFFSET } from './batch-builder.ts';
+import { KIND } from './encode-record.ts';
 import { lastNumber, numberKey, SPACE } from './keys.ts';
 
 const TWO_TO_32 = 0x1_0000_0000;
 const [COMMA, QUOTE] = [0x2c, 0x22];
 
+const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
 export function addressOf(position: number, first: number): number {
@@ -121,20 +122,67 @@ export class Batch {
     throw this.#corrupt();
   }
 
-  /** Re-encodes the batch without the given records; `undefined` if none remains. */
+  /**
+   * Returns the batch without the given records; `undefined` if none remains. The other records are
+   * copied, not decoded. The result equals what `encodeBatch` makes of them, so that members of
+   * different releases keep the same state.
+   */
   without(positions: ReadonlySet<number>): Uint8Array | undefined {
-    let from = 0;
-    while (from < this.count && positions.has(this.positionAt(from))) from += 1;
-    if (from === this.count) return undefined;
-    const kept = this.read(from, this.count - 1).filter(({ position }) => !positions.has(position));
-    const entries = kept.map((record) => ({
-      stream: record.stream,
-      record: encodeRecord(record),
-      offset: record.position - this.first,
-      version: record.version,
-      count: undefined,
-    }));
-    return encodeBatch(entries, this.recordedAt);
+    const kept: number[] = [];
+    let bodyBytes = 0;
+    for (let index = 0; index < this.count; index += 1) {
+      if (positions.has(this.positionAt(index))) continue;
+      kept.push(index);
+      // One comma precedes each text.
+      bodyBytes += this.sizeAt(index) + 1;
+    }
+    if (kept.length === 0) return undefined;
+    const { names, pairs } = this.#namesOf(kept);
+    const source = this.#value;
+    const value = new Uint8Array(HEAD_BYTES + names.length + bodyBytes);
+    value.set(source.subarray(0, 6));
+    value[6] = kept.length;
+    setU32(value, 7, names.length);
+    const namesAt = HEAD_BYTES + kept.length * ENTRY_BYTES;
+    value.set(names, namesAt);
+
+    const textsAt = namesAt + names.length + 1;
+    let [textEnd, dataEnd] = [-1, 0];
+    for (let place = 0; place < kept.length; place += 1) {
+      const index = kept[place]!;
+      const [from, to] = [HEAD_BYTES + index * ENTRY_BYTES, HEAD_BYTES + place * ENTRY_BYTES];
+      // The offset, names, kind and version.
+      for (let at = 0; at < 9; at += 1) value[to + at] = source[from + at]!;
+      value[to + 1] = pairs[place]!;
+      textEnd += 1 + this.#textEnd(index) - this.#textStart(index);
+      dataEnd += this.#dataEnd(index) - this.#dataStart(index);
+      setU32(value, to + 9, textEnd);
+      setU32(value, to + 13, dataEnd);
+    }
+    let [textAt, dataAt] = [textsAt - 1, textsAt + textEnd];
+    for (const [first, last] of rangesOf(kept)) {
+      const [start, end] = [this.#textStart(first), this.#textEnd(last)];
+      value[textAt] = COMMA;
+      value.set(source.subarray(this.#texts + start, this.#texts + end), textAt + 1);
+      textAt += 1 + end - start;
+      const [from, to] = [this.#dataStart(first), this.#dataEnd(last)];
+      value.set(source.subarray(this.#data + from, this.#data + to), dataAt);
+      dataAt += to - from;
+    }
+    return value;
+  }
+
+  /** The names section for some of the records, and the index of each one's pair in it. */
+  #namesOf(indexes: readonly number[]): { names: Uint8Array; pairs: number[] } {
+    const stored = this.#parse(this.#names, this.#texts - 1);
+    const names: unknown[] = [];
+    const pairs = indexes.map((index) => {
+      const pair = this.#value[HEAD_BYTES + index * ENTRY_BYTES + 1]! * 2;
+      const isShared = stored[pair] === names.at(-2) && stored[pair + 1] === names.at(-1);
+      if (!isShared) names.push(stored[pair], stored[pair + 1]);
+      return names.length / 2 - 1;
+    });
+    return { names: encoder.encode(JSON.stringify(names).slice(1, -1)), pairs };
   }
 
   #bytesAt(index: number): Uint8Array {
@@ -171,6 +219,17 @@ export class Batch {
     const message = `the record batch at position ${this.first} is corrupt`;
     return new JournalError('JOURNAL_CORRUPT', message, { cause });
   }
+}
+
+/** Groups ascending numbers into ranges of consecutive ones, with both ends inclusive. */
+function rangesOf(numbers: readonly number[]): [first: number, last: number][] {
+  const ranges: [number, number][] = [];
+  for (const number of numbers) {
+    const range = ranges.at(-1);
+    if (range?.[1] === number - 1) range[1] = number;
+    else ranges.push([number, number]);
+  }
+  return ranges;
 }
 
 /** A contiguous range of records within one batch. */

@@ -54,9 +54,14 @@ export function removeFromCategory(
   const doomed = new Set(addresses);
   const newest = new Set(list.newest);
   const blocks = new Map<number, number[]>();
+  let last: readonly number[] = [];
   for (const address of addresses) {
-    const block = newest.has(address) ? undefined : blockWith(store, list.id, address);
-    if (block !== undefined) blocks.set(...block);
+    // Neighbours share a block, and a search in a transaction is costly.
+    if (newest.has(address) || last.includes(address)) continue;
+    const block = blockWith(store, list.id, address);
+    if (block === undefined) continue;
+    blocks.set(...block);
+    last = block[1];
   }
   let emptied = 0;
   for (const [first, block] of blocks) {

@@ -12,7 +12,7 @@
  * Commands from authenticated clients are still untrusted. One malformed record would make the
  * journal unreadable, so decoding validates everything again.
  */
-import { argument, assertArgument, checkJson, integer, isPlainObject } from '@ds/internal';
+import { argument, assertArgument, bytes, checkJson, integer, isPlainObject } from '@ds/internal';
 import { ByteReader, ByteWriter } from '@ds/storage/engine';
 import { type EncodedRecord, KIND } from '../embedded/encode-record.ts';
 import { type PreparedWrite, prepare } from '../embedded/prepared-write.ts';
@@ -76,6 +76,13 @@ export function encodeOperation(operation: Operation, now: number): Uint8Array {
   writer.varint(now);
   writer.append(encoder.encode(JSON.stringify(operation)));
   return writer.copy();
+}
+
+/** Whether a command is a step of retention or of a purge, which rewrites up to a thousand records. */
+export function isMaintenanceCommand(command: Uint8Array): boolean {
+  if (argument('isMaintenanceCommand: the command', command, bytes)[0] !== OTHER) return false;
+  // The kind and the time take at most 8 bytes.
+  return /\["(retain|clear)"/.test(decoder.decode(command.subarray(0, 17)));
 }
 
 /** @throws {TypeError} among others, for a malformed command, which then has no effect */
@@ -165,8 +172,8 @@ function decodeRecord(reader: ByteReader): EncodedRecord {
   // Valid JSON text can be nested too deeply to be sent to any reader.
   checkJson('data', data);
   checkJson('metadata', metadata);
-  const bytes = reader.prefixed();
-  return { type, id, kind, text, data: isBytes ? bytes : undefined };
+  const binary = reader.prefixed();
+  return { type, id, kind, text, data: isBytes ? binary : undefined };
 }
 
 export function encodeNumbers(numbers: readonly number[]): Uint8Array {

@@ -59,6 +59,11 @@ export interface GroupOptions<Conditions = unknown> {
   readonly conditions?: readonly (keyof Conditions & string)[] | undefined;
   /** Timestamps the records. @default systemClock */
   readonly clock?: Clock | undefined;
+  /**
+   * The clock that `clock` is derived from. Long reads and deletions yield to the event loop only if
+   * it is the system's, because they would never resume on a manual one. @default clock
+   */
+  readonly hostClock?: Clock | undefined;
 }
 
 /** Options of {@link openReplicatedJournal}. */
@@ -102,6 +107,7 @@ const GROUP: Fields<GroupOptions> = {
   propose: required(callable),
   conditions: arrayOf(name),
   clock: CLOCK,
+  hostClock: CLOCK,
 };
 
 const MEMBER: Fields<ReplicatedJournalOptions> = {
@@ -117,7 +123,10 @@ export function openReplicatedJournal<Conditions = unknown>(
   options: ReplicatedJournalOptions<Conditions>,
 ): ReplicatedJournal<Conditions> {
   const given = checkOptions('openReplicatedJournal', options as ReplicatedJournalOptions, MEMBER);
-  return new ClusterJournal(given, new LocalReads(given)) as ReplicatedJournal<Conditions>;
+  return new ClusterJournal(
+    given,
+    new LocalReads({ ...given, clock: given.hostClock ?? given.clock }),
+  ) as ReplicatedJournal<Conditions>;
 }
 
 /** Opens the journal in a process outside the cluster. Closing it ends its readers. */
@@ -143,14 +152,14 @@ class ClusterJournal implements ReplicatedJournal {
   #closed = false;
 
   constructor(options: GroupOptions, reads: Reads) {
-    const { clock = systemClock } = options;
+    const { clock = systemClock, hostClock = clock } = options;
     this.#options = options;
     this.#reads = reads;
     const further = (options.conditions ?? []).map((name) => [name, anything]);
     this.#fields = { with: callable, signal, ...Object.fromEntries(further) };
     this.#clock = clock;
     // With a manual clock, a deletion that yields to a timer would never resume.
-    this.#yielder = new Yielder(clock === systemClock ? clock : undefined);
+    this.#yielder = new Yielder(hostClock === systemClock ? hostClock : undefined);
   }
 
   get isClosed(): boolean {
@@ -196,6 +205,7 @@ class ClusterJournal implements ReplicatedJournal {
     let removed = 0;
     for (let count = 1; count > 0 && !this.#closed; removed += count) {
       [count = 0] = await this.#operate(['retain', stream, limits]);
+      if (count > 0) await this.#yielder.due(64);
     }
     return removed;
   }

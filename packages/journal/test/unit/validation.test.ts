@@ -81,6 +81,7 @@ sweepValidation(machine, {
   decodeJournalQuery: 'the decoder of serveReplicatedJournal, which its own tests cover',
   withoutContents: 'called only with a response of serveReplicatedJournal',
   notLaterThan: 'called only with a command that has been decoded',
+  isMaintenanceCommand: 'called only by the state machine, with commands from its log',
   applyJournal: 'called only by the state machine, with commands from the journal',
   openReplicatedJournal: {
     args: () => [new OneMember().options],

@@ -6,6 +6,7 @@ import { eitherSignal } from '@ds/internal';
 import type { Change, Kv } from '@ds/kv';
 import { mergeStreams } from './merge-streams.ts';
 import type { Router } from './router.ts';
+import { sliced } from './sliced.ts';
 
 export async function* watchShards(
   router: Router,
@@ -27,7 +28,7 @@ export async function* watchShards(
     let listing = shards;
     const streams = kvs.map((kv) => (stop: AbortSignal) => kv!.watch(prefix, { signal: stop }));
     try {
-      for await (const change of mergeStreams(streams, signal)) {
+      for await (const change of sliced(mergeStreams(streams, signal), router.clock)) {
         if (change.type === 'reset') break;
         if (change.type === 'current') {
           if (--listing > 0) continue;

@@ -112,6 +112,8 @@ export type DecodedCommand =
 
 const FORMAT = 0x20;
 const KINDS = ['', 'batch', 'grant', 'keep-alive', 'revoke', 'advance', 'apply'] as const;
+/** The first byte of a command of kind `'apply'`. */
+export const APPLY_HEADER: number = FORMAT + KINDS.indexOf('apply');
 const TYPES = ['', 'put', 'delete', 'check'] as const;
 const CONDITIONS = ['', 'version', 'exists', 'absent'] as const;
 const LOOK = 4;

@@ -41,7 +41,12 @@ import {
 import type { ApplyResult } from '../state-machine/state-machine.ts';
 import type { WriteSet } from '../state-machine/write-set.ts';
 import { store as storeKind } from '../validators.ts';
-import { type DecodedCommand, decodeCommand, MAX_KEY_BYTES } from './command-codec.ts';
+import {
+  APPLY_HEADER,
+  type DecodedCommand,
+  decodeCommand,
+  MAX_KEY_BYTES,
+} from './command-codec.ts';
 import { LeaseClock } from './lease-clock.ts';
 import { decodeLeaseTotals, type SecondAllowance } from './lease-table.ts';
 import { type CoordinationEvent, CoordinationMap } from './map.ts';
@@ -92,6 +97,8 @@ export interface CoordinationMachineOptions {
    * Same contract as in `openKvStateMachine`. Keys that it writes must start with a zero byte.
    */
   readonly apply?: (transaction: Transaction, command: Uint8Array) => Uint8Array;
+  /** Whether a command for `apply` does so much work that it should end its batch. @default none does */
+  readonly isCostly?: (command: Uint8Array) => boolean;
 }
 
 /** Reads return this member's local state. For a linearizable read, await `readIndex` first. */
@@ -133,6 +140,7 @@ const FIELDS: Fields<CoordinationMachineOptions> = {
   maxKeyBytes: integer(1, MAX_KEY_BYTES),
   countsBytes: flag,
   writeBackMs: number(0),
+  isCostly: callable,
   apply: callable,
 };
 
@@ -140,6 +148,7 @@ class Coordinator extends KeyValueMachine implements CoordinationMachine {
   readonly #watchers = new WatchIndex();
   readonly #map: CoordinationMap;
   readonly #hasApply: boolean;
+  readonly #isCostly: CoordinationMachineOptions['isCostly'];
   #leaseClock: LeaseClock | undefined;
 
   constructor(options: CoordinationMachineOptions) {
@@ -163,6 +172,7 @@ class Coordinator extends KeyValueMachine implements CoordinationMachine {
       maxKeyBytes,
       countsBytes,
     });
+    this.#isCostly = options.isCostly;
     this.#hasApply = apply !== undefined;
   }
 
@@ -212,6 +222,12 @@ class Coordinator extends KeyValueMachine implements CoordinationMachine {
     const events = this.#map.takeEvents();
     for (const event of events) this.#watchers.emit(event);
     return results;
+  }
+
+  isCostly(bytes: Uint8Array): boolean {
+    if (this.#isCostly === undefined || bytes[0] !== APPLY_HEADER) return false;
+    const command = decodeCommand(bytes);
+    return command?.kind === 'apply' && this.#isCostly(command.command);
   }
 
   override isDeletion(bytes: Uint8Array): boolean {
