@@ -1,9 +1,9 @@
 /** Opens one replica of one shard: its Raft group, its state machine and its server. */
 import type { Clock } from '@ds/clock';
-import type { Kv } from '@ds/kv';
+import type { BackendSnapshot, Kv } from '@ds/kv';
 import type { RaftNode } from '@ds/raft';
 import { type RaftGroups, raftKvGuarantees } from '@ds/raft/kv';
-import { openLocalKv } from './replica/local-kv.ts';
+import { backupPageOf, openLocalKv } from './replica/local-kv.ts';
 import { ShardMachine } from './replica/machine.ts';
 import { ShardServer } from './replica/server.ts';
 
@@ -25,6 +25,8 @@ export interface ShardReplica {
   readonly kv: Kv;
   readonly node: RaftNode;
   readonly server: ShardServer;
+  /** The data at the end of the log, committed or not, for a backup without a quorum. */
+  salvage(): Promise<BackendSnapshot>;
   close(): Promise<void>;
 }
 
@@ -39,5 +41,9 @@ export async function openShard(parts: ShardParts): Promise<ShardReplica> {
   const messageBytes = Math.min(Math.floor(parts.maxMessageBytes), 2 ** 20);
   const server = new ShardServer({ node, machine, clock, maxBytes: messageBytes - 320 });
   const kv = openLocalKv(server, raftKvGuarantees(messageBytes));
-  return { kv, node, server, close: () => kv.close().finally(group.close) };
+  const salvage = async (): Promise<BackendSnapshot> => {
+    const replayed = await group.replayLog!();
+    return { range: (page) => backupPageOf(replayed.machine, page), release: replayed.release };
+  };
+  return { kv, node, server, salvage, close: () => kv.close().finally(group.close) };
 }

@@ -7,8 +7,8 @@
  * - `'session'`: a multi-leader replica waits for a bookmark, and adds its own position to it.
  * - `'quorum'`: a leaderless replica delivers its hints and reconciles its keys.
  *
- * A `'stale'` reader confirms nothing, and so needs no quorum. It reads a chain or single-leader
- * replica to the end of its log, because a survivor cannot learn which of those writes committed.
+ * A `'stale'` reader confirms nothing, and so needs no quorum. It reads an ordered store's replica
+ * to the end of its log, because a survivor cannot learn which of those writes committed.
  *
  * Every request is idempotent. A page travels in pieces, since it may exceed a message. A reader
  * that is not renewed expires, so that a dead member's backup pins no data.
@@ -166,7 +166,7 @@ export class ReplicaReaders {
     if (target.kind === 'snapshot') return { ...(await kv.snapshot!({ signal })), ...state };
     const live = { ...state, range: (bounds?: Bounds) => kv.range(bounds), close: async () => {} };
     if (target.kind === 'stale') {
-      if (replica.salvage) return { ...forwardReaderOf(replica.salvage()), ...state };
+      if (replica.salvage) return { ...forwardReaderOf(await replica.salvage()), ...state };
       return { ...live, range: (bounds) => kv.range(bounds, { consistency: 'stale' }) };
     }
     if (target.kind === 'quorum') {

@@ -142,6 +142,24 @@ describe.each([
   });
 });
 
+it('a backup without a quorum has every write in the log of a Raft replica', async () => {
+  await using cluster = new SimulatedCluster();
+  const { world } = cluster;
+  const member = await cluster.member('a');
+  const store = await cluster.run(member.store('orders', { topology: 'raft' }));
+  await world.runFor(3_000);
+  for (let id = 0; id < 20; id += 1) await cluster.run(store.put(`order ${id}`, 'new'));
+  // The last write reaches the log of 'a', but not its engine.
+  await world.runFor(60);
+  for (const id of ['b', 'c']) world.crash(id);
+  world.crash('a', { disk: 'process' });
+  world.restart('a');
+  await world.runFor(5_000);
+  const stale = backupStores(await cluster.member('a'), { allowStale: true });
+  const { stores } = await verifyBackup(await cluster.run(collect(stale)));
+  expect(stores).toMatchObject([{ name: 'orders', records: 20 }]);
+});
+
 it.each(['running', 'restarted'])(
   'a %s survivor without a majority is backed up',
   async (state) => {

@@ -18,32 +18,16 @@ import { entryOf, type Item } from '../format/items.ts';
 import { dataKey, type Key, spanOf, userKeyOf } from '../format/keys.ts';
 import { isOwn } from '../format/placement.ts';
 import { legacyValueOf } from '../legacy/client-view.ts';
+import type { ShardMachine } from './machine.ts';
 import { isAnyPrepared } from './reads.ts';
 import type { ShardServer } from './server.ts';
-import type { ShardEvent } from './shard-state.ts';
+import type { ShardEvent, ShardState } from './shard-state.ts';
 
 const WAIT_MS = 4_000;
 
 export function openLocalKv(server: ShardServer, guarantees: Guarantees): Kv {
   const { machine } = server;
   const { state } = machine;
-
-  function pageOf(
-    reader: Reader,
-    page: PageRequest,
-    view: (key: Key, item: Item) => Item | undefined,
-  ): Page {
-    const entries: Entry[] = [];
-    let bytes = 0;
-    for (const { key, item: stored } of state.rows(reader, spanOfPage(page), page.reverse)) {
-      const item = view(key, stored);
-      if (item === undefined) continue;
-      if (entries.length === page.limit || bytes >= MAX_PAGE_BYTES) return { entries, more: true };
-      entries.push(entryOf(userKeyOf(key), item));
-      bytes += key.length + item.value.length;
-    }
-    return { entries, more: false };
-  }
 
   async function when(holds: () => boolean): Promise<void> {
     if (await server.until(WAIT_MS, holds)) return;
@@ -63,21 +47,9 @@ export function openLocalKv(server: ShardServer, guarantees: Guarantees): Kv {
   async function list(page: PageRequest): Promise<Page> {
     const isStable = (): boolean => !machine.isApplying && state.config?.previous === undefined;
     while (!isStable()) await when(isStable);
-    return pageOf(machine.reader, page, (key, item) =>
+    return pageOf(state, machine.reader, page, (key, item) =>
       isReserved(key) || !state.isOwnRow({ key, item }) ? undefined : weakView(key, item, 0),
     );
-  }
-
-  /**
-   * Values are in the format of `@ds/kv/intents`, as those of every store with transactions. During a
-   * cutover, only the former shard of a key has all its changes.
-   */
-  function backupView(): (key: Key, item: Item) => Item | undefined {
-    const layout = state.config?.previous ?? state.config?.layout;
-    return (key, item) =>
-      layout && isOwn(layout, state.shard, key, item)
-        ? { ...item, value: legacyValueOf(key, item) }
-        : undefined;
   }
 
   const hub = new WatchHub({ list });
@@ -123,7 +95,7 @@ export function openLocalKv(server: ShardServer, guarantees: Guarantees): Kv {
     async range(page, { consistency }) {
       if (consistency !== 'stale') await confirm();
       while (!machine.isSettled) await when(() => machine.isSettled);
-      return pageOf(machine.reader, page, backupView());
+      return pageOf(state, machine.reader, page, backupView(state));
     },
     write: () =>
       Promise.reject(new KvError('KV_UNSUPPORTED', 'a replica is written through its store')),
@@ -136,10 +108,48 @@ export function openLocalKv(server: ShardServer, guarantees: Guarantees): Kv {
       await when(() => !isAnyPrepared(machine, writers));
       while (machine.isApplying) await when(() => !machine.isApplying);
       const snapshot = machine.snapshot();
-      const view = backupView();
-      return { range: (page) => pageOf(snapshot, page, view), release: () => snapshot.release() };
+      const view = backupView(state);
+      return {
+        range: (page) => pageOf(state, snapshot, page, view),
+        release: () => snapshot.release(),
+      };
     },
     health: async () => machine.reader.health?.() ?? {},
     close: async () => server.close(),
   });
+}
+
+/** Reads a machine that no longer changes, as a backup does. */
+export function backupPageOf({ state, reader }: ShardMachine, page: PageRequest): Page {
+  return pageOf(state, reader, page, backupView(state));
+}
+
+function pageOf(
+  state: ShardState,
+  reader: Reader,
+  page: PageRequest,
+  view: (key: Key, item: Item) => Item | undefined,
+): Page {
+  const entries: Entry[] = [];
+  let bytes = 0;
+  for (const { key, item: stored } of state.rows(reader, spanOfPage(page), page.reverse)) {
+    const item = view(key, stored);
+    if (item === undefined) continue;
+    if (entries.length === page.limit || bytes >= MAX_PAGE_BYTES) return { entries, more: true };
+    entries.push(entryOf(userKeyOf(key), item));
+    bytes += key.length + item.value.length;
+  }
+  return { entries, more: false };
+}
+
+/**
+ * Values are in the format of `@ds/kv/intents`, as those of every store with transactions. During a
+ * cutover, only the former shard of a key has all its changes.
+ */
+function backupView(state: ShardState): (key: Key, item: Item) => Item | undefined {
+  const layout = state.config?.previous ?? state.config?.layout;
+  return (key, item) =>
+    layout && isOwn(layout, state.shard, key, item)
+      ? { ...item, value: legacyValueOf(key, item) }
+      : undefined;
 }

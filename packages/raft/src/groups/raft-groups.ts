@@ -41,6 +41,7 @@ import { SharedLogUsers } from '../shared-log/shared-log-users.ts';
 import type { StateMachine } from '../state-machine/state-machine.ts';
 import { clock as clockKind, fileSystem, nodeId, transport } from '../validators.ts';
 import { NodeHeartbeats } from './node-heartbeats.ts';
+import { replayLog } from './replay-log.ts';
 import { sharedTicks, sharedTimeouts } from './shared-ticks.ts';
 import { shareTransport } from './shared-transport.ts';
 
@@ -113,6 +114,11 @@ export interface MachineGroup<Machine extends StateMachine> extends AsyncDisposa
   readonly node: RaftNode;
   /** The result of `openMachine`. */
   readonly machine: Machine;
+  /**
+   * Opens a copy of the machine that has also applied the entries not known to be committed, for a
+   * backup without a quorum. The copy takes no snapshots. Always given; optional only for mocks.
+   */
+  replayLog?(): Promise<{ readonly machine: Machine; release(): void }>;
   /** Closes the node and its store. The data stays on disk. Idempotent. */
   close(): Promise<void>;
 }
@@ -270,10 +276,11 @@ export function createGroupsWith(
       },
     };
     const opening = openReplicaWith(replica, (each) => openWithRules(each, raftRules, host));
-    const { node, machine, store } = await opening.catch(async (error: unknown) => {
+    const opened = await opening.catch(async (error: unknown) => {
       await release();
       throw error;
     });
+    const { node, machine, store } = opened;
     let closed: Promise<void> | undefined;
     const close = (): Promise<void> =>
       (closed ??= node
@@ -289,7 +296,8 @@ export function createGroupsWith(
     const driver = RaftNodeHandle.driverOf(node);
     heartbeats.add(group, driver);
     if (log.failure) driver.fail(log.failure.cause);
-    return { node, machine, close, [Symbol.asyncDispose]: close };
+    const replay = () => replayLog(opened, openMachine, clock);
+    return { node, machine, replayLog: replay, close, [Symbol.asyncDispose]: close };
   }
 
   async function openKvGroup(group: string, members: readonly NodeId[]): Promise<RaftGroup> {

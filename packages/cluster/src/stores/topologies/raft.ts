@@ -68,7 +68,7 @@ export function withoutMember(shard: ShardRecord, member: string): ShardRecord {
 async function openGroup(
   context: ReplicaContext,
   groups: RaftGroups,
-): Promise<Pick<RaftGroup, 'kv' | 'node' | 'close'> & Pick<Replica, 'server'>> {
+): Promise<Pick<RaftGroup, 'kv' | 'node' | 'close'> & Pick<Replica, 'server' | 'salvage'>> {
   const { index, parts } = context;
   const { isReady, config } = context.store();
   // Bootstrap is not recovery: once the shard exists, an empty replica waits to be added.
@@ -137,6 +137,7 @@ export async function openRaftReplica(context: ReplicaContext): Promise<Replica>
   return {
     kv,
     server: group.server,
+    ...(group.salvage && { salvage: group.salvage }),
     state() {
       const status = node.status();
       const { role, leader, state, configuration, problems = [] } = status;

@@ -89,7 +89,7 @@ export interface Replica {
   /** Continues from the available data, although acknowledged writes may be missing. */
   force(signal: AbortSignal): Promise<void>;
   /** The data that `force` would continue from, if a stale read may show less. */
-  salvage?(): BackendSnapshot;
+  salvage?(): BackendSnapshot | Promise<BackendSnapshot>;
   repair?(signal: AbortSignal): Promise<void>;
   lostWrites?(signal: AbortSignal): AsyncIterable<LostChange>;
   clearLostWrites?(): Promise<void>;
