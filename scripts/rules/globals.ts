@@ -64,6 +64,8 @@ const ALLOWED = [
   /^packages\/cluster\/src\/member\/remove-tree\.ts$/,
   // The permissions of a member's directory, and the secrets of new tokens.
   /^packages\/cluster\/src\/(member\/member-file-system|admin\/tokens)\.ts$/,
+  // The salt of an encrypted backup, which must not be predictable.
+  /^packages\/cluster\/src\/backup\/envelope\.ts$/,
   // The gzip streams of a batch job, which are deterministic.
   /^packages\/streams\/src\/batch\/formats\/compression\.ts$/,
   // The threads, local files and job file of a batch job.

@@ -7,6 +7,7 @@ export {
 } from './admin/handler.ts';
 export { type TokenInfo, type Tokens, tokensOf } from './admin/tokens.ts';
 export { type BackupStoresOptions, backupStores } from './backup/backup-stores.ts';
+export type { BackupKeyOptions } from './backup/envelope.ts';
 export type { RestoredObjectStore } from './backup/restore-objects.ts';
 export {
   type RestoredStore,

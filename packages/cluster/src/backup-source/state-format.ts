@@ -9,9 +9,8 @@ import { type Clock, sleep } from '@ds/clock';
 import { crc32 } from '@ds/internal';
 import type { LogPosition, MachineSnapshot } from '@ds/raft';
 import type { CoordinationMachine } from '@ds/raft/coordination';
-import type { File } from '@ds/storage';
 import { ClusterError } from '../errors.ts';
-import { CLUSTER_MAGIC, encodeFrame, RunningDigest, viewOf } from './framing.ts';
+import { type Bytes, CLUSTER_MAGIC, encodeFrame, Input, RunningDigest, viewOf } from './framing.ts';
 
 const MAGIC = new TextEncoder().encode(CLUSTER_MAGIC);
 const VERSION = 1;
@@ -41,54 +40,62 @@ export function* writeBackup(
 }
 
 /**
- * Yields the snapshot's chunks, and returns its position once the whole file is verified.
+ * Yields the snapshot's chunks, and returns its position once all bytes are verified.
+ * @param path names the backup in errors
  * @throws {ClusterError} `CLUSTER_INVALID_BACKUP`
  */
-export function* readBackup(file: File): Generator<Uint8Array, LogPosition> {
-  const size = file.size();
-  const digest = new RunningDigest();
+export async function* readBackup(
+  source: Bytes,
+  path: string,
+): AsyncGenerator<Uint8Array, LogPosition> {
+  const input = new Input(source);
   const invalid = (cause: string, remedy = 'restore another backup'): ClusterError =>
-    new ClusterError('CLUSTER_INVALID_BACKUP', `'${file.path}' ${cause}: ${remedy}`);
-  let at = 0;
-  const take = (length: number): Uint8Array => {
-    const bytes = new Uint8Array(length);
-    if (file.read(at, bytes) < length) throw invalid(`is truncated after ${size} bytes`);
-    at += length;
-    return digest.add(bytes);
+    new ClusterError('CLUSTER_INVALID_BACKUP', `'${path}' ${cause}: ${remedy}`);
+  const take = async (length: number): Promise<Uint8Array> => {
+    const bytes = await input.upTo(length);
+    if (bytes.length < length) throw invalid(`is truncated after ${input.offset} bytes`);
+    return bytes;
   };
-  if (take(Math.min(size, MAGIC.length)).some((byte, i) => byte !== MAGIC[i])) {
-    throw invalid('is not a cluster backup', 'pass a file that holds the bytes of backup()');
-  }
-  const header = viewOf(take(HEADER_BYTES - MAGIC.length));
-  const version = header.getUint32(0);
-  if (version !== VERSION) {
-    throw invalid(
-      `has backup format ${version}, but only format ${VERSION} is supported`,
-      'restore it with the version of @ds/cluster that wrote it',
-    );
-  }
-  for (;;) {
-    const start = at;
-    const frame = viewOf(take(FRAME_HEADER_BYTES));
-    const length = frame.getUint32(0);
-    const payload = length <= MAX_FRAME_BYTES ? take(length) : undefined;
-    if (payload === undefined || crc32(payload) !== frame.getUint32(4)) {
-      throw invalid(`is corrupt in the frame at byte ${start}`);
+  try {
+    if ((await input.upTo(MAGIC.length)).some((byte, i) => byte !== MAGIC[i])) {
+      throw invalid('is not a cluster backup', "pass a file of 'ds-cluster backup' or backup()");
     }
-    if (length === 0) break;
-    yield payload;
+    const header = viewOf(await take(HEADER_BYTES - MAGIC.length));
+    const version = header.getUint32(0);
+    if (version !== VERSION) {
+      throw invalid(
+        `has backup format ${version}, but only format ${VERSION} is supported`,
+        'restore it with the version of @ds/cluster that wrote it',
+      );
+    }
+    for (;;) {
+      const start = input.offset;
+      const frame = viewOf(await take(FRAME_HEADER_BYTES));
+      const length = frame.getUint32(0);
+      const payload = length <= MAX_FRAME_BYTES ? await take(length) : undefined;
+      if (payload === undefined || crc32(payload) !== frame.getUint32(4)) {
+        throw invalid(`is corrupt in the frame at byte ${start}`);
+      }
+      if (length === 0) break;
+      yield payload;
+    }
+    const expected = input.digest.value();
+    const digest = await take(DIGEST_BYTES);
+    if (!expected.equals(digest)) throw invalid('is corrupt, its SHA-256 differs');
+    let extra = 0;
+    for await (const chunk of input.rest()) extra += chunk.length;
+    if (extra > 0) throw invalid(`is corrupt, ${extra} bytes follow its end`);
+    return { index: Number(header.getBigUint64(4)), term: Number(header.getBigUint64(12)) };
+  } finally {
+    await input.close();
   }
-  const expected = digest.value();
-  if (!expected.equals(take(DIGEST_BYTES))) throw invalid('is corrupt, its SHA-256 differs');
-  if (at < size) throw invalid(`is corrupt, ${size - at} bytes follow its end`);
-  return { index: Number(header.getBigUint64(4)), term: Number(header.getBigUint64(12)) };
 }
 
-/** Reads the whole file and returns the position of its snapshot. */
-export function verifyBackup(file: File): LogPosition {
-  const chunks = readBackup(file);
+/** Reads all bytes and returns the position of their snapshot. */
+export async function verifyBackup(source: Bytes, path: string): Promise<LogPosition> {
+  const chunks = readBackup(source, path);
   for (;;) {
-    const next = chunks.next();
+    const next = await chunks.next();
     if (next.done) return next.value;
   }
 }

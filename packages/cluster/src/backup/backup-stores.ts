@@ -3,6 +3,7 @@
 import { deadline } from '@ds/clock';
 import {
   signal as abortSignal,
+  anything,
   argument,
   arrayOf,
   checkOptions,
@@ -26,6 +27,7 @@ import { storeHostOf } from '../stores/lazy-stores.ts';
 import type { StoreInfo } from '../stores/store.ts';
 import { within } from '../waiting.ts';
 import { objectStoreSections, staleObjectStoreSections } from './backup-objects.ts';
+import { checkSecret, seal } from './envelope.ts';
 import { type Section, writeSections } from './format.ts';
 import { Instant } from './instant.ts';
 import { storesBeingRestored } from './restore-target.ts';
@@ -49,6 +51,13 @@ export interface BackupStoresOptions extends WaitOptions {
    * @default false
    */
   readonly allowStale?: boolean | undefined;
+  /** Compresses the backup. Release 0.5.0 cannot read it then. @default false */
+  readonly compress?: boolean | undefined;
+  /**
+   * Encrypts and authenticates the backup with this random secret of at least 32 characters. It
+   * cannot be restored without it, or by release 0.5.0.
+   */
+  readonly encryptionKey?: string | undefined;
 }
 
 export const MEMBER: Validator<Cluster> = object<Cluster>('a member from openCluster', 'backup');
@@ -59,6 +68,8 @@ const FIELDS: Fields<BackupStoresOptions> = {
   stores: arrayOf(name),
   objects: flag,
   allowStale: flag,
+  compress: flag,
+  encryptionKey: anything,
   signal: abortSignal,
 };
 
@@ -83,13 +94,15 @@ export function backupStores(
     objects = true,
     allowStale,
     signal,
+    ...envelope
   } = checkOptions('backupStores', options, FIELDS);
+  checkSecret('backupStores', envelope.encryptionKey);
   if (stores?.length === 0) {
     throw new RangeError('backupStores: stores is empty: name a store, or omit it for all');
   }
   const read = allowStale ? staleSectionsOf : sectionsOf;
   return closable((end) =>
-    writeSections(read(cluster, stores, objects, eitherSignal(signal, end))),
+    seal(writeSections(read(cluster, stores, objects, eitherSignal(signal, end))), envelope),
   );
 }
 

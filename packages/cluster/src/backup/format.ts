@@ -7,8 +7,11 @@
  */
 import { crc32, isPlainObject } from '@ds/internal';
 import {
+  type Bytes,
   CLUSTER_MAGIC,
   encodeFrame,
+  Input,
+  invalid,
   RunningDigest,
   STORES_MAGIC,
   viewOf,
@@ -19,7 +22,7 @@ import {
   encodeRecords,
   type StoreRecord,
 } from '../backup-source/records.ts';
-import { ClusterError } from '../errors.ts';
+import type { ClusterError } from '../errors.ts';
 import type { StoreDefinition } from '../stores/store.ts';
 import { decodePieces, encodePieces, type ObjectPiece, PieceCounter } from './object-pieces.ts';
 
@@ -88,8 +91,6 @@ export interface End {
   readonly type: 'end';
   readonly digest: string;
 }
-
-export type Bytes = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
 const FRAME_TYPES = [
   'end',
@@ -298,60 +299,6 @@ function hasFields(section: Section): boolean {
     default:
       return true;
   }
-}
-
-/** Reads exact lengths from chunks of any size, and hashes what it has returned. */
-class Input {
-  offset = 0;
-  readonly digest = new RunningDigest();
-  readonly #chunks: AsyncGenerator<Uint8Array>;
-  #rest: Uint8Array = new Uint8Array(0);
-
-  constructor(source: Bytes) {
-    this.#chunks = (async function* () {
-      yield* source;
-    })();
-  }
-
-  /** Returns fewer bytes only at the end. */
-  async upTo(length: number): Promise<Uint8Array> {
-    const bytes = new Uint8Array(length);
-    let filled = 0;
-    while (filled < length) {
-      if (this.#rest.length === 0) {
-        const next = await this.#chunks.next();
-        if (next.done) break;
-        if (!(next.value instanceof Uint8Array)) {
-          throw new TypeError(`a backup must be read as bytes, got a ${typeof next.value}`);
-        }
-        this.#rest = next.value;
-      }
-      const part = this.#rest.subarray(0, length - filled);
-      bytes.set(part, filled);
-      filled += part.length;
-      this.#rest = this.#rest.subarray(part.length);
-    }
-    this.offset += filled;
-    return this.digest.add(bytes.subarray(0, filled));
-  }
-
-  async take(length: number): Promise<Uint8Array> {
-    const bytes = await this.upTo(length);
-    if (bytes.length < length) throw invalid(`is truncated after ${this.offset} bytes`);
-    return bytes;
-  }
-
-  async close(): Promise<void> {
-    await this.#chunks.return(undefined);
-  }
-}
-
-export function invalid(
-  problem: string,
-  remedy = 'use another backup',
-  cause?: unknown,
-): ClusterError {
-  return new ClusterError('CLUSTER_INVALID_BACKUP', `the backup ${problem}: ${remedy}`, { cause });
 }
 
 function corruptAt(offset: number, cause?: unknown): ClusterError {

@@ -10,21 +10,28 @@
  * The log comes first so that, after a crash in step 3, the directory fails to open instead of
  * opening as an empty cluster.
  */
-import { checkOptions, type Fields, integer, name, required } from '@ds/internal';
+import { anything, checkOptions, type Fields, integer, name, required } from '@ds/internal';
 import { type Configuration, type LogBase, openRaftLog, type RaftLog } from '@ds/raft';
 import { encodeCommand, openCoordinationMachine } from '@ds/raft/coordination';
 import { type File, type FileSystem, StorageError } from '@ds/storage';
 import { openLsmStore } from '@ds/storage-lsm';
+import { type Bytes, Input, STORES_MAGIC } from '../backup-source/framing.ts';
 import { readBackup, verifyBackup } from '../backup-source/state-format.ts';
 import { memberFileSystem } from '../member/member-file-system.ts';
 import { AUTHORITIES, OBJECTS, RECORDS } from '../stores/keys-and-channels.ts';
+import { type BackupKeyOptions, checkSecret, unseal } from './envelope.ts';
+import { clusterStateOf } from './verify-backup.ts';
 
 /** Every object has at least two records. */
 const DELETIONS_PER_WRITE = 10_000;
+const READ_BYTES = 2 ** 18;
 
 /** Options of {@link restoreCluster}. */
-export interface RestoreClusterOptions {
-  /** A regular file that holds the bytes of `cluster.backup()`. */
+export interface RestoreClusterOptions extends BackupKeyOptions {
+  /**
+   * A regular file from `ds-cluster backup`, `backupStores` or `cluster.backup()`. The cluster's own
+   * keys and journal are restored from it. `restoreStores` then restores its stores.
+   */
   readonly file: string;
   /** The new cluster's name, which may differ from the old one. */
   readonly name: string;
@@ -50,6 +57,7 @@ const FIELDS: Fields<RestoreClusterOptions> = {
   name: required(name),
   directory: required(name),
   self: name,
+  encryptionKey: anything,
   skipVersions: integer(0, 10 ** 12),
 };
 
@@ -69,11 +77,29 @@ export async function restoreCluster(
   options: RestoreClusterOptions,
 ): Promise<RestoreClusterResult> {
   const given = checkOptions('restoreCluster', options, FIELDS);
+  checkSecret('restoreCluster', given.encryptionKey);
   return restoreClusterOn(memberFileSystem(given.directory), given);
 }
 
 /** `restoreCluster` on an injected file system. */
 export async function restoreClusterOn(
+  fileSystem: FileSystem,
+  options: RestoreClusterOptions,
+  random: () => number = Math.random,
+): Promise<RestoreClusterResult> {
+  let file: File | undefined;
+  // One handle serves both passes, even if the file is replaced in between.
+  const read = (): Bytes => chunksOf((file ??= fileSystem.open(options.file, { mode: 'read' })));
+  try {
+    return await restoreClusterFrom(read, fileSystem, options, random);
+  } finally {
+    file?.close();
+  }
+}
+
+/** Reads the backup twice with `read`. `options.file` only names it in errors. */
+export async function restoreClusterFrom(
+  read: () => Bytes,
   fileSystem: FileSystem,
   options: RestoreClusterOptions,
   random: () => number = Math.random,
@@ -85,23 +111,42 @@ export async function restoreClusterOn(
       `restoreCluster: '${directory}' already holds member data: pass a new directory`,
     );
   if (hasFiles(fileSystem, logDirectory) || hasFiles(fileSystem, storeDirectory)) throw occupied();
-  const file = fileSystem.open(options.file, { mode: 'read' });
+  const state = (): Bytes => stateOf(unseal(read(), options.encryptionKey));
+  const { index, term } = await verifyBackup(state(), options.file);
+  const log = await openRaftLog({ fileSystem, directory: logDirectory, self, clusterId });
   try {
-    const { index, term } = verifyBackup(file);
-    const log = await openRaftLog({ fileSystem, directory: logDirectory, self, clusterId });
-    try {
-      // Another process may have used the directory during the verification.
-      if (log.recovered().configurations.length > 0) throw occupied();
-      const base = { index: index + skipVersions, term, configuration: soleVoter(self, random) };
-      await startLog(log, base);
-      const catalogKeys = await loadStore(fileSystem, storeDirectory, base, file);
-      await appendDeletions(log, base, catalogKeys);
-    } finally {
-      await log.close();
-    }
-    return { keptVersion: index };
+    // Another process may have used the directory during the verification.
+    if (log.recovered().configurations.length > 0) throw occupied();
+    const base = { index: index + skipVersions, term, configuration: soleVoter(self, random) };
+    await startLog(log, base);
+    const chunks = readBackup(state(), options.file);
+    const catalogKeys = await loadStore(fileSystem, storeDirectory, base, chunks);
+    await appendDeletions(log, base, catalogKeys);
   } finally {
-    file.close();
+    await log.close();
+  }
+  return { keptVersion: index };
+}
+
+function* chunksOf(file: File): Generator<Uint8Array> {
+  for (let at = 0, size = file.size(); at < size; at += READ_BYTES) {
+    const chunk = new Uint8Array(Math.min(READ_BYTES, size - at));
+    yield chunk.subarray(0, file.read(at, chunk));
+  }
+}
+
+/** Yields the cluster's own state from a backup of either format. */
+async function* stateOf(backup: Bytes): AsyncGenerator<Uint8Array> {
+  const input = new Input(backup);
+  try {
+    const magic = await input.upTo(STORES_MAGIC.length);
+    const whole = (async function* () {
+      yield magic;
+      yield* input.rest();
+    })();
+    yield* String.fromCharCode(...magic) === STORES_MAGIC ? clusterStateOf(whole) : whole;
+  } finally {
+    await input.close();
   }
 }
 
@@ -148,12 +193,12 @@ async function loadStore(
   fileSystem: FileSystem,
   directory: string,
   base: LogBase,
-  file: File,
+  chunks: AsyncIterable<Uint8Array>,
 ): Promise<Uint8Array[]> {
   const store = await openLsmStore({ fileSystem, directory });
   try {
     const machine = await openCoordinationMachine({ store });
-    await machine.restore(base, readBackup(file));
+    await machine.restore(base, chunks);
     const catalog = [RECORDS, AUTHORITIES, OBJECTS].flatMap((prefix) =>
       Array.from(machine.entries(prefix), ([key]) => key),
     );

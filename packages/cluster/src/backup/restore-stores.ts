@@ -10,6 +10,7 @@
 import { type Clock, sleep } from '@ds/clock';
 import {
   signal as abortSignal,
+  anything,
   argument,
   arrayOf,
   bytes as bytesKind,
@@ -25,6 +26,7 @@ import {
   syncFunction,
 } from '@ds/internal';
 import { isReservedKey } from '@ds/kv/intents';
+import { type Bytes, invalid } from '../backup-source/framing.ts';
 import { bytesOfRecord, type StoreRecord } from '../backup-source/records.ts';
 import type { Cluster, WaitOptions } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
@@ -32,7 +34,7 @@ import { isRaft } from '../stores/definition.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
 import type { StoreDefinition, StoreInfo } from '../stores/store.ts';
 import { MEMBER } from './backup-stores.ts';
-import { type Bytes, invalid } from './format.ts';
+import { type BackupKeyOptions, checkSecret, unseal } from './envelope.ts';
 import { IndexCheck } from './index-check.ts';
 import { completesObject, type ObjectPiece } from './object-pieces.ts';
 import { MemberObjectsTarget, type ObjectsTarget } from './objects-target.ts';
@@ -68,7 +70,7 @@ export interface RestoreProgress {
 }
 
 /** Options of {@link restoreStores}. All names of stores are those in the backup. */
-export interface RestoreStoresOptions extends WaitOptions {
+export interface RestoreStoresOptions extends WaitOptions, BackupKeyOptions {
   /**
    * Opens the backup from its start, such as `() => createReadStream(file)`. Called twice, and once
    * more if a unique index may have a duplicate.
@@ -128,6 +130,7 @@ const FIELDS: Fields<RestoreStoresOptions> = {
   rename: recordOf(name),
   merge: syncFunction,
   onProgress: callable,
+  encryptionKey: anything,
   signal: abortSignal,
 };
 
@@ -164,6 +167,7 @@ export async function restoreStores(
 ): Promise<RestoreStoresResult> {
   argument('restoreStores: the cluster', cluster, MEMBER);
   const given = checkOptions('restoreStores', options, FIELDS);
+  checkSecret('restoreStores', given.encryptionKey);
   const { clock } = (await storeHostOf(cluster)).parts;
   const target = new MemberRestoreTarget(cluster, given.signal);
   return new Restore(target, new MemberObjectsTarget(cluster, given.signal), clock, given).run();
@@ -367,7 +371,8 @@ export class Restore {
   }
 
   #read(): Bytes {
-    return argument('restoreStores: the result of read', this.#options.read(), BYTES);
+    const bytes = argument('restoreStores: the result of read', this.#options.read(), BYTES);
+    return unseal(bytes, this.#options.encryptionKey);
   }
 
   #isSelected(store: string): boolean {

@@ -1,11 +1,11 @@
 /** Reads a backup without restoring it. */
-import { argument, type Validator, validator } from '@ds/internal';
+import { anything, argument, checkOptions, type Validator, validator } from '@ds/internal';
+import { type Bytes, invalid } from '../backup-source/framing.ts';
 import type { StoreRecord } from '../backup-source/records.ts';
 import type { StoreDefinition } from '../stores/store.ts';
+import { type BackupKeyOptions, checkSecret, unseal } from './envelope.ts';
 import {
-  type Bytes,
   type End,
-  invalid,
   type Manifest,
   type ObjectStoreHeader,
   type ObjectStoreTrailer,
@@ -56,8 +56,19 @@ export const BYTES: Validator<Bytes> = validator<Bytes>(
  *
  * @throws {ClusterError} `CLUSTER_INVALID_BACKUP`
  */
-export async function verifyBackup(backup: Bytes): Promise<BackupSummary> {
-  return visitBackup(argument('verifyBackup: the backup', backup, BYTES), () => {});
+export async function verifyBackup(
+  backup: Bytes,
+  options?: BackupKeyOptions,
+): Promise<BackupSummary> {
+  return visitBackup(opened('verifyBackup', backup, options), () => {});
+}
+
+function opened(who: string, backup: Bytes, options: BackupKeyOptions | undefined): Bytes {
+  argument(`${who}: the backup`, backup, BYTES);
+  const { encryptionKey } = checkOptions<BackupKeyOptions>(who, options, {
+    encryptionKey: anything,
+  });
+  return unseal(backup, checkSecret(who, encryptionKey));
 }
 
 /** Calls `visit` or `visitObjects` for each page. The pages are certain only once the call has resolved. */
@@ -118,15 +129,18 @@ export class SummaryBuilder {
 }
 
 /**
- * Yields the cluster's own keys and journal as a file for `restoreCluster`, and then verifies the
- * rest of the backup.
+ * Yields the cluster's own keys and journal in the format of `cluster.backup()`, and then
+ * verifies the rest of the backup. `restoreCluster` does not need this step.
  * @throws {ClusterError} `CLUSTER_INVALID_BACKUP`
  */
-export function extractClusterState(backup: Bytes): AsyncIterable<Uint8Array> {
-  return clusterStateOf(argument('extractClusterState: the backup', backup, BYTES));
+export function extractClusterState(
+  backup: Bytes,
+  options?: BackupKeyOptions,
+): AsyncIterable<Uint8Array> {
+  return clusterStateOf(opened('extractClusterState', backup, options));
 }
 
-async function* clusterStateOf(backup: Bytes): AsyncGenerator<Uint8Array> {
+export async function* clusterStateOf(backup: Bytes): AsyncGenerator<Uint8Array> {
   let isFound = false;
   for await (const section of readSections(backup)) {
     if (section.type !== 'cluster-state') continue;

@@ -5,18 +5,25 @@ import { isPlainObject } from '@ds/internal';
 import { note, Progress, repeated } from '@ds/internal/command';
 import { type Command, InvalidArgumentError } from 'commander';
 import { showBytes } from '../admin/tables.ts';
+import { seal, unseal } from '../backup/envelope.ts';
 import { readSections } from '../backup/format.ts';
 import { completesObject } from '../backup/object-pieces.ts';
-import { Restore, type RestoreProgress, type SiblingMerge } from '../backup/restore-stores.ts';
+import {
+  Restore,
+  type RestoreProgress,
+  type RestoreStoresResult,
+  type SiblingMerge,
+} from '../backup/restore-stores.ts';
 import { type BackupSummary, SummaryBuilder } from '../backup/verify-backup.ts';
 import type { StoreDefinition } from '../stores/store.ts';
+import { backupKeyOf, KEY_FILE, type KeyFileOption } from './backup-key.ts';
 import { CommandError, invalid } from './failure.ts';
 import { openLocation } from './location.ts';
 import { action, type Session } from './session.ts';
 import { importModule } from './settings.ts';
 import { linesOf, tableOf } from './terminal.ts';
 
-interface Selection {
+interface Selection extends KeyFileOption {
   readonly store?: readonly string[];
   readonly objects: boolean;
 }
@@ -34,10 +41,13 @@ export function addBackupCommands(program: Command): void {
     .option('--store <name>', 'only this store; repeatable', repeated)
     .option('--no-objects', 'leaves out the object stores')
     .option('--allow-stale', 'read a surviving replica where there is no quorum')
+    .option('--compress', 'compresses the backup')
+    .option('--key-file <file>', 'encrypts the backup with the secret in this file')
     .action(action(backup));
   program
     .command('verify <location>')
     .description('Checks a backup and lists its stores. Needs no cluster.')
+    .option(...KEY_FILE)
     .action(action(verify));
   program
     .command('restore <location>')
@@ -47,22 +57,25 @@ export function addBackupCommands(program: Command): void {
     .option('--define <store=json>', "a store's new definition; repeatable", assignment(definition))
     .option('--rename <store=name>', "a store's new name; repeatable", assignment(String))
     .option('--merge <module>', "merges siblings: a module's default export, or 'newest'")
+    .option(...KEY_FILE)
     .action(action(restore));
 }
 
 async function backup(
   session: Session,
   where: string,
-  { store: stores, objects, allowStale }: Selection & { allowStale?: true },
+  options: Selection & { allowStale?: true; compress?: true },
 ): Promise<void> {
+  const { store: stores, objects, allowStale, compress } = options;
+  const encryptionKey = backupKeyOf(options);
   const location = await openLocation(where);
   const { client } = session;
   if (await location.exists()) await session.confirm(`This replaces the backup '${where}'.`);
   const summary = new SummaryBuilder();
   try {
-    await location.write(
-      verified(session, 'backing up', client.backup(stores, objects, allowStale), summary),
-    );
+    const chunks = client.backup(stores, objects, allowStale);
+    const checked = verified(session, 'backing up', chunks, summary);
+    await location.write(seal(checked, { compress, encryptionKey }));
   } catch (error) {
     // A damaged stream is not the caller's mistake.
     const { code, message } = error as CommandError;
@@ -75,9 +88,9 @@ async function backup(
   }
 }
 
-async function verify(session: Session, where: string): Promise<void> {
+async function verify(session: Session, where: string, options: KeyFileOption): Promise<void> {
   const summary = new SummaryBuilder();
-  const chunks = (await openLocation(where)).read();
+  const chunks = unseal((await openLocation(where)).read(), backupKeyOf(options));
   for await (const _ of verified(session, 'verifying', chunks, summary));
   await session.print(summary.result, summaryText(summary.result));
   warn(summary.result);
@@ -94,6 +107,7 @@ async function restore(session: Session, where: string, options: RestoreOptions)
   const { client } = session;
   const result = await new Restore(client.restoreTarget(), client.objectsTarget(), systemClock, {
     read: () => location.read(),
+    encryptionKey: backupKeyOf(options),
     stores: options.store,
     objects: options.objects ? undefined : false,
     definitions: options.define,
@@ -103,20 +117,24 @@ async function restore(session: Session, where: string, options: RestoreOptions)
     signal: session.signal,
   }).run();
   progress.clear();
-  const rows = result.stores.map(({ name, definition, records, merged }) => {
-    return [name, definition.topology, String(records), String(merged)];
-  });
-  for (const { name, objects } of result.objectStores ?? []) {
-    rows.push([name, 'objects', String(objects), '0']);
-  }
-  await session.print(result, tableOf([['Restored', 'Topology', 'Records', 'Merged'], ...rows]));
+  await session.print(result, restoredText(result));
   warn(result.backup);
   for (const name of result.skippedObjectStores ?? []) {
     note(`warning: ${name}: it has objects, and was left as it is; --rename restores a copy`);
   }
   if (result.backup.hasClusterState && !options.store && !session.isJson) {
-    note("The cluster's own keys and journal are not stores; 'restore-state' restores them.");
+    note(
+      "The cluster's own keys and its queues, topics and sagas are not stores. 'restore-state' restores them, and 'restore-cluster' restores everything.",
+    );
   }
+}
+
+export function restoredText({ stores, objectStores = [] }: RestoreStoresResult): string {
+  const rows = stores.map(({ name, definition, records, merged }) => {
+    return [name, definition.topology, String(records), String(merged)];
+  });
+  for (const { name, objects } of objectStores) rows.push([name, 'objects', String(objects), '0']);
+  return tableOf([['Restored', 'Topology', 'Records', 'Merged'], ...rows]);
 }
 
 /** Passes the chunks on, and throws before their end unless the whole backup is valid. */
@@ -166,7 +184,7 @@ function summaryText(summary: BackupSummary): string {
   return `${head}\n${tableOf([['Store', 'Topology', 'Records', 'Size', 'Paused'], ...rows])}`;
 }
 
-function warn({ stores, objectStores = [] }: BackupSummary): void {
+export function warn({ stores, objectStores = [] }: BackupSummary): void {
   for (const { name, warnings } of [...stores, ...objectStores]) {
     for (const warning of warnings) note(`warning: ${name}: ${warning}`);
   }

@@ -1,14 +1,7 @@
 /** The commands that use a member's settings and directory. */
-import { createWriteStream } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
 import { type Command, Option } from 'commander';
 import { forceNewCluster } from '../backup/force-new-cluster.ts';
-import { restoreCluster } from '../backup/restore-cluster.ts';
-import { extractClusterState } from '../backup/verify-backup.ts';
-import { openLocation } from './location.ts';
+import { KEY_FILE } from './backup-key.ts';
 import { serve } from './serve.ts';
 import { action, type Session } from './session.ts';
 import { loadSettings } from './settings.ts';
@@ -45,31 +38,26 @@ export function addLocalCommands(program: Command): void {
   local(
     'restore-state <location>',
     "Creates a new cluster's first member with the backup's own keys and journal.",
-  ).action(action(restoreState));
+  )
+    .option(...KEY_FILE)
+    .action(lazily('restoreState'));
+  local(
+    'restore-cluster <location>',
+    "Creates a new cluster's first member with everything in the backup.",
+  )
+    .option(...KEY_FILE)
+    .action(lazily('restoreAll'));
   local(
     'force-new-cluster',
     'Makes a stopped member the only voter, after a majority is permanently lost.',
   ).action(action(forceNew));
 }
 
-async function restoreState(
-  session: Session,
-  where: string,
-  { config }: LocalOptions,
-): Promise<void> {
-  const { name, directory, self } = (await loadSettings(config, process.env)).member;
-  const location = await openLocation(where);
-  const scratch = await mkdtemp(join(tmpdir(), 'ds-cluster-'));
-  try {
-    const file = join(scratch, 'state');
-    await pipeline(extractClusterState(location.read()), createWriteStream(file));
-    session.signal.throwIfAborted();
-    const result = await restoreCluster({ file, name, directory, self });
-    const next = "start all members, the others with empty directories, and then run 'restore'";
-    await session.print(result, linesOf(`restored the keys and the journal; ${next}`));
-  } finally {
-    await rm(scratch, { recursive: true, force: true });
-  }
+/** These load queues and sagas, which `serve` should not pay for. */
+function lazily(name: 'restoreState' | 'restoreAll') {
+  return action(async (session, where: string, options: LocalOptions) => {
+    await (await import('./restore-commands.ts'))[name](session, where, options);
+  });
 }
 
 async function forceNew(session: Session, { config }: LocalOptions): Promise<void> {

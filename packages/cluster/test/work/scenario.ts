@@ -13,7 +13,7 @@ import type { JournalRecord } from '@ds/journal';
 import { openReplicatedJournal } from '@ds/journal/machine';
 import { openCoordinationMachine } from '@ds/raft/coordination';
 import { chaos, drawInteger, drawOne, seededRandom } from '@ds/sim';
-import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
+import { MemoryStore } from '@ds/storage/memory';
 import { backupStores, extractClusterState } from '../../src/admin.ts';
 import { readBackup, verifyBackup } from '../../src/backup-source/state-format.ts';
 import type { ClusterHandle, StoreChanges } from '../../src/index.ts';
@@ -266,10 +266,8 @@ export async function runWork(seed: number): Promise<WorkRun> {
 
 /** All records of the journal in a backup of a cluster's own state. */
 async function journalOf(chunks: readonly Uint8Array[]): Promise<JournalRecord[]> {
-  const file = new MemoryFileSystem().open('state', { mode: 'create' });
-  file.write(0, Buffer.concat(chunks));
   const machine = await openCoordinationMachine({ store: new MemoryStore() });
-  await machine.restore(verifyBackup(file), readBackup(file));
+  await machine.restore(await verifyBackup(chunks, 'state'), readBackup(chunks, 'state'));
   const propose = () => Promise.reject(new Error('a backup is only read'));
   await using journal = openReplicatedJournal({
     machine,

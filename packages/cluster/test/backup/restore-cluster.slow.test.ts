@@ -1,0 +1,66 @@
+/** A whole backup becomes a new cluster, by one command or by the calls of a program. */
+import { execFile } from 'node:child_process';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { saga } from '@ds/saga';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { backupStores } from '../../src/admin.ts';
+import { openCluster, restoreCluster } from '../../src/index.ts';
+import { openQueue, openSagas, openTopic } from '../../src/services.ts';
+
+const root = mkdtempSync(join(tmpdir(), 'ds-restore-'));
+const [file, keyFile] = [join(root, 'shop.backup'), join(root, 'key')];
+const encryptionKey = 'k'.repeat(32);
+const COMMAND = [
+  '--conditions=@ds/source',
+  `--import=${new URL('../../../../scripts/testing/register-typescript.mjs', import.meta.url)}`,
+  join(import.meta.dirname, '../../src/bin.ts'),
+];
+const ORDERS = ['orders', { topology: 'raft' }, { encoding: 'json' }] as const;
+const open = (directory: string) => openCluster({ name: 'shop', directory, onProblem() {} });
+
+afterAll(() => rmSync(root, { recursive: true, force: true }));
+
+beforeAll(async () => {
+  await using cluster = await open(join(root, 'live'));
+  const [orders, mails] = [await cluster.store(...ORDERS), await openQueue(cluster, 'mails')];
+  await cluster.put('colour', 'green');
+  await orders.transaction(async (tx) => {
+    await tx.put('7', 'paid');
+    await mails.add('7', { transaction: tx });
+  });
+  const clicks = await openTopic(cluster, 'clicks', { partitions: 4 });
+  await clicks.publish([{ value: 1 }, { value: 2 }]);
+  const greet = saga<number>('greet').pivot('say', { run: () => {} });
+  await (await (await openSagas(cluster, [greet])).start(greet, 'one', 1)).result();
+  await writeFile(file, backupStores(cluster, { compress: true, encryptionKey }));
+  writeFileSync(keyFile, `${encryptionKey}\n`);
+}, 60_000);
+
+it('one command restores the keys, the stores and the work', { timeout: 120_000 }, async () => {
+  const directory = join(root, 'by-command');
+  const env = { ...process.env, DS_CLUSTER_NAME: 'shop', DS_CLUSTER_DIRECTORY: directory };
+  const args = [...COMMAND, 'restore-cluster', file, '--key-file', keyFile, '--json'];
+  const { stdout } = await promisify(execFile)(process.execPath, args, { env });
+  expect(JSON.parse(stdout)).toMatchObject({
+    stores: [{ name: 'orders', records: 1 }],
+    queues: [{ name: 'mails', waiting: 1 }],
+    topics: [{ name: 'clicks', messages: 2 }],
+    sagas: { ready: 0, ended: 1 },
+  });
+  await using cluster = await open(directory);
+  expect(await cluster.get('colour')).toBe('green');
+  expect((await (await cluster.store(...ORDERS)).get('7'))?.value).toBe('paid');
+});
+
+it('restoreCluster takes the full backup, and creates nothing without its key', async () => {
+  const options = { file, name: 'shop', directory: join(root, 'by-program') };
+  await expect(restoreCluster(options)).rejects.toThrow('is encrypted');
+  expect(existsSync(options.directory)).toBe(false);
+  await restoreCluster({ ...options, encryptionKey });
+  await using cluster = await open(options.directory);
+  expect((await (await openQueue(cluster, 'mails')).counts()).waiting).toBe(1);
+});
