@@ -133,7 +133,7 @@ describe('a registry', { timeout: TIMEOUT_MS }, () => {
 
     it("fails the starter's test if a repeated transfer is applied again", async () => {
       const bank = readFileSync(join(starter, 'dist/src/bank.js'), 'utf8');
-      write(starter, 'dist/src/bank.js', bank.replace("typeof earlier === 'string'", 'false'));
+      write(starter, 'dist/src/bank.js', bank.replace('earlier !== undefined', 'false'));
       const { code, output } = await attempt(starter, process.execPath, 'dist/test/simulation.js');
       expect([code, output]).toEqual([1, expect.stringContaining('DS_SEED=')]);
     });

@@ -1,5 +1,6 @@
 /** The application. It uses only the cluster, so the same code runs in the simulator. */
-import type { ClusterHandle } from '@ds/cluster';
+import { type ClusterHandle, collection, openCollections } from '@ds/cluster';
+import { openQueue } from '@ds/cluster/services';
 
 export const OPENING_BALANCE = 100;
 
@@ -11,41 +12,32 @@ export interface Transfer {
   readonly amount: number;
 }
 
-export type Outcome = 'paid' | 'insufficient funds';
+export type Bank = Awaited<ReturnType<typeof openBank>>;
 
-/** The balance of an account, or the outcome of a transfer. */
-type Stored = number | Outcome;
+export async function openBank(cluster: ClusterHandle) {
+  const bank = await openCollections(cluster, 'bank', {
+    accounts: collection<number>(),
+    outcomes: collection<'paid' | 'insufficient funds'>(),
+  });
+  const receipts = await openQueue<Transfer>(cluster, 'receipts');
+  const balance = async (account: string, { accounts }: Pick<typeof bank, 'accounts'> = bank) =>
+    (await accounts.get(account)) ?? OPENING_BALANCE;
 
-const asBalance = (stored: Stored | undefined): number =>
-  typeof stored === 'number' ? stored : OPENING_BALANCE;
+  const transfer = ({ id, from, to, amount }: Transfer) =>
+    bank.transaction(async (tx) => {
+      const earlier = await tx.outcomes.get(id);
+      if (earlier !== undefined) return earlier;
+      const available = await balance(from, tx);
+      const outcome = available >= amount ? 'paid' : 'insufficient funds';
+      if (outcome === 'paid') {
+        await tx.accounts.put(from, available - amount);
+        await tx.accounts.put(to, (await balance(to, tx)) + amount);
+        // The job exists if and only if the transaction commits.
+        await receipts.add({ id, from, to, amount }, { transaction: tx });
+      }
+      await tx.outcomes.put(id, outcome);
+      return outcome;
+    });
 
-export interface Bank {
-  balance(account: string): Promise<number>;
-  transfer(transfer: Transfer): Promise<Outcome>;
-}
-
-export async function openBank(cluster: ClusterHandle): Promise<Bank> {
-  const store = await cluster.store<Stored>('bank', { topology: 'raft' }, { encoding: 'json' });
-  return {
-    async balance(account) {
-      const entry = await store.get(`account/${account}`);
-      return asBalance(entry?.value);
-    },
-
-    transfer: ({ id, from, to, amount }) =>
-      store.transaction(async (tx): Promise<Outcome> => {
-        const earlier = await tx.get(`transfer/${id}`);
-        if (typeof earlier === 'string') return earlier;
-        const balanceOf = async (account: string): Promise<number> =>
-          asBalance(await tx.get(`account/${account}`));
-        const available = await balanceOf(from);
-        const outcome = available >= amount ? 'paid' : 'insufficient funds';
-        if (outcome === 'paid') {
-          await tx.put(`account/${from}`, available - amount);
-          await tx.put(`account/${to}`, (await balanceOf(to)) + amount);
-        }
-        await tx.put(`transfer/${id}`, outcome);
-        return outcome;
-      }),
-  };
+  return { balance, transfer, receipts };
 }

@@ -17,7 +17,9 @@ const cluster = await openCluster({
   members: MEMBERS === undefined ? undefined : JSON.parse(MEMBERS),
 });
 const stopAdmin = await serveAdmin(cluster, Number(ADMIN_PORT));
-const server = createBankServer(await openBank(cluster));
+const bank = await openBank(cluster);
+bank.receipts.work(({ data }) => console.log(`receipt: ${data.from} paid ${data.amount}`));
+const server = createBankServer(bank);
 await once(server.listen(Number(PORT), HOST), 'listening');
 const { port } = server.address() as AddressInfo;
 console.log(`${cluster.self} (pid ${process.pid}) serves http://${HOST}:${port}`);

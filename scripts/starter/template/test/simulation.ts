@@ -51,9 +51,12 @@ async function scenario(seed: number): Promise<void> {
     assert.equal(await request(world, id, (bank) => bank.balance('ada')), OPENING_BALANCE - moved);
     assert.equal(await request(world, id, (bank) => bank.balance('bob')), OPENING_BALANCE + moved);
   }
+  await world.runFor(10_000);
+  const { waiting } = await request(world, 'a', (bank) => bank.receipts.counts());
+  assert.equal(waiting, TRANSFERS);
   await world.close();
 }
 
-test('a transfer that is repeated after a crash is applied exactly once', async () => {
+test('a transfer that is repeated after a crash is applied once, with one receipt', async () => {
   await explore({ seeds: 5, scenario, environment: process.env });
 });
