@@ -11,7 +11,7 @@ import { openTextIndex } from '@ds/index/text';
 import { MemoryStore } from '@ds/storage/memory';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { backupStores, verifyBackup } from '../../src/admin.ts';
-import { openCluster, type StoreHandle } from '../../src/index.ts';
+import { type MemberHandle, openCluster, type StoreHandle } from '../../src/index.ts';
 import { openQueue, openTopic } from '../../src/services.ts';
 import { measureTurns, type Turns } from './longest-turn.ts';
 
@@ -24,7 +24,7 @@ const PER_CALL = 500;
 
 const directory = mkdtempSync(join(tmpdir(), 'ds-turns-'));
 const figures: Record<string, Turns> = {};
-let cluster: Awaited<ReturnType<typeof openCluster>>;
+let cluster: MemberHandle;
 
 beforeAll(async () => {
   cluster = await openCluster({ name: 'turns', directory, onProblem() {} });
