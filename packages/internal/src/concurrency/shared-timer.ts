@@ -25,7 +25,8 @@ export class SharedTimer {
   readonly #clock: Source;
   readonly #delayMs: number;
   readonly #fire: () => void;
-  readonly #original: { cancel(): void };
+  /** Undefined if a user's clock returns no handle. Such a timer fires, and is then ignored. */
+  readonly #original: { cancel(): void } | undefined;
   #backup: { cancel(): void } | undefined;
   #setAtMs: number;
   #dueMs: number;
@@ -62,7 +63,7 @@ export class SharedTimer {
 
   cancel(): void {
     this.#isPending = false;
-    this.#original.cancel();
+    this.#original?.cancel();
     this.#backup?.cancel();
   }
 }
