@@ -42,7 +42,13 @@ async function connect(): Promise<Put> {
     if (topology === 'cluster.kv') return (key) => cluster.kv.put(key, VALUE);
     const shards = topology === 'cluster.store' ? 1 : 8;
     const store = await cluster.store('bench', { topology: 'raft', shards });
-    return (key) => store.put(key, VALUE);
+    if (topology !== 'cluster.store transactions') return (key) => store.put(key, VALUE);
+    return (key) =>
+      store.transaction(async (tx) => {
+        await Promise.all([tx.get(key), tx.get(`to/${key}`)]);
+        await tx.put(key, VALUE);
+        await tx.put(`to/${key}`, VALUE);
+      });
   }
   // Bully election makes the last member the leader.
   const server = topology === 'multi-paxos' ? 'c' : 'a';

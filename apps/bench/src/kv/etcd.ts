@@ -2,10 +2,16 @@
 import { peer, peerVersion } from '../contender.ts';
 import { ask, etcdVersion, startEtcd } from '../kv-store/etcd-servers.ts';
 import { VALUE } from '../kv-store/store.ts';
-import { measure, report, selected, whenReady } from './load.ts';
+import { type Figures, measure, report, selected, type Topology, whenReady } from './load.ts';
+
+interface Transaction {
+  get(key: string): { buffer(): Promise<unknown> };
+  put(key: string): { value(bytes: Buffer): PromiseLike<unknown> };
+}
 
 interface Client {
   put(key: string): { value(bytes: Buffer): { exec(): Promise<unknown> } };
+  stm(): { transact(body: (tx: Transaction) => Promise<void>): Promise<unknown> };
   close(): void;
 }
 
@@ -15,21 +21,44 @@ interface Status {
 }
 
 const { Etcd3 } = await peer<{ Etcd3: new (options: { hosts: string }) => Client }>('etcd3');
-const { servers, clients } = await startEtcd();
-try {
-  const etcd = new Etcd3({ hosts: `127.0.0.1:${await whenReady(servers, leaderPort)}` });
-  const figures = await measure(servers, (key) => etcd.put(key).value(VALUE).exec());
-  etcd.close();
-  const configuration = `3 processes, etcd3 ${peerVersion('etcd3')} without TLS, fsync on`;
-  report(
-    { name: 'etcd', version: etcdVersion() ?? 'unknown', configuration },
-    selected().map((topology) => [topology, figures]),
-  );
-} finally {
-  await servers.stop();
+const TRANSACTIONS: Topology = 'cluster.store transactions';
+
+// All rows of puts are compared with the same measurement.
+const results: [Topology, Figures][] = [];
+const ofPuts = selected().filter((topology) => topology !== TRANSACTIONS);
+if (ofPuts.length > 0) {
+  const figures = await measureFresh((etcd, key) => etcd.put(key).value(VALUE).exec());
+  for (const topology of ofPuts) results.push([topology, figures]);
+}
+if (selected().includes(TRANSACTIONS)) results.push([TRANSACTIONS, await measureFresh(transact)]);
+const configuration = `3 processes, etcd3 ${peerVersion('etcd3')} without TLS, fsync on`;
+report({ name: 'etcd', version: etcdVersion() ?? 'unknown', configuration }, results);
+
+function transact(etcd: Client, key: string): Promise<unknown> {
+  return etcd.stm().transact(async (tx) => {
+    await Promise.all([tx.get(key).buffer(), tx.get(`to/${key}`).buffer()]);
+    await tx.put(key).value(VALUE);
+    await tx.put(`to/${key}`).value(VALUE);
+  });
 }
 
-async function leaderPort(): Promise<number> {
+async function measureFresh(
+  call: (etcd: Client, key: string) => Promise<unknown>,
+): Promise<Figures> {
+  const { servers, clients } = await startEtcd();
+  try {
+    const etcd = new Etcd3({
+      hosts: `127.0.0.1:${await whenReady(servers, () => leaderPort(clients))}`,
+    });
+    const figures = await measure(servers, (key) => call(etcd, key));
+    etcd.close();
+    return figures;
+  } finally {
+    await servers.stop();
+  }
+}
+
+async function leaderPort(clients: readonly number[]): Promise<number> {
   for (const port of clients) {
     const { leader, header } = (await ask(port, '/v3/maintenance/status', {})) as Status;
     if (leader === header.member_id) return port;

@@ -6,13 +6,22 @@
  */
 import type { Bench, Measure } from '../bench.ts';
 import { etcdVersion } from '../kv-store/etcd-servers.ts';
-import { FIRST_SECOND, MANY, ONE, SERVER_CPU, TOPOLOGIES, type Topology } from './load.ts';
+import {
+  COLD,
+  DEFAULT_WARM_UP,
+  FIRST_SECOND,
+  MANY,
+  ONE,
+  SERVER_CPU,
+  TOPOLOGIES,
+  type Topology,
+} from './load.ts';
 
 export const bench: Bench = {
   package: 'kv',
   ours: 'ours',
   peers: etcdVersion() === undefined ? ['floor', 'raft'] : ['etcd', 'floor', 'raft'],
-  settings: { scale: '1' },
+  settings: { scale: '1', 'warm-up': DEFAULT_WARM_UP },
   measures: TOPOLOGIES.flatMap(measures),
 };
 
@@ -26,8 +35,9 @@ function measures(topology: Topology): Measure[] {
       { name: `${topology}: ${SERVER_CPU}`, unit: 'us', better: 'lower' },
     ];
   }
-  const times = topology === 'leaderless' ? 3 : 5;
+  const times = topology === 'cluster.store transactions' ? 2 : topology === 'leaderless' ? 3 : 5;
   return [
+    { ...rate, name: `${topology}: ${COLD}` },
     { ...rate, name: `${topology}: ${MANY}`, target: `ratio >= ${times}` },
     { ...rate, name: `${topology}: ${ONE}`, target: 'ratio >= 1' },
     { ...rate, name: `${topology}: ${FIRST_SECOND}`, target: 'ratio >= 0.8' },

@@ -11,6 +11,7 @@ export const TOPOLOGIES = [
   'cluster.kv',
   'cluster.store',
   'cluster.store x8',
+  'cluster.store transactions',
   'multi-paxos',
   'single leader',
   'leaderless',
@@ -19,22 +20,28 @@ export type Topology = (typeof TOPOLOGIES)[number];
 
 const CALLERS = 64;
 export const MANY: string = `puts, ${CALLERS} callers`;
+export const COLD: string = `${MANY}, cold`;
 export const ONE = 'puts, 1 caller';
 export const FIRST_SECOND = 'puts, 1 caller, first second';
 export const SERVER_CPU: string = `server CPU per put, ${CALLERS} callers`;
 
+const setting = (name: string): string | undefined =>
+  process.argv.find((arg) => arg.startsWith(`--${name}=`))?.split('=')[1];
+
+/** The seconds of load between the cold and the steady measurement. */
+export const DEFAULT_WARM_UP = '15';
 /** `--scale` shortens the warm-up and the measurements, except for the first second. */
-const SCALE = Number(process.argv.find((arg) => arg.startsWith('--scale='))?.split('=')[1] ?? 1);
-const WARM_UP_MS = 4_000 * SCALE;
+const SCALE = Number(setting('scale') ?? 1);
+const WARM_UP_MS = 1_000 * Number(setting('warm-up') ?? DEFAULT_WARM_UP) * SCALE;
 const DURATION_MS = 2_000 * SCALE;
 const START_TIMEOUT_MS = 20_000;
 
 export type Put = (key: string) => Promise<unknown>;
 export type Figures = Record<string, number>;
 
-/** The topologies that `--rows` selects. */
+/** The topologies that `--rows` selects. A colon ends the name: `--rows cluster.store:`. */
 export function selected(): Topology[] {
-  return TOPOLOGIES.filter((name) => isSelected(name));
+  return TOPOLOGIES.filter((name) => isSelected(`${name}:`));
 }
 
 /** Repeats `attempt` while the servers are starting. */
@@ -53,11 +60,13 @@ export async function whenReady<T>(servers: Servers, attempt: () => Promise<T>):
 export async function measure(servers: Servers, put: Put): Promise<Figures> {
   await whenReady(servers, () => put('first'));
   const first = await run(servers, put, 1, 1_000);
+  const cold = await run(servers, put, CALLERS, DURATION_MS);
   await run(servers, put, CALLERS, WARM_UP_MS);
   const many = await run(servers, put, CALLERS, DURATION_MS);
   const one = await run(servers, put, 1, DURATION_MS);
   return {
     [FIRST_SECOND]: first.rate,
+    [COLD]: cold.rate,
     [MANY]: many.rate,
     [SERVER_CPU]: many.cpuUs,
     [ONE]: one.rate,
