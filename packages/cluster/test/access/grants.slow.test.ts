@@ -1,6 +1,7 @@
 /** The property of scenario.ts, and a planted bug for each kind of resource. */
 import { simulation } from '@ds/sim/vitest';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+// @boundaries-ignore the bugs are planted in this class
 import { ClientGuard } from '../../../raft-store/src/replica/client-guard.ts';
 import type { Resource } from '../../src/access/grants.ts';
 import { Rights } from '../../src/access/rights.ts';

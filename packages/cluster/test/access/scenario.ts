@@ -15,13 +15,21 @@ import { decodeResult, encodeCommand } from '@ds/raft/coordination';
 import { encodeIndexKey } from '@ds/shard/index-keys';
 import { drawOne, seededRandom } from '@ds/sim';
 import { expect } from 'vitest';
+// @boundaries-ignore these tests write the wire format by hand
 import { encodeAppend } from '../../../journal/src/replicated/commands.ts';
+// @boundaries-ignore these tests write the wire format by hand
 import { encode, NOTHING, utf8 } from '../../../raft-store/src/format/codec.ts';
+// @boundaries-ignore these tests write the wire format by hand
 import { type Key, spanOf } from '../../../raft-store/src/format/keys.ts';
+// @boundaries-ignore these tests write the wire format by hand
 import { type Reply, writeReadRequest } from '../../../raft-store/src/format/messages.ts';
+// @boundaries-ignore these tests write the wire format by hand
 import { type Commit, put, writeCommit } from '../../../raft-store/src/format/operations.ts';
+// @boundaries-ignore these tests write the wire format by hand
 import { shardOf } from '../../../raft-store/src/format/placement.ts';
+// @boundaries-ignore these tests write the wire format by hand
 import { decodePins, encodeJson } from '../../../raft-store/src/format/snapshots.ts';
+// @boundaries-ignore these tests write the wire format by hand
 import { entryPrefix } from '../../../raft-store/src/indexes/entries.ts';
 import { idOfToken } from '../../src/access/token-format.ts';
 import { tokensOf } from '../../src/admin.ts';

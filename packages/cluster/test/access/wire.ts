@@ -4,9 +4,13 @@ import { byteString } from '@ds/internal';
 import { createRemoteKv, type Guarantees, type Kv } from '@ds/kv';
 import { Requests, type Transport } from '@ds/transport';
 import { openClientTransport } from '@ds/transport-ws';
+// @boundaries-ignore these tests write the wire format by hand
 import { Network } from '../../../raft-store/src/coordinator/network.ts';
+// @boundaries-ignore these tests write the wire format by hand
 import { Decoder, encode, NOTHING } from '../../../raft-store/src/format/codec.ts';
+// @boundaries-ignore these tests write the wire format by hand
 import type { Reply, RequestKind } from '../../../raft-store/src/format/messages.ts';
+// @boundaries-ignore these tests write the wire format by hand
 import { type Operation, writeOperation } from '../../../raft-store/src/format/operations.ts';
 import { identityOf, idOfToken } from '../../src/access/token-format.ts';
 import { CLIENT, clientUrl } from '../../src/member/client-listener.ts';
