@@ -8,6 +8,7 @@ import { readFileSync } from 'node:fs';
 import { createServer, type Server, type ServerOptions } from 'node:https';
 import type { TLSSocket } from 'node:tls';
 import { type Clock, systemClock } from '@ds/clock';
+import { whyNoSecretFile } from '@ds/internal/command';
 import { Certificates, type Pem } from '@ds/transport-ws';
 import { UsageError } from '../errors.ts';
 import { watchFiles } from './file-watch.ts';
@@ -35,11 +36,13 @@ export class Certificate {
   constructor(files: CertificateFiles, log: NodeLog, clock: Clock = systemClock) {
     this.#log = log;
     const { cert, key, ca } = files;
+    // Errors and the log quote the label, and `key` may be the PEM text of the private key.
+    const keyLabel = whyNoSecretFile(key) === undefined ? `--cert-key ${key}` : '--cert-key';
     try {
       this.#certificates = new Certificates({
         tls: files,
         readFile: readFileSync,
-        labels: { cert: `--cert ${cert}`, key: `--cert-key ${key}`, ca: `--ca ${ca}` },
+        labels: { cert: `--cert ${cert}`, key: keyLabel, ca: `--ca ${ca}` },
         clock,
         onChange: (pem) => this.#rotate(cert, pem),
         onProblem: (problem) => log.say('problem', problem),

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { decodeTextFile, explainSyntaxError } from '@ds/internal';
-import { createProgram, repeated } from '@ds/internal/command';
+import { createProgram, repeated, whyNoSecretFile } from '@ds/internal/command';
 import { ClientTokens } from '@ds/transport-ws';
 import { type Command, Option } from 'commander';
 import { UsageError } from '../errors.ts';
@@ -235,7 +235,14 @@ function readText(path: string, decode: (bytes: Buffer) => string = String): str
   }
 }
 
+/** The error omits a path that may be the secret itself, given by mistake. */
+function checkSecretFile(flag: string, path: string): void {
+  const problem = whyNoSecretFile(path);
+  if (problem !== undefined) throw new UsageError(`${flag} cannot be read: ${problem}`);
+}
+
 function readKey(file: string): ServerOptions['key'] {
+  checkSecretFile('--key-file', file);
   const bytes = Buffer.from(readText(file).trim(), 'utf8');
   if (bytes.length < 16) {
     throw new UsageError(`${file} must contain a key of at least 16 bytes, got ${bytes.length}`);
@@ -297,6 +304,7 @@ function oneOf<Name extends string>(what: string, names: readonly Name[], value:
 }
 
 function readTokens(file: string): ServerOptions['tokens'] {
+  checkSecretFile('--token-file', file);
   try {
     return { file, known: new ClientTokens(parseTokenFile(readText(file, decodeTextFile))) };
   } catch (error) {

@@ -114,6 +114,14 @@ it('mismatched files are named at startup', () => {
   );
 });
 
+it('a private key that is given in place of its file is not quoted', () => {
+  const log = new NodeLog({ id: 'n1', clock: systemClock, format: 'json', write: () => {} });
+  const key = readFileSync(authority.issue('other').key, 'utf8');
+  expect(() => new Certificate({ ...authority.issue('own'), key }, log)).toThrow(
+    /^--cert-key does not match --cert /,
+  );
+});
+
 it('a node does not start with an expired or not yet valid certificate', () => {
   const log = new NodeLog({ id: 'n1', clock: systemClock, format: 'json', write: () => {} });
   const files = authority.issue('late');

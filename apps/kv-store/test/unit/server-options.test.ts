@@ -70,6 +70,16 @@ it.each([
   expect(() => parseServerOptions(args)).toThrow(message);
 });
 
+it.each(['--key-file', '--token-file'])(
+  '%s does not quote a secret in place of its file',
+  (flag) => {
+    for (const secret of ['0123456789abcdef', 'c2VjcmV0c2Vj/mV0c2VjcmV0']) {
+      const message = `${flag} cannot be read: ENOENT: no such file; pass the path of a file, not the secret`;
+      expect(() => parseServerOptions([...alone, flag, secret])).toThrow(new UsageError(message));
+    }
+  },
+);
+
 it('help is not an error', () => {
   expect(parseServerOptions(['--help'])).toBeUndefined();
   expect(() => parseServerOptions(['start', '--help'])).toThrow('too many arguments');

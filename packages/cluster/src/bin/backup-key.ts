@@ -1,6 +1,6 @@
 /** The `--key-file` option of the commands that write or read a backup. */
 import { invalid } from './failure.ts';
-import { readText, secretsOf } from './session.ts';
+import { readSecrets, secretsOf } from './session.ts';
 
 export interface KeyFileOption {
   readonly keyFile?: string;
@@ -13,7 +13,7 @@ export const KEY_FILE: readonly [flags: string, description: string] = [
 
 export function backupKeyOf({ keyFile }: KeyFileOption): string | undefined {
   if (keyFile === undefined) return undefined;
-  const [secret = '', ...others] = secretsOf(readText('--key-file', keyFile));
+  const [secret = '', ...others] = secretsOf(readSecrets('--key-file', keyFile));
   if (secret.length >= 32 && others.length === 0) return secret;
   throw invalid(
     `--key-file: '${keyFile}' must hold one secret of at least 32 characters: openssl rand -hex 32`,

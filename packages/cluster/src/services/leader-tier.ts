@@ -9,6 +9,8 @@
  *
  * After an outage, reads fail until the invalidations that failed have been repeated. New
  * invalidations are sent as soon as the leader answers again, so they cannot prolong that replay.
+ *
+ * A call that the token's grants do not allow is no outage, and is never repeated.
  */
 import { CacheError } from '@ds/cache';
 import {
@@ -171,6 +173,7 @@ export class LeaderTier implements Tier {
       if (this.problem !== undefined && !this.#isAnswering) throw this.problem;
       await this.#send(call, this.#timeoutMs);
     } catch (error) {
+      if (isDenied(error)) throw error;
       const isFull = this.#unsent.size >= MAX_UNSENT;
       if (isFull) this.#unsent.clear();
       const unsent = isFull ? ['clear', ''] : [...repeat];
@@ -183,7 +186,10 @@ export class LeaderTier implements Tier {
   async #replayUnsent(): Promise<void> {
     for (let count = 1; this.#unsent.size > 0; count = CONCURRENT_REPLAYS) {
       const round = [...this.#unsent].slice(0, count).map(async ([id, call]) => {
-        await this.#send(call, this.#timeoutMs);
+        await this.#send(call, this.#timeoutMs).catch((error) => {
+          // Its caller has got the error of the outage. Keeping it would block every later poll.
+          if (!isDenied(error)) throw error;
+        });
         // An invalidation that has failed meanwhile may be newer than the effect of this one.
         if (this.#unsent.get(id) === call) this.#unsent.delete(id);
       });
@@ -194,7 +200,10 @@ export class LeaderTier implements Tier {
   /** Fails fast during an outage, which the next successful poll ends. */
   async #call(call: LeaderCall): Promise<{ result: unknown; lease: Lease }> {
     if (this.problem !== undefined) throw this.problem;
-    const [epoch, sequence, result] = await this.#send(call, this.#timeoutMs);
+    const [epoch, sequence, result] = await this.#send(call, this.#timeoutMs).catch((cause) => {
+      // A token that may only read then loads this one value alone.
+      throw isDenied(cause) ? new CacheError('CACHE_TIER_AWAY', cause.message, { cause }) : cause;
+    });
     const session = this.#session;
     const isFollowed = session?.epoch === epoch && sequence >= session.start;
     return { result, lease: isFollowed ? session.lease : new Lease() };
@@ -212,6 +221,8 @@ export class LeaderTier implements Tier {
       this.#isAnswering = true;
       return reply as CacheReply;
     } catch (cause) {
+      // Without polls, the tier is of no use.
+      if (isDenied(cause) && call[0] !== 'poll') throw cause;
       this.#isAnswering = false;
       // The call may still take effect, and this process must then hear of it.
       this.#author = random().toString(36);
@@ -251,6 +262,10 @@ export class LeaderTier implements Tier {
     }
     return this.#session.lease;
   }
+}
+
+function isDenied(error: unknown): boolean {
+  return Object(error).code === 'CLUSTER_PERMISSION_DENIED';
 }
 
 function checked(key: string): string {

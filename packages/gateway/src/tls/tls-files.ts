@@ -38,6 +38,11 @@ export class TlsFiles {
   constructor(field: string, paths: TlsPaths) {
     this.#field = field;
     this.#paths = paths;
+    // The other errors quote the path.
+    if (paths.keyFile?.includes('-----BEGIN')) {
+      const message = `${field}: keyFile must be the path of a file, got the key itself`;
+      throw new GatewayError('GATEWAY_INVALID_TLS', message);
+    }
     this.#refresh();
   }
 

@@ -81,6 +81,14 @@ describe('TLS termination', () => {
       message: expect.stringContaining('none.pem cannot be read'),
     });
   });
+
+  it('does not quote a key that is given in place of its file', async () => {
+    const tls = { certFile: files()('cert', CERTIFICATE), keyFile: CERTIFICATE_KEY };
+    await expect(open(settingsFor([], {}, at({ tls })))).rejects.toMatchObject({
+      code: 'GATEWAY_INVALID_TLS',
+      message: expect.not.stringContaining('PRIVATE KEY'),
+    });
+  });
 });
 
 /** A backend that greets each WebSocket with its path, echoes it, and refuses `/refused`. */

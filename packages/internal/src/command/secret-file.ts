@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 
-/** A secret has at least this many characters. Base64 may also divide it by slashes. */
-const MIN_SECRET_LENGTH = 22;
+/** The shortest secret that any command accepts. Base64 may also divide it by slashes. */
+const MIN_SECRET_LENGTH = 16;
 
 /** The problem with `path` if it names no file and may be the secret itself. It does not quote it. */
 export function whyNoSecretFile(path: string): string | undefined {

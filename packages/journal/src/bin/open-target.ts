@@ -10,6 +10,7 @@ import {
   isPostgresUrl,
   openPool,
   openStoreIn,
+  whyNoSecretFile,
 } from '@ds/internal/command';
 import { schemaName } from '@ds/internal/postgres';
 import type { KeyValueStore } from '@ds/storage';
@@ -51,6 +52,8 @@ async function connect(url: string, { node, key }: TargetOptions): Promise<Targe
   if (node === undefined || key === undefined) {
     throw new Error('a remote journal requires --node NAME and --key FILE');
   }
+  const problem = whyNoSecretFile(key);
+  if (problem !== undefined) throw new Error(`cannot read --key: ${problem}`);
   const { openWebSocketTransport } = await importInstalled<{
     openWebSocketTransport(options: object): Promise<Transport>;
   }>('@ds/transport-ws');
