@@ -15,9 +15,16 @@ import {
   extractClusterState,
   tokensOf,
 } from '../../src/admin.ts';
+import { backupKeyOf } from '../../src/bin/backup-key.ts';
 import { createProgram } from '../../src/bin/program.ts';
-import { connectCluster, openCluster, restoreCluster } from '../../src/index.ts';
-import { openQueue, openSagas, openTopic } from '../../src/services.ts';
+import {
+  collection,
+  connectCluster,
+  openCluster,
+  openCollections,
+  restoreCluster,
+} from '../../src/index.ts';
+import { openCache, openQueue, openSagas, openTopic } from '../../src/services.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { KEY, Members, PLAIN } from './members.ts';
 import { WireClient } from './wire.ts';
@@ -249,6 +256,51 @@ describe('on one member', () => {
     await expect.poll(() => own.get('a/done'), POLL).toMatchObject({ value: 'job' });
   });
 
+  it('collections publish in a transaction by their prefixes, and a snapshot needs the store', async () => {
+    const grants = ['write:store:s:users/', 'write:topic:t'];
+    const { members, member, client, tokens } = await start(...grants);
+    const definitions = {
+      users: collection<{ email: string }>().index('byEmail', 'email', { unique: true }),
+      orders: collection<{ user: string }>(),
+    };
+    await openCollections(member, 's', definitions, { shards: 2 });
+    const shop = await openCollections(client, 's', definitions, { shards: 2 });
+    const topic = await openTopic(client, 't');
+    await shop.transaction(async (transaction) => {
+      await transaction.users.put('ada', { email: 'a' });
+      await topic.publish([{ key: 'ada', value: 1 }, { value: 2 }], { transaction });
+    });
+    await expect.poll(() => topic.offsets(), POLL).toMatchObject([{ last: 2 }]);
+    expect(members.audit.filter(({ event }) => event === 'refusal')).toEqual([]);
+    await expect(shop.orders.get('7')).rejects.toThrow(DENIED);
+    await expect(shop.snapshot()).rejects.toThrow(DENIED);
+    await tokens.grant('app', ['read:store:s']);
+    await using snapshot = await shop.snapshot();
+    expect(await snapshot.users.find('byEmail', 'a')).toMatchObject({ id: 'ada' });
+  });
+
+  it('a refused call to a cache is no outage, and is not repeated', async () => {
+    const { member, client, tokens } = await start('read:cache:c');
+    const patient = { timeoutMs: 60_000 };
+    const own = await openCache(member, 'c', patient);
+    await own.set('k', 'shared');
+    const cache = await openCache(client, 'c', patient);
+    for (const write of [() => cache.set('k', 'v'), () => cache.delete('k'), () => cache.clear()]) {
+      await expect(write()).rejects.toMatchObject({ code: 'CLUSTER_PERMISSION_DENIED' });
+    }
+    expect(await cache.fetch('absent', () => 'alone')).toBe('alone');
+    expect(cache.status().problem).toBeUndefined();
+    expect(await cache.fetch('k', () => 'alone')).toBe('shared');
+
+    // Each change that it learns of takes a poll, before which it would repeat the deletions.
+    await tokens.grant('app', ['write:cache:c']);
+    for (const value of ['first', 'second']) {
+      await own.set('absent', value);
+      await expect.poll(() => cache.fetch('absent', () => 'alone'), POLL).toBe(value);
+    }
+    expect(await own.fetch('k', () => 'lost')).toBe('shared');
+  });
+
   it('a channel that does not check grants is closed to a named token', async () => {
     const { members, member, token } = await start('write:key:*');
     const received = vi.fn();
@@ -344,6 +396,7 @@ it('no error quotes a secret', async () => {
     run('--token-file', secret),
     run('--token-file', `${short}/${secret}`),
     run(`--token=${secret}`),
+    Promise.resolve({ keyFile: secret }).then(backupKeyOf),
     openCluster({ ...member, key: short }),
     openCluster({ ...member, key: [KEY, short] }),
     openCluster({ ...member, token: short }),
