@@ -9,6 +9,8 @@
  *    and the next request fills the cache.
  * 3. If a URL that counted as public gives a personal response, the caller needs a second request
  *    with their own headers, and the URL bypasses the cache for a while.
+ * 4. An API key or a header such as `User-Agent` is first assumed not to matter, so that one request
+ *    fills the cache. Once it has cost a second request, it matters for the whole route (step 2).
  *
  * Invariant: a caller who may be signed in never gets a cookie that was set for nobody, because it
  * would replace their session.
@@ -55,8 +57,10 @@ export class PublicPages {
   readonly #personal: UncacheableKeys;
   /** URLs whose response to a caller's own request could not be shared. */
   readonly #unshared: UncacheableKeys;
-  /** Digests of the URLs that count as public, although no response may be stored. */
-  readonly #public = new Cache<string, true>({ maxEntries: MAX_PUBLIC_URLS });
+  /** The `Vary` of each URL that counts as public, by digest. Its response may not be stored. */
+  readonly #public = new Cache<string, string>({ maxEntries: MAX_PUBLIC_URLS });
+  /** The headers, other than credentials, by which this route's service may select a response. */
+  readonly #selecting = new Set(NEGOTIATING);
   /** For each unknown URL, the end of the request that will show whether it is public. */
   readonly #verdicts = new Map<string, Promise<void>>();
 
@@ -80,20 +84,31 @@ export class PublicPages {
     }
     const stored = this.#cache.peek(withoutCaller(request));
     if (stored && variesFor(headers, stored)) return this.#forward(request, options);
-    if (stored || this.#isPlain(request) || this.#countsAsPublic(request)) {
-      return this.#askCache(request, options);
-    }
+    if (stored) return this.#askCache(request, options);
+    const isPublic = this.#isPublicFor(request);
+    if (isPublic ?? this.#isPlain(request)) return this.#askCache(request, options);
+    if (isPublic === false) return this.#askAsCaller(request, options);
     return this.#askUnknown(request, options);
   };
 
-  /** An API key alone does not count: `cacheMs` says that the key only guards the page. */
+  /** Whether the anonymous response is likely to suit this caller, whatever the URL. */
   #isPlain({ headers }: ProxyRequest): boolean {
-    if (NEGOTIATING.some((name) => selects(headers, name))) return false;
+    for (const name of this.#selecting) if (selects(headers, name)) return false;
     return this.#identities.isAnonymous({ ...headers, 'x-caller': undefined });
   }
 
-  #countsAsPublic(request: ProxyRequest): boolean {
-    return this.#public.get(digestOf(request)) === true;
+  /** Whether the URL's public page suits this caller. Undefined unless the URL counts as public. */
+  #isPublicFor(request: ProxyRequest): boolean | undefined {
+    const vary = this.#public.get(digestOf(request));
+    return vary === undefined ? undefined : !variesFor(request.headers, { vary });
+  }
+
+  /** Notes which headers of a plain request the anonymous response lacked. */
+  #learnFrom(request: ProxyRequest, shared: ProxyResponse, isPublic: boolean): void {
+    if (!this.#isPlain(request)) return;
+    for (const name of isPublic ? variedNames(shared.headers) : ['x-caller']) {
+      if (variesFor(request.headers, { vary: name })) this.#selecting.add(name);
+    }
   }
 
   /** One request finds out about the URL. The others wait, so that a new page causes no stampede. */
@@ -103,7 +118,7 @@ export class PublicPages {
     const verdict = this.#verdicts.get(url);
     if (verdict) {
       await verdict;
-      if (this.#countsAsPublic(request)) return this.#askCache(request, options);
+      if (this.#isPublicFor(request)) return this.#askCache(request, options);
       return this.#askAsCaller(request, options);
     }
     const answer = this.#askAsCaller(request, options);
@@ -125,8 +140,10 @@ export class PublicPages {
     // The answer to a condition or a range has the headers of the whole page.
     const page =
       answer.status === 304 || answer.status === 206 ? { ...answer, status: 200 } : answer;
-    if (this.#isShareable(page) && !variesFor(request.headers, page.headers)) {
-      this.#public.set(digestOf(request), true);
+    // This response may be compressed, but the anonymous request accepts no coding.
+    const { vary = '' } = page.headers;
+    if (this.#isShareable(page) && !variesFor(request.headers, { vary })) {
+      this.#public.set(digestOf(request), vary);
     } else if (answer.status < 500) this.#unshared.add(urlOf(request));
     return answer;
   }
@@ -146,15 +163,17 @@ export class PublicPages {
     shared: ProxyResponse,
   ): ProxyResponse | Promise<ProxyResponse> {
     const isPublic = shared.isCached || this.#isShareable(shared);
-    if (!isPublic && shared.status < 500) {
-      this.#personal.add(urlOf(request));
-      this.#public.delete(digestOf(request));
-    }
+    if (!isPublic && shared.status < 500) this.#personal.add(urlOf(request));
+    // A 500 may come from the lack of the caller's headers, so the next callers send their own.
+    if (!isPublic && shared.status <= 500) this.#public.delete(digestOf(request));
+    if (isPublic && !shared.isCached)
+      this.#public.set(digestOf(request), shared.headers.vary ?? '');
     const isAnonymous = !shared.isCached && this.#identities.isAnonymous(request.headers);
     // An outage is the same for all, and asking twice would add to it.
     const suitsCaller = isPublic || isAnonymous || shared.status > 500;
     if (!suitsCaller || (isPublic && variesFor(request.headers, shared.headers))) {
       discard(shared);
+      this.#learnFrom(request, shared, isPublic);
       return this.#forward(request, options);
     }
     const answer = shared.isCached || isAnonymous ? shared : withoutFields(shared, COOKIES);

@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { discard } from '../../src/http/exchange.ts';
 import { checkCacheSettings } from '../../src/settings/cache-settings.ts';
-import { type Edge, Edges, MINUTE, read, until } from './edges.ts';
+import { type Edge, Edges, MINUTE, type Reply, read, until } from './edges.ts';
 
 let edges: Edges;
 let edge: Edge;
@@ -397,6 +397,46 @@ describe('privacy', () => {
       await edge.get(`/confirm?code=${index}`, given);
       expect(edges.requests).toHaveLength(index + 1);
     }
+  });
+
+  it.each<Reply>([
+    { headers: { 'cache-control': 'no-store' } },
+    { status: 302 },
+    { status: 500 },
+    { headers: { vary: 'X-Caller' } },
+  ])('with cacheMs, a route repeats only its first request with a key after %j', async (reply) => {
+    await reopen({ route: { cacheMs: 60_000 } });
+    edges.reply = ({ path }) => (path === '/news' ? {} : reply);
+    for (const code of [1, 2, 3, 3]) await edge.get(`/link?code=${code}`, { 'x-caller': 'ada' });
+    const callers = edges.requests.map(({ headers }) => headers['x-caller']);
+    expect(callers).toEqual([undefined, 'ada', 'ada', 'ada', 'ada']);
+    const news = [];
+    for (const name of ['ada', 'ben', 'eve'])
+      news.push(await edge.text('/news', { 'x-caller': name }));
+    expect(news).toEqual(['6', '7', '7']);
+  });
+
+  it.each([{}, { cookie: 'visits=3' }])(
+    'with cacheMs, the Vary that a caller with %j has seen spares others a second request',
+    async (first) => {
+      await reopen({ route: { cacheMs: 60_000 } });
+      replyWith({ vary: 'Accept-Language, User-Agent' });
+      await edge.get('/news', first);
+      await edge.purge({ prefix: '/' });
+      expect(await edge.text('/news', { 'accept-language': 'de' })).toBe('2');
+      expect(await edge.text('/news', { 'user-agent': 'curl' })).toBe('3');
+    },
+  );
+
+  it('with cacheMs, browsers fill the cache although the service compresses', async () => {
+    await reopen({ route: { cacheMs: 60_000 } });
+    edges.reply = ({ headers: { 'accept-encoding': coding } }) => ({
+      headers: { vary: 'Accept-Encoding', ...(coding && { 'content-encoding': 'gzip' }) },
+    });
+    const browser = { accept: 'text/html', 'accept-encoding': 'gzip' };
+    const texts = [];
+    for (let visit = 0; visit < 4; visit += 1) texts.push(await edge.text('/news', browser));
+    expect(texts).toEqual(['1', '2', '2', '2']);
   });
 
   it('a public response is shared without its cookie', async () => {
