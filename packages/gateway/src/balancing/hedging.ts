@@ -10,6 +10,7 @@ import { affinityKey } from './affinity.ts';
 
 /** The attempts overlap, so a repeated PUT or DELETE could undo the caller's next write. */
 const SAFE = new Set(['GET', 'HEAD', 'OPTIONS']);
+const TEMPORARY_REDIRECTS: readonly number[] = [302, 303, 307];
 
 export function isHedgeable(request: ProxyRequest): boolean {
   const { method, body, upgrade } = request;
@@ -18,8 +19,14 @@ export function isHedgeable(request: ProxyRequest): boolean {
   );
 }
 
+/** Whether the response may only say that another attempt has spent a link that works once. */
+function mayBeRefusal({ status }: ProxyResponse): boolean {
+  return status >= 400 || TEMPORARY_REDIRECTS.includes(status);
+}
+
 /**
- * Resolves with the first response below 500, or else settles like the attempt that ends last.
+ * Resolves with the first response below 500, or else settles like the attempt that ends last. A
+ * possible refusal starts no further attempt, and wins only once all earlier ones have failed.
  * @param mayHedge decides on each further attempt
  */
 export function hedged(
@@ -28,29 +35,41 @@ export function hedged(
   delayMs: number,
 ): Promise<ProxyResponse> {
   return new Promise((resolve, reject) => {
-    let pending = 0;
+    /** The numbers of the attempts that have not ended, in ascending order. */
+    const running = new Set<number>();
+    let started = 0;
+    let best: { readonly number: number; readonly answer: ProxyResponse } | undefined;
     let isSettled = false;
     let timer: NodeJS.Timeout | undefined;
     const start = (): void => {
-      pending += 1;
+      const number = (started += 1);
+      running.add(number);
       timer = setTimeout(hedge, delayMs);
       attempt().then(
-        (answer) => (settles(answer.status < 500) ? resolve(answer) : discard(answer)),
-        (error) => settles(false) && reject(error),
+        (answer) => end(number, answer),
+        (error) => end(number, undefined, error),
       );
     };
     const hedge = (): void => {
       if (mayHedge()) start();
     };
-    /** Notes the end of an attempt, and returns whether its result is the request's. */
-    const settles = (isGood: boolean): boolean => {
-      pending -= 1;
-      if (isSettled) return false;
+    const isBest = (number: number, answer: ProxyResponse): boolean => {
+      if (answer.status >= 500) return best === undefined && running.size === 0;
+      return best === undefined || number < best.number || !mayBeRefusal(answer);
+    };
+    const end = (number: number, answer: ProxyResponse | undefined, error?: unknown): void => {
+      running.delete(number);
       clearTimeout(timer);
-      isSettled = isGood || pending === 0;
-      if (isSettled) return true;
-      hedge();
-      return false;
+      if (answer && !isSettled && isBest(number, answer)) {
+        if (best) discard(best.answer);
+        best = { number, answer };
+      } else if (answer) discard(answer);
+      const [earliest = Number.POSITIVE_INFINITY] = running;
+      if (best) {
+        isSettled ||= best.number < earliest || !mayBeRefusal(best.answer);
+        if (isSettled) resolve(best.answer);
+      } else if (running.size === 0) reject(error);
+      else hedge();
     };
     start();
   });

@@ -40,7 +40,7 @@ export interface History {
   readonly tried: string[];
   /** The number of attempts that a backend has received. */
   sent: number;
-  /** Set once a response has won, which shows that the attempts still running were too slow. */
+  /** Set once a backend has answered, which shows that the attempts still running were too slow. */
   isAnswered: boolean;
 }
 
@@ -105,17 +105,21 @@ export class Retries {
     if (!hedgeAfterMs || this.#backends.size() < 2 || !isHedgeable(request)) {
       return this.#backends.askOne(request, options, history);
     }
+    /** By attempt, like `history.tried`. */
+    const answers: ProxyResponse[] = [];
     const attempt = async (): Promise<ProxyResponse> => {
       const index = history.tried.length;
       const answer = await this.#backends.askOne(request, options, history);
-      if (answer.status >= 500 || history.isAnswered) return answer;
-      history.isAnswered = true;
-      if (request.observer) request.observer.backend = history.tried[index];
+      answers[index] = answer;
+      history.isAnswered ||= answer.status < 500;
       return answer;
     };
     const mayHedge = (): boolean =>
       !isCancelled(options) && this.#hasUntried(history) && this.#takeRetry(history);
-    return hedged(attempt, mayHedge, hedgeAfterMs);
+    return hedged(attempt, mayHedge, hedgeAfterMs).then((winner) => {
+      if (request.observer) request.observer.backend = history.tried[answers.indexOf(winner)];
+      return winner;
+    });
   }
 
   #hasUntried({ tried }: History): boolean {

@@ -190,7 +190,7 @@ export interface RetrySettings {
   readonly afterTimeout?: boolean;
   /**
    * After this time without a response to a GET, HEAD or OPTIONS, another backend is asked too, and
-   * the first answer wins. It counts as an attempt. `false` turns it off.
+   * the first success wins. It counts as an attempt. `false` turns it off.
    * @default 2_000, unless `timeoutMs` is set or `afterTimeout` is false
    */
   readonly hedgeAfterMs?: number | false;

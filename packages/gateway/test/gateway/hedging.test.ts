@@ -39,7 +39,7 @@ it.each([0, 1, 2])(
   },
 );
 
-it.each(['503', 'a reset'])(
+it.each(['503', '410', '302', 'a reset'])(
   '%s from the second backend does not fail a slow GET',
   async (failure) => {
     const { url, asked, arrival } = await start(2);
@@ -47,14 +47,31 @@ it.each(['503', 'a reset'])(
     await arrival(1);
     await vi.advanceTimersByTimeAsync(2_000);
     await arrival(2);
-    if (failure === '503') asked[1]!.writeHead(503).end();
-    else asked[1]!.destroy();
+    if (failure === 'a reset') asked[1]!.destroy();
+    else asked[1]!.writeHead(Number(failure)).end();
     for (let turn = 0; turn < 20; turn += 1) await nextTurn();
     await vi.advanceTimersByTimeAsync(20_000);
     asked[0]!.end('report');
     expect([(await answer).body, asked.length]).toEqual(['report', 2]);
   },
 );
+
+it.each([
+  ['answers 302', 302],
+  ['answers 503', 404],
+  ['hangs', 404],
+])('after a 404 from the second backend, a GET whose first %s gets %i', async (first, status) => {
+  const { url, asked, arrival } = await start(3);
+  const answer = send(url);
+  await arrival(1);
+  await vi.advanceTimersByTimeAsync(2_000);
+  await arrival(2);
+  await new Promise<void>((resolve) => asked[1]!.writeHead(404).end(resolve));
+  for (let turn = 0; turn < 20; turn += 1) await nextTurn();
+  if (first === 'hangs') await vi.advanceTimersByTimeAsync(28_000);
+  else asked[0]!.writeHead(Number(first.slice(-3))).end();
+  expect([(await answer).status, asked.length]).toEqual([status, 2]);
+});
 
 it.each<[string, Partial<RouteSettings>]>([
   ['POST', {}],
