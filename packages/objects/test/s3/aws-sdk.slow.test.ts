@@ -454,6 +454,9 @@ it("a part's checksum is listed, and a wrong one fails the completion", async ()
     ChecksumType: 'COMPOSITE',
     Parts: [right],
   });
+  expect((await s3.listMultipartUploads({ Bucket })).Uploads).toMatchObject([
+    { ...sha256, ChecksumType: 'COMPOSITE' },
+  ]);
   const complete = (stated: sdk.CompletedPart) =>
     outcome(
       s3.completeMultipartUpload({

@@ -211,7 +211,7 @@ export async function abortUpload(exchange: Exchange): Promise<void> {
 export async function listParts(exchange: Exchange): Promise<void> {
   const { store, bucket, key, query, reply, signal } = exchange;
   const upload = await findUpload(exchange);
-  const { id, checksumAlgorithm } = upload;
+  const { id } = upload;
   const limit = pageLimit(exchange, 'max-parts');
   const marker = decimal(query.get('part-number-marker') || '0');
   valid('part-number-marker', marker, integer(0));
@@ -233,9 +233,13 @@ export async function listParts(exchange: Exchange): Promise<void> {
     MaxParts: limit,
     IsTruncated: cursor !== undefined || objects.length > limit,
     Part,
-    ChecksumAlgorithm: checksumAlgorithm?.toUpperCase(),
-    ChecksumType: checksumAlgorithm && checksumTypeOf(upload),
+    ...checksumSettingsOf(upload),
   });
+}
+
+function checksumSettingsOf(upload: ChecksumSettings): XmlFields {
+  const ChecksumAlgorithm = upload.checksumAlgorithm?.toUpperCase();
+  return { ChecksumAlgorithm, ChecksumType: ChecksumAlgorithm && checksumTypeOf(upload) };
 }
 
 async function partFields({ store, signal }: Exchange, listed: ObjectSummary): Promise<XmlFields> {
@@ -261,7 +265,9 @@ async function* openUploads(exchange: Exchange): AsyncGenerator<OpenUpload> {
   const read = async ({ key: name, modifiedMs }: ObjectSummary): Promise<OpenUpload[]> => {
     const id = name.slice(DESCRIPTIONS.length);
     const description = await describe(exchange, id);
-    return description ? [{ key: description.key, id, initiatedMs: modifiedMs }] : [];
+    if (!description) return [];
+    const checksum = checksumSettingsOf(description);
+    return [{ key: description.key, id, initiatedMs: modifiedMs, checksum }];
   };
   const batch: ObjectSummary[] = [];
   for await (const summary of listAll(store, { prefix: DESCRIPTIONS, signal })) {

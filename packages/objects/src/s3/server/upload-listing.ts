@@ -3,7 +3,7 @@
  * is selected from all of them.
  */
 import { KEY_PART } from '../../validate.ts';
-import { encodePath } from '../encoding.ts';
+import { encodePath, type XmlFields } from '../encoding.ts';
 import { pageLimit } from './bucket-operations.ts';
 import { type Exchange, isoTime } from './exchange.ts';
 import { valid } from './request.ts';
@@ -13,6 +13,8 @@ export interface OpenUpload {
   readonly key: string;
   readonly id: string;
   readonly initiatedMs: number;
+  /** The algorithm and type of its checksum, if it was created with one. */
+  readonly checksum: XmlFields;
 }
 
 /** An upload, or the common prefix that stands for several. */
@@ -64,7 +66,12 @@ export async function replyWithUploads(
     IsTruncated: last !== undefined,
     Upload: page.flatMap(({ key, upload }) =>
       upload
-        ? { Key: encode(key), UploadId: upload.id, Initiated: isoTime(upload.initiatedMs) }
+        ? {
+            Key: encode(key),
+            UploadId: upload.id,
+            Initiated: isoTime(upload.initiatedMs),
+            ...upload.checksum,
+          }
         : [],
     ),
     CommonPrefixes: page.flatMap(({ key, upload }) => (upload ? [] : { Prefix: encode(key) })),
