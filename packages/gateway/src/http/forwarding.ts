@@ -61,14 +61,14 @@ export function endToEnd(
     // Some servers treat `X_Caller` as `X-Caller`.
     if (name.includes('_') && dropped.has(name.replaceAll('_', '-'))) continue;
     const value = headers[name]!;
-    if (name === 'set-cookie') passed[name] = [value].flat();
+    if (name === 'set-cookie') passed[name] = [value].flat().map(trimEnd);
     else passed[name] = typeof value === 'string' ? trimEnd(value) : joinLines(value.map(trimEnd));
   }
   return passed;
 }
 
 /** undici keeps trailing whitespace (5.5). The built-in method would also remove the byte A0. */
-function trimEnd(value: string): string {
+export function trimEnd(value: string): string {
   let end = value.length;
   while (end > 0 && value.charCodeAt(end - 1) <= 0x20) end -= 1;
   return value.slice(0, end);

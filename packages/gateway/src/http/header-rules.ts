@@ -2,7 +2,7 @@
 import { type IncomingHttpHeaders, validateHeaderName, validateHeaderValue } from 'node:http';
 import { arrayOf, checkOptions, type Fields, name, recordOf, text } from '@ds/internal';
 import { joinLines } from './field-lines.ts';
-import { HOP_BY_HOP } from './forwarding.ts';
+import { HOP_BY_HOP, trimEnd } from './forwarding.ts';
 
 /** Changes to headers, applied in the order `remove`, `set`, `add`. Names ignore case. */
 export interface HeaderRules {
@@ -52,7 +52,8 @@ export function applyHeaderRules(
   for (const field in given) if (removed.includes(spelling(field))) delete headers[field];
   for (const [field, value] of [...Object.entries(set), ...Object.entries(add)]) {
     const key = field.toLowerCase();
-    const lines = [headers[key] ?? [], value].flat();
+    // HTTP/2 clients drop or reject a value with whitespace around it (RFC 9113, 8.2.1).
+    const lines = [headers[key] ?? [], trimEnd(value).replace(/^[ \t]+/, '')].flat();
     headers[key] = key === 'set-cookie' ? lines : joinLines(lines);
   }
   return headers;

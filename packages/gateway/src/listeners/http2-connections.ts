@@ -62,6 +62,8 @@ export class Http2Connections {
     const [toRequest] = server.listeners('stream') as [(...event: StreamEvent) => void];
     server.off('stream', toRequest).on('stream', (...event: StreamEvent) => {
       const [stream, headers, , raw = []] = event;
+      // The value ignores case (RFC 9110, 10.1.1), but Node answers `100-Continue` with 417.
+      if (headers.expect) headers.expect = headers.expect.toLowerCase();
       const connection = this.#connections.get(stream.session);
       if (connection?.admit(stream, headers, raw)) toRequest.apply(server, event);
       else stream.on('error', () => stream.destroy());

@@ -22,8 +22,8 @@ function writeHttp2Head(
   for (let index = 0; index < fields.length; index += 2) {
     (lines[String(fields[index]).toLowerCase()] ??= []).push(...[fields[index + 1]!].flat());
   }
-  // It is forbidden here (RFC 9110, 8.6), and HTTP/2 clients reset such a stream.
-  if (status === 204) delete lines['content-length'];
+  // Node sends no content with these, and HTTP/2 clients reset a stream that declares some.
+  if (status === 204 || status === 205) delete lines['content-length'];
   // An attempt that failed has left its headers behind.
   for (const name of response.getHeaderNames()) {
     if (!name.startsWith(':')) response.removeHeader(name);

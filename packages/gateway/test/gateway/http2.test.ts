@@ -53,11 +53,13 @@ it('oversized trailers are refused like headers', async () => {
   expect(await text(session.request())).toBe('1');
 });
 
-it('a 204 with a length arrives', async () => {
+it.each([204, 205])('a %i with a length arrives', async (status) => {
   const { url } = await start((_, response) =>
-    response.writeHead(204, { 'content-length': 4 }).end(),
+    response.writeHead(status, { 'content-length': 4 }).end('none'),
   );
-  expect(await statusOf((await sessionOf(url)).request())).toBe(204);
+  const stream = (await sessionOf(url)).request();
+  const [[head], body] = await Promise.all([once(stream, 'response'), text(stream)]);
+  expect([head[':status'], body]).toEqual([status, '']);
 });
 
 it('concurrent uploads divide one window, and all arrive', async () => {

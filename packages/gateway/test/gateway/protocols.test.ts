@@ -209,10 +209,10 @@ describe.each(PROTOCOLS)('over %s', (protocol) => {
       expect([(await ask(PUT, Buffer.concat([MIB, MIB]))).status, seen.length]).toEqual([503, 1]);
     });
 
-    it('waits for 100 Continue', async () => {
+    it.each(['100-continue', '100-Continue'])('waits after Expect: %s', async (expectation) => {
       const { begin } = await start((asked, response) => asked.pipe(response));
-      const { upload, answer } = begin({ ...PUT, headers: { expect: '100-continue' } });
-      await once(upload, 'continue');
+      const { upload, answer } = begin({ ...PUT, headers: { expect: expectation } });
+      expect(await Promise.race([once(upload, 'continue'), answer])).toEqual([]);
       upload.end('hello');
       expect(await text((await answer).body)).toBe('hello');
     });
@@ -270,6 +270,21 @@ describe.each(PROTOCOLS)('over %s', (protocol) => {
   );
 
   describe('headers', () => {
+    it('with whitespace around their values arrive without it', async () => {
+      const fields = ['set-cookie', 'a=1; ', 'set-cookie', 'b=2\t', 'x-service', 'c '];
+      const responseHeaders = { set: { 'x-set': ' d; ' }, add: { 'set-cookie': 'e=5 ' } };
+      const { ask } = await start((_, response) => response.writeHead(200, fields).end(), {
+        responseHeaders,
+      });
+      expect((await ask()).lines.filter((line) => /^(set-cookie|x-se)/.test(line))).toEqual([
+        'set-cookie: a=1;',
+        'set-cookie: b=2',
+        'set-cookie: e=5',
+        'x-service: c',
+        'x-set: d;',
+      ]);
+    });
+
     it.each([{}, { cache: {} }, { cacheMs: 600_000 }])(
       'on repeated lines stay apart: %o',
       async (route) => {
