@@ -15,7 +15,10 @@ import type { Router } from './router.ts';
 
 /** Longer than a cluster is likely to be down between a commit and its relay. */
 export const ONCE_TTL_MS: number = 7 * 86_400_000;
-/** Order keys that begin alike may share a lock, which only costs concurrency. */
+/**
+ * Order keys are truncated to this length. Two that are equal up to there share a lock, which
+ * reduces concurrency but keeps their order.
+ */
 export const MAX_ORDER_KEY_BYTES = 600;
 
 export class Appends {
@@ -60,7 +63,10 @@ export class Appends {
     return [...writes, ...appends];
   }
 
-  /** A replica of an earlier release would reject the commit, and so diverge from the others. */
+  /**
+   * Throws `TXN_UNSUPPORTED` unless every replica runs 0.6.0 or later. An older replica would
+   * reject a commit with appends, and its state would diverge from that of the others.
+   */
   async checkRelease(): Promise<void> {
     const router = this.#router;
     if (this.isSupported) return;

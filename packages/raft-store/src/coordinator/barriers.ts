@@ -1,7 +1,10 @@
 /**
- * The barriers of one attempt at a cut. A barrier is a prepared part that read-locks all keys of a
- * shard. It joins no queue, and does not conflict with the parts that are prepared already. It names
- * its own shard for a second part, which is never sent, so it can only be aborted.
+ * The barriers that pause writes during one attempt at a consistent snapshot (cut.ts).
+ *
+ * A barrier is a prepared part of a transaction that read-locks all keys of a shard. It bypasses
+ * the queue of claims, and does not conflict with the parts that are already prepared. Its
+ * transaction declares a second part on the same shard, which is never sent. The transaction can
+ * therefore never commit, and can only be aborted.
  *
  * Barriers are leased. The coordinator renews them by adding further ones, and a shard's janitor
  * aborts them all once none has arrived for the term of the lease. Renewals do not wait for each
@@ -75,7 +78,11 @@ export class Barriers {
     });
   }
 
-  /** Both operations share a log entry. The inquiry also fences a barrier that is still on its way. */
+  /**
+   * Aborts a barrier, and resolves with whether it was still in place. The inquiry and the abort
+   * share one log entry. If the barrier is still in transit, the inquiry also makes the shard
+   * refuse it when it arrives.
+   */
   async #abort(shard: number, id: string): Promise<boolean> {
     const { batcher } = this.#router.route(shard);
     const [wasInPlace] = await Promise.all([

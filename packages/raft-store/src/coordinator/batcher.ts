@@ -6,9 +6,11 @@
  * unchanged until a leader answers, and the session applies it once. If it certainly had no effect,
  * its operations return to the queue, where they can still be withdrawn.
  *
- * A cleanup is deferred: it joins the front of the next batch, and gets a batch of its own only if
- * none comes in time, or if this process reads a key that it unlocks. Shortly before it is due, that
- * batch joins a round of other shards, so that no call waits for a round of cleanups alone.
+ * A *cleanup* is an operation that follows a finished transaction, such as releasing its locks or
+ * deleting its record. To save log entries, it waits and goes at the front of the next batch. It
+ * gets a batch of its own only if no other is sent in time, or if this process reads a key that it
+ * unlocks. If other shards start a round shortly before the cleanup is due, it joins that round, so
+ * that no call has to wait for a round that holds only cleanups.
  */
 
 import { DeadlineTimer, offAbort, onAbort } from '@ds/internal';
@@ -50,7 +52,7 @@ const MAX_BATCHES_IN_FLIGHT = 16;
 const MAX_BYTES_IN_FLIGHT = 2 ** 22;
 /** How long a cleanup that blocks no call may wait for a batch to join. */
 const DEFERRED_MS = 500;
-/** The same for one that releases locks, for which another process may be waiting. */
+/** How long a cleanup that releases locks may wait. Another process may be waiting for them. */
 export const DEFERRED_UNLOCK_MS = 20;
 /** A cleanup that is due this soon leaves with the batches of other shards. */
 const JOINING_MS = 7;
@@ -72,7 +74,7 @@ export class Batcher implements Sender {
   #session: Session | undefined;
   #batchesInFlight = 0;
   #bytesInFlight = 0;
-  /** While it registers a session, or backs off after a refusal. */
+  /** True while the batcher registers a session, or backs off after a refusal. */
   #isPaused = false;
   #refusals = 0;
 
@@ -105,7 +107,7 @@ export class Batcher implements Sender {
     });
   }
 
-  /** For a cleanup that the shard's janitor makes up for if it is lost. */
+  /** Queues a cleanup and ignores its outcome. If it is lost, the shard's janitor does the work. */
   defer(operation: Operation): void {
     this.#defer(operation, DEFERRED_MS, ignore, ignore);
   }
@@ -119,7 +121,10 @@ export class Batcher implements Sender {
     );
   }
 
-  /** Call it before a read, which would otherwise wait for a deferred unlock. */
+  /**
+   * Sends the deferred cleanups now if they may hold a lock on `target`. Call it before a read,
+   * which would otherwise wait for that lock.
+   */
   unlock(target: Key | object): void {
     if (this.#lockedKeys.size === 0) return;
     if (typeof target !== 'string' || this.#lockedKeys.has(target)) this.sendDeferred();
@@ -200,7 +205,10 @@ export class Batcher implements Sender {
     this.#schedule();
   }
 
-  /** They go first, so that no operation of this process meets a lock that they release. */
+  /**
+   * Moves the deferred cleanups to the front of the queue, so that no operation of this process
+   * runs into a lock that they are about to release.
+   */
   #enqueueDeferred(): void {
     for (const pending of this.#deferred) this.#queuedBytes += pending.bytes;
     this.#queue = this.#deferred.concat(this.#queue);
@@ -248,7 +256,8 @@ export class Batcher implements Sender {
     this.#bytesInFlight += bytes;
     round.inFlight += 1;
     let reply = await this.#link.attempt('apply', body);
-    // After this turn, in which its waiting operations ask for the next round.
+    // End the round in a microtask. If the batch has succeeded, the code below runs first, so this
+    // batcher's queued operations have asked for the next round by then.
     void Promise.resolve().then(() => this.#rounds.returned(round));
     // Once an attempt may have reached the log, no later refusal shows that the batch had no
     // effect. It may then only be repeated under the same sequence number, or be reported as
@@ -289,7 +298,10 @@ export class Batcher implements Sender {
     for (const pending of batch) succeed(pending, readOutcome(input, pending.operation.type));
   }
 
-  /** The batch had no effect. On a full disk, its deletes can still succeed by themselves. */
+  /**
+   * Handles a batch that certainly had no effect: fails the operations that cannot succeed, and
+   * queues the others again. On a full disk, for example, the deletes can succeed without the puts.
+   */
   #refused(batch: readonly Pending[], reply: Reply): Promise<void> {
     const again: Pending[] = [];
     const denial = reply.status === 'denied' ? readDenial(reply) : undefined;

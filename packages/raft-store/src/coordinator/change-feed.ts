@@ -63,10 +63,16 @@ interface Position {
 
 const POSITION_VERSION = 1;
 const POLL_MS = 1_000;
-/** A request costs its shard a round of heartbeats, so a feed that has caught up spaces them. */
+/**
+ * Each request makes the shard's leader confirm its leadership with a round of heartbeats. A feed
+ * that has caught up therefore pauses between requests, for this long per shard of the store.
+ */
 const INTERVAL_MS_PER_SHARD = 10;
 const MAX_INTERVAL_MS = 100;
-/** A quiet position is renewed ten times within the retention, and at least this often. */
+/**
+ * While a feed has no changes to yield, it reports a newer position ten times per retention period,
+ * and at least this often.
+ */
 const MAX_RENEWAL_MS = 10_000;
 const LISTING_ROWS = 1_000;
 /** An offset for which no log has changes. */
@@ -99,7 +105,7 @@ export class ChangeFeed {
   #position!: Position;
   /** Whether `current` is due once every log has been read to the end that it first showed. */
   #isCatchingUp = false;
-  /** Since when the position is ahead of the last that the consumer has got. */
+  /** When the feed first moved beyond the last position that it gave to the consumer. */
   #unreportedSinceMs: number | undefined;
 
   constructor(router: Router, reader: CommittedReader, request: FeedRequest) {
@@ -244,7 +250,7 @@ export class ChangeFeed {
     }
   }
 
-  /** A feed outlasts the outages of its shards. */
+  /** Repeats `request` while the shard is unavailable, so that an outage does not end the feed. */
   async #patiently<T>(request: () => Promise<T>): Promise<T> {
     for (let round = 0; ; round += 1) {
       try {

@@ -1,4 +1,7 @@
-/** The coordinator's side of replica/claims.ts: one call's place in the queues of its shards. */
+/**
+ * Acquires, renews and releases the claims of one call. A *claim* is a place in the queue in which
+ * conflicting operations wait on a shard's leader; see replica/claims.ts.
+ */
 import type { Timer } from '@ds/clock';
 import { orAborted } from '@ds/internal';
 import { encode, NOTHING } from '../format/codec.ts';
@@ -21,7 +24,10 @@ import { ShardRemoved } from './shard-link.ts';
 interface Held {
   readonly shard: number;
   readonly body: Uint8Array;
-  /** The latest request. A release must follow it, or it would claim again. */
+  /**
+   * The latest claim request. If it is still in flight, it could arrive after the release and
+   * create the claim again, so the release is repeated when it ends.
+   */
   request: Promise<unknown>;
 }
 
@@ -81,14 +87,15 @@ export class ClaimHolder {
     return hasChanged;
   }
 
-  /** A claim whose release is lost expires. */
+  /** Does not wait for replies. If a release is lost, the leader lets the claim expire. */
   release(): void {
     const { id } = this;
     if (id === NO_CLAIM) return;
     const body = encode((out) => out.integer(id), undefined);
     for (const { shard, request } of this.#held) {
       const send = (): unknown => this.#router.route(shard).link.attempt('release', body);
-      // The first ends a request that is still waiting. That one may have been on its way.
+      // Release immediately, which also ends a claim request that is waiting on the leader. That
+      // request may instead still be in transit, so release again when it has returned.
       send();
       if (request !== SETTLED) void request.then(send, send);
     }
@@ -118,13 +125,18 @@ export class ClaimHolder {
     this.#renewal = this.#router.clock.setTimer(RENEW_MS, () => {
       if (this.#router.closed.aborted) return;
       this.#scheduleRenewal();
-      // Claims only schedule. If a renewal fails, the commit is validated all the same.
+      // A failed renewal can be ignored. Claims only decide whose turn it is, and the shard
+      // validates the commit with or without one.
       const idle = this.#held.filter(({ request }) => request === SETTLED);
       void Promise.allSettled(idle.map((held) => this.#ask(held)));
     });
   }
 
-  /** Values matter only for local indexes. A footprint beyond one message is approximated. */
+  /**
+   * Builds the claim request for one shard. It omits the written values, unless the shard needs
+   * them to derive the entries of local indexes. If the request still exceeds one message, it
+   * claims ranges that enclose the reads, and only the first of the writes.
+   */
   #requestFor(plan: Plan, parts: readonly PlannedPart[], shard: number): Commit {
     const { config, network } = this.#router;
     const own = parts.filter((part) => part.shard === shard);

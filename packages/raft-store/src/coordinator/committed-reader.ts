@@ -1,5 +1,6 @@
 /**
- * Reads what users see: no expired key, and nothing of the transactions of old clients.
+ * Reads the data as users see it. It hides expired keys, and the intents (uncommitted writes) and
+ * bookkeeping records of transactions by clients of 0.4.0.
  *
  * A linearizable read that meets an overdue key has it deleted through the log before it reports it
  * absent. So a leader whose clock is behind cannot bring the key back, and a follower whose clock
@@ -39,15 +40,19 @@ export class CommittedReader {
       if (!this.#isUnsettled(item, nowMs)) return found;
       if (isWeak(level)) return { ...found, item: weakView(key, item, nowMs) };
       const settlement = await this.#committer.settle(key, item, call);
-      // After the first round the item was written during this call, and so was live during it.
+      // Return the item if the leader says that it has not expired. Also return a replaced item
+      // after the first round: it was written during this call, so it was live at some instant of
+      // the call.
       if (settlement === 'kept' || (settlement === 'replaced' && round > 0)) return found;
     }
   }
 
   /**
-   * Settles what it meets, and scans again, because a transaction must validate what it has read.
-   * It ends under a steady stream of expiries too: a key that becomes overdue after the first scan
-   * was live during the call, and is returned.
+   * If a strong scan finds expired keys or intents of 0.4.0, it has them removed and scans again.
+   * Filtering them out would not do, because a transaction validates the rows that are stored.
+   *
+   * The loop ends even if keys keep expiring: a key that expires after the first scan was live
+   * during the call, and is returned.
    */
   async scan(given: Scan, level: Level, call: Call): Promise<Scanned> {
     const accepts = (row: Row): boolean =>
@@ -95,7 +100,10 @@ export function isReserved(key: Key): boolean {
   return key.includes('\0') && isReservedKey(userKeyOf(key));
 }
 
-/** What a read without a quorum, or a watch, makes of an item. */
+/**
+ * The item as a stale or session read, or a watch, sees it. An expired item is absent, and an
+ * intent of 0.4.0 shows the value from before its transaction.
+ */
 export function weakView(key: Key, item: Item, nowMs: number): Item | undefined {
   if (!item.isLegacyIntent) return isOverdue(item, nowMs) ? undefined : item;
   const stored = peekStored(userKeyOf(key), item.value);

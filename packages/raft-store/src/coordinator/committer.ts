@@ -1,8 +1,9 @@
 /**
  * Commits a plan. Every write of a store comes through here: a put, a batch, a transaction.
  *
- * It repeats a refused try after removing the obstacle, so its caller sees only the failures of its
- * own checks:
+ * If a shard refuses the commit for one of the reasons below, the committer removes the cause and
+ * tries again. Its caller therefore sees a conflict only if what it has read or required has
+ * changed:
  *
  *     contended       wait in the shards' queues
  *     stale           fetch the configuration
@@ -38,7 +39,7 @@ import { PermissionDenied } from './shard-link.ts';
 
 export type CommitResult = Committed | FailedCheck;
 
-/** The plan has had no effect, because something that it has read or demanded is not so. */
+/** The plan had no effect, because something that it read has changed, or a condition failed. */
 export interface FailedCheck {
   readonly status: 'conflict';
   /** Undefined if a range has changed, or the shard did not say. */
@@ -57,8 +58,9 @@ export interface Contender {
 }
 
 /**
- * What became of an unsettled item. It is `'kept'` if it has not expired by the leader's clock. One
- * that another write has `'replaced'` may not have expired either.
+ * The result of trying to remove an item that looked expired, or was an intent of 0.4.0. `'kept'`
+ * means that it has not expired by the leader's clock. `'replaced'` means that another write came
+ * first, so it is unknown whether the item had expired.
  */
 export type Settlement = 'removed' | 'replaced' | 'kept';
 
@@ -232,7 +234,11 @@ export class Committer {
     }
   }
 
-  /** `'stale'` if an index has refused the plan, and the indexes have changed since `config`. */
+  /**
+   * Adds the entries of global indexes to the plan. If that fails on a duplicate or an unindexable
+   * value, but the indexes have changed since `config`, it returns `'stale'` so that the caller
+   * tries again.
+   */
   async #extend(
     plan: Plan,
     config: Config,
@@ -240,7 +246,9 @@ export class Committer {
     contender: Contender | undefined,
   ): Promise<Extended | 'stale'> {
     const reading = { ...call, bookmark: undefined };
-    // A check of the overdue version stands for the read, which must then not be an older one.
+    // When an expired key is deleted, `withEntries` adds no check of the value that it reads, and
+    // relies on the plan's `'overdue'` check. The read must therefore be linearizable, or the
+    // entries of an older value could be removed.
     const level = plan.checks[0]?.type === 'overdue' ? 'linearizable' : 'leader';
     const read = async (key: Key) =>
       contender?.known?.(key) ?? this.#items.get(key, level, reading);
@@ -257,8 +265,9 @@ export class Committer {
   }
 
   /**
-   * Returns if the entry has changed by now or was an orphan, or if its holder had expired or is not
-   * as `plan` read it.
+   * Called when the check of a unique index entry has failed. It throws `KV_DUPLICATE` if another
+   * live record really has that index key. In all other cases it returns, and the caller tries the
+   * commit again.
    */
   async #rejectDuplicate(plan: Plan, check: Check, addition: Addition, given: Call): Promise<void> {
     const call = { ...given, bookmark: undefined };

@@ -1,8 +1,9 @@
 /**
- * Reports the watches and feeds of a store that are cut off from a shard. They outlast an outage and
- * then catch up, so their consumers could not tell it from a time without changes.
+ * Reports a problem when the watches and change feeds of a store cannot reach a shard. They do not
+ * fail during an outage, but wait and then catch up. Without this report, their consumers could not
+ * tell an outage from a period without changes.
  *
- * Cost: while one is open, a confirmed read per shard and interval.
+ * Cost: while any watch or feed is open, one quorum-confirmed read per shard every five seconds.
  */
 import type { Timer } from '@ds/clock';
 import { messageOf } from '../waiting.ts';

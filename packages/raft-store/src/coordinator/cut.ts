@@ -52,9 +52,9 @@ export interface Cut<Snapshot, JournalSnapshot> {
 /** A source, with the layout that it had when the attempt began. */
 type Planned<Snapshot> = CutSource<Snapshot> & { readonly layout: Layout };
 
-/** The time limit of an attempt on stores whose commits take no time. */
+/** The fixed part of an attempt's time limit. Three commit latencies are added to it. */
 const BASE_MS = 1_000;
-/** The lease of a barrier on such a store. It covers two lost renewals. */
+/** The fixed part of a barrier's lease, which covers two lost renewals. One latency is added. */
 const BASE_LEASE_MS = 1_500;
 const COMMITS_PER_ATTEMPT = 3;
 /** After this many attempts have run out of time, the measured latency is taken to be too low. */
@@ -63,7 +63,10 @@ const ATTEMPTS_AT_MEASURED_LATENCY = 2;
 const SLOW_COMMIT_MS = 250;
 const MAX_COMMIT_MS = 5_000;
 const TIMEOUT_MS = 60_000;
-/** A slow store must not spend its timeout on a single stalled attempt and the rest after it. */
+/**
+ * The timeout for a slow store. One stalled attempt and the pause after it could otherwise use up
+ * all of `TIMEOUT_MS`.
+ */
 const SLOW_TIMEOUT_MS = 150_000;
 const MIN_REST_MS = 50;
 
@@ -89,7 +92,8 @@ export async function takeCut<Snapshot extends Closable, JournalSnapshot extends
     const inCutover = planned.find((source) => source.router.config.previous !== undefined);
     let pausedMs = 0;
     if (inCutover) {
-      // A cutover is awaited, unless it waits for a shard that is down.
+      // Wait for the cutover to end. The trial snapshots throw if a shard is down, in which case
+      // the cutover could not end.
       await closeAll(await snapshotsOf([inCutover], signal));
     } else if (planned.length === 1 && first.layout.shards === 1 && !snapshotJournal) {
       // One snapshot is one instant by itself.
@@ -137,13 +141,14 @@ async function probe(
     snapshotsOf(sources, signal).then(closeAll),
   ]);
   const commitMs = latency.status === 'fulfilled' ? latency.value : undefined;
-  // The transactions of a slow store may outlast every snapshot's wait, until barriers stop them.
+  // A snapshot waits only briefly for prepared transactions. On a slow store it may time out until
+  // the barriers keep new ones out, so a failed trial snapshot is not an error there.
   const isSlow = commitMs !== undefined && commitMs >= SLOW_COMMIT_MS;
   if (snapshots.status === 'rejected' && !isSlow) throw snapshots.reason;
   return commitMs;
 }
 
-/** Closes the snapshots unless it resolves with true. */
+/** Resolves with whether the layout is unchanged. In every other case it closes the snapshots. */
 async function keepsLayout({ router, layout }: Planned<Closable>, snapshots: readonly Closable[]) {
   let isKept = false;
   try {

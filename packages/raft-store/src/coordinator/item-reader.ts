@@ -29,13 +29,13 @@ export interface Page extends ShardSpan {
 }
 
 export interface Scan {
-  /** The parts of the range, by a given layout. */
+  /** Splits the range into the parts that each shard holds under `layout`. */
   readonly spans: (layout: Layout) => readonly ShardSpan[];
   readonly limit: number;
   readonly reverse: boolean;
   /** The scan ends with the row that reaches this size. */
   readonly maxBytes?: number;
-  /** Other rows count towards no limit. @default all */
+  /** Filters the rows. Rejected rows count towards neither `limit` nor `maxBytes`. @default all */
   readonly accepts?: (row: Row) => boolean;
 }
 
@@ -43,7 +43,7 @@ export interface Scanned {
   readonly rows: Row[];
   /** False if the range certainly has no further row. */
   readonly mayContinue: boolean;
-  /** They cover the range up to the last row, on every shard. */
+  /** The pages that were fetched. On every shard, they cover the range up to the last row. */
   readonly pages: readonly Page[];
   readonly layoutEpoch: number;
 }
@@ -114,7 +114,9 @@ export class ItemReader {
     return { page: { shard, lower: read.lower, upper: read.upper, rows, sequence }, unread };
   }
 
-  /** Returns the number of a shard that has refused. */
+  /**
+   * Runs the scan under one layout. If a shard refuses its request, returns that shard's number.
+   */
   async #merge(scan: Scan, layout: Layout, level: Level, call: Call): Promise<Scanned | number> {
     const { limit, reverse, maxBytes = Infinity, accepts } = scan;
     const spans = scan.spans(layout);
@@ -132,7 +134,8 @@ export class ItemReader {
       const active = areDisjoint ? cursors.slice(0, 1) : cursors;
       const empty = active.filter(({ rows: buffered, position }) => position === buffered.length);
       if (empty.length > 0) {
-        // A shard's share with some slack, and more each time that skipped rows have used it up.
+        // Ask each shard for its share of the missing rows, plus a margin for uneven hashing. The
+        // size grows with each fetch, in case `accepts` rejects many rows.
         const share = (limit - rows.length) / active.length;
         const slack = active.length === 1 ? 0 : 2 * Math.sqrt(share);
         const size = Math.min(MAX_PAGE_ROWS, Math.ceil(share + slack) + fetches ** 2);
@@ -189,7 +192,10 @@ export class ItemReader {
   }
 }
 
-/** Holds while `key` is as it was found. That of an absent key carries the sequence of its read. */
+/**
+ * Returns a check that passes while `key` is unchanged since the read. An absent key has no
+ * version, so its check carries the shard's sequence number at the time of the read.
+ */
 export function checkOfRead(key: Key, { item, sequence }: Found): Check {
   return { key, type: item ? 'version' : 'absent', version: item?.version ?? sequence };
 }

@@ -78,7 +78,10 @@ export class Network {
   readonly #isMember: boolean;
   readonly #refusal: Endpoint['refusal'];
   #lastId = 0;
-  /** Counts only relayed attempts, so that no cycle of retries meets the same relay each time. */
+  /**
+   * Picks the relaying member round-robin. It counts only relayed attempts, because with a count of
+   * all attempts, a regular pattern of retries could pick the same member every time.
+   */
   #relayed = 0;
 
   /** @param serve given on a member, which answers the other members on the same channel */

@@ -1,12 +1,12 @@
 /**
- * Abandons the requests that wait for a silent leader of a shard, as soon as it has a successor.
+ * Abandons the requests that wait for an unresponsive leader, as soon as the shard has a new one.
  *
  * A host that loses power or is paused closes no connection, so its requests would otherwise wait
  * for their timeout, long after the election. While a request is overdue, this process therefore
  * looks for another leader: in its own replica if it has one, and else by asking the other replicas.
  *
- * Invariant: an abandoned request ends as `'uncertain'`, like one that timed out. So wrong news of a
- * leader costs a retry, which the batch's session applies once.
+ * Invariant: an abandoned request ends as `'uncertain'`, like one that timed out. If the report of
+ * a new leader was wrong, the only cost is a retry, which the batch's Raft session deduplicates.
  * Cost: one timer per shard, and no message while replies are prompt.
  */
 import type { Clock } from '@ds/clock';
@@ -21,10 +21,13 @@ interface Attempt {
 
 /** Far longer than a commit within a region, and shorter than an election. */
 const OVERDUE_MS = 400;
-/** A replica holds these requests for up to a second on purpose. */
+/** For `'changes'` and `'claim'`, which are long polls: a replica may hold them for a second. */
 const LONG_POLL_OVERDUE_MS = 1_400;
 const CHECK_INTERVAL_MS = 100;
-/** A `'describe'` that needs no quorum. Every reply names the leader. */
+/**
+ * The body of a `'describe'` request that a replica answers without asking a quorum. It is sent
+ * only because every reply names the leader.
+ */
 const UNCONFIRMED = Uint8Array.of(0);
 
 export class PendingAttempts {
@@ -33,7 +36,10 @@ export class PendingAttempts {
   readonly #shard: number;
   readonly #onLeader: (leader: string) => void;
   readonly #pending = new Set<Attempt>();
-  /** By member. Its requests share a signal, because creating one costs as much as a write. */
+  /**
+   * By member. All requests to one member share an abort signal, because creating a signal takes as
+   * much CPU time as a write.
+   */
   readonly #controllers = new Map<string, AbortController>();
   readonly #timer: DeadlineTimer;
   #probes = 0;

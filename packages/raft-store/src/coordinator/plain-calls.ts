@@ -45,7 +45,10 @@ export const CURRENT: Dialect = {
 };
 
 const DATA_END = spanOf(SPACE.data).upper;
-/** A converted store keeps its versions, before which its router had put a shard's number. */
+/**
+ * A version, with an optional prefix that is ignored. The router of 0.4.0 put the shard's number
+ * and a colon before each version, and callers may still hold those after a conversion.
+ */
 const VERSION = /^(?:\d+:)?([1-9]\d{0,14})$/;
 const NO_CHECKS: readonly Check[] = [];
 
@@ -95,7 +98,7 @@ export class PlainCalls {
     const { fence, signal, bookmark, useReserve } = options;
     const { isLegacy } = this.#dialect;
     const writes: Mutation[] = [];
-    /** With the position of its write, or -1 for a fence. */
+    /** Maps each check to the position of its write in the batch, or to -1 for a fence. */
     let conditions: Map<Check, number> | undefined;
     let ttlKeepers: Set<Key> | undefined;
     for (const { key, version } of fence) {
@@ -120,7 +123,8 @@ export class PlainCalls {
       ? this.#commitKeepingTtls(plan, ttlKeepers, call)
       : this.#committer.commit(plan, call));
     if (result.status === 'committed') return String(result.version);
-    // Across shards, a failed condition may have hidden a failed fence.
+    // Only one failed check is reported. If it is a condition, a fence on another shard may have
+    // failed too, and `KV_FENCED` takes precedence.
     const position = conditions!.get(result.check!)!;
     if (position >= 0 && fence.length > 0) await this.#checkFence(fence, call);
     throw refusalOf(result, position);
@@ -180,8 +184,9 @@ export class PlainCalls {
   }
 
   /**
-   * The caller knew the versions before the call, and a version never recurs. So a fence that holds
-   * after a linearizable read has held during it.
+   * Checks the fences after a read. That suffices: each fence's key had its version before the
+   * call, and a key never returns to an earlier version. So if it still has that version, it also
+   * had it during the read.
    */
   async #checkFence(fence: readonly Fence[], call: Call): Promise<void> {
     const found = await Promise.all(

@@ -23,14 +23,19 @@ export interface Plan {
   readonly spans?: readonly ShardSpanCheck[] | undefined;
   /** The layout by which `spans` were read. */
   readonly layoutEpoch?: number | undefined;
-  /** The global indexes whose entries `writes` includes. */
+  /**
+   * The `indexEpoch` of the configuration for whose global indexes `writes` includes the entries.
+   */
   readonly indexEpoch?: number | undefined;
-  /** Whether one of them has `pairsElements`. */
+  /** Whether any of those global indexes has `pairsElements`. */
   readonly pairsElements?: boolean | undefined;
   /** Whether even a commit on one shard records its outcome, for `resolveTransaction`. */
   readonly isRecorded?: boolean | undefined;
   readonly isLegacy?: boolean | undefined;
-  /** For the work that a claim's holder may itself be waiting for. */
+  /**
+   * Skips the queue of claims. This is for work that the holder of a claim may itself be waiting
+   * for, such as deleting an expired key, which would otherwise deadlock.
+   */
   readonly bypassesClaims?: boolean | undefined;
   /** Contention counts as a conflict, so the plan never waits for a claim. */
   readonly avoidsQueues?: boolean | undefined;

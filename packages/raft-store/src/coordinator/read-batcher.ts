@@ -27,10 +27,13 @@ interface Pending {
   readonly reject: (error: unknown) => void;
 }
 
-/** One locked key delays the others of its request by at most this long. */
+/**
+ * How long a replica waits for a lock if the request has several reads. It is short, because one
+ * locked key delays them all. A read that is still blocked is then repeated alone.
+ */
 const SHARED_WAIT_MS = 25;
 const SOLE_WAIT_MS = 1_000;
-/** Within the smallest message of a transport. */
+/** Small enough for a transport with the lowest allowed limit on the size of a message. */
 const MAX_REQUEST_BYTES = 12_000;
 const UNSEEN: Progress = { epoch: 0, position: 0 };
 const STALE: Finding = {
@@ -64,7 +67,7 @@ export class ReadBatcher implements Sender {
     });
   }
 
-  /** For a read with a bookmark, or of a locked key. */
+  /** Sends one read in a request of its own. Used if it has a bookmark, or its key is locked. */
   async readAlone(
     target: Target,
     level: Level,
@@ -90,7 +93,7 @@ export class ReadBatcher implements Sender {
     this.#gathered.clear();
   }
 
-  /** A reply has the leading findings that fit, so the rest is asked for again. */
+  /** A reply holds only as many results as fit in one message, so this asks again for the rest. */
   async #send(batch: Pending[], level: Level, round: Round): Promise<void> {
     let left = batch;
     // A round does not wait for a shard that has not answered an earlier one.
@@ -104,7 +107,8 @@ export class ReadBatcher implements Sender {
         left = left.slice(findings.length);
       }
     } catch (error) {
-      // A denied target must not fail the other reads of its turn.
+      // If the token may not read one key, the whole request is denied. Repeat each read alone, so
+      // that the allowed ones succeed.
       const mustSplit = error instanceof PermissionDenied && left.length > 1;
       for (const { target, resolve, reject } of left) {
         if (mustSplit)

@@ -1,13 +1,14 @@
 /**
- * Decides when the batches of one process leave, for all shards of a store together.
+ * Decides when one process sends its batches, for all shards of a store together. A *round* is the
+ * set of batches that are sent at the same moment.
  *
  * As in Nagle's algorithm, operations leave immediately if none is in flight, and otherwise when
  * those have returned. So a lone caller is not delayed, and many callers share their log entries.
  * The batches of a round leave in one turn, so on each member they also share frames and a sync.
  * Reads have rounds of their own, and share the messages that confirm their leaders.
  *
- * A round ends without its stragglers after twice the usual time, so a slow shard delays the others
- * once, and briefly.
+ * If a round takes twice as long as usual, the next one starts without waiting for the missing
+ * replies. A slow shard therefore delays the others only once, and briefly.
  */
 import type { Clock, Timer } from '@ds/clock';
 
@@ -53,7 +54,7 @@ export class Rounds {
     }
   }
 
-  /** `sender` takes part in the next round, without asking for one. */
+  /** Includes `sender` in the next round, but does not cause a round to start. */
   join(sender: Sender): void {
     this.#joining.add(sender);
   }

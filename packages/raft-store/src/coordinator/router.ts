@@ -126,8 +126,9 @@ export class Router implements LinkParts {
   }
 
   /**
-   * After `shard` has refused a call that was routed by `used`. If this process knows no newer
-   * configuration, the shard is behind or in a cutover, and the call waits a moment.
+   * Prepares a retry after `shard` has refused a call that was routed by the configuration `used`.
+   * It fetches the shard's configuration. If that is no newer, the shard is behind or in a cutover,
+   * so the call backs off before it tries again.
    */
   async reroute(shard: number, used: Config, round: number, call: Call): Promise<void> {
     if (this.config === used) await this.#refresh(shard);
@@ -140,7 +141,10 @@ export class Router implements LinkParts {
     return sleep(this.clock, delayMs, eitherSignal(signal, this.closed));
   }
 
-  /** @throws unless the call, which has had no effect so far, may go on */
+  /**
+   * Throws if the call is aborted or past its deadline, or the store is closed. The call must have
+   * had no effect so far, because the error says so.
+   */
   checkTime({ deadlineMs, signal }: Call, obstacle: string): void {
     signal?.throwIfAborted();
     this.closed.throwIfAborted();
@@ -149,7 +153,10 @@ export class Router implements LinkParts {
     throw new KvError('KV_UNAVAILABLE', message);
   }
 
-  /** What `bookmark` has seen of a shard, in the latest layout that it has seen of any. */
+  /**
+   * The log position of `shard` that `bookmark` has seen. Only positions in the bookmark's latest
+   * layout count. If it has none there for this shard, the result is position 0 in that layout.
+   */
   seenOf(bookmark: Bookmark, shard: number): Progress {
     const positions = bookmark.positions(this.#bookmarkId);
     const epoch = Math.max(0, ...[...positions.values()].map((each) => each.epoch));
@@ -161,7 +168,10 @@ export class Router implements LinkParts {
     bookmark.advance(this.#bookmarkId, String(shard), progress);
   }
 
-  /** Gives the cleanups of finished transactions a moment, so that their locks do not outlast them. */
+  /**
+   * Before closing, sends the deferred cleanups and waits up to a second for them. Otherwise the
+   * locks of finished transactions would remain until a janitor recovers them.
+   */
   async drain(): Promise<void> {
     const endsAtMs = this.clock.monotonic() + CLOSE_MS;
     const batchers = (): Batcher[] => this.#routes.flatMap((route) => route?.batcher ?? []);

@@ -12,7 +12,7 @@ export interface LinkParts {
   readonly network: Network;
   readonly clock: Clock;
   readonly random: () => number;
-  /** Aborts with the error of every later call. */
+  /** Aborts when the store closes. Its reason is the error with which later calls reject. */
   readonly closed: AbortSignal;
   /** Whether an alteration has emptied and removed the shard. */
   isRemoved(shard: number): boolean;
@@ -76,7 +76,10 @@ export class ShardLink {
     return reply;
   }
 
-  /** For requests that change nothing in the log. */
+  /**
+   * Repeats a request until it succeeds, is refused for good, or `deadlineMs` passes. Use it only
+   * for requests that append nothing to the log, because those are safe to repeat.
+   */
   async request(
     kind: RequestKind,
     body: Uint8Array,
@@ -108,7 +111,9 @@ export class ShardLink {
     return reply.status === 'ok' ? reply.body : undefined;
   }
 
-  /** The first redirect is followed immediately. */
+  /**
+   * Backs off before a retry. Round 0 does not wait, so the first redirect is followed immediately.
+   */
   async pause(round: number): Promise<void> {
     const { clock, random, closed } = this.#parts;
     if (this.#parts.isRemoved(this.shard))

@@ -1,6 +1,7 @@
 /**
- * Merges the watches of all shards into one. If any shard lists again, as after a failover or a
- * change of the layout, all do, behind a single `reset`.
+ * Merges the watches of all shards into one. If one shard's watch restarts its listing, as after a
+ * failover or a change of the layout, all of them are restarted. The consumer sees a single
+ * `reset`, followed by the keys of every shard.
  */
 import { eitherSignal } from '@ds/internal';
 import type { Change, Kv } from '@ds/kv';
@@ -32,7 +33,8 @@ export async function* watchShards(
         if (change.type === 'reset') break;
         if (change.type === 'current') {
           if (--listing > 0) continue;
-          // A cutover before the shards had subscribed has reset none of them.
+          // A cutover resets only the watches that exist at the time. If one happened just before
+          // these started, they cover the wrong shards, so check that the layout is still current.
           await router.describe(0);
           if (router.config.layout.epoch !== epoch) break;
           round = 0;

@@ -1,7 +1,8 @@
 /**
  * The configuration that every shard of a store holds in its own log: which keys it owns, and which
- * indexes it maintains. A coordinator routes by a copy, and a shard rejects what an outdated copy
- * sent to it, so the control plane is on the path of no call.
+ * indexes it maintains. A coordinator (the process that makes a call) routes by its cached copy. If
+ * that copy is outdated, the shard rejects the request and the coordinator fetches the new one. So
+ * no read or write has to ask the cluster's control plane.
  */
 import {
   among,
@@ -48,23 +49,38 @@ export interface IndexConfig {
 }
 
 export interface Config {
-  /** Rises with every change. It also fences the imports of a move. */
+  /**
+   * Rises with every change. Each batch of keys that a move copies to a shard names this epoch, so
+   * the shard can reject a batch from an earlier move.
+   */
   readonly epoch: number;
   readonly layout: Layout;
-  /** During a cutover, the previous layout. A shard then serves only what it owns in both. */
+  /**
+   * The previous layout, during a *cutover*: the step of resharding in which the shards switch to
+   * the new layout. Meanwhile a shard serves only the keys that it owns in both layouts.
+   */
   readonly previous?: Layout | undefined;
   /** By shard: the epoch of the layout during which it was last created. 0 for an initial shard. */
   readonly creationEpochs?: readonly number[] | undefined;
-  /** Whether shards may hold keys that they do not own, and keep all their changes for a move. */
+  /**
+   * Whether keys are being moved between shards. A shard may then hold keys that it does not own.
+   * It also logs every change and does not trim that log, because the move replays it.
+   */
   readonly isMoving: boolean;
   /** Whether a conversion is filling the store, which then serves no calls. */
   readonly isFilling?: boolean | undefined;
-  /** New versions are above this, so that a moved key never gets a version again. */
+  /**
+   * Every new version is above this. A key that has moved to another shard therefore never gets a
+   * version that it had before.
+   */
   readonly minVersion: number;
   readonly indexes: readonly IndexConfig[];
   /** The highest id that an index has had. */
   readonly lastIndexId: number;
-  /** Rises when a global index is added or dropped, because coordinators write their entries. */
+  /**
+   * Rises when a global index is added or dropped. Coordinators compute the entries of global
+   * indexes, so a shard uses this to detect a commit that was computed for other indexes.
+   */
   readonly indexEpoch: number;
   /**
    * The minor version that every replica runs, such as 6. Absent until all run 0.6.0. Whatever an

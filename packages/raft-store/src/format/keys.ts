@@ -40,11 +40,14 @@ export const SPACE = {
   expiry: 'x',
 } as const;
 
-/** The space and the id of the index, with which each of its entries begins. */
+/** The length of the prefix of an index entry: one byte for the space, and two for the index id. */
 export const INDEX_PREFIX_BYTES = 3;
 export const MAX_USER_KEY_BYTES = 1_024;
 export const MAX_INDEX_KEY_BYTES = 512;
-/** Above an index entry, which holds both kinds of key, and below the B+tree's limit. */
+/**
+ * Large enough for the key of an index entry, which contains an index key and a user's key, and
+ * below the B+tree's limit on keys.
+ */
 export const MAX_KEY_BYTES = 1_600;
 /** The length of the numbers in keys, which are big-endian so that they sort. */
 export const NUMBER_BYTES = 6;

@@ -27,7 +27,10 @@ export interface OutboxBounds {
 export const OUTBOX_RELEASE = 6;
 /** Leaves room for a receipt in one append of a cluster's journal, which takes 1,000,000 bytes. */
 export const MAX_PAYLOAD_BYTES = 950_000;
-/** The start of the hidden keys that let an append happen only once. */
+/**
+ * The prefix of the hidden keys that deduplicate appends. A transaction that completes a job writes
+ * such a key, so a second transaction for that job finds it and fails.
+ */
 export const ONCE_PREFIX: Key = `${SPACE.data}${RESERVED_PREFIX}once/`;
 const VERSION = 1;
 

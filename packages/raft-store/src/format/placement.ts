@@ -2,9 +2,9 @@
  * Maps keys to shards. Keys are stored without a shard prefix, so each shard keeps them in the
  * user's order, and a change of the layout rewrites only the keys that move.
  *
- * A hash layout uses jump consistent hashing (Lamping and Veach, 2014): going from n to m shards
- * moves only the keys of the shards in between. A global index entry is placed by the first part of
- * its index key, so that a query for that part asks one shard.
+ * A hash layout uses jump consistent hashing (Lamping and Veach, 2014): changing the number of
+ * shards moves keys only to the added shards, or from the removed ones. A global index entry is
+ * placed by the first part of its index key, so that a query for that part asks one shard.
  */
 import { byteString } from '@ds/internal';
 import { decodeIndexKey, encodeLeadingParts } from '@ds/shard/index-keys';
@@ -26,7 +26,7 @@ export interface ShardSpan extends Span {
 }
 
 const DATA = spanOf(SPACE.data);
-/** Of the encoding of index keys in `@ds/shard`. */
+/** The bytes that start and end a string in the encoding of index keys (`@ds/shard`). */
 const STRING_TAG = '\x60';
 const STRING_END = '\0\x01';
 
@@ -36,7 +36,7 @@ export function shardOf(layout: Layout, key: Key): number {
   if (shards === 1) return 0;
   if (key[0] === SPACE.append) return shardOf(layout, key.slice(1));
   if (key[0] === SPACE.globalIndex) {
-    // A string, the usual first part, is hashed where it stands.
+    // The first part is usually a string, which can be hashed in place without decoding the key.
     const end =
       key[INDEX_PREFIX_BYTES] === STRING_TAG ? key.indexOf(STRING_END, INDEX_PREFIX_BYTES) : -1;
     if (end >= 0) return jump(hash(key, INDEX_PREFIX_BYTES, end + STRING_END.length), shards);

@@ -6,7 +6,10 @@ import { type Config, checkConfig } from './config.ts';
 /** The first release whose replicas keep snapshots. */
 export const SNAPSHOT_RELEASE = 6;
 export const MAX_LIFETIME_MS: number = 24 * 3_600_000;
-/** A replica releases its part if the holder has been silent for this long. */
+/**
+ * A replica releases its part of a snapshot if the process that opened the snapshot has neither
+ * read nor renewed it for this long.
+ */
 export const PIN_LEASE_MS = 60_000;
 
 /** The body of `'snapshot'` and `'pin'`. A repeated request has the same id. */

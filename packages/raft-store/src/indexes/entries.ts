@@ -71,7 +71,10 @@ export function entriesOf(
   return entries;
 }
 
-/** The entries of a stored value. One that predates an index may be unindexable, and has none. */
+/**
+ * The index entries of a value that is already stored. A value that was written before an index
+ * existed may exceed its limits. It then has no entries in that index, and this does not throw.
+ */
 export function storedEntriesOf(
   indexes: readonly IndexConfig[],
   key: Key,

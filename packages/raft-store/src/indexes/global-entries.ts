@@ -35,7 +35,11 @@ export function globalIndexesOf({ indexes }: Config): readonly IndexConfig[] {
   return indexes.length === 0 ? indexes : indexes.filter(({ scope }) => scope === 'global');
 }
 
-/** Whether a write is likely to change an entry. The shard tells when another does, or is invalid. */
+/**
+ * Predicts, without reading, whether `writes` change entries of a global index. If the prediction
+ * misses a change or an invalid value, the shard refuses the commit, and the committer handles
+ * that.
+ */
 export function writesIndexedValue(config: Config, writes: readonly Mutation[]): boolean {
   const indexes = globalIndexesOf(config);
   if (indexes.length === 0) return false;
@@ -126,7 +130,7 @@ async function holderAmong(
   return records.find((record) => item && record === recordOf({ item })) ?? records[0]!;
 }
 
-/** Its `key` is that of the record that has the index key already. */
+/** The `KV_DUPLICATE` error. Its `key` is that of the record that already has the index key. */
 export function duplicate({ entry, record }: Addition, holder: Uint8Array): KvError {
   const { parts } = decodeIndexKey(bytesOf(entry.key, INDEX_PREFIX_BYTES));
   const indexKey = JSON.stringify(parts.length === 1 ? parts[0] : parts);

@@ -1,16 +1,19 @@
 /**
  * The queue in which contended operations wait on the leader, in order of arrival.
  *
- * Transactions are optimistic, so under contention most of their attempts would be wasted. An
- * operation that has lost once therefore claims its footprint, and runs again when every earlier
- * conflicting claim is released. Meanwhile the leader refuses the operations that would overtake
- * it. So n contenders cost O(n) attempts, and none starves.
+ * Transactions are optimistic, so under contention most of their attempts would be wasted. After
+ * its first conflict, an operation therefore *claims* its footprint: the keys and ranges that it
+ * reads and writes. It runs again when every earlier conflicting claim is released. Meanwhile the
+ * leader refuses the operations that would overtake it. So n contenders cost O(n) attempts, and
+ * none starves.
  *
- * A coordinator claims its shards in ascending order, all keys of one at a time, and holds no lock
- * while it waits. So claims cannot deadlock. They only schedule: they are not replicated, a new
- * leader starts without any, and validation alone keeps transactions serializable.
+ * Claims cannot deadlock, because a coordinator claims its shards in ascending order, claims all
+ * keys of a shard in one request, and holds no lock while it waits. Claims only decide whose turn
+ * it is: they are not replicated, a new leader starts without any, and validation alone keeps
+ * transactions serializable.
  *
- * Cost of a claim: O(1) per key, apart from the claims that share it. One of a range visits all claims.
+ * Cost of a claim: O(1) per key, plus the earlier claims that it must wait for. A claim that
+ * includes a range is compared with all other claims.
  */
 import type { Key } from '../format/keys.ts';
 import { SpanSet } from '../format/span-set.ts';
@@ -19,7 +22,11 @@ import type { Footprint } from './locks.ts';
 /** Reads are compatible with each other, and so are writes that depend on no read. */
 type Mode = 'read' | 'blind' | 'update';
 
-/** The last two groups of mutually compatible claims of a key. Earlier groups are done before these. */
+/**
+ * The claims of one key form a sequence of groups, whose members are compatible with each other.
+ * Only the last two groups are kept. A new claim waits for the group before its own, and that group
+ * already waits for all earlier ones.
+ */
 interface KeyQueue {
   mode: Mode;
   last: Set<Claim>;
@@ -34,7 +41,7 @@ export class Claim {
   blockers = 0;
   readonly dependents: Claim[] = [];
   isReleased = false;
-  /** Its coordinator renews it until then. */
+  /** The leader releases the claim at this time, unless its coordinator has renewed it. */
   expiresAtMs = 0;
   /** Ends the wait of the coordinator's current request. */
   wake: (() => void) | undefined;
@@ -52,7 +59,10 @@ export class Claim {
 
 export class Claims {
   readonly #byId = new Map<number, Claim>();
-  /** Includes released claims that still wait, because later ones wait through them. */
+  /**
+   * All claims in the queue. One that is released before its turn stays until its turn comes,
+   * because later claims wait for it in place of the earlier ones.
+   */
   readonly #queued = new Set<Claim>();
   readonly #granted = new Set<Claim>();
   readonly #withSpans = new Set<Claim>();
@@ -108,7 +118,10 @@ export class Claims {
     }
   }
 
-  /** Whether an operation would overtake a claim. One with a claim overtakes only granted ones. */
+  /**
+   * Whether the leader must refuse an operation, because it would overtake a conflicting claim. If
+   * the operation's own claim is granted, only the other granted claims count.
+   */
   refuses(footprint: Footprint, id: number): boolean {
     const own = this.#byId.get(id);
     const asking = new Claim(id, footprint);
@@ -127,7 +140,10 @@ export class Claims {
     return this.#inTheWayOfRanges(asking).length > 0;
   }
 
-  /** Releases the claims of dead coordinators, and ends the waits of the others for a renewal. */
+  /**
+   * Releases the claims that have expired. If a claim expires by `renewBeforeMs`, its waiting
+   * request is answered now, so that the coordinator asks again and thereby renews it.
+   */
   expire(nowMs: number, renewBeforeMs: number): void {
     for (const claim of [...this.#byId.values()]) {
       if (claim.expiresAtMs <= nowMs) this.release(claim.id);

@@ -7,8 +7,9 @@
  * It must not fall behind the writers, which may send any number of keys in each round trip. So a
  * step deletes twice as many keys as have received a TTL during the step before it.
  *
- * It never waits for a claim, nor overtakes one: a transaction that has claimed a range would
- * otherwise lose to every expiry in it. Such keys stay for a later pass, and no reader sees them.
+ * It neither waits for a claim (claims.ts) nor overtakes one. If it overtook claims, a transaction
+ * that has claimed a range would conflict with every expiry in that range. Claimed keys are left
+ * for a later pass, and readers do not see them meanwhile, because reads check the expiry time.
  */
 import { sleep } from '@ds/clock';
 import { byteString } from '@ds/internal';
@@ -25,7 +26,10 @@ const MAX_KEYS_PER_STEP = 32_000;
 const KEYS_PER_COMMIT = 500;
 /** A commit that is refused is split into this many, until the keys in the way are alone. */
 const SPLITS = 8;
-/** For keys that are claimed or moving away, or have not expired by the time of the commit. */
+/**
+ * The delay before another pass over keys that could not be deleted, because they were claimed,
+ * were moving to another shard, or had not expired by the time of the commit.
+ */
 const RETRY_MS = 1_000;
 const NEVER = Number.MAX_SAFE_INTEGER;
 const EXPIRY_END = bytesOf(spanOf(SPACE.expiry).upper);
@@ -53,12 +57,15 @@ export class Expirer {
     return state.counters.mayExpire && state.nextExpiryMs <= clock.now();
   }
 
-  /** Starts at the earliest possible time, so that it does not cross the tombstones of earlier steps. */
+  /**
+   * Runs one pass. It starts reading the expiry index at `nextExpiryMs`, not at its beginning, so
+   * that the engine need not skip the tombstones that earlier passes have left.
+   */
   async run(): Promise<void> {
     const { machine } = this.#server;
     const { state } = machine;
     let from: Key | undefined = byteString(expiryKey(state.nextExpiryMs));
-    // A write lowers it again, also during this pass.
+    // Every write with a TTL lowers `nextExpiryMs` again, including writes during this pass.
     state.nextExpiryMs = NEVER;
     try {
       for (let limit = MIN_KEYS_PER_STEP; from !== undefined && this.#server.isLeader; ) {

@@ -25,7 +25,10 @@ import { changeKey } from './shard-state.ts';
 /** How long `resolveTransaction` can tell the outcome. */
 export const OUTCOME_RETENTION_MS: number = 7 * 86_400_000;
 const OUTCOME_INTERVAL_MS = 3_600_000;
-/** A live coordinator resolves within a round trip. A large transaction gets more time. */
+/**
+ * How long a transaction may stay prepared before the janitor assumes that its coordinator has
+ * died. A live one resolves it within a round trip. Each part adds `RECOVERY_MS_PER_PART`.
+ */
 const RECOVERY_MS = 1_500;
 const RECOVERY_MS_PER_PART = 100;
 
@@ -115,7 +118,10 @@ export class Janitor {
     );
   }
 
-  /** Undefined if no change is due. A little slack lets one step delete many. */
+  /**
+   * The time before which entries of the change log can be deleted, or undefined if none is due. It
+   * waits until the oldest entry is a little overdue, so that one step deletes many.
+   */
   #trimBeforeMs(): number | undefined {
     const { state, reader, isApplying } = this.#server.machine;
     const { logStart, logEnd } = state.counters;
@@ -146,7 +152,10 @@ export class Janitor {
     }
   }
 
-  /** A commit is forgotten only after every part is known to be resolved. */
+  /**
+   * Deletes the records of old transactions. For a committed one, it first resolves every part,
+   * because recovery needs this record for as long as another part is still prepared.
+   */
   async #forgetOldOutcomes(): Promise<void> {
     const { state, reader } = this.#server.machine;
     const router = this.#router;

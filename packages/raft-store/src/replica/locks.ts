@@ -2,8 +2,10 @@
  * The locks of the prepared transactions of one shard, kept apart from the values as in TiKV's lock
  * column. They are derived from the transactions' records, and rebuilt from those at start-up.
  *
- * A prepared part holds what it writes exclusively, and what it read in shared mode.
- * Cost of a test: one lookup per key, and one pass over the locks for all ranges together.
+ * A *part* is the share of a transaction that one shard receives in one operation. While it is
+ * prepared, it holds exclusive locks on the keys that it writes, and shared locks on the keys and
+ * ranges that it has read.
+ * Cost of a check for conflicts: one lookup per key, and one pass over the locks for all ranges.
  */
 
 import { contains, type Key, SPACE, type Span } from '../format/keys.ts';
@@ -125,7 +127,8 @@ export class Locks {
     for (const holder of this.#withSpans) {
       if (!isOther(holder)) continue;
       if (SpanSet.of(holder.footprint.spans).hasAny(writes)) return true;
-      // No span covers an append. A backup could otherwise have only some jobs of a transaction.
+      // A barrier locks the range of data keys, which does not include appends to the outbox. They
+      // must wait too, or a backup could contain only some of the jobs of a transaction.
       if (isBarrier(holder.commit) && writes.some((key) => key[0] === SPACE.append)) return true;
     }
     return false;

@@ -28,9 +28,15 @@ import { CommitProtocol } from './commit-protocol.ts';
 import { configure, importItems, sweep } from './maintenance.ts';
 import { type ShardEvent, ShardState } from './shard-state.ts';
 
-/** Longer than the records of a transaction usually live. */
+/**
+ * How long applied changes may stay in memory before they are written to the engine. It is longer
+ * than the records of a transaction usually exist.
+ */
 const WRITE_BACK_MS = 100;
-/** For each chunk of 64 KiB. Short, because the shard may lack redundancy until the restore ends. */
+/**
+ * The longest pause after each 64 KiB of a snapshot that is being restored. It is short, because
+ * the shard may lack redundancy until the restore ends.
+ */
 const MAX_RESTORE_REST_MS = 20;
 
 export class ShardMachine implements StateMachine {
@@ -108,7 +114,7 @@ export class ShardMachine implements StateMachine {
     }
   }
 
-  /** A sweep of a few bytes rewrites thousands of keys. */
+  /** A sweep is a command of a few bytes, but applying it can rewrite thousands of keys. */
   isCostly(command: Uint8Array): boolean {
     try {
       return startsWithSweep(new Decoder(command));

@@ -122,7 +122,10 @@ function backfill(
   }
 }
 
-/** Its outcome counts the changes that it has deleted. A move needs them all. */
+/**
+ * Deletes entries of the change log from before `beforeMs`, and reports how many. It is refused
+ * during a move, which needs the whole log.
+ */
 function trim(
   { config, counters }: ShardState,
   changes: Transaction,

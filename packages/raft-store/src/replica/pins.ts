@@ -27,7 +27,10 @@ export class Pins {
     return this.#pins.size;
   }
 
-  /** Pins the current state of `machine`, which must not be applying. Repeating it keeps the first. */
+  /**
+   * Pins the current state of `machine`, which must not be applying entries. A repeated request
+   * with the same id returns the existing pin.
+   */
   add(
     { id, lifetimeMs }: SnapshotRequest,
     machine: ShardMachine,

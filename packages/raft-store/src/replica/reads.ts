@@ -11,10 +11,10 @@ import type { Prepared } from './locks.ts';
 import type { ShardMachine } from './machine.ts';
 import { changeKey } from './shard-state.ts';
 
-/** Bounds the time of a scan that meets mostly keys of a move. */
+/** Bounds the duration of a scan during a move, when most keys may belong to another shard. */
 const MAX_VISITED_KEYS = 20_000;
 const MAX_CHANGES = 2_000;
-/** A finding without its items, and the `last` key of a scan. */
+/** The space to reserve in a reply for one result's header, and for the `last` key of a scan. */
 const FINDING_BYTES = 1_700;
 
 const ENTRIES_END = spanOf(SPACE.globalIndex).upper;
@@ -121,7 +121,11 @@ function isServed({ state: { config, shard } }: ShardView, target: Target): bool
   return target.layoutEpoch === config.layout.epoch && !config.previous;
 }
 
-/** A part that is prepared now will write with a version that the shard has already issued. */
+/**
+ * The sequence number to report with a read: every later write of `target` must get a higher
+ * version. A prepared part already has its version, so the result stays below that of any part that
+ * writes `target`.
+ */
 function sequenceOf({ state, visibleSequence }: ShardView, target: Target): number {
   if (state.locks.isEmpty) return visibleSequence;
   const writers = state.locks.writersOf(target);

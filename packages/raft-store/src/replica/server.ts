@@ -1,8 +1,9 @@
 /**
  * Serves the requests for one replica of a shard.
  *
- * A batch of operations is proposed as it came, in the coordinator's session. The leader decodes it
- * only while there are claims, to refuse the operations that would overtake one.
+ * The leader proposes a batch of operations to Raft without decoding it, under the coordinator's
+ * session. It decodes the batch only if it may have to refuse operations: those that would overtake
+ * a claim (claims.ts), and new prepares while a change of the configuration is waiting.
  *
  * A read waits for the parts that were prepared on its keys when it arrived: their transaction may
  * have been acknowledged already. It need not wait for later ones, so it cannot starve.
@@ -58,7 +59,10 @@ export const POLL_MS = 1_000;
 const CLAIM_LEASE_MS = 3_000;
 /** The longest wait for a quorum. */
 const QUORUM_MS = 3_000;
-/** How long new prepares are held back, so that a change of the configuration finds none. */
+/**
+ * The configuration can change only while no transaction is prepared. Before a change, the leader
+ * refuses new prepares for up to this long, so that the existing ones can finish.
+ */
 const DRAIN_MS = 1_000;
 const NO_POSITIONS: readonly number[] = [];
 const NO_PROGRESS: Progress = { epoch: 0, position: 0 };
@@ -88,7 +92,10 @@ export class ShardServer {
   readonly #clock: Clock;
   readonly #maxBytes: number;
   readonly #claims = new Claims();
-  /** The requests of one tick share a signal, because creating one costs as much as a write. */
+  /**
+   * The timeouts of requests that wait for a quorum. All requests of one tick share an abort
+   * signal, because creating a signal takes as much CPU time as a write.
+   */
   readonly #limits: { readonly controller: AbortController; readonly endsAtMs: number }[] = [];
   #limit: AbortSignal | undefined;
   #lastProposal: Promise<unknown> = Promise.resolve();
@@ -272,7 +279,10 @@ export class ShardServer {
     }
   }
 
-  /** Also renews the claim. The verdict spares the coordinator a commit whose reads have changed. */
+  /**
+   * Adds or renews a claim, and waits for its turn. The verdict then says whether the commit's
+   * reads are still valid, so that the coordinator need not send a commit that would fail.
+   */
   async #claim(commit: Commit): Promise<Verdict> {
     this.#checkLeader();
     while (!this.machine.isSettled) await this.settled();
@@ -403,7 +413,10 @@ export class ShardServer {
     return encodeJson({ id: request.id, member: node.self, config, timeMs: pinned.timeMs });
   }
 
-  /** The holder names the time of the snapshot, so that a key has expired on all shards or on none. */
+  /**
+   * Reads from a pin, and renews its lease. The request carries the time of the snapshot, so that
+   * all shards use the same time to decide which keys have expired.
+   */
   #readPinned(input: Decoder): Uint8Array {
     const pinned = this.pins.renew(input.key(), this.#clock.monotonic());
     if (pinned === undefined) throw new Refusal('rejected', 'the replica no longer has it');
@@ -417,7 +430,10 @@ export class ShardServer {
     }, undefined);
   }
 
-  /** Waits for the writes that are prepared now, which may be acknowledged but not yet logged. */
+  /**
+   * Waits until the writes that are prepared now are resolved. Their transactions may already be
+   * acknowledged to the caller, although the writes are not yet in the data or the change log.
+   */
   async #resolutions(): Promise<void> {
     const { machine } = this;
     const prepared = [...machine.state.locks.prepared.values()];
@@ -431,7 +447,10 @@ export class ShardServer {
     return Promise.allSettled([this.#lastProposal]);
   }
 
-  /** The state machine reports a value that cannot be indexed. For scheduling, its key suffices. */
+  /**
+   * The keys and ranges that a commit touches. If a value cannot be indexed, the written keys alone
+   * are returned. They suffice for queuing, and the state machine reports the error later.
+   */
   #footprintOf(commit: Commit): Footprint {
     const { state, reader } = this.machine;
     try {

@@ -33,7 +33,10 @@ export interface Counters {
   /** The change log holds the offsets from `logStart` up to `logEnd`. */
   logStart: number;
   logEnd: number;
-  /** While both are false, a put of a key without indexes reads nothing. */
+  /**
+   * While this and `mayHaveLegacyIntents` are false, a put need not read the value that it
+   * replaces, unless an index covers the key.
+   */
   mayExpire: boolean;
   mayHaveLegacyIntents: boolean;
 }
@@ -48,7 +51,10 @@ export interface Row {
 }
 
 const FORMAT = 1;
-/** Clients of 0.4.0 delete a record of their own after each transaction. No user reads those. */
+/**
+ * The prefix of the transaction records of 0.4.0 clients, which delete one after each transaction.
+ * Users cannot read these keys, so such a deletion does not advance `lastDeletion`.
+ */
 const LEGACY_RECORDS = SPACE.data + RESERVED_PREFIX;
 const COUNTERS_KEY = bytesOf(SPACE.counters);
 const CONFIG_KEY = bytesOf(SPACE.config);
@@ -110,7 +116,9 @@ export class ShardState {
     return stored && decodeItem(stored);
   }
 
-  /** All items in `span`. `isOwnRow` tells those of a move apart. */
+  /**
+   * All items in `span`. During a move, some may belong to another shard: filter with `isOwnRow`.
+   */
   *rows(reader: Reader, { lower, upper }: Span, reverse = false): Generator<Row> {
     for (const { key, value } of reader.range({
       gte: bytesOf(lower),

@@ -1,6 +1,8 @@
 /**
- * The holder's side of `store.snapshot()`. It reads with the same code as the live store, through a
- * router that has a fixed configuration, and whose links lead to the pins instead of the leaders.
+ * The side of `store.snapshot()` that runs in the caller's process. It reads with the same code as
+ * the live store, but through a router with a fixed configuration. That router sends each read to
+ * the replica that keeps the shard's part of the snapshot (replica/pins.ts), not to the current
+ * leader.
  */
 import type { Timer } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
@@ -80,7 +82,10 @@ class PinnedRouter extends Router {
     return new PinnedLink(this, shard);
   }
 
-  /** A query asks for a newer configuration if it does not find its index. There is none. */
+  /**
+   * A query calls this to fetch a newer configuration if it does not find its index. The
+   * configuration of a snapshot never changes, so the result has none.
+   */
   override async describe(): Promise<Description & { config?: never }> {
     return { sequence: 0, lastDeletion: 0, logEnd: 0 };
   }

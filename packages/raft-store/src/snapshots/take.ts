@@ -44,7 +44,8 @@ export async function takeSnapshot(
   }
 
   const { snapshots, layout } = (await takeCut([{ router, snapshotOf }], signal)).stores[0]!;
-  // While an alteration installs a configuration, only the indexes of both are ready everywhere.
+  // During an alteration, the shards may have different configurations. The snapshot offers only
+  // the indexes that are ready on all of them.
   const configs = snapshots.map(({ config }) => config);
   const isEverywhere = (id: number): boolean =>
     configs.every(({ indexes }) => indexes.some((index) => index.id === id && index.isReady));
