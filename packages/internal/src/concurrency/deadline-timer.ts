@@ -2,14 +2,20 @@
  * Serves many deadlines with one timer, armed for the earliest.
  *
  * If that deadline is cancelled or postponed, the timer stays armed: it fires, finds nothing due,
- * and is rearmed. Cost: a deadline later than the armed one takes one clock reading, which
- * recovers a timer that the host has lost.
+ * and is rearmed.
+ *
+ * A runtime may drop a pending timer, as workerd does at the end of a request. So setting a
+ * deadline that is later than the armed one reads the clock once, and starts a replacement timer if
+ * the armed one is overdue (shared-timer.ts).
  */
 import { SharedTimer, type TimerSource } from './shared-timer.ts';
 
 export type { TimerSource };
 
-/** Rounding can fire a timer just before its deadline, and would swallow a smaller remainder. */
+/**
+ * Rounding can fire a timer just before its deadline. It is then rearmed for at least this long,
+ * because a smaller delay could be rounded to nothing.
+ */
 const MIN_DELAY_MS = 1e-6;
 
 export class DeadlineTimer {

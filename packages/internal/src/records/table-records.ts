@@ -19,7 +19,10 @@ import type { DataRecord, RecordsOptions, SourceText } from './records.ts';
 /** Bounds the memory that an unclosed quote takes. */
 const MAX_RECORD_BYTES = 4 * 1024 * 1024;
 const MAX_HEAD_CHARACTERS = 64 * 1024;
-/** Only worth a warning, because it may also be the name of a company. */
+/**
+ * Matches the label of a row of totals. Such a row only causes a warning, because "Total" may also
+ * be real data, such as the name of a company.
+ */
 const TOTAL = /^\s*((grand |sub-?)?totals?|sum):?\s*$/i;
 const LINE_BREAKS = /\r\n|\n|\r/g;
 
@@ -173,7 +176,11 @@ async function* dataRowsOf(
   let leadingRows = dialect.leadingRows;
   let number = 0;
   let header: ParsedRow | undefined;
-  /** The first skipped row that has the width of a record. Padding at the end has no later data. */
+  /**
+   * The line of the first skipped blank row that has as many cells as a record, and so may have
+   * been data. The warning about it waits for a later data row, because blank rows at the end of a
+   * file are only padding.
+   */
   let blankLine: number | undefined;
   let hasWarnedOfBlanks = false;
   function warnOfBlankRow(line: number): void {
@@ -238,7 +245,10 @@ async function* dataRowsOf(
   if (number === 0 && header !== undefined) checkHeader(header, options);
 }
 
-/** A sole row without the key column is not a header, but data that would be dropped. */
+/**
+ * Checks the header of a file that has no data rows. If it lacks the key column, it is probably a
+ * data row that would be dropped silently, so the file is rejected.
+ */
 function checkHeader({ line, cells }: Row, options: RecordsOptions): void {
   const { key } = options;
   if (key === undefined || cells.some((name) => isSameName(name, key))) return;

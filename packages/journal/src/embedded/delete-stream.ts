@@ -129,9 +129,13 @@ export function expireTombstones(store: Reader, now: number, from: number): Tomb
 }
 
 /**
- * The tombstone expiry watermark of a category that has no index list, because it is new or was
- * emptied. It is capped by the category's checkpoints, since those consumers have read all removed
- * records.
+ * Returns the position up to which tombstones of `category` may have expired. A reader that resumes
+ * from before it gets `JOURNAL_REMOVED`, because it may have missed a deletion.
+ *
+ * That position is normally stored with the category's list of record positions. This function
+ * estimates it for a category that has no list, because it is new or was emptied. It starts from
+ * the value for the whole journal, and lowers it to the lowest checkpoint of the category's
+ * consumers. A tombstone expires only after they have all read it, so none of them has missed one.
  */
 export function forgottenIn(
   store: Pick<Reader, 'range'>,

@@ -31,7 +31,10 @@ import { identityOf, MapStore } from '../routing/map-store.ts';
 import { Router } from '../routing/router.ts';
 import { checkUnused, claimShard, putControl, writeControl } from '../shards.ts';
 
-/** Routers may have seen epochs and ids that reached no shard. */
+/**
+ * How far the new map's epoch and ids jump ahead. Routers may have seen higher values in the lost
+ * map than any shard has recorded.
+ */
 const MARGIN = 2 ** 24;
 
 /** Options of {@link rebuildMap}. */
@@ -40,7 +43,7 @@ export interface RebuildOptions extends ShardedOptions {
   readonly acceptDataLoss?: boolean | undefined;
 }
 
-/** What one store knows. Without an identity, it is empty. */
+/** One of the stores from which the map is rebuilt. A store without an identity record is empty. */
 interface Source {
   readonly id: string;
   readonly kv: Kv;
@@ -89,7 +92,10 @@ export async function rebuildMap(options: RebuildOptions): Promise<void> {
     }
   };
   const next = { ...rebuilt, epoch: map.epoch + MARGIN, nextId: map.nextId + MARGIN };
-  // Under a fixed map an identity is all the authority that a store needs, so the losses go first.
+  // `claim` writes into each store the identity record that marks it as a shard. A fixed map has no
+  // ownership keys, so an empty replacement store can serve as soon as it has that record. The new
+  // map, which lists the lost ranges, must therefore be stored first. Otherwise a crash between the
+  // two steps would leave an empty shard in service, and no record of the loss.
   if (!map.fixed) await claim();
   await putControl(store, { key: mapKey(map.name), value: encodeMap(next) }, version, undefined);
   if (map.fixed) {
@@ -214,7 +220,8 @@ async function rebuildMovable(
       if (ownership.state === 'serving') held.push({ ...ownership, shard: id });
     }
   }
-  // No shard is ahead of the stored map, so it only needs to overtake the routers.
+  // No shard has a later epoch than the stored map, so that map is kept. The caller only raises its
+  // epoch above any that a router may have cached.
   if (old && old.epoch >= epoch) return { map: old, losses: [] };
   nextId += MARGIN;
   const { claims, losses } = await assignSpans(sources, held);

@@ -1,5 +1,7 @@
 /**
- * Takes the requests of the HTTP carriers from a server that something else owns.
+ * Intercepts the requests of the HTTP carriers on a server that the application may also use. A
+ * *carrier* is the protocol that carries a client's connection. The HTTP carriers are the fallbacks
+ * for clients that cannot open a WebSocket (docs/fallbacks.md).
  *
  * Node calls every 'request' listener, so the application would answer them too. Replacing its
  * listeners would miss those that are added later. The server's `emit` is therefore wrapped, for as
@@ -40,7 +42,12 @@ export function interceptRequests(
   };
 }
 
-/** Lets a dedicated server learn which of its TCP connections belong to an HTTP carrier. */
+/**
+ * Registers the handler that {@link claimConnection} calls. Only a *dedicated* server has one: a
+ * server that this package has created itself, as opposed to the application's. It closes TCP
+ * connections that do not upgrade to a WebSocket in time, so it must learn which of them serve an
+ * HTTP fallback and will never upgrade.
+ */
 export function onClaim(server: object, handler: (tcp: Duplex) => void): void {
   claimHandlers.set(server, handler);
 }

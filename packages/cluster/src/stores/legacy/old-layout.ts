@@ -37,18 +37,28 @@ export type Bounds = Pick<PageRequest, 'gte' | 'lt'>;
 
 /** The keys of the view that a range or a watch of a shard covers. */
 export interface Section extends Bounds {
-  /** The shard's own name of a key within the bounds, or undefined if it is of another shard. */
+  /**
+   * Converts a key of the view, between this section's `gte` and `lt`, to the key under which the
+   * old shard stored it. Returns undefined if the key belongs to another shard, which is possible
+   * because hashing spreads the keys of one range over all shards.
+   */
   storedKeyOf(key: Uint8Array): Uint8Array | undefined;
 }
 
 export interface OldShard {
   keyOf(stored: Uint8Array): Uint8Array;
-  /** The inverse of `keyOf`. Undefined for a key of another shard, or of all. */
+  /**
+   * The inverse of `keyOf`. Undefined for a key of another shard, and for the marker of
+   * transactions, which the view holds once for all shards.
+   */
   storedKeyOf(key: Uint8Array): Uint8Array | undefined;
   valueOf(storedKey: Uint8Array, stored: Uint8Array): Uint8Array;
   storedValueOf(storedKey: Uint8Array, value: Uint8Array): Uint8Array;
   isSystemKey(stored: Uint8Array): boolean;
-  /** The bounds must be among the system keys, among the pinned keys, or among the others. */
+  /**
+   * Converts a range of stored keys to the view. The range must lie within one of three groups: the
+   * pinned keys (prefix `00 10`), the other system keys, or the user's keys.
+   */
   sectionOf(stored: Bounds): Section;
 }
 
