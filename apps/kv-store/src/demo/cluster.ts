@@ -377,8 +377,10 @@ export class Cluster {
       status.term > this.#announcedTerm &&
       member.state === 'running'
     ) {
+      const hasSkipped = this.#announcedTerm > 0 && status.term > this.#announcedTerm + 1;
+      const remark = hasSkipped ? ' (terms may skip numbers)' : '';
       this.#announcedTerm = status.term;
-      this.#events.add('leader', `${id} is the leader in term ${status.term}`, id);
+      this.#events.add('leader', `${id} is the leader in term ${status.term}${remark}`, id);
     }
     if (catchUp === undefined || status.appliedIndex < catchUp.to) return;
     member.catchUp = undefined;

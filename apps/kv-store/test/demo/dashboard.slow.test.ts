@@ -110,6 +110,18 @@ describe.skipIf(executablePath === undefined)('the dashboard, in Chromium', () =
     await expect.poll(() => text('h1'), WITHIN).toBe('All three nodes are healthy');
   });
 
+  it('explains its terms, and keeps every button on the screen of a phone', async () => {
+    expect(await text('.terms')).toContain('skips up to 1,000 numbers');
+    for (const width of [320, 375]) {
+      await page.setViewportSize({ width, height: 700 });
+      const rightmost = () =>
+        page
+          .locator('button')
+          .evaluateAll((all) => Math.max(...all.map((one) => one.getBoundingClientRect().right)));
+      await expect.poll(rightmost, WITHIN).toBeLessThanOrEqual(width);
+    }
+  });
+
   it('loaded once, contacted only its supervisor, and logged no error', async () => {
     expect(await page.evaluate(() => 'loadedOnce' in globalThis)).toBe(true);
     const origin = new URL(await demo.url()).origin;

@@ -44,6 +44,12 @@ export function App() {
               <NodeCard key={node.id} node={node} nodes={state.nodes} send={send} />
             ))}
           </div>
+          <p class="terms">
+            Each election starts a higher <b>term</b>. A jump does not mean many elections: a
+            process skips up to 1,000 numbers at random when it first stands for leader. Two leaders
+            are then unlikely to share a term, even if a node was restored from an old backup and
+            votes twice.
+          </p>
         </section>
         <ImportStrip progress={state.import} phase={state.phase} />
         <section class="charts">
