@@ -20,6 +20,7 @@ import { Links, pageUrl, sourceUrl } from '../src/links.ts';
 import { REFERENCE_URL, type Section, sectionsOf } from '../src/navigation.ts';
 import { type Module, referenceIndex, referencePages } from '../src/reference.ts';
 import { partsOf } from '../src/reference-parts.ts';
+import { withTiers } from '../src/reference-tiers.ts';
 import {
   type EntryPoint,
   entriesOf,
@@ -54,7 +55,8 @@ export async function build(
   const markdown = createMarkdown(links);
 
   progress('reading the doc comments');
-  const modules = await cachedModules(entries);
+  const manual = markdownFiles(ROOT).map((file) => markdownPage(file, pageUrl(file), read(file)));
+  const modules = withTiers(entries, await cachedModules(entries), manual);
 
   progress('writing the pages');
   // Links must know the page of every export before the first one is resolved.
@@ -65,10 +67,9 @@ export async function build(
     }
   }
   const render = markdown.render.bind(markdown);
-  const manual = markdownFiles(ROOT).map((file) => markdownPage(file, pageUrl(file), read(file)));
   const templates: Template[] = [
     ...manual,
-    markdownPage('README.md', REFERENCE_URL, referenceIndex(entries)),
+    markdownPage('README.md', REFERENCE_URL, referenceIndex(entries, modules)),
     ...entries.flatMap((entry, index) =>
       referencePages(entry, modules[index]!, parts[index]!, render, links).map(
         ({ url, title, html }): Template => ({

@@ -1,7 +1,7 @@
 /** The HTML around every page: header, sidebar, outline and search dialog. */
 import { escapeHtml, hrefTo } from './html.ts';
 import { LAB_URL } from './links.ts';
-import type { Group, Item, Section } from './navigation.ts';
+import { type Group, type Item, REFERENCE_URL, type Section } from './navigation.ts';
 
 export interface Page {
   readonly url: string;
@@ -82,6 +82,8 @@ ${outline(content)}
 /** Search ranks a page by its kind; see theme/ranking.js. */
 function kindOf(url: string, section: Section): string {
   if (url.endsWith('/CHANGELOG.html')) return 'changelog';
+  // These mention every topic in order to link to it, and would otherwise outrank its guide.
+  if (url === 'index.html' || url === REFERENCE_URL) return 'contents';
   if (section.title === 'Contributors') return 'internals';
   return section.title === 'Reference' ? 'reference' : 'guide';
 }

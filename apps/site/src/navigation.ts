@@ -28,6 +28,7 @@ export interface Section {
 export const REFERENCE_URL = 'api/index.html';
 
 const HOME = 'docs/README.md';
+const DECISIONS = 'docs/decisions';
 const INTERNAL_PAGE =
   /(\bformat|\binternals|\btesting|\bprotocol|\bevidence|\braft-stores)\.md$|\/test\//;
 const CONTRIBUTING = [
@@ -40,6 +41,13 @@ const CONTRIBUTING = [
   'apps/site/README.md',
   'apps/compat/README.md',
 ];
+
+/** Whether a page is for contributors, and not for users. */
+export function isInternalPage(file: string): boolean {
+  return (
+    INTERNAL_PAGE.test(file) || CONTRIBUTING.includes(file) || file.startsWith(`${DECISIONS}/`)
+  );
+}
 
 export function sectionsOf(
   pages: readonly MarkdownPage[],
@@ -64,7 +72,7 @@ export function sectionsOf(
 
   const contributors = [
     take('Contributing', CONTRIBUTING),
-    take('Decisions', under('docs/decisions')),
+    take('Decisions', under(DECISIONS)),
     ...[...foldersIn('packages'), ...foldersIn('apps')].map((folder) =>
       take(
         nameOf(folder),

@@ -4,6 +4,9 @@ import { type Links, pageUrl } from './links.ts';
 import type { Part } from './reference-parts.ts';
 import type { EntryPoint } from './repository.ts';
 
+export const TIERS = ['everyday', 'extension', 'plumbing', 'deprecated'] as const;
+export type Tier = (typeof TIERS)[number];
+
 export const KINDS = ['Functions', 'Classes', 'Constants', 'Interfaces', 'Types'] as const;
 
 /** An export, or one of its members or options. */
@@ -22,6 +25,8 @@ export interface Declaration {
 
 export interface Export extends Declaration {
   readonly kind: (typeof KINDS)[number] | 'Deprecated';
+  /** Given by reference-tiers.ts. */
+  readonly tier?: Tier;
 }
 
 export interface Module {
@@ -65,14 +70,65 @@ ${parts.length > 0 ? writer.overview(module.exports) : writer.allExports(module.
   return [{ url, title: specifier, html }, ...partPages];
 }
 
-function byKind(all: readonly Export[]): { kind: string; heading: string; exports: Export[] }[] {
-  return [...KINDS, 'Deprecated']
-    .map((kind) => ({
-      kind,
-      heading: `<h2 id="all-${kind.toLowerCase()}">${kind}</h2>`,
-      exports: all.filter((each) => each.kind === kind),
-    }))
+const TIER_TEXTS: Readonly<Record<Tier, { title: string; note: string }>> = {
+  everyday: { title: 'Everyday API', note: 'What the guides use. Start here.' },
+  extension: {
+    title: 'Extension points and advanced use',
+    note: 'For replacing a part, testing your own, or a less common task.',
+  },
+  plumbing: { title: 'Plumbing', note: 'Building blocks that most programs never import.' },
+  deprecated: { title: 'Deprecated', note: 'These keep working. Each names its replacement.' },
+};
+
+interface KindGroup {
+  readonly kind: Export['kind'];
+  readonly exports: readonly Export[];
+}
+
+function byKind(all: readonly Export[]): KindGroup[] {
+  return [...KINDS, 'Deprecated' as const]
+    .map((kind) => ({ kind, exports: all.filter((each) => each.kind === kind) }))
     .filter(({ exports }) => exports.length > 0);
+}
+
+export function isMethod({ name, signatures }: Declaration): boolean {
+  return ['(', '<', '?(', '?<'].some((next) => signatures[0]?.startsWith(name + next));
+}
+
+/**
+ * Whether a newcomer can do without looking the type up: it has no methods, or it is only the base of
+ * another export, whose page shows its members too.
+ */
+function isSupportingType(type: Export, all: readonly Export[]): boolean {
+  if (type.kind !== 'Interfaces' && type.kind !== 'Types') return false;
+  if (!type.members.some(isMethod) || type.name.endsWith('Options')) return true;
+  const follows = (kind: Export['kind'], separator: string): boolean =>
+    all
+      .filter((each) => each.kind === kind)
+      // A later overload only keeps the type of an earlier release.
+      .flatMap(({ signatures }) => signatures.slice(0, 1))
+      .some((text) => text.split(separator).slice(1).at(-1)?.split(/\W+/).includes(type.name));
+  const isBase = follows('Interfaces', ' extends ');
+  const isReturned = follows('Functions', '): ');
+  return isBase && !isReturned;
+}
+
+/** A section for each tier. Plumbing and deprecated names are folded, unless the page has nothing else. */
+function tierSections(all: readonly Export[], write: (exports: Export[]) => string): string {
+  const tiers = TIERS.map((tier) => ({
+    tier,
+    exports: all.filter((each) => (each.tier ?? 'everyday') === tier),
+  })).filter(({ exports }) => exports.length > 0);
+  const sections = tiers.map(({ tier, exports }, index) => {
+    const { title, note } = TIER_TEXTS[tier];
+    const heading = `<h2 id="all-${tier}">${title}</h2>`;
+    const body = `<p class="tier-note" data-pagefind-ignore>${note}</p>\n${write(exports)}`;
+    if (index === 0 || tier === 'extension')
+      return `<div data-pagefind-ignore>${heading}</div>\n${body}`;
+    const size = `<small>${exports.length} ${exports.length === 1 ? 'export' : 'exports'}</small>`;
+    return `<details class="tier"><summary data-pagefind-ignore>${heading} ${size}</summary>\n${body}</details>`;
+  });
+  return sections.join('\n');
 }
 
 /** Writes the HTML of one page. */
@@ -93,33 +149,44 @@ class PageWriter {
   }
 
   allExports(all: readonly Export[]): string {
-    const groups = byKind(all);
-    const contents = groups.map(({ kind, exports }) => {
-      const names = exports.map(({ name }) => this.link(`${this.#url}#${name}`, name));
-      return `<p><b>${kind}</b> ${names.join(' ')}</p>`;
+    return tierSections(all, (tier) => {
+      const groups = byKind(tier);
+      const contents = groups.map(({ kind, exports }) => {
+        const names = exports.map(({ name }) => this.link(`${this.#url}#${name}`, name));
+        return `<p><b>${kind}</b> ${names.join(' ')}</p>`;
+      });
+      const sections = groups.flatMap(({ exports }) =>
+        exports.map((each) => this.#section(each, 'h3')),
+      );
+      return `<nav class="contents" aria-label="Exports">${contents.join('\n')}</nav>\n${sections.join('\n')}`;
     });
-    const sections = groups.flatMap(({ heading, exports }) => [
-      heading,
-      ...exports.map((each) => this.#section(each, 'h3')),
-    ]);
-    return `<nav class="contents" aria-label="Exports">${contents.join('\n')}</nav>\n${sections.join('\n')}`;
   }
 
-  /** Links to every export. Those that a program calls come with their first sentence. */
+  /** Links to every export. Those that a program calls come with their first sentence, and other types are folded. */
   overview(all: readonly Export[]): string {
     const linkTo = ({ name }: Export): string =>
       this.link(this.#links.locate(`${this.#url}#${name}`), name);
-    const groups = byKind(all).map(({ kind, heading, exports }) => {
-      if (kind !== 'Functions' && kind !== 'Classes') {
-        return `${heading}\n<p class="contents names">${exports.map(linkTo).join(' ')}</p>`;
-      }
+    const names = (exports: readonly Export[]): string =>
+      `<p class="contents names">${exports.map(linkTo).join(' ')}</p>`;
+    const list = ({ kind, exports }: KindGroup): string => {
+      const heading = `<h3>${kind}</h3>`;
+      if (kind === 'Deprecated') return names(exports);
+      if (kind === 'Constants') return `${heading}\n${names(exports)}`;
       const rows = exports.map((each) => {
         const summary = this.#comment(firstSentence(each.markdown), each.file);
         return `<dt><code>${linkTo(each)}</code></dt><dd>${summary}</dd>`;
       });
       return `${heading}\n<dl>${rows.join('\n')}</dl>`;
+    };
+    const sections = tierSections(all, (tier) => {
+      const supporting = tier.filter((each) => isSupportingType(each, all));
+      const lists = byKind(tier.filter((each) => !supporting.includes(each))).map(list);
+      if (supporting.length === 0) return lists.join('\n');
+      const sorted = supporting.toSorted((a, b) => a.name.localeCompare(b.name, 'en'));
+      return `${lists.join('\n')}
+<details class="types"${lists.length === 0 ? ' open' : ''}><summary>Options, results and other types (${sorted.length})</summary>${names(sorted)}</details>`;
     });
-    return `<div data-pagefind-ignore>${groups.join('\n')}</div>`;
+    return `<div data-pagefind-ignore>${sections}</div>`;
   }
 
   part({ url, specifier }: EntryPoint, { exports }: Part): string {
@@ -193,17 +260,19 @@ export function linkManualPages(markdown: string, file: string): string {
 }
 
 /** The Markdown of the page that lists all entry points. */
-export function referenceIndex(entries: readonly EntryPoint[]): string {
+export function referenceIndex(entries: readonly EntryPoint[], modules: readonly Module[]): string {
+  const isEveryday = (entry: EntryPoint): boolean =>
+    modules[entries.indexOf(entry)]!.exports.some(({ tier }) => tier === 'everyday');
   const rows = [...new Set(entries.map(({ folder }) => folder))].map((folder) => {
     const [main, ...others] = entries.filter((entry) => entry.folder === folder);
-    const further = others.map(
-      ({ specifier, url }) => `[\`${specifier.split('/').slice(2).join('/')}\`](/${url})`,
-    );
+    const further = others
+      .toSorted((a, b) => Number(isEveryday(b)) - Number(isEveryday(a)))
+      .map(({ specifier, url }) => `[\`${specifier.split('/').slice(2).join('/')}\`](/${url})`);
     return `| [\`${main!.specifier}\`](/${main!.url}) | ${main!.description} | ${further.join(' ')} |`;
   });
   return `# API reference
 
-These pages are generated from the doc comments that your editor also shows.
+These pages are generated from the doc comments that your editor also shows. Each page starts with the everyday API, which the guides use. Extension points follow, and plumbing and deprecated names are folded away.
 
 | Package | Purpose | Further entry points |
 |---|---|---|

@@ -1,4 +1,4 @@
-// Search, the menu on narrow screens, and copy buttons.
+// Search, the menu on narrow screens, folded sections, and copy buttons.
 import { find } from './ranking.js';
 
 const RESULTS = 10;
@@ -80,6 +80,16 @@ menuButton?.addEventListener('click', () => {
   menuButton.ariaExpanded = String(document.body.classList.toggle('menu-open'));
   scrollTo(0, 0);
 });
+
+/** Not every browser opens a folded section when a link leads into it. */
+function unfoldTarget() {
+  const target = document.querySelector('details:not([open]) :target');
+  if (!target) return;
+  target.closest('details').open = true;
+  target.scrollIntoView();
+}
+addEventListener('hashchange', unfoldTarget);
+addEventListener('load', unfoldTarget);
 
 const menu = document.querySelector('#site-menu');
 const current = menu?.querySelector('[aria-current]');

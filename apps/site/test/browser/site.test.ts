@@ -107,6 +107,38 @@ describe.skipIf(!existsSync(CHROMIUM))('in Chromium', () => {
     expect(hrefs.filter((href) => href.includes('CHANGELOG'))).toEqual([]);
   });
 
+  it.each([
+    ['secondary index', 'packages/cluster/docs/indexes.html'],
+    ['distributed lock', 'packages/cluster/docs/locks.html'],
+  ])('search for %s shows the guide without scrolling', async (query, guide) => {
+    const page = await open('');
+    await search(page, query);
+    const paths = await page
+      .locator('dialog ol a')
+      .evaluateAll((all: HTMLAnchorElement[]) => all.map(({ pathname }) => pathname.slice(1)));
+    expect(paths.slice(0, 4)).toContain(guide);
+  });
+
+  it('no example is clipped on a laptop', async () => {
+    const page = await open('');
+    for (const path of ['', 'overview.html', 'packages/cluster/docs/indexes.html']) {
+      await page.goto(site.url + path);
+      const clipped = await page
+        .locator('.code pre')
+        .evaluateAll((all) => all.filter((pre) => pre.scrollWidth > pre.clientWidth).length);
+      expect(clipped, path).toBe(0);
+    }
+  });
+
+  it('the reference starts with the everyday API, and folds deprecated names away', async () => {
+    const page = await open('api/cluster/index.html');
+    expect(await page.locator('article dt').first().textContent()).toBe('openCluster');
+    const deprecated = page.locator('article a', { hasText: /^continueAlone$/ });
+    expect(await deprecated.isVisible()).toBe(false);
+    await page.locator('summary', { hasText: 'Deprecated' }).press('Enter');
+    await deprecated.waitFor();
+  });
+
   it('search shows code as text, and Escape closes it', async () => {
     const page = await open('');
     await search(page, 'Promise<void>');

@@ -9,6 +9,7 @@ import { Links } from '../../src/links.ts';
 import { sectionsOf } from '../../src/navigation.ts';
 import { type Export, linkManualPages } from '../../src/reference.ts';
 import { MAX_PAGE_LINES, partsOf } from '../../src/reference-parts.ts';
+import { withTiers } from '../../src/reference-tiers.ts';
 import { serve } from '../../src/serve.ts';
 
 function folderWith(files: Record<string, string>): string {
@@ -124,6 +125,51 @@ describe('the reference of an entry point', () => {
     links.move('api/kv.html', 'Kv', 'api/kv/Kv.html');
     expect(links.locate('api/kv.html#Kv.put')).toBe('api/kv/Kv.html#Kv.put');
     expect(links.locate('api/kv.html#KvError')).toBe('api/kv.html#KvError');
+  });
+});
+
+describe('the tiers of the reference', () => {
+  const declare = (name: string, rest: Partial<Export> = {}): Export => ({
+    name,
+    kind: 'Functions',
+    file: 'packages/kv/src/index.ts',
+    line: 1,
+    signatures: [`${name}()`],
+    markdown: '',
+    types: {},
+    members: [],
+    ...rest,
+  });
+  const methods = ['close', 'resolveTransaction', ...'abcdefgh', 'get'];
+  const exports = [
+    declare('Kv', { kind: 'Interfaces', members: methods.map((name) => declare(name)) }),
+    declare('createKv'),
+    declare('encodeKey'),
+    declare('open', { kind: 'Deprecated' }),
+    declare('openKv', { types: { Kv: '/api/kv.html#Kv' } }),
+  ];
+  const example = "import { open, openKv } from '@ds/kv';\nkv.get('a');\nkv.close();";
+  const manual = Object.entries({
+    'docs/tutorial/first.md': `\`\`\`ts\n${example}\n\`\`\``,
+    'packages/kv/docs/adapters.md': 'Wrap your own store with `createKv`.',
+    'packages/kv/CHANGELOG.md': 'Added `encodeKey`.',
+  }).map(([file, text]) => ({ file, title: file, text }));
+  const entry = { specifier: '@ds/kv', folder: 'packages/kv', url: 'api/kv.html' };
+  const tiered = withTiers([entry], [{ markdown: '', exports }], manual)[0]!.exports;
+
+  it('follow the use in the manual, pass on to types, and lose no export', () => {
+    expect(tiered.map(({ name, tier }) => `${name} ${tier}`)).toEqual([
+      'open deprecated',
+      'openKv everyday',
+      'Kv everyday',
+      'createKv extension',
+      'encodeKey plumbing',
+    ]);
+  });
+
+  it('put the methods that examples call first, and close last', () => {
+    const { members } = tiered.find(({ name }) => name === 'Kv')!;
+    expect(members.map(({ name }) => name)).toEqual(['get', ...methods.slice(1, -1), 'close']);
   });
 });
 
