@@ -714,6 +714,9 @@ importers:
       '@ds/raft':
         specifier: workspace:*
         version: link:../../packages/raft
+      '@ds/raft-store':
+        specifier: workspace:*
+        version: link:../../packages/raft-store
       '@ds/replication':
         specifier: workspace:*
         version: link:../../packages/replication
@@ -745,6 +748,9 @@ importers:
       '@ds/demo':
         specifier: workspace:*
         version: link:../../packages/demo
+      '@ds/internal':
+        specifier: workspace:*
+        version: link:../../packages/internal
       playwright-core:
         specifier: 1.65.1
         version: 1.65.1

@@ -8,6 +8,7 @@ export type ScenarioId =
   | 'gossip'
   | 'shard-move'
   | 'two-phase-commit'
+  | 'parallel-commit'
   | 'saga'
   | 'crdt'
   | 'vector-clocks'
@@ -156,6 +157,21 @@ export const CATALOG: Readonly<Record<ScenarioId, ScenarioInfo>> = {
     latencyMs: [20, 30],
     startMs: 1_800,
     repairMs: 8_000,
+  },
+  'parallel-commit': {
+    title: 'Parallel commit',
+    question: 'Can a transfer commit although its coordinator is dead?',
+    summary:
+      'In a Raft store no record decides: a transfer is committed once both shards have prepared their parts. If the teller dies, the shards ask each other and finish its work. Each shard is a Raft group, here of one member.',
+    legend: 'A green box is a stored balance. An amber one is locked by a prepared part.',
+    challenge: 'Step to a "prepare" message. Crash the teller, with or without cutting one link.',
+    packages: ['raft-store', 'raft'],
+    nodes: ['teller', 's2', 'auditor', 's1'],
+    diskFaults: ['slow'],
+    client: { nodes: ['auditor'], buttons: { audit: 'Audit' } },
+    latencyMs: [30, 45],
+    startMs: 300,
+    repairMs: 10_000,
   },
   saga: {
     title: 'Saga',

@@ -93,6 +93,27 @@ describe('the Raft lesson', () => {
   });
 });
 
+describe('the lesson on parallel commit', async () => {
+  const recording = await run('#scenario=parallel-commit');
+  /** What happens between each crash of the teller and its restart. */
+  const [first, second] = storyOf(recording).match(/teller crashes.*?teller restarts/gs)!;
+
+  it('commits without the coordinator if both parts are prepared', () => {
+    expect(first).toContain('s1 applies its part');
+    expect(first).toContain('s2 applies its part');
+  });
+
+  it('aborts if one part has not arrived', () => {
+    expect(second).toMatch(/s2 never got its part.*s1 discards its part/s);
+    expect(second).not.toContain('applies');
+  });
+
+  it('shows the participants in a prepare', () => {
+    const { fields } = recording.messages.find(({ text }) => text === 'prepare')!;
+    expect(Object.fromEntries(fields)).toMatchObject({ participants: 's1, s2' });
+  });
+});
+
 it('the monitor replaces a leader whose disk fails, by a replica that works', async () => {
   const story = storyOf(await run('#scenario=single-leader&faults=2500.disk.a.failing'));
   expect(story).toMatch(/promotes [bc]\n.*leads epoch 2.*wrote x.*Every fault is repaired/s);

@@ -19,6 +19,7 @@ const LESSONS: Readonly<Partial<Record<ScenarioId, readonly RegExp[]>>> = {
   gossip: [/^ping . for me$/, /declares e dead/, /e is alive after all/],
   'shard-move': [/s1 freezes/, /s2 now serves/, /^copy keys$/, /^rejected$/, /^update map$/],
   'two-phase-commit': [/is rolled back/, /^prepare$/, /^commit$/, /^delete record$/],
+  'parallel-commit': [/No record says so/, /^prepare$/, /^prepared\?$/, /^apply$/, /^aborted$/],
   saga: [/recognizes a retry/, /Order 2 is compensated/, /^refund 2$/],
   crdt: [/carol adds/, /deletes/, /^edits$/],
   'vector-clocks': [/concurrent with/, /arrived before it was sent/],

@@ -3,6 +3,7 @@ import type { Scenario } from '../stage.ts';
 import { crdt } from './crdt.ts';
 import { gossip } from './gossip.ts';
 import { leaderless } from './leaderless.ts';
+import { parallelCommit } from './parallel-commit.ts';
 import { paxos } from './paxos.ts';
 import { plantedBug, raft } from './raft.ts';
 import { checkoutSaga } from './saga.ts';
@@ -19,6 +20,7 @@ export const SCENARIOS: Readonly<Record<ScenarioId, Scenario>> = {
   gossip,
   'shard-move': shardMove,
   'two-phase-commit': twoPhaseCommit,
+  'parallel-commit': parallelCommit,
   saga: checkoutSaga,
   crdt,
   'vector-clocks': vectorClocks,
