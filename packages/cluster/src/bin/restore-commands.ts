@@ -52,7 +52,10 @@ export async function restoreAll(session: Session, where: string, options: Optio
   const { signal } = session;
   const state = await restoreDirectory(session, where, member, encryptionKey);
   const location = await openLocation(where);
-  const onProblem = (problem: string): void => note(`warning: ${problem}`);
+  const onProblem = (problem: string): void => {
+    // The other members are started only after the restore, so their absence is expected.
+    if (!problem.includes('no connection with ')) note(`warning: ${problem}`);
+  };
   try {
     await using cluster = await openCluster({ ...member, onProblem });
     const stores = await restoreStores(cluster, {
