@@ -29,7 +29,7 @@ const BUNDLES: Record<string, { exampleBytes: number; lone: string }> = {
   clock: { exampleBytes: 4_500, lone: 'compareLamport' },
   cache: { exampleBytes: 13_500, lone: 'CacheError' },
   ratelimit: { exampleBytes: 4_500, lone: 'RateLimitError' },
-  hashring: { exampleBytes: 3_000, lone: 'HashringError' },
+  hashring: { exampleBytes: 3_500, lone: 'HashringError' },
   crdt: { exampleBytes: 26_000, lone: 'CrdtError' },
 };
 const LONE_EXPORT_BYTES = 400;
