@@ -161,6 +161,7 @@ describe.skipIf(!existsSync(CHROMIUM))('in Chromium', () => {
       'overview.html',
       'api/cluster/index.html',
       'api/cluster/index/openCluster.html',
+      'api/storage/node.html',
       'docs/concepts/caching.html',
     ];
     for (const path of paths) {
