@@ -64,6 +64,8 @@ const ALLOWED = [
   /^packages\/cluster\/src\/member\/remove-tree\.ts$/,
   // The permissions of a member's directory, and the secrets of new tokens.
   /^packages\/cluster\/src\/(member\/member-file-system|admin\/tokens)\.ts$/,
+  // A member on a worker thread, and the ports to it.
+  /^packages\/cluster\/src\/(member-worker|thread\/[\w-]+)\.ts$/,
   // The salt of an encrypted backup, which must not be predictable.
   /^packages\/cluster\/src\/backup\/envelope\.ts$/,
   // The gzip streams of a batch job, which are deterministic.

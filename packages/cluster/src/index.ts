@@ -60,12 +60,12 @@ export {
   type Held,
 } from './deprecated.ts';
 export { ClusterError, type ClusterErrorCode, type ClusterErrorOptions } from './errors.ts';
-export type { ClusterTls } from './member/open-cluster.ts';
-export {
-  type OpenClusterOptions,
-  type OpenClusterWithTransportOptions,
-  openCluster,
+export type {
+  ClusterTls,
+  OpenClusterOptions,
+  OpenClusterWithTransportOptions,
 } from './member/open-cluster.ts';
+export { openCluster } from './open-cluster.ts';
 export type { SchemaIssue, SchemaResult, StandardSchema } from './stores/standard-schema.ts';
 export type {
   AlterationInfo,

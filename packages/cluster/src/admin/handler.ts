@@ -3,6 +3,7 @@
  *
  * Invariant: without the administration token, no request reads a key or changes anything.
  */
+
 import { Buffer } from 'node:buffer';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type Clock, systemClock } from '@ds/clock';
@@ -31,6 +32,7 @@ import { decodeRecords } from '../backup-source/records.ts';
 import type { Cluster, MemberHandle } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
 import { ClusterMetrics } from '../metrics/cluster-metrics.ts';
+import { refuseThreaded } from '../refuse-threaded.ts';
 import { describeRequest } from './access-operations.ts';
 import { whyNotReady } from './health.ts';
 import { OPERATIONS, type Operation, type Operations } from './operations.ts';
@@ -93,6 +95,7 @@ export function createAdminHandler(
   cluster: Cluster,
   options: AdminHandlerOptions = {},
 ): AdminHandler {
+  refuseThreaded('createAdminHandler', cluster);
   argument('createAdminHandler: the cluster', cluster, MEMBER);
   const { token = [] } = checkOptions('createAdminHandler', options, FIELDS);
   const routes = new Routes(cluster, [token].flat(), systemClock);

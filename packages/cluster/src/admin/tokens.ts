@@ -1,4 +1,5 @@
 /** Creates, lists, changes and revokes named tokens. Each change is one conditional write. */
+
 import { randomBytes, randomInt } from 'node:crypto';
 import {
   argument,
@@ -20,6 +21,7 @@ import { ID_DIGITS, TOKENS, tokenText } from '../access/token-format.ts';
 import { hashOf, type Token, type TokenRecord } from '../access/token-table.ts';
 import type { Cluster, WaitOptions } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
+import { refuseThreaded } from '../refuse-threaded.ts';
 import { membersBefore } from '../stores/control-plane/placement.ts';
 import type { StoreHost } from '../stores/host/host.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
@@ -79,6 +81,7 @@ const RELEASES_MS = 5_000;
  * ```
  */
 export function tokensOf(cluster: Cluster): Tokens {
+  refuseThreaded('tokensOf', cluster);
   return new ClusterTokens(argument('tokensOf: the cluster', cluster, MEMBER), {});
 }
 

@@ -21,6 +21,7 @@ import { bytesOfRecord } from '../backup-source/records.ts';
 import { streamSnapshot, streamState } from '../backup-source/state-format.ts';
 import type { Cluster, WaitOptions } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
+import { refuseThreaded } from '../refuse-threaded.ts';
 import { surveyOf } from '../stores/control-plane/status.ts';
 import type { StoreHost } from '../stores/host/host.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
@@ -88,6 +89,7 @@ export function backupStores(
   cluster: Cluster,
   options: BackupStoresOptions = {},
 ): AsyncIterable<Uint8Array> {
+  refuseThreaded('backupStores', cluster);
   argument('backupStores: the cluster', cluster, MEMBER);
   const {
     stores,

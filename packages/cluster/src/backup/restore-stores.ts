@@ -7,6 +7,7 @@
  *
  * Invariant: a backup that is damaged, or does not fit, changes nothing.
  */
+
 import { type Clock, sleep } from '@ds/clock';
 import {
   signal as abortSignal,
@@ -30,6 +31,7 @@ import { type Bytes, invalid } from '../backup-source/framing.ts';
 import { bytesOfRecord, type StoreRecord } from '../backup-source/records.ts';
 import type { Cluster, WaitOptions } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
+import { refuseThreaded } from '../refuse-threaded.ts';
 import { isRaft } from '../stores/definition.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
 import type { StoreDefinition, StoreInfo } from '../stores/store.ts';
@@ -165,6 +167,7 @@ export async function restoreStores(
   cluster: Cluster,
   options: RestoreStoresOptions,
 ): Promise<RestoreStoresResult> {
+  refuseThreaded('restoreStores', cluster);
   argument('restoreStores: the cluster', cluster, MEMBER);
   const given = checkOptions('restoreStores', options, FIELDS);
   checkSecret('restoreStores', given.encryptionKey);

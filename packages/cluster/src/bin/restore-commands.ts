@@ -9,7 +9,8 @@ import { type RestoreClusterResult, restoreClusterFrom } from '../backup/restore
 import { restoreStores } from '../backup/restore-stores.ts';
 import type { Cluster } from '../cluster.ts';
 import { memberFileSystem } from '../member/member-file-system.ts';
-import { type OpenClusterOptions, openCluster } from '../member/open-cluster.ts';
+import type { OpenClusterOptions } from '../member/open-cluster.ts';
+import { openCluster } from '../open-cluster.ts';
 import { restoredText, warn } from './backup-commands.ts';
 import { backupKeyOf, type KeyFileOption } from './backup-key.ts';
 import { invalid } from './failure.ts';

@@ -10,7 +10,7 @@ import type { AuditEntry } from '../access/audit-log.ts';
 import { createAdminHandler } from '../admin/handler.ts';
 import { withCommands } from '../admin/health.ts';
 import type { Cluster } from '../cluster.ts';
-import { openCluster } from '../member/open-cluster.ts';
+import { openCluster } from '../open-cluster.ts';
 import { auditLine } from './access-commands.ts';
 import { CommandError, invalid } from './failure.ts';
 import type { Settings } from './settings.ts';

@@ -34,6 +34,8 @@ import type { StoreRequest } from '../stores/definition.ts';
 import type { Admission } from './admission.ts';
 
 export interface RemoteClientOptions {
+  /** The owner of this client's locks. @default transport.self */
+  readonly self?: string | undefined;
   /** Members to contact, in order of preference. */
   readonly servers: readonly string[];
   /** Closed together with the client. */
@@ -80,6 +82,7 @@ export class RemoteClient extends ClusterApi {
   #leader: string | undefined;
 
   constructor({
+    self,
     onProblem,
     leaseMs,
     storesModule,
@@ -102,7 +105,7 @@ export class RemoteClient extends ClusterApi {
       client.propose = (command, given) => propose(command, limited(given));
       client.query = (question, given) => query(question, limited(given));
     }
-    super({ self: transport.self, client, clock, random, leaseMs, onProblem });
+    super({ self: self ?? transport.self, client, clock, random, leaseMs, onProblem });
     this.#client = client;
     this.#transport = transport;
     this.#admission = admission;

@@ -8,7 +8,6 @@ import {
   argument,
   arrayOf,
   callable,
-  checkOptions,
   type Fields,
   invokeSafely,
   name,
@@ -19,13 +18,16 @@ import {
   type Validator,
   validator,
 } from '@ds/internal';
-import { nodeFileSystem } from '@ds/storage/node';
 import type { Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { Certificates, openWebSocketTransport } from '@ds/transport-ws';
-import { type AccessControl, accessControls } from '../access/access-control.ts';
+import {
+  type AccessControl,
+  accessControls,
+  type ClientTransport,
+} from '../access/access-control.ts';
 import { type AuditEntry, AuditLog } from '../access/audit-log.ts';
-import type { Cluster, MemberHandle } from '../cluster.ts';
+import type { MemberHandle } from '../cluster.ts';
 import { warn } from '../errors.ts';
 import { ReleaseGate } from '../membership/release-gate.ts';
 import type { MergeFunction } from '../stores/store.ts';
@@ -35,7 +37,6 @@ import { memberFileSystem } from './member-file-system.ts';
 import { type OpenMemberOptions, openMember } from './open-member.ts';
 import { readFile } from './read-file.ts';
 import { removeTree } from './remove-tree.ts';
-import { openOrShare } from './shared-members.ts';
 
 /**
  * Each field is the path of a PEM file, or PEM text. The certificate authenticates the listening
@@ -50,7 +51,7 @@ export interface ClusterTls {
   readonly ca?: string | undefined;
 }
 
-/** Options of {@link openCluster} for members that connect over WebSockets. */
+/** Options of `openCluster` for members that connect over WebSockets. */
 export interface OpenClusterOptions {
   /** The cluster name, the same on every member. */
   readonly name: string;
@@ -151,6 +152,22 @@ export interface OpenClusterOptions {
    * @default none
    */
   readonly merges?: Readonly<Record<string, MergeFunction>> | undefined;
+  /**
+   * Runs the member on a worker thread, so that an application that blocks its event loop causes no
+   * election. With `members`, it requires `token`. See docs/thread.md.
+   *
+   * @default false
+   */
+  readonly thread?:
+    | boolean
+    | {
+        /**
+         * The path or file URL of a module that the member's thread imports. It exports `merges`,
+         * or `start(member)` for code that must run beside the member, such as `createAdminHandler`.
+         */
+        readonly module: string | URL;
+      }
+    | undefined;
   /** Receives a message for each condition that needs an operator. @default console.warn */
   readonly onProblem?: ((problem: string) => void) | undefined;
   /** Receives each entry of this member's audit log, which is also stored in `directory`/audit. */
@@ -159,7 +176,7 @@ export interface OpenClusterOptions {
 
 /**
  * The options of `openCluster` for members that communicate over the caller's transport. `key`,
- * `token`, `tls` and `listen` are a `TypeError` here.
+ * `token`, `tls`, `listen` and `thread` are a `TypeError` here.
  */
 export interface OpenClusterWithTransportOptions
   extends Pick<
@@ -190,7 +207,7 @@ export interface OpenClusterWithTransportOptions
   readonly self?: string | undefined;
 }
 
-type AnyOptions = Omit<OpenClusterOptions, 'members'> & {
+export type AnyOptions = Omit<OpenClusterOptions, 'members'> & {
   readonly transport?: Transport | undefined;
   /** Its type depends on `transport`. */
   readonly members?: unknown;
@@ -204,6 +221,9 @@ type MemberNetwork = Pick<
   /** Completes the handshakes of clients, once the member serves them. */
   readonly admitClients?: (member: MemberHandle) => void;
 };
+
+/** Adds the application's own connection to the transport on which a member serves clients. */
+type AddClient = (self: string, listener: ClientTransport | undefined) => ClientTransport;
 
 const isKey = (value: unknown): boolean =>
   (value instanceof Uint8Array && value.length >= 16) ||
@@ -226,7 +246,7 @@ const NODE_IDS = validator<readonly string[]>(
   arrayOf(name).accepts,
 );
 
-const FIELDS: Fields<AnyOptions> = {
+export const FIELDS: Fields<AnyOptions> = {
   name: required(name),
   directory: required(name),
   self: name,
@@ -251,9 +271,16 @@ const FIELDS: Fields<AnyOptions> = {
   nonVoters: arrayOf(name),
   ...REGION_FIELDS,
   merges: recordOf(syncFunction),
+  thread: validator('a boolean, or { module } with a path or a file URL', isThreadSetting),
   onProblem: callable,
   onAudit: callable,
 };
+
+function isThreadSetting(value: unknown): boolean {
+  if (typeof value === 'boolean') return true;
+  const { module, ...others } = Object(value);
+  return (name.accepts(module) || module?.protocol === 'file:') && Object.keys(others).length === 0;
+}
 
 /** Whether `value` has every field in `names`, and no other except `ca`. */
 export function isTls(value: unknown, names: readonly string[]): boolean {
@@ -265,35 +292,11 @@ export function isTls(value: unknown, names: readonly string[]): boolean {
   );
 }
 
-/**
- * Opens the local member. A new cluster bootstraps when all members are up; an existing one needs a
- * majority. Calls wait until then.
- *
- * If this process already has the directory open with the same options, as after a dev server's
- * reload, the result is that member. See docs/processes.md.
- *
- * @example
- * ```ts
- * const members = { a: 'ws://10.0.0.1:7100', b: 'ws://10.0.0.2:7100', c: 'ws://10.0.0.3:7100' };
- * const cluster = await openCluster({ name: 'shop', directory: 'data', self: 'a', key, members });
- * const config = await cluster.store('config', { topology: 'raft' }, { encoding: 'json' });
- * ```
- */
-export function openCluster(
-  options: OpenClusterOptions | OpenClusterWithTransportOptions,
-): Promise<MemberHandle>;
-/** The signature that `ReturnType` and mocking libraries see. A call matches the first. */
-export function openCluster(
-  options: OpenClusterOptions | OpenClusterWithTransportOptions,
-): Promise<Cluster>;
-export async function openCluster(
-  options: OpenClusterOptions | OpenClusterWithTransportOptions,
+/** @param given options whose types have been checked */
+export async function openInThisThread(
+  given: AnyOptions,
+  addClient?: AddClient,
 ): Promise<MemberHandle> {
-  const given = checkOptions<AnyOptions>('openCluster', options, FIELDS);
-  return openOrShare(nodeFileSystem().resolve(given.directory), given, () => openNew(given));
-}
-
-async function openNew(given: AnyOptions): Promise<MemberHandle> {
   const { transport, directory, leaseMs, onProblem, nonVoters, zone, merges } = given;
   if (nonVoters) checkNonVoters(nonVoters, given.members);
   const fileSystem = memberFileSystem(directory);
@@ -309,6 +312,7 @@ async function openNew(given: AnyOptions): Promise<MemberHandle> {
   const gate = new ReleaseGate(network.transport, onProblem);
   const member = await openMember({
     ...network,
+    ...(addClient && { clientTransport: addClient(network.self, network.clientTransport) }),
     transport: gate.gated,
     gate,
     name: given.name,

@@ -51,10 +51,15 @@ export class CurrentRing {
 
   /** Undefined unless the ring was confirmed recently. */
   get current(): HashRing | undefined {
+    return this.leftMs >= 0 ? this.#ring : undefined;
+  }
+
+  /** How long `current` stays valid without another confirmation. */
+  get leftMs(): number {
     const { monotonic, wall } = this.#confirmedMs;
     const { clock } = this.#options;
     const ageMs = Math.max(clock.monotonic() - monotonic, clock.now() - wall);
-    return ageMs <= MAX_AGE_MS ? this.#ring : undefined;
+    return MAX_AGE_MS - ageMs;
   }
 
   close(): void {

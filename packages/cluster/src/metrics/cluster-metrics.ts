@@ -1,7 +1,9 @@
 /** The Prometheus metrics of one member. Gauges are read from `status()` at scrape time. */
+
 import { argument, object } from '@ds/internal';
 import { Gauge, Registry } from 'prom-client';
 import type { Cluster, ClusterStatus } from '../cluster.ts';
+import { refuseThreaded } from '../refuse-threaded.ts';
 import type { ReplicaStatus } from '../stores/store.ts';
 import { addRaftMetrics } from './raft-metrics.ts';
 
@@ -22,6 +24,7 @@ export class ClusterMetrics implements Disposable {
   readonly #unsubscribe: () => void;
 
   constructor(cluster: Omit<Cluster, 'objects' | 'store' | 'stores'> & Partial<Cluster>) {
+    refuseThreaded('ClusterMetrics', cluster);
     argument('ClusterMetrics: the cluster', cluster, MEMBER);
     const registers = [this.registry];
     const gauge = (name: string, help: string, value: (status: ClusterStatus) => number): void => {

@@ -1,0 +1,206 @@
+/** Members on worker threads. A thread does not inherit the hooks for TypeScript, so this builds them. */
+import { type ChildProcess, fork } from 'node:child_process';
+import { on, once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { build } from 'tsup';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+// @boundaries-ignore how programs are built is decided once, at the root
+import program from '../../../../scripts/build/program.ts';
+import { backupStores, tokensOf } from '../../src/admin.ts';
+import {
+  type AuditEntry,
+  ClusterError,
+  connectCluster,
+  type MemberHandle,
+  type OpenClusterOptions,
+} from '../../src/index.ts';
+import { openQueue } from '../../src/services.ts';
+import { freeAddress } from '../free-address.ts';
+import type { Request } from './application.ts';
+
+const OUT = join(import.meta.dirname, '../../node_modules/.ds-test', `thread-${process.pid}`);
+const MODULE = join(OUT, 'beside-member.js');
+const PATIENT = { timeout: 120_000 };
+const key = 'a secret of more than 32 characters';
+const token = 'a token of more than 32 characters';
+const data = mkdtempSync(join(tmpdir(), 'ds-cluster-'));
+let built: typeof import('../../src/index.ts');
+
+beforeAll(async () => {
+  const entry = {
+    index: join(import.meta.dirname, '../../src/index.ts'),
+    'member-worker': join(import.meta.dirname, '../../src/member-worker.ts'),
+    application: join(import.meta.dirname, 'application.ts'),
+    'beside-member': join(import.meta.dirname, 'beside-member.ts'),
+  };
+  await build({ ...program(entry, OUT), outExtension: () => ({ js: '.js' }) });
+  writeFileSync(join(OUT, 'package.json'), '{ "type": "module" }');
+  built = await import(pathToFileURL(join(OUT, 'index.js')).href);
+});
+
+afterAll(() => {
+  for (const folder of [OUT, data]) rmSync(folder, { recursive: true, force: true });
+});
+
+async function open(folder: string, more: Partial<OpenClusterOptions> = {}): Promise<MemberHandle> {
+  const options = { name: 'shop', directory: join(data, folder), onProblem: () => {} };
+  const cluster = await built.openCluster({ ...options, thread: true, ...more });
+  onTestFinished(() => cluster.close());
+  return cluster;
+}
+
+async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
+  const all: T[] = [];
+  for await (const item of items) all.push(item);
+  return all;
+}
+
+it('applications that block for 3 s cause no election, and the calls of others go on', async () => {
+  const members = { a: await freeAddress(), b: await freeAddress(), c: await freeAddress() };
+  const applications = new Map<string, ChildProcess>();
+  const inboxes = new Map<string, AsyncIterator<unknown[]>>();
+  for (const self of Object.keys(members)) {
+    // A busy machine causes no election at this timeout, but a block of the member would.
+    const timing = { electionTimeoutMs: 1_500, leaseMs: self === 'a' ? 1_000 : 60_000 };
+    const options = { name: 'shop', directory: join(data, self), self, members, key, token };
+    const argument = JSON.stringify({ ...options, ...timing, thread: true });
+    const child = fork(join(OUT, 'application.js'), [argument], { execArgv: [] });
+    applications.set(self, child);
+    inboxes.set(self, on(child, 'message', { close: ['exit'] }));
+    const exited = once(child, 'exit');
+    onTestFinished(async () => {
+      child.kill('SIGKILL');
+      await exited;
+    });
+  }
+  const next = async (self: string): Promise<unknown> => (await inboxes.get(self)!.next()).value[0];
+  const ask = (self: string, request: Request): Promise<unknown> => {
+    applications.get(self)!.send(request);
+    return next(self);
+  };
+  const all = [...applications.keys()];
+  await Promise.all(all.map(next));
+  await using client = await connectCluster({ members, token, onProblem: () => {} });
+  const notes = await client.store('notes', undefined, { encoding: 'text' });
+  await notes.put('note', 'first');
+  const statuses = () => Promise.all(all.map((self) => ask(self, 'status')));
+  const before = (await statuses()) as { leader: string }[];
+  expect(before).toEqual(all.map(() => before[0]));
+
+  for (const blocked of [[before[0]!.leader], all]) {
+    await Promise.all(blocked.map((self) => ask(self, 'block')));
+    let isBlocked = true;
+    const resumed = blocked.map((self) => next(self).finally(() => (isBlocked = false)));
+    let rounds = 0;
+    for (; isBlocked; rounds += 1) {
+      await Promise.all([client.put('key', rounds), notes.put('note', `${rounds}`)]);
+      await new Promise((resolve) => setTimeout(resolve, 20));
+    }
+    await Promise.all(resumed);
+    // The last round may have waited for the end of the block.
+    expect(rounds).toBeGreaterThan(2);
+    // A lock survives a block that is short against its lease, and no other.
+    expect(await Promise.all(blocked.map(next))).toEqual(
+      blocked.map((self) => ({ lock: self === 'a' ? 'CLUSTER_LOCK_LOST' : 'kept' })),
+    );
+    expect(await statuses()).toEqual(before);
+  }
+});
+
+it('a member on a thread has the calls of a member', async () => {
+  const audit: AuditEntry[] = [];
+  const options = { thread: { module: MODULE }, onAudit: (entry: AuditEntry) => audit.push(entry) };
+  const cluster = await open('calls', options);
+  await cluster.put('key', 1);
+  expect(cluster.status()).toMatchObject({ self: 'a', isHealthy: true, leader: 'a' });
+  expect(cluster.members().nodes).toEqual(['a']);
+  expect(await cluster.lock('job', () => cluster.lockHolder('job'))).toMatchObject({ owner: 'a' });
+  await vi.waitFor(() => expect(cluster.ring()?.ownerOf('key').node).toBe('a'), PATIENT);
+  expect((await collect(cluster.backup())).length).toBeGreaterThan(0);
+
+  const notes = await cluster.store('notes', { topology: 'raft' }, { encoding: 'json' });
+  const jobs = await openQueue(cluster, 'jobs');
+  await notes.transaction((tx) => tx.put('ada', { age: 36 }));
+  await new Promise((resolve) => {
+    jobs.work(resolve);
+    void jobs.add('job');
+  });
+  await cluster.store('carts', { topology: 'multi-leader', conflicts: { merge: 'longest' } });
+  expect(await collect(cluster.stores.lostWrites('carts'))).toEqual([]);
+  await cluster.stores.drop('carts');
+  expect(audit).toContainEqual(expect.objectContaining({ action: "drop store 'carts'" }));
+  const onProgress = vi.fn();
+  await cluster.stores.alter('notes', { indexes: { age: { fields: 'age' } } }, { onProgress });
+  expect(onProgress).toHaveBeenCalled();
+  expect(cluster.stores.localStatus()).toContainEqual(expect.objectContaining({ store: 'notes' }));
+
+  await expect(cluster.stores.drop('absent')).rejects.toBeInstanceOf(ClusterError);
+  await expect(cluster.stores.list({ unknown: 1 } as object)).rejects.toBeInstanceOf(TypeError);
+
+  const files = await cluster.objects('files');
+  const pieces = [new Uint8Array(300_000).fill(97), 'end'];
+  await files.put('file', pieces, { annotation: () => 'late' });
+  const file = await files.get('file', { start: 299_999 });
+  expect([await file!.text(), file!.annotation]).toEqual(['aend', 'late']);
+  expect(files.status()).toMatchObject({ self: 'a', repairError: undefined });
+
+  const channel = cluster.transport.channel('chat', String);
+  const received = new Promise((resolve) => channel.onMessage((...all) => resolve(all)));
+  expect([channel.send('a', 'hello'), channel.send('b', '')]).toEqual(['queued', 'unreachable']);
+  expect(await received).toEqual(['a', 'hello']);
+
+  for (const use of [backupStores, tokensOf]) expect(() => use(cluster)).toThrow(/thread\.module/);
+  await cluster.put('command', 'back up');
+  await vi.waitFor(async () => expect(await cluster.get('backed-up')).toBe(1), PATIENT);
+
+  const aborting = new AbortController();
+  const adding = cluster.add('absent', { signal: aborting.signal });
+  aborting.abort('enough');
+  await expect(adding).rejects.toBe('enough');
+
+  await cluster.close();
+  expect(cluster.status()).toMatchObject({ isHealthy: false, raft: { state: 'closed' } });
+  await expect(cluster.stores.list()).rejects.toMatchObject({ code: 'CLUSTER_CLOSED' });
+  expect(await (await open('calls', { thread: false })).get('key')).toBe(1);
+});
+
+it('a crash of the thread is reported, ends the calls and locks, and frees the directory', async () => {
+  const onProblem = vi.fn();
+  const cluster = await open('crash', { thread: { module: MODULE }, onProblem, leaseMs: 1_000 });
+  const holding = cluster.lead('job', async ({ signal }) => {
+    void Promise.allSettled([cluster.put('command', 'crash')]);
+    await once(signal, 'abort');
+  });
+  await holding;
+  expect(onProblem).toHaveBeenCalledWith(expect.stringContaining('crashed: planted crash'));
+  expect(cluster.status()).toMatchObject({ isHealthy: false, raft: { state: 'failed' } });
+  await expect(cluster.get('key')).rejects.toMatchObject({ code: 'CLUSTER_CLOSED' });
+  await expect(cluster.stores.list()).rejects.toThrow(/planted crash/);
+  expect(await (await open('crash', { thread: false })).get('command')).toBe('crash');
+});
+
+it('an error at start-up keeps its class, code and message', async () => {
+  const members = { a: await freeAddress() };
+  await open('taken', { members, key, token, thread: false });
+  for (const options of [
+    { members, key, token },
+    { members, token },
+  ]) {
+    const expected = await open('second', { ...options, thread: false }).catch((error) => error);
+    const error = await open('second', options).catch((error) => error);
+    expect([error.code, error.message]).toEqual([expected.code, expected.message]);
+    expect(error).toBeInstanceOf(expected.constructor);
+  }
+});
+
+it.for<[object, RegExp]>([
+  [{ merges: { first: (a: Uint8Array) => a } }, /merges cannot be passed/],
+  [{ transport: { channel() {}, peers() {}, onPeer() {}, status() {} } }, /transport cannot be/],
+  [{ members: { a: 'ws://127.0.0.1:1' }, key }, /requires a token/],
+  [{ thread: { program: 'file.js' } }, /thread must be a boolean, or \{ module \}/],
+])('an option that cannot work on a thread is rejected: %j', async ([options, message]) => {
+  await expect(open('refused', options)).rejects.toThrow(message);
+});
