@@ -18,20 +18,12 @@ export type Value = Uint8Array | undefined;
 export type Row = readonly [key: Key, value: Uint8Array];
 
 /**
- * A row of a store with TTLs. A time of 0 or undefined means that the key does not expire.
+ * What a store with TTLs adds to the row of a key that expires.
  *
  * @private
  */
-export type ExpiringRow = readonly [key: Key, value: Uint8Array, expiresAtMs?: number | undefined];
-
-/**
- * The validated options of a put. At least one is set.
- *
- * @private
- */
-export interface Expiry {
-  readonly ttlMs?: number | undefined;
-  readonly keepTtl?: boolean | undefined;
+export interface Expiring {
+  readonly expiresAtMs?: number | undefined;
 }
 
 export type Change = readonly [key: Key, value: Value];
@@ -48,12 +40,7 @@ export interface Scan {
 }
 
 /** @private */
-export type IndexRow = readonly [
-  key: Key,
-  value: Uint8Array,
-  indexKey: readonly unknown[],
-  expiresAtMs?: number | undefined,
-];
+export type IndexRow = readonly [key: Key, value: Uint8Array, indexKey: readonly unknown[]];
 
 /**
  * A query of an index. The store validates `bounds`.
@@ -94,11 +81,14 @@ export interface Attempt {
   /** Called before a serial function. Afterwards no read or write may wait. */
   prepareSerial?(): Promise<void> | undefined;
   get(key: Key): Maybe<Value>;
-  range(scan: Scan): Maybe<readonly ExpiringRow[]>;
+  /** The rows of `range` and `query` may also be {@link Expiring}. */
+  range(scan: Scan): Maybe<Row[]>;
   query?(request: IndexRequest): Promise<IndexRow[]>;
   write(key: Key, value: Value): Maybe<void>;
   /** A put whose key expires. Only for a backend with `concurrentCalls`. */
-  writeExpiring?(key: Key, value: Uint8Array, expiry: Expiry): void;
+  writeExpiring?(key: Key, value: Uint8Array, ttlMs: number): void;
+  /** A put that keeps the key's expiry time. `ttlMs` applies only if the key has none. */
+  writeKeepingTtl?(key: Key, value: Uint8Array, ttlMs: number | undefined): void;
   /** Buffers records for the store's journal, and returns their size. Only with `concurrentCalls`. */
   append?(request: JournalAppend): number;
   /** Implements {@link JournalAppend.once}. */

@@ -12,7 +12,7 @@ import {
 } from '@ds/internal';
 import { halfOpen } from '@ds/storage';
 import { copyOf } from '@ds/storage/engine';
-import type { Backend, ExpiringRow, IndexRequest, IndexRow, Scan, Value } from './attempt.ts';
+import type { Backend, Expiring, IndexRequest, IndexRow, Row, Scan, Value } from './attempt.ts';
 import {
   bytesOfKey,
   bytesOfText,
@@ -148,17 +148,17 @@ export class Codec {
   }
 
   indexEntries(rows: readonly IndexRow[]): IndexEntry<Encoding>[] {
-    return this.entries(rows.map(([key, value, , expiresAtMs]) => [key, value, expiresAtMs])).map(
-      (entry, i) => ({
-        ...entry,
-        indexKey: rows[i]![2] as IndexPart[],
-      }),
-    );
+    return this.entries(rows).map((entry, i) => ({
+      ...entry,
+      indexKey: rows[i]![2] as IndexPart[],
+    }));
   }
 
-  entries(rows: readonly ExpiringRow[]): Entry<Encoding>[] {
+  entries(rows: readonly (Row | IndexRow)[]): Entry<Encoding>[] {
     const isBytes = this.#encoding === 'bytes';
-    return rows.map(([stored, value, expiresAtMs]) => {
+    return rows.map((row) => {
+      const [stored, value] = row;
+      const { expiresAtMs } = row as Expiring;
       const key = isBytes ? bytesOfKey(stored) : publicKey(stored);
       if (!isBytes && typeof key !== 'string') throw undecodable('the key is not UTF-8', stored);
       const entry = { key, value: this.decode(stored, value) };

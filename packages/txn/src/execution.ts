@@ -5,15 +5,7 @@
  * is accepted after the function has ended; no returned promise causes an unhandled rejection.
  */
 import { checkOptions, type Fields, flag, integer } from '@ds/internal';
-import type {
-  Attempt,
-  Expiry,
-  IndexRequest,
-  JournalAppend,
-  Maybe,
-  Scan,
-  Value,
-} from './attempt.ts';
+import type { Attempt, IndexRequest, JournalAppend, Maybe, Scan, Value } from './attempt.ts';
 import type { Codec } from './codec.ts';
 import { TxnError } from './errors.ts';
 import type { Key } from './keys.ts';
@@ -36,6 +28,11 @@ export interface Environment {
 
 /** A call of `tx`, after validation. */
 type Operation<A, B> = (execution: Execution, first: A, second: B) => Maybe<unknown>;
+
+interface Expiry {
+  readonly ttlMs?: number | undefined;
+  readonly keepTtl?: boolean | undefined;
+}
 
 export const RESOLVED: Promise<void> = /* @__PURE__ */ Promise.resolve();
 const PUT_FIELDS: Fields<Expiry> = {
@@ -112,14 +109,15 @@ export class Execution {
   }
 
   writeExpiring(givenKey: unknown, givenValue: unknown, options: Expiry): Maybe<unknown> {
-    const expiry = checkOptions('put', options, PUT_FIELDS);
-    if (expiry.ttlMs === undefined && !expiry.keepTtl)
-      return this.write(givenKey, givenValue, true);
+    const { ttlMs, keepTtl } = checkOptions('put', options, PUT_FIELDS);
+    if (ttlMs === undefined && !keepTtl) return this.write(givenKey, givenValue, true);
     const key = this.codec.key(givenKey);
     const value = this.codec.encode(key, givenValue);
     this.#count(key.length + value.length);
-    if (this.attempt.writeExpiring) return this.attempt.writeExpiring(key, value, expiry);
-    const option = expiry.ttlMs === undefined ? 'keepTtl' : 'ttlMs';
+    const { attempt } = this;
+    if (keepTtl && attempt.writeKeepingTtl) return attempt.writeKeepingTtl(key, value, ttlMs);
+    if (!keepTtl && attempt.writeExpiring) return attempt.writeExpiring(key, value, ttlMs!);
+    const option = ttlMs === undefined ? 'keepTtl' : 'ttlMs';
     const message = `this store has no TTLs; remove ${option}, or use a cluster's 'raft' store`;
     throw new TxnError('TXN_UNSUPPORTED', message);
   }

@@ -1,6 +1,6 @@
 /** The public interfaces of a cluster's stores. */
-import type { Kv, KvProblem } from '@ds/kv';
-import type { IndexReport, RaftStoreHandle, StoreIndex } from '@ds/raft-store';
+import type { Kv, KvProblem, KvSnapshot, SnapshotOptions } from '@ds/kv';
+import type { IndexReport, RaftStoreHandle, StoreIndex, StoreSnapshot } from '@ds/raft-store';
 import type { DistributedTransaction, Encoding, KeyOf, RunOptions, ValueOf } from '@ds/txn';
 import type { CallOptions, WaitOptions } from '../cluster.ts';
 import type { StandardSchema } from './standard-schema.ts';
@@ -151,9 +151,12 @@ export interface Store<E extends Encoding = 'bytes'> extends Kv<ValueOf<E>, KeyO
   /** Optional in a mock. See {@link StoreHandle.changes}. */
   changes?: StoreHandle<ValueOf<E>, KeyOf<E>>['changes'];
   /** Optional in a mock, which may also have that of a `Kv`. See {@link StoreHandle.snapshot}. */
-  snapshot?:
-    | StoreHandle<ValueOf<E>, KeyOf<E>>['snapshot']
-    | NonNullable<Kv<ValueOf<E>, KeyOf<E>>['snapshot']>;
+  snapshot?(
+    options?: SnapshotOptions,
+  ): Promise<
+    KvSnapshot<ValueOf<E>, KeyOf<E>> &
+      Partial<Omit<StoreSnapshot<ValueOf<E>, KeyOf<E>>, keyof KvSnapshot>>
+  >;
   /**
    * Runs `body` as one strictly serializable transaction across all shards. After a conflict it
    * runs again, so it must have no effects outside `tx`.

@@ -51,10 +51,11 @@ export const MODEL_PLANTS: typeof RAFT_STORE_PLANTS = {
   ),
   'a put makes an expiring key permanent': replacing(
     StoreAttempt.prototype,
-    'writeExpiring',
-    (sound) =>
-      function (this: StoreAttempt, key, value, { ttlMs }) {
-        sound.call(this, key, value, { ttlMs });
+    'writeKeepingTtl',
+    () =>
+      function (this: StoreAttempt, key, value, ttlMs) {
+        if (ttlMs === undefined) this.write(key, value);
+        else this.writeExpiring(key, value, ttlMs);
       },
     runModel,
   ),

@@ -20,11 +20,11 @@ import { TxnError, type TxnErrorCode } from '@ds/txn';
 import type {
   Attempt,
   AttemptContext,
-  ExpiringRow,
-  Expiry,
+  Expiring,
   IndexRequest,
   IndexRow,
   JournalAppend,
+  Row as ResultRow,
   Scan,
   Value,
 } from '@ds/txn/backend';
@@ -139,7 +139,7 @@ export class StoreAttempt implements Attempt {
     return this.#load(key);
   }
 
-  async range({ span: given, limit, reverse }: Scan): Promise<ExpiringRow[]> {
+  async range({ span: given, limit, reverse }: Scan): Promise<ResultRow[]> {
     const upper = given.upper === undefined ? DATA_END : SPACE.data + given.upper;
     const span = { lower: SPACE.data + given.lower, upper };
     const { count } = this.#writes;
@@ -157,7 +157,7 @@ export class StoreAttempt implements Attempt {
     const rows = [...scanned.rows.map(({ key, item }) => ({ key, ...item })), ...puts];
     const result = this.#observe(scanned, rows, span, limit, reverse);
     if (count > 0) (this.#hidden ??= new HiddenRows()).note(span, reverse, result[0]?.key);
-    return result.map(({ key, value, expiresAtMs }) => [key.slice(1), value, expiresAtMs]);
+    return result.map((row) => withExpiry([row.key.slice(1), row.value] as const, row));
   }
 
   query(request: IndexRequest): Promise<IndexRow[]> {
@@ -213,12 +213,9 @@ export class StoreAttempt implements Attempt {
       ];
       const result = this.#observe(scanned, all, query, limit, reverse);
       if (count > 0) (this.#hidden ??= new HiddenRows()).note(query, reverse, result[0]?.key);
-      return result.map(({ key, record, item }) => [
-        record.slice(1),
-        item.value,
-        indexKeyOf(key),
-        item.expiresAtMs,
-      ]);
+      return result.map(({ key, record, item }) =>
+        withExpiry([record.slice(1), item.value, indexKeyOf(key)] as const, item),
+      );
     }
   }
 
@@ -229,13 +226,19 @@ export class StoreAttempt implements Attempt {
     this.#writes.add(value === undefined ? deletion(key) : put(key, value));
   }
 
-  writeExpiring(userKey: string, value: Uint8Array, { ttlMs, keepTtl }: Expiry): void {
+  writeExpiring(userKey: string, value: Uint8Array, ttlMs: number): void {
+    const key = SPACE.data + userKey;
+    checkUnreserved(key);
+    this.#ttlKeepers?.delete(key);
+    this.#writes.add(put(key, value, ttlMs));
+  }
+
+  writeKeepingTtl(userKey: string, value: Uint8Array, ttlMs: number | undefined): void {
     const key = SPACE.data + userKey;
     checkUnreserved(key);
     const written = this.#writes.get(key);
-    if (!keepTtl) this.#ttlKeepers?.delete(key);
-    else if (written === undefined) this.#ttlKeepers = (this.#ttlKeepers ?? new Set()).add(key);
-    this.#writes.add(put(key, value, (keepTtl && written?.ttlMs) || ttlMs));
+    if (written === undefined) this.#ttlKeepers = (this.#ttlKeepers ?? new Set()).add(key);
+    this.#writes.add(put(key, value, written?.ttlMs || ttlMs));
   }
 
   append(request: JournalAppend): number {
@@ -492,4 +495,8 @@ export function parsePublicId(id: unknown): (TransactionName & { startedMs: numb
   const layoutEpoch = match[3] === undefined ? undefined : Number(match[3]);
   const startedMs = Number.parseInt(id.slice(0, 7), 36) * 1_000;
   return { id: match[1]!, participants, layoutEpoch, startedMs };
+}
+
+function withExpiry<R extends object>(row: R, { expiresAtMs }: Expiring): R {
+  return expiresAtMs ? Object.assign(row, { expiresAtMs }) : row;
 }
