@@ -1,7 +1,7 @@
 /**
  * A transaction that stores an order, with and without a job, against pg-boss in a PostgreSQL
- * transaction. `--export` reads a large bank from a snapshot during transfers. The method is in the
- * cluster's docs/transactional-jobs.md and docs/snapshots.md.
+ * transaction. `--export` reads a large bank from a snapshot during transfers. The load is
+ * described in workload.ts and export.ts.
  */
 import type { Bench } from '../bench.ts';
 import { runProgram } from '../rounds.ts';
