@@ -10,7 +10,7 @@ import type { SimulatedCluster } from '../stores/simulated-cluster.ts';
 function withoutFormat<T>(message: T): T {
   if (Array.isArray(message)) return message.map(withoutFormat) as T;
   if (typeof message !== 'string') return message;
-  return message.replace(new RegExp(`,${RAFT_STORE_FORMAT}]$`), ']') as T;
+  return message.replace(new RegExp(`,${RAFT_STORE_FORMAT}(,false)?]$`), ']') as T;
 }
 
 class OldClientStores extends clientModule.ClientStores {
