@@ -1,4 +1,4 @@
-/** Mutants of the commit protocol and of alterations, which `runRaftStore` must detect. */
+/** Mutants of the commit protocol and of alterations, which a scenario must detect. */
 // @boundaries-ignore the test reaches into the store's protocol
 import { Driver } from '../../../raft-store/src/alter/driver.ts';
 // @boundaries-ignore the test reaches into the store's protocol
@@ -9,6 +9,7 @@ import { ABORTED } from '../../../raft-store/src/format/outcomes.ts';
 import { CommitProtocol } from '../../../raft-store/src/replica/commit-protocol.ts';
 // @boundaries-ignore the test reaches into the store's protocol
 import { Locks } from '../../../raft-store/src/replica/locks.ts';
+import { runLatePart } from './late-part.ts';
 import { runRaftStore } from './scenario.ts';
 
 type Run = (seed: number) => Promise<{ events: number }>;
@@ -36,6 +37,7 @@ export const RAFT_STORE_PLANTS: Readonly<Record<string, { spoiled: Run; sound: R
     CommitProtocol.prototype,
     'abortUnknown',
     () => () => ABORTED,
+    runLatePart,
   ),
   'recovery commits when the first part is prepared': replacing(
     ParallelCommit.prototype,
@@ -45,6 +47,7 @@ export const RAFT_STORE_PLANTS: Readonly<Record<string, { spoiled: Run; sound: R
       const version = Math.max(0, ...answers.map((each) => ('version' in each ? each.version : 0)));
       return version === 0 ? ABORTED : { status: 'committed', version };
     },
+    runLatePart,
   ),
   'a read does not wait for a prepared write': replacing(
     Locks.prototype,

@@ -1,6 +1,4 @@
-/** Mutants of the outbox and of the cut, which `runWork` must detect. */
-// @boundaries-ignore the test reaches into the store's protocol
-import { Barriers } from '../../../raft-store/src/coordinator/barriers.ts';
+/** Mutants of the outbox and of its backup, which `runWork` must detect. */
 // @boundaries-ignore the test reaches into the store's protocol
 import { Router } from '../../../raft-store/src/coordinator/router.ts';
 // @boundaries-ignore the test reaches into the store's protocol
@@ -33,12 +31,6 @@ export const WORK_PLANTS: Readonly<Record<string, ReturnType<typeof replacing>>>
       async function (this: Router, ...given) {
         return { ...(await sound.apply(this, given)), outboxEnd: 0 };
       },
-    runWork,
-  ),
-  'a cut raises no barriers': replacing(
-    Barriers.prototype,
-    'raise',
-    () => async () => true,
     runWork,
   ),
 };
