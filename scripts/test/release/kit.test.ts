@@ -43,12 +43,16 @@ beforeAll(async () => {
   sources.tarball = join(clone, packed.trim().split('\n').at(-1)!);
 }, TIMEOUT_MS);
 
-describe.each([
+const INSTALLS = [
   ['npm', 'tarball'],
   ['pnpm', 'tarball'],
   ['npm', 'git'],
   ['pnpm', 'git'],
-] as const)('@ds/kit, installed by %s from the %s source', (manager, source) => {
+] as const;
+// Each install from git builds the kit, which takes minutes. So the second one is optional.
+const installs = INSTALLS.slice(0, process.env.DS_ALL_INSTALLS ? undefined : -1);
+
+describe.each(installs)('@ds/kit, installed by %s from the %s source', (manager, source) => {
   const project = join(scratch, `${manager}-${source}`);
   const bin = (name: string): string => join(project, 'node_modules/.bin', name);
   const options = { timeout: TIMEOUT_MS };
