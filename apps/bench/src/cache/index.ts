@@ -3,7 +3,7 @@
  * `tiny-lru`: with the default policy, and with LRU, which the peers implement.
  *
  * `--capacity N` sets the number of entries. `--against PEER` runs only the default configurations
- * of ours and that peer, which is much quicker. `--keys fresh` parses each key anew, as a server
+ * of ours and that peer, which is much quicker. `--keys fresh` reparses each key, as a server
  * does with each request, and `--keys numbers` uses integers.
  */
 import { parseArgs } from 'node:util';

@@ -16,7 +16,7 @@ export class MemberThread {
   /** This side's ends. */
   readonly ports: Ports;
   readonly calls: Calls;
-  /** Why the thread has ended by itself. */
+  /** The cause of an unexpected exit of the thread. */
   failure: ClusterError | undefined;
   onFailure: (failure: ClusterError) => void = () => {};
   readonly #worker: Worker;

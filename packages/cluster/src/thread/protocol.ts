@@ -48,7 +48,7 @@ export interface Instant {
   readonly wallMs: number;
 }
 
-/** The monotonic clock of the process. That of `systemClock` may start anew in each thread. */
+/** The monotonic clock of the process. The origin of `systemClock` may differ by thread. */
 export function currentInstant(): Instant {
   return { monotonicMs: Number(process.hrtime.bigint()) / 1e6, wallMs: Date.now() };
 }

@@ -178,7 +178,7 @@ export class Pipeline {
   }
 }
 
-/** Whether the gateway answers a preflight itself, so that no request without a key goes on. */
+/** Whether the gateway answers a preflight itself, so that none is forwarded without a key. */
 function isAnsweredHere({ headers }: IncomingMessage, route: Route): boolean {
   const { forwardPreflights, responseHeaders } = route.settings;
   const lacksKey = needsKey(route) && !headers['x-api-key'];

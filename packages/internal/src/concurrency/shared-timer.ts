@@ -2,7 +2,7 @@
  * A timer that later callers rely on, such as the one that ends a batch, and that survives its loss.
  *
  * A host may drop a pending timer: workerd does at the end of a request, and so does a test that
- * restores the real timers. Code that sets a timer "unless one is pending" would then wait for ever.
+ * restores the real timers. Code that sets a timer "unless one is pending" would then wait forever.
  * So each caller that joins a {@link SharedTimer} checks it, and sets a backup if it is overdue. The
  * original is kept, because it may only be late. The first of the two to fire cancels the other.
  *

@@ -9,7 +9,7 @@
  * An attempt that follows a conflict first claims what the one before it touched. No claim keeps out
  * the readers that delete expired keys. So if it has read keys with TTLs and written nothing, it
  * also validates as soon as its reads pause. Unless it reads more, that instant is its commit point,
- * however long its function goes on.
+ * however long its function runs.
  */
 
 import type { Timer } from '@ds/clock';
