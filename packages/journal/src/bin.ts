@@ -72,7 +72,10 @@ async function print(target: Target, linesOf: typeof read, follow = false): Prom
   });
 }
 
-/** With a filter, it is like `read`. Without, it is a backup, and a closed pipe is a failure. */
+/**
+ * With a filter flag, `export` prints the matching records, as `read` does. Without one it writes a
+ * backup, which must be complete, so it fails if the output pipe closes early.
+ */
 async function exportJournal(target: Target): Promise<void> {
   if (Object.values(filters()).some((value) => value !== undefined)) return print(target, read);
   const withKeys = program.opts().withKeys === true;

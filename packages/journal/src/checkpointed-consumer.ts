@@ -65,8 +65,9 @@ export async function follow<Tx>(journal: Journal<Tx>, options: FollowOptions<Tx
 }
 
 /**
- * The checkpoint advances concurrently with processing, one move at a time, so that a crash
- * redelivers few records. On exit it moves to the last processed record.
+ * Calls `handle` for each record of a page. Meanwhile the checkpoint is moved forward in the
+ * background, one move at a time, so that few records are delivered again after a crash. Before
+ * this function returns or throws, it moves the checkpoint to the last processed record.
  */
 async function handleAll(
   page: readonly JournalRecord[],

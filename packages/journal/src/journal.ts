@@ -16,9 +16,10 @@
  *     skips the version check for a stream that gets no new record. Retrying after an unknown
  *     outcome is therefore idempotent, unless retention or deletion has removed the records in
  *     between.
- *  6. `with` reads and writes the caller's data atomically with the append. No other write
- *     intervenes between its reads and the commit. It is not called if no record is new. If it
- *     throws, the append rejects with that error and changes nothing.
+ *  6. `with` reads and writes the caller's data atomically with the append. In an embedded journal,
+ *     no other write intervenes between its reads and the commit; on PostgreSQL, it must lock the
+ *     rows for that. It is not called if no record is new. If it throws, the append rejects with
+ *     that error and changes nothing.
  *  7. A read yields ordered pages of the records that existed when it began. With `follow` it
  *     continues with each later record exactly once, and waits when there is none.
  *  8. A reader that needs removed records gets `JOURNAL_REMOVED` instead of silently skipping them.
@@ -82,7 +83,10 @@ export interface AppendOptions<Tx = Transaction> {
 
 /** The result of an append. */
 export interface Appended {
-  /** The position of the last record; that of the stored one if all records were duplicates. */
+  /**
+   * The position of the append's last record. If every record was a duplicate, it is the position
+   * at which that record was stored earlier.
+   */
   readonly position: number;
   /** For each write, the version of its last record, whether new or duplicate. */
   readonly versions: readonly number[];
@@ -130,7 +134,11 @@ export interface CheckpointUpdate {
   readonly from: number;
   /** The new checkpoint; 0 unregisters the consumer. */
   readonly to: number;
-  /** The category it reads. Retention of other categories ignores it. @default all records */
+  /**
+   * The category that the consumer reads. Its checkpoint does not hold back retention in other
+   * categories.
+   * @default all records
+   */
   readonly category?: string | undefined;
 }
 
@@ -165,8 +173,9 @@ export interface ReadOptions {
  */
 export interface Journal<Tx = Transaction> extends AsyncDisposable {
   /**
-   * The store or pool that `with` writes to; null if `with` is unsupported. Lets code that keeps
-   * data beside a journal reject a journal in a different store.
+   * The store or pool that the `with` option writes to, or null if this journal does not support
+   * `with`. A library that commits its own data together with records compares this with its own
+   * store, and rejects a journal that is stored elsewhere.
    */
   readonly store?: object | null | undefined;
   /**
@@ -203,8 +212,9 @@ export interface Journal<Tx = Transaction> extends AsyncDisposable {
   /** Returns the position up to which a consumer has processed all records; 0 for a new one. */
   checkpoint(consumer: string): Promise<number>;
   /**
-   * Moves a checkpoint, atomically with `with` if given. Rejects with `JOURNAL_CONFLICT` unless the
-   * checkpoint equals `from`, so that one of two consumers with the same name stops.
+   * Moves a consumer's checkpoint, in one commit with the changes of the `with` option if that is
+   * given. Rejects with `JOURNAL_CONFLICT` unless the checkpoint equals `update.from`. If two
+   * consumers use the same name by mistake, one of them therefore stops.
    */
   moveCheckpoint(
     consumer: string,

@@ -1,6 +1,7 @@
 /**
- * An iterator over pages from another process. It is not a generator, because a generator's
- * `return` waits for the pending page, which may never arrive in a live read.
+ * An async iterator over pages of records that come from a database or another process. It is not
+ * written as a generator, because a generator's `return` waits for the pending page. In a live read
+ * that page may never arrive, and the caller could not stop reading.
  */
 import { assertArgument, offAbort, onAbort, orAborted } from '@ds/internal';
 import type { JournalRecord } from './journal.ts';

@@ -11,7 +11,10 @@ export interface Line {
 }
 
 const [LF, CR] = [0x0a, 0x0d];
-/** Fits the largest record as base64. Parsing takes several times the line's size in heap. */
+/**
+ * The limit fits the largest record as base64. It is lower on a small heap, because parsing a line
+ * takes several times its size.
+ */
 const MAX_LINE_BYTES = Math.min(2 ** 27, Math.floor(getHeapStatistics().heap_size_limit / 16));
 const STDOUT = 1;
 const OUTPUT_CHUNK_LENGTH = 2 ** 16;
@@ -56,7 +59,10 @@ export async function* readLines(input: AsyncIterable<Buffer>): AsyncGenerator<L
   if (last.text !== '') yield last;
 }
 
-/** Windows PowerShell redirects output as UTF-16. Neither byte of its mark occurs in UTF-8. */
+/**
+ * Converts UTF-16 input to UTF-8, because Windows PowerShell writes redirected output as UTF-16.
+ * The first byte tells them apart: neither byte of a UTF-16 byte order mark occurs in UTF-8.
+ */
 async function* asUtf8(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   let decoder: InstanceType<typeof TextDecoder> | null | undefined;
   for await (const chunk of input) {

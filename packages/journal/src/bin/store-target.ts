@@ -1,8 +1,9 @@
 /**
  * Export and import of an embedded journal, with all other keys of its store.
  *
- * An import takes many commits. Until the last one, a marker stands in place of the journal's end,
- * so a partial import never opens. A failed import rolls back, and after a crash the next one does.
+ * An import takes many commits. Until the last one, the key that normally holds the journal's last
+ * position holds an "import in progress" marker, so a partly imported journal cannot be opened. An
+ * import that fails removes what it wrote. If the process crashes instead, the next import does so.
  */
 import { fromBase64, toBase64 } from '@ds/internal';
 import { compareBytes, type KeyValueStore, type Operation } from '@ds/storage';
@@ -76,7 +77,8 @@ async function restore(store: KeyValueStore, items: AsyncIterable<Item>): Promis
     }
     await writer.finish();
   } catch (error) {
-    // If the store has failed too, the marker stays, and the first error is the useful one.
+    // If the rollback fails too, the "import in progress" marker stays in the store, so the journal
+    // cannot be opened. The caller gets the first error, which explains more.
     await Promise.allSettled([rollBack(store, writer.addedKeys)]);
     throw error;
   }

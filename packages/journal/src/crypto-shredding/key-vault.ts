@@ -51,9 +51,9 @@ export interface KeyVault {
 }
 
 /**
- * The tail of each store's queue of key operations, shared by all vaults on that store.
- * Unserialized, two first calls for one person would create two keys and lose the data encrypted
- * with one of them.
+ * For each store, the promise of the last queued key operation. All vaults on a store share this
+ * queue. Without it, two concurrent `seal` calls for a new person would each create a key, one
+ * would overwrite the other, and the data encrypted with the overwritten key would be lost.
  */
 const LAST = /* @__PURE__ */ sharedByCopies(
   'journal/key-vault-writes',

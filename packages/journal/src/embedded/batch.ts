@@ -115,7 +115,8 @@ export class Batch {
     if ((kind & KIND.hasId) === 0) return undefined;
     if ((kind & KIND.hasMetadata) !== 0) return this.read(index, index)[0]!.id;
     const [start, end] = [this.#texts + this.#textStart(index), this.#texts + this.#textEnd(index)];
-    // The id is the last field. A quote within it follows a backslash, never a comma.
+    // Search backwards for the start of the id, which is the last field of the text. A comma
+    // followed by a quote marks that start, because JSON escapes every quote inside the id.
     for (let at = end - 2; at > start; at -= 1) {
       if (value[at] === QUOTE && value[at - 1] === COMMA) return this.#parse(at, end)[0] as string;
     }

@@ -98,7 +98,9 @@ export async function openJournal(options: JournalOptions): Promise<Journal> {
     await journal.close();
     if (!isReadOnly(error) && !isReadOnly((error as Error | null)?.cause)) throw error;
   }
-  // The purge is left to the next writer. The failed one has ended the first journal.
+  // The store refused the write that purges deleted streams, and that failure has stopped the
+  // journal opened above. Open a second one that hides those streams without writing. The next
+  // process that can write will purge them.
   const readOnly = new EmbeddedJournal(given);
   readOnly.skipDeleted();
   return readOnly;

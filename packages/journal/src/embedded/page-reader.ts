@@ -188,7 +188,10 @@ export class PageReader implements AsyncIterableIterator<Page> {
     this.#after = first - 1;
   }
 
-  /** Without `after`, the read starts at the oldest retained record and must miss no later one. */
+  /**
+   * Throws `JOURNAL_REMOVED` if records that this reader still needs have been removed. A read
+   * without `after` starts at the oldest retained record, so only removals since its start count.
+   */
   #checkKept({ removed, forgotten }: Readonly<Gaps>): void {
     const after = this.#after ?? 0;
     this.#known ??= { removed: this.#after === undefined ? removed : 0, forgotten: 0 };

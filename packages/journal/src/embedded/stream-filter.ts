@@ -45,7 +45,10 @@ export class StreamFilter {
     return undefined;
   }
 
-  /** Notes a key of the journal that will be in the store before the next call of `get`. */
+  /**
+   * Adds a key to the filter if it is a stream's key. The caller must write the key to the store
+   * before it next calls `get`.
+   */
   add(key: Uint8Array): void {
     if (this.#words === undefined || key[2] !== SPACE.stream) return;
     const hash = hashOf(key);

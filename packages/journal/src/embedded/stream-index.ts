@@ -27,9 +27,9 @@ export const STREAM: ListKind = { head: SPACE.stream, block: SPACE.streamBlock }
 export const CATEGORY: ListKind = { head: SPACE.category, block: SPACE.categoryBlock };
 
 /**
- * Removal watermarks, from which a lagging reader detects that it has missed records. An expired
- * tombstone does not matter to a reader that starts at the beginning, because the deleted records
- * are gone too.
+ * The highest positions that retention and tombstone expiry have removed. A reader whose cursor is
+ * below them knows that it has missed records. A reader that starts at the beginning may ignore
+ * expired tombstones, because it will not see the deleted streams' records either.
  */
 export interface Gaps {
   /** The highest version or position that retention has removed. */

@@ -1,10 +1,11 @@
 /**
- * An advisory lock on a stream, at which writers that would conflict wait in order of arrival.
+ * An advisory lock on a stream, so that writers who would conflict take turns in order of arrival.
  *
- * It only schedules: appends ignore it, and expected versions remain the sole guard. It can
- * therefore be refused or lost at any time. The server ends it after `holdMs`, so a frozen holder
- * delays the others by no more than that. So does the client, because the holder may be waiting for
- * the lock's own connection, if the application occupies the rest of the pool.
+ * The lock only reduces conflicts. Appends do not check it, and correctness rests on expected
+ * versions alone, so it is safe to refuse or lose the lock at any time. The server ends the lock
+ * after `holdMs`, so a frozen holder delays the others by no more than that. The client also
+ * releases it after `holdMs`: if the application occupies the rest of the pool, the holder may be
+ * waiting for the very connection that holds the lock.
  */
 import { systemClock } from '@ds/clock';
 import { crc32 } from '@ds/internal';
@@ -43,7 +44,8 @@ export async function lockStream(
   });
   const { client } = connection;
   const unlock = async (): Promise<boolean> => {
-    // The only statement that can fail is that of a session which has ended, with its lock.
+    // If the statement that releases the lock fails, the session has ended and the lock is gone
+    // with it. The error then only means that the connection must not be reused.
     const isIntact =
       !connection.isSilent &&
       (await connection.watch(client.query('ROLLBACK')).then(

@@ -1,12 +1,13 @@
 /**
  * Appends records within an open transaction.
  *
- * The row that holds the journal's last position is locked last, and until the commit. Positions
- * therefore become visible in order across all processes, and no writer waits for another's `with`.
- * Commits are serialized, so waiting appends share the next one.
+ * The row that holds the journal's last position is the last thing that the transaction locks, and
+ * stays locked until the commit. Positions therefore become visible in order across all processes.
+ * A `with` callback runs before that lock is taken, so no writer waits for another's callback.
  *
- * All values are staged before that lock is taken, so that the server's idle timeout covers the
- * whole time for which it is held.
+ * The records are sent to the server ("staged") before the lock is taken. The server's idle timeout
+ * does not end a client that is cut off while it sends parameters, so that client would keep the
+ * lock.
  */
 import { integers, lastRows, readLineage, stage } from '@ds/internal/postgres';
 import type { Appended } from '../journal.ts';
@@ -24,7 +25,10 @@ import {
 } from './rollback-detection.ts';
 import { pageOf, stateRow, storeStreamEnds, streamRow } from './row-versions.ts';
 
-/** The locked end of the journal. New records follow `position`, and have its timestamp. */
+/**
+ * The end of the journal, while this transaction holds its lock. New records get positions after
+ * `position`, and `recordedAt` as their timestamp.
+ */
 export interface End extends Point {
   readonly found: Observed;
   /** The statement that moves the end to `position`, and stores a new gap if there is one. */
@@ -103,8 +107,9 @@ export async function stageWrites(
 }
 
 /**
- * Loads the state of the streams that the writes affect. The result omits names and ids: a server
- * that is blocked on sending it would keep the lock.
+ * Loads the versions of the streams that the writes go to, and looks up the writes' record ids. The
+ * result refers to streams and ids by index, so that it stays small: a server that is blocked
+ * sending a large result to a lost client would keep the append lock.
  */
 export async function readStreams(
   client: PostgresClient,
@@ -137,7 +142,10 @@ export async function readStreams(
   return streams;
 }
 
-/** Whether an append depends on nothing that its caller has read, and so survives a lost history. */
+/**
+ * Whether no write has an expected version. Such an append does not depend on what its caller has
+ * read, so it is still allowed after a failover has lost records.
+ */
 export function isUnconditional(writes: readonly PreparedRows[]): boolean {
   return writes.every(({ expectedVersion }) => expectedVersion === undefined);
 }
@@ -162,7 +170,8 @@ export async function appendAll(
     }
   });
   if (planner.rows.length === 0) {
-    // Another process may have stored this run's gap, which is all that a direct append requires.
+    // Nothing was written. If an earlier append, perhaps by another process, has already recorded
+    // this server run in `state`, later appends may use the single statement of direct-append.ts.
     const hasGap = !isNewRun(end.found);
     return {
       results,
@@ -196,8 +205,9 @@ export async function insertRows(
   updateEnd: string,
   statePage = 0,
 ): Promise<void> {
-  // The planned numbers line up with the staged arrays, and are 0 for what is not written. A join
-  // would be quadratic, because the planner cannot estimate these arrays.
+  // Build the arrays of positions, versions and times in the same order as the staged records, with
+  // 0 for a record that is not written. Joining the arrays in SQL instead would take quadratic
+  // time, because PostgreSQL's planner cannot estimate their sizes.
   const planned = new Map(rows.map((row, at) => [row.row, { ...row, time: times[at]! }]));
   const ofRows = (field: 'position' | 'version' | 'time'): string =>
     integers(writes.flatMap((write) => write.rows.map((row) => planned.get(row)?.[field] ?? 0)));

@@ -146,8 +146,9 @@ function adapt(given: Members): Adapter {
 }
 
 /**
- * Kysely queues statements itself, and in older versions a rollback overtakes that queue. A write
- * therefore compares the id with that of the first one.
+ * Kysely has its own queue of statements, and in older versions a rollback overtakes that queue. A
+ * queued write could then run after its transaction has ended. Each write therefore checks that the
+ * connection still has the same transaction id as at the first write.
  */
 function adaptKysely(transaction: Members): Adapter {
   const queryOn =
@@ -164,7 +165,8 @@ function adaptKysely(transaction: Members): Adapter {
         return use(connection);
       }),
   };
-  // Only `executeQuery` refuses an ended transaction, whose connection may now serve another one.
+  // Send the write through the transaction's `executeQuery`, the only method that rejects once the
+  // transaction has ended. By then, the connection may be serving another transaction.
   const queryWithXid = queryOn(executor.withConnectionProvider(withXid));
   return { query: queryOn(transaction), queryWithXid };
 }
@@ -206,9 +208,12 @@ export async function appendWithoutOutbox(
       `this transaction requires the table ${schema}.ds_outbox, which is missing or not granted to this role; run \`ds-journal migrate URL --schema ${unquoted(schema)}\` as its owner`,
     );
   }
-  // If the transaction ends later, the values that the append has staged end with it.
+  // Check that the caller's transaction is still the open one. If it ends after this check, the
+  // records that the append has sent to the server are discarded with it.
   if ((await xidOf(query)) !== xid) throw hasEnded();
-  // The transaction sees its own earlier appends, which the handle must not take for committed.
+  // The caller's transaction sees its own uncommitted appends. Use a throwaway `History`, so that
+  // the journal does not remember their positions as committed: it would take a rollback for data
+  // loss.
   const uncommitted = new History(() => {});
   uncommitted.seen = history.seen;
   const { results } = await appendAll(client, schema, uncommitted, [writes]);

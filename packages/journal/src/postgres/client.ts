@@ -97,7 +97,10 @@ export async function keepingAlive(client: PostgresClient, run: () => unknown): 
   }
 }
 
-/** Databases whose last transaction ran in the process that the client reports: not a pooler's. */
+/**
+ * Databases that are reached directly, not through a pooler. A database is in the set if its last
+ * transaction ran in the server process whose id the client received when it connected.
+ */
 const unpooled = new WeakSet<Database>();
 
 /** The server process that the client was told of when it connected. */
@@ -184,13 +187,20 @@ async function begin(database: Database, connection: Connection): Promise<boolea
   return Number(begun?.is_standby) !== 1;
 }
 
-/** The second follows a DISCARD ALL or DEALLOCATE of the application, which `pg` does not notice. */
+/**
+ * Errors after which the connection is closed instead of reused: the session is read-only, or a
+ * prepared statement is gone. The latter happens when the application runs DISCARD ALL or
+ * DEALLOCATE, which `pg` does not notice.
+ */
 const UNUSABLE_SESSION: readonly string[] = [
   SQLSTATE.readOnlyTransaction,
   SQLSTATE.undefinedPreparedStatement,
 ];
 
-/** Whether a slow `commitStatement` can be told from a silent connection. */
+/**
+ * Whether `commitStatement` may be used. It needs a direct connection, whose server process id is
+ * known, so that the timeout can ask the server whether a slow statement is still running.
+ */
 export function canCommitStatement(database: Database): boolean {
   return unpooled.has(database);
 }

@@ -83,11 +83,13 @@ export async function retain(
   const unlimited = Number.MAX_SAFE_INTEGER;
   const { maxRecords = unlimited, maxBytes = unlimited, fromVersion = 1 } = retention;
   const maxAgeMs = Math.min(retention.maxAgeMs ?? unlimited, unlimited);
-  // A limit by version alone concerns no later record, so the scan ends at the first that is kept.
+  // If `fromVersion` is the only limit, the scan can end at the first record that is kept. The
+  // other limits depend on later records too.
   const isByVersion = Math.min(maxRecords, maxBytes, maxAgeMs) === unlimited;
   const { stream, category } = await lockStream(client, name);
   await lockCheckpoints(client, schema);
-  // Skips the rows of earlier removals, which stay in the index while any transaction is open.
+  // Start above the highest version that retention has already removed. The removed rows stay in
+  // the index while any transaction is open, and scanning them again would be slow.
   const watermark = streamRow(schema, stream, 'removed');
   const isRetained = `stream = ${stream} AND type <> '${DELETED}' AND version > ${watermark}`;
   const scanned = `AND version <= coalesce((SELECT min(version) FROM ${schema}.records

@@ -53,8 +53,10 @@ export function planDirect(appends: readonly (readonly PreparedRows[])[]): Direc
 }
 
 /**
- * PostgreSQL reuses a plan only if it seems no dearer than one for the actual values. A prepared
- * statement therefore hides them in subqueries, and gives the number of streams as a limit.
+ * Builds the SQL of a single-statement append. PostgreSQL reuses a prepared statement's generic
+ * plan only if it seems no more expensive than a plan for the actual parameter values. To make both
+ * estimates equal, the prepared form hides the values in subqueries, and states the number of
+ * streams as a LIMIT.
  */
 function statementOf(
   schema: string,
@@ -67,8 +69,10 @@ function statementOf(
     FROM ended, unnest(${given('$10::text[]')}, ${given('$11::bigint[]')},
       ${given('$12::bigint[]')}, ${given('$13::bigint[]')})
       AS n (stream, first, version, place) ${isPrepared ? `LIMIT ${streams}` : ''}`;
-  // A range of addresses still matches after retention has updated the row. If the row has moved to
-  // an earlier page, nothing is written, and the transaction that follows finds it.
+  // If old versions of the `state` row have piled up, scan only from the page where the row was
+  // last seen. A range, unlike an exact address, still matches after retention has updated the row.
+  // If the row has moved to an earlier page, nothing is written, and the caller falls back to a
+  // transaction.
   const isNearEnd = isBloated(statePage) ? `AND ctid > ${given('$19::tid')}` : '';
   // Scalar subqueries use the indexes even if the tables have no statistics yet.
   return `WITH ended AS (
@@ -109,7 +113,8 @@ export async function appendDirect(
   const planned = (name: 'position' | 'stream' | 'version' | 'category'): unknown[] =>
     rows.map((row) => row[name] ?? null);
   const column = (name: keyof PreparedRow): unknown[] => rows.map(({ row }) => row[name] ?? null);
-  // An array parameter would have every quote escaped and unescaped. JSON text has no line break.
+  // Send the records' JSON as one text with a line for each, which is safe because that JSON has no
+  // line breaks. In an array parameter, every quote would have to be escaped and unescaped.
   const jsonLines = rows.map(({ row }) => row.data ?? '').join('\n');
   const { statePage } = history;
   const isSmall = names.length <= MAX_PREPARED_STREAMS && rows.length <= MAX_PREPARED_ROWS;
@@ -134,8 +139,9 @@ export async function appendDirect(
 }
 
 /**
- * Returns the conflict of each append, or `undefined` unless all have one. A refusal writes nothing,
- * so a snapshot of the verified server decides it without the lock.
+ * Finds out why a single-statement append wrote nothing. Returns a `JOURNAL_CONFLICT` error for
+ * each append if all of them have a wrong expected version, and otherwise `undefined`. Rejecting an
+ * append writes nothing, so one read is enough and the append lock is not needed.
  * @param appends that `planDirect` has accepted
  */
 export async function findConflicts(

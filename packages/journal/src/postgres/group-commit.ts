@@ -95,7 +95,8 @@ export class GroupCommit {
       appendAll(client, this.#schema, history, appends),
     );
     written.committed();
-    // A version conflict explains the miss, and says nothing about the next append.
+    // If the single-statement append failed only because every append was rejected, as for a wrong
+    // version, there is no sign of a competing writer. Try it again for the next group.
     const hasMissed = this.#groupsUntilDirect === GROUPS_AFTER_MISS;
     if (hasMissed && written.results.every((result) => 'refused' in result))
       this.#groupsUntilDirect = 0;

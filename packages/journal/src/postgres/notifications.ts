@@ -22,7 +22,10 @@ export const POLL_INTERVAL_MS = 1_000;
 const FAST_POLL_INTERVAL_MS = 200;
 /** Notifications that no reader waits for, after which the connection stops listening. */
 const MAX_UNHEEDED = 16;
-/** The same once the last reader has ended, as opposed to being busy with its page. */
+/**
+ * The limit on such notifications once the last reader has ended. It is lower, because no reader is
+ * merely busy with a page and about to wait again.
+ */
 const MAX_UNHEEDED_AFTER_END = 2;
 const BUCKETS = 1_024;
 const MAX_LISTED_STREAMS = 128;
@@ -62,7 +65,10 @@ export class Notifications {
     this.#options = options;
   }
 
-  /** The number of notifications so far. A reader samples it before a query, so as to miss none. */
+  /**
+   * The number of notifications so far. A reader notes it before each query and then waits for a
+   * higher count, so it cannot miss a notification that arrives during the query.
+   */
   get count(): number {
     return this.#count;
   }

@@ -84,8 +84,8 @@ export interface PostgresJournalOptions<Client extends PostgresClient = Postgres
   readonly timeoutMs?: number | undefined;
   /**
    * Called once if a failover or a restore has lost records that this journal has written or read.
-   * From then on, all calls but unconditional appends reject with this error. Reopen the journal and
-   * everything that uses it, for example by ending the process.
+   * From then on, every call rejects with this error, except an append without `expectedVersion`
+   * and `with`. Reopen the journal and everything that uses it, for example by ending the process.
    * @default console.warn
    */
   readonly onHistoryLost?: ((error: JournalError) => void) | undefined;
@@ -204,7 +204,8 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
   }
 
   /**
-   * Appends if and when the caller's open transaction commits. `@ds/broker` finds this method by its
+   * Appends within a transaction that the caller has opened, so the records appear only if that
+   * transaction commits. The method is not in the `Journal` interface; `@ds/broker` looks it up by
    * name.
    */
   async appendIn(given: object, writes: readonly StreamWrite[]): Promise<void> {
@@ -225,7 +226,10 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
     });
   }
 
-  /** Waits in line with other writers of a stream. `@ds/broker` finds this method by its name. */
+  /**
+   * Takes an advisory lock on a stream, so that competing writers take turns instead of
+   * conflicting. The method is not in the `Journal` interface; `@ds/broker` looks it up by name.
+   */
   async lockStream(stream: string, limits: LockLimits): Promise<Unlock | undefined> {
     if (this.#closed) return undefined;
     return lockStream(this.#database, this.#semaphore, `${this.#schema}.${stream}`, limits);
@@ -239,7 +243,10 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
     });
   }
 
-  /** Reads a stream and its outbox without writing. `@ds/broker` finds this method by its name. */
+  /**
+   * Reads a stream, followed by its records that are still in the outbox table, without moving
+   * them. The method is not in the `Journal` interface; `@ds/broker` looks it up by name.
+   */
   peek(stream: string, after: number | undefined): AsyncIterable<readonly JournalRecord[]> {
     return this.#pages(undefined, (source) => {
       let pages: ReturnType<typeof peekPages> | undefined;
@@ -349,7 +356,9 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
       await this.#outbox.relayPending(writes.map(({ stream }) => stream));
       const written = await this.#transact(attempt);
       const appended = written.results[0] as Appended;
-      // The duplicates may stem from a commit that no standby has confirmed. A later one covers them.
+      // If all records were duplicates, their first append may have been committed without a
+      // synchronous standby's confirmation. Commit an empty append before acknowledging: once the
+      // standby confirms that commit, it has the earlier one too.
       if (appended.added === 0) await this.#commits.append([]);
       else written.committed();
       return appended;

@@ -31,7 +31,11 @@ const PREFIX = 'ds-inbox/';
 /** The limits of one relay transaction. A larger row is relayed on its own. */
 const MAX_ROWS = 1_000;
 const MAX_BYTES = 8 * 2 ** 20;
-/** The interval doubles from the last insert on, since most transactions commit soon after it. */
+/**
+ * The bounds of the interval at which this process checks whether its callers' transactions have
+ * ended. The interval is short after an insert, since most transactions commit soon, and then
+ * doubles.
+ */
 const MIN_POLL_MS = 5;
 const MAX_POLL_MS = 200;
 /** After this many failed polls in a row, the rows are left to the readers. */
@@ -93,7 +97,8 @@ export class Outbox {
   /** Whether a stream may have rows in the outbox. */
   feeds(stream: string | undefined): boolean {
     if (!stream?.startsWith(PREFIX)) return false;
-    // `query` publishes the failure, and the caller's own statement will meet it too.
+    // Check in the background whether a migration has added the table. An error is ignored here:
+    // `query` has published it, and the caller's own statement will fail in the same way.
     if (!this.#isAvailable) this.isAvailable().catch(() => {});
     return this.#isAvailable;
   }
@@ -168,8 +173,9 @@ export class Outbox {
   }
 
   /**
-   * Returns whether rows may be left. Concurrent relays lock rows in the same order and wait for
-   * each other; skipping locked rows would reorder the stream.
+   * Moves one batch of a stream's rows from the outbox to the journal, and returns whether more
+   * rows may be left. Concurrent relays lock the rows in the same order and wait for each other.
+   * With SKIP LOCKED, a later row could be appended before an earlier one.
    */
   async #relayBatch(stream: string): Promise<boolean> {
     const schema = this.#schema;

@@ -160,7 +160,11 @@ export class PageReader {
     if (gap > 0) page.length = gap;
   }
 
-  /** The first cursor may come from another process. Later ones are part of the handle's history. */
+  /**
+   * Whether the reader's starting cursor is beyond the end that this server reports, as on a
+   * lagging replica. Only the starting cursor needs this check, because it may come from another
+   * process. `readSnapshot` already waits for every position that this process has seen.
+   */
   #isAheadOf({ end, length }: Row): boolean {
     if (this.#hasStarted) return false;
     return (this.#after ?? 0) > Number(this.#options.stream === undefined ? end : length);
@@ -190,7 +194,10 @@ export class PageReader {
     if (seen < Number(gone) && this.#after === seen) throw removed(stream);
   }
 
-  /** Without `after`, the read starts at the oldest retained record and must miss no later one. */
+  /**
+   * Throws `JOURNAL_REMOVED` if records that this reader still needs have been removed. A read
+   * without `after` starts at the oldest retained record, so only removals since its start count.
+   */
   #checkKept(row: Row): void {
     const after = this.#after ?? 0;
     const [gone, forgotten] = [Number(row.gone), Number(row.forgotten)];

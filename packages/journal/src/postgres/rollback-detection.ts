@@ -48,13 +48,18 @@ export interface Observed extends Point {
 }
 
 /**
- * A gap must exceed the number of lost records, and yet leave positions fit for an `integer` column.
- * It has at least this size, which covers a failover, or this share of the records so far, which
- * covers the restore of a recent backup. It is at most twice as large.
+ * The minimum size of a gap, the range of positions that is skipped after a failover. A gap must be
+ * larger than the number of lost records, but small enough that positions still fit in an `integer`
+ * column of the application. Its size is at least `MIN_GAP`, which covers a failover, and at least
+ * `MIN_GAP_SHARE` of the records so far, which covers the restore of a recent backup. The actual
+ * size is up to twice that minimum.
  */
 const MIN_GAP = 2 ** 20;
 const MIN_GAP_SHARE = 1 / 8;
-/** Cursors just below the first new position are valid, as in `after: position - 1`. */
+/**
+ * Extra positions that are skipped after a gap but do not count as part of it. A cursor just below
+ * the first new record, as in `after: position - 1`, is therefore not taken for a lost record.
+ */
 const GAP_MARGIN = 2 ** 16;
 /** A cursor in an older gap is not rejected, but it still skips nothing. */
 const MAX_GAPS = 16;
@@ -97,7 +102,8 @@ export function continuation(
   if (lineage !== null && lineage === epoch.lineage) return { position, epoch: { ...epoch, run } };
   const { skipped = 0 } = epoch;
   const least = Math.max(MIN_GAP, (position - skipped) * MIN_GAP_SHARE);
-  // The size varies, because a second failover can lose the gap of the first. The factor spreads
+  // Vary the size of the gap with the time. A second failover can lose the first one's gap, and a
+  // gap of the same size would then reuse the lost positions. The multiplication spreads
   // consecutive milliseconds over the whole range.
   const spread = (Math.imul(nowMs, 0x9e3779b1) >>> 0) / 2 ** 32;
   const before = position + Math.ceil(least * (1 + spread));
@@ -110,7 +116,11 @@ export function continuation(
 export class History {
   /** The newest point. Sample it before sending a statement, whose snapshot must then include it. */
   seen: Point = { position: 0, recordedAt: 0 };
-  /** The run of the server on which this handle last held the append lock, with its gap in place. */
+  /**
+   * The run of the server (the time from its start to its stop) in which this journal last held the
+   * append lock and knew that any gap for that run was stored. Single-statement appends require
+   * this run.
+   */
   verifiedRun: string | undefined;
   /** The page on which this handle last locked the row of `state`; see row-versions.ts. */
   statePage = 0;
@@ -142,8 +152,9 @@ export class History {
   }
 
   /**
-   * Completes a brief observation from the last full one. Within one run, a primary loses nothing,
-   * and adds at most one gap.
+   * Builds a full observation from a brief one, by taking the missing fields from the last full
+   * observation. That is safe while the same primary keeps running, because it loses no records and
+   * adds a gap only at its first append.
    * @returns undefined if it takes a full observation to tell
    */
   complete(seen: Point, brief: string): Observed | undefined {
@@ -156,7 +167,11 @@ export class History {
     return { ...last, position, recordedAt, askedAt: null };
   }
 
-  /** Fences the handle if `found` lacks `seen`. A standby that is merely behind proves nothing. */
+  /**
+   * Checks that the server (`found`) still has the newest record that this journal had seen
+   * (`seen`). If not, marks the history as lost, so that later calls fail. A standby that is merely
+   * behind does not count as a loss.
+   */
   compare(seen: Point, found: Observed): void {
     const isShorter = found.position < seen.position && !found.isStandby;
     const isRewritten = (found.askedAt ?? 0) > seen.recordedAt;

@@ -11,7 +11,11 @@
  * snapshot sees one version of a row, whichever plan finds it.
  */
 
-/** A page holds about 50 versions of the row of `state`. Pruning keeps that row on its page. */
+/**
+ * If the row of `state` is on this page of its table or a later one, old versions of the row are
+ * piling up. A page holds about 50 versions, and the row stays on its page while PostgreSQL can
+ * prune them.
+ */
 const BLOATED_PAGES = 8;
 
 /** A subquery for the row of `state`. */
@@ -20,7 +24,8 @@ export function stateRow(schema: string, columns = '*, tableoid'): string {
 }
 
 /**
- * A subquery for a stream's row. With `=` instead of a range, the planner would drop the order.
+ * Returns a subquery for a stream's row in `streams`. It matches the name with a range, because
+ * with `=` the planner would drop the ORDER BY that makes the scan start at the newest row version.
  * @param name an expression. Wrap a parameter in a subquery: for a known name in a table with few
  *   streams, the planner prefers a bitmap scan, which visits every version.
  */

@@ -1,8 +1,9 @@
 /**
- * Reading statements, which may reach a standby.
+ * Runs the journal's read-only statements, which the pool may route to a standby.
  *
- * Invariant: a result includes everything that this handle had seen when the call began. A standby
- * that lags is waited for, and a server that has lost some of it fences the handle.
+ * Invariant: a result includes every record that this journal had written or read when the call
+ * began. If a standby lags, the read waits for it. If the server has lost such a record, the
+ * journal's history is marked as lost, and this call and later ones fail.
  */
 import { type Clock, sleep } from '@ds/clock';
 import { JournalError } from '../errors.ts';
@@ -18,7 +19,10 @@ import {
 /** Poll interval and timeout for a lagging standby. */
 const LAG_LOOK_MS = 50;
 const MAX_LAG_MS = 30_000;
-/** A standby that lags longer may be a former primary, so a new connection may do better. */
+/**
+ * If a standby is still behind after this long, the read closes the connection and opens another.
+ * The server may be a former primary that will never catch up.
+ */
 const RECONNECT_AFTER_MS = 1_000;
 
 export interface SnapshotSource {
@@ -29,7 +33,10 @@ export interface SnapshotSource {
 }
 
 export interface SnapshotQuery<Row> {
-  /** A statement over `state s`, whose first row has the given expression as its column `found`. */
+  /**
+   * Builds the SQL. It must select from the `state` table under the alias `s`, and return the
+   * expression `found` in a column of that name in its first row.
+   */
   readonly text: (found: string) => string;
   readonly values: readonly unknown[];
   /** Whether a standby lacks something else that the caller has seen. */

@@ -32,7 +32,10 @@ export class StreamWatcher {
   readonly #waiting = new Set<Waiter>();
   /** The notification count up to which every waiter has been checked. */
   #checked = 0;
-  /** When all waiters must be checked again, since a row in the outbox sends no notification. */
+  /**
+   * The time of the next check of all watched streams. Notifications alone are not enough, because
+   * inserting a row into the outbox sends none.
+   */
   #pollAtMs = systemClock.monotonic() + POLL_INTERVAL_MS;
   /** Ends the wait for the next notification. Undefined while the loop is not running. */
   #interrupt: AbortController | undefined;

@@ -70,7 +70,11 @@ function operate(transaction: Transaction, operation: Operation, now: number): r
   }
 }
 
-/** @returns 0 on success, or the last position plus 1 if the checkpoint would be past the end */
+/**
+ * Moves a consumer's checkpoint.
+ * @returns 0 on success. If the new checkpoint would be past the end of the journal, returns the
+ * journal's last position plus 1.
+ */
 function move(transaction: Transaction, consumer: string, update: CheckpointUpdate): number {
   const { from, to } = update;
   const { position } = readEnd(transaction);

@@ -104,7 +104,10 @@ export function decodeCommand(command: Uint8Array): Command {
   return { now, writes };
 }
 
-/** A valid `command` with its time lowered to `maxNow`, for a proposer whose clock is not trusted. */
+/**
+ * Returns `command`, which must be valid, with its timestamp lowered to `maxNow` if it is later. A
+ * server uses this for a client whose clock it does not trust.
+ */
 export function notLaterThan(command: Uint8Array, maxNow: number): Uint8Array {
   const reader = new ByteReader(command, 'a command of a journal');
   const kind = reader.u8();

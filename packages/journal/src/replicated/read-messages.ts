@@ -111,7 +111,8 @@ export function decodePage(bytes: Uint8Array): PageResponse {
 }
 
 /**
- * The response to a `'page'`, with only the position and time of each record.
+ * Strips an encoded response to a `'page'` query, so that each record keeps only its position and
+ * time.
  * @throws the error that the member returned
  */
 export function withoutContents(response: Uint8Array): Uint8Array {

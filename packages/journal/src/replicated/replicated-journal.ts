@@ -60,8 +60,10 @@ export interface GroupOptions<Conditions = unknown> {
   /** Timestamps the records. @default systemClock */
   readonly clock?: Clock | undefined;
   /**
-   * The clock that `clock` is derived from. Long reads and deletions yield to the event loop only if
-   * it is the system's, because they would never resume on a manual one. @default clock
+   * The underlying clock, if `clock` is a wrapper around another one. Long reads and deletions
+   * pause for other work of the event loop only if this is the system clock. On a manual test
+   * clock, the timer that ends such a pause might never fire.
+   * @default clock
    */
   readonly hostClock?: Clock | undefined;
 }
