@@ -1,9 +1,10 @@
 /**
  * Loads the state of an aggregate by replaying its events.
  *
- * A cached state or snapshot is always validated. It names its last event, and the read starts at
- * that event and continues to the end of the stream. A decision therefore reflects all events that
- * existed when it was requested.
+ * A load starts from a cached state or a snapshot if there is one, but never trusts it blindly. It
+ * reads the stream from that state's last event, to check that the event is still there, and then
+ * applies all later events. The result therefore includes every event that existed when the load
+ * began.
  *
  * Cost: one short read; on a cache miss, also a snapshot and the events after it.
  */

@@ -1,8 +1,9 @@
 import type { Journal, ReadOptions } from '@ds/journal';
 
 /**
- * Whether the journal answers and has no record after the cursor. A live read is silent in that
- * case, so it cannot show that an outage has ended.
+ * Whether the journal is reachable and has no record after the cursor. A projection uses this to
+ * clear its error after an outage: a live read yields nothing until a new record arrives, so it
+ * would not show that the journal is back.
  */
 export async function isCaughtUp(
   journal: Pick<Journal<never>, 'read'>,

@@ -166,7 +166,8 @@ export class CommandExecutor {
     requests: readonly Request<State, Command, Event>[],
   ): Promise<void> {
     try {
-      // A batch runs in the scope of its first command, not of the one that started the queue.
+      // For tracing, run the batch in the context of its first command. Otherwise it would inherit
+      // the context of whichever earlier command started this queue.
       const operation = requests[0]!.observed?.operation;
       const execute = (): Promise<void> => this.#execute(aggregate, stream, requests);
       await (operation ? operation.run(execute) : execute());
@@ -188,7 +189,8 @@ export class CommandExecutor {
       for (const { observed } of requests) if (observed) observed.attempts += 1;
       const before = await this.#loader.current(aggregate, stream);
       let group = decideAll(aggregate, stream, before, requests, NONE);
-      // For a single event, the append itself reports whether it was a duplicate.
+      // Look up which command ids were already executed. One command with one event skips this
+      // lookup at first, because its append reports whether the event was a duplicate.
       if (mayBeRepeated || group.records.length !== 1) {
         const repeated = await this.#repeated(stream, requests);
         if (repeated.size > 0) group = decideAll(aggregate, stream, before, requests, repeated);
@@ -243,8 +245,9 @@ export class CommandExecutor {
   }
 
   /**
-   * Returns the command ids that the stream already contains. Probes with an append that expects an
-   * impossible version: it conflicts unless its record is a duplicate.
+   * Returns the ids of those commands that the stream already contains. The journal has no lookup
+   * by id, so this tries to append a record with each id and an impossible expected version. The
+   * append succeeds, without writing, if the id is a duplicate. Otherwise it fails with a conflict.
    */
   async #repeated(
     stream: string,

@@ -147,7 +147,8 @@ export class EventStore implements AsyncDisposable {
     const inline = projectors.filter(({ projection }) => projection.isInline);
     await this.#commands.exclusively(async () => {
       for (const projector of inline) await projector.fallBehind();
-      // Cleared before, in case of a crash, and after, in case a concurrent load has written one.
+      // Clear the snapshot before deleting the stream, so that a crash cannot leave it behind.
+      // Clear it again afterwards, because a concurrent load may have written a new one.
       await clearSnapshot(store, stream);
       await journal.deleteStream(stream);
       await clearSnapshot(store, stream);
@@ -183,8 +184,9 @@ export class EventStore implements AsyncDisposable {
   }
 
   /**
-   * Removes the read model and checkpoint of a projection that is no longer registered. Until then,
-   * its checkpoint holds back retention.
+   * Removes the read model and checkpoint of a projection that is no longer passed to
+   * `openEventStore`. Until you call this, retention keeps every event that the projection has not
+   * read.
    */
   async drop(name: string): Promise<void> {
     argument('drop: the name', name, text);

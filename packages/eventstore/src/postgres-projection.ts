@@ -114,7 +114,9 @@ export class PostgresProjection<Client, const Of extends Sources> implements Asy
     for await (const [record] of journal.read({ ...newest, signal })) last = record!.position;
     if (last <= (await journal.checkpoint(this.#consumer))) return;
     if (this.#isClosed) throw closed();
-    // Either the position advanced just now, or another process has reset the projection.
+    // The stored checkpoint is behind what this process believes it has applied. Either the
+    // position advanced just now, or another process has reset the projection. Restarting is safe
+    // in both cases.
     if (last <= this.#position) this.#restart();
     // Only a position that is reached from now on counts.
     let checks = 0;
@@ -185,8 +187,9 @@ export class PostgresProjection<Client, const Of extends Sources> implements Asy
   }
 
   /**
-   * A failover can roll the tables and the checkpoint back and keep all events, which a projection
-   * that waits for the next event would not notice. Never rejects.
+   * Polls the stored checkpoint, and restarts the projection if the checkpoint has moved back. A
+   * failover can undo the latest table changes and their checkpoint without losing any event. A
+   * projection that only waits for the next event would not notice that. Never rejects.
    */
   async #watchCheckpoint(clock: Clock, signal: AbortSignal): Promise<void> {
     const read = (): Promise<number> => this.#options.journal.checkpoint(this.#consumer);

@@ -117,7 +117,8 @@ export class Projector<Value> {
 
   /** Marks an inline projection as behind, before a journal write that bypasses it. */
   async fallBehind(): Promise<void> {
-    // Its checkpoint may name an event that is about to be deleted, so it is saved as a position.
+    // An inline checkpoint names its last event by stream and version, and that stream may be about
+    // to be deleted. Save the checkpoint as a journal position instead.
     await this.generation.saveCheckpoint();
     this.#isBehind = true;
   }
@@ -143,8 +144,8 @@ export class Projector<Value> {
       throw new RangeError(
         `model: after must be at most ${end}, where the journal ends, got ${position}`,
       );
-    // The records up to `position` may belong to other aggregates, so waits for the last relevant
-    // one.
+    // The record at `position` may belong to an aggregate that this projection does not read. Wait
+    // for the last record up to `position` that it does read.
     const last = await this.#lastPosition({ category: this.#category, before: position + 1 });
     if (last <= this.generation.position) return;
     if (this.#isClosed) throw closed();
@@ -220,7 +221,10 @@ export class Projector<Value> {
     }
   }
 
-  /** Starts to follow the journal, after a rebuild if a failover has lost the last applied event. */
+  /**
+   * Starts applying new events. If a failover has lost the last event that the read model includes,
+   * rebuilds the read model first.
+   */
   async #resume(): Promise<void> {
     const { journal, store, onProblem } = this.#options;
     const { position } = this.generation;

@@ -187,8 +187,9 @@ const ENTRIES = {
 };
 
 /**
- * Opens the published generation. Creates a new one if there is none, or if an inline checkpoint
- * cannot be resolved because its event was deleted just before a crash.
+ * Opens the generation (the copy of the read model) that currently serves reads. Starts an empty
+ * one if there is none. Also does so if an inline projection's checkpoint names an event that no
+ * longer exists, which happens if the event was deleted just before a crash.
  */
 export async function openGeneration<Value>(
   store: KeyValueStore,

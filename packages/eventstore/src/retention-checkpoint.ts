@@ -38,7 +38,8 @@ export async function consumerIdOf(store: KeyValueStore, clock: Clock): Promise<
   const key = nameKey(SPACE.consumerId, '');
   const stored = store.get(key);
   if (stored !== undefined) return decodeJson(stored) as string;
-  // The start time in ms, and the process's uptime in ns. Unlike randomness, a simulator replays it.
+  // Build the id from the wall-clock time in ms and the monotonic time in ns. A random id would
+  // differ between two runs of the same simulation.
   const parts = [clock.now() % 36 ** 9, (clock.monotonic() * 1e6) % 36 ** 7];
   const id = parts.map((part) => Math.floor(Math.abs(part)).toString(36)).join('');
   // Synced before the first checkpoint that uses it.
