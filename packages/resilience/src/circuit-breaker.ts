@@ -108,8 +108,9 @@ export interface CircuitRunOptions {
   /** The operation's own signal. Errors after it aborts are not counted. */
   readonly signal?: AbortSignal | undefined;
   /**
-   * If this call is a trial, how long it excludes other trials. Its outcome still counts
-   * afterwards. Pass the operation's own timeout, as `resilient` does.
+   * If this call is the trial call of a half-open breaker: how long the breaker waits for it before
+   * it admits another trial. A late outcome still counts. Pass the operation's own timeout, as
+   * `resilient` does.
    * @default the current open duration, which is also the minimum
    */
   readonly trialTimeoutMs?: number | undefined;

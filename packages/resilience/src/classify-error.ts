@@ -1,12 +1,12 @@
 /**
  * Calls a user's error predicate, such as `isFailure` or `retryable`.
  *
- * Predicates such as `error.response.status >= 500` throw for errors of another shape. That must
- * not hide the original error or stop a breaker from counting it, so an exception counts as true,
- * the default without a predicate.
+ * A predicate such as `error.response.status >= 500` throws for an error that has no `response`.
+ * That exception must not hide the original error or stop a breaker from counting it. It is
+ * therefore logged and counts as true, which is also the default when there is no predicate.
  *
- * A promise would always be truthy. Option validation rejects `async` functions, and this function
- * detects others that return a promise.
+ * A predicate must not return a promise, which would always be truthy. Option validation rejects
+ * `async` functions, and this function detects any other function that returns a promise.
  */
 import { rejectPromise } from '@ds/internal';
 

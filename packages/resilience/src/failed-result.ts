@@ -1,4 +1,7 @@
-/** Carries a result that `retryOnResult` selected through the policies, which act on exceptions. */
+/**
+ * Wraps a result that `retryOnResult` counts as a failure, such as a 503 response. The wrapper is
+ * thrown, because the retry loop and the breaker react only to exceptions.
+ */
 import { classifyError } from './classify-error.ts';
 
 /** Registered, because `require` and `import` load separate copies of this package. */

@@ -177,7 +177,10 @@ export function resilient(options: ResilientOptions = {}): Resilient {
 
 const NO_OPTIONS: CallOptions<never> = {};
 
-/** A locally rejected retry must not hide that an earlier attempt reached the service. */
+/**
+ * If the breaker or the bulkhead refused the last retry, returns the error of the attempt before
+ * it. The refusal alone would suggest that the service was never called.
+ */
 function finalError(last: unknown, previous: unknown): unknown {
   return last instanceof ResilienceError ? (previous ?? last) : last;
 }
@@ -186,10 +189,12 @@ function finalError(last: unknown, previous: unknown): unknown {
 const NEGLIGIBLE_WAIT = 0.1;
 
 /**
- * Runs attempts in a bulkhead, and tells timeouts of the service from those of the queue.
+ * Runs attempts in a bulkhead, and marks the timeouts that its queue caused, so that the breaker
+ * does not count them.
  *
- * A call that left the queue late may time out against a healthy service. Its timeout counts only
- * while the service is stalled: a call with enough time has timed out, and none has succeeded since.
+ * A call that waited long in the queue may time out although the service is healthy. Its timeout
+ * counts only while the service is stalled: a call that hardly waited has timed out, and no call
+ * has succeeded since.
  */
 function queuedAttempts(bulkhead: Bulkhead): typeof attemptOnce {
   let isStalled = false;

@@ -58,9 +58,10 @@ export interface RetryHooks<T = unknown> {
    */
   onFailedAttempt?(failure: FailedAttempt<T>): unknown;
   /**
-   * Adds the delay that a failure requests to the backoff. `true` reads `retryAfterMs`, or
-   * `Retry-After` in `headers` or `response.headers`, from the error or result. A function receives
-   * the error or result and returns the delay in ms.
+   * Waits as long as the service asks before retrying, in addition to the backoff. With `true`, the
+   * delay is read from the error or result: from its `retryAfterMs`, or from the `Retry-After`
+   * header in its `headers` or `response.headers`. A function receives the error or result, and
+   * returns the delay in ms.
    * @default false
    */
   readonly retryAfter?: boolean | ((failure: unknown) => number | undefined) | undefined;

@@ -182,7 +182,9 @@ export class SharedIdempotentCalls {
       const work = call ? (whenUncertain ?? refuse(key)) : operation;
       const lease = { owner, leaseMs: this.#leaseMs, renewals: 0 };
       const claim: SharedCall = { state: 'running', request: call?.request ?? request, ...lease };
-      // A client that resends a command after reconnecting reports a successful claim as lost.
+      // If the compare-and-set reports failure, check whether the record is ours anyway. A Redis
+      // client that resends the command after reconnecting gets a failure although its first send
+      // succeeded.
       const isClaimed =
         (await this.#replace(storeKey, text, claim)) ||
         parse(await this.#store.get(storeKey))?.owner === owner;

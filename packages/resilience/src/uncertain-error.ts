@@ -1,7 +1,7 @@
 /**
  * The default of `isUncertain`: an operation may have taken effect unless its error proves
- * otherwise. The opposite list cannot be complete, because some clients, such as pg and ioredis,
- * report a lost connection as a plain `Error` without a code.
+ * otherwise. Listing the uncertain errors instead would miss some, because clients such as pg and
+ * ioredis report a lost connection as a plain `Error` without a code.
  */
 
 /** Codes of requests that were never sent: by Node.js, by its `fetch`, and by this package. */
