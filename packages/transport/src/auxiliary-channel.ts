@@ -1,11 +1,13 @@
 /**
- * Channels that a package opens beside the one that its user has named, such as `raft.space`.
+ * An *auxiliary* channel is one that a package opens for its own use, such as `raft.space`, beside
+ * the channel that its user has named.
  *
- * A program may have used such a name before the package did. The program then keeps it, whichever
- * opens first, and the auxiliary channel continues as `ds:NAME`. Both ends of a channel open it, so
- * the peers move theirs too.
+ * An application may have used such a name before the package did. If both open the same name, in
+ * either order, the application keeps it, and the auxiliary channel is renamed to `ds:NAME`. The
+ * peers run the same application, so they rename theirs too.
  *
- * The mark is on the decoder, which every wrapper of a transport passes on.
+ * A channel is marked as auxiliary through its decode function, because every wrapper of a
+ * transport passes that function on unchanged.
  */
 import { argument, callable } from '@ds/internal';
 
@@ -13,7 +15,8 @@ import { argument, callable } from '@ds/internal';
 const MARK = /* @__PURE__ */ Symbol.for('@ds/transport/auxiliary');
 
 /**
- * Marks the decoder of a channel that leaves its name to a channel of the application.
+ * Wraps a decode function to mark its channel as auxiliary. If the application opens a channel of
+ * the same name, the auxiliary one is renamed instead of causing an error.
  * @private
  */
 export function auxiliary<M>(decode: (plain: unknown) => M): (plain: unknown) => M {

@@ -223,7 +223,10 @@ export class ChannelTable {
     if (this.#closed) throw new TransportError('TRANSPORT_CLOSED', 'the transport is closed');
   }
 
-  /** Of two channels with one name, an auxiliary one moves to its second name. */
+  /**
+   * Adds a channel under its name. If the name is taken and exactly one of the two channels is
+   * auxiliary, that one is renamed to `ds:NAME`; see auxiliary-channel.ts.
+   */
   #register(entry: OpenChannel): void {
     const { name } = entry;
     const holder = this.#channels.get(name);

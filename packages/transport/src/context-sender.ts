@@ -1,9 +1,10 @@
 /**
  * Sends a traced request, preceded by the frame with its trace context.
  *
- * The request has priority. It is sent without its context if the transport rejects that frame, if
- * the peer is saturated, or if the two together exceed the size of one message, which is all that
- * an empty send queue is certain to accept.
+ * Tracing must not keep a request from being sent. The context is therefore left out if the
+ * transport rejects its frame, or if the send queue to the peer is full. It is also left out if
+ * context and request together exceed `maxMessageBytes`, because even an empty queue may have no
+ * room for both.
  */
 import type { TraceContext } from '@ds/internal';
 import { TransportError } from './errors.ts';
@@ -14,8 +15,9 @@ export class ContextSender {
   readonly #send: (to: NodeId, frame: Frame) => SendResult;
   readonly #maxMessageBytes: number;
   /**
-   * By peer, the request whose context it holds. Repeating that frame after each drain would fill
-   * the space for which the request is waiting.
+   * For each peer, the id of the request whose context was sent last. A request that waits for
+   * queue space does not send its context again, because each repeat would take the space that it
+   * waits for.
    */
   readonly #latest = new Map<NodeId, string>();
   readonly #saturated = new Set<NodeId>();

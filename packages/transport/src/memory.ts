@@ -164,9 +164,10 @@ interface Burst {
 }
 
 /**
- * The in-flight messages of a whole network. It uses one timer per burst and not per link, so a
- * broadcast arrives in one tick, and so do the responses. A timer first delivers any older burst,
- * whose own timer the host has lost.
+ * The in-flight messages of a whole network. Messages that are sent in the same tick form a
+ * *burst*, which one timer delivers. A broadcast therefore arrives in one tick, and so do its
+ * responses. A host may drop a timer, so each timer first delivers any older burst that is still
+ * waiting.
  */
 class Inbox {
   readonly #clock: Clock;
@@ -193,7 +194,8 @@ class Inbox {
 
   /** Starts a burst that collects all messages sent before the clock advances. */
   #startBurst(): Burst {
-    // The timer has the context of the burst's first sender, to which the others are unrelated.
+    // The timer inherits the trace context of whoever sent the burst's first message. Leave that
+    // trace, because the other messages have nothing to do with it.
     const fire = (): void => runUntraced(() => this.#deliverUpTo(burst));
     const timer = new SharedTimer(this.#clock, this.#latencyMs, fire);
     const burst: Burst = { envelopes: [], timer };

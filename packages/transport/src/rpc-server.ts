@@ -188,7 +188,8 @@ export class RpcServer<Request, Response> {
     if (!this.#serving.has(key)) return;
     try {
       this.responses.send(from, frame);
-      // No further response can join this one, so it need not wait for the end of the tick.
+      // If this was the only request in progress, no other response can be batched with this one.
+      // Send it now instead of at the end of the tick.
       if (this.#serving.size === 1) this.#options.flush();
     } finally {
       this.#forget(key);
