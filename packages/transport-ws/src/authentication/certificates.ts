@@ -211,8 +211,9 @@ function checkAuthorities(all: readonly X509Certificate[], nowMs: number, label:
 }
 
 /**
- * Returns `given` if it is PEM text, or else the content of that file. Rejects an empty or truncated
- * file, as seen during a write: without a CA, TLS would trust all public ones.
+ * Returns `given` if it is PEM text, or else the content of the file that it names. Rejects an
+ * empty or truncated file, as seen while the file is being written. An empty CA would make TLS
+ * trust all public CAs.
  * @param nowMs if given, one certificate in the file must be valid at this time
  * @throws {TypeError} if the file is missing or is not PEM
  */
@@ -251,7 +252,8 @@ function readText(readFile: ReadFile, part: keyof Pem, path: string, label: stri
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException;
     const wanted = `${label} must be a PEM file or PEM text`;
-    // The supposed path may be the private key itself, so keep it out of errors and logs.
+    // What was taken for a path may be the private key itself, mangled so that it no longer looks
+    // like PEM. Keep it out of errors and logs.
     if (part === 'key') throw new TypeError(`${wanted}: the file cannot be read (${code})`);
     throw new TypeError(`${wanted}: ${message}`, { cause });
   }

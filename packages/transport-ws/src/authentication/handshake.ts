@@ -65,7 +65,10 @@ interface Transcript {
 export interface HandshakeOptions {
   readonly self: NodeId;
   readonly key: Uint8Array;
-  /** A listener also accepts a proof under one of these, and then answers under that key. */
+  /**
+   * Other cluster keys that the listening side accepts during a key rotation. If the dialer's proof
+   * uses one of them, the listener computes its own proof with that same key.
+   */
   readonly acceptedKeys?: readonly Uint8Array[] | undefined;
   readonly instance: Buffer;
   /** Must be fresh and cryptographically random. */

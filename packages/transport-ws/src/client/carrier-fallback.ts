@@ -1,10 +1,10 @@
 /**
- * Chooses what carries a client's frames to one node: a WebSocket, server-sent events or long
- * polling.
+ * Chooses a client's *carrier*, the protocol that carries its frames to one node: a WebSocket,
+ * server-sent events or long polling.
  *
  * A browser cannot tell a proxy that blocks WebSockets from a node that is down. Trying the next
- * carrier after every failure would leave clients on long polling after each restart of the node.
- * A failed dial therefore starts a probe, a plain GET that only a client listener answers with 204.
+ * carrier after every failure would leave clients on long polling after each restart of the node. A
+ * failed dial therefore starts a probe, a plain GET that only a client listener answers with 204.
  *
  * Invariant: a carrier is passed over only if it failed although the node had answered a probe.
  */

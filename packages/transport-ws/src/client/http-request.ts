@@ -12,7 +12,10 @@ export interface HttpRequest {
 /** Resolves with the status once the whole response has arrived. */
 export type SendRequest = (url: string, request: HttpRequest) => Promise<number>;
 
-/** The HTTP URL of a listener. Its last query parameter marks the request as a carrier's. */
+/**
+ * Converts a listener's WebSocket URL to its HTTP URL, and appends the query parameter
+ * `ds_fallback`, by which the listener recognizes requests for server-sent events or long polling.
+ */
 export function fallbackUrl(url: string, key: string): string {
   const http = new URL(url);
   http.search += `${http.search && '&'}ds_fallback=${key}`;

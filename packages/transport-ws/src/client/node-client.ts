@@ -42,7 +42,8 @@ export function openClientTransport(options: ClientTransportOptions): ClientTran
     // Like a browser, it answers the pings of a proxy (RFC 6455, section 5.5.2).
     const options = { ...wsOptions(maxFrameBytes), autoPong: true, followRedirects: false };
     const ws = new WebSocket(url, { ...options, ...tls });
-    // Messages may arrive in the same read as the end of the handshake, so only frames are limited.
+    // Set no limit on the bytes received before authentication, because ordinary messages may
+    // arrive in the same read as the end of the handshake. `maxFrameBytes` still limits each frame.
     return new NodeSocket(ws, undefined, Number.POSITIVE_INFINITY, () => {}, 'random');
   };
   // Node has a global WebSocket only from version 22.

@@ -179,7 +179,10 @@ export class OutboundClient {
     this.#events.up();
   }
 
-  /** Tells the choice of carrier how a dial ended. Returns true if it has another one to try. */
+  /**
+   * Reports a failed dial to the code that chooses between WebSockets and the HTTP fallbacks.
+   * Returns true if that code has switched to another carrier, which should be dialled next.
+   */
   #isCarrierBlocked({ reason }: Ending): boolean {
     const hasTimedOut = reason === 'handshake-timeout';
     const isRejected = reason !== undefined && !hasTimedOut && reason !== 'not-a-websocket';

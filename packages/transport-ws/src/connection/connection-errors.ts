@@ -121,8 +121,9 @@ export class ConnectionErrors {
   }
 
   /**
-   * A channel could not decode a message. Reported once per channel and `scope`. Clients share one
-   * scope, because one token allows any number of names.
+   * Reports that a channel could not decode a message, once per channel and `scope`. For nodes, the
+   * scope is the peer. All clients share one scope, because a client with one token can connect
+   * under any number of names and would flood the log.
    */
   undecodable({ from: peer, channel, error: cause }: Rejection, scope: NodeId = peer): void {
     this.#report(scope, `channel ${channel}`, () => {

@@ -45,7 +45,8 @@ export class RecordQueue {
       const length = Math.min(part.length, body.length - at);
       body.set(part.subarray(0, length), at);
       at += length;
-      // Also for part of a frame: the sender takes the callback as a sign of progress.
+      // Call a frame's callback even if only part of the frame fits in this body. The sender takes
+      // the call as a sign that the peer is still reading.
       callbacks.add(this.#callbacks[whole]);
       if (length < part.length) this.#parts[whole] = part.subarray(length);
       else whole += 1;

@@ -3,8 +3,8 @@
  * supplies the handshake: peer-connection.ts between nodes, inbound-client.ts and
  * outbound-client.ts between a client and a node.
  *
- * Invariants: no frame is decoded as messages before {@link Session.up}; `ended` is called once,
- * before `gone`; a rejection is counted once.
+ * Invariants: no frame is decoded as messages before {@link Session.up}. The owner's `ended`
+ * callback is called once, and before its `gone` callback. A rejection is counted once.
  */
 import type { Timer } from '@ds/clock';
 import type { SendResult } from '@ds/transport';

@@ -119,7 +119,8 @@ export class HttpServerSocket implements FrameSocket {
 
   /** Reads upload number `sequence`. Nothing is passed on until its body is complete. */
   receive(sequence: number, request: IncomingMessage, response: ServerResponse): void {
-    // An upload that is still being read has been abandoned by the client, which repeats it.
+    // A client has only one upload in flight. If an earlier one is still being read, the client has
+    // given up on it and is now repeating it, so drop the earlier one.
     this.#upload?.destroy();
     this.#upload = request;
     const chunks: Buffer[] = [];

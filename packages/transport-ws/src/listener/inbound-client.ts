@@ -58,8 +58,9 @@ export class InboundClient {
 
   constructor(host: ClientHost, socket: FrameSocket, opening: UpgradeRequest) {
     this.#host = host;
-    // `authenticate` may use its argument as a signal. A second controller is needed because a
-    // signal whose `signal` field is itself would be circular and break `JSON.stringify`.
+    // The argument of `authenticate` is both an `AbortSignal` and an object with a `signal` field,
+    // because callers may use either form. They are two different signals: a signal whose `signal`
+    // field is itself would be circular, and would break `JSON.stringify`.
     const itself = new AbortController();
     this.#opening = Object.assign(itself.signal, opening, { signal: this.#leaving.signal });
     this.#onFrame = (hello) => this.#handleHello(hello);
@@ -138,8 +139,8 @@ export class InboundClient {
       if (this.#ended()) return;
       refusal = identity === undefined ? 'wrong-token' : this.#claim(identity);
     } catch (error) {
-      // Fail closed. An error after the connection has ended is not reported, because our own abort
-      // probably caused it.
+      // Reject the client if `authenticate` throws. If the connection has already ended, do not
+      // report the error, because aborting the callback's signal probably caused it.
       if (this.#ended()) return;
       this.#host.failed(error);
       refusal = 'wrong-token';

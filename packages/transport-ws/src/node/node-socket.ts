@@ -115,9 +115,10 @@ export class NodeSocket implements FrameSocket {
   }
 
   /**
-   * A direct write keeps its place among the frames of `ws` only if `ws` writes each of them to the
-   * same socket before it returns. That holds for the library without compression, but not for the
-   * replacement that Bun provides under its name. So observe it, on the frames of the handshake.
+   * Sends a handshake frame through `ws`, and checks whether `ws` wrote it to the TCP socket before
+   * returning. Only then may later frames be written directly to that socket without overtaking
+   * frames of `ws`. The check passes for the real library without compression, but not for the
+   * replacement that Bun provides under its name.
    */
   #sendHandshakeFrame(frame: Uint8Array, sent: (() => void) | undefined): void {
     const bytesWritten = (): number => (this.#tcp as Socket | undefined)?.bytesWritten ?? 0;
@@ -142,7 +143,8 @@ export class NodeSocket implements FrameSocket {
 
   #limit(tcp: Duplex): void {
     this.#tcp = tcp;
-    // Counts bytes before `ws` buffers them, so it exceeds the limit by at most one read.
+    // Count incoming bytes before `ws` buffers them, so that an unauthenticated peer can exceed the
+    // size limit by at most one read.
     tcp.prependListener('data', this.#count);
   }
 

@@ -23,9 +23,10 @@ export interface Network {
 }
 
 /**
- * `ws` skips masking and unmasking with this key, which every receiver accepts. Masking keeps a
- * script in a browser from sending bytes that a caching proxy mistakes for HTTP (RFC 6455, section
- * 10.3). Nodes do without it, like any other protocol between servers; clients still mask.
+ * Sets a frame's masking key to zero, for which `ws` skips masking and unmasking. Masking exists to
+ * keep a script in a browser from sending bytes that a caching proxy mistakes for HTTP (RFC 6455,
+ * section 10.3). Connections between nodes do not need that protection. Clients still use a random
+ * key.
  */
 function zeroMask(mask: Buffer): void {
   mask.fill(0);

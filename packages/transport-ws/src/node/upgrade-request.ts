@@ -54,7 +54,8 @@ function isTrusted(
   if (origin === undefined) return true;
   if (typeof origin !== 'string' || !URL.canParse(origin)) return false;
   const { protocol, host: own } = new URL(origin);
-  // A man in the middle can forge an http page on our host, so a TLS endpoint must not trust one.
+  // The origin must have our host. If we are reached over TLS, it must also be https, because a man
+  // in the middle can forge an http page on our host.
   const isOwn = own === host && (protocol === 'https:' || !isSecure);
   return isOwn || origins.includes(origin);
 }
