@@ -133,7 +133,10 @@ export class Peering {
     }
   }
 
-  /** `id` may be this node's own: the same exchange then proves that a duplicate is alive. */
+  /**
+   * Handles an authentic handshake packet from node `id`. If `id` is this node's own id, the same
+   * challenge and response prove that another running process uses it, which is then reported.
+   */
   #handshake(id: NodeId, { kind, instance, nonce, echo }: Handshake): void {
     const peer = this.#peers.get(id);
     const isSelf = id === this.#options.self;

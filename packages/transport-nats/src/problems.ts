@@ -102,9 +102,11 @@ export class Problems {
   }
 
   /**
-   * Looks for a payload limit beyond the connected server. A hub enforces its own by closing the leaf
-   * node's connection, which no client is told about. A crash of the peer looks the same, so this is
-   * reported only for the second session in a row.
+   * Reports a likely `max_payload` limit on a server between the two nodes, such as the hub of a
+   * leaf node. A hub enforces its limit by closing the leaf node's connection, and no client is
+   * told why. The only sign is a session that ends before its largest packet is acknowledged. A
+   * crash of the peer looks the same, so this is reported only for the second such session in a
+   * row.
    * @param packetBytes the size of the session's largest packet, if that has not arrived
    */
   interrupted(peer: NodeId, packetBytes: number | undefined): void {

@@ -33,7 +33,8 @@ export class ServerPool {
     const { servers, connect } = this.#options;
     const configured = servers.map((address) => address.replace(/^\w+:\/\/|\/$/g, ''));
     let expectedName = '';
-    // For an IP address the client passes no name to Node, which then expects `localhost`.
+    // Check the certificate against the right name ourselves. When the NATS client dials an IP
+    // address, it passes no name to Node's TLS, which then expects `localhost`.
     const verify = {
       checkServerIdentity: (_: string, certificate: PeerCertificate) =>
         checkServerIdentity(expectedName, certificate),
@@ -71,7 +72,10 @@ export class ServerPool {
     return given ?? pool.find(({ listen }) => listen !== this.#failed) ?? null;
   }
 
-  /** As in the client, an advertised IP address has the name through which it was discovered. */
+  /**
+   * The name that a server's certificate must have. For an IP address that the NATS cluster
+   * advertised, it is the last DNS name that led to a server, as in the NATS client.
+   */
   #nameOf({ hostname, src }: Server): string {
     const isAdvertisedIp = isIP(hostname) !== 0 && !this.#options.servers.includes(src);
     return isAdvertisedIp ? (this.#dnsName ?? hostname) : hostname;

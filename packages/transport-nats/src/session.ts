@@ -1,11 +1,15 @@
 /**
- * One incarnation of the connection to a peer: batching, fragmentation, sequencing and credit.
+ * One session with a peer, from its handshake to its end: batching, fragmentation, sequence numbers
+ * and flow control.
  *
  * Core NATS delivers at most once and does not report a loss. Every packet, including a heartbeat,
  * therefore has a sequence number, and a gap ends the session.
  *
- * Invariants: the delivered messages are a prefix of those sent; at most `maxQueuedBytes`, plus one
- * channel name, are unacknowledged, wherever they are buffered; reassembly holds at most one frame.
+ * Invariants:
+ * - The messages that the peer receives are a prefix of those that were sent.
+ * - At most `maxQueuedBytes`, plus one channel name, are unacknowledged, wherever they are
+ *   buffered.
+ * - The fragments of at most one frame are waiting to be reassembled.
  */
 import { Buffer } from 'node:buffer';
 import type { Timer } from '@ds/clock';
@@ -61,7 +65,10 @@ export class Session {
   #owedBytes = 0;
   #fragments: Buffer[] = [];
   #fragmentBytes = 0;
-  /** The largest packet so far, and the number of bytes to be acknowledged until it has arrived. */
+  /**
+   * The size of the largest packet sent so far, and how many more bytes the peer must acknowledge
+   * before that packet is known to have arrived.
+   */
   #largest = { bytes: 0, aheadBytes: 0 };
   #silentMs = 0;
   #saturated = false;

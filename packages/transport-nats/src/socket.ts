@@ -129,8 +129,9 @@ export class NatsSocket implements Wire {
     }
     client.publish(subjects.toAll);
     client.publish(subjects.to(self));
-    // The server reports a violation before it answers the first flush. Statuses are delivered
-    // asynchronously, and have arrived after the second.
+    // Flush twice to learn of a forbidden subject. The server reports the violation before it
+    // answers the first flush. The client passes that report on asynchronously, and has done so by
+    // the end of the second.
     for (let i = 0; i < 2; i += 1) await this.#flush(client, given.timeout ?? CONNECT_TIMEOUT_MS);
     failure ??= payloadProblem(client);
     if (failure !== undefined) throw failure;
