@@ -35,8 +35,8 @@ import {
 } from './status-metrics.ts';
 
 /**
- * The options of {@link instrument}. Until a global provider is registered, its signal is
- * discarded.
+ * The options of {@link instrument}. Spans and metrics are discarded until there is a provider for
+ * them, either in these options or registered globally.
  */
 export interface InstrumentOptions {
   /**
@@ -75,7 +75,8 @@ export interface InstrumentOptions {
    */
   readonly includeBaggage?: boolean | undefined;
   /**
-   * With `false`, a Kv call outside a trace starts one. This includes the polling of shards and
+   * Whether a call of a key-value store gets a span only inside an existing trace. With `false`, a
+   * call outside any trace starts a new one, and so does the background polling of shards and
    * transactions.
    * @default true
    */

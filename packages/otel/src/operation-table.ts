@@ -51,7 +51,10 @@ function duration(name: string, of: string, buckets: readonly number[] = CALL_BU
   return { name, unit: 's', description: `Duration of ${of}.`, buckets };
 }
 
-/** Collectors warn about one name with two descriptions, so these have the conventions' own. */
+/**
+ * A duration metric that the semantic conventions define. It must have the conventions' exact
+ * description, because collectors warn if one metric name has two descriptions.
+ */
 function standardDuration(name: string, description: string, buckets = CALL_BUCKETS): Metric {
   return { name, unit: 's', description, buckets };
 }
@@ -103,7 +106,8 @@ export const OPERATIONS: Readonly<Record<string, OperationMapping>> = {
   'ds:broker:send': {
     ...messaging('send'),
     kind: SpanKind.PRODUCER,
-    // A deferred send takes no time and may never be appended, so its metrics must be separable.
+    // A deferred send only prepares records that the caller may append later. It takes almost no
+    // time, so its metrics get an attribute by which they can be excluded.
     dimensions: { ...DESTINATION, 'ds.broker.deferred': 'deferred' },
     details: { 'messaging.batch.message_count': 'batchSize' },
     duration: standardDuration(

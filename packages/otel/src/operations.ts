@@ -100,7 +100,10 @@ export class OperationRecorder {
     });
   }
 
-  /** Runs shared work outside the trace of the caller that started it, and a poll in none. */
+  /**
+   * Runs work that serves many callers outside the trace of the caller that started it. For a poll,
+   * also suppresses tracing, so that other instrumentations start no trace for it.
+   */
   detach({ facts, observe }: Operation<Facts>): void {
     const context = facts.isPolling ? SUPPRESSED : ROOT_CONTEXT;
     observe({ run: (work) => this.#runIn(context, work) });
@@ -135,7 +138,11 @@ export class OperationRecorder {
     return isStale ? baggage.deleteBaggage(trace.deleteSpan(active)) : active;
   }
 
-  /** A single cause is the parent. Several causes start a new trace that links to them. */
+  /**
+   * Chooses the parent of an operation from the trace contexts that arrived with its request or
+   * messages. A single context becomes the parent. With several, the span starts a new trace that
+   * links to each.
+   */
   #causedBy(causes: readonly TraceContext[]): { parent: Context; links: Link[] } {
     const extracted = causes.map((cause) => this.#settings.propagation.extract(cause));
     const traced = extracted.filter(spanContextOf);

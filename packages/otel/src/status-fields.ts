@@ -32,7 +32,10 @@ const COUNTERS = words(`
   refutations rejected removals requests retries sent sentBytes sentUpdates shed shielded
   snapshotsInstalled staleHits syncs tableBytesRead tableBytesWritten tombstonesCollected written`);
 
-/** Names that are totals in one status only, each with a field that identifies that status. */
+/**
+ * Field names that are counters in one package's status, but gauges elsewhere. Each is mapped to
+ * another field by whose presence that status is recognized.
+ */
 const COUNTERS_BESIDE = new Map([
   ['committed', 'deadlocks'],
   ['failed', 'deadlocks'],
@@ -129,7 +132,10 @@ export function* samplesOf(status: unknown, counters: readonly string[]): Genera
   }
 }
 
-/** Names the two statuses that are collections: a balancer's nodes, and a set of Raft groups. */
+/**
+ * Returns the fields of a status. Two statuses are bare collections, and get a field name here: an
+ * array becomes `nodes` (a balancer's), and an object of Raft statuses becomes `groups`.
+ */
 function rootOf(status: unknown): Fields {
   if (Array.isArray(status)) return { nodes: status };
   if (typeof status !== 'object' || status === null) {
