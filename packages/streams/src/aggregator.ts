@@ -18,9 +18,12 @@ export interface Aggregator<V, A> {
   /** Returns the next accumulator. It may modify and return `accumulator`. */
   readonly add: (accumulator: A, value: V) => A;
   /**
-   * Combines the accumulators of two time ranges. It must be associative, with `initial` as its
-   * identity, and may modify `earlier` but not `later`. Sessions require it, and it lets hopping
-   * windows share slices. It must not keep parts of `later` that it will modify in another call.
+   * Combines the accumulators of two adjacent time ranges. It must be associative, and merging with
+   * `initial` must change nothing. Session windows require it. With it, overlapping hopping windows
+   * add each record only once.
+   *
+   * It may modify `earlier`, but not `later`. It must also copy any part of `later` that it keeps
+   * and might modify in another call.
    */
   readonly merge?: ((earlier: A, later: A) => A) | undefined;
 }

@@ -25,7 +25,10 @@ export interface Operator {
   restored?(watermark: number): void;
 }
 
-/** The part of the context that the released types of `Pipeline` expose, and so cannot grow. */
+/**
+ * The members of an operator's context that appear in the released types of `Pipeline`. Adding one
+ * here would change that public API, so add new members to the interface that extends this one.
+ */
 interface BasicContext {
   readonly emit: Emit;
   /** The named sink, which the node must list in `sinks`. */

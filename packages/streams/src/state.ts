@@ -5,10 +5,11 @@ export type StateChange = [map: string, key: string, value: unknown];
 export type Load = (key: string) => unknown;
 
 /**
- * A map of JSON values that records which keys changed.
+ * A map of JSON values that records which keys changed, so that a commit writes only those.
  *
- * After `evict`, memory holds only the entries used since, and a miss reads the store. The store is
- * current only as of the eviction, so memory also remembers deletions, as `undefined`.
+ * After `evict`, memory holds only the entries that were used since, and any other key is read from
+ * the store. The store is current only as of that eviction. A key that is deleted later therefore
+ * stays in memory with the value `undefined`, so that its old value is not read again.
  *
  * An operator that modifies a value in place must call `touch` or `set`.
  */

@@ -357,7 +357,8 @@ export function isTimestamp(time: unknown): time is number {
 }
 
 /**
- * Every operator is guarded, so an exception is always that of `target` itself.
+ * Wraps an operator's input, so that a record on which it throws goes to `reject`. Downstream
+ * operators are wrapped too, so an exception that arrives here always comes from `target` itself.
  * @param storesValues whether the operator keeps values in its state as they are
  */
 function guarded(target: Emit, reject: Reject, storesValues: boolean): Emit {

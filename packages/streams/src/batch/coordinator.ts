@@ -1,9 +1,10 @@
 /**
- * Drives one run: starts the attempts that the scheduler assigns, and delivers the result.
+ * Drives one batch run: starts the task attempts that the scheduler assigns, and reads the final
+ * tasks' outputs as the result.
  *
- * Invariant: the result is delivered from one consistent set of outputs. If one of them is lost
- * meanwhile, the stream throws, so that nothing is published, and delivery starts again after
- * the recomputation.
+ * Invariant: the result never mixes outputs from before and after a recomputation. If an output is
+ * lost while the result is being read, the result's stream throws, so that nothing is published.
+ * Reading starts again from the beginning once the output has been recomputed.
  */
 import { invokeSafely, offAbort, onAbort } from '@ds/internal';
 import { StreamsError } from '../errors.ts';

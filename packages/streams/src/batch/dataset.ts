@@ -202,7 +202,10 @@ interface ForeignDataset<Row> {
   filter(keep: (row: Row) => unknown): unknown;
 }
 
-/** Undoes the literal types that make `[key, 1]` a tuple, so that a reducer may return any number. */
+/**
+ * Widens literal types, such as `1` to `number`. Inferring `[key, 1]` as a tuple also infers the
+ * literal type `1`, and a reducer could then not return any other number.
+ */
 type Widened<T> = T extends number
   ? number
   : T extends string
@@ -316,7 +319,8 @@ function joinOf(
     type = 'inner',
     strategy = 'sort-merge',
   } = checkOptions('join', options, JOIN_FIELDS);
-  // Every task sees the whole right side, but none knows which of its rows the others matched.
+  // A broadcast join cannot emit unmatched right rows. Every task has the whole right side, but
+  // none knows which of those rows the other tasks have matched.
   if (strategy === 'broadcast' && (type === 'right' || type === 'full')) {
     throw new RangeError(
       `join: a broadcast join must be 'inner' or 'left', got ${show(type)}: ` +

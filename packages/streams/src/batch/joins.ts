@@ -179,8 +179,9 @@ class Sorter {
 }
 
 /**
- * Keeps the right rows of the current key. Those of a hot key that exceed the memory budget are
- * spilled, and read again for each group of left rows: a block nested-loop join.
+ * Joins two inputs that are sorted by key, holding the right rows of the current key in memory. If
+ * one key has more right rows than the memory budget allows, they are written to the scratch store,
+ * and read again for each group of left rows (a block nested-loop join).
  */
 export async function sortMergeJoin(
   type: JoinKind,

@@ -120,7 +120,10 @@ export interface KeyEntry<Value> {
 export class KeyTable<Value> {
   /** In insertion order. */
   readonly entries: KeyEntry<Value>[] = [];
-  /** Pairs of a hash and one more than the index of its entry, or 0. At most half are used. */
+  /**
+   * The open-addressing index. Each slot is two integers: a key's hash, and the index of its entry
+   * plus one, where 0 means that the slot is empty. At most half of the slots are used.
+   */
   #slots = new Int32Array(2 * 256);
 
   find(key: Key, hash: number): KeyEntry<Value> | undefined {
@@ -161,8 +164,9 @@ export class KeyTable<Value> {
 }
 
 /**
- * Fibonacci hashing. The keys of one partition share the low bits of their hashes, and those of a
- * sorted run arrive in the order of the high bits, so neither would spread them.
+ * Returns the first slot to probe for a hash, by Fibonacci hashing, which mixes all its bits. The
+ * low bits alone would not spread the keys, because all keys of one partition share them. Nor would
+ * the high bits, because the keys of a sorted run arrive in their order.
  */
 function homeOf(hash: number, mask: number): number {
   return (Math.imul(hash, 0x9e3779b1) >>> Math.clz32(mask)) & ~1;

@@ -88,8 +88,9 @@ export function plansOf(exported: object, fileChecksum: number | null = null): P
 }
 
 /**
- * A function of the planner. The fingerprint has `description` instead of its source text, which
- * differs between the builds of this package.
+ * Marks a function that the planner supplies, as opposed to one of the user's. The job's
+ * fingerprint then includes `description` instead of the function's source text, which differs
+ * between the builds of this package.
  */
 function builtIn<Call extends object>(call: Call, ...description: unknown[]): Call {
   return Object.assign(call, { toJSON: () => description });

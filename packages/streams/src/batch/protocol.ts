@@ -126,7 +126,10 @@ export interface EndpointOptions {
   readonly random: () => number;
 }
 
-/** One channel serves a node's worker and all its runs, so it is opened once and counted. */
+/**
+ * The open endpoints, by transport and channel name. A node's worker and all runs that it
+ * coordinates share one channel, so each endpoint is opened once and reference-counted.
+ */
 const endpoints = new WeakMap<Transport, Map<string, Endpoint>>();
 
 export class Endpoint {

@@ -98,7 +98,8 @@ export class RemotePool implements Pool {
       } catch (error) {
         if (isTooLarge(error)) throw tooLarge(error);
         lost.abort(error);
-        // Before the caller learns of the error, so that it is not blamed on a task twice.
+        // Remove the lost session before the caller sees the error. Otherwise the scheduler would
+        // count a failure of the task twice: for this error, and for the loss of its worker.
         this.#remove(session);
         throw error;
       }

@@ -44,21 +44,22 @@ export interface CollectOptions<Row = unknown> extends WorkerOptions<Row> {
   /** The export of the job file. @default 'default' */
   readonly exportName?: string | undefined;
   /**
-   * The tasks of each reduction, sort and shuffled join, up to 4,096. Raise it above 16 threads.
+   * The number of parallel tasks of each reduction, sort and shuffled join, up to 4,096. Raise it
+   * if you have more than 16 threads in total.
    * @default 16
    */
   readonly partitions?: number | undefined;
   /** The heap that a shuffle or join of one task may fill before it spills. @default 32 MiB */
   readonly memoryBytes?: number | undefined;
   /**
-   * The input of one task, where the format can be split. Small files are combined up to this size,
-   * as long as `partitions` tasks remain.
+   * How many bytes of input one task reads, if the file's format can be split. Small files are
+   * combined up to this size, as long as at least `partitions` tasks remain.
    * @default 16 MiB
    */
   readonly splitBytes?: number | undefined;
   /**
-   * Failures of a task, by its thread, worker or store, that fail the job. An error in a function
-   * or an input fails it immediately.
+   * The job fails when one task has failed this many times because of its thread, worker or store.
+   * An error in one of your functions or in an input fails the job immediately.
    * @default 4
    */
   readonly maxAttempts?: number | undefined;

@@ -46,7 +46,10 @@ interface TaskState {
   /** The workers on which it failed, or which lost its output. */
   readonly avoided: Set<string>;
   failures: number;
-  /** The size of its partition, as far as it has been written. Only an estimate of its cost. */
+  /**
+   * The number of blocks that earlier stages have written for this task's partition so far. It is
+   * used only to estimate the task's cost.
+   */
   inputBlocks: number;
   /** The attempt whose outcome counts. */
   attempt: number | undefined;
@@ -168,7 +171,8 @@ export class Scheduler {
       if (task.output !== undefined && task.output.digest !== outcome.digest) {
         this.invalidateDescendants(task.stage);
       }
-      // The sort is stable, so the runs of one partition stay in the order of their spills.
+      // Group the runs by partition. The sort is stable, so each partition's runs stay in the order
+      // in which the task wrote them.
       task.output = {
         ...outcome,
         runs: outcome.runs.toSorted((a, b) => a.partition - b.partition),
@@ -263,7 +267,8 @@ export class Scheduler {
     task.attempt = attempt;
     session.running.set(attempt, task);
     if (isLocal(task, session)) this.localTasks += 1;
-    // The tasks of a sort share all runs, in which each finds its range of keys.
+    // All runs of a sort are stored as partition 0. Every task of the sort reads them, and takes
+    // only its own range of keys.
     const read = stage.source.kind === 'sort' ? 0 : task.index;
     return {
       worker: session.worker,
@@ -282,7 +287,11 @@ export class Scheduler {
     };
   }
 
-  /** In the order of the tasks, never of their completion: the order of rows depends on it. */
+  /**
+   * Returns the runs that a stage wrote for one partition. They are ordered by the index of the
+   * task that wrote them, not by when it finished, so that the order of rows is the same in every
+   * run.
+   */
   #runs(stage: number, partition: number): Segment[] {
     const segments: Segment[] = [];
     for (const { output, location } of this.#tasks[stage]!) {

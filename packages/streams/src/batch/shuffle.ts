@@ -31,8 +31,9 @@ const PAGE_BYTES = 96 * 1024;
 const ENTRY_BYTES = 160;
 const MAX_DEPTH = 100;
 /**
- * The values of a frequent key are encoded whenever it has this many. They then die young, instead
- * of being copied and marked by the garbage collector until the next spill.
+ * Whenever a key has collected this many values, they are encoded as JSON text. The objects can
+ * then be collected while young, instead of being copied and marked by the garbage collector until
+ * the next spill.
  */
 const ENCODED_VALUES = 64;
 /** Text of this length is about a page when it is parsed. */
@@ -89,7 +90,10 @@ export class ShuffleBuffer {
   /** The values that precede those in the table, as JSON arrays without their brackets. */
   #encoded = new Map<KeyEntry<unknown>, string[]>();
   #bytes = 0;
-  /** The values folded into others. They may have enlarged those by as much, or not at all. */
+  /**
+   * The total size of the values that a reducer has combined into accumulators. The accumulators
+   * may have grown by up to this much, or not at all.
+   */
   #foldedBytes = 0;
 
   constructor(shuffle: Shuffle, partitions: number, memoryBytes: number, writeRun: WriteRun) {

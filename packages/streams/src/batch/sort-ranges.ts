@@ -22,7 +22,10 @@ import { MAX_FAN_IN, type Workspace } from './workspace.ts';
 type IndexEntry = [key: Key, block: number];
 type Compare = (a: Key, b: Key) => number;
 
-/** Neighbouring ranges share a block of each run, so shorter ones would repeat too much work. */
+/**
+ * The minimum size of one task's key range, in blocks of an average run. Adjacent ranges both read
+ * the block at their boundary, so smaller ranges would repeat too much work.
+ */
 const MIN_BLOCKS_PER_RANGE = 8;
 
 /** Writes the pages of a sorted run, and its index as the last block. */

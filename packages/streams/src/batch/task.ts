@@ -171,7 +171,10 @@ class ResultBuffer {
     if (this.#lines.length >= RESULT_BATCH_LENGTH) this.flush();
   }
 
-  /** A join may spill between two rows of the result, so each batch is a segment of its own. */
+  /**
+   * Ends the current segment after each batch of result rows. A segment must be consecutive blocks,
+   * and a join may write spilled data between two batches.
+   */
   flush(): void {
     const runs = this.#runs;
     this.#writer.write(this.#lines);

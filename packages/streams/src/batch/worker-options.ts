@@ -22,13 +22,16 @@ import { MAX_THREADS } from './protocol.ts';
 import type { Scratch } from './scratch.ts';
 
 export interface WorkerOptions<Row = unknown> {
-  /** The path or URL of a job file. A dataset cannot reach threads, and runs in the caller's. */
+  /**
+   * The path or URL of a job file, or a dataset. A dataset cannot be passed to worker threads, so
+   * it runs in the calling thread.
+   */
   readonly job: string | URL | Dataset<Row>;
   /** Holds the inputs and the output. @default local files */
   readonly objects?: BatchObjects | undefined;
   /**
-   * Holds the shuffle, under keys that start with `batch/`. The default is in `TMPDIR`, and
-   * vanishes even if the process is killed.
+   * Holds the intermediate data between stages, under keys that start with `batch/`. The default is
+   * a file in `TMPDIR`, which disappears even if the process is killed.
    * @default a temporary file
    */
   readonly scratch?: KeyValueStore | undefined;

@@ -56,7 +56,10 @@ export class Workspace {
     }
   }
 
-  /** Merges sorted runs, in several passes if there are many. All but the last precede any output. */
+  /**
+   * Merges sorted runs. With more than `MAX_FAN_IN` of them, it first merges groups of runs into
+   * longer runs, and yields nothing until that is done.
+   */
   async *merge(sorted: readonly Segment[], order: Order): Pages {
     const mergeOf = (runs: readonly Segment[]): Pages =>
       mergeRuns(
@@ -78,7 +81,10 @@ export class Workspace {
     yield* mergeOf(runs);
   }
 
-  /** A merged page may be as large as a page of every run, so it is divided again. */
+  /**
+   * Writes a merged page as several short lines. A merged page can be as large as one page of every
+   * input run together, so without this, pages would grow with each pass.
+   */
   #writeMerged(page: readonly Group[]): void {
     let line = '';
     for (const [index, group] of page.entries()) {

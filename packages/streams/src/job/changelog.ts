@@ -72,8 +72,10 @@ export class Changelog {
     const logLength = last.logLength + lengthOf(changes) + JSON.stringify(progress).length;
     const fields = { ...last, ...progress, logLength, pending: this.#outbox.length };
     if (!isStaged) await this.#write(changes, fields, output.pieces[0]);
-    // A journal that cannot take the largest output record then rejects the commit. Otherwise the
-    // record would block the outbox, where no change to the pipeline could remove it.
+    // Write the state in records as large as the largest output record. A journal that cannot store
+    // a record of that size then rejects the commit now. Otherwise the commit would succeed, and
+    // the output record would be stuck in the outbox, where no change to the pipeline could remove
+    // it.
     else await this.#write(changes, fields, [], output.largestRecordBytes);
     await this.deliver();
     return isStaged;

@@ -71,9 +71,10 @@ export function located(job: JobContext, error: unknown, at: Origin | undefined)
 }
 
 /**
- * Empties the buffer into writes. A message that the sink rejects is added to `rejected` if the job
- * has a sink for dead letters. So is one with an unacceptable key in any job: the key may be part
- * of committed state, where no correction of the pipeline could reach it.
+ * Converts the buffered messages of a sink to journal writes, and empties the buffer. If the job
+ * has a dead-letter sink, a message that this sink rejects is added to `rejected`. A message whose
+ * key is the cause is added even without one: the key may be part of committed state, so correcting
+ * the pipeline would not get the job past it.
  * @throws {StreamsError} `STREAMS_TOO_LARGE` or `STREAMS_FUNCTION_FAILED` for any other
  */
 export function sinkWrites(

@@ -1,6 +1,7 @@
 /**
- * Deletes a job or a savepoint. The record that names the other streams is marked first and
- * deleted last, so a deletion that was interrupted can be repeated, and nothing half-deleted opens.
+ * Deletes a job or a savepoint. Its manifest, the record that lists its other streams, is first
+ * marked as deleted, and is removed only after those streams. A half-deleted job therefore cannot
+ * be opened, and an interrupted deletion can be repeated.
  */
 import {
   checkOptions,

@@ -211,8 +211,10 @@ export class CommitReader {
       this.#staged.push(record);
       return undefined;
     }
-    // Earlier records belong to unfinished commits. If some of its own are missing, retention is
-    // in progress, and a snapshot follows.
+    // The commit's state is in the last `stateRecords` records before it. Any earlier ones belong
+    // to commits that were never finished. If there are too few, compaction is removing this part
+    // of the changelog, and a later snapshot has the same state, so the commit's changes can be
+    // skipped.
     const start = this.#staged.length - commit.stateRecords;
     const changes = start < 0 ? [] : unpack<Change>('state', this.#staged.slice(start));
     this.#staged = [];

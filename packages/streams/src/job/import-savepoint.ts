@@ -46,9 +46,10 @@ export async function completeSavepoint(
 }
 
 /**
- * Pairs the anchors of the new stages with the saved ones. Sources and named aggregates match by
- * name. Others match if their settings and those of all anchors before them are equal, or else if
- * they are the only ones left with these settings.
+ * Decides which saved source or stateful operator (an *anchor*) passes its state to which new one.
+ * Sources and named aggregates match by name. Any other two match if their settings are equal, and
+ * so are those of all anchors upstream of them. Failing that, they match if they are the only
+ * unmatched ones with these settings.
  */
 function match(stages: readonly Stage[], saved: readonly Stage[]): Map<GraphNode, Anchor> {
   const anchorsOf = (all: readonly Stage[]): Anchor[] =>

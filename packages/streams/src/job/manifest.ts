@@ -85,7 +85,8 @@ function listing(
     partitions: stage.partitions,
     topic: sources[index] ?? null,
   }));
-  // A job of format 1 is listed whenever it is opened, and others with their manifest.
+  // A job of format 1 may predate the catalog, so it is added on every open, with a record id that
+  // makes repeats harmless. Newer jobs are added once, in the same append as their manifest.
   const recordId = `${id.slice(-27)}/${name}`;
   const records = [
     { type: 'job', id: format === 1 ? recordId : undefined, data: { format: 1, name, stages } },

@@ -92,7 +92,11 @@ export interface JobOptions {
    * @default 512 KiB
    */
   readonly maxAppendBytes?: number | undefined;
-  /** A changelog is compacted at this size or at twice its live state, if larger. @default 1 MiB */
+  /**
+   * A task's changelog is compacted when it has grown by this many bytes, or by twice the size of
+   * the state at its last compaction if that is more.
+   * @default 1 MiB
+   */
   readonly compactAfterBytes?: number | undefined;
   /** Limits opening, each query and each append. @default 30_000 */
   readonly timeoutMs?: number | undefined;

@@ -3,8 +3,9 @@
  * source's partitions. Every stateful node runs in a stage that is partitioned by key, and its
  * inputs from other stages cross repartition streams. Edges lead only to later stages.
  *
- * Stored names come from the pipeline that created the job. A later pipeline takes them over if it
- * has the same skeleton: the same anchors, in the same stages, joined by the same edges.
+ * Stored streams and state are named after the nodes of the pipeline that created the job. A
+ * changed pipeline can reuse those names if it has the same *skeleton*: the same sources and
+ * stateful nodes (its *anchors*), in the same stages, joined by the same edges.
  */
 import { murmur3 } from '@ds/hashring';
 import type { GraphNode } from '../graph.ts';

@@ -8,13 +8,19 @@ import type { Input } from '../test-driver.ts';
 export interface SourceMessage extends Input {
   /** A positive integer that increases within the partition. */
   readonly offset: number;
-  /** When the message was stored, in ms. It limits the watermark, and replaces the job's clock. */
+  /**
+   * When the message was stored, in ms. An event time later than this is not trusted to advance the
+   * watermark. `maxFutureMs` is measured from this time instead of from the job's clock.
+   */
   readonly appendedAt?: number | undefined;
 }
 
 /** A partitioned input that can be read again from any offset. */
 export interface Source {
-  /** Stored with the job, which then rejects a source of another name: its offsets would differ. */
+  /**
+   * The source's name, which is stored with the job. Opening the job with a differently named
+   * source fails, because the stored offsets would not apply to it.
+   */
   readonly name?: string | undefined;
   /** The number of partitions, which are numbered from 0. */
   readonly partitions: number;

@@ -10,7 +10,10 @@ export interface Feed<T> {
   readonly capacity: number;
 }
 
-/** Bounds the memory when items are large, because a journal limits the bytes of a page. */
+/**
+ * The most pages to buffer. A journal limits the bytes of a page, so this bounds the memory even
+ * when the items are large.
+ */
 const MAX_PAGES = 128;
 
 /** Lets one waiter sleep until it is notified. A notification before the wait is not lost. */
@@ -62,7 +65,9 @@ export class Prefetch<T> {
           offset = feed.offsetOf(page.at(-1)!);
           this.#pages.push(page);
           this.#size += page.length;
-          // A live read cannot tell when it has caught up again, so a finite read takes over.
+          // If the buffer fills during a live read, the task has fallen behind. Switch to a finite
+          // read, whose end shows when the task has caught up again. A live read gives no such
+          // signal.
           overrun = follow && isFull();
           if (overrun) this.caughtUp = false;
           notify();

@@ -1,15 +1,16 @@
 /**
  * The pure core of a task: merges its input partitions, runs the operators, and buffers the effects
- * until the next commit.
+ * until the next commit. The *driver* (task-runner.ts) does the I/O.
  *
  * Every item has a logical time, the greatest event time its source partition had seen. Inputs are
  * merged by (logical time, input index), and watermarks and idleness travel as items. The results
  * therefore do not depend on batch boundaries, restarts or the speed of other tasks.
  *
- * Two flags do depend on timing, and neither is believed after a restore or a quiet period:
- *  - The merge passes over a drained input only once the driver has confirmed the flag.
- *  - An idle input holds back the watermark until every input has been drained once, that is,
- *    until the backlog has been processed.
+ * Two flags of an input do depend on timing: *drained* (its sender had nothing left to process) and
+ * *idle* (its source has been silent). After a restore or a quiet period they may be outdated, so:
+ * - The merge stops waiting for a drained input only after the driver has confirmed the flag.
+ * - An idle input still holds back the watermark until every input has been drained once, that is,
+ *   until the backlog has been processed.
  */
 import { exceedsJsonLength, jsonText, show } from '@ds/internal';
 import { StreamsError } from '../errors.ts';
@@ -106,7 +107,11 @@ export class Processor {
   barrier: Barrier | undefined;
   /** The source message that is being processed. It remains set if that fails. */
   origin: Origin | undefined;
-  /** Counts how often the inputs' flags were put in doubt. The driver must confirm each time. */
+  /**
+   * How often the inputs' "drained" and "idle" flags have become untrustworthy: once at the start,
+   * and again whenever input resumes after all inputs were idle. After each increase, the driver
+   * must check with the upstream tasks that their flags are current.
+   */
   doubts = 1;
   readonly #stage: Stage;
   readonly #isolates: boolean;
@@ -227,7 +232,8 @@ export class Processor {
   isActive({ cursor, edge }: Inlet): boolean {
     if (cursor.watermark === MAX_TIME) return false;
     if (!cursor.idle || !this.#honoursIdleness) return true;
-    // The tasks of a keyed stage have the same inputs, so one is only ever ahead of another.
+    // An idle task of a keyed stage still counts while another task of that stage is active. They
+    // all read the same upstream partitions, so the idle one has only not yet seen the new input.
     return !edge!.from.source && this.inlets.some((it) => it.edge === edge && !it.cursor.idle);
   }
 
@@ -251,8 +257,10 @@ export class Processor {
   }
 
   /**
-   * Whether an earlier owner has committed to a savepoint that this worker has yet to read of. Acting
-   * on the older request would forget that barrier, and the task would send it again at a later offset.
+   * Whether this task's state already records a newer savepoint than `id`, the latest request that
+   * this worker has read. That happens if the task's previous owner read further. The task must
+   * then wait: acting on the older request would overwrite the recorded barrier, and the task would
+   * later send that barrier a second time, at another offset.
    */
   #isAheadOf({ id }: SavepointRequest): boolean {
     return (this.barrier?.id ?? 0) > id;
@@ -390,7 +398,10 @@ export class Processor {
     return true;
   }
 
-  /** The input with the earliest item, unless an input that is still empty could precede it. */
+  /**
+   * Returns the input whose next item has the lowest logical time. Returns undefined if the task
+   * must wait, because an input with an empty buffer could still deliver an earlier item.
+   */
   #next(): Inlet | undefined {
     let next: Inlet | undefined;
     let earliest = Infinity;
@@ -431,8 +442,10 @@ export class Processor {
   }
 
   /**
-   * Ends a batch. A receiver that gets no item needs a bound only if it could be waiting for this
-   * task, or must start to wait.
+   * Ends a batch by sending a *bound* to the receiving tasks: a promise that no later item has a
+   * lower logical time, and whether this task is drained. A receiver that got items in this batch
+   * always gets one. The others get one only if they may be waiting for this task to advance, or if
+   * its drained flag has changed.
    */
   #sendBounds(drained: boolean, ended: boolean): void {
     const isNews = ended || drained !== this.drained || (!drained && this.time > this.#boundTime);

@@ -78,11 +78,12 @@ export async function isCaughtUp(
 }
 
 /**
- * Tells when a task's claim to be drained can be believed. The claim may predate input that
- * arrived while the job was down or quiet, which the task has yet to notice.
+ * Decides when a task's committed `drained` flag, which says that it has no unprocessed input, can
+ * be trusted. The flag may be older than input that arrived while the job was down or quiet.
  *
- * It is current once the claims of the task's own inputs are, and the task either has nothing left
- * to process or has committed twice more. One commit could be a late append of an earlier owner.
+ * The flag is current once the flags of all upstream tasks are, and the task either has processed
+ * all input that exists now or has committed twice more. One more commit is not enough, because it
+ * could be a delayed append of the task's previous owner.
  */
 export class Freshness {
   readonly #job: JobContext;

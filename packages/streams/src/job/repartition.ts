@@ -17,7 +17,10 @@ import type { Inlet, Located } from './processor.ts';
 
 /** A receiver acknowledges after this many records, or one per input if that is more. */
 const ACK_RECORDS = 16;
-/** How many more unacknowledged records a stream may hold. Each has at most 64 KiB of items. */
+/**
+ * How many unacknowledged records a repartition stream may hold before its sender waits, beyond the
+ * number that the receiver collects before it acknowledges. A record has up to 64 KiB of items.
+ */
 const WINDOW_RECORDS = 64;
 const FIRST_STALL_MS = 1_000;
 

@@ -161,7 +161,8 @@ export class Control {
       return Math.max(...(await Promise.all(times)));
     } catch (error) {
       if (!limit.signal.aborted || this.#signal.aborted) throw error;
-      // A source has no owner, or one that knows no savepoints. The others must not wait indefinitely.
+      // A source task did not respond in time: no worker runs it, or its worker is too old to know
+      // savepoints. Cancel the savepoint, so that the other tasks do not wait indefinitely.
       await retried(job, this.#signal, () => cancel(job, request));
       return undefined;
     } finally {

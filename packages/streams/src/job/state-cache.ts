@@ -31,7 +31,11 @@ interface Header {
   /** Identifies the job's manifest, so that the cache of another journal is discarded. */
   readonly id: string;
   readonly version: number;
-  /** Of the record at `version`. Versions recur after a journal has lost its tail; positions do not. */
+  /**
+   * The journal position of the changelog's record at `version`. It shows whether the cache is
+   * still valid: if a failover loses records, their versions are reused, but their positions are
+   * not.
+   */
   readonly position?: number | undefined;
   readonly commit?: Commit | undefined;
 }

@@ -324,8 +324,9 @@ export class TaskRunner {
       offsetOf: ({ offset }: { offset: number }) => offset,
     };
     if (!source) return { ...common, bounded: false, read: reader.feedOf(inlet, signal) };
-    // Only a task's very first read may skip removed messages. Later, offset 0 means that the
-    // partition was empty, and every message since is unprocessed.
+    // A task that has never committed starts at the oldest retained message. Any later read from
+    // offset 0 must pass that 0, so that it fails if retention has removed messages: the partition
+    // was empty when the task last read it, so the task has processed none of them.
     const read = (offset: number, follow: boolean) => {
       const after = commit === undefined && offset === 0 && !follow ? undefined : offset;
       return source.read(inlet.partition, { after, follow, signal });

@@ -1,16 +1,17 @@
 /**
  * Decides how far a record may move the watermark of its source partition.
  *
- * A record that was appended before it happened has a wrong clock, or belongs to a stream that runs
- * ahead of the wall clock, such as a test. Believing the former would make all correct records late,
- * and doubting the latter would leave its windows open. The partition's records vote:
+ * A record is *ahead* if its event time is later than its append time. Either its producer's clock
+ * is wrong, or the whole stream runs ahead of the wall clock, as in a test. Trusting a wrong clock
+ * would make all correct records late, but distrusting a test would leave its windows open. The
+ * partition's records therefore vote:
  *
- *  1. A punctual record (not ahead of its append time) is believed, and adds a vote.
- *  2. A record that is ahead takes one vote away, and counts as far behind its append time as it
- *     claims to be ahead. A slightly fast producer then still closes windows.
- *  3. With no vote left, the partition runs ahead. A record is believed if it is an ordinary step
- *     from the previous one that was ahead. After a leap, the earlier of the two times counts, so a
- *     stray record has no effect and a real gap is believed one record later.
+ * 1. A record that is not ahead is trusted, and adds a vote.
+ * 2. A record that is ahead takes one vote away. It moves the watermark as if it were as far behind
+ *    its append time as it is ahead. A slightly fast producer then still closes windows.
+ * 3. With no votes left, the partition is taken to run ahead. A record is trusted if it is an
+ *    ordinary step after the previous record that was ahead. After a leap, the earlier of the two
+ *    times counts, so one stray record has no effect, and a real gap is trusted one record later.
  *
  * Invariant: the result depends only on the partition's records, so a replay repeats it.
  */
@@ -33,7 +34,10 @@ export interface Judgement {
 const MAX_VOTES = 1_000;
 /** A step up to this long is ordinary in a partition that runs ahead. */
 const ORDINARY_STEP_MS = 300_000;
-/** Scales that step down for a partition that is ahead only by the skew of its producer's clock. */
+/**
+ * An ordinary step is also at most this many times the partition's lead over the clock. If a
+ * partition is ahead only by a little clock skew, even a jump of a few minutes is then a leap.
+ */
 const STEP_PER_LEAD = 100;
 
 export function judgeTime(

@@ -64,13 +64,14 @@ export interface TableJoinOptions<T extends JoinType = JoinType> {
    */
   readonly type?: T | undefined;
   /**
-   * How far behind the lower of the two watermarks a versioned table's replaced versions are kept.
+   * How long a versioned table keeps the earlier versions of a row, in event time before the lower
+   * of the two inputs' watermarks.
    * @default 86_400_000
    */
   readonly historyMs?: number | undefined;
   /**
-   * The sink for table updates that are older than the history, and for such stream records if no
-   * retained version covers them.
+   * The sink for table updates that are older than `historyMs` allows. It also receives stream
+   * records of that age for which no version of the row is left.
    */
   readonly late?: string | undefined;
 }

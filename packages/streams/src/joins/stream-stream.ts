@@ -17,7 +17,10 @@ interface Settings extends JoinSettings {
   readonly latenessMs: number;
 }
 
-/** `index` orders the records of one key and time. They match alike, so only the first is marked. */
+/**
+ * A buffered record. `index` distinguishes the records that have the same key and time. They all
+ * have the same matches, so `hasMatched` is kept up to date only in the first of them.
+ */
 type Entry = [key: string, time: number, index: number, value: unknown, hasMatched: boolean];
 
 /** The waiting records of one key on one side, counted by ascending time. */

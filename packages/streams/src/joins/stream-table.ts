@@ -28,10 +28,12 @@ export function lookupJoin(settings: Settings, { emit, state }: OperatorContext)
 }
 
 /**
- * Reads the row as of the record's timestamp.
+ * Joins each stream record with the version of the table's row that was current at the record's
+ * timestamp.
  *
- * Invariant: a key's retained versions are a suffix of its history that covers the horizon, so a
- * version that a lookup finds is the right one.
+ * Invariant: only the oldest versions of a key are removed, and the version that was current at the
+ * *horizon* (the watermark minus `historyMs`) is kept. So if a lookup finds a version, no newer one
+ * that it should have found is missing.
  */
 export function versionedLookupJoin(settings: Settings, context: OperatorContext): Operator {
   const { joiner, keepsUnmatched, historyMs } = settings;
@@ -70,7 +72,10 @@ export function versionedLookupJoin(settings: Settings, context: OperatorContext
     timers.add(timestamp + 1, key);
   }
 
-  /** The horizon has passed a version: drops its predecessor, and itself if it is a deletion. */
+  /**
+   * Called when a version has become older than the history that is kept. Removes the key's earlier
+   * versions, which no lookup needs any more, and this version too if it is a deletion.
+   */
   function prune(key: string, due: number): void {
     const times = timesByKey.get(key)!;
     const isDeletion = versions.get(`${due - 1}/${key}`) === null;

@@ -87,10 +87,13 @@ interface Partials {
 }
 
 /**
- * Every window contains a multiple of `blockMs`, its pivot, and is the merge of a suffix before
- * the pivot and a prefix after it (van Herk, Gil and Werman). A window therefore costs a constant
- * number of merges. The grouping depends only on the window, so floating-point results are the
- * same with or without the cache, which is not stored.
+ * Computes hopping windows from per-slice accumulators, with a constant number of merges per window
+ * (van Herk, Gil and Werman).
+ *
+ * Every window contains a multiple of `blockMs`, its *pivot*. Its result is the merge of its slices
+ * before the pivot with its slices after the pivot, and both partial merges are cached for the
+ * neighbouring windows. The grouping of the merges depends only on the window, so floating-point
+ * results are the same with or without that cache, which is not stored.
  */
 export function slicedWindows(settings: WindowSettings, context: OperatorContext): Operator {
   const { sizeMs, stepMs, latenessMs } = settings;

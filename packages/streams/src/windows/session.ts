@@ -18,7 +18,8 @@ export function sessionWindows(settings: WindowSettings, context: OperatorContex
   const { initial, add, merge } = atomicFold(settings.fold, context);
   const late = context.late(settings.late);
   const state = context.state<Sessions>('sessions', (key, { ends }) => timers.add(ends[0]!, key));
-  // Each key has a timer at or before its first end, so extending a session adds none.
+  // Invariant: each key has a timer that fires no later than the end of its first session.
+  // Extending a session needs no new timer: the old one fires early, and then sets the next.
   const timers = context.timers('timers');
   let closed = -Infinity;
 

@@ -1,6 +1,7 @@
 /**
- * Sliding windows, as in Kafka's KIP-450. A record at `t` defines the windows `[t - size, t]` and
- * `[t + 1, t + 1 + size]`. Empty windows are not emitted.
+ * Sliding windows, as in Kafka's KIP-450. A record at time `t` defines two windows:
+ * `[t - size, t]`, the first that contains it, and `[t + 1, t + 1 + size]`, the first that no
+ * longer does. Empty windows are not emitted.
  *
  * Values are kept until their last window closes and are folded in order of arrival, so a result
  * costs one `add` per record in its window.

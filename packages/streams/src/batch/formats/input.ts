@@ -1,12 +1,14 @@
 /**
- * Divides inputs into splits, which tasks read independently.
+ * Divides a job's inputs into *splits*, each of which one task reads independently.
  *
- * Invariant: every row is in exactly one split, and the splits in order are the input in order.
- * Parquet is split between row groups, and JSON lines at line feeds. A CSV file is one split,
- * because a line break may be inside a quoted field, which cannot be known without reading all
- * that precedes it. So is a compressed file. Many small files are combined, as by Hadoop's
- * CombineFileInputFormat, because every task costs a run in each partition and a share of each
- * scheduling step.
+ * Invariant: every row is in exactly one split, and reading the splits in order gives the input in
+ * order.
+ *
+ * Parquet is split between row groups, and JSON lines at line feeds. A compressed file is never
+ * split. Neither is a CSV file: a line break may be inside a quoted field, which cannot be known
+ * without reading everything before it. Many small files are combined into one split, as by
+ * Hadoop's CombineFileInputFormat, because every task adds intermediate data to each partition and
+ * work for the scheduler.
  */
 import { InputError } from '@ds/internal/records';
 import { StreamsError } from '../../errors.ts';
@@ -32,7 +34,10 @@ export type Split = readonly FileSplit[];
 
 export interface PlacedSplit {
   readonly split: Split;
-  /** The nodes that store the middle of a part, or the most bytes of whole files. */
+  /**
+   * The nodes on which this split is best read: those that store its middle byte if it is part of a
+   * file, or those that store most of its bytes if it consists of whole files.
+   */
   readonly nodes: readonly string[];
 }
 
@@ -121,7 +126,10 @@ async function divide(
   });
 }
 
-/** Only neighbours are combined, wherever they are stored, so that the order of rows is kept. */
+/**
+ * Combines small files into one split. Only files that are adjacent in the input are combined, even
+ * if they are stored on different nodes, so that the order of rows is kept.
+ */
 function combine(
   files: readonly PlacedFile[],
   { splitBytes, minSplits }: SplitSettings,

@@ -162,7 +162,8 @@ async function* encodeCsv(bytes: Bytes, table: Table, delimiter: string): Bytes 
     if (!/[\t\r\n]/.test(text)) return text;
     throw invalid(`TSV cannot hold the tab or line break in ${show(text)}: write CSV`);
   };
-  // Unquoted, the leading space of a name would be read as a part of the delimiter.
+  // Quote a column name that starts with a space. Otherwise the reader would take the delimiter to
+  // be a comma and a space, and drop the space from the name.
   const heading = (name: string): string =>
     delimiter === ',' && name.startsWith(' ') ? quoted(name) : field(name);
   const header = (): string => `${table.names!.map(heading).join(delimiter)}\n`;

@@ -74,16 +74,21 @@ const QUOTED: ValueFormat = {
   ...EXACT.keys,
   json: exactJson,
   decimal(unscaled, scale, precision) {
-    // A variant has no schema by which a reader could tell a quoted decimal from a string.
+    // In a variant column, return a decimal as a number if that is exact. A variant has no schema,
+    // so the reader could not tell a decimal in quotes from a string.
     const isInVariant = precision === 0;
     return (isInVariant ? losslessDecimal(unscaled, scale) : null) ?? decimalText(unscaled, scale);
   },
 };
 
 /**
- * Microseconds are the default unit of DuckDB and Spark, and 9999-12-31 23:59:59.999999 often stands
- * for "no end". A number holds them only from the year 1692 to 2248, but a job must still run. So
- * must one over Spark's default decimal, which has 18 digits after its point.
+ * Converts the values of a column that has no declared type. Two kinds of value are rounded with a
+ * warning instead of failing the job, because they are common:
+ *
+ * - Microsecond timestamps outside the years 1692 to 2248, which a number cannot hold exactly.
+ *   DuckDB and Spark write microseconds by default, and 9999-12-31 23:59:59.999999 often means "no
+ *   end".
+ * - Decimals with a long fraction. Spark's default decimal has 18 digits after its point.
  */
 function undeclaredFormat(column: Column, warn: (message: string) => void): ValueFormat {
   let hasWarned = false;

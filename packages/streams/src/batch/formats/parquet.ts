@@ -11,7 +11,10 @@ import type { FileSplit, SplitRange } from './input.ts';
 import type { ObjectVersion, ReadObject } from './objects.ts';
 import { conversionOf } from './parquet-values.ts';
 
-/** Parquet compresses well, so the rows of a split say more about its cost than the bytes. */
+/**
+ * A split ends once it has this many rows, even if it is smaller than `splitBytes`. Parquet
+ * compresses well, so the number of rows predicts a task's work better than the bytes do.
+ */
 const SPLIT_ROWS = 100_000;
 const ROWS_PER_BATCH = 1_024;
 

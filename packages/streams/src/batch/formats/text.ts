@@ -162,7 +162,10 @@ export async function* readJson(
   finish();
 }
 
-/** In UTF-16 and in a compressed file, a byte with the value of a line feed may be no line feed. */
+/**
+ * Whether a file can be split at any line feed byte. A UTF-16 or compressed file cannot, because
+ * that byte value may occur inside a character or in compressed data.
+ */
 export async function isSplittable(object: ObjectVersion, read: ReadObject): Promise<boolean> {
   const head = await read(object, 0, Math.min(SIGNATURE_BYTES, object.size));
   return containerOf(head) === undefined && head.every((byte) => byte !== 0 && byte < 0xfe);

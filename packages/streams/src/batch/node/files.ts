@@ -90,7 +90,9 @@ export const localFiles: BatchObjects = {
       await retryWhileBusy(() => rename(temporary, key));
     } catch (error) {
       await rm(temporary, { force: true });
-      // The error of a write names no file, so a full disk could also be that of the shuffle.
+      // Add the output's name to the error. Node's error for a failed write names no file, so the
+      // user could not tell whether the output's disk is full or the one with the intermediate
+      // data.
       if (isError(error) && 'syscall' in error) {
         error.message = `cannot write ${key}: ${error.message}`;
       }

@@ -1,8 +1,9 @@
 /**
  * Names the hidden files of unfinished outputs, and removes those of killed processes.
  *
- * A name holds its writer's host and process id. If a live writer's file were removed, its rename
- * would fail, so a wrong verdict never publishes an incomplete output.
+ * Each name includes its writer's host and process id, from which a later job tells whether the
+ * writer is dead. A mistake is safe: if a live writer's file is removed, that writer's final rename
+ * fails, so no incomplete output is published.
  */
 import { hash, randomUUID } from 'node:crypto';
 import { readdir, readlink, stat, unlink } from 'node:fs/promises';

@@ -55,7 +55,8 @@ export class ThreadPool implements Executor {
 
   #start(): Worker {
     const program = new URL('./batch-worker.js', import.meta.url);
-    // A thread inherits the flags of this process, and with --input-type it may not start a file.
+    // Start the thread from a script that imports the program. A thread inherits the flags of this
+    // process, and if those include --input-type, Node refuses to start it from a file.
     const script = `import(${JSON.stringify(program.href)})`;
     const thread = new Worker(script, { eval: true, workerData: this.#jobUrl });
     const forget = (): void => {
