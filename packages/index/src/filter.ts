@@ -43,7 +43,10 @@ type Bound = 'gt' | 'gte' | 'lt' | 'lte';
 const OPERATORS = ['eq', 'ne', 'in', 'gt', 'gte', 'lt', 'lte'];
 const MAX_OPERANDS = 1_000;
 
-/** Validates a filter, and returns its disjunctive normal form: any of the lists, all of a list. */
+/**
+ * Validates a filter, and returns it as lists of tests (disjunctive normal form). A row matches if
+ * it passes all tests of at least one list.
+ */
 export function parseFilter(filter: unknown, columns: readonly string[]): Test[][] {
   let operands = 0;
   const count = (more: number): void => {
@@ -109,7 +112,10 @@ export function typeOf(value: unknown): ScalarType | undefined {
   return isDate(value) && !Number.isNaN(value.getTime()) ? 'timestamp' : undefined;
 }
 
-/** NaN if the values have no order, so that every comparison of the result is false. */
+/**
+ * Compares two values, like a sort comparator. Returns NaN if they cannot be ordered, so that every
+ * comparison of the result with 0 is false.
+ */
 export function compareScalars(a: unknown, b: unknown): number {
   const type = typeOf(a);
   if (type === undefined || type !== typeOf(b)) return Number.NaN;
@@ -131,7 +137,10 @@ export function predicateOf(test: Test): (value: unknown) => boolean {
   return (value) => compareScalars(value, operand) <= 0;
 }
 
-/** Equal values of one type get the same member of a set: 1n and 1, or two dates of one time. */
+/**
+ * Maps a value to a primitive that can be looked up in a `Set`, so that equal values such as 1n and
+ * 1, or two `Date`s of the same time, count as the same member.
+ */
 function identityOf(value: unknown): unknown {
   if (typeof value === 'bigint' && Number.isSafeInteger(Number(value))) return Number(value);
   if (Number.isInteger(value) && !Number.isSafeInteger(value)) return BigInt(value as number);

@@ -124,7 +124,8 @@ export class JournalFollower {
       throw changed(`was built from a journal with another record at position ${position}`);
     }
     this.#position = position;
-    // After a crash of the process alone, the checkpoint may be readable but not yet durable.
+    // Sync the index before telling the journal that retention may pass this position. If the
+    // process crashed earlier, the index's checkpoint may be readable without being on disk yet.
     await this.#index.store.sync();
     await this.#register(position);
   }

@@ -59,12 +59,18 @@ type Key = string | Uint8Array;
 export type Options = FollowKvOptions<unknown, unknown, unknown, Key>;
 type Source = Pick<Kv<unknown, Key>, 'watch'>;
 
-/** A view such as `jsonKv` also offers its changes with errors in place of the undecodable ones. */
+/**
+ * The method by which a typed view such as `jsonKv` offers a watch that reports an undecodable
+ * entry as an error in the stream, instead of failing.
+ */
 const WITH_ERRORS = Symbol.for('@ds/kv/watch-with-errors');
 type SourceEvent = Change<unknown, Key> & { readonly position?: string };
 export type Watch = AsyncIterable<SourceEvent | KvError>;
 
-/** A batch ends at either bound. The watch is not read while a full one waits. */
+/**
+ * A batch of index updates ends at whichever of these limits it reaches first. While a full batch
+ * waits to be written, the follower stops reading the watch.
+ */
 const BATCH_ENTRIES = 1_000;
 const BATCH_BYTES = 1024 * 1024;
 

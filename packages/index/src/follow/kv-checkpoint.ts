@@ -1,11 +1,14 @@
 /**
- * The checkpoint of a `Kv` follower: for each indexed key, its stamp and the ids that it yielded.
+ * The checkpoint of a `Kv` follower. For each indexed key, it has a record with the index ids that
+ * the key yielded, and a *stamp* (version and checksum) by which a later listing detects changes.
  *
- * Invariant: a key's record and its index entries change in one batch. An id that differs from its
- * key also has an owner record, so that an id may move between keys in either order of changes.
+ * Invariant: a key's record and its index entries change in one batch. If an id differs from its
+ * key, another record names the key that owns the id. An id can then move between two keys,
+ * whichever of their changes arrives first.
  *
- * A follower of a change feed also stores its position, in the batch of the changes up to it. There
- * is none during a listing, whose marks a crash would lose.
+ * A follower of a change feed also stores its position, in the same batch as the changes up to it.
+ * It stores none while it lists all keys: it marks the keys seen only in memory, so after a crash
+ * the listing must start again.
  *
  * Cost: a listing marks one bit of memory per key, and writes nothing for an unchanged key.
  */

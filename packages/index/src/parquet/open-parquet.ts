@@ -264,8 +264,10 @@ class Scanner implements ParquetFile {
   }
 
   /**
-   * Spark's default decimal has 18 digits after its point, more than a number holds. A program of
-   * release 0.4.0 expects the nearest number there, so such a column is reported, and not refused.
+   * Decodes one column of a row group. A decimal with more digits than a number holds is rounded
+   * and reported to `onProblem`, instead of failing the scan. Such columns are common, as Spark's
+   * default has 18 digits after the point, and programs written for release 0.4.0 expect the
+   * nearest number.
    */
   async #decode(
     column: Column,

@@ -111,14 +111,16 @@ export function storedPredicateOf(test: Test): (value: unknown) => boolean {
 }
 
 /**
- * Invariant: in doubt, the group is read. A bound that is absent, NaN, cut inside a character or of
- * another type than the column's values compares as NaN, which excludes nothing.
+ * Whether a row group's statistics prove that none of its rows passes the test. In doubt, it
+ * returns false, so the group is read. A minimum or maximum that is absent, NaN, cut inside a
+ * character or of the wrong type compares as NaN, and therefore proves nothing.
  */
 export function excludes(group: RowGroup, column: Column, test: Test): boolean {
   const statistics = column.type && group.columns[column.firstLeaf]?.meta_data?.statistics;
   if (statistics === undefined) return false;
-  // The deprecated `min` and `max` have an undefined order for strings and unsigned numbers, and
-  // INT96 has no order at all. hyparquet scales the bounds of decimals in floating point.
+  // Use only bounds that can be trusted. The deprecated `min` and `max` fields have an undefined
+  // order for strings and unsigned numbers. INT96 has no order at all. The bounds of decimals are
+  // inexact, because hyparquet scales them in floating point.
   const hasBounds = column.type?.kind !== 'decimal' && column.type?.kind !== 'int96';
   const { min_value, max_value } = hasBounds ? (statistics as Record<string, unknown>) : {};
   const isUsable = [min_value, max_value].every(

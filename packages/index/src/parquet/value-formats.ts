@@ -76,8 +76,9 @@ export function formatOf(column: Column, readAs: ReadAs | undefined): ValueForma
 const lenientUtf8 = /* @__PURE__ */ new TextDecoder('utf-8', { ignoreBOM: true });
 
 /**
- * What filters compare: decimals, dates and timestamps as the integers that are stored. It refuses
- * no string, so that a filter can exclude those that are not UTF-8.
+ * The form in which filters see a column's values: decimals, dates and timestamps as their stored
+ * integers. It accepts strings that are not valid UTF-8, so that a filter can exclude those rows
+ * before they fail the scan.
  */
 export const STORED: ValueFormat = {
   ...FLAT,

@@ -4,7 +4,10 @@
  */
 import type { Box, Point } from './geometry.ts';
 
-/** 52 bits fit a number. The smallest cells are 60 cm wide and 30 cm high at the equator. */
+/**
+ * The depth of the quadtree. Its 52-bit codes fit exactly in a number. The smallest cells are 60 cm
+ * wide and 30 cm high at the equator.
+ */
 export const MAX_LEVEL = 26;
 
 export interface Cell extends Box {
@@ -24,7 +27,11 @@ export const WORLD: Cell = {
   span: 2 ** 52,
 };
 
-/** Halving is exact, so a point is always within the box of its cell. A border goes north or east. */
+/**
+ * Returns the code of the smallest cell that contains a point. Halving a range is exact in floating
+ * point, so the point is always inside that cell's box. A point on a border belongs to the cell to
+ * its north or east.
+ */
 export function codeOf({ lat, lon }: Point): number {
   let [middleLat, middleLon, code] = [0, 0, 0];
   for (let level = 0, step = 90; level < MAX_LEVEL; level += 1, step /= 2) {

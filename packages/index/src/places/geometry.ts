@@ -89,8 +89,9 @@ export function minKmTo(from: Point, { south, west, north, east }: Box): number 
   let km: number;
   if (lon >= west && lon <= east) km = kmTo(from, Math.max(south, Math.min(lat, north)), lon);
   else {
-    // The nearest point is on the nearer meridian: at a corner, or where a great circle through
-    // `from` meets it at a right angle, which is poleward of `from`.
+    // `from` is east or west of the box, so the nearest point of the box is on its nearer side
+    // edge. It is either a corner, or the point where a great circle through `from` meets that edge
+    // at a right angle, which is closer to the pole than `from`.
     const edge = longitudeGap(lon, west) < longitudeGap(lon, east) ? west : east;
     const gap = longitudeGap(lon, edge) * RADIANS;
     const foot = Math.atan2(Math.sin(lat * RADIANS), cosine(lat) * Math.cos(gap)) / RADIANS;

@@ -54,8 +54,8 @@ const RANGE_FIELDS = { from: TIME, to: TIME, maxSamples: integer(1) };
 /** The options of {@link openSeriesIndex}. */
 export interface SeriesIndexOptions extends IndexOptions {
   /**
-   * The unit of retention. No chunk crosses a multiple of it, so choose it to hold many samples of
-   * a source.
+   * The length of a time partition, the unit in which `dropBefore` deletes samples. A compressed
+   * chunk never spans two partitions, so choose a length that holds many samples of each source.
    * @default one day
    */
   readonly partitionMs?: number | undefined;
@@ -134,9 +134,10 @@ export interface SeriesIndex extends Index<number, SampleId> {
   /** The sources that have samples, in order. */
   sources(): string[];
   /**
-   * Durably deletes the partitions that end by `time`, without reading them. Resolves with `time`,
-   * rounded down. Call it periodically for retention; older samples that arrive later stay until
-   * the next call.
+   * Durably deletes the samples of all time partitions that end at or before `time`, without
+   * reading them. Resolves with `time` rounded down to a multiple of `partitionMs`: all samples
+   * before that are gone. Call it periodically for retention. Older samples that arrive later stay
+   * until the next call.
    */
   dropBefore(time: number): Promise<number>;
 }
@@ -368,7 +369,10 @@ class ChunkedSeries extends StoredIndex<number, SampleId, number> implements Cal
     if (head.length + tail.length > 1) this.#compact(tx, source, [...head, ...tail], []);
   }
 
-  /** The small chunks that end a partition, and the chunk before them if it has room. */
+  /**
+   * Returns the small chunks at the end of a partition as `tail`. If the chunk before them is not
+   * full, returns it as `head`, so that they can be compacted into it.
+   */
   #tailOf(reader: Reader, source: string, partition: number): { tail: Entry[]; head: Entry[] } {
     const gte = this.#key(source, partition);
     const lt = this.#key(source, partition + this.#partitionMs);

@@ -160,7 +160,8 @@ export function bigramTerm(text: string): string {
 
 function bigramSequence(phrase: Phrase): Sequence {
   const units = unitsOf(phrase.words);
-  // In a document, any character may follow the last one. The bigram before it covers it.
+  // Drop the query's last character if the bigram before it already includes it. On its own it
+  // would need a prefix lookup, because in a document any character may follow it.
   if (units.at(-2)?.next) units.pop();
   return units.map(({ text, next, isCharacter }, at) => {
     const isOpen = at === units.length - 1 && (phrase.match === 'prefix' || (isCharacter && !next));

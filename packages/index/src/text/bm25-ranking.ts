@@ -138,7 +138,10 @@ export function compareHits(a: SearchHit, b: SearchHit): number {
   return b.score - a.score || compareText(a.id, b.id);
 }
 
-/** The best `count` matches. Looks up only the ids of those and of the ties for the last place. */
+/**
+ * Returns the best `count` matches. Ties are broken by id, so it looks up the ids of those matches
+ * and of all that tie for the last place, but no others.
+ */
 export function best(
   matches: Matches,
   count: number,

@@ -27,7 +27,8 @@ const TOKENIZER_PROBE = [
   ...PRINTABLE_ASCII.map((character) => `ab${character}cd`),
   "The well-known O'Hare\tcamelCase C++ 3.14 a@b.example\nl’été Straße",
   'книги λόγος 東京タワーの夜景 中文分词 서울에서 ฉันทำงาน الكتاب הספר हिन्दी',
-  // A stop list or a limit on the length of words is often outside the function's source.
+  // The probe includes common words and words of every length, to detect a changed stop list or
+  // length limit. Those are often defined outside the tokenizer function's own source.
   'a an and are as at be but by for from i if in is it no not of on or that this to was with',
   'de del der die das du el en et ein la le les los que und un una y и в не на の は 的 了',
   ...Array.from({ length: 64 }, (_, at) => 'x'.repeat(at + 1)),
@@ -73,7 +74,10 @@ export function checkStems(name: string, dictionary: Dictionary, analyzer: Analy
   });
 }
 
-/** Format 1 does not link words to stems, but the stem of each live word must be in the index. */
+/**
+ * Checks the stemmer of a format 1 index. That format does not record which word gave which stem,
+ * so this only checks that the current stem of each indexed word is in the index.
+ */
 function checkFormat1Stems(name: string, dictionary: Dictionary, analyzer: Analyzer): void {
   const stems = new Set<string>();
   dictionary.visitTerms(STEMMED, afterPrefix(STEMMED), (term) => stems.add(term));

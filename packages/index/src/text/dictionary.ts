@@ -142,7 +142,10 @@ export class Dictionary {
     }
   }
 
-  /** The cursors come in the order in which they hold the postings of any one term. */
+  /**
+   * Calls `use` with a cursor for each segment. The order is such that the postings of any one term
+   * are visited in ascending order of their documents.
+   */
   #eachCursor(use: (run: RunCursor, visible: DocumentSet | undefined) => void): void {
     const { store, keys, manifest, directories } = this.#snapshot;
     for (const { id, deleted, merge } of manifest.segments) {
@@ -159,7 +162,10 @@ export function justAfter(term: string): string {
   return `${term}\x01`;
 }
 
-/** A bound above all terms that start with `prefix`. No term has this byte twice in a row. */
+/**
+ * Returns a string that sorts after all terms that start with `prefix`. It appends the byte 0xff
+ * twice, because a term may contain that byte, but never twice in a row.
+ */
 export function afterPrefix(prefix: string): string {
   return `${prefix}\xff\xff`;
 }

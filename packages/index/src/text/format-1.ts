@@ -58,8 +58,9 @@ interface Ending {
 }
 
 /**
- * The segmenter's dictionary lacks unfinished words, so it splits them, as in 澳|大利 for 澳大利亚, or
- * joins them to the word before. Without bigrams, a prefix must try each start of its last word.
+ * Extends a prefix query in a script without spaces, by trying each possible start of its last
+ * word. The segmenter does not know unfinished words: it splits them, as in 澳|大利 for 澳大利亚, or joins
+ * them to the word before. Later formats use bigrams, and do not need this.
  */
 export function withOtherEndings(query: Query, syntax: QuerySyntax): Query {
   const { root, phrases } = query;

@@ -59,7 +59,12 @@ export class FuzzyWord {
     return isWithinLimit;
   }
 
-  /** If `failed` cannot follow `prefix`, only a code point of the word itself can do better. */
+  /**
+   * Returns the next term to seek to, after `prefix` followed by the code point `failed` has
+   * exceeded the edit limit. Any other code point that is not in the search word would fail too, so
+   * only the word's own greater code points are tried. If none fits, all terms with `prefix` are
+   * skipped.
+   */
   #skip(prefix: string, depth: number, failed: number): string {
     const next = this.#ascending.find((point) => point > failed && this.#extend(depth, point));
     if (next === undefined) return `${termOf(prefix)}\xff`;

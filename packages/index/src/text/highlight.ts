@@ -130,7 +130,8 @@ function toOriginal(tokenizer: Tokenizer, text: string, ranges: readonly Range[]
   let previous = '';
   for (const { 0: cluster, index } of text.matchAll(CLUSTER)) {
     const end = index + cluster.length;
-    // Neighbours may compose, as the Korean letters ㅋ and ㅠ do, and the halves of the Thai vowel AM.
+    // Normalize the character together with the one before it, because the two may combine into
+    // one. The Korean letters ㅋ and ㅠ do, and so do the halves of the Thai vowel AM.
     const before = NOT_ASCII.test(cluster) ? previous : '';
     const added = lengthOf(before + cluster) - lengthOf(before);
     const composes = added < lengthOf(cluster);

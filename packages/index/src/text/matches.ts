@@ -115,7 +115,8 @@ export class Matches {
 }
 
 function columns(capacity: number): [Float64Array, Float64Array, Float64Array] {
-  // V8 keeps up to 64 bytes on its heap. A larger array, or any view, costs a native allocation.
+  // Small arrays are allocated separately, because V8 keeps a typed array of up to 64 bytes on its
+  // heap. A larger array, or any view of a shared buffer, needs a slower native allocation.
   if (capacity <= SMALL_CAPACITY) {
     return [new Float64Array(capacity), new Float64Array(capacity), new Float64Array(capacity)];
   }

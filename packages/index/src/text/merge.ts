@@ -25,7 +25,11 @@ import {
 } from './pages.ts';
 
 const MIN_INPUTS = 8;
-/** A merge at least triples the segment that a posting is in, which bounds how often it moves. */
+/**
+ * Segments are merged only if their total size is at least this many times that of the largest.
+ * Each merge thus triples the size of a posting's segment, which bounds how often the posting is
+ * rewritten.
+ */
 const MIN_GROWTH = 3;
 /** Smaller segments count as this size, so that tiny ones merge regardless of their ratio. */
 const FLOOR_BYTES = 512;
@@ -82,7 +86,8 @@ export class Merger {
   /** Returns the bytes read. */
   #step(output: Segment, budgetBytes: number): number {
     const merge = output.merge!;
-    // A write set inserts into a sorted array, so the step applies its changes last, in key order.
+    // Collect this step's deletions and new pages, and apply them at the end in key order. The
+    // transaction keeps its writes in a sorted array, so inserting them out of order would be slow.
     const finished: Uint8Array[] = [];
     const pages: Entry[] = [];
     const writer = new PageWriter(

@@ -1,9 +1,10 @@
 /**
- * Fence pointers: the keys of a segment's pages, in memory. With them a query finds a page by one
- * point read, which Bloom filters serve, where a range must seek in every layer of the engine.
+ * Keeps the keys of a segment's pages in memory (fence pointers). With them, a query fetches a page
+ * by one point read, for which the engine's Bloom filters skip most files. Without them it needs a
+ * range read, which must seek in every level of the engine.
  *
- * A directory is loaded a few keys per lookup, so neither opening nor any one query pays for it.
- * It also keeps the pages that it read last, which covers all of a small segment.
+ * A directory is loaded a few keys per lookup, so neither opening nor any one query pays for it. It
+ * also keeps the pages that it read last, which covers all of a small segment.
  *
  * Invariant: a directory lists the first pages of a committed segment that no merge reads or
  * writes. Such a segment never changes and its id is never reused, so no update invalidates it.
@@ -14,11 +15,14 @@ import { corrupt } from '../errors.ts';
 import { type Manifest, type Position, TEXT } from './manifest.ts';
 import { endsBefore, listRuns } from './page-search.ts';
 
-/** Bounds the memory to about 4,000 keys (50,000 with partitions) for each of the few segments of this size. */
+/**
+ * Larger segments get no directory. That bounds a directory to about 4,000 keys (50,000 with
+ * partitions), and an index has only a few segments of this size.
+ */
 const MAX_SEGMENT_BYTES = 16_000_000;
 /**
- * Small segments are merged away soon, and short processes end, so loading starts only after this
- * many lookups for each partition.
+ * Loading a directory starts only after this many lookups for each partition. It would not pay off
+ * for a small segment that is soon merged, or in a process that soon ends.
  */
 const COLD_LOOKUPS = 8;
 const KEYS_PER_LOOKUP = 16;
@@ -61,7 +65,8 @@ export class PageDirectory {
     if (low === this.#pageKeys.length) return undefined;
     const cached = this.#cache.get(low);
     if (cached === undefined) return this.#read(low);
-    // Listing the runs costs two scans, which a page that is used once would not repay.
+    // Index the runs of a page only when it is used again. Building that index takes as long as two
+    // scans of the page, so it would not pay off for a single use.
     cached.runs ??= listRuns(cached.value);
     return cached;
   }

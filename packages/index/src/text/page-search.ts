@@ -1,9 +1,10 @@
 /**
- * Finds the page and the run of a term. A lookup of a rare word does little else, so these
- * functions decode only terms and sizes, and allocate nothing.
+ * Finds the page that holds a term, and the term's *run* (its consecutive postings) in that page.
+ * This is most of the work of looking up a rare word, so these functions decode only terms and
+ * sizes, and allocate nothing.
  *
- * They return a run that is not after the wanted one, and trust no byte for anything else:
- * `RunCursor` validates that run, and continues from it.
+ * They do not validate the page. They return the offset of a run at or before the wanted one, and
+ * `RunCursor` validates that run and continues from it.
  */
 import { type Keys, NUMBER_BYTES, numberAt } from '../encoding.ts';
 import type { Position } from './manifest.ts';

@@ -20,7 +20,10 @@ import { bisectRuns, endsBefore, scanRuns } from './page-search.ts';
 import { PARTITION } from './terms.ts';
 
 export const PAGE_BYTES = 4_000;
-/** A partition has little of each segment, so a full page would mostly hold other partitions. */
+/**
+ * With `partitionBy`, pages end at about this size. One partition has only a small part of each
+ * segment, so a read of a full-size page would mostly fetch other partitions' terms.
+ */
 const PARTITION_PAGE_BYTES = 256;
 /** What a scan reads at a time. */
 const SCAN_BYTES = 48_000;
@@ -201,7 +204,10 @@ export class RunCursor {
     return this.page.subarray(this.termAt, this.termEnd);
   }
 
-  /** Announces that most pages before the term `end` will be needed, so that few ranges read them. */
+  /**
+   * Tells the cursor that the caller will need most pages up to the term `end`, so that it fetches
+   * them with a few large range reads.
+   */
   expectScan(end: Uint8Array): void {
     this.#scanEnd = { term: end, document: 0 };
   }
@@ -275,7 +281,8 @@ export class RunCursor {
   #readPages({ gt, gte }: KeyRange): Entry[] {
     const prefix = this.#keys.of(TEXT.page, this.#segment);
     if (this.#scanEnd === undefined) {
-      // Reads ahead exponentially, so that a long list takes few seeks and a short one no waste.
+      // Double the number of pages per read, up to 16. A long posting list then takes few reads,
+      // and a short one fetches few unneeded pages.
       const limit = this.#readAhead;
       this.#readAhead = Math.min(2 * limit, 16);
       return [...this.#reader.range({ gt, gte, prefix, limit })];

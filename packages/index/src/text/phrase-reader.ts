@@ -4,7 +4,10 @@ import type { Dictionary, DocumentSet, Visit } from './dictionary.ts';
 import { combine, Matches } from './matches.ts';
 import { countIn, fieldIn, hasMoreIn, type RunCursor, Varints } from './pages.ts';
 
-/** A place is a field and a position in one number. No field has this many words. */
+/**
+ * A word's *place* packs its field and position into one number: field * FIELD_PLACES + position.
+ * No field has this many words.
+ */
 const FIELD_PLACES = 2 ** 32;
 
 export class PhraseReader {
@@ -70,7 +73,11 @@ export class PhraseReader {
     }
   }
 
-  /** Starts from the places of the first word, and keeps those that each later word continues. */
+  /**
+   * Finds the documents that contain a phrase. It starts with every occurrence of the first word,
+   * and for each further word keeps only the occurrences that the word follows at the right
+   * distance.
+   */
   #readSequence(sequence: Sequence, field: number | undefined): Matches {
     const places = new Matches();
     this.#visitPlaces(sequence[0]!, field, (document, place, length) =>

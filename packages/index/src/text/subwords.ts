@@ -60,7 +60,10 @@ const ARABIC_ARTICLE = /(?:ال|لل)$/;
 const ARABIC_ENCLITICS = /^(?:[هك](?:ما?|ن)?|ها|ن?ي|نا|ا)$/;
 /** The possessive pronouns, except for the single letters that end many other words: ה, י, ם and ן. */
 const HEBREW_ENCLITICS = /^(?:י?(?:ו|ך|נו|[כה][םן])|יה)$/;
-/** The forms that a letter has at the end of a word. A feminine ending becomes t before a pronoun. */
+/**
+ * Maps the letter before a removed pronoun to the forms that it can have at the end of a word. For
+ * example, the Arabic feminine ending is written as t when a pronoun follows.
+ */
 const FINAL_FORMS: Readonly<Record<string, readonly string[]>> = {
   ت: ['ت', 'ه'],
   ת: ['ת', 'ה'],
@@ -72,7 +75,8 @@ const FINAL_FORMS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * What remains of a folded word without each beginning and ending that may consist of clitics.
+ * Returns the forms of a folded Arabic or Hebrew word without its possible clitics: the articles,
+ * conjunctions and prepositions at its start, and the pronouns at its end.
  * @param written tells the feminine ending ة from the pronoun ه, to which it is folded
  */
 export function withoutClitics(word: string, written: string): string[] {

@@ -126,7 +126,10 @@ export const STANDARD: Tokenizer = {
   },
 };
 
-/** Folds the words of the user's function. One that is not part of the text has an empty range. */
+/**
+ * Wraps the user's `tokenize` function: folds the words that it returns, and locates each in the
+ * text, for highlighting. A word that does not occur in the text gets an empty range.
+ */
 export function customTokenizer(split: (text: string) => readonly string[]): Tokenizer {
   const normalize = (text: string): string => lowerCase(text).replace(/[\p{Cc}\p{Cs}]/gu, ' ');
   return {
@@ -143,7 +146,8 @@ export function customTokenizer(split: (text: string) => readonly string[]): Tok
         const written = normalize(token);
         const folded = fold(written);
         if (folded === '') continue;
-        // Words may overlap the one before, as n-grams do, but one that follows it is preferred.
+        // Look for the word after the end of the previous one. If it is not there, look from the
+        // previous word's start, because words may overlap, as n-grams do.
         const next = findNear(normalized, written, from);
         const found = next >= 0 ? next : findNear(normalized, written, words.at(-1)?.start ?? 0);
         const start = found < 0 ? from : found;
@@ -156,7 +160,10 @@ export function customTokenizer(split: (text: string) => readonly string[]): Tok
   };
 }
 
-/** A bounded search, so that many words that are not part of the text take linear time. */
+/**
+ * Finds `word` within about 1,024 characters after `from`. Without that limit, a tokenizer that
+ * returns many words that are not in the text would take quadratic time.
+ */
 function findNear(text: string, word: string, from: number): number {
   const found = text.slice(from, from + word.length + 1_024).indexOf(word);
   return found < 0 ? found : from + found;
