@@ -47,8 +47,9 @@ export interface FollowKvOptions<Value, Id = string, V = Uint8Array, K = Uint8Ar
    */
   readonly map?: ((entry: Entry<V, K>) => Value | undefined) | undefined;
   /**
-   * Instead of `map`: any number of values, such as a vertex and its edges. An id may move between
-   * keys, but two keys may both yield it only temporarily.
+   * An alternative to `map` that returns any number of values for one key, each with its id, such
+   * as a vertex and its edges. An id may move from one key to another, but two keys must not keep
+   * yielding the same id.
    */
   readonly flatMap?:
     | ((entry: Entry<V, K>) => Iterable<{ readonly id: Id; readonly value: Value }>)
