@@ -343,7 +343,8 @@ export class Broker<Tx = Transaction> implements AsyncDisposable {
     const records = [{ type: 'upgrade', data: { format: FORMAT, catalogVersion } }];
     await this.#session.append([{ stream: UPGRADES, records }]);
     this.#upgradeVersion = catalogVersion;
-    // An empty log needs the record too, for the workers that opened it before the upgrade.
+    // Write the record that turns archiving on even if a queue's log is empty. Workers that opened
+    // the queue before this call learn of the upgrade only from that record.
     const ports = { ...this.#queuePorts(), isUpgraded: () => false };
     for (const name of names) await startArchiving(name, ports);
   }

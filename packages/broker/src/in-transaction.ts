@@ -18,7 +18,10 @@ type AppendIn = (
   order?: AppendOrder,
 ) => Promise<unknown>;
 
-/** The journals of PostgreSQL and of a cluster have the first method, and a cluster's the second. */
+/**
+ * The optional methods by which a journal appends within a caller's transaction. A PostgreSQL
+ * journal has `appendIn`, and a cluster's journal has both methods.
+ */
 export interface JoinsTransactions {
   appendIn?: AppendIn;
   appendOnceIn?: AppendIn;

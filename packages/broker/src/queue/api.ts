@@ -63,7 +63,10 @@ export interface QueueRateLimit {
   readonly perMs: number;
 }
 
-/** The bound after attempt n is `initialMs * factor ** (n - 1)`, at most `maxMs`. */
+/**
+ * The delay before a failed job is retried. Its upper bound after attempt n is
+ * `initialMs * factor ** (n - 1)`, and at most `maxMs`.
+ */
 export interface QueueBackoff {
   /**
    * The bound after the first attempt.
@@ -231,9 +234,10 @@ export interface JobListOptions {
   /** The `next` of the previous page. */
   readonly after?: string | undefined;
   /**
-   * Where a listing of waiting jobs has those that are behind another of their key. `'ready-first'`
-   * puts them last, grouped by key, for which a process without workers may have to replay the
-   * backlog. `'priority'` lists them among the others, by priority and age.
+   * Where a listing of waiting jobs puts those that are blocked by an earlier job with the same
+   * key. `'ready-first'` puts them last, grouped by key; for that order, a process without workers
+   * may have to read the whole backlog. `'priority'` lists them among the others, by priority and
+   * age.
    * @default 'ready-first'
    */
   readonly order?: 'ready-first' | 'priority' | undefined;

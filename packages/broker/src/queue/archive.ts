@@ -63,7 +63,10 @@ export class Archive {
     }
   }
 
-  /** The time until `trim` has work. Trims are at least `intervalMs` apart, to remove in batches. */
+  /**
+   * The time until `trim` should next remove expired jobs. Trims are at least `intervalMs` apart,
+   * so that each removes many jobs.
+   */
   dueInMs(intervalMs: number): number {
     const { wallMs, monotonicMs } = this.#log.now();
     const { count, keepUntil, atMs } = this.#trimmed;
@@ -103,7 +106,10 @@ export class Archive {
     return job.state.keepUntil! > this.#log.now().wallMs ? job : undefined;
   }
 
-  /** Reads `limit` records, and then twice as many each time. Skips what a trim has removed. */
+  /**
+   * Yields the archive's records after a version. Each read asks for twice as many as the last,
+   * starting with `limit`. Records that a concurrent trim has removed are skipped.
+   */
   async *#records(after: number | undefined, limit: number): AsyncIterable<JournalRecord> {
     const log = this.#log;
     let isRestarted = false;

@@ -1,14 +1,16 @@
 /**
- * Serves the calls of a process without workers from an excerpt of a large backlog.
+ * Lets a process without workers serve calls on a large backlog without replaying the whole log. It
+ * builds an *excerpt*: a `Backlog` that holds only the jobs that its calls concern.
  *
- * 1. The process replays only the end of the log, which the stored index does not cover yet. The
- *    backlog remembers the changes to jobs that it does not have.
- * 2. Before a decision, the jobs that it concerns are looked up in the index, and inserted with
- *    those changes applied. So are the jobs of a page, and the one after it.
+ * 1. The process replays only the end of the log, which the stored index (log-index.ts) does not
+ *    cover yet. If a record changes a job that the excerpt lacks, the change is remembered.
+ * 2. Before a call is served, its jobs are looked up in the index by their *terms* (job id,
+ *    deduplication id or sequence number), and inserted with the remembered changes applied. For a
+ *    listing, so are the jobs of the page and the one job after it.
  *
  * Invariant: for every loaded term, the excerpt has the job that the whole backlog would have, in
- * the same state. Decisions and commits are therefore the ordinary ones. Whatever an excerpt cannot
- * answer throws {@link ExcerptMiss}, and the dispatcher replays the whole log instead.
+ * the same state. Decisions and commits are therefore the ordinary ones. If an excerpt cannot
+ * answer a call, it throws {@link ExcerptMiss}, and the dispatcher replays the whole log instead.
  */
 import type { Clock } from '@ds/clock';
 import { codeOf } from '../session.ts';
@@ -44,11 +46,17 @@ export const SCHEDULES = 'p';
 
 /** Bounds the memory of an excerpt while the index does not change. */
 const MAX_LOADED_TERMS = 10_000;
-/** A process that reads more buckets in a period is served faster by the whole backlog. */
+/**
+ * If a process reads more than `BUSY_BUCKETS` index buckets, plus an allowance per job, within this
+ * period, it stops using an excerpt. Replaying the whole log once is then cheaper.
+ */
 const BUSY_PERIOD_MS = 10_000;
 const BUSY_BUCKETS = 500;
 const BUSY_BUCKETS_PER_JOB = 0.05;
-/** The jobs of a page alternate between the records of their copies and those of their states. */
+/**
+ * How many log records a lookup caches. Reading a page alternates between the records that hold the
+ * jobs and those that hold their latest states, so it needs several at a time.
+ */
 const CACHED_RECORDS = 8;
 
 export class ExcerptMiss extends Error {
@@ -91,7 +99,10 @@ export class Excerpt {
     this.#clock = clock;
   }
 
-  /** Step 1: starts an excerpt, or moves it to the index's end, unless the whole backlog is built. */
+  /**
+   * Step 1: starts a new excerpt at the end of the stored index, unless the current one is still
+   * usable. Does nothing if this process already has the whole backlog.
+   */
   async open(): Promise<void> {
     const log = this.#log;
     if (log.isValid && !log.backlog.isExcerpt) return;
@@ -124,19 +135,26 @@ export class Excerpt {
     for (const term of missing) this.#loaded.add(term);
   }
 
-  /** Step 2 for a listing. The excerpt may have further jobs in that state, which sort correctly. */
+  /**
+   * Step 2 for a listing: loads the jobs of the requested page. The excerpt may already hold other
+   * jobs in that state. They do no harm, because they sort into their correct places.
+   */
   async loadPage(request: PageRequest): Promise<void> {
     const { backlog } = this.#log;
     const { state } = request;
     const isEmpty = tallyOf(backlog, this.#clock.now())?.[state] === 0;
     if (isEmpty || partsOf(backlog, request).length === 0) return;
     if (hasLocalOrder(request)) throw new ExcerptMiss();
-    // Without a tally, a job with a delay may be waiting behind one that the excerpt lacks.
+    // If the last record has no counts by state (no tally), a job with a delay may be blocked by an
+    // earlier job with its key. Only the whole backlog can tell whether it is waiting or delayed.
     if (!backlog.tally && (state === 'waiting' || state === 'delayed')) throw new ExcerptMiss();
     await this.#includePage(request).catch(missIfTrimmed);
   }
 
-  /** Moves the jobs whose delay has ended since the last record to the tally's waiting ones. */
+  /**
+   * Updates the excerpt's counts by state (its tally) for the jobs whose delay has ended since the
+   * last log record: they now count as waiting instead of delayed.
+   */
   async updateTally(): Promise<void> {
     const log = this.#log;
     const { backlog } = log;
@@ -176,7 +194,8 @@ export class Excerpt {
         if (mayMeetBlocked && cursor) throw new ExcerptMiss();
         return;
       }
-      // The index does not order leases by expiry. Their number is bounded by the workers' slots.
+      // Load all leased jobs, because the index does not order them by expiry. There cannot be more
+      // of them than the workers' total concurrency.
       const needsAll = place === 'leased';
       const after = cursor?.[0] === at && !needsAll ? ([cursor[1], cursor[2]] as const) : undefined;
       for await (const indexed of this.#scan(runs, { ...scanOf(place, now.wallMs), after })) {
@@ -189,7 +208,9 @@ export class Excerpt {
           });
           this.#loaded.add(sequenceTerm(sequence));
         }
-        // A job that the excerpt had before may be on the other side of its delay.
+        // If the excerpt already had this job, it may count it as delayed where the index scan
+        // counts it as waiting, or the reverse. Count the job only if it is in the listed state
+        // here.
         const entry = backlog.entry(sequence);
         if (needsAll || !PLACES[state].includes(entry.place)) continue;
         if (mayMeetBlocked && entry.job.key !== undefined) throw new ExcerptMiss();

@@ -45,7 +45,10 @@ export interface Entry {
   state: JobState;
   place: Place;
   rank: number;
-  /** The record with the latest copy of the job, and the size of the log before that copy. */
+  /**
+   * The version of the log record that holds the job's latest copy, and the size that the log had
+   * before that copy.
+   */
   version: number;
   offset: number;
 }
@@ -57,8 +60,10 @@ interface KeyGroup {
 }
 
 /**
- * A lease is timed from when it is observed. Only the initial replay consults the wall clock, so that
- * a new process does not wait for leases that ended this long ago.
+ * A process times another's lease from the moment that it reads the lease, so clocks need not
+ * agree. A new process would then wait a full lease even for one that ended long ago. During its
+ * first replay, it therefore treats a lease as over if that ended more than this long ago by the
+ * wall clock.
  */
 const MAX_SKEW_MS = 60_000;
 const RECORD_OVERHEAD = 200;
@@ -164,7 +169,10 @@ export class Backlog {
     this.#changed = new Map();
   }
 
-  /** Adds a job from the skipped records to an excerpt, unless a later record has removed it. */
+  /**
+   * Adds a job to an excerpt. The job comes from a record that the excerpt has not replayed, so any
+   * later change is applied to it here. It is not added if a later record has removed it.
+   */
   include(version: number, { sequence, job, state: skipped }: StoredJob, now: Instant): void {
     const changed = this.#changed?.get(sequence);
     if (changed === null || this.jobs.get(sequence)) return;
@@ -223,7 +231,11 @@ export class Backlog {
     return this.#beforePreview !== undefined;
   }
 
-  /** Changes to unknown jobs are skipped: their copy was trimmed, and a later record has the rest. */
+  /**
+   * Applies one log record. A change to a job that this backlog does not have is skipped: the
+   * record with that job's copy has been trimmed, so a later record either copies the job again or
+   * removes it.
+   */
   apply(version: number, changes: Changes, now: Instant): void {
     if (this.#changed) {
       for (const [sequence, state] of changes.update) this.#changed.set(sequence, state);

@@ -13,7 +13,10 @@ export interface Operation<Result> {
   readonly needsIds?: boolean | undefined;
   readonly needsTime?: boolean | undefined;
   readonly isRead?: boolean | undefined;
-  /** The index terms of all jobs that it reads. Without them, it needs the whole backlog. */
+  /**
+   * The keys under which the stored index finds all jobs that this operation reads. If they are not
+   * given, the operation needs the whole backlog.
+   */
   readonly terms?: readonly string[] | undefined;
   /** The page that it lists, given the jobs with those terms. */
   pageIn?(backlog: Backlog): PageRequest | undefined;
@@ -25,7 +28,10 @@ export interface Operation<Result> {
   readonly size: number;
   /** Replaces `size` once the backlog is known. */
   sizeIn?(backlog: Backlog): number;
-  /** For jobs that need no decision: the jobs, and the result if they go to the inbox. */
+  /**
+   * Set if the operation only adds jobs and need not read the backlog. The jobs can then simply be
+   * appended to the inbox, and the caller gets `result`.
+   */
   readonly blind?: { readonly jobs: readonly Submission[]; readonly result: Result } | undefined;
 }
 
@@ -53,7 +59,10 @@ export class Calls {
     return this.#waiting.splice(0, fitting(this.#waiting, undefined));
   }
 
-  /** Moves the calls that turn out not to fit from the batch back to the front. */
+  /**
+   * Shortens a batch to the calls that fit into one append, now that the backlog gives their exact
+   * sizes. The others return to the front of the waiting calls.
+   */
   shorten(batch: Call[], backlog: Backlog): void {
     const count = fitting(batch, backlog);
     if (count < batch.length) this.#waiting = [...batch.splice(count), ...this.#waiting];

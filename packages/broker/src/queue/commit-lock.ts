@@ -24,7 +24,10 @@ export type LockStream = (
 
 const COMMITS_BEFORE_ALONE = 3;
 const SUSPEND_MS = 5_000;
-/** An attempt takes about four latencies. A holder whose event loop is blocked loses the lock. */
+/**
+ * The lock is held for at most this many commit latencies; an attempt takes about four. A holder
+ * that takes longer, as when its event loop is blocked, loses the lock.
+ */
 const HOLD_LATENCIES = 16;
 const MIN_HOLD_MS = 500;
 

@@ -18,7 +18,10 @@
 import type { Clock } from '@ds/clock';
 import { backoffMs } from '@ds/internal';
 
-/** The window's limit. On a slow journal it must still leave room for every process's commit. */
+/**
+ * The limit of the backoff window: a second, or `MAX_WINDOW_LATENCIES` commits if that is longer.
+ * On a slow journal, the window must still be long enough for every process to commit once.
+ */
 const MAX_WINDOW_MS = 1_000;
 const MAX_WINDOW_LATENCIES = 128;
 const WINDOW_GROWTH = 8;
@@ -40,7 +43,10 @@ const SAMPLE_LATENCIES = 8;
 const SHORT_HANDLER_LATENCIES = 4;
 const MAX_COMMIT_ROUND_TRIPS = 4;
 const STANDBY_POLL_LATENCIES = 512;
-/** A process competes again after this many samples, in case the busy ones fail every job. */
+/**
+ * A process that leaves the jobs to busier ones starts taking jobs again after this many samples of
+ * their load, in case they are only busy because they fail every job.
+ */
 const MAX_STANDBY_SAMPLES = 16;
 
 /** What other processes have committed. */
@@ -67,7 +73,10 @@ export class Contention {
   #conflicts = 0;
   #streak = 0;
   #mustYield = false;
-  /** The number of conflicts up to which a process that has asked for a turn does not back off. */
+  /**
+   * After this process has asked the others to pause, it retries without a backoff until its count
+   * of conflicts exceeds this number.
+   */
   #retryUntil = 0;
   #sample = { atMs: Number.NEGATIVE_INFINITY, replayed: 0, replayedLeases: 0 };
   /** Consecutive samples in which the others have saturated the log. */
@@ -110,7 +119,8 @@ export class Contention {
     if (commitMs === 0 || latencies < SAMPLE_LATENCIES) return;
     const commits = replayed - this.#sample.replayed;
     const leases = replayedLeases - this.#sample.replayedLeases;
-    // Until a handler has run, a process that saturates the log alone shows that they are short.
+    // Are the handlers short compared with a commit? If none has run here yet, assume so only if
+    // one other process has written all recent records, which means that it keeps up alone.
     const isShort =
       handlerMs === undefined
         ? others.isMonopolized && !isOrdered
@@ -164,16 +174,19 @@ export class Contention {
     this.#windowMs = backoffMs(1, lastMs, this.#maxWindowMs, WINDOW_GROWTH);
     this.notBeforeMs = this.#clock.monotonic() + this.#draw(this.#windowMs);
     this.#conflicts += 1;
-    // The winner pauses only after it has read the request. A backoff would miss that pause.
+    // This process has asked the winning one to pause, which that process does only after it has
+    // read the request. Retry immediately, because a backoff would miss the pause.
     if (this.#conflicts <= this.#retryUntil) return 'retry';
-    // The winner of an append is one read ahead of the losers, and could win forever.
+    // The process that won the last append need not read before its next one, so it can win every
+    // time. If one process keeps winning, ask it to pause after every few conflicts.
     if (!isMonopolized || this.#conflicts % CONFLICTS_BEFORE_YIELD !== 0) return 'wait';
     this.#retryUntil = this.#conflicts + RETRIES_AFTER_REQUEST;
     return 'request';
   }
 
   /**
-   * The wait after a conflict if a call or an expiring lease cannot wait for the whole window.
+   * Returns a shorter backoff after a conflict, for when a caller or an expiring lease cannot wait
+   * for the whole backoff window.
    * @param deadlineMs the monotonic time by which a call or an extension should commit
    */
   retryMs(deadlineMs: number): number {
@@ -191,7 +204,10 @@ export class Contention {
     this.#mustYield ||= this.#streak > 1;
   };
 
-  /** Returns the pause that is due now, once. It is long enough for another process's attempt. */
+  /**
+   * Returns how long this process should pause because another one has asked for a turn, or 0. Each
+   * request causes one pause, which is long enough for the other process to commit.
+   */
   takeYieldMs(): number {
     if (!this.#mustYield) return 0;
     this.#mustYield = false;

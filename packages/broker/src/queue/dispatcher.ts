@@ -42,9 +42,16 @@ const MAX_RETRY_MS = 1_000;
 const GATHER_TICKS = 8;
 /** After this many conflicts at one version, the record that caused them may be missing. */
 const CONFLICTS_BEFORE_CHECK = 5;
-/** How often trimming may overtake the excerpt of one batch before the whole log is replayed. */
+/**
+ * How often a batch retries with a new excerpt of the backlog after another process has trimmed
+ * records that the old one needed. After that, the whole log is replayed.
+ */
 const MAX_EXCERPTS = 3;
-/** A process keeps up with a larger backlog beside an owner, since rebuilding it would delay a takeover. */
+/**
+ * While another process owns the queue, this one normally stops reading the log. With more jobs
+ * than this it keeps reading, because catching up later would delay taking over from a failed
+ * owner.
+ */
 const MAX_UNFOLLOWED_JOBS = 10_000;
 
 /** The attempts to commit one batch, with the counters from before the first. */
@@ -280,8 +287,9 @@ export class Dispatcher implements WorkerHost {
     const records = log.inboxRecords(jobs);
     const appended = jobs.length > 0 ? await log.append(log.inbox, records) : undefined;
     for (const { operation, resolve } of batch) resolve(operation.blind?.result);
-    // No other process reads an embedded journal's store, and this one keeps what it has read.
-    // The descriptor is read, because a caller's proxy may expect only methods to be used.
+    // With an embedded journal, the producer does not move the inbox to the log: no other process
+    // can read that store, and this one keeps what it has read. The property descriptor is used
+    // because a caller's proxy of the journal may expect only method calls.
     const store = Object.getOwnPropertyDescriptor(this.#ports.journal, 'store')?.value;
     const isEmbedded = typeof store?.snapshot === 'function';
     // The records of a worker of 0.4.0 would have to be replayed at every step.
@@ -316,7 +324,8 @@ export class Dispatcher implements WorkerHost {
   async #readDespite(error: unknown, batch: Call[]): Promise<never> {
     const reads = batch.filter(({ operation }) => operation.isRead);
     if (reads.length > 0 && REJECTED_APPEND.test(String(codeOf(error)))) {
-      // The append may have taken effect, so only the reads may be repeated on the whole backlog.
+      // The failed append may have taken effect, so the calls that write must not be repeated.
+      // Reject them now, and keep only the reads, which may be retried on the whole backlog.
       for (const call of batch.splice(0)) {
         if (call.operation.isRead) batch.push(call);
         else call.reject(error);
@@ -327,7 +336,10 @@ export class Dispatcher implements WorkerHost {
     throw error;
   }
 
-  /** Attempts until one commits. Without calls, it leaves a retry that must wait to the timer. */
+  /**
+   * Retries after conflicts until one attempt commits. If no caller is waiting, it does not sleep
+   * through a backoff, but returns and lets the timer start the next attempt.
+   */
   async #commit(batch: Call[]): Promise<void> {
     const round: Round = {
       startMs: this.clock.monotonic(),
@@ -346,7 +358,10 @@ export class Dispatcher implements WorkerHost {
     }
   }
 
-  /** Reads only the last record. Returns true, and polls later, if an owner is still busy. */
+  /**
+   * Reads only the log's last record, to see whether another process owns the queue and is still
+   * committing. If so, schedules a later check and returns true.
+   */
   async #leaveToOwner(): Promise<boolean> {
     const { log } = this;
     const last = await log.record({ stream: log.stream, reverse: true });
@@ -431,8 +446,8 @@ export class Dispatcher implements WorkerHost {
     const follower = this.#follower;
     const needsSync =
       this.#isStale || !follower.isFollowing || batch.some(({ operation }) => operation.needsSync);
-    // Any commit between the read of the log and the append is a conflict, so a contended process
-    // does not wait for the inbox in between.
+    // If others compete for the log, any commit of theirs between our read and our append is a
+    // conflict. Keep that interval short by reading the inbox's version in parallel with the log.
     const isContended = this.#contention.isContended || this.#lock.isHeld;
     const inboxHead = needsSync && isContended ? log.head(log.inbox) : undefined;
     // Awaited below, unless the attempt has failed by then.
@@ -467,7 +482,10 @@ export class Dispatcher implements WorkerHost {
     await this.#committer.serve(batch);
   }
 
-  /** Whether this process is idle beside an owner, with which it would race to admit new jobs. */
+  /**
+   * Whether this process is idle while another one owns the queue. It then leaves it to the owner
+   * to move new jobs from the inbox to the log, instead of racing it.
+   */
   #ownerAdmits(): boolean {
     const { log, pool } = this;
     if (!pool.isWorking || !pool.isIdle) return false;
@@ -485,7 +503,10 @@ export class Dispatcher implements WorkerHost {
     return true;
   }
 
-  /** Ends a series of conflicts that has taken too long, or that no readable record explains. */
+  /**
+   * Called after each conflict. Throws if the conflicts have lasted longer than `timeoutMs`, or if
+   * the log has a newer version whose record cannot be read.
+   */
   async #checkProgress(startMs: number): Promise<void> {
     const { log } = this;
     const { version } = log.backlog;

@@ -9,7 +9,10 @@ import type { InboxJobs } from './records.ts';
 const RETRY_MS = 100;
 
 export interface FollowerHost {
-  /** Called when a stream has a record that this process has not applied, with its new jobs. */
+  /**
+   * Called when the log or the inbox has a record that this process has not applied yet. `jobs` is
+   * the number of new jobs in the inbox, or 0 for the log.
+   */
   onRecord(jobs: number): void;
   /** Called when following has failed. The loop then reads the streams itself. */
   onFailure(error: unknown): void;
@@ -84,8 +87,9 @@ export class Follower {
       else this.inboxHead = last.version;
       if (last.version > known()) this.#host.onRecord(isLog ? 0 : countJobs(page));
       if (!isLog || !isOwn) continue;
-      // A busy loop learns of other processes' records from conflicts, so there is no need to
-      // read its own records back.
+      // This record is our own. Pause reading while the dispatcher is busy, so as not to read back
+      // each of its commits. It still learns of other processes' records, because its appends
+      // conflict with them.
       await this.#host.idle();
       if (log.backlog.version > last.version) return true;
     }

@@ -1,10 +1,10 @@
 /**
- * Lets a producer admit the inbox while no worker does.
+ * Lets a producer move jobs from the inbox to the log (*admit* them) while no worker does.
  *
  * Producers append to the inbox without reading anything, and the inbox has no index. So without
- * workers, every lookup would read all waiting jobs. After each step of its appends, a producer
- * therefore checks whether the log has stood still. If it has, the producer moves the inbox to the
- * log as a worker would, which also extends the stored index (indexer.ts).
+ * workers, every lookup would read all waiting jobs. After a certain amount of appends (a *step*),
+ * a producer therefore checks whether the log has grown. If not, no worker is running, and the
+ * producer admits the inbox as a worker would, which also extends the stored index (indexer.ts).
  *
  * Cost: one `head` per step while workers run. Otherwise the admission, which the first worker is
  * then spared.
@@ -13,9 +13,12 @@ import type { Clock } from '@ds/clock';
 import type { QueueLog } from './log.ts';
 import { readChanges } from './records.ts';
 
-/** A step ends with this size of the process's own jobs, */
+/** A producer checks whether workers are running after it has added jobs of this total size. */
 const STEP_SIZE = 2 ** 16;
-/** or at a multiple of this inbox version, which also producers of a single job reach. */
+/**
+ * A producer also checks when its append takes the inbox past a multiple of this version. That
+ * covers short-lived producers, none of which adds enough jobs by itself.
+ */
 const STEP_RECORDS = 256;
 /** A longer inbox is left to the workers, because its admission would need their memory. */
 const MAX_RECORDS = 4 * STEP_RECORDS;
@@ -68,7 +71,10 @@ export class InboxUpkeep {
     });
   }
 
-  /** A step that ends during an admission is checked afterwards, since it may be the last. */
+  /**
+   * Runs the pending checks. If another check becomes due during an admission, it runs afterwards,
+   * because the producer may append nothing more that would trigger it.
+   */
   async #run(): Promise<void> {
     const { clock, report } = this.#parts;
     try {
@@ -92,7 +98,8 @@ export class InboxUpkeep {
     if (isFirst ? inboxVersion < STEP_RECORDS : before !== this.#head) return;
     const last = await log.record({ stream: log.stream, reverse: true });
     const waiting = inboxVersion - (last ? readChanges(last).counters.admitted : 0);
-    // Without an earlier step to compare with, only a long inbox shows that no worker runs.
+    // On the first check, there is no earlier log version to compare with, so only a long inbox
+    // shows that no worker runs. An inbox that is too long is left to the workers.
     if (waiting < (isFirst ? STEP_RECORDS : 1) || waiting > MAX_RECORDS) return;
     await admit();
     this.#head = await log.head(log.stream);

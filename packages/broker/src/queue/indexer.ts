@@ -36,7 +36,10 @@ export class Indexer {
     this.#report = report;
   }
 
-  /** Records a commit of this process. The first also answers for what the process has replayed. */
+  /**
+   * Counts a commit of this process towards the next extension of the index. After a replay, the
+   * first commit counts the whole replayed log, because the index may not cover that yet.
+   */
   committed(size: number): void {
     const { backlog } = this.#log;
     this.#unindexedSize += backlog === this.#backlog ? size : backlog.logSize;

@@ -27,9 +27,10 @@ export const PLACES: Readonly<Record<JobStatus, readonly Place[]>> = {
 type Part = readonly [at: number, place: Place];
 
 /**
- * The stored index knows neither which jobs are blocked nor when a lease ends on this process's
- * clock. This part needs neither: it has the ready and the blocked jobs by priority, or the leased
- * ones by their expiry on the clocks of their holders.
+ * The number of the part of a listing that the stored index can serve. The index knows neither
+ * which jobs are blocked nor when a lease ends on this process's clock, and this part needs
+ * neither. It lists ready and blocked jobs together by priority, or leased jobs by their expiry on
+ * their holders' clocks.
  */
 const INDEX_ORDER = 3;
 const BY_PRIORITY: readonly Part[] = [
@@ -97,7 +98,10 @@ export function describeDeadLetter<Data>(job: JobInfo<Data>): DeadLetter<Data> {
   return { id, data, key, attempts, error };
 }
 
-/** The parts of a listing from its cursor on. One that has begun keeps its order. */
+/**
+ * The parts of a listing that remain after its cursor. A listing that has begun continues in the
+ * order that its cursor implies, even if the backlog's size would now choose another.
+ */
 export function partsOf({ isLarge }: Backlog, request: PageRequest): Part[] {
   const { state, cursor } = request;
   const from = cursor?.[0] ?? 0;
@@ -114,7 +118,10 @@ export function listsBlockedLast({ state, cursor, order }: PageRequest): boolean
   return state === 'waiting' && (from === 0 ? order !== 'priority' : from !== INDEX_ORDER);
 }
 
-/** Whether a cursor is a time on the monotonic clock, which only the whole backlog has for all leases. */
+/**
+ * Whether the cursor of a listing of leased jobs is an expiry time on this process's monotonic
+ * clock. Only the whole backlog has those times for all leases, so an excerpt cannot continue it.
+ */
 export function hasLocalOrder({ state, cursor }: PageRequest): boolean {
   return state === 'leased' && cursor !== undefined && cursor[0] !== INDEX_ORDER;
 }
@@ -161,7 +168,10 @@ export function listJobs<Data>(backlog: Backlog, request: PageRequest): JobPage<
   return { jobs, next: undefined };
 }
 
-/** Fills a page of completed jobs, which has listed all those in the log, from the archive. */
+/**
+ * Completes a page of completed jobs with jobs from the archive. The page already has all the
+ * remaining completed jobs that are in the log.
+ */
 export async function listArchived<Data>(
   archive: Archive,
   { jobs }: JobPage<Data>,

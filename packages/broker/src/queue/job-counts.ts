@@ -1,10 +1,10 @@
 /**
- * The number of jobs in each state, which the records of a large backlog carry so that `counts`
- * needs no replay.
+ * The *tally*: the number of jobs in each state. If the backlog is large, each log record carries
+ * one, so that `counts` can read it instead of replaying the log.
  *
- * A delay ends without a record, so a tally holds only until `nextDueAt`. A job behind another of
- * its key is waiting even if it has a delay, which only the whole backlog can tell: while such a job
- * may exist, records have no tally.
+ * A job's delay ends without a record, so a tally is valid only until `nextDueAt`. A job that is
+ * blocked by an earlier one with its key counts as waiting even if it has a delay, and only the
+ * whole backlog can tell which jobs those are. While such a job may exist, records have no tally.
  */
 import type { Backlog, Place } from './backlog.ts';
 import { dueAtOf, type JobState, type Submission, type Tally } from './records.ts';
@@ -22,7 +22,10 @@ const COUNT_OF: Readonly<Record<Place, Count | undefined>> = {
   scheduled: undefined,
 };
 
-/** Returns a copy. Undefined for an excerpt whose last record has no tally that still holds. */
+/**
+ * Returns a copy of the counts by state. For an excerpt of the backlog, they come from the last log
+ * record, and are undefined if that has none or a delay has ended since.
+ */
 export function tallyOf(backlog: Backlog, wallMs: number): Tally | undefined {
   if (backlog.isExcerpt) {
     const { tally } = backlog;
@@ -42,7 +45,8 @@ export function tallyOf(backlog: Backlog, wallMs: number): Tally | undefined {
 
 export function countOut(tally: Tally, place: Place): void {
   const count = COUNT_OF[place];
-  // The clock of the tally's writer may have put the job on the other side of its delay.
+  // The process that wrote the tally may have counted this job as waiting where we see it as
+  // delayed, or the reverse, because its clock differs. Never let a count go below zero.
   if (count === 'delayed' && tally.delayed === 0) tally.waiting -= 1;
   else if (count === 'waiting' && tally.waiting === 0) tally.delayed -= 1;
   else if (count) tally[count] -= 1;

@@ -235,7 +235,10 @@ export class Decision {
     return true;
   }
 
-  /** Records an owner. Any other change of the owner waits for a decision that changes more. */
+  /**
+   * Records which process owns the queue (see ownership.ts), and causes an append for that alone.
+   * Other changes of the owner are written only along with a change to some job.
+   */
   claim(owner: Owner): void {
     this.counters.owner = owner;
     this.#isClaim = true;

@@ -47,7 +47,10 @@ export interface QueuePorts {
 
 /** Finished records kept for readers that are slightly behind, and the interval of trimming. */
 const KEPT_RECORDS = 128;
-/** One attempt can write two records in a row: it admits the inbox, and then serves. */
+/**
+ * One process is taken to monopolize the log if it wrote this many records in a row. Two would not
+ * show that: a single attempt can write two, one for the inbox's jobs and one for its calls.
+ */
 const MONOPOLY_RECORDS = 4;
 const MAX_UNCERTAIN = 16;
 
@@ -244,8 +247,9 @@ export class QueueLog {
     const { journal } = this.#ports;
     const find = 'findVersion' in journal ? journal.findVersion : undefined;
     if (find) return this.#bounded(find.call(journal, stream, id));
-    // By rule 5 of the journal, a duplicate skips the version check and returns its own version.
-    // Any other id fails that check, so nothing is written.
+    // Look the id up by appending it with an impossible expected version. If the id exists, the
+    // journal skips the version check and returns that record's version (rule 5 of the journal).
+    // Otherwise the check fails. Nothing is written in either case.
     try {
       const { versions } = await this.append(
         stream,

@@ -1,18 +1,20 @@
 /**
- * Leaves a queue to one process while its jobs are shorter than a commit.
+ * Lets one process, the *owner*, take all jobs of a queue while they are shorter than a commit.
  *
- * The log then limits the rate, and every other process only adds conflicts, handovers and replays.
+ * The log then limits the rate, so further processes would only add conflicts and replays.
  *
- * 1. A process whose handlers have all succeeded within half a commit, and that leaves jobs ready,
- *    names itself in `counters.owner`. It withdraws in the first commit for which that is not true,
- *    unless a long series of short jobs suggests a pause of the process instead.
- * 2. The others take no jobs. They read only the last record, at a growing interval, which starts
- *    at its limit beside an owner with a long series of commits.
+ * 1. A process names itself in `counters.owner` if all its handlers succeeded within half a commit
+ *    and more jobs are ready than it can take. It withdraws in the first commit for which that is
+ *    not true. After a long series of short jobs, one slow commit is taken for a pause and
+ *    tolerated.
+ * 2. The other processes take no jobs. They poll only the log's last record, at a growing interval.
+ *    If the owner has already made many commits, they start at the longest interval.
  * 3. They compete again if the owner withdraws or commits too rarely, as after a crash or with a
- *    slow job. A process with far more slots than the owner always competes.
- * 4. A burst of jobs wakes all idle processes. Except for the log's last writer they wait a random
- *    time. The first claims the queue with a small record, before it reads the jobs, and is the owner
- *    until its first jobs have run. The others find that record instead of racing to admit them.
+ *    slow job. A process with a far higher concurrency than the owner always competes.
+ * 4. A burst of jobs wakes all idle processes. Each waits a random time, except the log's last
+ *    writer. The first to wake claims the queue with a small record, before it reads the jobs, and
+ *    is the owner until its first jobs have run. The others find that record instead of racing for
+ *    the jobs.
  *
  * Ownership is a hint. Safety never depends on it: every commit is still a compare-and-set.
  */
@@ -86,7 +88,10 @@ export class Ownership {
     return { instance: this.#instance, slots, commitMs: CLAIM_COMMIT_MS, commits };
   }
 
-  /** Steps 2 and 3, with the owner in the log's last record and the slots of this process. */
+  /**
+   * Decides whether this process leaves the jobs to the owner (steps 2 and 3). `owner` comes from
+   * the log's last record, and `slots` is this process's total concurrency.
+   */
   observe(owner: Owner | undefined, slots: number): void {
     const atMs = this.#clock.monotonic();
     const sample = this.#sample;

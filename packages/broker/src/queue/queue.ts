@@ -318,7 +318,8 @@ class WorkQueue<Data> implements Queue<Data> {
     return this.#synced(
       (decision) => {
         const job = decision.takeDead(id);
-        // A newer job may hold the deduplication id by now, and a retry must not be dropped.
+        // Re-add the dead letter without its deduplication id. A newer job may hold that id by now,
+        // and the retried job would then be dropped as its duplicate.
         if (job) decision.add({ ...job, deduplicationId: undefined, dueAt: undefined });
         return job !== undefined;
       },

@@ -167,8 +167,9 @@ export interface Tally {
 }
 
 /**
- * A new state. The last two items let the stored index place the job without reading its copy.
- * Earlier releases write neither, and a schedule has the version 0.
+ * A change of a job's state. The last two items, the log version of the job's copy and its
+ * priority, let the stored index list the job without reading that copy. Earlier releases write
+ * neither. For a schedule, the version is 0.
  */
 export type Update = readonly [
   sequence: number,
@@ -204,7 +205,10 @@ export interface Completion {
   readonly sequence: number;
 }
 
-/** The approximate stored size of a job. A unit takes at most 3 bytes, escapes included. */
+/**
+ * The approximate stored size of a job, in UTF-16 code units. Each unit takes at most 3 bytes when
+ * stored, escapes included.
+ */
 export function sizeOf(job: Submission): number {
   const { json, key = '', deduplicationId = '', trace, backoff, schedule } = job;
   const options = (backoff ? 100 : 0) + (schedule ? 600 : 0);

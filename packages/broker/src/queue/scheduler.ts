@@ -55,7 +55,10 @@ export function occurrences(
   };
 }
 
-/** The last occurrence up to `nowMs`, given that `dueAt` is one. Bisects, since there may be millions. */
+/**
+ * Returns the last occurrence at or before `nowMs`, given that `dueAt` is an occurrence. Uses
+ * binary search, because millions of occurrences may have been missed.
+ */
 function latest(next: Next, dueAt: number, nowMs: number): number {
   let [found, highMs] = [dueAt, nowMs];
   while ((next(found) ?? Number.POSITIVE_INFINITY) <= nowMs) {
@@ -98,8 +101,9 @@ export class Scheduler {
   }
 
   /**
-   * Reads the journal's clock from a record appended for the purpose. Otherwise a clock that is a
-   * year ahead would move every schedule a year ahead, for all processes.
+   * Learns the journal's time, by appending a record and reading its timestamp. Without this check,
+   * one process whose clock is a year ahead would move every schedule a year ahead, for all
+   * processes.
    */
   async calibrate(): Promise<void> {
     const log = this.#log;

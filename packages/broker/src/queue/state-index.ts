@@ -13,8 +13,9 @@ import { countWhile } from '@ds/internal';
 import { type Changes, dueAtOf, type JobState, priorityRank } from './records.ts';
 
 /**
- * A delay ends without a record, so a job in `delayed` is also in `queued`. `unknown` has the jobs
- * whose copies the index cannot locate.
+ * The sections in which a run lists its jobs. A job in `delayed` is also in `queued`, because its
+ * delay ends without a log record. `unknown` has the jobs for which the index cannot tell which log
+ * record holds their data.
  */
 export type Section =
   | 'suspects'

@@ -55,7 +55,10 @@ export class WorkerPool {
     return !this.hasOutcomes && [...this.workers].every(({ runs }) => runs.size === 0);
   }
 
-  /** The longest time that a job in a slot took to succeed; infinite if there is none. */
+  /**
+   * The longest duration of the handlers whose jobs the workers currently hold. It is infinite if
+   * there are none, or if one has failed or is still running.
+   */
   get jobsMs(): number {
     let longestMs = -1;
     for (const { runs } of this.workers) {
@@ -81,7 +84,10 @@ export class WorkerPool {
     return longestMs;
   }
 
-  /** Whether a worker is closing, an extension is due, or an outcome would be nearly late at `atMs`. */
+  /**
+   * Whether the next commit must not be postponed until `atMs`: a worker is closing, a lease waits
+   * to be extended, or a finished job's lease would have less than a quarter of its time left.
+   */
   cannotWaitUntil(atMs: number): boolean {
     const limitMs = atMs + this.#policy.leaseMs / 4;
     for (const { isClosing, runs } of this.workers) {
@@ -157,7 +163,10 @@ export class WorkerPool {
     if (!this.isWorking) this.updates.clear();
   }
 
-  /** Stops all workers after a permanent failure, and otherwise the closing ones that ran out of time. */
+  /**
+   * Handles a failure of the journal. A permanent failure stops all workers. Any other failure
+   * stops only the workers that are closing and whose leases have all expired.
+   */
   fail(error: unknown, isPermanent: boolean): void {
     const nowMs = this.#clock.monotonic();
     this.updates.clear({ error });
@@ -182,7 +191,10 @@ export class WorkerPool {
     emit('error', { queue: this.#name, error });
   };
 
-  /** Jobs whose lease has ended on arrival are released, so nothing else shows that none runs. */
+  /**
+   * Reports an error if committing the leases took longer than they last. Such jobs are released
+   * without starting, so the queue would otherwise run no job and report nothing.
+   */
   #checkLatency(elapsedMs: number): void {
     const { leaseMs } = this.#policy;
     if (elapsedMs < leaseMs) return;

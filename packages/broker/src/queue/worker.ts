@@ -190,7 +190,8 @@ export class Worker {
       throw run.cancelReason ?? leaseExpired(run.grant);
     }
     run.deadlineMs = fromMs + policy.leaseMs;
-    // A cancelled handler learns of it here too, and has a whole lease in which to stop.
+    // A handler that extends its lease also learns here that its job was cancelled. The lease has
+    // still been extended, so the handler has that long to stop.
     if (run.cancelReason !== undefined) throw run.cancelReason;
   }
 
@@ -291,7 +292,9 @@ export class Worker {
     if (run.abortReason !== undefined) return;
     const startMs = this.#host.clock.monotonic();
     if (this.isClosing || run.cancelReason !== undefined || startMs >= run.deadlineMs) {
-      // For example, an earlier handler of the batch blocked the thread. This job is not at fault.
+      // The job's lease is over before its handler has started, for example because an earlier
+      // handler blocked the thread. That is not this job's fault, so release it without using up an
+      // attempt.
       this.#submit(run, RELEASE);
       return;
     }

@@ -238,9 +238,10 @@ export class GroupConsumer<V, Tx> implements Consumer {
   }
 
   /**
-   * A journal in memory answers in microtasks, which would starve the heartbeats. Returns the next
-   * turn of the event loop if the clock has advanced for too long without one. A test's clock fires
-   * the timer whenever it advances, and so never makes a batch wait.
+   * Returns a promise for the next turn of the event loop if batches have run for too long without
+   * one. A journal in memory answers in microtasks, so the consumer would otherwise never let the
+   * heartbeat timers run. With a test clock it never makes a batch wait, because that clock fires
+   * the timer whenever it advances.
    */
   #dueTurn(): Promise<unknown> | undefined {
     const { clock } = this.#log.session;

@@ -103,8 +103,9 @@ export class Effects<Tx> {
   }
 
   /**
-   * Makes a running `with` callback roll back when it returns. An earlier rollback would return the
-   * connection to its pool, where the callback's next statement would commit on its own.
+   * Marks a running `with` callback as failed, so that its transaction rolls back when it returns.
+   * Rolling back now would return the connection to its pool while the callback still uses it, and
+   * the callback's next statement would then commit on its own.
    */
   cancel(cause: unknown): void {
     if (this.running) this.failure ??= { cause };

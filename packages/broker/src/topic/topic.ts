@@ -56,9 +56,10 @@ export interface TopicRetention {
   /** Removes the messages appended longer ago than this, even unread ones. */
   readonly maxAgeMs?: number | undefined;
   /**
-   * Removes the messages that every group and stream job has committed; none without either. Other
-   * users of `read` and `assign` are not counted, nor is a concurrent reset or new group. An
-   * abandoned group or job holds messages back until it is deleted.
+   * Removes the messages that all consumer groups and stream jobs of the topic have committed. If
+   * the topic has neither, it removes nothing. Direct readers and `assign` are not counted, nor is
+   * a group that is created or reset during the call. An abandoned group or job keeps messages from
+   * being removed until you delete it.
    */
   readonly consumed?: boolean | undefined;
 }
