@@ -292,9 +292,9 @@ export class Worker {
     if (run.abortReason !== undefined) return;
     const startMs = this.#host.clock.monotonic();
     if (this.isClosing || run.cancelReason !== undefined || startMs >= run.deadlineMs) {
-      // The job's lease is over before its handler has started, for example because an earlier
-      // handler blocked the thread. That is not this job's fault, so release it without using up an
-      // attempt.
+      // The handler must not start: the worker is closing, the job was cancelled, or its lease is
+      // already over, as when an earlier handler blocked the thread. Release the job without using
+      // up an attempt.
       this.#submit(run, RELEASE);
       return;
     }
