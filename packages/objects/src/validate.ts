@@ -58,7 +58,10 @@ export const CONTENT_TYPE: Validator<string> = validator(
 /** The metadata name under which `s3Handler` marks an object with the request that stored it. */
 export const COMPLETION_TOKEN = 'ds-completion';
 
-/** A token does not count towards the limit, because a client's metadata may have reached it. */
+/**
+ * Whether a metadata entry counts towards the size limit. The `ds-completion` token that
+ * `s3Handler` adds does not, because the client's own metadata may already be at the limit.
+ */
 export function isUserMetadata([name, text]: [string, string]): boolean {
   return name !== COMPLETION_TOKEN || !/^[0-9a-f]{64}$/.test(text);
 }

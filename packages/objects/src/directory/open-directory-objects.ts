@@ -1,12 +1,13 @@
 /**
- * An object store in one directory. Each object is one self-describing file, named by the SHA-256
- * of its key, so a key cannot address anything else, and a rename publishes it atomically.
+ * An object store in one directory. Each object is one file that also holds its key and metadata.
+ * The file is named by the SHA-256 of the key, so no key can refer to a path outside the store. A
+ * rename publishes the file atomically.
  *
- * Invariant: no call observes a change before it is durable. Changes of one key take turns, and
- * a reader of that key queues behind them.
+ * Invariant: no call observes a change before it is durable. Changes of one key run one at a time,
+ * and a reader of that key waits for them.
  *
- * Cost: a put syncs its file and one directory. Only listings need an index; the first one builds it
- * from the footers of all files.
+ * Cost: a put syncs its file and one directory. Only listings need an index; the first one builds
+ * it from the footers of all files.
  */
 import { hash } from 'node:crypto';
 import { type Clock, systemClock } from '@ds/clock';
@@ -227,8 +228,9 @@ class DirectoryBackend implements Backend {
     } catch (cause) {
       throw uncertain(key, cause);
     } finally {
-      // An index that is still loading applies the change when it is complete, ahead of any later
-      // listing. One that fails to load is discarded, and the listing reports why.
+      // If the listing index is still loading, the change is applied once it has loaded, before any
+      // later listing uses it. If loading fails, the index is discarded, and the listing that
+      // needed it reports the error.
       this.#index?.then(
         (index) => index.set(key, summary),
         () => {},

@@ -20,7 +20,10 @@ const VERSION = 1;
 const HEADER_BYTES = 16;
 const TRAILER_BYTES = 8;
 const MAX_FOOTER_BYTES = 32 * 1024;
-/** Reading this much costs less than the further system calls for a file's header and footer. */
+/**
+ * A file up to this size is read whole with one call. That is cheaper than separate system calls
+ * for its header, its footer and its data.
+ */
 const MAX_COPIED_BYTES = 16 * 1024;
 
 /** A file, or a copy of it in memory. */
@@ -73,7 +76,10 @@ export function writeBlocks(file: File, offset: number, data: Uint8Array, footer
   file.write(position, bytes);
 }
 
-/** Reads a short file with one call, after which it may be closed. Returns any other as it is. */
+/**
+ * If a file is short, reads it into memory with one call and returns that copy, so that the file
+ * may be closed. Otherwise returns the file itself.
+ */
 export function copyIfShort(file: File): Source {
   const length = file.size();
   if (length > MAX_COPIED_BYTES) return file;

@@ -182,8 +182,9 @@ export class FileTree {
   }
 
   /**
-   * `mkdir` would recreate a directory that was removed or unmounted. It would then hold
-   * acknowledged files but no marker, and the next open would reject it.
+   * Throws if the store's marker file is gone, as when the directory was removed or unmounted.
+   * Otherwise `mkdir` would recreate the directory, which would then hold acknowledged files but no
+   * marker, and the next open would reject it.
    */
   #assertMarked(): void {
     const path = `${this.directory}/${MARKER}`;

@@ -1,11 +1,13 @@
 /**
- * Brings a chunk's record up to date with copies of later generations. They exist when the name node
- * was restored from a backup that predates some repairs, or when a repair stopped before its commit.
+ * Adds copies of a chunk that are newer than its record to that record. Each repair that changes a
+ * record raises its *generation*, and names the copies that it writes after it. Copies with a
+ * higher generation than the record exist if the name node was restored from an older backup, or if
+ * a repair stopped before it updated the record.
  *
- * A blob's id is never reused and its bytes never change, so a copy of any generation that passes
- * its checksums is the chunk. Listing it in place is safe only if its generation exceeds the
- * record's: no removal of it can have been decided yet. Older unlisted copies still serve reads
- * (read-chunk.ts), from which repair makes new ones.
+ * A blob's id is never reused and its bytes never change, so any copy that passes its checksums has
+ * the right data. But listing an existing copy is safe only if its generation exceeds the record's,
+ * because then no repair can have decided to remove it. Older copies that are not listed still
+ * serve reads (read-chunk.ts), and repair makes new copies from them.
  */
 import type { Context } from './context.ts';
 import { type Chunk, copyName, type Replica } from './records.ts';

@@ -221,7 +221,8 @@ export class DataNode {
         this.#corrupt.delete(name);
         await this.#yielder.due();
       }
-      // The tombstone goes next, and a file that returned after a power loss would be an orphan.
+      // Make the removal durable before confirming it. The blob's tombstone is deleted next, and if
+      // a power loss then brought a file back, nothing would ever remove it.
       if (removed > before) await this.#tree.sync(shard);
     }
     return { removed };

@@ -40,7 +40,8 @@ export class GarbageCollector {
     const { nameNode } = this.#context;
     const names = dead.map(({ blob }) => blob);
     const confirmed = await Promise.all(pass.view.nodes.map(({ id }) => pass.remove(id, names)));
-    // A tombstone stays until every node has obeyed it, so that a node which was away does too.
+    // Keep the tombstones, which mark these blobs as garbage, until every node has confirmed
+    // removing its copies. A node that is unreachable now is then told in a later pass.
     const isComplete = confirmed.every(Boolean);
     if (isComplete) pass.report.pendingGarbage -= dead.length;
     while (dead.length > 0) {

@@ -105,7 +105,8 @@ export class NameNode {
     const bound = (position: string): Buffer =>
       Buffer.concat([space, Buffer.from(position, 'latin1')]);
     return async (position, limit) => {
-      // A bound may not be longer than a key. No key lies between it and its first bytes.
+      // The `Kv` rejects a range bound that is longer than its longest key. Cutting the bound to
+      // that length selects the same keys, because no key sorts between the cut and the full bound.
       const [from, to] = [bound(position), bound(afterPrefix(prefix))];
       const lower =
         from.length > maxKeyBytes ? { gt: from.subarray(0, maxKeyBytes) } : { gte: from };
@@ -139,7 +140,8 @@ export class NameNode {
   addChunk(blob: string, chunk: NewChunk, signal: AbortSignal): Promise<void> {
     const isOpen: Write = { type: 'check', key: this.#key('u', blob), if: 'exists' };
     return this.#retry(signal, async () => {
-      // If the blob is still open after a conflict, an earlier attempt has added the record.
+      // The batch fails if the upload is no longer open, or if the chunk's record exists. If the
+      // upload is still open, an earlier attempt of this call has already added the record.
       if (!(await this.#tryBatch([isOpen, this.#newChunk(chunk)], signal))) {
         await this.#assertOpen(blob, signal);
       }
@@ -190,8 +192,9 @@ export class NameNode {
   }
 
   /**
-   * Marks a blob as garbage that its writer never tried to publish. This works after an abort too.
-   * It needs no condition, and so also covers chunks that were sent after the upload had expired.
+   * Marks a blob as garbage, for a put that failed before it tried to publish the blob. It uses its
+   * own deadline, so it works even if the put was aborted. The write is unconditional, so it also
+   * covers chunks that were sent after a collector had expired the upload.
    */
   async discard(blob: string): Promise<void> {
     using limit = deadline(this.#options.clock, this.#options.timeoutMs);
@@ -295,7 +298,11 @@ export class NameNode {
     }
   }
 
-  /** Reads in the order of a blob's life, so that it misses no state that the blob is in. */
+  /**
+   * Returns a blob's state. It reads the upload record, the chunks and the tombstone in the order
+   * in which a blob passes through those states, so a concurrent change cannot make it miss all
+   * three.
+   */
   async stateOf(blob: string, signal: AbortSignal): Promise<'open' | 'live' | 'dead' | 'unknown'> {
     if (await this.#get(this.#key('u', blob), signal)) return 'open';
     const hasChunks = (await this.chunksOf(blob, 0, 1, signal)).length > 0;
@@ -407,7 +414,10 @@ export class NameNode {
     }
   }
 
-  /** Each round has one winner, so without jitter n puts of a key would cost n²/2 batches. */
+  /**
+   * Waits a random time after a conflict. Of concurrent puts of one key, only one wins each round,
+   * so if all retried immediately, n puts would cost n²/2 batches.
+   */
   #backOff(conflicts: number, signal: AbortSignal): Promise<void> {
     const { clock, random } = this.#options;
     const limitMs = backoffMs(conflicts - IMMEDIATE_RETRIES - 1, FIRST_BACKOFF_MS, MAX_BACKOFF_MS);

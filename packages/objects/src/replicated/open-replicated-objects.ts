@@ -54,7 +54,8 @@ export interface ReplicatedObjects extends ObjectStore {
   /** Returns the store's id and the outcome of this node's last repair pass. */
   status(): ReplicatedObjectsStatus;
   /**
-   * Reads by stale records, and so without a quorum of the `Kv`. Recent changes may be missing.
+   * Read methods that use this node's possibly outdated copy of the `Kv`, and so work without a
+   * quorum. Recent changes may be missing.
    * @private
    */
   readonly stale?: Pick<ReplicatedObjects, 'get' | 'list' | 'locate'>;
@@ -157,7 +158,8 @@ async function join(
   const { signal = new AbortController().signal } = settings;
   const existing = await nameNode.identity(signal);
   if (existing === undefined && directory !== undefined) {
-    // An empty Kv beside a used directory is a mistake, and must not become a new, empty store.
+    // If the directory already belongs to a store but the `Kv` has none, the `Kv` is the wrong one
+    // or has lost its data. Fail, instead of creating a new, empty store.
     const marker = readMarker(fileSystem, directory);
     const wanted = `a new store (the Kv has none under ${JSON.stringify(settings.prefix)})`;
     if (marker) throw foreignDirectory(directory, marker, wanted);

@@ -54,8 +54,8 @@ export interface ReplicatedObjectsOptions {
    */
   readonly name?: string | undefined;
   /**
-   * The start of the store's keys in `kv`. An object's key may have the `Kv`'s `maxKeyBytes`, less
-   * the length of this and 2.
+   * The prefix of the store's keys in `kv`. It limits the length of an object's key to the `Kv`'s
+   * `maxKeyBytes`, minus the length of this prefix, minus 2.
    * @default `objects/${name}/`
    */
   readonly prefix?: string | undefined;
@@ -65,8 +65,9 @@ export interface ReplicatedObjectsOptions {
    */
   readonly replicas?: number | undefined;
   /**
-   * Synced copies that a put needs. From 2 on, they must span two zones if the view has two. A
-   * function lets it follow the membership.
+   * How many copies of each chunk must be on disk before a put succeeds. If it is 2 or more and the
+   * view has several zones, the copies must be in at least two zones. Pass a function to let the
+   * number follow the membership.
    * @default a majority of `replicas`
    */
   readonly minReplicas?: number | (() => number) | undefined;

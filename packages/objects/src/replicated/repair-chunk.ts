@@ -55,7 +55,8 @@ async function replicate(
     .filter((replica) => includesCopy(unsuspected, replica))
     .map(({ node }) => node);
   const unlisted = files.filter((copy) => !includesCopy(chunk.replicas, copy));
-  // An absent storage node keeps its place in the record, and needs no copy when it returns.
+  // A storage node that does not respond stays listed in the chunk's record, so that it needs no
+  // new copy when it returns.
   const isAway = (node: string): boolean => !pass.responds(node) && storing.includes(node);
   const targetsGiven = (holders: readonly string[]): string[] => {
     const canWait = holders.length >= context.minReplicas();
@@ -70,7 +71,9 @@ async function replicate(
 
   const isDraining = (node: string): boolean =>
     view.nodes.some(({ id, weight }) => id === node && weight === 0);
-  // A missing copy on a node that responds has nothing to move, and may be one of a lost chunk.
+  // Count the copies that still have to leave nodes that are being drained. Do not count a copy
+  // that a responding node no longer has: there is nothing to move, and if the chunk is lost,
+  // draining would never finish.
   const toMove = listed.filter(
     (node) => isDraining(node) && (present.includes(node) || !pass.responds(node)),
   );
@@ -122,7 +125,8 @@ async function replicate(
     }
     await remove(pass, chunk, dropped);
   }
-  // A restored record may list only copies that are gone, so by itself it proves nothing.
+  // Remove unlisted copies only if all target nodes have an intact one. The record alone is not
+  // enough: if it was restored from a backup, it may list only copies that are gone.
   if (mayDrop) {
     const superseded = unlisted.filter((copy) => rules.isSuperseded(copy, record));
     await remove(pass, chunk, superseded);
@@ -160,7 +164,8 @@ async function readWhole(
     for await (const piece of readChunk(context, chunk, whole, signal)) pieces.push(piece);
     return Buffer.concat(pieces);
   } catch (error) {
-    // Only a live blob is reported as corrupt; any other has been replaced, or is still open.
+    // `readChunk` fails with `OBJECTS_CHANGED` if the chunk's object has been replaced or is still
+    // being uploaded. That is no damage, so report nothing.
     if (hasCode(error, 'OBJECTS_CHANGED')) return undefined;
     if (!hasCode(error, 'OBJECTS_CORRUPT', 'OBJECTS_UNAVAILABLE')) throw error;
     report.damagedCopies += damaged;

@@ -9,7 +9,10 @@ import { type ChunkRecord, includesCopy, type Replica } from './records.ts';
 export interface SafetyRules {
   /** Whether a chunk with copies on `nodes` may be acknowledged. */
   isDurable(view: View, nodes: readonly string[], minReplicas: number): boolean;
-  /** Whether the record may stop listing other copies, given the targets that have an intact one. */
+  /**
+   * Whether repair may remove the other copies from a chunk's record. `intactTargets` are the nodes
+   * that should hold the chunk and have an intact copy.
+   */
   mayDropCopies(
     view: View,
     intactTargets: readonly string[],
@@ -18,7 +21,10 @@ export interface SafetyRules {
   ): boolean;
   /** Whether the next record may list a file that `record` does not. */
   mayAdopt(copy: Replica, record: ChunkRecord): boolean;
-  /** Whether no later record can list a file, given any past or present record of its chunk. */
+  /**
+   * Whether a file may be removed, because no future record of its chunk can list it. `record` may
+   * be the current record or any earlier one.
+   */
   isSuperseded(copy: Replica, record: ChunkRecord): boolean;
   /** Whether a file without a chunk record belongs to nothing. */
   isOrphan(state: 'open' | 'live' | 'dead' | 'unknown'): boolean;
@@ -41,8 +47,9 @@ export const SAFE_RULES: SafetyRules = {
 
   mayAdopt: (copy, record) => copy.generation > record.generation,
 
-  // Only a change from below generation g can list a copy of generation g. Once the record has
-  // reached g without the copy, no later record lists it, so even a long-delayed removal is safe.
+  // A copy of generation g can be added to a record only while the record's generation is below g.
+  // So once the record has reached g without the copy, no later record lists it, and removing it is
+  // safe however long the removal is delayed.
   isSuperseded: (copy, record) =>
     record.generation >= copy.generation && !includesCopy(record.replicas, copy),
 

@@ -16,7 +16,10 @@ import { copyName, randomId } from './records.ts';
 export interface Sent {
   /** The nodes that now have a durable copy. */
   readonly stored: string[];
-  /** Not empty unless all nodes have one. A node behind a failed one is in neither list. */
+  /**
+   * The nodes that failed; empty only if all nodes have a copy. A node that comes after a failed
+   * one in the pipeline is neither here nor in `stored`.
+   */
   readonly failures: Failure[];
 }
 
@@ -50,7 +53,9 @@ export async function writeChunk(
     record(await sendCopies(context, nodes, name, data, signal));
   }
 
-  // Then the others, each directly: it may be reconnecting, or cut off only from another replica.
+  // If the copies are still not enough, try the nodes that failed or seemed unhealthy, each
+  // directly. Such a node may only be reconnecting, or be cut off from another replica but not from
+  // this writer.
   const tried = new Set<string>();
   while (!rules.isDurable(view, stored, minReplicas)) {
     const zones = stored.map((node) => zoneOf(view, node));

@@ -272,8 +272,9 @@ function isAbsence(error: unknown): boolean {
 }
 
 /**
- * Sends a request again without its completion token if the server has no room for that. Only the
- * server can tell, because servers differ in their limit and in what they count towards it.
+ * If the server rejects a request's metadata as too large, sends the request again without the
+ * `ds-completion` token. The client cannot check that beforehand, because servers differ in their
+ * limit and in what they count towards it.
  */
 async function withinMetadataLimit<T>(
   call: PutCall,

@@ -146,7 +146,8 @@ export class BucketClient {
         await sleep(clock, (0.5 + random()) * delayMs, signal);
       }
     } catch (error) {
-      // After a lost response, even a failed condition may be the effect of this very request.
+      // If an earlier attempt got no response, the outcome is unknown whatever this error says.
+      // Even a failed condition may mean that the earlier attempt succeeded.
       throw doubt === undefined ? error : uncertain(request.key ?? '', doubt);
     }
   }
@@ -233,7 +234,8 @@ export class BucketClient {
         text,
       });
     }
-    // A proxy may end the response between the status and the result. This counts as a lost one.
+    // A success status without an ETag is treated as a lost response, because a proxy may have cut
+    // the response off between the status and the result.
     const etag = request.etagIn === 'header' ? message.headers.etag : textOf(text, 'ETag');
     if (request.etagIn !== undefined && !etag) {
       throw new Error(`status ${status} has no ETag; check that the endpoint is an S3 server`);

@@ -73,8 +73,8 @@ export function addressOf(
 
 /** Whether something other than its host shows that a request is path-style. */
 function isPathStyle({ method, query, headers }: ParsedRequest, { bucket, key }: Address): boolean {
-  // The SDKs that choose the host for their caller all name themselves. A request that is signed
-  // by an unnamed client comes from `connectS3`, which is always path-style, or has a hand-written URL.
+  // A signed request without a client name is path-style. The SDKs that put the bucket in the host
+  // name all identify themselves, so this request comes from `connectS3` or has a hand-written URL.
   const namesClient = headers.has('user-agent') || headers.has('amz-sdk-invocation-id');
   if (headers.has('authorization') && !namesClient) return true;
 

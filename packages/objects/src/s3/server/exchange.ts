@@ -80,8 +80,9 @@ export class Reply {
   }
 
   /**
-   * Sends status 200 and then spaces while `work` takes long, as S3 does, so that the client does not
-   * time out. Clients of these operations look for an error in the document.
+   * If `work` takes long, sends status 200 and then spaces until it ends, as S3 does, so that the
+   * client does not time out. The status can then no longer report a failure, so clients of these
+   * operations look for an error in the response's XML.
    */
   async keepAlive<T>(clock: Clock, work: Promise<T>): Promise<T> {
     const schedule = (): Timer =>

@@ -282,7 +282,10 @@ async function serve(
   }
 }
 
-/** A reader that is waiting for data keeps the stream paused, so this reads it explicitly. */
+/**
+ * Reads and discards the rest of a request's body. Resuming the stream is not enough, because it
+ * stays paused while an earlier reader is still waiting for data.
+ */
 function discardBody(message: IncomingMessage): void {
   const drain = (): void => {
     while (message.read() !== null);

@@ -1,9 +1,10 @@
 /**
- * What S3 remembers of an upload: the object's checksum, and the sizes and checksums of its parts.
- * It is the object's annotation (docs/format.md), so it is stored atomically with that version.
+ * The details of an upload that S3 clients can ask for later: the object's checksum, and the sizes
+ * and checksums of its parts. They are kept in the object's annotation (docs/format.md), so they
+ * are stored atomically with that version of the object.
  *
- * An object without one, or with too many details to fit, has one part or no checksums. That is
- * always consistent, because S3 returns either only if it has them.
+ * If an object has no annotation, or the details did not fit, it appears to have one part or no
+ * checksums. Clients accept that, because S3 also returns these details only if it has them.
  */
 import { absentOr, list, matching, natural, record, type Shape, tuple } from '@ds/internal/calls';
 import type { ByteRange } from '../../create-store.ts';

@@ -132,7 +132,8 @@ export async function completeUpload(exchange: Exchange): Promise<void> {
       if (stored === undefined) throw error;
       return stored;
     }));
-  // Only the checksum is at stake, and the completion must not fail after it has succeeded.
+  // The object is already stored, and this read only fetches its checksum for the response. If it
+  // fails, answer without the checksum instead of failing a completion that has succeeded.
   const stored = await store.head(key, { signal }).catch((error: unknown) => {
     problem.publish({ error });
   });
@@ -243,7 +244,8 @@ function checksumSettingsOf(upload: ChecksumSettings): XmlFields {
 }
 
 async function partFields({ store, signal }: Exchange, listed: ObjectSummary): Promise<XmlFields> {
-  // A listing has no annotations. If the part was replaced meanwhile, all fields are the new one's.
+  // A listing does not include the annotation with the part's checksum, so read the part itself. If
+  // the part was replaced since the listing, take all fields from the new one.
   const current = await store.head(listed.key, { signal });
   const checksum = current && layoutOf(current).checksum;
   const { modifiedMs, version, size } = current ?? listed;

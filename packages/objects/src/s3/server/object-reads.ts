@@ -29,7 +29,8 @@ export async function getObject(exchange: Exchange): Promise<void> {
   let content: ObjectContent | undefined;
   let info: ObjectInfo | undefined;
   if (isHead || partIndex !== undefined || (range && (range.start < 0 || ifRange !== undefined))) {
-    // These ranges depend on the object, so it is examined first, and read only if it is unchanged.
+    // These ranges cannot be computed without the object's size or parts. So look at the object
+    // first, and then read the range only if the object is still the same version.
     const asked = range;
     do {
       await content?.body.return?.();
@@ -88,7 +89,10 @@ function rangeOfPart(info: ObjectInfo, index: number): ByteRange {
   throw new S3Error('InvalidPart', `partNumber must be at most ${ranges.length}, got ${index + 1}`);
 }
 
-/** A client verifies a checksum against the body, so any other range than a part gets none. */
+/**
+ * The headers with an object's checksum and parts. A client verifies the checksum against the body
+ * that it receives, so a range gets one only if it is exactly one part.
+ */
 function layoutHeaders(
   { headers }: Exchange,
   info: ObjectInfo,
