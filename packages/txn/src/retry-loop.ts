@@ -317,7 +317,10 @@ export class Runner {
     return this.#calls.length > 0 ? nextMs : Number.POSITIVE_INFINITY;
   }
 
-  /** Otherwise a long queue would time out at its head, and in the middle of commits. */
+  /**
+   * The time spent queued, by which the default timeout is extended. Without the extension, the
+   * transactions of a long queue would time out just as their turn came, or during their commit.
+   */
   #extensionMs({ options, execution }: Call): number {
     if (options.timeoutMs !== undefined || !this.#settings.isDefaultTimeout) return 0;
     return Math.min(execution?.attempt.queuedMs ?? 0, MAX_QUEUED_MS);

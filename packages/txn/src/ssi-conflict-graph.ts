@@ -102,9 +102,10 @@ export class ConflictGraph {
   readonly #old = new Set<Node>();
 
   /**
-   * @param maxOld Overlapping transactions that each miss the previous one's write keep all their
-   * forerunners reachable. Beyond this number the old nodes are dropped, and a commit whose search
-   * would have reached them is refused.
+   * @param maxOld The most nodes to keep that are older than every open snapshot. A chain of
+   * overlapping transactions, each of which misses the previous one's write, would keep them all.
+   * Beyond this number they are dropped, and a commit whose search would have reached one is
+   * rejected.
    */
   constructor(maxOld = 10_000) {
     this.#maxOld = maxOld;
@@ -146,8 +147,9 @@ export class ConflictGraph {
   }
 
   /**
-   * Records a commit, or returns keys of the cycle that it would close and records nothing. Without
-   * the snapshot `at`, the reads are current, as under locks, and the commit always succeeds.
+   * Adds a committing transaction to the graph. If that would close a cycle, it adds nothing and
+   * returns keys of the cycle. `at` is the transaction's snapshot. Omit it if the reads are known
+   * to be current, as they are under locks; such a commit always succeeds.
    */
   commit(
     reads: ReadSet | undefined,
@@ -210,7 +212,10 @@ export class ConflictGraph {
     return undefined;
   }
 
-  /** A read follows the write it saw and precedes the next. Returns whether it is still current. */
+  /**
+   * Adds the edges for one read: the reader comes after the writer of the version that it saw, and
+   * before the writer of the next version. Returns true if there is no next version.
+   */
   #readEdges(key: string, snapshot: number, before: Edges, after: Edges): boolean {
     let seen = this.#histories.get(key)?.latest;
     let missed: Write | undefined;
@@ -304,7 +309,10 @@ export class ConflictGraph {
     this.#ordered?.delete(history);
   }
 
-  /** Drops all old nodes. Any cycle through them must pass a node that is marked here. */
+  /**
+   * Drops all nodes that are older than every open snapshot. Each remaining node that had an edge
+   * to one is marked `truncated`, so a search that reaches it assumes a cycle.
+   */
   #truncate(): void {
     const old = new Set(this.#old);
     for (let node = this.#first; node; node = node.next) {

@@ -41,7 +41,8 @@ export interface RangeOptions {
   /** Keys must start with these bytes. */
   readonly prefix?: string | Uint8Array | undefined;
   /**
-   * The most entries to return. A range that reaches it depends on no key beyond its last.
+   * The most entries to return. If the range reaches this limit, writes to keys beyond its last
+   * entry do not conflict with it.
    *
    * @default no limit
    */
@@ -217,9 +218,10 @@ export interface DistributedOptions<E extends Encoding = 'bytes'> extends Common
 /** Options of {@link DistributedTransactions.recover}. */
 export interface RecoverOptions extends SerialOptions {
   /**
-   * Keeps commit records this long after their transaction began, for `resolve`. Once some are
-   * deleted, `resolve` rejects with `TXN_UNCERTAIN` for ids of their age or older that have no
-   * record. A wrong clock can thus shorten the retention, but cannot cause a wrong answer.
+   * How long to keep the record of a committed transaction, so that `resolve` can report its
+   * outcome. Once `recover` has deleted records, `resolve` rejects with `TXN_UNCERTAIN` for any
+   * transaction that is at least as old and has no record. A wrong clock can thus shorten the
+   * retention, but cannot cause a wrong answer.
    *
    * @default 7 days
    */

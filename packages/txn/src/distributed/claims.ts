@@ -8,7 +8,10 @@ const MAX_BOUND_BYTES = 64;
 
 type Summary = Pick<Claim, 'keys' | 'spans'>;
 
-/** The result may cover more. Keys and lock names stay apart, since no span can have both. */
+/**
+ * Summarizes what `readers` have read. To stay small, the result may cover more keys than they
+ * read. Ordinary keys and lock names are summarized separately, since one span cannot cover both.
+ */
 export function summarize(
   readers: Iterable<{ readonly reads: ReadonlySet<Key>; readonly spans: readonly Span[] }>,
 ): Summary {

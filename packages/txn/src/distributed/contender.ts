@@ -1,18 +1,20 @@
 /**
  * Decides when the attempts of one transaction may run, and so guarantees its progress.
  *
- * 1. The first attempt reads without locks, and takes this process's locks to commit.
- * 2. A retry first takes the locks of everything that earlier attempts used, with the age of the
- *    first. From then on, only another process or an older transaction can defeat it.
- * 3. After two losses to other processes, or one of a slow function, it also queues in the store.
- * 4. If it still loses at the head of that queue, the writers are of release 0.3.0, or slow to notice
- *    its claim. It pauses them all.
+ * 1. The first attempt reads without locks, and takes this process's locks only to commit.
+ * 2. A retry first locks everything that earlier attempts used, and keeps the age of the first
+ *    attempt. From then on, only another process or an older transaction can make it conflict.
+ * 3. After two conflicts with other processes, or one if its function is slow, the transaction also
+ *    joins the queue in the store (queue.ts).
+ * 4. If it still conflicts at the head of that queue, the other writers run release 0.3.0, which
+ *    ignores the queue, or are slow to notice it. The transaction then pauses all writers.
  *
- * Deletes anywhere in the store can defeat the validation of a range. Those writers are paused only
- * for the validation, which is repeated without running the function again.
+ * Deletes anywhere in the store can make the validation of a range fail. The writers of deletes are
+ * paused only for the validation, which is repeated without running the function again.
  *
- * A wait counts as queued up to the last decision ahead of it. The default timeout leaves that time
- * out, so it ends a wait that has stalled, and not one that is merely long.
+ * `queuedMs` counts a wait only up to the moment when a transaction ahead last finished. The
+ * default timeout excludes that time, so it ends a wait that has stalled, but not one that is
+ * merely long.
  */
 import type { Clock } from '@ds/clock';
 import type { Key, Span } from '../keys.ts';
@@ -31,7 +33,10 @@ export class Contention {
   readonly queue: Queue;
   readonly gate: PriorityGate;
   readonly clock: Clock;
-  /** A function that runs longer than this is not retried before writers can know of its claim. */
+  /**
+   * A function that runs longer than this is expensive to repeat. After a conflict, its retry waits
+   * until the other processes have had time to see its claim in the queue.
+   */
   readonly slowMs: number;
 
   constructor(protocol: Protocol) {
@@ -90,7 +95,8 @@ export class Contender {
   }
 
   /**
-   * Holds back the writers of `spans` until the attempt ends. The caller must have no intents.
+   * Makes other transactions hold back their writes into `spans` until this attempt ends. The
+   * caller must have no intents in the store, because waiting while it has some could deadlock.
    * @param awaitsNotice whether to wait until other processes have had time to see the claim
    */
   async pauseWriters(
@@ -129,7 +135,10 @@ export class Contender {
     await this.acquire(signal);
   }
 
-  /** Takes the locks, and holds none while it waits for another process. Returns whether it did. */
+  /**
+   * Takes this process's locks for the transaction. If another process has priority on the keys, it
+   * first waits for that process, without holding any lock. Returns true if it had to wait so.
+   */
   async acquire(signal: AbortSignal): Promise<boolean> {
     const { locks, queue, gate } = this.#contention;
     const request = this.#request;
@@ -167,7 +176,10 @@ export class Contender {
     }
   }
 
-  /** The transaction has committed, or its data has ruled that out. Precedes `endAttempt`. */
+  /**
+   * Records that the transaction has finished: it committed, or it failed for good on a duplicate
+   * key. Its waiters use this to see that the queue advances. Call it before `endAttempt`.
+   */
   noteDecision(): void {
     this.#request.advancedMs = this.#contention.clock.monotonic();
     this.#contention.queue.noteDecision(this.#request);

@@ -1,10 +1,12 @@
 /**
  * One attempt of a distributed transaction. It reads optimistically (read-set.ts), buffers its
- * writes, and tries to commit (two-phase-commit.ts). Its contender decides when it may run (contender.ts).
+ * writes, and tries to commit (two-phase-commit.ts). Its contender decides when it may run
+ * (contender.ts).
  *
- * A try that meets a changed version is rolled back. The attempt then waits for that key's intent,
- * if it has one, and tries again unless a value that it has read is different. So a blind write, an
- * aborted rival and a rewrite of the same value do not run the function again.
+ * If a try at the commit finds that a key has a new version, the try is rolled back. The attempt
+ * waits until any intent on that key is resolved, and reads the key again. It tries the commit
+ * again unless a value that the function saw has changed. So the function does not run again if the
+ * key was only written and not read, if the rival aborted, or if the same value was rewritten.
  */
 import { sleep } from '@ds/clock';
 import { eitherSignal, orAborted, SortedKeys } from '@ds/internal';
@@ -38,8 +40,10 @@ export interface Shared extends Protocol {
 
 const MAX_TRIES = 4;
 /**
- * The writers that are paused before each retry of a failed validation. Those of this process stop
- * immediately, those of others once they notice, and those of 0.4.0 only for a claim of their keys.
+ * When concurrent deletes keep a validation from succeeding, each repetition pauses more writers:
+ * 1. the deletes of this process, which stop immediately;
+ * 2. the deletes of other processes too, by waiting until they have noticed the claim;
+ * 3. the writers of all keys, because release 0.4.0 ignores a claim that covers only deletes.
  */
 const PAUSES = [
   { isForAll: false, awaitsNotice: false },
@@ -163,7 +167,8 @@ export class Coordinator implements Attempt {
         const signal = eitherSignal(this.#signal, this.#overwritten.signal);
         isItsTurn = !(await this.#contender.acquire(signal));
         signal.throwIfAborted();
-        // After another process's turn the reads are probably stale, and a try would be wasted.
+        // Another process has just had its turn, so the values read are probably stale. Check them
+        // first, rather than write intents for a commit that would fail.
         if (!isItsTurn) await reads.refresh([...reads.observed]);
         isItsTurn = true;
         await inParallel([...writes.keys()], (key) => reads.load(key));
@@ -174,7 +179,8 @@ export class Coordinator implements Attempt {
     } catch (error) {
       if (error instanceof TxnError && error.code === 'TXN_DUPLICATE')
         this.#contender.noteDecision();
-      // A first attempt is spared the cost: its phantom is almost always a concurrent write.
+      // Check whether the index permanently lacks the phantom's entry. A first attempt skips this
+      // costly check, because its phantom is almost always just a concurrent write.
       if (reads.phantom !== undefined && this.#admission)
         await orAborted(reads.rejectMissingEntry(reads.phantom), this.#signal).catch(rethrow);
       if (error instanceof TxnError && error.code === 'TXN_CONFLICT' && !this.#signal.aborted) {
@@ -252,7 +258,11 @@ export class Coordinator implements Attempt {
     }
   }
 
-  /** Spares the attempts that this commit has defeated their wait for locks and their try. */
+  /**
+   * Aborts the other attempts of this process that read a value which this commit has overwritten.
+   * They would fail validation anyway, so this saves them the wait for locks and a try at the
+   * commit.
+   */
   #notifyReaders(writes: ReadonlyMap<Key, Value>): void {
     for (const [key, value] of writes) {
       const { version } = this.#reads.cells.get(key)!;

@@ -1,12 +1,14 @@
 /**
- * Makes deletions detectable.
+ * Lets a validation detect that a key was deleted.
  *
- * An absent key has no version, so it could be created and deleted between two reads. Therefore a
- * transaction that deletes a key first changes the version of `DELETIONS`, while the key exists. A
- * key that is absent in two passes, with `DELETIONS` unchanged around them, was absent in between.
+ * An absent key has no version, so two reads that both find it absent do not prove that it was
+ * absent in between: it could have been created and deleted. Therefore a transaction that deletes a
+ * key first changes the version of the reserved key `DELETIONS`, while the key still exists. If two
+ * reads find a key absent, and `DELETIONS` is unchanged from before the first to after the second,
+ * then the key was absent throughout.
  *
- * If the shard of `DELETIONS` is down, the transaction leaves a tombstone instead, which has a
- * version. Removing a tombstone is a deletion like any other.
+ * If the shard of `DELETIONS` is down, the transaction leaves a tombstone instead of deleting the
+ * key. A tombstone has a version. Removing it later is a deletion, and is announced like any other.
  */
 import { sleep } from '@ds/clock';
 import { eitherSignal } from '@ds/internal';
@@ -37,7 +39,10 @@ export class Deletions {
     return (await this.#context.store.get(DELETIONS_KEY, signal))?.version;
   }
 
-  /** A failed condition is as good as a success: either way, the version has changed. */
+  /**
+   * Changes the version of `DELETIONS`. If the conditional write fails, another writer has just
+   * changed the version, which serves equally well.
+   */
   async announce(signal: AbortSignal): Promise<void> {
     const { store, newId } = this.#context;
     // A coordinator of release 0.3.0 may have locked the key.

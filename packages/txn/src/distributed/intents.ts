@@ -1,12 +1,16 @@
 /**
- * Waits for intents, and removes them.
+ * Waits for the intents (provisional writes) of other transactions, and replaces each with the
+ * value that its transaction's outcome selects.
  *
- * An intent is only ever replaced conditional on its version, and a transaction that replaces one
- * never uses its values: it reads the key again. So a reader that pauses between the intent and the record,
- * and then mistakes a cleaned-up commit for an abort, changes nothing.
+ * A reader may pause between reading an intent and reading the transaction's record. If the
+ * transaction commits and cleans up meanwhile, the record is gone, and the reader wrongly concludes
+ * that it aborted. That is harmless for two reasons. The reader's replacement is conditional on the
+ * intent's version, so it fails. And the reader never uses the intent's values: it reads the key
+ * again.
  *
- * A reader that may not write cannot replace an intent. It uses the decided value if the key still
- * has the intent after the record was read, because a record outlives the intents of a commit.
+ * A reader without write access cannot replace an intent. It uses the value that the record
+ * selects, but only if the key still has the intent after the record was read. That is safe because
+ * the record of a commit is deleted only after all its intents are gone.
  *
  * A coordinator never waits for another while it has intents, so these waits cannot deadlock.
  */
@@ -47,7 +51,10 @@ export class Intents {
   readonly #context: Context;
   readonly #store: Store;
   readonly #records: Records;
-  /** By id: the last heartbeat, and when it was first seen on this process's monotonic clock. */
+  /**
+   * By transaction id: the version of its pending record, which each heartbeat changes, and when
+   * this process first saw that version, on the monotonic clock.
+   */
   readonly #heartbeats = new Map<string, { version?: Version; sinceMs: number }>();
   /** By version and key: the removal of an intent, which all readers of this process share. */
   readonly #removals = new Map<string, Promise<Outcome | undefined>>();
@@ -58,7 +65,11 @@ export class Intents {
     this.#records = records;
   }
 
-  /** Returns the committed state of a key, starting from `known`. The caller must have no intents. */
+  /**
+   * Returns the committed state of a key, and first waits for any intent on it to be resolved.
+   * `known` is an entry that the caller has already read, which saves the first read. The caller
+   * must have no intents of its own, or the wait could deadlock.
+   */
   async read(key: Uint8Array, signal: AbortSignal, known?: Entry): Promise<Cell> {
     for (let entry = known; ; entry = undefined) {
       entry ??= await this.#store.get(key, signal);
@@ -80,13 +91,18 @@ export class Intents {
     }
   }
 
-  /** Resolves with the intent's outcome only if the store has denied its replacement. */
+  /**
+   * Waits for the outcome of the intent's transaction, and replaces the intent. Normally resolves
+   * with undefined, and the caller reads the key again. If this process has no write access, the
+   * intent stays, and the promise resolves with the outcome.
+   */
   #remove(key: Uint8Array, intent: Intent, version: Version): Promise<Outcome | undefined> {
     const name = `${version} ${keyOfBytes(key)}`;
     let removal = this.#removals.get(name);
     if (removal !== undefined) return removal;
     const { settings, recoveryMs, closing } = this.#context;
-    // The removal outlives its first reader. After its timeout, the others start another.
+    // All readers of the intent share this removal, so it has its own deadline instead of the first
+    // reader's signal. If it times out, the readers that still wait start another.
     const limit = deadline(settings.clock, 2 * recoveryMs, closing);
     removal = this.outcomeOf(recordOf(intent), limit.signal)
       .then((outcome) =>
@@ -120,7 +136,8 @@ export class Intents {
     let step: Step = plainStep(key, value, version, intent.leavesTombstone);
     const written = await this.#store.swap(step, signal).catch((error) => {
       if (!value || !hasCode(error, 'KV_INVALID_VALUE', 'KV_TOO_LARGE')) throw error;
-      // An index that accepted the intent rejects the value. The key must not stay blocked.
+      // An index that was added after the intent was written rejects the value. Store the value in
+      // an envelope, without index entries, so that the key does not stay blocked.
       publish('error', { error });
       step = { type: 'put', key, value: encodeEnvelope({ type: 'value', value }), if: { version } };
       return this.#store.swap(step, signal);
@@ -192,7 +209,9 @@ export class Intents {
       try {
         await this.#store.write(batch, signal);
       } catch (error) {
-        // A reader has removed one of the intents, a key has moved, or an index rejects a value.
+        // These errors mean that a reader has already removed one of the intents, that a key has
+        // moved to another shard, or that an index rejects a value. The keys are then retried
+        // singly.
         if (!hasCode(error, 'KV_CONFLICT', 'KV_UNSUPPORTED', 'KV_TOO_LARGE', 'KV_INVALID_VALUE'))
           throw error;
         // The intent of a single step is gone if its condition failed.

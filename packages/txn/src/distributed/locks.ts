@@ -4,9 +4,11 @@
  *
  * - A transaction gets all its locks together, and holds none while it waits, so there is no
  *   deadlock. Freed locks go to the oldest waiter.
- * - A holder that needs more follows wound-wait (Rosenkrantz, Stearns and Lewis, 1978). It gives up
- *   its locks and waits for an older holder. It overrides a younger one, which then fails validation.
- * - A younger transaction may pass a waiter whose other keys are busy, but only `MAX_BYPASSES` times.
+ * - A holder that needs more locks follows wound-wait (Rosenkrantz, Stearns and Lewis, 1978). If an
+ *   older transaction holds one of them, it gives up its own locks and waits. If a younger one
+ *   does, it takes the lock anyway, and the younger one later fails validation.
+ * - A younger transaction may take a free key that a waiter also wants, while that waiter is
+ *   blocked on another key. A waiter is overtaken at most `MAX_BYPASSES` times.
  */
 import { orAborted } from '@ds/internal';
 import { LockNames } from '@ds/kv/intents';
@@ -15,8 +17,9 @@ import type { Key, Span } from '../keys.ts';
 const MAX_BYPASSES = 4;
 
 /**
- * The locks of one transaction, through all its attempts, on keys and on the lock names of
- * `@ds/kv/intents`. Shared for reads, exclusive for writes.
+ * The locks of one transaction, kept across all its attempts. Reads take shared locks and writes
+ * exclusive ones. A lock is on a key, or on a lock name (see `@ds/kv/intents`), which stands for a
+ * side effect such as a delete or an index entry.
  */
 export class LockRequest {
   readonly age: number;
@@ -143,7 +146,10 @@ export class Locks {
   }
 }
 
-/** When a transaction ahead of `request` was last decided. Its blocker may be waiting too. */
+/**
+ * The latest time at which a transaction ahead of `request` finished. It follows the whole chain of
+ * blockers, because the transaction that blocks `request` may itself be waiting.
+ */
 export function lastAdvanceMs(request: LockRequest): number {
   let latestMs = request.advancedMs;
   for (let ahead = request.blocker; ahead; ahead = ahead.blocker)

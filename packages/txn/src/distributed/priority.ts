@@ -1,8 +1,10 @@
 /**
- * Progress beside coordinators of release 0.3.0, which do not know the queue. They pause all writers
- * for a starving transaction by locking `PRIORITY` with an intent, and they pause for that lock.
+ * Guarantees progress while some processes run release 0.3.0, which ignores the queue of claims. In
+ * that release, a transaction that keeps losing conflicts pauses all writers by putting an intent
+ * on the key `PRIORITY`. This class takes and obeys the same lock.
  *
- * The lock has no heartbeats, so a writer waits for at most `recoveryMs`. Safety does not rely on it.
+ * The lock has no heartbeats, so a writer waits for at most `recoveryMs`. Safety does not rely on
+ * it.
  */
 
 import { sleep } from '@ds/clock';
@@ -40,7 +42,10 @@ export class PriorityGate {
     });
   }
 
-  /** Waits for the end of a lock that `poll` has seen. The caller must have no intents. */
+  /**
+   * Waits until the priority lock is released, if `poll` has seen one. The caller must have no
+   * intents in the store, or the wait could deadlock.
+   */
   async pass(signal: AbortSignal): Promise<void> {
     if (!this.isClosed) return;
     try {
@@ -50,7 +55,10 @@ export class PriorityGate {
     }
   }
 
-  /** Takes the lock if it is free, until `signal` aborts, and waits for the writers to notice. */
+  /**
+   * Takes the priority lock if it is free, and holds it until `signal` aborts. Resolves once the
+   * other writers have had time to notice the lock.
+   */
   async lock(signal: AbortSignal): Promise<void> {
     const { store, records, intents, settings, recoveryMs, newId, cleanUp } = this.#protocol;
     const name = { id: newId(), home: DEFAULT_HOME };

@@ -1,14 +1,18 @@
 /**
  * Orders the conflicting transactions of different processes, first come, first served.
  *
- * A transaction that keeps losing to other processes joins a claim of its process in one list in the
- * store. A claim names what its members read. Every other process holds back its writes of those
- * keys, unless they belong to an earlier claim, and queues them in a claim of its own. A claim takes
- * new members only while it waits, so each turn ends, and the first claim never waits. A position in
- * the list stands for age, because the clocks of different processes cannot be compared.
+ * The store holds one list of claims. A claim belongs to one process, and names the keys that its
+ * member transactions have read. A transaction joins its process's claim when it keeps conflicting
+ * with other processes. Every other process then holds back its writes of those keys, and queues
+ * them in a claim of its own, unless they already belong to an earlier claim.
  *
- * Writers poll the list in the background, so they neither pay a round trip for it nor depend on its
- * shard. A claim without a heartbeat for `recoveryMs` is removed. Safety relies on none of this.
+ * Every claim gets its turn: the first claim in the list never waits, and a claim accepts no new
+ * members once its turn has begun, so each turn ends. Claims are ordered by their position in the
+ * list and not by time, because the clocks of different processes cannot be compared.
+ *
+ * Writers poll the list in the background, so they neither pay a round trip for it nor depend on
+ * its shard. A claim without a heartbeat for `recoveryMs` is removed. Safety relies on none of
+ * this.
  */
 import { deadline, sleep } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
@@ -39,12 +43,17 @@ interface OwnClaim {
 const KEY = /* @__PURE__ */ bytesOfKey(QUEUE);
 
 export class Queue {
-  /** When this process last saw that a member of a claim was decided. On the monotonic clock. */
+  /**
+   * When this process last saw that a transaction of some claim had finished, which shows that the
+   * queue is advancing. On the monotonic clock.
+   */
   advancedMs: number = Number.NEGATIVE_INFINITY;
   readonly #context: Context;
   /** The list as it was last read or written. */
   #claims: readonly Claim[] = [];
-  /** By id of another process's claim: its beat, and when this process first saw that. */
+  /**
+   * By claim id: the claim's latest heartbeat count, and when this process first saw that count.
+   */
   #heartbeats = new Map<string, { beat: number; sinceMs: number }>();
   readonly #own = new Map<string, OwnClaim>();
   readonly #claimOf = new Map<LockRequest, OwnClaim>();
@@ -140,7 +149,10 @@ export class Queue {
     }
   }
 
-  /** Unlike `waitForTurn`, this never waits for another claim, so the caller may hold locks. */
+  /**
+   * Waits until the transaction's claim is written to the store. Unlike `waitForTurn`, this never
+   * waits for another claim, so the caller may hold locks.
+   */
   async waitUntilStored(request: LockRequest, signal: AbortSignal): Promise<void> {
     while (!this.#isStored(request)) await this.#nextSynchronization(signal);
   }
@@ -225,7 +237,8 @@ export class Queue {
       if (claim.members.size === 0) continue;
       const index = next.findIndex(({ id }) => id === claim.id);
       const isChanged = claim.storedRevision !== claim.revision || this.#hasShrunk(claim);
-      // The new members of a waiting claim are stored with its next heartbeat or at its turn.
+      // To save writes, a claim that is still waiting is not rewritten for each new member. The new
+      // members are stored with its next heartbeat, or when its turn comes.
       const hasTurn = [...claim.members].some((member) => !this.blocks(member));
       if (index >= 0 && hasTurn) claim.isOpen = false;
       if (index >= 0 && nowMs - claim.beatMs < recoveryMs / 4 && !(isChanged && hasTurn)) continue;

@@ -1,7 +1,8 @@
 /**
- * Detects that the shard of a reserved key is down, so that a transaction which does not touch that
- * shard can do without the key. The first failure costs one transaction up to `recoveryMs`. Until a
- * background probe succeeds, later ones do not try.
+ * Detects that the shard of one of the protocol's reserved keys is down, so that a transaction with
+ * no keys of its own on that shard can work around the outage. Detecting the outage delays one
+ * transaction by up to `recoveryMs`. Later transactions skip the shard immediately, until a
+ * background probe finds that it is back.
  */
 
 import { deadline } from '@ds/clock';
@@ -21,8 +22,10 @@ export class Reachability {
   }
 
   /**
-   * Runs `work`, which accesses `key`.
-   * @param touched the shards that the caller needs anyway. Their errors are passed on.
+   * Runs `work`, which accesses the reserved key `key`. Returns `UNREACHABLE` if the key's shard is
+   * down.
+   * @param touched the shards that hold the caller's own keys. The caller cannot do without those,
+   * so their errors are thrown instead.
    */
   async optional<T>(
     key: Uint8Array,

@@ -1,13 +1,15 @@
 /**
- * What one attempt has read, and the validation that all of it held at one instant.
+ * Records what one attempt has read, and validates that all of it was true at a single instant.
  *
- * A key that has the same version before and after the instant had it at the instant. Absent keys,
- * the gaps of ranges and the gaps of index queries have no version. They are checked in one pass
- * before the instant and one after, between two reads of the guards: the versions that every
- * deletion of a key, or of an index entry, changes (deletions.ts).
+ * - An existing key is valid if it has the same version before and after that instant.
+ * - Absent keys have no version, and neither do the gaps between the results of a range or an index
+ *   query. They are read once before the instant and once after it. A key could be created and
+ *   deleted between those two passes, so the "guards" must also be unchanged around them. The
+ *   guards are the versions that every deletion of a key or of an index entry changes
+ *   (deletions.ts).
  *
  * A changed version is not yet a conflict. The key may hold an intent that will be rolled back, or
- * have the same value again. Validation throws `Changed`, and `refresh` compares the values.
+ * have the same value again. Validation throws `Changed`, and `refresh` then compares the values.
  */
 
 import type { Entry } from '@ds/kv';
@@ -47,7 +49,10 @@ export class Changed extends Error {
   }
 }
 
-/** The guards changed during every round of a validation. What was read may still be current. */
+/**
+ * Thrown when concurrent deletions spoiled every round of a validation. It is not a conflict: the
+ * values that the attempt read may still be current.
+ */
 export class Disturbed extends Error {
   constructor() {
     super('deletions kept disturbing the validation of ranges, queries or absent keys');
@@ -78,7 +83,10 @@ interface ScannedRange {
 interface ScannedIndex {
   readonly scan: IndexScan;
   readonly reverse: boolean;
-  /** Whether a position determined the result: a query that reached its limit saw no further. */
+  /**
+   * Whether an index position is within the part that the query depends on. A query that reached
+   * its limit does not depend on positions after its last result.
+   */
   covers(position: Key): boolean;
   /** The positions at which the query met a committed record. */
   readonly positions: ReadonlySet<Key>;
@@ -116,8 +124,9 @@ export class ReadSet {
   }
 
   /**
-   * The spans that writers must avoid if a retry is to succeed.
-   * @param isIgnored whether writers have ignored a claim, as those of 0.4.0 do with lock names
+   * The key ranges and index intervals that other writers must avoid if a retry is to succeed.
+   * @param isIgnored whether writers have already ignored a claim, as release 0.4.0 does with
+   * claims on index intervals. All keys are then claimed in place of an interval.
    */
   spans(isIgnored = false): Span[] {
     if (this.phantom === undefined) return this.#ranges.map(({ span }) => span);
@@ -253,8 +262,9 @@ export class ReadSet {
   }
 
   /**
-   * Tells a phantom from an entry that the index permanently lacks, which no retry would find. The
-   * record has one version before and after the index is read, so its entries were there to be seen.
+   * Throws `TXN_CORRUPT` if a query missed the record `key` because the index permanently lacks its
+   * entry, in which case no retry would help. It reads the index again. If the entry is still
+   * missing and the record's version has not changed, no concurrent write can explain that.
    */
   async rejectMissingEntry(key: Key): Promise<void> {
     const { value, version } = this.cells.get(key)!;
@@ -276,7 +286,10 @@ export class ReadSet {
     }
   }
 
-  /** Whether the validation of `keys` reads `DELETIONS`. One absent key fixes the instant itself. */
+  /**
+   * Whether validating `keys` needs the guard `DELETIONS`. Ranges always do. A single absent key
+   * without an index query does not, because its read can itself serve as the validated instant.
+   */
   needsDeletions(keys: readonly Key[]): boolean {
     return this.#ranges.length > 0 || this.absent(keys).length > (this.hasGaps ? 0 : 1);
   }
@@ -295,8 +308,10 @@ export class ReadSet {
   }
 
   /**
-   * Returns if `keys`, the ranges and the queries were as read at one instant of this call.
-   * @param sent the attempt's own intents, which no plain put must have overwritten by then
+   * Validates that `keys`, the ranges and the queries all had the values that the attempt read, at
+   * one instant during this call. Throws `Changed` or `Disturbed` otherwise.
+   * @param sent the attempt's own intents. They are validated too, because a put outside any
+   * transaction may have overwritten one.
    */
   async validate(keys: readonly Key[], sent: Sent): Promise<void> {
     const absent = this.absent(keys);
@@ -376,7 +391,10 @@ export class ReadSet {
   }
 }
 
-/** Where the index has a committed value. One that its function rejects is stored unindexed. */
+/**
+ * The positions of a record's entries in the scanned index. Empty if the index function rejects the
+ * value, because such a value is stored without index entries.
+ */
 function positionsOf(scan: IndexScan, key: Key, value: Value): Key[] {
   try {
     const entries = value ? scan.entriesOf(bytesOfKey(key), value) : [];

@@ -1,17 +1,19 @@
 /**
- * Transaction records, where every outcome is decided.
+ * Reads and writes transaction records. A transaction's record alone decides its outcome.
  *
  * 1. A record is created as pending before the first intent, and at most once.
- * 2. Commit replaces a pending version, and abort deletes one, so only one of them succeeds. Each
- *    heartbeat is a new pending version.
- * 3. A committed record is deleted only when none of its intents is left. For an existing intent,
- *    a missing record therefore means aborted.
- * 4. A committed record is deleted by a coordinator that reports the commit, or after the horizon
- *    has passed its id. For an uncertain id beyond the horizon, a missing record means aborted.
- * 5. A one-batch commit creates its record as committed, conditional on the version of the horizon
- *    key. Rewriting that key fences off such batches that are still in flight.
+ * 2. A commit replaces the pending record and an abort deletes it. Both are conditional on its
+ *    version, so only one of them succeeds. Each heartbeat writes a new pending version.
+ * 3. A committed record is deleted only when none of its intents is left. If an intent exists and
+ *    its record does not, the transaction has therefore aborted.
+ * 4. A committed record is deleted in two cases: by its coordinator, which knows the outcome, or by
+ *    `recover()`. The latter first raises the horizon, a stored time, above the time in the
+ *    transaction's id. If an uncertain transaction is newer than the horizon and has no record, it
+ *    has therefore not committed.
+ * 5. A commit in one batch creates its record as committed, conditional on the version of the
+ *    horizon key. Rewriting that key makes all such batches that are still in flight fail.
  *
- * Records that are pinned to a shard have a horizon of their own there.
+ * Records that are pinned to a shard have a horizon of their own on that shard.
  */
 
 import { SharedTimer } from '@ds/internal';
@@ -155,7 +157,11 @@ export class Records {
     return this.raiseHorizon(home, 0, signal);
   }
 
-  /** Must be called after the record was found missing: the horizon rises before a deletion. */
+  /**
+   * Whether `recover()` may have deleted the transaction's record. Call this only after finding the
+   * record missing: `recover()` raises the horizon before it deletes, so an earlier read could miss
+   * that.
+   */
   async mayBeForgotten({ id, home }: RecordName, signal: AbortSignal): Promise<boolean> {
     return timeOfId(id) < (await this.readHorizon(home, signal)).beforeMs;
   }

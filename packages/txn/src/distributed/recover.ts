@@ -6,7 +6,10 @@ import type { Protocol } from './context.ts';
 import { corrupt, DEFAULT_HOME, decode, isReserved, type RecordName, timeOfId } from './format.ts';
 import { inParallel } from './store.ts';
 
-/** Cost: a scan of the whole store, and a second if the first meets an expired anchored record. */
+/**
+ * Scans the whole store once. It scans a second time if it finds an expired record that is stored
+ * beside a user's key, because that record's intents may lie in the part already scanned.
+ */
 export async function recover(
   { store, records, intents, deletions, settings }: Protocol,
   retentionMs: number,
@@ -39,7 +42,8 @@ export async function recover(
     return isReserved(key) && !key.startsWith(DEFAULT_HOME);
   }
 
-  // Records are listed first: a transaction that is committed by then has written all its intents.
+  // List the records before scanning for intents. A transaction that is committed by then has
+  // written all its intents, so the scan removes them all before its record is deleted.
   for (const home of [DEFAULT_HOME, ...store.pinnedPrefixes().values()]) {
     for await (const page of store.pages({ lower: `${home}r/`, upper: `${home}r0` }, signal))
       await inParallel(page, visitRecord);

@@ -131,8 +131,9 @@ export class Store {
   }
 
   /**
-   * Unless the batch `addsData`, it may use the reserve of a full disk. Records, deletions and the
-   * removal of intents are puts too, and without them no key could be deleted or unblocked.
+   * Writes one batch. Unless the batch stores user data (`addsData`), it may use the space that a
+   * full disk holds in reserve. The protocol's bookkeeping consists of puts too, and if those
+   * failed on a full disk, no key could be deleted or freed of its intent.
    */
   async write(steps: readonly Step[], signal: AbortSignal, addsData = false): Promise<Version> {
     signal.throwIfAborted();
@@ -146,8 +147,10 @@ export class Store {
   }
 
   /**
-   * The intent of a delete copies the old value. Admits such intents to the reserve of a full disk,
-   * and returns the function that ends their share, or undefined if they could exhaust it.
+   * Decides whether the intents of a transaction that only deletes may use the reserve of a full
+   * disk. They need space because each holds a copy of the old value. Returns a function that the
+   * caller must call when the intents are gone, or undefined if this process would exceed its 1 MiB
+   * of the reserve.
    */
   admitToReserve(steps: readonly Step[]): (() => void) | undefined {
     const bytes = steps.reduce((sum, step) => sum + bytesOf(step), 0);

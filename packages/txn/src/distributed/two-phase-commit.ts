@@ -4,13 +4,14 @@
  *
  * 1. Create the pending record, on a shard that the transaction touches. Heartbeats keep it alive.
  * 2. Replace each written key with an intent, conditional on the version that was read.
- * 3. Validate the other reads and the unique indexes. The reads all held at one instant of this
- *    step, while the intents were in place. That instant is the place in the serial order. A plain
- *    put may overwrite an intent, so those are validated too. A later put follows in that order.
+ * 3. Validate the other reads and the unique indexes. This proves that all reads were current at
+ *    one instant at which the intents were in place, and that instant is the transaction's place in
+ *    the serial order. The intents are validated too, because a put outside any transaction may
+ *    overwrite one. A put that does so after the validation is ordered after this transaction.
  * 4. Commit by compare-and-set on the record.
  * 5. Replace the intents with values, then delete the record.
  *
- * No step waits for another transaction. An obstacle ends the try with `Changed`.
+ * No step waits for another transaction. If a key has changed, the try ends with `Changed`.
  */
 
 import { deadline, type Timer } from '@ds/clock';
@@ -78,8 +79,9 @@ export class Commit {
   }
 
   /**
-   * Looks for a duplicate before anything is written, which spares the losers of a unique key their
-   * intents. Finding none proves nothing, so `run` looks again.
+   * Throws `TXN_DUPLICATE` before anything is written if a unique key is already taken, which saves
+   * writing intents for a commit that must fail. A rival can still add the key after this check, so
+   * `run` checks again once the intents are in place.
    */
   async rejectDuplicate(): Promise<void> {
     const duplicate = await this.findDuplicate();
@@ -127,7 +129,8 @@ export class Commit {
     }
     if (this.#rollback) return this.#rollback;
     intents.abandon(name.id);
-    // Only this try can commit its record, so the intents need not wait for the deletion.
+    // Only this try could commit the record, and it no longer will. The intents can therefore be
+    // rolled back immediately, while the record is deleted in the background.
     void cleanUp(name.id, async (signal) => {
       const known = await this.#pending!.catch(() => undefined);
       if (known !== undefined && (await records.remove(name, known, signal))) return;
@@ -159,7 +162,11 @@ export class Commit {
     this.#leavesTombstones = result === UNREACHABLE;
   }
 
-  /** If their validation would need an unreachable shard, writes the absent keys as absent. */
+  /**
+   * Validating several absent keys needs the key `DELETIONS`. If its shard is down, this adds a
+   * delete of each absent key to the writes, so that intents lock those keys. Returns true if it
+   * did.
+   */
   async #lockAbsentKeys(): Promise<boolean> {
     const { reachability, deletions } = this.#protocol;
     const keys = this.#onlyRead();
@@ -224,7 +231,10 @@ export class Commit {
     }
   }
 
-  /** Draws ids until the record falls on a touched shard, where the store spreads records. */
+  /**
+   * Generates random ids until the key of the record falls on a shard that the transaction uses
+   * anyway. Gives up early if all ids fall on one shard, as they do when sharding by range.
+   */
   #drawName(): RecordName {
     const { store, newId } = this.#protocol;
     const shards = new Set<string | undefined>();
@@ -236,7 +246,10 @@ export class Commit {
     }
   }
 
-  /** A record is anchored only if it must be, because release 0.3.0 cannot find it there. */
+  /**
+   * Creates the pending record. Only if its usual shard is down is the record stored beside one of
+   * the written keys (its anchor), because release 0.3.0 cannot find a record there.
+   */
   async #createRecord(): Promise<void> {
     const { store, intents, reachability, newId } = this.#protocol;
     const drawn = this.#drawName();
@@ -303,7 +316,10 @@ export class Commit {
     this.#heartbeat?.cancel();
   }
 
-  /** The version that `write` gave the record or, if it failed, the current one while pending. */
+  /**
+   * The current version of the pending record, or undefined if it is no longer pending. Uses the
+   * result of the record's latest `write`, and reads the record if that write failed.
+   */
   async #pendingVersion(
     write: Promise<Version | undefined> | undefined,
     signal: AbortSignal,
@@ -352,8 +368,9 @@ export class Commit {
   }
 
   /**
-   * Looks for other records with the unique keys that this transaction adds. Its intents have their
-   * entries by now, so a transaction that adds one of these keys later finds this one.
+   * Looks for other records that have a unique key which this transaction adds, and returns the
+   * error to throw if there is one. When `run` calls this, the transaction's intents are already
+   * indexed, so of two transactions that add the same key, at least one finds the other.
    */
   async findDuplicate(): Promise<TxnError | undefined> {
     const reads = this.#reads;
@@ -378,7 +395,8 @@ export class Commit {
         duplicate ??= keyError('TXN_DUPLICATE', cause, [key, other], 'change one of the values');
       }
     });
-    // One duplicate decides. Each further record would cost a try, and there are only a few.
+    // The index lists a record that the attempt has not read. `Changed` makes the next try read it.
+    // Skip that if a duplicate is already known: the outcome is clear, and tries are limited.
     if (!duplicate && unread !== undefined) throw new Changed(unread);
     return duplicate;
   }
@@ -427,7 +445,9 @@ export class Commit {
     const isAbort = this.#signal.aborted && error === this.#signal.reason;
     if (isAbort) return false;
     if (error instanceof KvError) return error.code !== 'KV_UNCERTAIN';
-    // A `Kv` rejects invalid arguments before it sends anything, and so does a router with its own errors.
+    // These errors also prove that nothing was written: a `Kv` rejects invalid arguments before it
+    // sends anything, and a router of `@ds/shard` throws its own errors only for calls without
+    // effect.
     const isOfRouter = String(Object(error).code).startsWith('SHARD_');
     return isOfRouter || error instanceof TypeError || error instanceof RangeError;
   }

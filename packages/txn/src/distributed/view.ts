@@ -68,9 +68,10 @@ export function committedView(protocol: Protocol): Kv {
 }
 
 /**
- * Every intent is followed by a plain write of the decided value, which the store's watch reports.
- * If that write is overdue, the watcher resolves the intent itself. An intent also reveals the value
- * before it, which a slow watcher may have missed.
+ * Watches the committed values under `prefix`. When a transaction ends, each of its intents is
+ * replaced by an ordinary write of the old or new value, and the store's watch reports that write.
+ * If the replacement is overdue, as after a crash, the watcher resolves the intent itself. An
+ * intent also contains the key's previous value, which is yielded if a slow watcher has missed it.
  */
 async function* watchCommitted(
   protocol: Protocol,
@@ -133,7 +134,10 @@ async function resolveWhenOverdue(protocol: Protocol, key: Uint8Array, ended: Ab
   }
 }
 
-/** The latest values of a watch, so that an intent or its rollback does not repeat one. */
+/**
+ * Remembers the last value that a watch has yielded for each key, so that an intent or its rollback
+ * does not make the watch yield the same value again.
+ */
 class YieldedValues {
   readonly #values = new Map<Key, Uint8Array>();
   #bytes = 0;

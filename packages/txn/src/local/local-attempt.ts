@@ -61,7 +61,10 @@ export class LocalAttempt implements Attempt, Waiter {
   #storedBytes = 0;
   #level: Isolation | 'serial';
   #reads: ReadSet | undefined;
-  /** Opened by the first call. At every level it keeps later commits recognizable as ours. */
+  /**
+   * The snapshot that the attempt's first operation opens. Every isolation level opens one, because
+   * it keeps later commits in memory, and so lets them be told from foreign writes.
+   */
   #snapshot: number | undefined;
   #graphSnapshot: number | undefined;
   /** The latest commit that must be durable before the outcome is reported. */
@@ -225,7 +228,11 @@ export class LocalAttempt implements Attempt, Waiter {
     throw keyError('TXN_CONFLICT', 'a concurrent transaction committed first', lost);
   }
 
-  /** A key without versions has not been written by a transaction since this one began. */
+  /**
+   * Throws if a key that this attempt read and now writes was changed in the store by a foreign
+   * writer. If the key has no version in memory, no transaction has written it since this attempt
+   * began, so a different stored value can only come from outside.
+   */
   #checkForeignWrites(): void {
     const { store, versions } = this.#engine;
     for (const { key, bytes, value } of this.#stored) {
