@@ -1,7 +1,8 @@
 /**
- * Reads and replaces the view in the authority, and rejects a view that this disk must not follow.
+ * Reads and replaces the chain's view (its list of members) in the authority, the external `Kv`
+ * that stores it. Rejects a view that does not match this node's disk.
  *
- * The view's random `chain` is the installation id. A disk stores it before it takes any entry.
+ * The view's random `chain` is the installation id. A disk stores it before it accepts any entry.
  *
  * Invariant: a node that holds data never acts on a view of another chain, nor on one that is older
  * than a view which it or a peer is known to have seen.
@@ -72,7 +73,8 @@ export class Authority {
   }
 
   /**
-   * Creates the view of a new chain. Resolves with undefined if the read must be repeated.
+   * Reads the view, and creates it if the chain is new. Resolves with undefined if the caller must
+   * read again, as after losing the race to create it.
    * @throws {KvError} `KV_REJECTED` for a view that is missing, foreign or rolled back
    */
   async read(): Promise<StoredView | undefined> {
@@ -84,7 +86,8 @@ export class Authority {
       if (stored === undefined) return undefined;
       await this.#bind(stored.view.chain);
     } else if (stored && stored.view.chain !== this.chain && this.#log.isDisposable) {
-      // An empty disk that was first started against the wrong authority has nothing to protect.
+      // This disk is bound to another chain but holds no data, as when it was first started against
+      // the wrong authority. It has nothing to lose, so bind it to this chain.
       this.#owner.leave();
       await this.#log.truncate(0);
       await this.#bind(stored.view.chain);

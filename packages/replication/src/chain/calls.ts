@@ -1,9 +1,10 @@
 /**
  * Reads and writes on a chain node.
  *
- * A write is appended at the head and resolves when the tail's commit has travelled back. A leased
- * member has every committed entry, so it reads a clean key locally. For a dirty key it asks the
- * tail for the commit position, and transfers no data.
+ * A write is appended at the head, and resolves when news of its commit has travelled back from the
+ * tail. A member with a valid lease has every committed entry. It reads a key locally if the key is
+ * "clean", which means that no uncommitted entry changes it. For a "dirty" key it first asks the
+ * tail how far the log is committed, and then reads locally too.
  *
  * Invariant: every result, including the rejection of a condition, comes from committed state.
  *
@@ -112,7 +113,8 @@ export class Calls {
       // The chain removes a full member if it can. Otherwise only deletes get past it.
       const isFull = node.view!.members.some(({ id }) => node.isFull(id));
       const isBlocked = log.isStalled || (isFull && writes.some(({ type }) => type === 'put'));
-      // The calling node retries. If the call waited here, its outcome would become uncertain there.
+      // Fail a forwarded write immediately, so that the forwarding node knows that it had no effect
+      // and retries. If it waited here, that node could time out and report it as uncertain.
       if (isBlocked && !mayForward)
         throw new KvError('KV_UNAVAILABLE', 'a disk of the chain is full');
       if (isBlocked || !node.holdsData()) {
@@ -131,7 +133,8 @@ export class Calls {
       } catch (error) {
         const { code } = error as KvError;
         if (code !== 'KV_CONFLICT' && code !== 'KV_FENCED') throw error;
-        // A rejection is a read of the uncommitted state, and holds only once that has committed.
+        // The condition was evaluated against entries that may not be committed. Report its failure
+        // only once they are, and only under a lease, as for a linearizable read.
         if (!isLeased) await this.#pause(limits);
         else if (await this.#committed(log.last.position, generation, limits)) throw error;
         continue;
@@ -285,7 +288,10 @@ export class Calls {
     }
   }
 
-  /** Whether a node outside the chain must serve session and stale reads from its own prefix. */
+  /**
+   * Whether this node should answer session and stale reads from its own, possibly outdated data
+   * although it is not an up-to-date member. It does so only if no leased member is reachable.
+   */
   #isLastResort(): boolean {
     const node = this.#node;
     const { log, view } = node;

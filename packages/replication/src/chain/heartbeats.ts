@@ -96,7 +96,8 @@ export class Heartbeats {
         if (peer && hasData) this.foreign.set(from, { chain: heartbeat.chain, silentTicks: 0 });
         return;
       }
-      // A node that is stuck in an earlier epoch blocks the chain, and so counts as silent.
+      // A sender that is stuck in an earlier epoch cannot relay entries, and so blocks the chain.
+      // Its heartbeats are not counted, so that it is removed like a silent node.
       const isWorking = epoch > 0 && heartbeat.epoch >= epoch;
       if (peer && isWorking) Object.assign(peer, { silentTicks: 0, latest: heartbeat });
       listener.heard(Math.max(heartbeat.epoch, heartbeat.disk.last.epoch));

@@ -1,10 +1,14 @@
 /**
- * A node's read lease, and its wait for the leases of removed nodes.
+ * Tracks this node's read lease, and the wait until the leases of removed nodes have expired.
  *
- * A lease runs from the start of a linearizable call to the authority, so it starts before any
- * removal that the call did not see. The wait runs from the end of a call that saw the removal.
- * If every monotonic clock runs at a rate within 1 ± drift, a lease lasts at most
- * leaseMs / (1 - drift) of real time, and a wait of (1 + drift) times that outlasts it.
+ * A lease is measured from the start of the linearizable call that read the view from the
+ * authority. It therefore starts before any removal that the call did not see. The wait for a
+ * removed node is measured from the end of a call that did see the removal, so it starts after that
+ * node's last lease.
+ *
+ * If every monotonic clock runs at a rate within 1 ± drift, a lease lasts at most leaseMs / (1 -
+ * drift) of real time. Waiting (1 + drift) times that long on the local clock therefore outlasts
+ * it.
  */
 import type { Clock } from '@ds/clock';
 import type { Settings } from './options.ts';

@@ -79,7 +79,10 @@ async function editView(
   }
 }
 
-/** Waits until this node has a view from `epoch` on that `isDone`, or until the authority is lost. */
+/**
+ * Waits until this node has read a view whose epoch is at least `epoch` and for which `isDone`
+ * returns true. Throws `KV_UNAVAILABLE` if the authority does not answer for `timeoutMs`.
+ */
 export async function awaitView(
   node: ChainNode,
   epoch: number,

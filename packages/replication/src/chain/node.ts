@@ -46,9 +46,15 @@ import {
   type View,
 } from './view.ts';
 
-/** An absent node delays trimming only until the epoch table is this many times overdue. */
+/**
+ * The epoch table is normally trimmed only when all nodes are present. Once it is this many times
+ * the size at which trimming is due, it is trimmed regardless.
+ */
 const MAX_EPOCH_LOAD = 2;
-/** A restart takes several epochs, so a peer that is this few behind counts as present. */
+/**
+ * For trimming the epoch table, a peer counts as present if its log is at most this many epochs
+ * behind. Some slack is needed because one restart takes several epochs.
+ */
 const RECENT_EPOCHS = 8;
 
 export class ChainNode {
@@ -71,9 +77,15 @@ export class ChainNode {
   #memberSince = 0;
   /** Whether it became one by a restart, rather than by catching up with the tail. */
   #hasRestarted = false;
-  /** Whether the authority was rejected since the last view, so that views may have been missed. */
+  /**
+   * Whether this node has rejected the authority's view since it last entered one. It may then have
+   * missed views, so it cannot claim to have been a member throughout.
+   */
   #hasGap = false;
-  /** The tail's log position when it stopped committing in order to promote the joining node. */
+  /**
+   * Set on the tail when it stops committing in order to hand that role to the joining node: the
+   * log position that the joining node must sync first.
+   */
   #handoverAt: number | undefined;
   /** The tail's log position at the previous tick. */
   #recentlyDurable = 0;
@@ -162,9 +174,13 @@ export class ChainNode {
   }
 
   /**
-   * Whether this node is a member whose log is known to be complete, so that a missing key is
-   * absent. A new chain is complete once its first entry has reached every member. A restarted node
-   * may have been restored without its last entries, and has them once a later entry has committed.
+   * Whether this node is a member whose log is known to be complete, so that it may report a key as
+   * absent.
+   *
+   * - A node that joined by catching up with the tail is complete.
+   * - In a new chain, a node is complete once the first entry has reached every member.
+   * - A restarted node may have been restored from a backup that lacks its last entries. Unless it
+   *   is the head, it is complete only once an entry from after its restart has committed.
    */
   holdsData(): boolean {
     const { log, index } = this;
@@ -178,8 +194,9 @@ export class ChainNode {
   }
 
   /**
-   * Whether an entry of `epoch` that the chain lacks cannot have been acknowledged. That holds if
-   * some process has been a member ever since, because no restore can have replaced its log.
+   * Whether it is certain that an entry of `epoch` which the chain lacks was never acknowledged.
+   * That is so if some process has been a member continuously since that epoch: an acknowledged
+   * entry would be in its log, and no restore can have replaced that log.
    */
   isUnacknowledged(epoch: number): boolean {
     return (this.view?.members ?? []).some(({ id }) => {
@@ -211,7 +228,9 @@ export class ChainNode {
     return nodesOf(view).some((id) => {
       const heartbeat = this.heartbeats.latest(id);
       if (heartbeat?.epoch !== view.epoch) return false;
-      // A successor has only entries that this node has synced. Others may hold uncommitted ones.
+      // Look for proof that this disk once had more entries. A successor receives only entries that
+      // this node has synced, so its whole log is proof. Other nodes may hold entries that never
+      // got here, so only their committed ones are.
       const { position, disk } = heartbeat;
       const isSuccessor = indexOf(view, id) > index && position > 0;
       return compareLogs(isSuccessor ? disk.last : disk.commit, last) > 0;
@@ -313,7 +332,10 @@ export class ChainNode {
     void this.refresh();
   }
 
-  /** A node from before the horizon needs a snapshot, so it is given time. */
+  /**
+   * Whether to trim the epoch table now. A node whose log ends before the trimmed part would need a
+   * snapshot, so trimming waits for lagging nodes until the table is far too large.
+   */
   #mayTrimEpochs(view: View): boolean {
     const { log, heartbeats, settings } = this;
     const peers = nodesOf(view)
@@ -330,7 +352,8 @@ export class ChainNode {
     const { view, log } = this;
     if (view === undefined || log.history === undefined) return;
     if (log.epochLoad >= 1 && this.#mayTrimEpochs(view)) return log.trimEpochs();
-    // A first head that was removed before it shipped anything has a history of its own.
+    // The first head of a new chain may have been removed before it shipped anything. Its log then
+    // starts with an entry that no other node has, and must be emptied before it can rejoin.
     const tail = this.heartbeats.latest(view.members.at(-1)!.id);
     if (indexOf(view, this.self.id) >= 0 || log.committed > 0 || !log.ready) return;
     if (tail?.epoch === view.epoch && tail.position > 0 && tail.history !== log.history) {
@@ -338,7 +361,10 @@ export class ChainNode {
     }
   }
 
-  /** A hung disk blocks every write, so the node falls silent and the others remove it. */
+  /**
+   * Whether the disk has synced nothing for `failureTimeoutMs`. That blocks every write of the
+   * chain, so the node then stops its heartbeats, and the others remove it.
+   */
   #isHung(): boolean {
     return (
       !this.log.isFull && this.#stalledTicks * this.settings.tickMs > this.settings.failureTimeoutMs
@@ -377,7 +403,8 @@ export class ChainNode {
     // A rejected authority is read again at the next tick, not for every message.
     if (epoch > (this.view?.epoch ?? 0) && !this.authority.rejection) void this.refresh();
     else if (isHeartbeat && this.view && !this.isLeased) {
-      // The heartbeat may complete this node's registration, or name a node to forward reads to.
+      // The heartbeat may be the last one that this restarted node needs to take its place in the
+      // view again. It may also reveal a leased member to which waiting reads can be forwarded.
       if (!this.#isRefreshing && !this.authority.rejection && this.#propose(this.view))
         void this.refresh();
       this.waiters.check();
@@ -465,7 +492,8 @@ export class ChainNode {
       return register(view, this.self);
     }
     if (this.isWrongBootstrap(view)) return undefined;
-    // A node with heartbeats from few members may be the faulty one, so it waits longer.
+    // If this node hears from fewer than half of the members, it may itself be the one that is cut
+    // off. It then waits twice as long before it removes the others.
     const heard = view.members.filter(({ id }) => heartbeats.silenceMs(id) <= failureTimeoutMs);
     const silenceLimitMs = failureTimeoutMs * (2 * heard.length < view.members.length ? 2 : 1);
     const hasFailed = (id: NodeId): boolean => heartbeats.silenceMs(id) > silenceLimitMs;
@@ -476,8 +504,9 @@ export class ChainNode {
     if (joining && this.isTail && this.#feed && this.hasCaughtUp(this.#feed)) {
       return promote(view, joining, minNodes);
     }
-    // A full member still serves reads and deletes, so it stays until a replacement has joined: a
-    // standby node may turn out to be full too.
+    // Remove members with a full disk only if `minNodes` members remain. Otherwise remove only the
+    // silent ones: a full member still serves reads and deletes, and the standby node that would
+    // replace it may turn out to be full too.
     const fit = evict(view, isUnfit, minNodes);
     return fit && fit.members.length >= minNodes ? fit : evict(view, hasFailed, minNodes);
   }
@@ -493,7 +522,8 @@ export class ChainNode {
     const isHeard = (id: NodeId): boolean => heartbeats.latest(id)?.epoch === view.epoch;
     const others = view.members.map(({ id }) => id).filter((id) => id !== settings.self);
     if (!others.every(isHeard)) return false;
-    // If every member has restarted, all may have been restored, and a standby node may know more.
+    // If all other members have restarted too, all may have been restored from backups. A standby
+    // node may then be the only one with later entries, so wait for those nodes as well.
     if (others.some((id) => heartbeats.latest(id)!.disk.memberSince !== 0)) return true;
     return view.standby.every(
       (id) => isHeard(id) || heartbeats.silenceMs(id) > settings.failureTimeoutMs,

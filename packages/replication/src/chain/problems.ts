@@ -22,7 +22,10 @@ export function problemsOf(node: ChainNode): KvProblem[] {
   ];
 }
 
-/** No member can serve, and the chain cannot replace them, since only a member feeds a new one. */
+/**
+ * The problem to report if no member of the chain can serve. The chain cannot recover from that
+ * automatically, because only a member can copy the data to a new node.
+ */
 export function lostMembers(node: ChainNode): KvProblem | undefined {
   const { view, heartbeats, settings } = node;
   if (view === undefined) return undefined;

@@ -21,13 +21,17 @@ import { awaitView } from './membership.ts';
 import type { ChainNode } from './node.ts';
 import { decodeMember, initialView, type Member, nodesOf, type View } from './view.ts';
 
-/** The new epoch skips those that only an unreachable node or the lost authority may have seen. */
+/**
+ * A recovery raises the epoch by this much, so that it does not reuse an epoch which only an
+ * unreachable node or the lost authority has seen.
+ */
 const EPOCH_GAP = 1000;
 
 /**
- * Whether the view may have been recovered since this node's last entry. The node finds the writes
- * that the recovery lost only by rejoining. Half the gap suffices, because ordinary changes of the
- * view add one epoch each, and the recovery may have started from an older epoch than this log's.
+ * Whether `recoverView` may have run since this node's last log entry. If so, the node may hold
+ * writes that the recovery lost, which it finds out only by rejoining. A recovery shows as a jump
+ * of the epoch. The test is for half of `EPOCH_GAP`, because the recovery may have started from an
+ * older epoch than this log's, while ordinary changes add only one epoch each.
  */
 export function hasMissedRecovery({ view, log }: ChainNode): boolean {
   if (log.last.position === 0) return false;
@@ -131,7 +135,11 @@ export class Recovery {
     await awaitView(node, written.view.epoch, signal, ({ revokedAt }) => revokedAt === 0);
   }
 
-  /** Writes may still be committing, so a running member comes before a log that seems longer. */
+  /**
+   * Chooses the node from which the chain is rebuilt. A running member of the latest view is
+   * preferred to any other node, even one whose log seems longer, because it may still be
+   * committing writes.
+   */
   #chooseSource(copies: readonly NodeReport[], latestEpoch: number): NodeReport {
     const members = copies.filter(({ isMember, epoch }) => isMember && epoch === latestEpoch);
     const candidates = members.length > 0 ? members : copies;

@@ -42,9 +42,15 @@ export interface View {
   readonly standby: readonly NodeId[];
   /** The standby node that the tail is feeding. */
   readonly joining: Member | undefined;
-  /** Removed members that still have every committed entry, since too few remain to commit more. */
+  /**
+   * Members whose removal left fewer than `minNodes`. Nothing has committed since, so they still
+   * have every committed entry, and one can replace the last member if that loses its disk.
+   */
   readonly reserve: readonly Member[];
-  /** The epoch of a removal whose leases may not have expired, or 0. Nothing commits meanwhile. */
+  /**
+   * The epoch in which members were last removed, while their read leases may still be valid.
+   * Otherwise 0. No write commits while it is set.
+   */
   readonly revokedAt: number;
   /** The longest of those leases. */
   readonly revokedMs: number;

@@ -1,10 +1,11 @@
 /**
- * Hybrid timestamps as single safe integers (1024 per millisecond), checked against the median of
- * the clocks of this node and its peers. A local check alone could not tell which clock is wrong.
+ * Issues hybrid timestamps, each a single safe integer with 1024 steps per millisecond. The local
+ * clock is checked against the median of the clocks of this node and its peers, because comparing
+ * just two clocks cannot tell which one is wrong.
  *
- * A clock is wrong only if a strict majority disagrees with it, so of two clocks each node trusts
- * its own. A timestamp from the future is never a reason to reject a write: it orders the writes
- * of its own key, and leaves `latest` alone.
+ * A clock counts as wrong only if a strict majority disagrees with it, so of two nodes each trusts
+ * its own. A received write is never rejected for a timestamp in the future. That timestamp still
+ * orders the writes of its own key, but it does not advance `latest`.
  *
  * Invariant: no peer raises `latest` to more than `maxOffsetMs` above the median.
  */
@@ -51,8 +52,9 @@ export class HybridTime {
   }
 
   /**
-   * Forgets a `latest` that lies in the future, as after a clock was set back or corrected. Returns
-   * whether it did. Later timestamps may then be below earlier ones, so take a new writer id.
+   * Resets `latest` if it lies too far in the future, as it does after a clock was set back or
+   * corrected. Returns true if it did. Later timestamps may then be lower than earlier ones, so the
+   * caller must take a new writer id.
    */
   rewind(): boolean {
     if (!this.#isAhead(this.latest, Math.ceil)) return false;

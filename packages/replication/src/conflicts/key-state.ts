@@ -1,9 +1,11 @@
 /**
  * The replicated state of one key: a dotted version vector set with explicit exceptions.
  *
- * Every write has a dot: its writer and its hybrid timestamp. `vector` holds the latest known dot
- * of each writer. A dot at or below the vector is superseded unless `siblings` lists it. A writer
- * must therefore know all its earlier writes to a key, and takes a new id when it may not.
+ * Every write is identified by a dot, which is its writer's id and its hybrid timestamp. `vector`
+ * holds the latest known dot of each writer, and `siblings` lists the writes that are still
+ * current. Any other write whose dot is at or below the vector counts as overwritten. A writer that
+ * had forgotten one of its own earlier writes would thus overwrite it by accident, so a node takes
+ * a new writer id whenever it may have forgotten one.
  *
  * Source: P. Almeida et al., "Scalable and Accurate Causality Tracking for Eventually Consistent
  * Stores", DAIS 2014.
@@ -52,7 +54,10 @@ export function latestStamp(state: KeyState): number {
   return latest;
 }
 
-/** A state without values that supersedes the values of `state`, or only the one at `only`. */
+/**
+ * The causal context of `state`: a state without values which, when joined with another, removes
+ * the values that `state` has. With `only`, it removes just that one of them.
+ */
 export function contextOf(state: KeyState, only?: Dot): KeyState {
   const siblings = state.siblings
     .filter((each) => (only ? compareDots(each, only) !== 0 : each.value === undefined))

@@ -1,6 +1,7 @@
 /**
- * The text of a version: a causal context and a checksum that ties it to its key. Applied to
- * another key, a context would supersede writes that the caller never saw.
+ * Formats and parses the `version` string of a key. It holds the key's causal context (which writes
+ * the reader has seen), and a checksum that covers the key. The checksum stops a version from being
+ * used with another key, where it would overwrite writes that the caller never saw.
  */
 import { xxh32 } from '@ds/hashring';
 import { fromBase64, show, toBase64 } from '@ds/internal';

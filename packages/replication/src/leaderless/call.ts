@@ -43,8 +43,8 @@ export class Call {
   }
 
   /**
-   * Resolves when `done` returns true. It is evaluated on `wake`, on every change of the node, and
-   * periodically with `retry` set.
+   * Resolves when `done` returns true. `done` is called on `wake` and on every change of the node
+   * with the argument false, and periodically with true, which tells it to resend failed requests.
    * @throws the abort reason, `KV_REJECTED` on a foreign disk, or `KV_UNAVAILABLE` at the deadline
    */
   until(done: (retry: boolean) => boolean): Promise<void> {
@@ -68,7 +68,10 @@ export class Call {
     return this.#wait ? this.#pollAt : Number.POSITIVE_INFINITY;
   }
 
-  /** Rounds to a fifth of the interval, so that many calls share each firing of the timer. */
+  /**
+   * Sets the time of the next retry, a fifth of a heartbeat from now. The time is rounded, so that
+   * many calls share each firing of the timer.
+   */
   #schedule(now: number): number {
     const stepMs = this.#node.settings.tickMs / 25;
     this.#pollAt = Math.min(Math.round(now / stepMs + 5) * stepMs, this.#deadline + 0.001);

@@ -1,8 +1,10 @@
 /**
- * Hinted handoff: the coordinator durably keeps the state that a replica missed, and delivers it
- * when the replica is back. There is one hint per replica and key, within `maxHintBytes`.
+ * Hinted handoff: if a replica misses a write, the coordinating node durably keeps the key's state
+ * as a "hint", and delivers it when the replica is back. There is at most one hint per replica and
+ * key, and all hints together are limited to `maxHintBytes`.
  *
- * Invariant: a hint is removed only after its replica, or every current home, has synced the state.
+ * Invariant: a hint is removed only after its replica has synced the state or, if the key has moved
+ * away from that replica, after all the key's current replicas have.
  */
 import { successor } from '@ds/internal';
 import { compareBytes } from '@ds/storage';

@@ -1,12 +1,15 @@
 /**
- * Tells installations apart, although they may have equal names and views.
+ * Tells installations (separately created clusters) apart, even if they have the same name and
+ * nodes.
  *
- * An installation is identified by the random replica ids of its founders. Nodes may found it
- * concurrently, each with a majority of the view, and any two majorities share a founder. So no
- * consensus is needed, and stores of release 0.3.0, which recorded their founders, have an identity.
+ * An installation is identified by the random replica ids of its founders, the nodes that created
+ * it. Several nodes may found it concurrently, each with a majority of the view. Any two majorities
+ * share a founder, so the nodes recognize each other without needing consensus. Release 0.3.0 also
+ * recorded the founders, so its stores have an identity too.
  *
- * Invariant: two nodes merge memberships, vouch for disks or exchange keys only if they share a
- * founder. A node stops serving while a majority of its view belongs to one other installation.
+ * Invariant: two nodes merge memberships, vouch for each other's disks or exchange keys only if
+ * they share a founder. A node stops serving while a majority of its view belongs to one other
+ * installation.
  */
 
 import { xxh64 } from '@ds/hashring';

@@ -115,7 +115,8 @@ export class Maintenance {
       if (node.hasMissedCollection) await setAside.dropCollectedValues();
       if (node.usable) await views.advance();
     });
-    // A write that was in flight at the node's removal can leave a hint after the first handover.
+    // A removed node hands over its data once. A write that was in flight at the removal can store
+    // a hint after that, so remaining hints make another handover due.
     const hasStrayHints = !node.isMember && metadata.hints > 0;
     const isHandoverDue = metadata.cleaned !== node.placement.id || hasStrayHints;
     // A handover waits for other replicas, and must not hold up the next change.

@@ -1,8 +1,10 @@
 /**
- * What the nodes agree on, and the placement that follows from it. Memberships form a
- * join-semilattice and travel with every message, so a change needs no coordinator.
+ * The membership of a leaderless cluster (its active views and founders), and the placement of keys
+ * that follows from it. Every message carries the sender's membership, and the receiver merges it
+ * with its own. Merging gives the same result in any order, so a change needs no coordinator.
  *
- * Invariant: a join never forgets a view, except for one that is older than a settled view.
+ * Invariant: a merge forgets a view only if a later view has settled, which means that the data has
+ * finished moving to that view.
  *
  * Source: the active configurations of N. Lynch, A. Shvartsman, "RAMBO", DISC 2002.
  */
@@ -105,7 +107,8 @@ export function joinMemberships(a: Membership, b: Membership): Membership {
 
 export function formatMembership(membership: Membership): string {
   const { origin, views, collected, founders, prepared, abandoned } = membership;
-  // Release 0.4.0 would ignore a third element, and use wrong quorums. It rejects an object.
+  // A view with `replicas` is written as an object, which release 0.4.0 rejects. If `replicas` were
+  // a third array element, that release would ignore it and use the wrong quorums.
   const list = views.map((view) => (view.replicas === undefined ? [view.epoch, view.nodes] : view));
   return JSON.stringify([origin, collected, list, founders, prepared, abandoned]);
 }
@@ -150,7 +153,10 @@ export interface Quorums {
 /** The replicas of one partition in one view, with the quorums of that view. */
 export type PreferenceList = readonly string[] & { readonly quorums: Quorums };
 
-/** In a view of fewer than N nodes, a quorum of N means all of them, and any smaller one a majority. */
+/**
+ * The N, R and W of a view. If the view has fewer than N nodes, each node is a replica. A quorum
+ * that was all N replicas then becomes all nodes, and a smaller one becomes a majority.
+ */
 function quorumsOf(view: ClusterView, founded: Quorums): Quorums {
   const wanted = view.replicas === undefined ? founded : defaultQuorums(view.replicas);
   const replicas = Math.min(wanted.replicas, view.nodes.length);

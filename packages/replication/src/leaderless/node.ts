@@ -2,9 +2,11 @@
  * The local node: its membership, whether it counts towards quorums, and the operations on its own
  * replica. It sends no messages.
  *
- * Invariants: the node counts towards quorums only after a majority has vouched for its disk, and
- * while no peer remembers a later state of it. Nothing that a peer says erases data here; at most
- * it makes the node stop serving, and `set-aside.ts` then decides key by key.
+ * Invariants:
+ * - The node counts towards quorums only after a majority of nodes has confirmed that its disk is
+ *   not an old copy, and only while no peer remembers a later state of that disk.
+ * - No message from a peer erases data here. At most it makes the node stop serving, and
+ *   `set-aside.ts` then decides key by key what to keep.
  */
 import { xxh64 } from '@ds/hashring';
 import { DeadlineTimer, InFlightMap, show } from '@ds/internal';
@@ -34,7 +36,10 @@ import { Safety } from './safety.ts';
 
 export type NodeState = 'starting' | 'rebuilding' | 'ready' | 'removed' | 'failed' | 'closed';
 
-/** Added to the generation of a rebuilt replica, to pass whatever an absent peer remembers. */
+/**
+ * Added to the generation (commit counter) of a replica that has lost data. An absent peer may
+ * remember a higher generation of the old disk, and must not trigger a second rebuild with it.
+ */
 const GENERATION_JUMP = 2 ** 32;
 
 export class LocalNode {
@@ -121,8 +126,9 @@ export class LocalNode {
   }
 
   /**
-   * Makes the id of a new replica durable. Any two majorities of founders then share an id, even if
-   * nodes restart while the cluster is being founded.
+   * Makes the id of a new replica durable, before any peer learns it. Nodes recognize their cluster
+   * by a shared founder id, so a restart while the cluster is being created must not change this
+   * id.
    */
   storeId(): void {
     if (this.replica.generation > 0) return;
@@ -158,7 +164,10 @@ export class LocalNode {
     return this.safety.hasMissedCollection(this.replica.metadata.fenced, this.membership.collected);
   }
 
-  /** The last round of tombstone collection whose effects, and earlier writes, the data reflects. */
+  /**
+   * The last round of tombstone collection that this replica's data is known to be complete for: it
+   * has, or has overwritten, every write from before that round.
+   */
   get completeThrough(): number {
     const { rebuilding, completeThrough } = this.replica.metadata;
     return rebuilding ? completeThrough : this.membership.collected;
@@ -373,8 +382,9 @@ export class LocalNode {
     const { metadata } = this.replica;
     metadata.fenced = theirs.collected;
     metadata.joining = '';
-    // A late node cannot be told from one that lost its disk and that these peers never met. If
-    // tombstones were collected, which needs every node, even a founder's empty disk is an old copy.
+    // Decide whether this empty node must copy data before it counts towards quorums. A node that
+    // is not a founder must, because it may have lost a disk that these peers never saw. A founder
+    // must too if tombstones were collected: that needs every node, so its disk was once not empty.
     const isLate = !theirs.founders.includes(metadata.replicaId) || theirs.collected > 0;
     if (isLate && theirs.views[0]!.nodes.includes(this.settings.self)) {
       this.#rebuild('the disk is empty');
@@ -401,7 +411,10 @@ export class LocalNode {
     publish('rebuild', { node: this.settings.self, reason });
   }
 
-  /** A majority must vouch for the disk, and a new node briefly waits for all others. */
+  /**
+   * Checks whether enough peers have confirmed that this disk is not an old copy, and whether to
+   * found a new cluster. Enough means a majority, except that a new node briefly waits for all.
+   */
   #review(): void {
     const { nodes } = this.membership.views[0]!;
     const enough = (has: (node: string) => boolean): boolean => {

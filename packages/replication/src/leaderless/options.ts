@@ -97,7 +97,10 @@ export interface Settings extends Required<LeaderlessOptions> {
   readonly self: string;
   /** The largest state that a write may produce, and the payload of one batch. */
   readonly maxStateBytes: number;
-  /** The highest N for which the engine can store the join of every replica's state and a hint. */
+  /**
+   * The most replicas that a view may have. The engine must be able to store, as one value, the
+   * merged states of a key from every replica and from one hint.
+   */
   readonly maxViewReplicas: number;
   /** The interval of heartbeats and of retried background work. */
   readonly tickMs: number;
@@ -170,7 +173,8 @@ export function settingsOf(options: LeaderlessOptions): Settings {
         `${MIN_ENGINE_KEY_BYTES} bytes, got ${roomBytes} and ${store.maxKeyBytes}`,
     );
   }
-  // Each replica and a hint may reach the limit independently, and their join should fit a message.
+  // Every replica and a hint may each hold a different state of maximum size for one key. The limit
+  // is chosen so that all of them, merged, still fit into one message.
   const maxStateBytes = Math.floor((roomBytes * 15) / 16 / (replicas + 1));
   const statesPerValue = Math.floor((store.maxValueBytes * 15) / 16 / maxStateBytes);
   return {

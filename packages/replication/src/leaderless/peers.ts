@@ -291,7 +291,8 @@ export class Peers {
 
   #header(id: string, ready: boolean): Header {
     const { replica, settings } = this.#node;
-    // Until the peer has reported what it remembers, it must not learn of a later generation.
+    // Send 0 until the peer has told us which generation it remembers of this disk. That report is
+    // how an old copy is detected, so our own messages must not alter it first.
     const generation = this.#node.hasWitness(id) ? replica.generation : 0;
     return [replica.metadata.membership, generation, settings.clock.now(), ready];
   }
@@ -302,7 +303,8 @@ export class Peers {
     const [membership, generation, wallMs, ready] = header;
     const current = node.learn(id, membership);
     node.time.sample(id, wallMs);
-    // Only within a session, because the peer must first compare what is remembered of it.
+    // Record the peer's generation only after the handshake, in which the peer compares its disk
+    // with the generation that we remembered until now.
     const remembered = inSession ? this.#remembered(id) : undefined;
     if (remembered !== undefined) remembered[1] = Math.max(remembered[1], generation);
     else if (inSession && generation > 0 && node.placement.nodes.includes(id)) {
@@ -334,7 +336,8 @@ export class Peers {
       await node.replica.save();
       return [this.#header(from, node.ready), 'ok', null];
     }
-    // Barriers do not cover nodes outside the view, so those must not send key states.
+    // A node outside the view takes no part in tombstone collection, so it may hold values whose
+    // tombstones are gone. It must not send key states.
     const isOutsider = method === 'apply' && !node.placement.nodes.includes(from);
     if (!CARRY_NO_DATA.includes(method) && (!current || !node.usable || isOutsider)) {
       return [this.#header(from, node.ready), 'retry', null];
@@ -368,7 +371,8 @@ export class Peers {
       if (!wasForeign && node.installation.isForeign(from)) this.probe(from);
       throw error;
     }
-    // A delayed handshake may predate the loss of the disk, so it never vouches for the disk.
+    // A delayed `hello` may have been sent before this disk was lost. It can prove that the disk is
+    // outdated, but never that the disk is current.
     if (node.safety.hasLostData(node.openedAt, remembered)) node.witness(from, remembered);
     const { token } = this.#sessions.open(from, nonce);
     const result: Result<'hello'> = [token, this.#remembered(from)?.[1] ?? 0, node.time.latest];
@@ -395,7 +399,8 @@ export class Peers {
       this.#flushing = false;
       this.#flush(false);
     };
-    // An idle peer starts its work before this node commits. For a busy one, more items gather.
+    // If the peer is idle, send in a microtask, so that it starts work before this node's own
+    // commit. If it is busy anyway, wait for a timer, so that more items join the batch.
     if (peer.batches === 0) void Promise.resolve().then(flush);
     else this.#node.settings.clock.setTimer(0, flush);
   }

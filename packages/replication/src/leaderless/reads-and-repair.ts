@@ -52,8 +52,9 @@ export class Reads {
   }
 
   /**
-   * A quorum read for a write that this node coordinates. The result omits the local state, which
-   * the write joins anyway. It repairs nothing, since that write reaches all.
+   * Reads a key from a quorum, for a write that this node is about to coordinate. The result omits
+   * the local state, which the write merges in anyway. There is no read repair, because the write
+   * will send the merged state to all replicas.
    */
   getBeforeWrite(key: Uint8Array, call: Call): Promise<KeyState> {
     return this.#get(key, 'least', call);
@@ -177,7 +178,8 @@ export class Reads {
       joined = this.#node.resolution.join(joined, decodeState(bytes));
       previous = bytes;
     }
-    // This node's next write must beat what it has read, even if no quorum holds that yet.
+    // Advance the clock, so that this node's next write gets a later timestamp than the value just
+    // read, even if that value is not on a quorum yet.
     this.#node.time.observe(latestStamp(joined));
     return joined;
   }
@@ -225,7 +227,8 @@ export class Reads {
     };
     try {
       await call.until((retry) => {
-        // A reply from before a view settled may predate the transfer to that replica.
+        // If the view has changed or the local replica was found outdated, start over. A replica of
+        // the new view may have sent its reply before it received the key's data.
         if (incarnation !== node.incarnation || placement !== node.placement) {
           ({ incarnation, placement } = node);
           replies.clear();

@@ -120,7 +120,10 @@ export class Replica {
     return this.backlogBytes >= SATURATED_BYTES;
   }
 
-  /** False if the disk is full and the change is no deletion. It would take its group with it. */
+  /**
+   * Whether a change may be added to the next commit. On a full disk only deletions may, because
+   * any other change would make the engine reject the whole group of changes.
+   */
   hasRoomFor(before: Uint8Array | undefined, after: Uint8Array): boolean {
     return !this.space.isFull || isDeletion(before, after);
   }
@@ -265,7 +268,8 @@ export class Replica {
       this.#open = new Group();
       // Not every change has a caller that waits. `failure` reports the error to later calls.
       this.#open.done.catch(() => {});
-      // Two microtasks, so that a coordinator has sent its writes before it encodes its own copy.
+      // Start the commit two microtasks later. The writes to peers are sent after one, so the peers
+      // can start work before this node spends time on encoding its own batch.
       if (this.#committing === undefined)
         void Promise.resolve()
           .then()

@@ -1,8 +1,8 @@
 /**
- * The protocol's safety decisions, free of I/O.
+ * The decisions on which the safety of the leaderless protocol depends, as pure functions.
  *
- * Invariant: every set of replicas that is trusted to know the acknowledged writes of a partition
- * intersects every write quorum, unless the decision is named as lossy and reported.
+ * Invariant: any set of replicas that is trusted to know all acknowledged writes of a partition
+ * overlaps every write quorum. The only exceptions are recoveries that report possible data loss.
  */
 import type { Homes, PreferenceList as List, Membership, Quorums } from './membership.ts';
 
@@ -24,8 +24,9 @@ export class Safety {
   }
 
   /**
-   * Whether every write of `source` is on a write quorum of `target` once the new nodes have it. In
-   * the worst case, each node that leaves held it.
+   * Whether each write that has a write quorum among the replicas `source` will also have one among
+   * `target`, if only the nodes that are new in `target` copy data. That is so if `target`
+   * tolerates at least as many replicas that lack a write.
    */
   keepsQuorum(source: List, target: List): boolean {
     return this.#mayLack(target) >= this.#mayLack(source);
@@ -36,44 +37,56 @@ export class Safety {
     return remembered > openedAt;
   }
 
-  /** Whether tombstones were dropped without this replica, so its values may be deleted ones. */
+  /**
+   * Whether a replica missed a round of tombstone collection, and so may hold deleted values.
+   * `fenced` is the last round that it took part in, and `collected` is the cluster's last round.
+   */
   hasMissedCollection(fenced: number, collected: number): boolean {
     return collected > fenced;
   }
 
   /**
-   * Whether a replica's lack of a value proves to an outdated replica that the value was deleted.
-   * A round of collection passes only after every replica has sent its keys to the others.
+   * Whether a peer is recent enough to check an outdated replica: if the peer lacks one of that
+   * replica's values, the value was deleted. That holds if the peer's data is complete through a
+   * round of collection later than the replica's last one (`fenced`), because in each round every
+   * replica sends all its keys to the others.
    */
   supersedes(completeThrough: number, fenced: number): boolean {
     return completeThrough > fenced;
   }
 
   /**
-   * Whether the tombstone of a write at `stamp` may have been collected. A round's number is at
-   * least the timestamps that it collects, except for the small numbers of release 0.3.0.
+   * Whether a write with the timestamp `stamp` may have been deleted and its tombstone dropped. The
+   * number of a round of collection is at least the timestamps that it drops, so a later write
+   * cannot have been. Release 0.3.0 numbered rounds by a small counter, which rules out nothing.
    */
   mayBeCollected(stamp: number, collected: number): boolean {
     return stamp <= collected || collected < LEGACY_ROUNDS;
   }
 
   /**
-   * The preference lists, in the views before the newest, that may hold writes which no other list
-   * does: those of the settled view and of prepared views. Another view can no longer settle.
+   * The replica lists from which the newest view must copy a partition: those of the settled view,
+   * and of each prepared view, which may have settled on another node. The other views can no
+   * longer settle, so they hold no write that these lack.
    */
   sources(homes: Homes, { views, prepared }: Membership): List[] {
     const mayHaveSettled = (at: number): boolean => at === 0 || prepared.includes(views[at]!.epoch);
     return homes.lists.slice(0, -1).filter((_, at) => mayHaveSettled(at));
   }
 
-  /** Whether the ready sources include a holder of every write that `self` acknowledged and lost. */
+  /**
+   * Whether `self`, which lost its data, has copied from enough ready replicas. It needs more of
+   * them than may lack an acknowledged write, so that at least one of them has each such write.
+   */
   isRebuilt(list: List, self: string, copiedReady: Has): boolean {
     return count(list, (node) => node !== self && copiedReady(node)) > this.#mayLack(list);
   }
 
   /**
-   * Whether the ready sources intersect every write quorum of an older view, and the sources and
-   * prepare quorum of any concurrent change.
+   * Whether a node of a new view has copied from enough ready replicas of the older view's `list`.
+   * - It needs more than may lack an acknowledged write, so that it has every such write.
+   * - It needs a majority, so that it shares a replica with any concurrent change of the view, and
+   *   one of the two changes learns of the other.
    */
   isTransferred(list: List, copiedReady: Has): boolean {
     return count(list, copiedReady) > Math.max(this.#mayLack(list), Math.floor(list.length / 2));
@@ -83,7 +96,10 @@ export class Safety {
     return count(list, has) > list.length / 2;
   }
 
-  /** Whether a node holds nothing, outside its home replicas, that could restore a deleted value. */
+  /**
+   * Whether a node may agree to drop tombstones. It must be ready, and hold neither hints nor keys
+   * of other replicas, because those could later bring a deleted value back.
+   */
   mayPassBarrier(node: { ready: boolean; hints: number; strayKeys: boolean }): boolean {
     return node.ready && node.hints === 0 && !node.strayKeys;
   }

@@ -1,13 +1,14 @@
 /**
- * Every way in which a replica gives up key states, other than tombstone collection:
+ * Removes key states from a replica, in the three cases other than tombstone collection:
  *
- * - After a view change it hands over the keys of other replicas.
- * - A disk that missed a collection may hold deleted values, whose tombstones no longer exist.
+ * - After a view change, the replica hands over the keys that now belong to other replicas.
+ * - A disk that missed a round of collection may hold values that were deleted, and whose
+ *   tombstones no longer exist.
  * - The operator moves the node to another installation.
  *
- * Invariant: a write leaves this replica only if other replicas hold or supersede it, or in the
- * commit that adds it to the list of `lostWrites()`. Every step is idempotent, and starts again
- * after a crash.
+ * Invariant: a write is removed only if other replicas hold it or have overwritten it, or else in
+ * the same commit that "sets it aside", which adds it to `lostWrites()`. Every step is idempotent,
+ * and starts again after a crash.
  */
 import { compareBytes } from '@ds/storage';
 import {
@@ -123,8 +124,9 @@ export class SetAside {
   }
 
   /**
-   * Checks a disk that missed a collection against the replicas that are more recent. Where there is
-   * none, as after a restore of all nodes, this one is the best copy and keeps its keys.
+   * Removes deleted values from a disk that missed a round of tombstone collection, by comparing
+   * each key with the replicas that have more recent data. If a partition has no such replica, as
+   * after a restore of all nodes, this disk is the best copy, and keeps those keys.
    */
   async dropCollectedValues(): Promise<void> {
     const node = this.#node;
@@ -149,8 +151,9 @@ export class SetAside {
   }
 
   /**
-   * For each partition, the replicas that supersede this one. Undefined while such a replica may be
-   * unreachable, or is still checking its own disk.
+   * For each partition, the replicas whose data is recent enough to check this outdated disk
+   * against. Undefined if the check must wait, because such a replica may be unreachable, or is
+   * still checking its own disk.
    */
   async #findWitnesses(): Promise<string[][] | undefined> {
     const node = this.#node;
@@ -187,7 +190,8 @@ export class SetAside {
       safety.mayBeCollected(stamp, collected),
     );
     const siblings = ours.siblings.filter((sibling) => !includes(deleted, sibling));
-    // Superseded values cannot wait for repair: the witnesses may be about to drop the tombstone.
+    // Also drop values that the other replicas have overwritten or deleted. That cannot be left to
+    // anti-entropy, because they may be about to drop the tombstone that proves it.
     const kept = resolution.join(theirs, { ...ours, siblings });
     if (ours.siblings.every((sibling) => includes(kept.siblings, sibling))) return;
     time.observe(latestStamp(kept));
@@ -196,8 +200,9 @@ export class SetAside {
   }
 
   /**
-   * The values of `ours` that `theirs` neither holds nor supersedes, or a state without values if
-   * it lacks only a delete. Undefined if it lacks nothing.
+   * What the state `theirs` is missing from `ours`: the values that it neither holds nor has
+   * overwritten. If it misses only a delete, the result is a state without values. If it misses
+   * nothing, the result is undefined.
    */
   #missingIn(theirs: KeyState, ours: KeyState): KeyState | undefined {
     const withValues = ({ siblings }: KeyState) => siblings.filter(({ value }) => value);
@@ -224,7 +229,11 @@ export class SetAside {
     throw new Error(`too few of [${homes.all}] accepted a key that has moved to them`);
   }
 
-  /** Barriers do not cover a removed node, so it may only compare its states, never send them. */
+  /**
+   * On a removed node: returns the part of a local state that a quorum read does not find. The node
+   * must not send its state instead, because it takes no part in tombstone collection, and could
+   * bring a deleted value back.
+   */
   async #missingInCluster({ key, bytes }: Held): Promise<KeyState | undefined> {
     const call = new Call(this.#node, this.#peers, undefined, this.#node.settings.timeoutMs);
     return this.#missingIn(await this.#reads.get(key, false, call), decodeState(bytes));

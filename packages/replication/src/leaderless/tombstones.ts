@@ -1,17 +1,19 @@
 /**
- * Collects tombstones, and the superseded entries of bloated version vectors. It relies on no clock
- * and needs every node of a settled view.
+ * Drops tombstones, and the obsolete entries of bloated version vectors, in numbered rounds. A
+ * round relies on no clock, but needs every node, and no view change may be pending.
  *
- * 1. Every home replica stores the state, so none will emit a superseded value again.
- * 2. Every node passes a barrier: its earlier operations have ended, it has no hints and no keys of
- *    other replicas, and all peers reject its earlier messages. It stores the round's number, and
- *    then sends the other replicas every key that they lack.
- * 3. Every node learns the round's number. A disk that missed the barrier is checked on its return.
- * 4. The home replicas drop the tombstone, unless the key has changed, or the vector entries.
+ * 1. Every replica of the key stores the tombstone, so none will send the deleted value again.
+ * 2. Every node passes a "barrier", which proves that it cannot bring the value back either: its
+ *    earlier operations have ended, it has no hints and no keys of other replicas, and all peers
+ *    reject its earlier messages. It stores the round's number, and then sends the other replicas
+ *    every key that they lack.
+ * 3. Every node learns that the round is complete. If a disk from before the barrier is restored
+ *    later, its lower number gives it away, and it is checked (set-aside.ts).
+ * 4. The key's replicas drop the tombstone, unless the key has changed, or drop the vector entries.
  *
- * Invariants: a dot is forgotten only when no replica, hint or message can bring its value back.
- * A replica that has learned of a round holds, or has superseded, every write on any copy of a disk
- * from before that round's barrier.
+ * Invariants: a write is forgotten only when no replica, hint or message can bring its value back.
+ * A replica that has learned of a round holds, or has overwritten, every write on any copy of a
+ * disk from before that round's barrier.
  */
 import { successor } from '@ds/internal';
 import { compareBytes } from '@ds/storage';
@@ -108,8 +110,9 @@ export class TombstoneCollector {
   }
 
   /**
-   * Whether this node's next timestamp exceeds those of `state`. Otherwise the state must stay, or
-   * a later write would lose against the copy on a replica that has not dropped it yet.
+   * Whether this node's next timestamp will be higher than all timestamps in `state`. If not, the
+   * state must be kept. A new write of the key would otherwise get a lower timestamp, and lose
+   * against the tombstone on a replica that has not dropped it yet.
    */
   #isPast(state: Uint8Array): boolean {
     return this.#node.time.observe(latestStamp(decodeState(state)));
@@ -129,9 +132,11 @@ export class TombstoneCollector {
     if (!stored.every(({ ready, result }) => ready && result.every((r) => r >= APPLIED)))
       return false;
 
-    // The number is new to every node, so no copy of a disk from before step 1 has it.
+    // Choose a round number above any that a node has stored, so that a copy of a disk from before
+    // this round is recognized by its lower number.
     const fenced = (await pingAll()).map(({ result }) => result[1]);
-    // It is also above the timestamps collected, which tells a restored disk what cannot be deleted.
+    // The number is also above the timestamps of the tombstones. A restored disk then knows that
+    // its writes with later timestamps cannot have been deleted by them.
     const stamps = tombstones.map(([, state]) => latestStamp(decodeState(state)));
     const now = node.time.issue(0);
     const round = Math.max(node.replica.metadata.fenced, ...fenced, ...stamps, now) + 1;

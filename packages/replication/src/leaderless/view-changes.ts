@@ -1,18 +1,21 @@
 /**
- * View changes, and rebuilds, which copy data the same way.
+ * Changes the view (the list of nodes), and rebuilds a replica that lost data. Both copy data the
+ * same way.
  *
- * 1. Propose. The new view joins the active ones, and calls need a quorum in each.
- * 2. Copy. Its nodes copy their partitions from enough replicas of the older views. A source learns
- *    of the change from the request, so every write that it acknowledges later reaches the new view.
- * 3. Prepare. Once every node that gains a partition has its data, the view is marked as prepared on
- *    a majority of each partition's older replicas. This is the commit point.
- * 4. Settle. If none of them knew a later view, the older views are retired.
+ * 1. Propose. The new view becomes active beside the old ones, and calls need a quorum in each.
+ * 2. Copy. The nodes of the new view copy their partitions from enough replicas of the older views.
+ *    The request tells such a source of the change, so every write that it acknowledges afterwards
+ *    also reaches the new view.
+ * 3. Prepare. Once every node that gains a partition has its data, the view is marked as prepared
+ *    on a majority of each partition's older replicas. This is the commit point.
+ * 4. Settle. If none of those replicas knew of a later view, the older views are retired.
  *
- * A later view thus either finds the mark on one of its sources, or prevents step 4. It needs no
- * node of an unprepared view, so a change is cancelled by proposing the settled nodes again.
+ * A later view therefore either finds the mark on one of its sources, and copies from the prepared
+ * view too, or it prevents step 4. It never needs the nodes of a view that was not prepared. That
+ * is why a change can be cancelled by proposing the settled nodes again.
  *
- * Invariant: every acknowledged write is on a write quorum of the settled view or of a prepared one,
- * unless its replicas were lost together, which the node that notices it reports.
+ * Invariant: every acknowledged write is on a write quorum of the settled view or of a prepared
+ * one. If its replicas lost their data together, the node that notices it reports `'lost-writes'`.
  */
 import { sleep } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
@@ -138,9 +141,10 @@ export class ViewChanges {
   }
 
   /**
-   * Release 0.4.0 rejects every message of a node that knows a view with `replicas`, and so also the
-   * cancellation of that view. The first such view therefore waits until a majority supports it. An
-   * absent node that returns on 0.4.0 counts as down.
+   * Checks that the nodes support a view that sets `replicas`, before it is proposed. Once a node
+   * knows such a view, release 0.4.0 rejects all its messages, even those that would cancel the
+   * change. The first such view therefore waits until a majority has confirmed its support. An
+   * absent node that later returns on 0.4.0 is treated as down.
    *
    * @throws {KvError} `KV_REJECTED` if a node that answers does not support the view
    */
@@ -193,7 +197,8 @@ export class ViewChanges {
     const copied = (id: string): boolean => id === self || exchanges.get(id)?.pulled === true;
     const copiedReady = (id: string): boolean =>
       id === self ? ready || metadata.rebuilding : copied(id) && exchanges.get(id)!.ready;
-    // Without enough ready sources, the best that exists is the data of all remaining replicas.
+    // If too few sources are ready, the copy may still end once every replica has been copied from
+    // or given up by the operator, because no better data exists.
     const isExhausted = (list: List): boolean =>
       list.every((id) => copied(id) || this.isAbandoned(id));
     const doubtful = new Set<string>();
@@ -266,8 +271,9 @@ export class ViewChanges {
   }
 
   /**
-   * The nodes that gain a partition. Each replaces a node that leaves it, so the replicas that
-   * stay need no copy for every write to keep its quorum, unless the number of replicas changes.
+   * The nodes that must copy data before the new view can settle. Normally those are only the nodes
+   * that gain a partition: each replaces one that loses it, so every write keeps its quorum. If the
+   * new view tolerates fewer replicas that lack a write, all its replicas must copy.
    */
   #receivers(): string[] {
     const { safety } = this.#node;

@@ -17,7 +17,10 @@ import type { Mutation } from './mutation.ts';
 import type { LocalNode } from './node.ts';
 import type { Peers, Reply } from './peers.ts';
 
-/** `stored` is a sync on a replica that is not ready, and `counted` on one that is. */
+/**
+ * The state of a write on one replica. `stored` and `counted` both mean that the replica has synced
+ * it, but only `counted` means that the replica was ready, and so counts towards the quorum.
+ */
 type Progress = 'pending' | 'failed' | 'refused' | 'stored' | 'counted';
 
 /** Whether the replicas for which `has` holds satisfy the level of a write. */

@@ -1,16 +1,18 @@
 /**
- * Routes puts and deletes. Each step has a method of its name.
+ * Routes puts and deletes. A key's "home replicas" are the nodes that store it. Each step has a
+ * method of its name.
  *
- * 1. Wait until enough replicas are reachable and, on a home replica, until the write fits the
- *    window and the disk's backlog. A failure up to here has no effect.
- * 2. On a home replica: refresh the key's state from the others if the write depends on it, and
- *    coordinate, which gives the write its dot and replicates it (`write-quorum.ts`).
- * 3. Elsewhere, or on a full or stalled disk: forward the write to a home replica, which never
- *    forwards it on.
- * 4. If no home replica is reachable: hint, which satisfies only `ack: 'one'`.
+ * 1. Wait until enough replicas are reachable and, on a home replica, until the writes in progress
+ *    and the unsynced changes are within their limits. A failure up to here has no effect.
+ * 2. On a home replica: refresh the key's state from the other replicas if the write depends on it.
+ *    Then coordinate the write: give it its dot (writer id and timestamp), and replicate it
+ *    (`write-quorum.ts`).
+ * 3. On any other node, or if the disk is full or stalled: forward the write to a home replica,
+ *    which never forwards it again.
+ * 4. If no home replica is reachable: store the write as a hint, which satisfies only `ack: 'one'`.
  *
- * Invariant: a write gets at most one dot. It is routed again only if it certainly was not executed,
- * and any failure after that point is `KV_UNCERTAIN`.
+ * Invariant: a write gets at most one dot. It is routed again only if it certainly was not
+ * executed. Any failure after it may have been executed is `KV_UNCERTAIN`.
  */
 import { KvError } from '@ds/kv';
 import { decodeState, EMPTY, encodeState, type KeyState } from '../conflicts/key-state.ts';
@@ -37,9 +39,10 @@ interface Refreshed {
 const NOT_REFRESHED: Refreshed = { state: EMPTY, isComplete: false };
 
 /**
- * Bounds the writes in progress. The local backlog alone would not: a node with a fast disk would
- * keep issuing writes that its peers cannot sync in time. It is below the transports' send queues,
- * because a request that they reject waits for the next poll.
+ * The most bytes of writes that this node coordinates concurrently at one ack level. Limiting only
+ * its own unsynced changes would not do: with a fast disk, it would keep issuing writes that its
+ * peers cannot sync in time. The limit is below the size of the transports' send queues, because a
+ * request that a full queue rejects is not resent until the next retry.
  */
 const WINDOW_BYTES = 2 * 2 ** 20;
 
@@ -115,7 +118,10 @@ export class Writes {
     if (wasQueueing && !this.#mustQueue(mutation)) this.#node.changed();
   }
 
-  /** Gives up after half of the timeout, since a write issued later might end as uncertain. */
+  /**
+   * Waits until the node has room for the write. Gives up with `KV_UNAVAILABLE` after half of the
+   * timeout, because a write that is issued later might time out with an unknown outcome.
+   */
   #awaitBacklog(mutation: Mutation, call: Call): Promise<void> {
     const { replica, settings } = this.#node;
     return call.until(() => {
@@ -174,7 +180,11 @@ export class Writes {
       .then((state) => (state ? { state, isComplete: true } : NOT_REFRESHED));
   }
 
-  /** After a rollback, or while keys move, a dot may be in flight and on no home replica yet. */
+  /**
+   * Whether this node may use the writer id that survives restarts. That requires that reading all
+   * replicas reveals all its earlier writes. After a full disk has rolled writes back, or while
+   * keys move between nodes, such a write may be in flight and on no replica yet.
+   */
   #mayUseStableWriter(): boolean {
     return !this.#node.hasRolledBack && this.#node.membership.views.length === 1;
   }
@@ -243,7 +253,11 @@ export class Writes {
     return homes.length === 0 && ack === 'one' && node.isMember ? this.#hint(mutation) : undefined;
   }
 
-  /** Resolves with the version, or else the write was not executed: with the reason, if it is known. */
+  /**
+   * Forwards the write to one of its replicas, and resolves with the write's version. If the
+   * replica did not execute it, resolves with the replica's error, or with undefined if there is
+   * none.
+   */
   async #forward(
     home: string,
     mutation: Mutation,
@@ -283,7 +297,8 @@ export class Writes {
     const node = this.#node;
     const { key } = mutation;
     const homes = node.homesOf(key).all;
-    // This node does not keep the key, so it cannot vouch for earlier dots: the writer is new.
+    // This node is no replica of the key, so it cannot know its own earlier writes of it. The write
+    // therefore gets a new random writer id.
     const state = this.#hints.get(homes[0]!, key);
     const { bytes, version } = mutate(node, state, mutation, node.randomId());
     if (!homes.map((id) => this.#hints.add(id, key, bytes)).includes(true)) return undefined;

@@ -1,10 +1,11 @@
 /**
- * Backpressure on the writers of a log.
+ * Makes writers wait while the log has too many uncommitted or unsynced entries.
  *
  * An appended write cannot be withdrawn. If the backlog took longer to commit than a call may wait,
- * the replicas would work only on writes that time out as uncertain. So writes queue before the
- * append, where a timeout has no effect, and for only half of their time, which leaves the rest
- * for the commit. This also bounds a group commit, and thus the stalls of the event loop.
+ * every write would time out with an unknown outcome, and the replicas would work only on such
+ * writes. So writes wait before the append, where a timeout is harmless. They wait for only half of
+ * their timeout, which leaves the rest for the commit. The limit also bounds the size of a group
+ * commit, and thus how long one blocks the event loop.
  */
 import type { Waiters } from '@ds/internal';
 import { KvError } from '@ds/kv';
@@ -26,8 +27,9 @@ export function isBacklogged(log: ReplicaLog): boolean {
 }
 
 /**
- * Waits until the backlog has shrunk, or `isDeposed`. Writers resume in the order of their calls,
- * and must check again, since earlier ones may have refilled the log.
+ * Waits until the log's backlog is below the limit, or `isDeposed` returns true. Writers resume in
+ * the order of their calls. Each must check the backlog again, since the writers before it may have
+ * refilled the log.
  * @throws {KvError} `KV_UNAVAILABLE` once half of the call's time has passed
  */
 export async function awaitBacklog(

@@ -192,8 +192,10 @@ class ChangeReader {
 }
 
 /**
- * Whether the cursor's entry is committed in `log`. A replica that is merely behind, such as a
- * deposed leader, must wait: only a commit of a later or rival epoch proves that the entry is lost.
+ * Says whether the cursor's entry is committed in `log` ('held'), was discarded by a failover
+ * ('lost'), or may still arrive ('ahead'). A replica that lacks the entry may merely be behind, as
+ * a deposed leader is. The entry counts as lost only once the replica has committed another entry
+ * in its place, of the same or a later epoch.
  */
 function locate(cursor: Cursor, log: LogSummary): 'held' | 'lost' | 'ahead' {
   if (cursor.history !== log.history) {

@@ -38,8 +38,9 @@ interface Extent {
 }
 
 /**
- * The last position at which two logs hold the same entry, or 0. If they share only epochs that
- * one of them has trimmed, the result is a lower bound, and a snapshot follows.
+ * The last position at which two logs hold the same entry, or 0. If one of them has trimmed from
+ * its table all the epochs that they share, the result may be too low. The receiver then copies a
+ * snapshot.
  */
 export function commonPrefix(a: Extent, b: Extent): number {
   if (historyOf(a.epochs) !== historyOf(b.epochs)) return 0;
@@ -58,8 +59,9 @@ export function commonPrefix(a: Extent, b: Extent): number {
 }
 
 /**
- * A bookmark keeps the maximum of each source. `ID` holds (epoch, position), and `NONCE` holds
- * (position, nonce), so its size does not grow with the number of epochs.
+ * The names of the two sources in a bookmark, which keeps only the highest pair of numbers for
+ * each. `ID` holds (epoch, position), and `NONCE` holds (position, nonce). Together they identify
+ * the latest entry seen, in a size that does not grow with the number of epochs.
  */
 const [ID, NONCE] = ['', 'n'];
 
@@ -85,7 +87,8 @@ export function covers(
     const { epoch: position, position: nonce } = marker;
     const current = epochAt(epochs, committed).epoch;
     if (current < id.epoch || (current === id.epoch && committed < position)) return false;
-    // An entry before the horizon can no longer be identified, and counts as kept.
+    // The epoch table no longer covers entries before the horizon, so there is no way to tell
+    // whether a failover discarded such an entry. Assume that it was kept.
     const isKept =
       position < horizon || (position <= committed && epochAt(epochs, position).nonce === nonce);
     const isIdKept = id.position < horizon || epochAt(epochs, id.position).epoch === id.epoch;

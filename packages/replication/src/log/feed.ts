@@ -114,8 +114,9 @@ export class Feed {
   }
 
   /**
-   * Resolves after a round trip, begun after this call, in which the peer still accepted the epoch.
-   * Concurrent calls share it. Waits while the peer is unreachable or installs a snapshot.
+   * Resolves once the peer has answered a message that was sent after this call, which proves that
+   * it still accepts this epoch. Concurrent calls share one round trip. Waits while the peer is
+   * unreachable or is installing a snapshot.
    * @throws {KvError} `KV_UNAVAILABLE` when the feed is stopped or fenced
    */
   async confirm(signal?: AbortSignal): Promise<void> {
@@ -176,7 +177,8 @@ export class Feed {
     const { log, clock, transport } = this.#link.options;
     if (message[0] === 'refused') throw new KvError('KV_REJECTED', message[2]);
     if (message[0] === 'fenced') {
-      // Otherwise the peer does not accept this node yet, and the next heartbeat asks again.
+      // Only a later epoch ends the feed. If the peer names the same or an earlier one, it just
+      // does not know this node as its sender yet, and the next heartbeat tries again.
       if (message[2] <= this.epoch) this.#endSession();
       else {
         this.#end('fenced');
@@ -334,7 +336,10 @@ export class Feed {
     this.#link.send(this.peer, message);
   }
 
-  /** Whether the log still has what this session told the peer. If not, forgets the peer's progress. */
+  /**
+   * Whether the local log still holds the entries that this session has announced to the peer. If
+   * it was truncated or replaced since, the peer's acknowledged positions are void, and are reset.
+   */
   #isIntact(): boolean {
     if (this.#tip?.isIntact() ?? this.#link.options.log.ready) return true;
     this.durable = this.committed = 0;

@@ -4,8 +4,9 @@
  * `KV_UNAVAILABLE` means that the call had no effect. A write that was sent and not answered fails
  * with `KV_UNCERTAIN`.
  *
- * Writes beyond a window wait here. Sent, they would delay this node's acknowledgements on the same
- * connection, and an overloaded leader would spend its time receiving writes that it must reject.
+ * While 4 MiB of writes to a node are unanswered, further writes wait on this side. If they were
+ * sent, they would delay this node's log acknowledgements on the same connection, and an overloaded
+ * leader would spend its time receiving writes that it must reject.
  */
 
 import type { Clock } from '@ds/clock';
@@ -133,7 +134,10 @@ export class Forwarding {
     return true;
   }
 
-  /** The wait is short, so that a caller that retries soon follows a change of the leader. */
+  /**
+   * Waits for room among the unanswered writes to `to`. It gives up after a quarter of the timeout,
+   * so that the caller retries, and notices if another node has become the leader.
+   */
   async #queue(to: NodeId, bytes: number, signal: AbortSignal | undefined): Promise<void> {
     const { clock, timeoutMs } = this.#options;
     const deadline = clock.monotonic() + timeoutMs / 4;

@@ -19,8 +19,9 @@ export function payloadBytes(transport: Pick<Transport, 'maxMessageBytes'>): num
 }
 
 /**
- * Lowers the log's limits to fit the transport. A snapshot chunk can exceed its target by one
- * entry, so a write gets half of a message. The last quarter is for framing and the epoch table.
+ * Lowers the log's limits so that everything fits into one message of the transport. A snapshot
+ * chunk aims at a quarter of a message, and can exceed that by one entry, so one write may take
+ * half of a message. The remaining quarter is for framing and the epoch table.
  */
 export function limitsOf(
   transport: Pick<Transport, 'maxMessageBytes'>,

@@ -1,12 +1,14 @@
 /**
- * The list of writes that a replica has discarded: one engine record per changed key.
+ * The list of writes that a replica has discarded, with one engine record per changed key.
  *
- * Entries that the log retains are listed as they are undone. Older ones are reconstructed when a
- * snapshot replaces the data: a put from the position in its record, and a delete from a key that
- * the snapshot holds at a shared position and that this replica lacked.
+ * If a discarded entry is still in the log, it is listed when it is undone. If it was already
+ * trimmed, it is reconstructed while a snapshot replaces the data:
+ * - A put is recognized by the position that is stored with its value.
+ * - A delete is recognized by a key that this replica lacks, although the snapshot has it from a
+ *   position that both logs share.
  *
- * Invariant: a discarded change is listed no later than the batch that destroys the evidence of it.
- * The exception is an older change that a later write of the same key has superseded.
+ * Invariant: a discarded change is listed no later than in the batch that destroys the evidence of
+ * it. The exception is a trimmed change that a later write of the same key has overwritten.
  */
 import type { Operation, Reader } from '@ds/storage';
 import type { EpochTable } from './epoch-table.ts';
@@ -122,10 +124,13 @@ export class ReplacedLog {
       if (!isShared) continue;
       shared = Math.max(shared, position);
       if (position > this.#keysAt || store.get(keyOf(REPLACED, [], key))) continue;
-      // The delete's own position has left the log, so it is listed at the latest possible one.
+      // This replica deleted the key, but the entry is trimmed and its position unknown. List the
+      // delete at the latest position that it can have had.
       yield listAsLost(epochAt(epochs, this.#keysAt), this.#keysAt, { key, value: undefined });
     }
-    // A trimmed table understates the common prefix. A shared row proves all entries up to it.
+    // With a trimmed epoch table, the common prefix may have been underestimated. A row that both
+    // sides have proves that the logs agree up to its position, so remove earlier entries from the
+    // list.
     for (const [i, { epoch, position }] of epochs.entries()) {
       const from = Math.max(position, this.#common + 1);
       const end = Math.min(shared + 1, epochs[i + 1]?.position ?? Number.POSITIVE_INFINITY);

@@ -1,8 +1,9 @@
 /**
- * The receiving side of log shipping. It follows one session at a time.
+ * The receiving side of log shipping. It follows one sender's session at a time.
  *
- * Only `open` truncates. It must carry the current token, which changes with every `open` and every
- * restart, so a delayed or duplicated handshake cannot cut entries that were acknowledged later.
+ * Only the handshake message `open` can truncate the log. It must carry the receiver's current
+ * token, which changes with every `open` and every restart. A delayed or duplicated handshake has
+ * an old token, and so cannot remove entries that were acknowledged after it was sent.
  *
  * Invariant: while a session streams, the log is a prefix of the sender's.
  */
@@ -203,7 +204,9 @@ export class Receiver {
       session.tip = new Tip(log, log.last.position);
     }
     if (followsCommit) log.commit(Math.min(committed, log.last.position));
-    // A new leader's commit position is current only once it lies in the leader's own epoch.
+    // This node has caught up if it has committed as much as the leader. A new leader's commit
+    // position counts only once it is in the leader's own epoch, since it may be too low until
+    // then.
     const isCurrent = committed <= log.committed && log.idAt(committed).epoch === session.epoch;
     if (isCurrent) this.#link.options.onCaughtUp?.();
     // New entries are acknowledged when they are durable.

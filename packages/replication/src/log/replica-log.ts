@@ -34,8 +34,9 @@ export interface ReplicaLogOptions {
   /** Bounds the retained log, and also the uncommitted tail. @default 64 MiB */
   readonly maxLogBytes?: number | undefined;
   /**
-   * Whether a truncated entry of `epoch` cannot have been acknowledged, and so need not be listed
-   * as lost. Not asked if the truncation cuts a committed entry. @default never
+   * Returns true if a truncated entry of `epoch` was certainly never acknowledged, and so need not
+   * be listed as a lost write. It is not consulted if the truncation removes a committed entry.
+   * @default never
    */
   readonly isUnacknowledged?: ((epoch: number) => boolean) | undefined;
 }
@@ -132,9 +133,15 @@ export interface ReplicaLog {
   readonly isStalled: boolean;
   /** The size of the entries that are not both committed and durable. */
   readonly backlogBytes: number;
-  /** Whether the log holds nothing but uncommitted epoch starts: a failed attempt to bootstrap. */
+  /**
+   * Whether the log can be discarded without loss: it holds nothing but the uncommitted first
+   * entries of epochs, as after a failed attempt to start a cluster.
+   */
   readonly isDisposable: boolean;
-  /** The size of the epoch table as a multiple of the size at which it is due for `trimEpochs`. */
+  /**
+   * The size of the epoch table, divided by the size at which it should be trimmed. At 1 or more,
+   * `trimEpochs` is due.
+   */
   readonly epochLoad: number;
 
   summary(): LogSummary;

@@ -1,9 +1,10 @@
 /**
  * Reads a snapshot in chunks while writes continue, without holding an engine snapshot.
  *
- * A cursor states that the receiver holds the keys below `key` exactly as of `position`. A chunk
- * replays the committed changes to those keys, and then adds the next keys as of the new position.
- * The source therefore needs only the log since the previous chunk, however long the copy takes.
+ * A cursor records that the receiver holds the keys below `key` exactly as they were at the log
+ * position `position`. Each chunk first brings those keys up to date, with the changes committed
+ * since then, and then adds the next keys as of the new position. The sender therefore needs only
+ * the part of its log since the previous chunk, however long the whole copy takes.
  */
 import { compareBytes } from '@ds/storage';
 import type { EpochTable } from './epoch-table.ts';

@@ -153,7 +153,8 @@ export class StoredLog implements ReplicaLog {
         this.#settle();
       },
       onSpace: () => {
-        // A delete moves the value to a before-image, and frees space only when the log is trimmed.
+        // A delete keeps the old value in the log, so that it can be undone, and frees space only
+        // when the log is trimmed. On a full disk, therefore halve the size of the retained log.
         if (this.isFull) this.#maxBytesWhileFull ??= this.#segments.bytes / 2;
         else this.#maxBytesWhileFull = undefined;
         if (this.isFull && !this.#closing) this.#groups.schedule();
@@ -662,8 +663,10 @@ export class StoredLog implements ReplicaLog {
   }
 
   /**
-   * Undoes the retained entries after `common`, and finds older puts by the versions in the data.
-   * Older deletes have left no trace, so it records the keys, to compare them with the snapshot's.
+   * Lists as lost this replica's writes after position `common`, before a snapshot replaces them.
+   * Entries that are still in the log are undone. Trimmed puts are found by the position stored
+   * with each value. Trimmed deletes have left no trace, so all keys are recorded here, to be
+   * compared with the keys of the snapshot.
    */
   async #listDivergentWrites(common: number): Promise<void> {
     const summary = this.summary();
@@ -705,8 +708,9 @@ export class StoredLog implements ReplicaLog {
   }
 
   /**
-   * Deletes the retired epochs that no version needs. Writes continue between the pages: a record
-   * that they replace becomes a before-image, so the log is scanned after the data.
+   * Deletes the records of trimmed epochs in which no stored value was written. Writes continue
+   * during the scan, and move the values that they replace into the log. The log is therefore
+   * scanned after the data, so that no value is missed.
    */
   async #collectRetiredEpochs(): Promise<void> {
     const [{ retired }, rewrites] = [this.#table, this.#rewrites];

@@ -1,12 +1,13 @@
 /**
  * The rules of causal replication, without I/O.
  *
- * A leader writes under a new writer id after every start, so a lost or restored disk never reuses
- * a dot. One version vector per leader covers all its keys. A write that the vector covers and that
- * is not stored has been superseded, so deletes need no tombstones, as in an optimized OR-Set.
+ * A write is identified by a dot: a writer id and a timestamp. A leader takes a new writer id at
+ * every start, so a lost or restored disk never reuses a dot. Each leader has one version vector
+ * for all its keys. If the vector covers a write and the value is not stored, it was overwritten or
+ * deleted. Deletes therefore need no tombstones, as in an optimized OR-Set.
  *
- * Invariant: a leader that has a change has all its causes, which are the changes that the change's
- * leader had when it wrote it.
+ * Invariant: a leader that has a change also has all its causes. The causes of a change are all the
+ * changes that its writer had when it wrote it.
  */
 import { compareDots, type Dot } from '../conflicts/key-state.ts';
 

@@ -86,9 +86,10 @@ export async function receive(replica: Replica, changes: readonly Change[]): Pro
 }
 
 /**
- * The next changes that `theirs` lacks, from segment `cursor` on, and the cursor after them. The
- * log is in the order of local application, which is a causal order. Returns undefined if the log
- * no longer holds all of them.
+ * Reads the next changes that the vector `theirs` lacks, starting at the log segment `cursor`, and
+ * returns them with the next cursor. The log is in the order in which this leader applied the
+ * changes, so each follows its causes. Returns undefined if some of the missing changes were
+ * already trimmed, in which case the peer needs a snapshot.
  */
 export function readLog(
   replica: Replica,

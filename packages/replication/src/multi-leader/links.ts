@@ -1,9 +1,10 @@
 /**
  * Replication between neighbors. Each end of a link pulls the changes that its vector lacks.
  *
- * Invariant: a response extends the vector of its request in causal order, and a vector only grows within a
- * session. So lost, duplicated and reordered messages are harmless, and a change stops travelling
- * at the first leader that already has it.
+ * Invariant: a pull request carries the requester's version vector, and the response holds changes
+ * that follow it in causal order. A vector only grows while its leader runs. Lost, duplicated and
+ * reordered messages are therefore harmless, and a change is not passed on to a leader that is
+ * known to have it.
  */
 import type { Timer } from '@ds/clock';
 import { KvError } from '@ds/kv';
@@ -230,7 +231,9 @@ export class Links {
     header: Header,
   ): Promise<Result<'pull'>> {
     const replica = this.#replica;
-    // Later headers of the same session tell which changes came from the peer or reached it since.
+    // This request may be held for a while. Use the peer's latest known vector, so that changes
+    // which it has obtained meanwhile are not sent. If it has restarted, use the vector from
+    // before.
     const { vector } = peer;
     const theirs = (): Vector => (peer.session === header[0] ? peer.vector : vector);
     if (peer.archiveDigest !== peer.knownDigest) await this.#learnArchive(peer);
@@ -243,7 +246,8 @@ export class Links {
       if (batch) return batch;
       this.#release(peer);
       const snapshot = new OutgoingSnapshot(replica);
-      // Ids start at the session, so that a request from before a restart matches nothing.
+      // Snapshot ids count up from this start's random session id, so that a request for a snapshot
+      // from before a restart matches none of the new ones.
       const id = replica.session + ++this.#lastSnapshotId;
       this.#outgoing.set(peer, { id, snapshot });
       this.#renew(peer);

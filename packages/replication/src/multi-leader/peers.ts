@@ -142,8 +142,9 @@ export class Peers {
   }
 
   /**
-   * Completes `peer.vector`, of which headers carry only the frontier. Reads the peer's entries
-   * from the newest down, until the older ones have the same digest as this leader's.
+   * Fetches the archived part of the peer's version vector, because message headers carry only its
+   * recent part, the frontier. Reads the entries from the newest down, and stops once the digest of
+   * the remaining ones equals that of this leader's own.
    */
   async learnArchive(peer: Peer): Promise<void> {
     const { session, archiveDigest, vector } = peer;

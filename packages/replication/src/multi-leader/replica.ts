@@ -360,7 +360,8 @@ export class Replica {
       .map((id) => transaction.updates.get(id)!);
     const { metadata } = this;
     const { maxLogBytes, batchBytes } = this.settings;
-    // The log holds copies of deleted values, so on a full disk a deletion must shorten it too.
+    // The log still holds copies of deleted values. On a full disk, a delete therefore also trims
+    // the log, or it would free no space.
     const shortened = Math.max(0, metadata.logBytes - batchBytes, metadata.logBytes / 2);
     const logBytes =
       useReserve && this.space.isFull ? Math.min(maxLogBytes, shortened) : maxLogBytes;

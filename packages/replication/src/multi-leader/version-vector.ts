@@ -1,14 +1,15 @@
 /**
- * A leader's version vector, split into a small frontier and an archive.
+ * A leader's version vector, split into a small "frontier" of recent writers and an "archive".
  *
  * Every start of a leader adds a writer, and no writer can be forgotten: a backup or an offline
- * device may return at any time with values that were deleted since. But a change implies its
- * causes, so a few recent entries imply all others. A checkpoint is a change that names entries
- * among its causes, and thereby moves them to the archive on every leader. A further change of an
- * archived writer returns it to the frontier.
+ * device may return at any time with values that were deleted since. However, a leader that has a
+ * change also has everything that its writer had seen, so a few recent entries imply all others. A
+ * "checkpoint" is a change that names entries which its writer had seen, and thereby moves them to
+ * the archive on every leader. If an archived writer writes again, it returns to the frontier.
  *
- * Invariant: a leader that covers the frontier covers the whole vector. Messages and bookmarks
- * therefore carry only the frontier, and a commit stores only the entries that it changes.
+ * Invariant: a leader that has the changes of the frontier has those of the whole vector. Messages
+ * and bookmarks therefore carry only the frontier, and a commit stores only the entries that it
+ * changes.
  */
 import { compareDots, type Dot } from '../conflicts/key-state.ts';
 import type { Origin } from './causality.ts';
@@ -20,7 +21,10 @@ export interface VectorEntry extends Origin {
 /** Entries in descending order, and the digest of all older ones. */
 export type VectorPage = [entries: readonly Origin[], restDigest: number];
 
-/** A leader writes a checkpoint when its frontier has more writers that it has not yet named. */
+/**
+ * A leader writes a checkpoint once its frontier has more than this many writers that none of its
+ * checkpoints has archived before.
+ */
 const MAX_UNNAMED_WRITERS = 8;
 const FIRST_PAGE_ENTRIES = 16;
 /** Fits the smallest message, and the smallest block. */

@@ -129,7 +129,8 @@ export class Writes {
   async #serveWrite(write: Argument<'write'>): Promise<Origin | Refusal> {
     const [session, ticket, given, value, replaces, causes] = write;
     const { self, timeoutMs, batchBytes } = this.#replica.settings;
-    // No answer may claim that the write failed: its first copy may have been executed.
+    // This may be a duplicate of a request that was already executed. Throw, which the sender
+    // reports as an unknown outcome, instead of answering that the write failed.
     if (session !== this.#replica.session || !this.#tickets.delete(ticket)) {
       throw new Error('the ticket of the write is used or has expired');
     }

@@ -7,7 +7,10 @@
  */
 import type { KvProblem } from '@ds/kv';
 
-/** A majority that started on empty disks outvotes the only node that has the data. */
+/**
+ * Part of every remedy. The minority may be the side with the real data: a majority that started on
+ * empty disks makes the only node with data look like the foreign one.
+ */
 const KEEP_DISKS = 'erase no disk until you know which installation is right';
 
 /** Whether both ids are known and differ. An empty string counts as unknown. */
@@ -26,8 +29,9 @@ export function foreignPeer(peer: string, ours: string, theirs: string): KvProbl
 }
 
 /**
- * What `self` reports when a quorum of its peers belongs to another installation. The text names
- * the node, because it also reaches callers of healthy nodes, whose disks must not be emptied.
+ * The problem that `self` reports when a quorum of its peers belongs to another installation. The
+ * text names the node instead of saying "this node", because it can be passed on to the callers of
+ * healthy nodes, who must not conclude that their own disk is the wrong one.
  */
 export function foreignDisk(self: string, ours: string, theirs: string): KvProblem {
   return {

@@ -35,7 +35,8 @@ export class Calls {
     this.forwarding = new Forwarding({
       ...node.settings,
       serve: this.backend(false),
-      // The caller may read its write next, so its node learns of the commit without delay.
+      // The client may read its write on the forwarding node next, so send that node the new commit
+      // position immediately.
       onWritten: (from) => node.leadership?.feeds.get(from)?.wake(),
     });
   }

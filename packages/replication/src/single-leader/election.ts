@@ -68,13 +68,14 @@ export class Election {
     checkEpoch();
     if (own[0] !== 'report') throw node.unavailable(`${self} could not promise epoch ${epoch}`);
     const canvass = this.#canvass(own[1], (id) => ['prepare', epoch, founder(id)]);
-    // A quorum may include a voter that was restored from a backup, and has forgotten entries. The
-    // most recent log that the probe found is therefore awaited as well.
+    // A quorum alone is not enough: it may include a voter that was restored from a backup and has
+    // forgotten entries. So also wait for the voter whose log was the most recent in the probe.
     const isDecided = () => canvass.isQuorum() && canvass.reports.has(expected.source);
     await node.waiters.until(() => canvass.isComplete() || isDecided(), limit);
     checkEpoch();
     const reports = new Map(canvass.reports);
-    // A voter that answered the probe and then refused is running, so force must not drop it.
+    // A forced promotion drops the voters that did not promise. One that answered the probe is
+    // running and must not be dropped, so fail this attempt instead.
     if (force && !quorums.elects(reports) && [...probed.keys()].some((id) => !reports.has(id))) {
       throw node.unavailable(`a reachable voter did not promise epoch ${epoch}`);
     }
@@ -119,7 +120,10 @@ export class Election {
     }
   }
 
-  /** A voter's side of step 2. The report describes a log that earlier epochs can no longer change. */
+  /**
+   * A voter's side of step 2: durably promises to ignore leaders of earlier epochs, and then
+   * reports the state of its log, which those leaders can no longer change.
+   */
   async prepare(candidate: NodeId, epoch: number, founder: string | null): Promise<Reply> {
     const node = this.#node;
     const isRepeated =

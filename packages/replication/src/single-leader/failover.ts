@@ -242,7 +242,8 @@ export class Failover {
       );
     } catch (error) {
       if (!hasCode(error, 'KV_UNAVAILABLE', 'KV_REJECTED')) throw error;
-      // A recorded KV_REJECTED would fail this node's reads and writes, which a lost election must not.
+      // Record a lost election as `KV_UNAVAILABLE`. If it were recorded as `KV_REJECTED`, this
+      // node's reads and writes would start to fail with that error too.
       if (!hasCode(node.error, 'KV_REJECTED')) {
         node.fail(
           hasCode(error, 'KV_REJECTED') ? node.unavailable((error as Error).message) : error,

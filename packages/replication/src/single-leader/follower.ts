@@ -1,10 +1,11 @@
 /**
  * Decides whose entries this node accepts, and lets followers attach to a leader.
  *
- * A node accepts entries only from a leader to which it has attached. A voter without a record of its
- * votes may have lost its disk, and with it a promise. A candidate promises its epoch before it asks
- * others, so the leader admits such a voter only after every other voter has reported no later epoch.
- * The voter counts in elections again once it holds the log as it was at that moment.
+ * A node accepts entries only from a leader to which it has attached. A voter that starts empty may
+ * have lost its disk, and with it a promise to a candidate of a later epoch. That candidate would
+ * still remember the epoch, because it promises it to itself before it asks others. So the leader
+ * admits an empty voter only after every other voter has reported that it knows no later epoch. The
+ * voter counts in elections again once it has the leader's log up to that moment.
  *
  * Invariant: a node counts in elections only if its disk has every promise that could still matter.
  */
@@ -114,9 +115,11 @@ export class Follower {
   }
 
   /**
-   * The leader's side of admitting a read replica. Resolves with its replica id once it counts in
-   * elections; otherwise the caller asks again. The other voters need not answer, because the
-   * configuration that adds the node records that id, which voids the promises of earlier disks.
+   * On the leader: prepares a read replica for becoming a voter. Resolves with its replica id (the
+   * id of its disk) once it may count in elections, and otherwise with undefined, after which the
+   * caller tries again. Unlike for a wiped voter, the other voters need not be asked. The
+   * configuration that adds the node records this id, so promises made by its earlier disks do not
+   * count.
    */
   async offerAdmission(id: NodeId, epoch: number): Promise<string | undefined> {
     const node = this.#node;
@@ -171,8 +174,9 @@ export class Follower {
     }
     if (reply[0] !== 'attached') return;
     const [, epoch, position] = reply;
-    // The log makes the promise durable before any entry of the epoch. Waiting for it here would
-    // keep a node whose disk is full from learning where to forward its calls.
+    // Do not wait until the promise is durable. The log writes it before any entry of the new epoch
+    // anyway, and a node whose disk is full would otherwise never learn to which leader to forward
+    // its calls.
     node.promise(epoch).catch((error) => node.fail(error));
     if (node.promised !== epoch) return;
     // Only a forced promotion can give one epoch two leaders. Neither would fence the other.

@@ -1,12 +1,13 @@
 /**
- * What a node knows about the installations of its peers.
+ * Tracks whether the peers belong to the same installation (the same cluster's data) as this node.
  *
- * The random nonce of the log's first epoch is the installation id, so every store of every release
- * has one. Nodes with different ids reject each other's requests and entries. This file decides
+ * The installation id is the random nonce of the log's first epoch, so the stores of every release
+ * have one. Nodes with different ids reject each other's requests and entries. This file decides
  * which side stops serving, and what the operator is told.
  *
- * Invariant: a node that has met another installation serves its data only if it has since opening
- * led or followed a leader of its own, and is not outnumbered by that installation.
+ * Invariant: a node that has met another installation serves its own data only if both hold:
+ * - Since it was opened, it has been the leader or followed one, so a quorum shares its data.
+ * - The other installation does not have a majority of the nodes in `replicas`.
  */
 import { KvError, type KvProblem } from '@ds/kv';
 import type { NodeId } from '@ds/transport';
@@ -50,7 +51,10 @@ export class Installation {
     this.#isConfirmed = true;
   }
 
-  /** Forgets the peers that have stopped. A node in doubt keeps them, and with them its doubt. */
+  /**
+   * Forgets foreign peers that have not been heard from for a while. A node that has found no
+   * leader of its own keeps them, because its own data may still be the foreign one.
+   */
   expire(): void {
     const { clock, silenceMs } = this.#node.settings;
     for (const [peer, { seenAt }] of this.#foreign) {

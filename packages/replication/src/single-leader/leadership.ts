@@ -31,7 +31,11 @@ export class Leadership {
   /** The position of the epoch's first entry. */
   readonly start: number;
   barrier: number;
-  /** The last position that this leader committed, or 0. Unlike the log's, it is final after a step-down. */
+  /**
+   * The last position that this leader committed in its epoch, or 0. Unlike the log's commit
+   * position, it stops changing after a step-down, so it tells whether this leader's own write
+   * committed.
+   */
   committed = 0;
   /** The last position that every voter has synced. */
   everywhere = 0;
@@ -190,7 +194,11 @@ export class Leadership {
     publish('step-down', { cluster, node: self, epoch: this.epoch, reason });
   }
 
-  /** A read replica never lags, nor does a follower whose lag would be lost in a failover. */
+  /**
+   * Whether entries for `id` may be delayed, to send them in larger batches. That is allowed only
+   * for a voter outside the fastest quorum. It is not allowed for a read replica, nor in
+   * asynchronous mode, where delayed entries would be lost in a failover.
+   */
   #mayLag(id: NodeId): boolean {
     const needed = this.quorum() - 1;
     if (needed === 0 || this.synced(id) < Math.max(this.urgentThrough, this.barrier)) return false;

@@ -115,7 +115,8 @@ export class Membership {
 
     const disks = (from.disks ?? []).filter(([id]) => id !== removed);
     if (added !== undefined) {
-      // A voter that did not count in elections would block them, and one far behind would stall writes.
+      // Wait until the new voter counts in elections and has caught up. Adding it earlier could
+      // block an election, or stall the writes that need its acknowledgement.
       const behind = `${added} has not caught up as a read replica`;
       let replicaId: string | undefined;
       while (!(replicaId = await this.#follower.offerAdmission(added, leadership.epoch))) {
@@ -125,7 +126,8 @@ export class Membership {
       const { position } = node.log.last;
       await waitFor(() => isIdle() && leadership.synced(added) >= position, behind);
     }
-    // The waits above end a turn before this one, in which another call may have acted.
+    // Check everything again without an `await` in between. Another call may have run since the
+    // last wait above was satisfied.
     if (change.isCancelled) throw cancelled(voters);
     if (leadership.isOver || leadership.voters !== from.voters || !isIdle()) {
       throw node.unavailable('the leader or the voters changed');

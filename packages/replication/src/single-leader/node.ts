@@ -172,7 +172,11 @@ export class LocalNode {
     return this.#save();
   }
 
-  /** Lets this node vote while a snapshot replaces its log. Durable no later than the first chunk. */
+  /**
+   * Saves the last position of the log before a snapshot replaces it, so that this node can still
+   * report it in elections meanwhile. The record is durable no later than the snapshot's first
+   * chunk.
+   */
   recordDiscardedLog(): void {
     const { ready, last } = this.log;
     if (!ready) return;

@@ -87,7 +87,8 @@ export async function openSingleLeader(options: SingleLeaderOptions): Promise<Si
   node.requests.serve(async (from: NodeId, request: Request): Promise<Reply> => {
     node.check();
     const objection = node.objection(from, request);
-    // A request without a history is no sign of an empty node, since `identify` names none.
+    // Record the sender's installation id only if the request has one. A request without it does
+    // not prove that the sender is empty, because `identify` always omits it.
     if (request[1] === cluster && request[3] !== null) node.installation.observe(from, request[3]);
     if (objection !== undefined) return ['rejected', objection];
     const command = decodeCommand(request[4]);
@@ -115,7 +116,8 @@ export async function openSingleLeader(options: SingleLeaderOptions): Promise<Si
     if (log.failure) node.leadership?.stepDown(log.failure.message);
     else if (node.leadership) node.leadership.advance();
     else follower.progress();
-    // A leader's own append settles no wait, and testing them all for each append is quadratic.
+    // Do not wake the waiting calls just because the leader appended an entry. That satisfies none
+    // of them, and checking them all on each append would take quadratic time.
     const hasAdvanced = log.durable !== durable || log.committed !== committed;
     if (hasAdvanced || !node.leadership || log.failure) node.waiters.wake();
     if (log.isFull && !isFull) follower.reportFullDisk();

@@ -1,8 +1,12 @@
 /**
  * The quorum rules, as pure functions.
  *
- * Invariant: an election quorum intersects every write quorum and, being at least a majority, every
- * election quorum of a configuration that differs by one voter. Asynchronous mode gives up the first.
+ * Invariants:
+ * - An election quorum overlaps every write quorum, so a new leader finds every committed write.
+ *   Asynchronous mode gives this up.
+ * - An election quorum is at least a majority, so it overlaps every other election quorum, also in
+ *   a configuration that differs by one voter.
+ *
  * Source: H. Howard et al., "Flexible Paxos: Quorum Intersection Revisited", OPODIS 2016.
  */
 import type { NodeId } from '@ds/transport';
@@ -33,7 +37,10 @@ export class Quorums {
     return Math.min(voters, this.writeQuorum ?? majority(voters));
   }
 
-  /** The promises that elect a leader, and the copies that commit an epoch or a change of voters. */
+  /**
+   * The size of an election quorum: the number of voters that must promise to elect a leader. The
+   * first entry of an epoch, and a change of voters, must also be synced on this many.
+   */
   election(voters: number): number {
     if (this.mode === 'asynchronous') return majority(voters);
     return Math.max(this.write(voters), voters - this.write(voters) + 1);
@@ -49,16 +56,19 @@ export class Quorums {
   }
 
   /**
-   * Whether a report counts towards adopting the log `best`. The node must remember its votes, and
-   * `best` must be as recent as a log that the node has discarded for a snapshot.
+   * Whether a voter's report counts towards electing a leader that adopts the log `best`.
+   * - The voter must not have lost its disk, since it could have forgotten promises.
+   * - If it is replacing its log with a snapshot, `best` must be at least as recent as the log that
+   *   it discarded, since that log may have held committed entries.
    */
   counts(report: Report | undefined, best: Report): boolean {
     return report?.voting === true && (report.ready || compareLogs(report, best) <= 0);
   }
 
   /**
-   * Whether a report comes from the disk with which `id` became a voter of `best`, or from a later
-   * one. An earlier disk of that node may have made promises that its successor has forgotten.
+   * Whether a report comes from the disk that node `id` had when it was added as a voter, or from a
+   * later disk. A report from an earlier disk, such as a restored backup, must not count, because
+   * the leader ignored that disk's promises when it added the node.
    */
   isCurrentDisk(id: NodeId, report: Report | undefined, best: Report): boolean {
     const diskIn = (each: Report | undefined) => each?.disks?.find(([voter]) => voter === id)?.[1];
@@ -73,7 +83,8 @@ export class Quorums {
     const best = this.mostRecent(reports)?.[1];
     if (best === undefined) return false;
     const { voters } = best;
-    // A blank disk may have been wiped, so only all voters together show that the cluster is new.
+    // All logs are empty. That proves a new cluster only if every voter says so, because the empty
+    // ones could be wiped nodes of an existing cluster.
     if (best.position === 0) return voters.every((id) => reports.get(id)?.ready);
     const votes = voters.filter(
       (id) => this.counts(reports.get(id), best) && this.isCurrentDisk(id, reports.get(id), best),
