@@ -116,8 +116,9 @@ export interface KvBackend {
    */
   write(writes: readonly CheckedWrite[], call: WriteCall): Promise<Version>;
   /**
-   * `signal` aborts when the caller aborts or stops iterating, and when the store closes.
-   * `isAsStored` is true for a coordinator of transactions, from which no intent may be hidden.
+   * Yields the keys under `prefix`, and then their changes. `signal` aborts when the caller aborts
+   * or stops iterating, and when the store closes. `isAsStored` is true if the caller is `@ds/txn`,
+   * which must see the provisional writes (intents) of transactions as they are stored.
    */
   watch?(prefix: Uint8Array, signal: AbortSignal, isAsStored?: boolean): AsyncIterable<Change>;
   /** Implements {@link Kv.health}. */

@@ -114,9 +114,9 @@ export class Bookmark {
   }
 
   /**
-   * For implementers: drops a source unless it has advanced beyond `at`. Keeps a bookmark small
-   * when a position that the caller records next implies this one. `connectKv` drops the same
-   * sources on the client.
+   * For implementers: removes a source from the bookmark if it is still exactly at `at`. Use it to
+   * keep a bookmark small when you are about to record a position that implies this one.
+   * `connectKv` removes the same sources from the client's bookmark.
    */
   forget(store: string, source: string, at: Position): void {
     this.#checkStore(store);

@@ -127,14 +127,17 @@ export async function update<V, K, R extends Written<V> | undefined = Written<V>
     try {
       await write();
     } catch (error) {
-      // Concurrent writers filled the key with siblings. A new read lets this write replace them.
-      // A single oversized value is rejected without `key`.
+      // `KV_TOO_LARGE` with a `key` means that concurrent writers have left too many siblings.
+      // Retry, because after a new read this write replaces them. Without a `key`, the value itself
+      // is too large.
       const isCrowded =
         conflicts === 'siblings' && hasCode(error, 'KV_TOO_LARGE') && error.key !== undefined;
       if (isCrowded || hasCode(error, 'KV_CONFLICT')) return { lostWith: error };
       if (!(hasCode(error, 'KV_UNCERTAIN') && isOrdered && entry)) throw error;
-      // A version never recurs, so at most one of the two writes applies. 'absent' can recur.
-      // If the second write fails, even by a conflict, the outcome of the first stays unknown.
+      // The outcome of the write is unknown, so send it once more. It is conditional on a version,
+      // which never recurs, so at most one of the two applies. (That would not hold for the
+      // condition 'absent'.) If the second fails, even by a conflict, the outcome of the first
+      // stays unknown.
       await write().catch(() => Promise.reject(error));
     }
     return { result };

@@ -162,8 +162,9 @@ export class Subject {
   }
 
   /**
-   * For a codec that decodes logical types. A fingerprint omits them, so it could not tell the
-   * values of two versions apart that differ only in a unit or scale.
+   * Rejects a schema that has the fingerprint of a registered version, but other logical types,
+   * such as another unit or scale. Fingerprints omit logical types, so a codec that decodes them
+   * could not tell the values of the two versions apart.
    * @throws {AvroError} `AVRO_INCOMPATIBLE`
    */
   async checkMeaning({ root }: ParsedSchema, signal?: AbortSignal): Promise<void> {

@@ -1,13 +1,14 @@
 /**
- * Failover between the members of one cluster, and authentication.
+ * Failover between the members of one etcd cluster, and authentication.
  *
  * Calls go to one member until it fails. Before a member is used, and again after any failure or
- * lost connection, a handshake gets a token and makes a linearizable read. That proves its cluster
- * id and its contact with a quorum. It matters for writes: etcd reports "no leader" (no effect)
- * with the same status as a timeout (unknown effect), so a write cannot be retried after either.
+ * lost connection, a handshake gets a token and makes a linearizable read. That proves that the
+ * member has the right cluster id and can reach a quorum. Checking first matters for writes,
+ * because a write cannot be retried once it is sent: etcd reports "no leader" (no effect) with the
+ * same status as a timeout (unknown effect).
  *
- * One bad member never fails a call: a handshake's failure is permanent only if no member can do
- * better.
+ * One bad member never fails a call. A failed handshake is reported only after the other members
+ * have been tried too.
  */
 import { deadline, sleep, systemClock } from '@ds/clock';
 import { fromBase64, orAborted, toBase64 } from '@ds/internal';
@@ -199,8 +200,10 @@ export class Members {
   }
 
   /**
-   * Throws once every member has refused the handshake. Credentials and permissions are the same on
-   * all members, so for those it is enough that a whole round has found no member that accepts them.
+   * Records a refused handshake, and throws `KV_REJECTED` once every member has refused.
+   * Credentials and permissions are the same on all members. For those, it throws as soon as one
+   * member refuses for the second time, since a whole round has then found no member that accepts
+   * them.
    */
   #countRefusal(refusing: Set<Gateway>, error: HandshakeRefusal): void {
     const isRepeated = typeof error.failure === 'number' && refusing.has(error.gateway);
@@ -211,8 +214,9 @@ export class Members {
   }
 
   /**
-   * Whether the token may be the reason for a refusal. One that is older than a change of roles has
-   * the status of an invalid request, but it also fails a request that is known to be valid.
+   * Whether a request was refused because its token is stale. After a change of roles, etcd refuses
+   * an old token with the same status as an invalid request. To tell the two apart, this sends a
+   * request that is known to be valid: if that fails too, the token is the reason.
    */
   #isStale(link: Link, signal: AbortSignal): Promise<boolean> {
     return this.probe(link, signal).then(
@@ -222,8 +226,9 @@ export class Members {
   }
 
   /**
-   * gRPC refuses a message over its limit with the status of an exceeded quota, which etcd also
-   * gives to applied writes. Only the former refuses a read that is no larger than `body`.
+   * Whether a request failed because it was too large. gRPC reports that with the same status that
+   * etcd uses for an exceeded quota, after which a write may have been applied. To tell the two
+   * apart, this sends a read of about the same size, which only the size limit would refuse.
    */
   async #isTooLarge(link: Link, body: object, signal: AbortSignal): Promise<boolean> {
     const prefix = fromBase64(this.#options.probeKey);

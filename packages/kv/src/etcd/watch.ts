@@ -72,8 +72,9 @@ async function* follow(
     try {
       const link = await orAborted(members.link(), signal);
       monitor(source, link, ending).catch((error: unknown) => ended.abort(error));
-      // The stream starts at the last revision seen, not after it: compaction at revision R drops
-      // the deletes of R, but etcd still accepts a watch that starts at R.
+      // Start at the last revision seen, not after it, and skip that revision's events below.
+      // Compaction at revision R drops the deletes of R, but etcd still accepts a watch that starts
+      // at R, which would silently miss them.
       const body = { create_request: { ...keyspace.span(prefix, lt), start_revision: `${seen}` } };
       const start = seen;
       const call = { path: '/v3/watch', body, token: link.token, signal: ending };
@@ -98,16 +99,18 @@ async function* follow(
       ended.abort();
     }
     await sleep(systemClock, RETRY_DELAY_MS, signal);
-    // A cancelled watch has no status code. This read renews the token, finds a working member, or
-    // reports missing permissions. A lower revision means that the cluster was restored.
+    // etcd does not say why it cancelled a watch, so make a read. The read renews the token, finds
+    // a working member, or reports missing permissions. If it returns a lower revision than was
+    // already seen, the cluster was restored, and the watcher needs a reset.
     if (BigInt((await list(prefix, 1)).revision) < seen) return;
   }
 }
 
 /**
- * Rejects when the member stops answering, which an idle stream does not reveal, or when the user
- * has lost access. etcd checks a stream's token only when the watch is created, so an expired token
- * is renewed for the probes alone. Restarting a quiet stream would ask for a compacted revision.
+ * Probes the member periodically beside a watch stream. Rejects when the member stops answering,
+ * which an idle stream does not reveal, or when the user has lost access. If the token expires, it
+ * is renewed only for the probes, because etcd checks a stream's token only at the start.
+ * Restarting a quiet stream instead would ask for an old revision, which may have been compacted.
  */
 async function monitor(source: WatchSource, first: Link, signal: AbortSignal): Promise<never> {
   let link = first;

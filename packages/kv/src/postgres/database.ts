@@ -101,17 +101,19 @@ export class Session {
   }
 
   /**
-   * Like `json`, outside a transaction. A backend that waits for a table lock does not notice a
-   * closed connection, so without the timeout each abandoned read would occupy a connection slot.
+   * Like `json`, but for a read outside a transaction, with a `lock_timeout`. A server process that
+   * waits for a table lock does not notice that its connection was closed. Without the timeout,
+   * each abandoned read would keep one of the server's connections occupied.
    */
   read<T>(text: string, timeoutMs: number): Promise<T> {
     return this.json(`SELECT set_config('lock_timeout', '${Math.ceil(timeoutMs)}', true); ${text}`);
   }
 
   /**
-   * Begins a transaction that does not depend on the defaults of the role or database. READ
-   * COMMITTED lets a statement see the commits that an earlier lock waited for. The timeouts keep
-   * a client that is cut off from holding a lock, or a place in its queue, until TCP notices.
+   * Begins a transaction that does not depend on the defaults of the role or database. With READ
+   * COMMITTED, a statement that follows a wait for a lock sees what the lock's previous holder
+   * committed. The timeouts ensure that a client that is cut off does not hold a lock, or wait for
+   * one, until TCP notices.
    */
   async begin(timeoutMs: number): Promise<void> {
     await this.run(`

@@ -4,8 +4,9 @@ import type { KvHealth } from '../kv.ts';
 import { type Database, failed, HAS_STANDBY_NAMES, withSession } from './database.ts';
 
 /**
- * A standby that is down still has its slot, and may be promoted later. Logical slots feed other
- * databases or change capture, so their connections do not count. Every role may read these views.
+ * SQL that tests whether the server has a physical standby. One that is down counts if it has a
+ * replication slot, because it may be promoted later. Connections of logical slots do not count,
+ * because they feed other databases or change capture. Every role may read these views.
  */
 export const HAS_STANDBYS = `(EXISTS (SELECT FROM pg_replication_slots WHERE slot_type = 'physical')
   OR EXISTS (SELECT FROM pg_stat_replication WHERE pid NOT IN (

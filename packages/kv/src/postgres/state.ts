@@ -1,12 +1,12 @@
 /**
- * The `state` row, which names a point in the store's history.
+ * The row of the table `state`, which names the latest point in the store's history.
  *
- * A promoted standby or a restored backup may lack the last revisions, and assigns their numbers
- * again. The first write in each run of a server therefore starts a new timeline, and only the pair
- * of timeline and revision is unique.
+ * Each write gets the next revision number. A promoted standby or a restored backup may lack the
+ * last revisions, and then assigns their numbers again. The first write after each start of a
+ * server therefore begins a new timeline, and only the pair of timeline and revision is unique.
  *
- * Release 0.3.0 uses the server's WAL timeline instead. While both write, the row alternates between
- * two timelines, and `history` stays correct for either.
+ * Release 0.3.0 uses the server's WAL timeline instead. While both releases write, the row
+ * alternates between two timelines, and `history` stays correct for either.
  */
 import { Bookmark } from '../bookmark.ts';
 import { KvError } from '../errors.ts';
@@ -39,8 +39,8 @@ export function timelineFor(
   nowMs: number,
 ): Pick<State, 'timeline' | 'history'> {
   const { run: lastRun, timeline: lastTimeline = 0, ...ends } = state.history;
-  // Bookmarks need timelines to increase. The time keeps a number from recurring after a failover
-  // that has lost the whole timeline.
+  // A new timeline must be higher than the last, because bookmarks compare them. It is also at
+  // least the current time, so that its number does not recur if a failover loses all record of it.
   const timeline =
     run === lastRun ? lastTimeline : Math.max(lastTimeline + 1, state.timeline + 1, nowMs);
   if (timeline === state.timeline) return state;

@@ -80,9 +80,9 @@ export async function openTables(session: Session, database: Database): Promise<
 }
 
 /**
- * Proves with a commit that the synchronous standbys acknowledge writes. Their `sync_state` is
- * hidden from roles without `pg_read_all_stats`. The row is not the one that writers lock, because
- * a commit keeps its locks for as long as it waits.
+ * Makes a test commit to prove that the synchronous standbys acknowledge writes. Reading their
+ * `sync_state` is no alternative, because that needs the role `pg_read_all_stats`. The commit
+ * updates another row than the one that writers lock, because it keeps its locks while it waits.
  */
 export async function verifyStandbys(session: Session, database: Database): Promise<void> {
   await session.begin(database.timeoutMs);

@@ -65,7 +65,10 @@ const MAX_GROUP_BYTES = 4 * 2 ** 20;
 /** More than a transaction can add, so that removal keeps up. */
 const MAX_EXPIRED_TOMBSTONES = 4 * MAX_GROUP_WRITES;
 
-/** Rows that are restored into the existing tables start no timeline, so versions have a random part. */
+/**
+ * What a version is made of. `nonce` is random, so that versions do not recur even after a restore
+ * that only loads rows into the existing tables, and so begins no new timeline.
+ */
 interface Stamp extends Point {
   readonly nonce: string;
 }
@@ -152,7 +155,8 @@ export class Writer {
       this.#options.onCommit();
     } catch (cause) {
       const error = failed(cause);
-      // A refusal may rest on a write of the same group, whose outcome is unknown.
+      // A write that was not accepted certainly had no effect. Still, do not report its failed
+      // condition: that may be due to an earlier write of this group, whose outcome is unknown.
       const harmless = error.code === 'KV_UNCERTAIN' ? failed(error.cause) : error;
       for (const pending of group) pending.settle({ error: pending.point ? error : harmless });
     } finally {
@@ -235,7 +239,8 @@ export class Writer {
   ): Promise<Map<string, Version>> {
     const keys = checkedKeys(group);
     if (keys.length === 0) return new Map();
-    // The result omits the keys: a server that is blocked on sending it would keep the lock.
+    // Return only the versions, not the keys, to keep the result small. A server that is blocked on
+    // sending a large result to a stalled client would keep the write lock.
     const found = await session.json<(Version | null)[]>(
       `SELECT to_json(ARRAY(
          SELECT (SELECT version FROM ${this.#database.schema}.entries WHERE key = decode(k, 'base64'))

@@ -228,9 +228,11 @@ class Client {
   }
 
   /**
-   * A coordinator of transactions marks its calls, but a wrapper may drop the mark, and a router on
-   * top of this client sets none. Both read a key that starts with a zero byte before any other, so
-   * after an unmarked call with such a key, no call is plain.
+   * Chooses how to label a call for a served router of `@ds/shard`, which hides the intents of
+   * transactions from plain calls. `@ds/txn` marks its calls to see them (`isMarked`). But a
+   * wrapper of this `Kv` may drop the mark, and another router on top of this client never sets it.
+   * Both kinds of caller first read a key that starts with a zero byte. After one unmarked call
+   * with such a key, no call of this client is therefore labelled as plain.
    */
   #wrapperOf(isMarked: boolean, key: Uint8Array): Wrapper | undefined {
     if (key[0] === 0) {

@@ -1,11 +1,11 @@
 /**
  * Sends a client's calls to one server, and moves on to the next when that fails.
  *
- * A server must answer a hello before it gets a call, so that an unresponsive one is skipped while
- * the outcome of a write is still known.
+ * A server must answer a hello before it gets a call. An unresponsive server is thus skipped before
+ * a write is sent to it, which would leave the write's outcome unknown.
  *
- * Reads and writes share the frames of a `CallChannel` if the server offers it. Traced calls and the
- * rarer kinds travel one by one, through `Requests`.
+ * If the server supports it, several reads and writes share one message (a frame of `CallChannel`).
+ * Traced calls and the rarer kinds of request are sent one by one, through `Requests`.
  *
  * Invariant: a write is sent again only if the previous attempt is known to have had no effect.
  * Cost: one round trip per call, plus one per connection.
@@ -118,7 +118,8 @@ export class Failover {
 
   call<T>(call: RemoteCall<T>): Promise<T> {
     return this.#retry(call.signal, (server, welcome, leftMs) => {
-      // A read leaves time for other servers. A write cannot be repeated, so it may use all of it.
+      // A read gets only a share of the timeout, which leaves time to try other servers. A write
+      // cannot be repeated once it is sent, so it may use all the time that is left.
       const { timeoutMs, servers } = this.#options;
       const shareMs = call.isWrite ? leftMs : timeoutMs / Math.min(servers().length, 3);
       return this.send(server, call, Math.min(leftMs, shareMs), welcome);
@@ -371,7 +372,10 @@ function requestOf(
   return call.wrapper && welcome?.hidesIntents ? [call.wrapper, request] : request;
 }
 
-/** The server's bookmark implies the one that was sent, including the sources that it has dropped. */
+/**
+ * Updates the caller's bookmark from the one in the server's response. The server's implies
+ * everything in the one that was sent, so sources that it has dropped are dropped here too.
+ */
 function supersede(bookmark: Bookmark, sentText: string | null | undefined, text: string): void {
   const received = new Bookmark(text);
   const { store } = received;

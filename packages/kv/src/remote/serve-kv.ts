@@ -1,9 +1,10 @@
 /**
  * Serves a `Kv` to the clients of `connectKv`.
  *
- * Calls arrive in the frames of a `CallChannel`, or one by one through `Requests`: handshakes,
- * watches, traced calls, and all calls of a client of 0.3.0. The network may duplicate either, so
- * both kinds of write pass the replay window of the client's session, which ends with its connection.
+ * Most calls arrive several to a message, in the frames of a `CallChannel`. Handshakes, watches,
+ * traced calls and all calls of a client of 0.3.0 arrive one by one, through `Requests`. The
+ * network may duplicate either kind of message. Every write is therefore checked against the
+ * sequence numbers already seen in the client's session, which lasts as long as its connection.
  *
  * Invariant: a write request reaches the store at most once. Cost: 8 KiB per client.
  */
@@ -119,9 +120,10 @@ const MAX_CALLS = 16_384;
 const EMPTY = /* @__PURE__ */ new Uint8Array(0);
 
 /**
- * A client learns of a drain only from a rejection, so its next writes may be in transit when the
- * last call ends. The server lingers for them. It counts ticks, because a single timer could expire
- * during a stall of the event loop, before the sockets are read.
+ * A draining server stays open for this many idle ticks after its last call. A client learns of the
+ * drain only when a call is rejected, so more of its writes may still be in transit. The wait
+ * counts several short ticks, because one long timer could expire during a stall of the event loop,
+ * before the sockets have been read.
  */
 const LINGER_TICKS = 10;
 const DRAIN_TICK_MS = 20;

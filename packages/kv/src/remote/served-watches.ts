@@ -72,7 +72,8 @@ export class ServedWatches {
       void cursor.fill(this.#kv, prefix, room, oversize, isPlain);
     }
     const cursor = this.#cursors.get(key);
-    // `authorize` has seen the prefix of this poll, so that must be the one that the cursor reads.
+    // `authorize` has approved only the prefix in this poll. Refuse the poll if its watch id
+    // belongs to a cursor that reads another prefix.
     if (cursor?.prefix !== byteString(prefix)) return null;
     const page = await cursor.page(number, Math.min(waitMs, MAX_WAIT_MS));
     if (page?.length === 0) void this.#probe();
