@@ -1,15 +1,16 @@
 /**
- * Decides who may vote. Paxos assumes that an acceptor never forgets, but operators erase, restore
- * and swap disks (Chandra, Griesemer and Redstone, "Paxos Made Live", 2007, section 5.1). Members
- * therefore exchange a `hello`, and compare their disks with what the others remember:
+ * Decides which members may vote. Paxos assumes that an acceptor never forgets, but operators
+ * erase, restore and swap disks (Chandra, Griesemer and Redstone, "Paxos Made Live", 2007, section
+ * 5.1). Members therefore exchange a `hello`, and compare their disks with what the others
+ * remember:
  *
- * - Empty disks found an installation only if all members have one. Its id lists the founders'
- *   disks, so an empty disk that is not listed knows that it replaces a lost one.
- * - Each member counts its progress, and its peers store the count. A disk that starts below a
- *   stored count was restored from a copy.
- * - Members of different installations exchange nothing else.
+ * - A new installation (a group with its data) is created only if all members have empty disks. Its
+ *   id lists those disks, so an empty disk that is not listed knows that it replaces a lost one.
+ * - Each member counts its progress, and its peers store the count. A disk that starts with a lower
+ *   count than a peer has stored was restored from a copy.
+ * - Members of different installations exchange nothing but the hello.
  *
- * Invariant: a member that is known to have lost state is stale, and does not vote until the
+ * Invariant: a member that is known to have lost state is "stale", and does not vote until the
  * protocol has recovered that state from the others.
  */
 import {
@@ -86,7 +87,10 @@ export class Identity {
   readonly #boots = new Map<NodeId, number>();
   /** The latest recent hello of each connected peer. */
   readonly #hellos = new Map<NodeId, Hello>();
-  /** No earlier run of this member can have announced more, unless the disk was restored. */
+  /**
+   * The progress count on the disk at this start. If a peer remembers a higher count from an
+   * earlier run of this member, the disk was restored from a copy.
+   */
   #progressAtBoot: number;
   #durableProgress = 0;
   #hasVoted = true;
@@ -133,9 +137,10 @@ export class Identity {
   }
 
   /**
-   * The members from all of which this stale one must recover, once that is possible. A majority
-   * would not do: any member may still hold a promise that this one has forgotten. Only members
-   * that have lost their own state since, and with it their proposals, are left out.
+   * The members from which this stale member must recover its state, or undefined while one is
+   * unreachable. It needs all of them and not just a majority, because any member may still rely on
+   * a promise that this one has forgotten. Only members that have lost their own state are left
+   * out, since they have forgotten their proposals too.
    */
   recoverySources(): NodeId[] | undefined {
     if (this.standing !== 'stale' || this.absent().length > 0) return undefined;
@@ -197,7 +202,8 @@ export class Identity {
     if (isRecent) this.#hellos.set(from, hello);
     else if (isNewBoot) this.#hellos.delete(from);
     this.#review();
-    // Also before the echo: once the peer has that, it replaces its count with that of this run.
+    // Check for a restore even if this hello does not echo our boot id yet. Once the peer has our
+    // echo, it overwrites the count that it remembered with that of this run.
     if (this.#isOurs(hello)) this.#detectRestore(hello.watermark);
     if (isNewBoot || !isRecent) this.greet([from]);
     this.#options.onChange();
@@ -275,7 +281,10 @@ export class Identity {
     if (this.standing !== 'diverged') this.setStanding('stale');
   }
 
-  /** A stale peer's count is ignored, so that the evidence outlives a crash of that peer. */
+  /**
+   * Stores a peer's progress count. A stale peer's count is ignored, so that the higher count which
+   * proved its restore stays stored, even if that peer crashes before it has recovered.
+   */
   #raiseWatermark(peer: NodeId, { boot, progress, isIntact }: Hello): void {
     const { members, watermarks } = this.#record;
     const position = members.indexOf(peer);

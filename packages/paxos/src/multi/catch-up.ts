@@ -70,7 +70,8 @@ export class CatchUp {
 
   async #run(): Promise<void> {
     const [member, log] = [this.#member, this.#log];
-    // While the others accept puts, following them would use up the reserve of a full disk.
+    // On a full disk, catch up only if no majority has space either. Otherwise the others keep
+    // accepting puts, and storing those would use up the reserve that deletes need.
     const hasRoom = (): boolean => !member.disk.space.isFull || member.isOutOfSpace();
     while (log.appliedSlot < this.#target.slot && hasRoom() && (await this.#fetch())) {
       member.guard(this.onProgress);
@@ -91,7 +92,8 @@ export class CatchUp {
     if (response[0] !== 'chosen') return false;
     // Commits may have advanced the log in the meantime.
     const values = response[1].slice(log.appliedSlot + 1 - first);
-    // `spawn` would see an error too late to keep half of a batch off the disk.
+    // `guard` stops the member synchronously if applying a batch throws. An error that only
+    // rejected this task would be noticed too late to keep half of the batch off the disk.
     for (const value of values) this.#member.guard(() => log.append(value));
     return response[1].length > 0;
   }
@@ -131,7 +133,8 @@ export class CatchUp {
     const limit = member.within(this.#timeoutFactor * this.#timeoutMs);
     const response = await this.#calls.call(source, request, limit);
     if (member.stopped) throw member.stopped;
-    // A slow link needs longer for a full page. A short response in time says that it has recovered.
+    // Adapt the timeout: double it after it has expired, because a slow link needs longer for a
+    // full page, and halve it again after a timely response with chosen values.
     if (member.isOver(limit))
       this.#timeoutFactor = Math.min(2 * this.#timeoutFactor, TIMEOUT_FACTOR.max);
     else if (response[0] === 'chosen')

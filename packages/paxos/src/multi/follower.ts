@@ -70,7 +70,9 @@ export class Follower {
     if (round === 0 || !member.identity.isVoter()) return;
     const isCurrent = ballot >= log.acceptor.promised;
     if (isCurrent) member.send(from, { type: 'confirmed', ballot, round });
-    // A leader that lacks chosen slots must run phase 1 again. It ignores this if the commit is old.
+    // Reject a leader whose ballot is outdated, or that lacks slots which this member has applied,
+    // so that it runs phase 1 again. If this commit was merely delayed, the leader ignores the
+    // rejection.
     if (!isCurrent || slot < log.appliedSlot) this.#reject(from);
   }
 
@@ -82,9 +84,10 @@ export class Follower {
   }
 
   /**
-   * The leader of `ballot` says that all slots up to `slot` are chosen. A leader goes past a slot
-   * only when its own proposal is chosen, so a vote in its ballot is for the chosen value. A vote
-   * in any other ballot may have lost, and the value must be fetched.
+   * Handles the news from the leader of `ballot` that all slots up to `slot` are chosen. A leader
+   * moves past a slot only when its own proposal for it is chosen. If this member voted in that
+   * ballot, its vote is therefore the chosen value, and is applied. A vote in any other ballot may
+   * have lost, so the chosen value is then fetched from the leader.
    */
   learn(leader: NodeId, ballot: Ballot, slot: number): void {
     const log = this.#log;

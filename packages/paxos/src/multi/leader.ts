@@ -28,7 +28,10 @@ interface Proposal {
 }
 
 export class Leader {
-  /** Whether its first slot is chosen, and with it all that lower ballots have left behind. */
+  /**
+   * Whether this leader's first proposal is chosen. From then on, it knows every value that earlier
+   * leaders may have chosen, and can serve calls.
+   */
   isEstablished = false;
   readonly #options: ProposerOptions;
   readonly #member: Member<Message>;
@@ -89,8 +92,9 @@ export class Leader {
   }
 
   /**
-   * Starts a linearizable read. If the returned condition comes to hold, a majority had promised no
-   * higher ballot after this call, so no other leader had chosen anything by then.
+   * Starts the leadership check for a linearizable read, and returns a function that tells whether
+   * it has succeeded. Success means that a majority confirmed this ballot after the call, so no
+   * other leader can have chosen anything before it.
    */
   confirm(): () => boolean {
     const round = this.#round + 1;
@@ -107,8 +111,10 @@ export class Leader {
   }
 
   /**
-   * A large proposal may still be in transit, and copies would only queue up behind it. It counts
-   * as lost once the acceptor has confirmed a later round, and has had a heartbeat to sync its vote.
+   * Resends the proposal to acceptors that have not voted. A large proposal may still be in
+   * transit, and copies would only queue up behind it. It is therefore resent only once the
+   * acceptor has answered a later message, and has then had one more heartbeat interval to sync its
+   * vote.
    */
   #retransmit(proposal: Proposal): void {
     this.#sendAccept(proposal, proposal.overdue);
@@ -171,7 +177,8 @@ export class Leader {
     { value, needsSpace, voters, sentAfterRound }: Proposal,
     acceptors: readonly NodeId[],
   ): void {
-    // A proposal cannot be withdrawn. If full disks block it, it would block all deletes too.
+    // Let acceptors use their disk's reserve for deletes, and for any proposal once no majority has
+    // space. A proposal cannot be withdrawn, so one that is stuck would block all later deletes.
     const useReserve = !needsSpace || this.#member.isOutOfSpace();
     const [ballot, slot] = [this.#ballot, this.#chosenSlot + 1];
     for (const to of acceptors) {

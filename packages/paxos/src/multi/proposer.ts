@@ -95,9 +95,10 @@ export class Proposer {
   }
 
   /**
-   * Replaces the state that this member's acceptor has lost. Once every source has promised a new
-   * ballot, the forgotten promises are all lower, and a forgotten vote that helped to choose a value
-   * shows in the replies. The leader is preempted, and runs phase 1 again.
+   * Restores the state that this member's acceptor has lost, by running phase 1 with all `sources`.
+   * Once each has promised the new ballot, every promise that this member forgot is lower, and so
+   * no longer matters. If a forgotten vote helped to choose a value, that value appears in the
+   * replies. The new ballot preempts the current leader, which runs phase 1 again.
    */
   async #recover(sources: readonly NodeId[]): Promise<boolean> {
     const { member, log } = this.#options;

@@ -138,7 +138,8 @@ export class Replica {
     if (!this.#member.hasQuorum()) return false;
     if (disk.isBacklogged || this.#catchUp.isReceivingSnapshot) return false;
     if (!disk.space.isFull) return true;
-    // Deletes need a leader also when all disks are full, but it must be able to catch up.
+    // A member with a full disk leads only if all disks are full, since deletes still need a leader
+    // then. Even so, it must have room for the slots that it has missed.
     return !this.#catchUp.lacksSpace && identity.voters().every(({ isFull }) => isFull);
   }
 
@@ -172,7 +173,8 @@ export class Replica {
     try {
       await this.#member.until(() => submission.result !== undefined, limit);
     } catch {
-      // An abort or a stop is reported like the deadline. After `RETRY`, the caller meets it again.
+      // After an abort or a stop, answer as after a timeout. If the answer is `RETRY`, the caller's
+      // next wait throws the same error again, so it is not lost.
     }
     return submission.result ?? (this.#queue.withdraw(submission) ? RETRY : UNCERTAIN);
   }

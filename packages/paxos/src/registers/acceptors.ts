@@ -51,7 +51,8 @@ export class Acceptors {
       this.#save(name, acceptor);
       member.replyDurably(from, { type: 'accepted', id, name, ballot });
     } else if (ballot < acceptor.promised) {
-      // Not for an equal ballot: that is a duplicate, whose promise may still be on its way.
+      // Reject only a lower ballot. An equal one is a duplicate of a prepare that was already
+      // promised, and that promise may still be on its way to the proposer.
       member.send(from, { type: 'rejected', id, name, ballot: acceptor.promised });
     }
   }
@@ -104,10 +105,11 @@ export class Acceptors {
 }
 
 /**
- * Prepares a stopped member's engine to be copied to all members. It may have learned a value
- * without voting for it. The votes that chose the value are about to be discarded, and a member
- * that later recovers copies only votes. A vote for a chosen value is safe, so this can be
- * interrupted. The caller's next durable write syncs it.
+ * Turns each value that a stopped member has learned into a vote of its own, before its engine is
+ * copied to all members. The member may have learned a value without voting for it. The other
+ * members' votes are about to be discarded, and a member that later recovers copies only votes, so
+ * the value could be lost. Voting for a chosen value is always safe, so this may be interrupted.
+ * The caller's next durable write syncs it.
  */
 export async function voteForLearnedValues(store: KeyValueStore): Promise<void> {
   const lt = Uint8Array.of(CHOSEN + 1);

@@ -89,8 +89,9 @@ export class Proposer {
   }
 
   /**
-   * Whether a majority has not voted, so that nothing is chosen. One vote proves nothing: a later
-   * ballot may miss it. The learner must then run a ballot, and finish the proposal (section 2.3).
+   * Whether a majority reports that it has not voted, which proves that no value is chosen. If some
+   * have voted, the answer is open, because a later ballot may or may not pick up their value. The
+   * caller must then run a ballot itself, which settles the matter (section 2.3).
    */
   async isUnwritten(name: string, attempts: Attempts): Promise<boolean> {
     const member = this.#member;
@@ -133,7 +134,8 @@ export class Proposer {
     try {
       const chosen = await this.#runBallot(name, proposal, attempts);
       if (chosen !== undefined) return chosen;
-      // A rival needs about as long for a phase as this attempt took, whatever the network and disks.
+      // If a rival preempted this attempt, wait long enough for it to finish. The duration of this
+      // attempt estimates what the rival needs, on any network and disks.
       const rivalMs = attempts.rival > rival ? member.clock.monotonic() - startedAt : 0;
       const boundMs = backoffMs(attempts.failed, FIRST_BACKOFF_MS, MAX_BACKOFF_MS) + 2 * rivalMs;
       const pause = member.within(rivalMs + jitterMs(boundMs, member.random), limit);
