@@ -7,8 +7,9 @@ import { type BroadcastRecord, measurePayload, PIGGYBACK_BYTES } from './message
 import { RumorQueue } from './rumor-queue.ts';
 
 /**
- * A broadcast that has fallen out of the window counts as seen. A cache of recent ids would take it
- * for new, and nodes would forward old broadcasts to each other forever.
+ * How many of an origin's latest sequence numbers are tracked. An older broadcast counts as already
+ * seen. With a plain cache of recent ids it would count as new, and nodes would forward old
+ * broadcasts to each other forever.
  */
 const REPLAY_WINDOW = 2_048;
 
@@ -49,7 +50,8 @@ export class Broadcasts {
   admit({ origin, boot, sequence }: BroadcastRecord, table: MemberTable): boolean {
     let windows = this.#windows.get(origin);
     if (!windows?.has(boot)) {
-      // Only the current run of a known member gets a window, so a discarded one never reopens.
+      // Start tracking only the current run of a known member. An earlier run's window may have
+      // been discarded, and a new one would let its broadcasts be delivered again.
       if (table.records.get(origin)?.boot !== boot) return false;
       windows ??= new Map();
       this.#windows.set(origin, windows.set(boot, new ReplayWindow(REPLAY_WINDOW)));

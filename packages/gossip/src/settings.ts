@@ -124,7 +124,10 @@ export function suspicionMs(settings: GossipSettings, n: number, confirmations: 
   return Math.max(min, max - (max - min) * progress);
 }
 
-/** The floor of 2 keeps a cluster of under ten nodes from missing one rumor in a few hundred. */
+/**
+ * How often a node sends each rumor. The factor is at least 2, because with 1, a cluster of under
+ * ten nodes would miss about one rumor in a few hundred.
+ */
 export function retransmitLimit(settings: GossipSettings, n: number): number {
   return settings.retransmitMultiplier * Math.max(2, Math.ceil(Math.log10(n + 1)));
 }

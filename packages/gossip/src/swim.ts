@@ -132,8 +132,9 @@ export class GossipCore {
   receive(now: number, from: NodeId, { body, records, broadcasts }: Message): void {
     if (from === this.#self.id) return;
     for (const record of records) {
-      // After a partition, each side's table lists the other as dead. The members get the chance
-      // to refute that, or healing would make each side declare its own members dead.
+      // After a partition, each side's table lists the other side as dead. Treat such a record only
+      // as a suspicion, which the member can refute. Otherwise, exchanging tables would make each
+      // side declare its own members dead.
       const isDisputed =
         body.type === 'sync' &&
         record.state === 'dead' &&
@@ -178,8 +179,9 @@ export class GossipCore {
   }
 
   /**
-   * Tells the `connected` members directly. Gossip alone can spend every transmission on members
-   * that are gone or not yet connected, and this node will not be there to repeat it.
+   * Announces that this node is leaving, and also tells each `connected` member directly. Gossip
+   * alone might send all its copies to members that are gone or not yet connected, and this node
+   * will not be there to repeat the news.
    */
   leave(connected: Iterable<NodeId> = []): void {
     if (this.#self.state === 'left') return;
