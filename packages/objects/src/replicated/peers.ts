@@ -83,7 +83,8 @@ export class Peers {
       return this.#local(request, signal) as Promise<Responses[R['type']]>;
     }
     const { timeoutMs } = this.#options;
-    // Each node of a pipeline waits less than the one before it, and so can name the culprit.
+    // The timeout grows with the number of nodes that the request passes through. Each node then
+    // times out before the one that called it, and can report which node failed.
     const hops = request.type === 'write' ? request.forward.length + 1 : 1;
     const wait = isLastResort || this.#isConnected(node);
     try {
