@@ -75,7 +75,10 @@ export const compareKeys = (a: SortKey, b: SortKey): number => a[0] - b[0] || a[
 export class StateIndexBuilder {
   /** The current entries of each job that the run changes. A removed job has none. */
   readonly #jobs = new Map<number, (readonly [Section, IndexEntry])[]>();
-  /** The jobs whose last change is a bare update. They are in `unknown` until they are placed. */
+  /**
+   * The jobs whose last change is a *bare* update: one that does not say which log record holds the
+   * job, as earlier releases write. They are in the section `unknown` until that record is found.
+   */
   readonly #bare = new Map<number, BareUpdate>();
   #absorbed: readonly Range[] = [];
 
