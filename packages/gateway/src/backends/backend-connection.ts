@@ -51,15 +51,17 @@ export class BackendConnection extends Client {
     socket._write = (chunk, encoding, done) =>
       write(chunk, encoding, this.#readFirst(socket, done));
     socket._writev = (chunks, done) => writev(chunks, this.#readFirst(socket, done));
-    // On this code undici completes a body that has no length, but it is cut off (RFC 9112, 8).
+    // Rename the error code, so that undici reports a failure. On ECONNRESET it would treat a body
+    // without a declared length as complete, although the reset has cut it off (RFC 9112, 8).
     socket.prependListener('error', (error: NodeJS.ErrnoException) => {
       if (error.code === 'ECONNRESET') error.code = 'ECONNABORTED';
     });
   }
 
   /**
-   * A backend may reject an upload and close without reading it (RFC 9112, 9.5). The failed write
-   * would destroy the socket with that response unread, so it waits until undici has read to the end.
+   * Delays the error of a failed write until the socket has been read to its end. A backend may
+   * reject an upload and close without reading it (RFC 9112, 9.5). Reporting the failed write
+   * immediately would destroy the socket while the backend's response is still unread.
    */
   #readFirst(socket: Socket, done: WriteCallback): WriteCallback {
     return (error) => {

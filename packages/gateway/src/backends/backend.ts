@@ -39,8 +39,9 @@ export interface Backend {
 /** Minimum time for which a body may stall. */
 const IDLE_MS = 30_000;
 /**
- * For how long a caller may seem to read nothing. The kernel buffers megabytes and asks for more
- * only when a third are gone, so a slow but steady reader shows progress only every few minutes.
+ * A caller that seems to read nothing for this long is disconnected. The limit is long because the
+ * kernel buffers megabytes, and asks for more only when a third of them are gone. A slow but steady
+ * reader therefore shows progress only every few minutes.
  */
 const STALLED_READER_MS = 1_800_000;
 const SHORT_BODY_BYTES = 65_536;
@@ -134,7 +135,8 @@ export class BackendClient {
     let pool = pools.get(address);
     if (!pool) {
       const connect: buildConnector.connector = (target, done) => {
-        // SNI must not be an IP address. Without it, the certificate must name the pool's address.
+        // TLS forbids an IP address as the server name (SNI), so send no name in that case. The
+        // certificate is then checked against the address that the pool connects to.
         this.#connect(isIP(target.servername ?? '') ? { ...target, servername: '' } : target, done);
       };
       pool = new Pool(address, {

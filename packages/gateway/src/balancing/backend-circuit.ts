@@ -50,7 +50,9 @@ export class BackendCircuit {
   }
 
   /**
-   * Returns the permit for {@link report}, or undefined if the request passes an open circuit.
+   * Decides whether a request may go to this backend, and returns the breaker's permit for
+   * {@link report}. Returns undefined if the circuit is open but the request may pass anyway,
+   * because the backend is reachable and this URL has not failed recently.
    * @throws {ResilienceError} `RESILIENCE_OPEN`
    */
   admit(request: ProxyRequest): number | undefined {

@@ -19,14 +19,19 @@ export function isHedgeable(request: ProxyRequest): boolean {
   );
 }
 
-/** Whether the response may only say that another attempt has spent a link that works once. */
+/**
+ * Whether this response might only mean that an earlier attempt of the same request has used up a
+ * link that works once. Such a response must not win while that attempt is still running.
+ */
 function mayBeRefusal({ status }: ProxyResponse): boolean {
   return status >= 400 || TEMPORARY_REDIRECTS.includes(status);
 }
 
 /**
- * Resolves with the first response below 500, or else settles like the attempt that ends last. A
- * possible refusal starts no further attempt, and wins only once all earlier ones have failed.
+ * Runs `attempt`, and starts another each time `delayMs` passes without a response. Resolves with
+ * the first response below 500, or else settles like the attempt that ends last. A response for
+ * which `mayBeRefusal` is true starts no further attempt, and is used only after all earlier
+ * attempts have failed.
  * @param mayHedge decides on each further attempt
  */
 export function hedged(

@@ -126,8 +126,8 @@ export class Service {
   }
 
   /**
-   * Opens a circuit on the word of another gateway. The last closed circuit stays closed, because
-   * the fault may lie with that gateway's network.
+   * Opens a backend's circuit because another gateway has reported it as failing. It never opens
+   * the service's last closed circuit, because the fault may be in that gateway's network.
    */
   suspect(address: string): void {
     const member = this.#members.get(address);
@@ -201,7 +201,10 @@ export class Service {
     return { member: this.#members.get(node)!, end };
   }
 
-  /** The backends that were tried, and those with an open circuit unless no other is left. */
+  /**
+   * The backends that the next attempt should avoid: those that the request has tried, and those
+   * with an open circuit. If that would be all of them, only the tried ones are avoided.
+   */
   #avoided(tried: readonly string[]): readonly string[] {
     let avoided = tried;
     for (const [address, { circuit }] of this.#members) {

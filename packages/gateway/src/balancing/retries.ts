@@ -3,8 +3,9 @@
  *
  * A request is retried only if it was never sent or its method is idempotent. If no retry follows,
  * the last response is passed on, whatever its status. A retry avoids the backends that the request
- * has tried, or the balancer could make it the probe of a dead one and use up its attempts.
- * A hedged attempt (hedging.ts) counts like a retry.
+ * has tried. Otherwise the balancer could keep choosing a dead backend, to test whether it has
+ * recovered, and use up all the request's attempts. A hedged attempt (hedging.ts) counts like a
+ * retry.
  */
 import { sleep, systemClock } from '@ds/clock';
 import { RateLimitError } from '@ds/ratelimit';

@@ -17,7 +17,10 @@ export interface BodySpace {
   readonly maxSmallBytes: number;
   readonly maxLargeBytes: number;
   readonly large: LargeBodies | undefined;
-  /** Evicts large bodies, after the disk has filled with this much of a body still to come. */
+  /**
+   * Called when the disk is full, with the number of bytes of this body that are still to be
+   * written. It evicts other large bodies to make room.
+   */
   readonly makeRoom: (missingBytes: number) => void;
   /** The fill that is writing each key's large body. Others pass theirs through. */
   readonly writers: Map<string, Fill>;
@@ -36,7 +39,10 @@ export interface BodyCopyOptions {
   readonly done: (body: StoredBody | undefined) => void;
   /** Called instead of `done` if the body breaks off. */
   readonly broken: () => void;
-  /** Asks the service for the same body again, if the object store fails a detached caller. */
+  /**
+   * Requests the same body from the service again. It is used if a slow caller was left to read the
+   * rest from the object store, and that store then fails.
+   */
   readonly refetch: () => Promise<Readable>;
 }
 
@@ -144,7 +150,8 @@ export class BodyCopy {
   async *#largeChunks(start: Buffer[]): AsyncGenerator<Buffer> {
     const { size, space } = this.#options;
     yield* start.splice(0);
-    // A body of unknown size may turn out too large, and a detached caller would then be stranded.
+    // Detach a slow caller from the download only if the body's size is known. A body of unknown
+    // size may turn out too large to store, and a detached caller could then not read the rest.
     for (let chunk = await this.#next(size !== undefined); chunk !== undefined; ) {
       if (this.#receivedBytes > space.maxLargeBytes) {
         this.#isSourceAtFault = true;

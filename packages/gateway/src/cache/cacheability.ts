@@ -121,8 +121,9 @@ export function freshnessOf(
 
   const forbidsStale =
     needsValidation || control.has('must-revalidate') || control.has('proxy-revalidate');
-  // `s-maxage` implies `proxy-revalidate`, but is commonly sent together with the directives of
-  // RFC 5861, which then apply.
+  // `s-maxage` normally forbids serving the response when it is stale. But services commonly send
+  // it together with `stale-while-revalidate` or `stale-if-error` (RFC 5861), and those explicit
+  // directives then still apply.
   const allowsStale = !forbidsStale && !control.has('s-maxage');
   const staleMs = (directive: string, byDefault = 0): number =>
     forbidsStale ? 0 : (durationMs(control, directive) ?? (allowsStale ? byDefault : 0));
@@ -169,7 +170,10 @@ export function variedNames({ vary }: Headers): string[] {
   return names.includes('x-api-key') ? [...names, 'x-caller'] : names;
 }
 
-/** Whether a 304 response may belong to one user, whatever the response that it confirms says. */
+/**
+ * Whether the headers of a 304 response may be specific to one user. That is judged from the 304
+ * itself, even if the stored response that it confirms is public.
+ */
 export function isPersonalUpdate(update: Headers, requester: Requester): boolean {
   const control = parseDirectives(update['cache-control'] ?? '');
   if (isPersonal(update, control, requester)) return true;

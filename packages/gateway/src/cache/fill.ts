@@ -2,8 +2,9 @@
 import type { Resource } from './purge.ts';
 
 /**
- * What the requests that waited for a fill do next: look in the cache `again`, ask the service
- * `alone` because the response is not for them, or handle the service's `failure`.
+ * What the requests that waited for another request's fetch do when it ends. `'again'`: look in the
+ * cache again. `'alone'`: ask the service themselves, because the response may not be shared.
+ * `'failure'`: handle the service's failure.
  */
 export type FillOutcome = 'again' | 'alone' | 'failure';
 

@@ -123,7 +123,9 @@ export class OriginFetch {
   async #exchange(isLeader: boolean): Promise<ProxyResponse> {
     const { stale, request } = this.#options;
     if (stale !== undefined && hasValidator(stale.head.headers)) return this.#validate(stale);
-    // A 304 response to the leader's own condition would leave the cache empty for all who wait.
+    // If other requests may be waiting for this one, remove its conditional headers. A 304 in
+    // answer to this caller's condition has no body to cache, so the others would have waited in
+    // vain.
     const sent = isLeader ? withoutFields(request, CONDITIONS) : request;
     return this.#receive(await this.#send(sent));
   }
@@ -217,7 +219,10 @@ export class OriginFetch {
     return copy.forCaller;
   }
 
-  /** The URL is still cacheable, so those who waited get the stale response or share a new fill. */
+  /**
+   * Called when the response's body breaks off. The URL is still cacheable, so the requests that
+   * waited get the stale response, or share one new request to the service.
+   */
   #breakOff(): void {
     this.isBroken = true;
     this.#end(this.#mayServeStale() ? 'failure' : 'again');

@@ -2,8 +2,10 @@
  * Puts content into the cache of every gateway: fetched by each from the service, or pushed.
  *
  * The URL is purged first, so a gateway that misses the content does not keep an older version.
- * A receiver registers its fill before it reads a pushed body, and the sender serves reads only
- * until the push has returned. A purge that follows a push therefore beats a delayed copy.
+ *
+ * A purge that follows a push must also remove a copy that reaches a gateway late. A receiver
+ * therefore registers its pending cache entry, which purges cancel, before it reads the pushed
+ * body. The sender serves those reads only until the push has returned.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { validateHeaderName, validateHeaderValue } from 'node:http';
@@ -177,7 +179,10 @@ export class Preloader {
     return null;
   }
 
-  /** Reads up to an empty chunk, so that even an empty body shows that the push is current. */
+  /**
+   * Reads a pushed body from the sending gateway, until it returns an empty chunk. Even an empty
+   * body thus takes one read, whose success shows that the push has not ended yet.
+   */
   async *#chunksOf(from: string, { upload }: Load): AsyncGenerator<Uint8Array> {
     for (let start = 0; ; ) {
       const chunk = await this.#reads.request(

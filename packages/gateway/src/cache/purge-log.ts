@@ -47,7 +47,10 @@ interface Batch {
 interface Peer {
   /** The number of log entries that it has acknowledged. */
   acknowledged: number;
-  /** A batch must be sent even if it is empty, so that the peer learns of this process. */
+  /**
+   * Whether to send the peer a batch even if it is empty, which tells it that this process exists.
+   * Set for a new peer, on each new connection and after a failed send.
+   */
   needsGreeting: boolean;
   isSending: boolean;
   retry: Timer | undefined;

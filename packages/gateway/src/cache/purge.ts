@@ -66,7 +66,8 @@ export function parsePurge(target: PurgeTarget): Purge {
 
 export function purgeOf(kind: 'url' | 'path' | 'prefix', resource: Resource): Purge {
   const value = kind === 'path' ? resource.path : resource.url;
-  // Purges are kept in a log, so a very long URL is widened to a prefix.
+  // Every purge is kept in a log, so its size must be bounded. A very long URL is cut short and
+  // purged as a prefix, which removes that URL and possibly some others.
   const isShort = value.length <= MAX_PURGE_LENGTH;
   const { hostname } = resource;
   return { kind: isShort ? kind : 'prefix', value: value.slice(0, MAX_PURGE_LENGTH), hostname };

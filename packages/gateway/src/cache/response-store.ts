@@ -20,7 +20,10 @@ const MAX_VARIANTS = 32;
 const MAX_PURGED_TAGS = 10_000;
 /** Eviction works in batches, because a new iterator must first skip all deleted entries. */
 const USAGE_AFTER_EVICTION = 0.99;
-/** A full disk costs a failed write and a pause, so it frees room for many bodies. */
+/**
+ * When the disk is full, large bodies are evicted down to this share of their current size. Each
+ * full disk costs a failed write and a pause, so one eviction makes room for many bodies.
+ */
 const USAGE_AFTER_FULL_DISK = 0.75;
 
 export interface ResponseStoreOptions {

@@ -15,7 +15,10 @@ const OF_THE_BODY = [
   'content-digest',
   'repr-digest',
 ];
-/** They decide whether and how long a response is stored, and say nothing about a user. */
+/**
+ * The headers that decide whether and how long a response is stored. They say nothing about a user,
+ * so any 304 response may update them.
+ */
 const OF_FRESHNESS = ['age', 'cache-control', 'date', 'expires', 'vary'];
 
 export function hasValidator(stored: Headers): boolean {
@@ -40,7 +43,8 @@ export function confirms(update: Headers, stored: Headers): boolean {
 /** The fields of a stored response after a 304 response (3.2). */
 export function updated(stored: Headers, update: Headers): Headers {
   const headers = { ...omitFields(stored, ['age', 'date']), ...omitFields(update, OF_THE_BODY) };
-  // The body still depends on what selected it, even if the code that adds to `Vary` did not run.
+  // Keep the stored `Vary` names that the 304 omits. The stored body still depends on those
+  // headers, even if the service's code that adds them to `Vary` does not run for a 304.
   const known = variedNames(update);
   const omitted = variedNames(stored).filter((name) => !known.includes(name));
   if (update.vary === undefined || omitted.length === 0) return headers;
@@ -48,8 +52,9 @@ export function updated(stored: Headers, update: Headers): Headers {
 }
 
 /**
- * The part of a 304 response that may be stored. One user's 304 response renews a public one, but
- * must not add that user's fields to it. Its cookies stay, so that the rules for storing see them.
+ * Returns the headers of a 304 response that may be merged into the stored response. A 304 for one
+ * user may renew a public response, but must not add that user's headers to it. Its cookies are
+ * left in, so that the rules that decide on storing can see them.
  */
 export function sharedUpdate(update: Headers, requester: Requester): Headers {
   if (!isPersonalUpdate(update, requester)) return update;

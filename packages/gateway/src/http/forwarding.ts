@@ -31,7 +31,11 @@ export const TRUSTED_FORWARDING: readonly string[] = [
   'x-real-ip',
 ];
 
-/** Frameworks build URLs from these without naming them in `Vary`, and no cache key holds them. */
+/**
+ * Request headers that are removed on a route with a cache. Frameworks build URLs from them without
+ * naming them in `Vary`, and they are not in the cache key. One caller could otherwise change the
+ * response that is cached for all.
+ */
 export const UNKEYED_FORWARDING: readonly string[] = [
   ...TRUSTED_FORWARDING.filter((name) => name !== 'x-real-ip'),
   'x-forwarded-prefix',

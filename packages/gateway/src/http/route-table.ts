@@ -31,9 +31,10 @@ export function parsePattern(pattern: string): Pattern {
 }
 
 /**
- * The name in a `Host` header, in lower case and without final dots. It is decoded, and ends at the
- * first character that no name has, because a lenient backend reads it that way: otherwise
- * `admin.example:x` would reach it past the route of `admin.example`.
+ * Returns the host name in a `Host` header as a lenient backend would read it: percent-decoded, in
+ * lower case, cut at the first character that no name has, and without final dots. With a stricter
+ * reading, `admin.example:x` would miss the route of `admin.example`, and so its key check, but
+ * still reach that host at the backend.
  */
 export function hostnameOf(host: string): string {
   const decoded = host.replace(/%([0-7][\da-f])/gi, (_, hex: string) =>

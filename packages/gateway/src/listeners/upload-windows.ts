@@ -10,7 +10,10 @@ import type { ServerHttp2Session } from 'node:http2';
 import type { Socket } from 'node:net';
 
 export const WINDOW_BYTES: number = 16 * 2 ** 20;
-/** A body up to this size fits into the smallest window, so it is not counted. */
+/**
+ * A body up to this size fits into the smallest flow-control window, so it does not count as one of
+ * the large uploads that share the connection's window.
+ */
 export const SMALL_BODY_BYTES = 65_536;
 const CHECK_INTERVAL_MS = 250;
 

@@ -9,7 +9,10 @@ import { DistributedLimiter } from '@ds/ratelimit/distributed';
 import type { Transport } from '@ds/transport';
 import type { Plan, Settings } from '../settings/settings.ts';
 
-/** Hands the calls that wait for a lease to its successor, so that a reload rejects none. */
+/**
+ * The limiter of one plan. When a reload replaces it, the calls that are waiting for tokens from
+ * another gateway are passed to the new limiter, so that the reload rejects no request.
+ */
 class PlanLimiter extends DistributedLimiter {
   bucket: Omit<Plan, 'priority'> | undefined;
   successor: PlanLimiter | undefined;

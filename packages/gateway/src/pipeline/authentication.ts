@@ -28,7 +28,10 @@ export class Authenticator {
   readonly #callers: ReadonlyMap<string, Caller> | undefined;
   /** Callers without a key, by plan. */
   readonly #anonymous: ReadonlyMap<string, Caller>;
-  /** For each route, the earlier prefixes that need a key, as a lenient backend reads them. */
+  /**
+   * For each route, the prefixes of the routes that take precedence over it and need a key,
+   * normalized as a lenient backend would read them.
+   */
   readonly #guarded = new Map<Match<Route>, readonly string[]>();
   readonly #isSidecar: boolean;
 
@@ -88,7 +91,10 @@ export class Authenticator {
   }
 }
 
-/** Whether a lenient backend finds a dot segment in the path, or one of the guarded prefixes. */
+/**
+ * Whether a backend that decodes and normalizes paths leniently could read this path as one with a
+ * dot segment, or as starting with a prefix in `guarded`, which needs a key.
+ */
 function isAmbiguous(path: string, guarded: readonly string[]): boolean {
   const isSimple = isPlain(path);
   if (isSimple && guarded.length === 0) return false;

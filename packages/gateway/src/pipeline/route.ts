@@ -51,7 +51,8 @@ export class Route {
     const { service, fallback, rewrite, attempts, retry, breaker } = settings;
     const { maxConcurrent = 100 } = settings;
     const timeoutMs = Math.min(settings.timeoutMs ?? DEFAULT_TIMEOUT_MS, MAX_TIMER_MS);
-    // A route with a timeout of its own has said how long its requests may take.
+    // Hedge by default only if the route has no `timeoutMs` of its own. A route that sets one has
+    // said how long its requests may take, so a slow response is no sign of a hung backend.
     const hedgesByDefault = settings.timeoutMs === undefined && retry?.afterTimeout !== false;
     const hedgeAfterMs = retry?.hedgeAfterMs ?? (hedgesByDefault && DEFAULT_HEDGE_AFTER_MS);
     const { client, cache } = context;

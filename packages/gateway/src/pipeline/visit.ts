@@ -43,8 +43,9 @@ const OVERLOAD_REASON = 'the service is overloaded; raise maxConcurrent, or add 
 const batch: { readonly response: ServerResponse; readonly body: Buffer }[] = [];
 
 /**
- * Ends a response once all readable sockets have been served. The write is most of the cost of a
- * cache hit, and consecutive writes take less CPU time than writes that alternate with parsing.
+ * Ends a response later in this turn of the event loop, after all readable sockets have been
+ * served. The write is most of the cost of a cache hit, and consecutive writes take less CPU time
+ * than writes that alternate with parsing.
  */
 function endInBatch(response: ServerResponse, body: Buffer): void {
   if (batch.push({ response, body }) === 1) setImmediate(flushBatch);
@@ -55,8 +56,9 @@ function flushBatch(): void {
 }
 
 /**
- * It serves as both the request and the response in the rate-limiting middleware. Headers are
- * collected in a list, which Node writes faster than those of `setHeader`.
+ * One request's passage through the pipeline. The rate-limiting middleware gets this object as both
+ * its request and its response. Response headers are collected in a list, which Node writes faster
+ * than headers from `setHeader`.
  */
 export class Visit implements RequestObserver {
   readonly request: IncomingMessage;

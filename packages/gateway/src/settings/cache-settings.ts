@@ -22,10 +22,11 @@ export interface RouteCacheSettings {
    */
   readonly cache?: CachePolicy;
   /**
-   * Caches public pages for at most this long. They are requested without the caller's headers, and
-   * served to all. A page that is `no-store`, `no-cache` or `private`, sets a cookie, or has another
-   * status than 200 is not cached, and is requested with them. So is a URL that is new, if the
-   * caller has a cookie or other headers that may matter.
+   * Caches public pages for at most this long. The gateway requests them without the caller's
+   * headers, and serves them to all callers. A page is not cached if it says `no-store`, `no-cache`
+   * or `private`, sets a cookie without saying `public`, or has a status other than 200. Such a
+   * page is requested with the caller's headers instead. So is a URL that the gateway has not seen
+   * yet, if the caller has a cookie or other headers that may affect the page.
    * @default no caching
    */
   readonly cacheMs?: number;
