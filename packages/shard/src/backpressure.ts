@@ -1,10 +1,12 @@
 /**
- * Slows the writers of a shard that is about to fill, so that a move can outrun them.
+ * Slows the writers of a shard that is about to fill, so that a move can take data away faster than
+ * they add it.
  *
- * A router spends a budget of a sixteenth of the shard's free space, and then measures again. While
- * space is low and data is being moved, it gets one budget per sixteenth of `timeoutMs`, so writers
- * slow down in proportion to the space left. Without a move in sight, waiting would not help, and
- * the shard itself decides what fits. Deletes are never delayed.
+ * A router may write a budget of a sixteenth of the shard's free space, and then measures that
+ * space again. While space is low and data is being moved, the router gets only one budget per
+ * sixteenth of `timeoutMs`. Writers therefore slow down in proportion to the space left. If no move
+ * is expected, waiting would not help, so the shard itself decides what fits. Deletes are never
+ * delayed.
  */
 import { sleep } from '@ds/clock';
 import { eitherSignal } from '@ds/internal';

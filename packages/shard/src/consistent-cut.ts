@@ -1,16 +1,18 @@
 /**
- * A consistent cut: snapshots of all shards that show the store at one instant.
+ * Takes a consistent cut: snapshots of all shards that together show the store at one instant.
  *
- * 1. Take the plan, so that no piece moves, and list every shard as unsettled.
- * 2. Freeze every ownership key. A frozen shard accepts no routed write.
- * 3. When all are frozen, take a snapshot of each.
- * 4. Thaw the shards, and check that each snapshot shows this attempt's frozen keys.
+ * 1. Take over the map's plan, so that no data moves. List every shard in the map as unsettled,
+ *    which means that its ownership keys may differ from the map.
+ * 2. Freeze every ownership key. A frozen shard accepts no write from a router.
+ * 3. When all shards are frozen, take a snapshot of each.
+ * 4. Thaw the shards, and check that each snapshot contains the frozen keys of this attempt.
  *
  * Invariant: a snapshot that passes step 4 was taken after the last freeze and before its shard
  * thawed. So it equals its shard at the instant of the last freeze.
  *
- * If the process dies, a waiting router takes over the plan, and settling a shard thaws it. The
- * same takeover can overtake a slow process, which step 4 detects.
+ * If the process dies, a waiting router takes over the plan and makes the unsettled shards agree
+ * with the map, which thaws them. The same can happen to a process that is only slow. Step 4
+ * detects that.
  *
  * Cost: calls wait for two writes, one snapshot and one read per shard, all shards in parallel.
  */
@@ -48,15 +50,19 @@ export interface CutOptions {
 }
 
 /**
- * The records of a sharded store at one instant. With transactions, a value may be an intent:
- * resolve it with `readThrough` of `@ds/kv/intents` and the cut's own `get`.
+ * The records of a sharded store at one instant. In a store with transactions, a value may be an
+ * intent, the provisional write of an unfinished transaction. To get its committed value, call
+ * `readThrough` of `@ds/kv/intents` with the cut's own `get`.
  */
 export interface Cut extends AsyncDisposable {
   /** How long calls were paused. */
   readonly frozenMs: number;
   /** Reads one record as of the cut. */
   get(key: string | Uint8Array): Promise<Entry | undefined>;
-  /** Yields every record once, range by range. By hash, that is not the order of the keys. */
+  /**
+   * Yields every record once, range by range. In a store that is sharded by hash, the records are
+   * not in key order.
+   */
   pages(): AsyncIterable<Entry[]>;
   /** Releases the snapshots. */
   close(): Promise<void>;

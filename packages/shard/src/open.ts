@@ -23,12 +23,14 @@ import { type FullStatus, health, isLossy, status } from './status.ts';
 import { watch } from './watch/watch.ts';
 
 /**
- * A router of a sharded store. When it learns a newer map, it publishes `{ name, epoch }` on the
- * diagnostics channel `ds:shard:map`.
+ * A router: the handle through which one process uses a sharded store. When it learns of a newer
+ * map, it publishes `{ name, epoch }` on the diagnostics channel `ds:shard:map`.
  *
  * `health()` checks every shard, which updates `status()`, and sums their sizes and free space.
- * `close()` ends waiting calls, spends up to 500 ms on the watermarks of its last writes, and closes
- * only the handles that `connect` returned.
+ *
+ * `close()` ends waiting calls. It spends up to 500 ms advancing the shards' watermarks, the
+ * counters by which a later loss of its last writes would be detected. It closes only the shard
+ * handles that `connect` returned.
  */
 export interface ShardedKv
   extends Kv,

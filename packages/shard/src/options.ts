@@ -25,19 +25,23 @@ import { checkDefinitions, type IndexDefinition } from './index-entries/definiti
 /** Options of {@link openSharded}. */
 export interface ShardedOptions {
   /**
-   * Identifies this sharded store, in at most 64 bytes. Its shards reject every other. One `map`
-   * can hold several stores.
+   * The name of this sharded store, in at most 64 bytes. A shard cannot be used under another name.
+   * One `map` store can hold the maps of several sharded stores with different names.
    */
   readonly name: string;
   /** Holds the shard map. Needs linearizable reads and conditions. May be one of the shards. */
   readonly map: Kv;
   /**
-   * This router's handles by shard id. They become the shards of a new store. Later, the map
-   * decides which shards exist, and a further handle is unused until `addShard(id)`. Pass plain
-   * `Kv`s, and apply `textKv` or `jsonKv` to the router.
+   * The stores that hold the data, by shard id. When the sharded store is created, all of them
+   * become its shards. After that, the map decides which shards exist, and an additional store here
+   * is unused until you call `addShard(id)`. Pass plain `Kv`s, and apply `textKv` or `jsonKv` to
+   * the router.
    */
   readonly shards: Readonly<Record<string, Kv>>;
-  /** From `status()` of an earlier router. With it, another store is rejected, and none is created. */
+  /**
+   * The id that `status()` of an earlier router reported. With it, opening fails if it finds
+   * another sharded store or none, instead of using or creating one.
+   */
   readonly installationId?: string | undefined;
   /**
    * Opens, on first use, a shard that has no handle or whose store was replaced. `address` is the
@@ -51,19 +55,22 @@ export interface ShardedOptions {
    */
   readonly by?: 'range' | 'hash' | undefined;
   /**
-   * By hash: the number of slots, at most 16,384. A range reads every slot. Fixed at creation.
+   * With hash partitioning, the number of slots that keys are hashed to, at most 16,384. A `range`
+   * call reads every slot. The number cannot change after the store is created.
    *
    * @default 64
    */
   readonly slots?: number | undefined;
   /**
-   * By range: the ascending boundaries of a new store. The shards take the ranges in turn. Without
-   * it, the first shard holds every key.
+   * With range partitioning, the keys at which a new store is divided into ranges, in ascending
+   * order. The shards take the ranges in turn. Without this option, the first shard holds every
+   * key.
    */
   readonly splitAt?: readonly Input[] | undefined;
   /**
-   * Keys with the same result stay in one shard. Must be the same function on every router. By
-   * range it must return a prefix of the key, including the delimiter that ends it.
+   * Returns a key's partition key. Keys with the same result always stay in one shard. Every router
+   * must use the same function. With range partitioning it must return a prefix of the key,
+   * including the delimiter that ends the prefix.
    *
    * @default the key itself
    */
@@ -92,9 +99,12 @@ export interface ShardedOptions {
    */
   readonly timeoutMs?: number | undefined;
   /**
-   * How often a router that writes to a shard advances its watermark. A restore that loses a
-   * write is detected, unless the shard or the router crashed within about twice this time of the
-   * write. With 0, every write waits for the watermark, and there is no such exception.
+   * How often a router advances a shard's watermark while it writes there. The watermark is a
+   * counter with a copy in another store, so it reveals that the shard was restored from a backup.
+   * A restore that loses a write is detected, unless the shard or the router crashed within about
+   * twice this time of the write. With 0, every write waits for the watermark, and there is no such
+   * exception.
+   *
    * @default 1000
    */
   readonly watermarkIntervalMs?: number | undefined;

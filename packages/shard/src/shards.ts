@@ -73,7 +73,8 @@ export function shardedGuarantees(limits: Guarantees, isFixed: boolean): Guarant
     : WRITE_OVERHEAD_BYTES * maxBatchWrites + MOVE_RESERVE_BYTES;
   return {
     ...limits,
-    // A weaker read of one shard can miss the cause of a write that was seen on another.
+    // Only linearizable reads are causal across shards. With weaker reads, a client can see a write
+    // on one shard, and miss on another shard an earlier write that caused it.
     causalReads: limits.reads[0] === 'linearizable',
     atomic: limits.atomic === 'store' ? 'shard' : 'key',
     maxKeyBytes: limits.maxKeyBytes - KEY_OVERHEAD_BYTES,
@@ -101,7 +102,10 @@ export function lossyTarget(target: string): KvError {
   return new KvError('KV_UNSUPPORTED', message);
 }
 
-/** The option that lets a write use a full store's reserve. A store without `health` predates it. */
+/**
+ * The write option that lets a full store use the space that it holds in reserve. A store without a
+ * `health` method is from a release that does not know the option, so it gets none.
+ */
 export function reserveOption(kv: Kv, isWanted: boolean | undefined): { useReserve?: true } {
   return isWanted && kv.health ? { useReserve: true } : {};
 }
@@ -114,8 +118,9 @@ export async function writeControl(
   try {
     return await write({});
   } catch (error) {
-    // A remote store reports a full disk only in its message, so every refusal is tried again. A
-    // store without `health` predates the option.
+    // Repeat the write with the store's reserved space, in case its disk is full. A remote store
+    // reports a full disk only in the error's message, so every `KV_UNAVAILABLE` is retried. A
+    // store without `health` is from a release that does not know `useReserve`.
     if (!kv.health || !hasCode(error, 'KV_UNAVAILABLE')) throw error;
     return write({ useReserve: true });
   }
@@ -151,7 +156,10 @@ export async function hasIdentity(
   throw new ShardError('SHARD_FOREIGN', message);
 }
 
-/** Rejects a store that has a key outside `owned`, the spans that it will adopt. A map's keys may stay. */
+/**
+ * Rejects a store that already has data outside `owned`, the spans whose existing records the new
+ * shard will serve. The keys of a shard map are allowed.
+ */
 export async function checkUnused(
   id: string,
   kv: Kv,
@@ -176,7 +184,10 @@ export async function checkUnused(
   }
 }
 
-/** Rejects a store to be adopted that has a record which a router could not read or move. */
+/**
+ * Rejects a store whose existing data is to become a shard, if a router could not read or move one
+ * of its records.
+ */
 export async function checkAdoptable(
   id: string,
   kv: Kv,
@@ -202,7 +213,10 @@ export async function checkAdoptable(
   }
 }
 
-/** A boundary of the map is sent to the shards as a bound of their ranges, so it must fit a key. */
+/**
+ * Rejects a boundary between ranges that is longer than `maxKeyBytes`. Routers send boundaries to
+ * the shards as the bounds of `range` calls, which have the same limit as keys.
+ */
 export function checkBoundary(placed: Uint8Array, { maxKeyBytes }: Guarantees): Uint8Array {
   if (placed.length <= maxKeyBytes) return placed;
   const message = `the boundary has ${placed.length} bytes, over the shards' maxKeyBytes of ${maxKeyBytes}; shorten it`;

@@ -25,8 +25,8 @@ import { type Kv, KvError, textKv, update } from '@ds/kv';
 /** Options of {@link SpreadCounter}. */
 export interface SpreadCounterOptions {
   /**
-   * The number of keys that this process adds to, from 1 to 1,024. Processes may differ, and it can
-   * be raised at any time.
+   * Over how many keys this process spreads its increments, from 1 to 1,024. Processes may use
+   * different numbers, and you can raise the number at any time.
    *
    * @default 16
    */

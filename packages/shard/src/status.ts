@@ -24,8 +24,9 @@ export interface ShardedStatus {
   /** The epoch of the cached map. */
   readonly epoch: number;
   /**
-   * Each shard's number of `ranges`, the `requests` of this router, and its health and space, as of
-   * this router's last use of it or the last call of `health()`.
+   * For each shard: how many `ranges` it has, how many `requests` this router has sent it, and its
+   * health and space. Health and space are as of this router's last use of the shard, or the last
+   * call of `health()`.
    */
   readonly shards: {
     id: string;

@@ -49,8 +49,8 @@ interface RunOptions extends Policy {
 /** Options of {@link BalancerMethods.balance}. */
 export interface BalanceOptions extends RunOptions {
   /**
-   * Returns the steps without taking them. A store with a fixed map allows only this, which still
-   * names the hot keys.
+   * Returns the steps without taking them. A store with a fixed map cannot move data, so it allows
+   * only a dry run, whose result still names the hot keys.
    *
    * @default false
    */
@@ -90,8 +90,9 @@ export interface BalanceResult {
   /** The steps taken, or planned in a dry run. */
   readonly steps: Step[];
   /**
-   * Up to ten keys, hottest first, that have at least a quarter of the mean shard load and of
-   * `minRequestsPerSecond`. No split helps such a key.
+   * Up to ten keys that get so many requests that no split can spread their load, hottest first.
+   * Each has at least a quarter of the mean shard load, and at least a quarter of
+   * `minRequestsPerSecond`.
    */
   readonly hotKeys: HotKey[];
   /** The estimated load and size of each shard after the steps. */
@@ -164,7 +165,11 @@ export function balancerMethods(router: Router): BalancerMethods {
   const bound = (placed: Uint8Array): Uint8Array =>
     (layout.by === 'range' || placed[0] === 0 ? layout.userKey(placed) : placed).slice();
 
-  /** The space of the active shards that answer. One that must receive no data has none free. */
+  /**
+   * Measures the free space of each active shard that answers. A shard is marked as no target for
+   * moves if it has a fault, or if its failover can lose writes and the caller has not accepted
+   * that.
+   */
   async function measureSpace(acceptDataLoss: boolean | undefined): Promise<Map<string, Space>> {
     const spaces = new Map<string, Space>();
     const measure = async ({ id, state }: ShardEntry): Promise<void> => {
@@ -280,7 +285,10 @@ export function balancerMethods(router: Router): BalancerMethods {
     let spaces: Spaces = await measureSpace(acceptDataLoss);
     /** Shards that are low on space, but have nothing small enough to give away. */
     const stuck = new Set<string>();
-    /** Resolves to false if a step gained no space, which leaves the rest to the next run. */
+    /**
+     * Moves data off the shards that are low on space. Resolves to false if a move did not increase
+     * its source's free space. The remaining work is then left to the balancer's next run.
+     */
     const makeSpace = async (): Promise<boolean> => {
       while (!dryRun && steps.length < maxSteps) {
         const shed = nextShed(spaces, router.options.pieceBytes, stuck);

@@ -19,7 +19,7 @@ import {
 } from '@ds/internal';
 import { compare } from '../format/keys.ts';
 
-/** The weight of an indivisible key, or of the keys from this one to the next sample. */
+/** The load or size of one key, or of all keys from this one up to the key of the next sample. */
 export interface Sample {
   /** A key in the form of the bounds in `map()`. */
   readonly key: Uint8Array;
@@ -84,8 +84,8 @@ export type Step = {
 );
 
 /**
- * The balancer's thresholds. The fair share is the mean over the active shards, or the heaviest key
- * if that is more.
+ * The balancer's thresholds. They compare each shard's load or size with its fair share. That is
+ * the mean over the active shards, or the weight of the heaviest single key if that is more.
  */
 export interface Policy {
   /** Balancing starts when a shard exceeds the fair share by this factor. @default 1.25 */
@@ -106,7 +106,10 @@ export interface Policy {
 
 /** Options of {@link nextStep}. */
 export interface StepOptions extends Policy {
-  /** The goals of the earlier steps of this run. They are pursued to their stop thresholds. */
+  /**
+   * The goals of the steps that this run of the balancer has already taken. Work on these goals
+   * continues down to `stopRatio`, while another goal starts only at `startRatio`.
+   */
   readonly started?: readonly Goal[] | undefined;
 }
 
@@ -122,7 +125,10 @@ export const POLICY: Fields<Policy> = {
 export const WINDOW_MS = 300_000;
 /** The shortest observation that justifies a move by load. */
 const MIN_OBSERVED_MS = 120_000;
-/** Neighbours are cold below this part of the mean shard load, or below one request per second. */
+/**
+ * Two adjacent ranges are cold, and may be merged, if their load is below this share of the mean
+ * shard load, or below one request per second.
+ */
 const COLD_SHARE = 0.02;
 
 const SHARDS = /* @__PURE__ */ arrayOf(

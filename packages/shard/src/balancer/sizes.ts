@@ -1,4 +1,7 @@
-/** A bounded histogram of bytes by key. It does not depend on the map, so moves leave it valid. */
+/**
+ * Records how the store's bytes are distributed over its keys, in a bounded amount of memory. The
+ * histogram names keys and not shards, so it stays valid when data moves.
+ */
 import type { Sample } from './policy.ts';
 
 const MAX_SAMPLES = 4_096;

@@ -1,4 +1,7 @@
-/** The policy for shards that are low on space, as a pure function. It precedes load and size. */
+/**
+ * Decides which data to move off a shard that is low on disk space, as a pure function. The
+ * balancer takes these steps before it balances load or size.
+ */
 import type { KvHealth } from '@ds/kv';
 import { roomOf } from '../backpressure.ts';
 
@@ -19,9 +22,11 @@ export interface Shed {
 }
 
 /**
- * Moves data from the shard with the least free space to the one with the most. The target must
- * have twice as much and gets a part of the difference, so data never returns, and shards that
- * share a volume exchange nothing. A step is short, because writers may fill another shard meanwhile.
+ * Chooses a move from the shard with the least free space to the one with the most.
+ *
+ * The target must have over twice as much free space, and receives only part of the difference.
+ * Data therefore never moves back, and shards that share a volume exchange nothing. Each step is
+ * small, because writers may fill another shard in the meantime.
  */
 export function nextShed(
   spaces: Spaces,

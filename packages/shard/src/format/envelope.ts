@@ -11,11 +11,15 @@ export interface Attachment {
 
 export interface Envelope {
   /**
-   * Undefined in a tombstone: a deleted record that still has attachments. Tombstones may exist
-   * only while the map lists an index.
+   * The user's value. It is undefined in a tombstone, which is a deleted record that still has
+   * attachments, such as a pending index update. Tombstones may exist only while the store has an
+   * index.
    */
   readonly value: Uint8Array | undefined;
-  /** The version that users see, if the record was moved or rewritten without a user's write. */
+  /**
+   * The version that users see. It is stored here if the record was moved or rewritten without a
+   * user's write, because that changes the shard's own version and must not change the user's.
+   */
   readonly version?: Version | undefined;
   readonly attachments: readonly Attachment[];
 }

@@ -1,8 +1,11 @@
 /**
- * Maps a user's key to its placement key, the key stored in the shard. The map, ownership keys and
- * moves deal only in placement keys, so both kinds of partitioning are range partitioning.
+ * Translates a user's key to its placement key, under which the shard stores the record.
  *
- * System keys are 0x00 + a tag below 0xff, and sort below {@link DATA_START}.
+ * With hash partitioning, the placement key starts with the key's slot. The map, ownership keys and
+ * moves deal only in ranges of placement keys, so the same code serves range and hash partitioning.
+ *
+ * The package's own records have system keys: 0x00 and then a tag below 0xff. They sort below
+ * {@link DATA_START}.
  */
 import { Slots } from '@ds/hashring';
 import type { Input } from '@ds/kv';
@@ -97,7 +100,8 @@ export class Layout {
   /** The greatest boundary at or below a placement key that divides no partition key. */
   boundary(placed: Uint8Array): Uint8Array {
     if (!this.#partitionKey || placed.length === 0) return placed;
-    // By hash, the keys of a partition need not be adjacent, so only whole slots are safe.
+    // With hash partitioning, the keys of one partition share a slot but need not be adjacent in
+    // it. Only a boundary between two slots is sure not to divide a partition.
     if (this.#hash) return slotOf(placed) === 0 ? DATA_START : slotStart(slotOf(placed));
     const key = this.userKey(placed);
     const prefix = key.length === 0 ? key : this.#partition(key);
@@ -107,7 +111,10 @@ export class Layout {
     );
   }
 
-  /** The placement keys of the user's keys from `gte` up to `lt`: one span, or one per slot. */
+  /**
+   * The spans of stored keys that hold the user's keys from `gte` up to `lt`. There is one span
+   * with range partitioning, and one per slot with hash partitioning.
+   */
   spans(gte: Uint8Array = EMPTY, lt?: Uint8Array): Span[] {
     if (!this.#hash) {
       return [

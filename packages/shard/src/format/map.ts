@@ -11,7 +11,10 @@ export interface ShardEntry {
   readonly state: 'active' | 'draining';
   /** Passed to `connect` by routers that have no handle of this shard. */
   readonly address?: string | undefined;
-  /** The seal of the last piece that was moved to the shard. A lower one proves a restore. */
+  /**
+   * A copy of the shard's seal, a counter that a mover raises in the shard with each piece that it
+   * moves there. If the shard's own seal is lower, the shard was restored from a backup.
+   */
   readonly seal?: number | undefined;
   /** A lower bound of the shard's watermark, saved when its witness changed. */
   readonly watermark?: number | undefined;

@@ -1,10 +1,12 @@
 /**
- * Ownership keys and shard identities.
+ * Encodes two kinds of record in a shard: its ownership keys, which say what ranges it serves, and
+ * its identity, which says what shard of what store it is.
  *
- * The map says where to look, and the ownership key decides. A router reads the key of a range,
- * and fences every call on that version. It serves a key only if the state is `'serving'` and the
- * key is within both the map's range and the ownership's span. So any write of an ownership key
- * rejects all calls routed before it.
+ * The map only tells a router where to look, and the shard's ownership key decides. A router reads
+ * the ownership key of a range, and makes every call conditional on that key's version. Any write
+ * of an ownership key therefore makes the shard reject all calls that were routed before it. The
+ * router uses the shard for a key only if the state is `'serving'`, and both the map's range and
+ * the ownership key contain that key.
  */
 import { decodeDocument, encodeDocument, isCount } from './document.ts';
 import { type Span, toBytes } from './keys.ts';
@@ -15,8 +17,8 @@ const STATES = ['serving', 'frozen', 'importing', 'released'] as const;
 export interface Ownership extends Span {
   readonly state: (typeof STATES)[number];
   /**
-   * The epoch of a map that was stored before this write. A router refreshes its map to at least
-   * this epoch before it serves, and so learns of a new index.
+   * The epoch of the map when this ownership key was written. A router loads a map of at least this
+   * epoch before it uses the range, which is how it learns of a new index.
    */
   readonly epoch: number;
 }

@@ -32,8 +32,9 @@ export interface MapView {
   /** The shards. A draining one is giving its data away. */
   readonly shards: { id: string; state: 'active' | 'draining' }[];
   /**
-   * Ascending; the first `start` is empty. By range, the bounds are keys. By hash, they are a slot
-   * prefix and a key, and `slots` has the first and last slot that the range touches.
+   * The ranges in ascending order. The first `start` is empty. With range partitioning, the bounds
+   * are keys. With hash partitioning, each bound is a slot prefix followed by a key, and `slots`
+   * has the first and last slot that the range touches.
    */
   readonly ranges: (SpanView & { shard: string })[];
   /** The change in progress, if any. */

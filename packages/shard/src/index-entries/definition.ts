@@ -33,7 +33,9 @@ export interface IndexDefinition {
    */
   readonly store?: Kv | undefined;
   /**
-   * Whether a key may belong to one record only. Only transactions can give a record such a key.
+   * Whether each index key may belong to only one record. A write that gives a record a new key of
+   * a unique index must be made in a transaction.
+   *
    * @default false
    */
   readonly unique?: boolean | undefined;
@@ -104,7 +106,11 @@ export function notReady(name: string, index: ListedIndex | undefined): ShardErr
   return new ShardError('SHARD_INDEX_NOT_READY', message);
 }
 
-/** Call it after reading the routes: their fences then vouch for the state in the cached map. */
+/**
+ * Throws unless the index is ready in the given map. Call it after loading the routes of a read. If
+ * the cached map is out of date, the shards then reject that read, because their ownership keys
+ * have changed.
+ */
 export function assertReady({ indexes }: ShardMap, { name, id }: ListedIndex): void {
   const index = indexes.find((each) => each.id === id);
   if (index?.state !== 'ready') throw notReady(name, index);

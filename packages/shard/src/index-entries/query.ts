@@ -16,8 +16,9 @@ export interface IndexQuery {
   /** Matches the whole key. `eq: undefined` is rejected, because it would match every record. */
   readonly eq?: IndexKey | undefined;
   /**
-   * An array gives whole leading parts. A bare string or bytes begins the first part: `'Os'`
-   * matches `['Oslo', 36]`.
+   * Matches the keys that start with this prefix. An array must equal the key's first parts. A
+   * string or bytes outside an array need only be the start of the first part, so `'Os'` matches
+   * `['Oslo', 36]`.
    */
   readonly prefix?: IndexKey | undefined;
   /** Exclusive lower bound. */
@@ -71,9 +72,10 @@ const CURSOR_VERSIONS = [1n, 2n] as const;
 const LAST = /* @__PURE__ */ Uint8Array.of(0xff);
 
 /**
- * Validates a query of `index`.
+ * Validates a query of `index`, and translates it into the interval of entries to read.
  *
- * @param generation that of the index, once it is known; a cursor of another one is then rejected
+ * @param generation distinguishes the index from an earlier one of the same name. If it is given, a
+ * cursor of another generation is rejected.
  * @private
  */
 export function planQuery(

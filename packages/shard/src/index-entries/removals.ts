@@ -1,11 +1,14 @@
 /**
- * Removal stamps let a transaction validate an index query.
+ * Lets a transaction check that the result of an index query has not changed.
  *
- * An absent entry has no version, so an entry could be added and removed between two reads of the
- * index. Therefore a write that removes an entry also rewrites a stamp in its shard, while the
- * entry exists. Entries that two reads agree on, with all stamps unchanged around them, were the
- * only ones in between. Each index has `BUCKETS` stamps per shard, chosen by the first part of the
- * index key, so that most writes do not disturb a query for one value.
+ * Reading the index twice is not enough. An absent entry has no version, so an entry could be added
+ * and removed between the two reads without a trace. A write that removes an entry therefore also
+ * rewrites a key in its shard, called a removal stamp, no later than the removal. If two reads
+ * return the same entries, and no stamp has changed from before the first to after the second, no
+ * other entry existed in between.
+ *
+ * Each index has `BUCKETS` stamps per shard. The first part of the index key chooses the stamp, so
+ * that most writes do not disturb a query for one value.
  */
 import { crc32, toHex } from '@ds/internal';
 import type { Write } from '@ds/kv';
@@ -29,7 +32,10 @@ function stampKey(indexId: number, firstPart: IndexPart = null): Uint8Array {
   );
 }
 
-/** Returns `batch` with its stamps. If they do not fit, they are written ahead of it. */
+/**
+ * Returns `batch` with a write of the removal stamp for each index entry that it deletes. If the
+ * batch has no room for the stamps, they are written to the shard first.
+ */
 export async function stampRemovals(
   { limits }: Router,
   { shard }: Route,
@@ -42,7 +48,8 @@ export async function stampRemovals(
   for (const write of batch) {
     const key = write.key as Uint8Array;
     bytes += key.length + (write.type === 'put' ? write.value.length : 0);
-    // A record precedes its entries. Its version is replaced once, so the stamp's value is new.
+    // In the batch, a record comes before its index entries. Each version of a record is replaced
+    // only once, so a stamp that includes the replaced version always gets a new value.
     if (typeof write.if === 'object') replaced = write.if.version;
     if (write.type !== 'delete' || !startsWith(key, ENTRIES)) continue;
     const [indexId, firstPart] = decodeIndexKey(key, ENTRIES.length).parts;
@@ -60,7 +67,10 @@ export async function stampRemovals(
   return batch;
 }
 
-/** The state of all stamps of an index, or of those for keys that begin with `leading[0]`. */
+/**
+ * Reads the versions of an index's removal stamps in all shards, as one string to compare. With
+ * `leading`, it reads only the stamp for index keys that begin with `leading[0]`.
+ */
 export async function readStamps(
   router: Router,
   indexId: number,
@@ -69,7 +79,8 @@ export async function readStamps(
 ): Promise<string> {
   const prefix = leading.length > 0 ? stampKey(indexId, leading[0]) : stampPrefix(indexId);
   return router.run({ signal }, async () => {
-    // A move changes the epoch, and may take the record to a shard that is not listed here.
+    // The result includes the map's epoch, so that any move changes it. A move could otherwise take
+    // a record to a shard whose stamps are not read here.
     const { epoch, ranges } = router.map;
     const states = await Promise.all(
       [...new Set(ranges.map(({ shard }) => shard))].map(async (id) => {

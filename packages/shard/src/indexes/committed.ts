@@ -1,9 +1,11 @@
 /**
- * How indexes see the records of transactions.
+ * Computes the index entries of records that transactions are writing.
  *
- * A key that holds an intent has the entries of both its values, so the index is complete whichever
- * way the transaction is decided, and whoever replaces the intent. A query then picks the committed
- * value. Index functions receive only the user's values, never an intent or a reserved key.
+ * While a transaction commits, each key that it writes holds an intent, which contains the old and
+ * the new value. Such a key has the index entries of both values. The index is therefore complete
+ * whether the transaction commits or aborts, and whoever replaces the intent. A query picks the
+ * committed value. Index functions receive only the user's values, never an intent or a key that
+ * `@ds/txn` reserves.
  */
 
 import { toHex } from '@ds/internal';
@@ -22,9 +24,12 @@ export interface StoredIndexKey {
 }
 
 /**
- * The index keys of a stored value, by their hex.
- * @param isReplaced whether the value is being overwritten, so that a rejected one just has no keys
- * @throws {KvError} `KV_INVALID_VALUE` if the function rejects a plain value or an intent's new one
+ * The index keys of a stored value, in a map whose keys are their hex encodings.
+ *
+ * @param isReplaced whether the value is being overwritten. A value that the index function rejects
+ * then counts as having no keys, so that it can be corrected.
+ * @throws {KvError} `KV_INVALID_VALUE` if the function rejects a plain value, or the new value of a
+ * transaction's intent
  */
 export function storedIndexKeys(
   name: string,

@@ -1,10 +1,13 @@
 /**
- * Builds and drops indexes while writes and moves continue.
+ * Builds and drops indexes while writes and moves continue. Both operations have three steps:
  *
- * Both change the index's state in the map, rewrite the ownership keys, and then sweep the records.
- * After the second step no call under the earlier state can take effect, so the sweep only has to
- * reach the records that are never written. It rewrites each by compare-and-set and keeps its version.
- * Every step is idempotent, so any router resumes, and several may run concurrently.
+ * 1. Change the index's state in the map.
+ * 2. Rewrite every ownership key. Shards now reject the calls of routers that have not seen the new
+ *    state, so every later write adds or removes its own entries.
+ * 3. Sweep: visit all records, to update those that nobody writes. Each is rewritten by
+ *    compare-and-set, and keeps the version that users see.
+ *
+ * Every step is idempotent, so any router can resume the work, and several may run concurrently.
  */
 import type { Bookmark, Consistency } from '@ds/kv';
 import { indexChanged } from '../diagnostics.ts';
@@ -29,8 +32,8 @@ export interface IndexCallOptions {
 }
 
 /**
- * Options of {@link Index.query}. For a global index they apply to the records, and do not wait for
- * the index.
+ * Options of {@link Index.query}. With a global index, `consistency` and `bookmark` do not make the
+ * query wait for the index to catch up. They govern how the records are read.
  */
 export interface IndexReadOptions extends IndexCallOptions {
   /** The read level. @default the store's */
@@ -65,7 +68,10 @@ export interface IndexReport {
 
 /** The part of an index that depends on its scope. */
 export interface IndexDriver {
-  /** All attachments of a record once the sweep for `index.state` has passed; undefined for no change. */
+  /**
+   * Returns all the attachments, such as index entries, that a record must have when the build or
+   * drop has visited it. Returns undefined if the record needs no change.
+   */
   sweep(index: ListedIndex, record: StoredRecord): readonly Attachment[] | undefined;
   /** Called after the sweep, before the index becomes ready or leaves the map. */
   finish(index: ListedIndex, call: IndexCallOptions): Promise<void>;
@@ -171,7 +177,8 @@ async function sweep(
   const isSame = (now = listed(router.map, index.name)): boolean =>
     now?.id === index.id && now.state === index.state;
   const rewrite = async (record: StoredRecord | undefined, route: Route): Promise<void> => {
-    // The route was read first, so its fence fails if the cached state is out of date.
+    // `isSame` uses the cached map, which may be out of date. That is safe: the route was loaded
+    // before this check, so the shard rejects the write if the index's state has changed since.
     const attachments = record && isSame() ? driver.sweep(index, record) : undefined;
     if (!record || !attachments) return;
     const writes = replaceRecord(

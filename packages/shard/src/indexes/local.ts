@@ -1,6 +1,7 @@
 /**
- * Local indexes: each entry is an attachment of its record. Its value is empty, unless the record
- * holds an intent and only one of the intent's values has the entry.
+ * Local indexes keep each entry in the shard of its record, as an attachment that is written, moved
+ * and deleted with the record. An entry's value is normally empty. While a transaction is changing
+ * the record, the value says whether only the old or only the new record has the entry.
  */
 
 import { toHex } from '@ds/internal';
@@ -137,7 +138,11 @@ export class LocalIndexes implements IndexDriver {
     return { entries };
   }
 
-  /** Each finding rests on a read of an entry that is fenced on its record, or the reverse. */
+  /**
+   * Compares the index with the records. To rule out a concurrent write, it confirms each mismatch
+   * by reading the entry conditional on the record's version, or the record conditional on the
+   * entry's version.
+   */
   async verify(index: ListedIndex, call: IndexCallOptions): Promise<IndexReport> {
     const router = this.#router;
     const counts = { records: 0, entries: 0, missing: 0, extra: 0 };
@@ -182,7 +187,8 @@ export class LocalIndexes implements IndexDriver {
     scanned: { shard: Shard; record: StoredRecord },
     call: RoutedCall,
   ): Promise<number> {
-    // The suspects only shrink, so that a record that keeps changing does not stall the check.
+    // The entries that may be missing. Each retry only removes entries from this list, so the check
+    // ends even if the record keeps changing.
     let suspects = this.#expected(index, scanned.record);
     const count = async (record: StoredRecord | undefined, route: Route): Promise<number> => {
       if (!record) return 0;

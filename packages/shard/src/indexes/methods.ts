@@ -46,9 +46,11 @@ export interface Index {
    */
   query(query?: IndexQuery, options?: IndexReadOptions): Promise<IndexPage>;
   /**
-   * Lists the index, fences off writers with an older map, and adds the entries of existing
-   * records. Writes and moves continue, and versions do not change. For a global index it marks
-   * every record, and resolves when the marks are applied. No effect if the index is ready.
+   * Creates the index, and adds the entries of existing records. It first adds the index to the
+   * shard map, and makes the shards reject writers that have not seen it there. Writes and moves
+   * continue, and the versions of records do not change. For a global index, the call resolves when
+   * the entries of all existing records have reached `store`. It has no effect if the index is
+   * ready.
    *
    * After a crash, an abort or a record that the function rejects, call it again on any router: it
    * resumes from a checkpoint in the map.
@@ -66,8 +68,9 @@ export interface Index {
    */
   lag(options?: IndexCallOptions): Promise<IndexLag>;
   /**
-   * Removes all entries, then the listing, and resumes like `build`. A router without the
-   * definition can drop an index, but leaves the entries of a global one in `store`.
+   * Deletes all entries of the index, and then removes it from the shard map. If it is interrupted,
+   * call it again on any router. A router without the definition can drop an index, but leaves the
+   * entries of a global one in `store`.
    */
   drop(options?: IndexBuildOptions): Promise<void>;
   /** The state in the current map; undefined if the index is not listed. */
@@ -99,7 +102,10 @@ export function indexMethods(router: Router): IndexMethods {
     return new ShardError('SHARD_INDEX_NOT_READY', message);
   }
 
-  /** The cached listing may be out of date, which the fences of the reads then reveal. */
+  /**
+   * Returns the map's record of an index, and rejects unless the index is built. The cached map may
+   * wrongly show it as built, but the shards then reject the reads that follow.
+   */
   async function ready(name: string, signal: AbortSignal | undefined): Promise<ListedIndex> {
     router.signal.throwIfAborted();
     signal?.throwIfAborted();

@@ -42,8 +42,9 @@ export async function* recordPages(
 }
 
 /**
- * Calls `use` with a record and its route, and again with the current ones after a failed
- * condition or fence. A `scanned` record saves the first read, unless it has moved.
+ * Reads a record, and calls `use` with it and its route. If `use` fails on a condition or fence,
+ * the record is read again and `use` is repeated. A caller that already has the record passes it as
+ * `scanned`, which saves the first read unless the record has moved.
  */
 export function withRecord<T>(
   router: Router,

@@ -1,9 +1,10 @@
 /**
  * Reads the entries of a local index from all shards.
  *
- * Each shard is read once, fenced on all the ranges that it serves. Entries of other records are
- * ignored: they are copies for a move, or await its cleanup. So every span of the key space is read
- * from exactly one owner, and only the spans whose owner has changed are read again.
+ * Each shard is read once, conditional on the ownership keys of all the ranges that it serves.
+ * Entries of records outside those ranges are ignored: a move has copied them there early, or has
+ * not deleted them yet. So every span of the key space is read from exactly one owner, and only the
+ * spans whose owner has changed are read again.
  */
 import { corrupt } from '../format/envelope.ts';
 import {
@@ -105,7 +106,10 @@ async function locate(
   return { parts, unserved };
 }
 
-/** A fence has at most `size` keys, so a shard with more ranges is read several times. */
+/**
+ * Groups the spans to read by shard. One read can be conditional on at most `size` ownership keys,
+ * so a shard with more spans gets several groups.
+ */
 function groupByShard(parts: readonly Part[], size: number): Part[][] {
   const groups: Part[][] = [];
   const open = new Map<Shard, Part[]>();

@@ -1,4 +1,7 @@
-/** What a router offers to `@ds/txn`: pinned keys, and the raw entries of its local indexes. */
+/**
+ * The hooks that a router offers to `@ds/txn`. They give access to keys that always stay in one
+ * shard (routing/pinned.ts), and to the raw entries of local indexes.
+ */
 import { KvError } from '@ds/kv';
 import type { IndexedAs, IndexScan, TransactionHooks } from '@ds/kv/intents';
 import { compare, concat, contains, successor } from '../format/keys.ts';
@@ -13,8 +16,10 @@ import { gather } from './scatter.ts';
 import { addedKeys } from './unique.ts';
 
 /**
- * @param ready resolves to the listing of an index, and rejects unless it is built
- * @param admitted receives the ids of the transactions that may add unique keys
+ * Creates the hooks through which `@ds/txn` uses a router's indexes.
+ *
+ * @param ready resolves to the map's record of an index, and rejects unless the index is built
+ * @param admitted receives the ids of the transactions that may add keys to unique indexes
  */
 export function transactionHooks(
   router: Router,
@@ -43,7 +48,8 @@ export function transactionHooks(
         const definition = router.options.definitions.get(index.name);
         if (!definition?.unique || index.state === 'dropping') return [];
         return addedKeys(index.name, definition, key, before, after).map((indexKey) =>
-          // The check applies in every state, so a drop that begins meanwhile must not fail it.
+          // A scan of a `'ready'` index fails if the index starts being dropped. The uniqueness
+          // check must not fail for that reason, so it scans the index as `'building'`.
           scanOf(router, { ...index, state: 'building' }, { eq: decodeIndexKey(indexKey).parts }),
         );
       }),

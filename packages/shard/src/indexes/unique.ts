@@ -1,10 +1,12 @@
 /**
- * Unique indexes. Two shards cannot check each other in one batch, so a transaction does: it writes
- * its intent, which adds the entry, and then looks for other entries of that key on all shards. Of
- * two transactions that add one key, at least one therefore sees the other.
+ * Enforces unique indexes, in which each index key belongs to at most one record.
  *
- * The router's part is to accept a new key only in an intent of a transaction that will look, and to
- * search for duplicates among the records that predate the index.
+ * No batch can check two shards, so a transaction does the check. It first writes its intent (its
+ * provisional value), which adds the index entry. It then looks for other entries of that key on
+ * all shards. Of two transactions that add the same key, at least one therefore sees the other.
+ *
+ * The router has two tasks. It accepts a new key only from a transaction that will make this check.
+ * And it searches for duplicates among the records that are older than the index.
  */
 import { sleep } from '@ds/clock';
 import { toHex } from '@ds/internal';
@@ -38,7 +40,9 @@ export function addedKeys(
 }
 
 /**
- * @param admitted the ids of the transactions that check their unique keys
+ * Rejects a write that adds a key to a unique index without checking for duplicates.
+ *
+ * @param admitted the ids of the transactions that make that check themselves
  * @throws {KvError} `KV_UNSUPPORTED` if any other write gives its record a new unique key
  */
 export function checkUniqueWrite(
@@ -59,7 +63,10 @@ export function checkUniqueWrite(
   throw new KvError('KV_UNSUPPORTED', message, { key });
 }
 
-/** Yields the keys of two records whenever they share an index key. The index may be building. */
+/**
+ * Yields the keys of each pair of records that it finds to share a key of a unique index. It also
+ * works while the index is being built.
+ */
 export async function* duplicates(
   router: Router,
   index: ListedIndex,
@@ -87,7 +94,10 @@ function indexKeyOf({ position, key }: Hit): Uint8Array {
   return position.subarray(0, position.length - key.length);
 }
 
-/** `first` is read before and after `second`, so a key that changes hands is no duplicate. */
+/**
+ * Whether two records had the same index key at the same time. `first` is read both before and
+ * after `second`, so a key that merely passes from one record to the other is not reported.
+ */
 async function shareKey(
   router: Router,
   { name }: ListedIndex,

@@ -1,14 +1,18 @@
 /**
- * The records by which an empty, foreign or restored shard is recognised.
+ * The records by which a router recognises a shard that is empty, belongs to another store, or was
+ * restored from a backup. Together they are called the shard's evidence.
  *
- * A restored shard is consistent in itself, so each record is compared with one kept elsewhere:
- * - The identity, with the shard's entry in the map.
- * - The ownership keys, with the map's ranges. They differ only while the shard is unsettled.
- * - The seal, which a mover writes once a piece is complete, with the copy in the map. This also
- *   holds while the shard is unsettled.
- * - The watermark, a counter that routers advance as they write, with the copy at its witness.
+ * A restored shard looks correct from the inside, so each record is compared with one kept
+ * elsewhere:
+ * - The shard's identity is compared with its entry in the map.
+ * - Its ownership keys are compared with the map's ranges. They may differ only while the map lists
+ *   the shard as unsettled, which means that a mover is changing it.
+ * - Its seal is compared with a copy in the map. The seal is a counter that a mover raises once the
+ *   shard has a whole piece. This check also works while the shard is unsettled.
+ * - Its watermark is compared with a copy in another store, called its witness. The watermark is a
+ *   counter that routers advance as they write.
  *
- * Invariant: a record is written to the shard before its copy, so a shard that is behind a copy
+ * Invariant: each record is written to the shard before its copy. So a shard that is behind a copy
  * which was read earlier has lost data.
  */
 
@@ -33,8 +37,10 @@ export const SEAL_KEY: Uint8Array = /* @__PURE__ */ systemKey('identity', Uint8A
 export const WATERMARK_KEY: Uint8Array = /* @__PURE__ */ systemKey('identity', Uint8Array.of(2));
 
 /**
- * What a watermark grows by: together with a write, or some time after the last one. A copy that is
- * behind by only a trailing step may have been taken in between, and then has every write.
+ * How much a shard's watermark, the counter that reveals a restore, grows at a time. It grows by
+ * `WRITE_STEP` right after a write, and by `TRAILING_STEP` some time after the last write of a
+ * burst. A backup that lacks only a trailing step may have been taken after that last write, so it
+ * is not known to lack any write.
  */
 export const WRITE_STEP = 2;
 export const TRAILING_STEP = 1;
@@ -68,7 +74,10 @@ export function decodeCounter(stored: Uint8Array): Counter {
   return decodeDocument<Counter>('counter', stored, (c) => isCount(c.number) && isCount(c.value));
 }
 
-/** The value of a stored counter; 0 if it is absent or belongs to another shard number. */
+/**
+ * Decodes a stored seal or watermark. Returns 0 if there is none, or if it was written under
+ * another shard number, as before the shard was replaced.
+ */
 export function counterOf(stored: { value: Uint8Array } | undefined, number?: number): number {
   const counter = stored && decodeCounter(stored.value);
   return counter && counter.number === number ? counter.value : 0;
@@ -103,7 +112,10 @@ export function lockKey({ storeId }: Pick<ShardMap, 'storeId'>): Uint8Array {
   return systemKey('move', toBytes('the store id', storeId));
 }
 
-/** The last attempt that has locked a store, which is an epoch of the map; 0 if none has. */
+/**
+ * Reads a shard's lock key. It holds the number of the last mover's attempt that has changed the
+ * shard, or 0 if none has. That number is also an epoch of the map.
+ */
 export async function readLock(
   kv: Kv,
   map: Pick<ShardMap, 'storeId'>,
@@ -146,8 +158,9 @@ export function agreesWithMap(
 }
 
 /**
- * The spans that a shard received in moves which the map has forgotten, because it was restored.
- * Epochs no longer reveal that once the restored map has been changed often enough.
+ * The spans that a shard serves because of moves that the map does not know of, since the map was
+ * restored from a backup. Comparing epochs finds such a map only until it has been changed often
+ * enough to catch up, so this function compares the shard's seal with the map's copy.
  */
 export function forgottenSpans(
   map: ShardMap,
@@ -186,7 +199,10 @@ export function identityFault(
   return new ShardError('SHARD_FOREIGN', message);
 }
 
-/** The reason why a store lacks data of the shard `entry`, if its evidence gives one. */
+/**
+ * Returns an error if the records read from a store show that it is not the shard `entry`, or is an
+ * old copy of it. Otherwise returns undefined.
+ */
 export function evidenceFault(
   map: ShardMap,
   entry: ShardEntry,
@@ -197,8 +213,8 @@ export function evidenceFault(
   if (fault) return fault;
   // The map has committed a piece to this shard that the store never received.
   if (seal < (entry.seal ?? 0)) return staleShard(entry.id, 'has received data since');
-  // A watermark reaches the shard before any copy of it, so a store that is behind a copy has lost
-  // writes.
+  // The watermark is a counter that routers advance in the shard first, and then copy elsewhere. A
+  // store whose watermark is lower than a copy has therefore lost writes.
   const expected = Math.max(witnessed, entry.watermark ?? 0);
   if (watermark >= expected) return undefined;
   return staleShard(entry.id, `was written since (watermark ${watermark}, expected ${expected})`);

@@ -1,8 +1,10 @@
 /**
- * Copies of the map's losses in the shards, from which a rebuilt map lists them again.
+ * The map lists the ranges that may have lost writes in a recovery. This module copies that list
+ * into the shards, so that `rebuildMap` can restore it if the map itself is lost.
  *
- * Invariant: a mover writes the copies to a shard before its ownership keys, so they follow the
- * affected ranges. An outdated copy can only make a rebuilt map report too much.
+ * Invariant: a mover writes the copies to a shard before it writes the shard's ownership keys, so
+ * the copies go wherever an affected range moves. An outdated copy can only make a rebuilt map
+ * report too much.
  */
 import { type Entry, type Kv, scan } from '@ds/kv';
 import { decodeDocument, encodeDocument } from '../format/document.ts';
@@ -11,7 +13,10 @@ import { systemKey } from '../format/layout.ts';
 import { isLoss, type Loss } from '../format/map.ts';
 import type { Change } from '../moves/batcher.ts';
 
-/** The puts of the copies that a shard lacks. Each is about as large as an ownership key. */
+/**
+ * Returns the puts that bring a shard's copy of the list of `losses` up to date. Each put is about
+ * as small as an ownership key.
+ */
 export async function missingLossCopies(
   kv: Kv,
   losses: readonly Loss[],

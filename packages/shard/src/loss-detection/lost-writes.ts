@@ -1,4 +1,7 @@
-/** The operator's record of what a recovery has lost: spans in the map, and records set aside. */
+/**
+ * Tells the operator what a recovery may have lost. The map lists the affected ranges. A restored
+ * shard also keeps the records that it held outside its ranges, which are said to be set aside.
+ */
 
 import { toHex } from '@ds/internal';
 import { type Entry, type Kv, scan } from '@ds/kv';
@@ -12,8 +15,9 @@ import type { Router } from '../routing/router.ts';
 import { deleteLossCopies } from './loss-copies.ts';
 
 /**
- * A `'range'` whose puts and deletes may be missing, or a `'record'` that was set aside. Beyond 64
- * ranges, neighbours are joined.
+ * An item of `lostWrites()`. It is either a `'range'` whose puts and deletes may be missing, or a
+ * `'record'` that a restored shard held outside its ranges. If there are more than 64 ranges,
+ * neighbouring ones are reported as one.
  */
 export type LostWrite =
   /** Acknowledged puts and deletes of these keys may be missing. The bounds are as in `map()`. */
@@ -24,7 +28,10 @@ export type LostWrite =
       /** `'recent'`: those since a backup. `'all'`: no complete copy was left. */
       readonly extent: 'recent' | 'all';
     })
-  /** A record that a restored shard had outside its ranges. Its owner usually has a newer one. */
+  /**
+   * A record that a restored shard held outside its current ranges. The shard that now owns the key
+   * usually has a newer value.
+   */
   | {
       readonly type: 'record';
       /** The shard that held the record outside its ranges. */

@@ -1,15 +1,16 @@
 /**
- * One mover's attempt at the plan, and every write that it makes.
+ * One try by one router to carry out the plan, the list of moves in the shard map. Every write of a
+ * move goes through this class. Each attempt has a higher number than the one before.
  *
  * 1. `acquire` writes the attempt's number into the map. Later writes of the map are conditional
  *    and require that number, so an earlier attempt can no longer commit.
- * 2. `lock` raises a shard's lock key to that number. Every other write to the shard is fenced on
- *    the lock, so no write of an earlier attempt applies afterwards, however late it arrives.
- * 3. `settle` makes a shard agree with the map, whatever earlier attempts left there. It
- *    first audits the shard, because it would otherwise make an empty or restored store an owner.
+ * 2. `lock` raises a shard's lock key to that number. Every other write to the shard is conditional
+ *    on the lock, so no write of an earlier attempt applies afterwards, however late it arrives.
+ * 3. `settle` makes a shard agree with the map, whatever earlier attempts left there. It first
+ *    checks that the shard has its data, or it could make an empty or restored store an owner.
  *
- * A failure ends the attempt, or makes it lock that shard again. So an uncertain write is never
- * resolved, only fenced off.
+ * After a failed write, the attempt ends or locks that shard again. It never needs to learn whether
+ * the write was applied, because the new lock stops the write from being applied later.
  */
 import { deadline } from '@ds/clock';
 import { orAborted, toHex } from '@ds/internal';
@@ -82,8 +83,10 @@ export class Attempt {
   }
 
   /**
-   * Takes the plan of the map last read, or starts one. This rolls back a piece that is not
-   * committed. Resolves to false if the map has changed since it was read.
+   * Writes this attempt's number into the map that was last read, which takes over its plan of
+   * moves or starts an empty one. A piece that the previous mover had not committed can then never
+   * commit. Resolves to false if the map has changed since it was read.
+   *
    * @param cancels whether to drop the plan's moves, and make the call that began them give up
    */
   async acquire(cancels = false): Promise<boolean> {
@@ -123,7 +126,10 @@ export class Attempt {
     return this.router.options.timeoutMs / 16;
   }
 
-  /** Other movers take over a plan whose map stops changing, so long steps touch the map. */
+  /**
+   * Rewrites the map if this attempt has not done so recently. Other routers take over a plan whose
+   * map stops changing, so long steps call this to show that they are alive.
+   */
   async heartbeat(): Promise<void> {
     const now = this.router.clock.monotonic();
     if (now - this.#wroteMapAt < this.heartbeatIntervalMs) return;
@@ -174,7 +180,10 @@ export class Attempt {
     this.#settled.add(id);
   }
 
-  /** Forgets a shard's lock after a failure. Locking it again fences off the writes in flight. */
+  /**
+   * Forgets this attempt's lock on a shard after a failed call. The next use locks the shard again,
+   * which makes it reject any write of the failed call that is still on its way.
+   */
   abandon(id: string): void {
     this.#locked.delete(id);
   }
@@ -269,9 +278,10 @@ export class Attempt {
         const held = decodeOwnership(value);
         if (!range) obsolete.push({ type: 'delete', key });
         else if (held.state === 'serving' && held.epoch >= minEpoch && isSameSpan(held, range)) {
-          // The key can stay. A frozen one would block its range forever, one of an older epoch
-          // would admit routers that lack a new index, and one with another span is left from a
-          // piece that did not finish.
+          // This ownership key can stay, because it meets three conditions. It is serving: a frozen
+          // key would block its range forever. Its epoch is recent enough: an older one would admit
+          // routers that do not know of a new index. And its span matches the map: another span is
+          // left from a move that did not finish.
           missing.delete(toHex(key));
         }
       }

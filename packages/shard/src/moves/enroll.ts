@@ -1,4 +1,7 @@
-/** Adds an empty store to the map. A drained store keeps its identity, and may join again. */
+/**
+ * Adds an empty store to the map as a new shard. A store that was drained earlier still has its
+ * identity record, and may be added again.
+ */
 import { argument } from '@ds/internal';
 import type { Kv, Version } from '@ds/kv';
 import { ShardError } from '../errors.ts';
@@ -39,7 +42,10 @@ export async function openNewHandle(
   return kv;
 }
 
-/** Does nothing if the map lists `kv` as `id`. Rejects a foreign store before modifying it. */
+/**
+ * Lists `kv` in the map as shard `id`, unless it is listed already. A store that belongs to another
+ * shard or sharded store is rejected before anything is written to it.
+ */
 export async function enroll(
   attempt: Attempt,
   id: string,
@@ -75,7 +81,10 @@ export async function enroll(
   if (version) await attempt.require(id);
 }
 
-/** Returns the version of the store's identity, if it is a former shard of this sharded store. */
+/**
+ * Rejects a store that is neither empty nor a former shard of this sharded store. Returns the
+ * version of a former shard's identity record, and undefined for an empty store.
+ */
 async function checkFree(attempt: Attempt, id: string, kv: Kv): Promise<Version | undefined> {
   const { map } = attempt;
   const stored = await attempt.call((signal) =>

@@ -19,7 +19,10 @@ import type { Router } from '../routing/router.ts';
 import { type AddShardOptions, type MoveOptions, moverOf, type PlanOptions } from './mover.ts';
 import { recover } from './replace.ts';
 
-/** Keys by range, where an absent bound is open; the first and last slot by hash. */
+/**
+ * What to move. With range partitioning it is a range of keys, in which an absent bound is open.
+ * With hash partitioning it is the first and last slot.
+ */
 export type MoveSpan =
   | {
       /** The first key to move. */
@@ -32,7 +35,10 @@ export type MoveSpan =
       readonly slots: readonly [first: number, last: number];
     };
 
-/** A key or, by hash, the start of a slot. It is rounded down to the start of its partition. */
+/**
+ * Where to split or merge ranges: a key or, with hash partitioning, the start of a slot. A key is
+ * rounded down to the start of its partition.
+ */
 export type Boundary =
   | Input
   | {
@@ -69,23 +75,28 @@ export interface MoveMethods {
   /** Starts a new range in the same shard. Copies nothing. */
   split(at: Boundary, options?: PlanOptions): Promise<void>;
   /**
-   * Removes the boundary `at`. If the shards differ, the upper range moves to the lower one's
-   * shard.
+   * Joins the two ranges that meet at `at`. If they are on different shards, the upper range first
+   * moves to the shard of the lower one.
    */
   merge(at: Boundary, options?: MoveOptions): Promise<void>;
   /**
-   * Reconciles restored shards with the map, then takes over the plan in progress and finishes it.
-   * @throws {ShardError} `SHARD_DATA_LOSS` if a shard has lost writes, unless `acceptDataLoss` is set
+   * Puts shards that were restored from a backup back into service. It then takes over any
+   * unfinished change of the map, such as a move, and finishes it.
+   *
+   * @throws {ShardError} `SHARD_DATA_LOSS` if a shard has lost writes, unless `acceptDataLoss` is
+   * set
    */
   recover(options?: MoveOptions): Promise<void>;
   /**
    * Registers an empty store as a shard, and moves its fair share of the data to it.
    *
-   * It scans the store once to weigh the shards, in bytes of keys and values, and leaves out those
-   * that do not answer. It takes from the largest until the new shard has the mean size, rounded
-   * down to a partition. Data moves only to the new shard, which is the minimum. A hashed store
-   * with fewer than two records per slot is weighed in slots instead. An empty store by range has
-   * nothing to give; use `move` or the balancer later.
+   * The call scans the shards once to measure their bytes of keys and values, and leaves out those
+   * that do not answer. It then moves data from the largest shards until the new one has the mean
+   * size, rounded down to a whole partition. No data moves between the existing shards.
+   *
+   * A store that is sharded by hash and has fewer than two records per slot is divided by number of
+   * slots instead. An empty store that is sharded by range has nothing to move, so use `move` or
+   * the balancer later.
    */
   addShard(id: string, options?: AddShardOptions): Promise<void>;
   /**

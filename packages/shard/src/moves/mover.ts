@@ -1,6 +1,9 @@
 /**
- * Runs changes of the map to their end: waits for the plan, takes it over from a dead mover,
- * retries after faults, and cancels it on abort. Positions are placement keys.
+ * Carries out changes of the shard map, such as moves, splits and drains. The map holds one plan of
+ * moves at a time. The mover waits for another router's plan to end, or takes it over if that
+ * router has died. It retries after faults, and cancels its plan on abort.
+ *
+ * All keys in this file are placement keys, as stored in the shards.
  */
 import { sleep } from '@ds/clock';
 import { backoffMs, eitherSignal, invokeSafely, startOperation } from '@ds/internal';
@@ -148,7 +151,10 @@ export class Mover {
     return moves ?? [];
   }
 
-  /** Cancels the plan of any router. Needs only the map, and repairs the shards that answer. */
+  /**
+   * Cancels the change in progress, whichever router began it. Only the map must be reachable. The
+   * shards that answer are made to agree with the map again.
+   */
   async cancel(options?: PlanOptions): Promise<void> {
     await this.run(options, {
       cancels: true,
@@ -189,8 +195,9 @@ export class Mover {
   }
 
   /**
-   * Rewrites every ownership key. When it resolves, no call can take effect that was routed by a
-   * map older than the one stored when it was called.
+   * Rewrites every ownership key, which makes routers read the map again. Once it resolves, the
+   * shards reject every call from a router whose map is older than the map that was stored when
+   * this method was called.
    */
   async rewriteOwnership(options?: PlanOptions): Promise<void> {
     await this.run(options, {
@@ -287,7 +294,9 @@ export class Mover {
             await this.#cancel(mine);
             signal.throwIfAborted();
             if (isHelping) {
-              // This call does not need the shards of the plan that it has just given up.
+              // The plan that failed was left by an earlier call, and has now been cancelled. Start
+              // again with this call's own task, which must not fail because that plan's shards are
+              // unreachable.
               [isHelping, failingSince] = [false, undefined];
               used.clear();
               continue;
@@ -352,7 +361,11 @@ export class Mover {
   }
 }
 
-/** Returns the map once it has no plan of another mover, or has not changed for `takeoverMs`. */
+/**
+ * Waits until this mover may take the plan, and returns the map. That is when no other mover has a
+ * plan in it, or when the map has not changed for `takeoverMs`, which suggests that the other mover
+ * has died.
+ */
 async function awaitTurn(attempt: Attempt, mine: number[], takeoverMs: number): Promise<ShardMap> {
   const { clock } = attempt.router;
   let seen = { epoch: -1, at: 0 };
@@ -369,7 +382,11 @@ async function awaitTurn(attempt: Attempt, mine: number[], takeoverMs: number): 
   }
 }
 
-/** Concurrently, so that a dead shard delays no other. Only a `required` shard fails the attempt. */
+/**
+ * Makes each shard that an earlier change left unfinished agree with the map. The shards are
+ * handled concurrently, so that a dead one delays no other. A shard's failure is ignored unless the
+ * shard is `required`, or another mover has taken over.
+ */
 async function settleAll(attempt: Attempt, required: ReadonlySet<string>): Promise<void> {
   const ids = (attempt.map.unsettled ?? []).map(({ shard }) => shard);
   const results = await Promise.allSettled(ids.map((id) => attempt.settle(id)));
@@ -385,7 +402,8 @@ async function retire(attempt: Attempt, plan: ShardMap['plan']): Promise<void> {
   if (plan && attempt.map.shards.every(({ state }) => state === 'active')) return;
   const isDraining = attempt.map.shards.some(({ state }) => state === 'draining');
   const { monitor } = attempt.router;
-  // A drain that 0.3.0 began was not checked. The map never moves to a shard that is draining.
+  // Find the shard that holds the map, which must not be removed. Release 0.3.0 could begin to
+  // drain that shard. The answer stays valid, because the map never moves to a draining shard.
   const host = isDraining && (await attempt.call((signal) => monitor.hostId(signal, true)));
   let gone: string[] = [];
   await attempt.update((map) => {
@@ -427,7 +445,10 @@ async function checkLossless(attempt: Attempt, id: string, kv: Kv): Promise<void
   if (isLossy) throw lossyTarget(`shard '${id}'`);
 }
 
-/** Rejects the drain of a shard that has more than records, since it will be erased. */
+/**
+ * Rejects the drain of a shard that holds the map, or records that a recovery has set aside. A
+ * drain moves neither, so they would be lost when the operator erases the shard.
+ */
 async function checkDrainable(attempt: Attempt, id: string): Promise<void> {
   const { router, map } = attempt;
   if (id === (await attempt.call((signal) => router.monitor.hostId(signal, true)))) {
@@ -457,7 +478,10 @@ async function coalesce(attempt: Attempt, at: Uint8Array): Promise<void> {
   if (before?.shard === shard) await reshape(attempt, shard, { start: before.start, end });
 }
 
-/** Makes one range of keys that the shard already serves. The old ownership keys go last. */
+/**
+ * Turns `span`, which the shard already serves, into one range with a new id. The old ownership
+ * keys are changed last, so that the keys are served throughout.
+ */
 async function reshape(attempt: Attempt, shard: string, span: Span): Promise<void> {
   await attempt.use(shard);
   const id = await attempt.prepare({ shard });

@@ -143,7 +143,9 @@ export class PieceMove {
       await pace(bytes);
       await batcher.add(changes);
     }
-    // The neighbour is about to get a new id. This keeps it served whenever the mover dies.
+    // The piece will join the target's adjacent range, which gets a new id at the commit. Write the
+    // ownership key for that id now, so that the adjacent range stays served even if the mover dies
+    // right after the commit.
     if (this.#neighbour) await batcher.add([this.attempt.own(this.#id, this.#neighbour)]);
     await batcher.flush();
   }
@@ -183,7 +185,8 @@ export class PieceMove {
         const held = old && compare(old.key, entry.key) === 0 ? old : undefined;
         // Advance first, so that the scan of the target never meets this loop's own writes.
         if (held) old = (await copies.next()).value;
-        // A version never recurs with another value, so the copy of step 2 is still current.
+        // The source record still has the version that was copied in step 2. A version is never
+        // reused for another value, so the copy is still current.
         if (held?.sourceVersion === entry.version) continue;
         const copy = this.encode(entry);
         if (!held || compare(held.value, copy.value) !== 0) {
@@ -233,7 +236,11 @@ export class PieceMove {
   }
 }
 
-/** The writes that replace a copy. After any prefix of them, the record names its attachments. */
+/**
+ * The writes that replace the target's copy of a record, including attachments such as index
+ * entries. They may be split across batches. Their order ensures that the stored record always
+ * lists every attachment that exists, so a cleanup can find them all.
+ */
 function replacement(old: Copy | undefined, { key, value, attachments = [] }: Copy): Change[] {
   const changes: Change[] = [];
   for (const was of old ? decodeEnvelope(old.value).attachments : []) {

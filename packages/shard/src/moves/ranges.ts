@@ -9,7 +9,10 @@ import {
   type ShardMap,
 } from '../format/map.ts';
 
-/** The first span of `move` that lies in one range and is not yet on its target. */
+/**
+ * The next keys that `move` must transfer: its first part that lies within one range and is not yet
+ * on the target shard. Undefined if the move is complete.
+ */
 export function nextSpan(map: ShardMap, move: Move): Span | undefined {
   for (const range of rangesOf(map)) {
     const span = range.shard === move.to ? undefined : intersect(range, move);
@@ -29,7 +32,10 @@ export function rangeBefore(map: ShardMap, placed: Uint8Array): (MapRange & Span
   return isBoundary ? rangeAt(map, index - 1) : undefined;
 }
 
-/** The ranges after a new one replaces a span. A range that extends past the span keeps its id. */
+/**
+ * Returns the map's ranges with the given range put in place of whatever covered its keys. An old
+ * range that extends beyond the new one is shortened, and keeps its id.
+ */
 export function assign(map: ShardMap, { id, shard, start, end }: MapRange & Span): MapRange[] {
   const ranges = map.ranges.filter((range) => compare(range.start, start) < 0);
   ranges.push({ id, start, shard });

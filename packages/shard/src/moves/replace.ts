@@ -1,11 +1,12 @@
 /**
  * Replaces the store of a shard by an empty one, or by a restored copy of it:
  *
- * 1. Work out what may be missing, from the ownership keys in the copy.
- * 2. Copy the losses to the store, and give it a new shard number. From now on it is stale under the
- *    old entry of the map, and every other copy of the shard will be stale under the new one.
+ * 1. Work out which ranges may have lost writes, from the ownership keys in the copy.
+ * 2. Write that list of losses to the new store, and give the store a new shard number. Routers
+ *    accept a store only if its number is the one in the map. So they refuse this store until step
+ *    3, and every other copy of the shard afterwards.
  * 3. Commit the number, new range ids and the losses, by one write of the map.
- * 4. Settle the shard: write its ownership keys, and set aside the records outside its ranges.
+ * 4. Write the shard's ownership keys, and set aside the records outside its ranges.
  *
  * Invariant: the store serves a range only after the map lists what the range may have lost.
  */
@@ -179,8 +180,10 @@ async function commit(attempt: Attempt, entry: ShardEntry, kv: Kv, losses: Loss[
   const { id, number } = entry;
   const held = await attempt.call((signal) => readOwnership(kv, signal));
   const copiedAt = [...held.values()].reduce((most, { epoch }) => Math.max(most, epoch), 0);
-  // The new number voids the watermark, so a map that is rebuilt from here on needs the copies. A
-  // store without ranges claims nothing, and an empty one must stay empty until it has an identity.
+  // Once the store has a new shard number, its watermark no longer reveals that it was restored. So
+  // first write the list of losses into it, where `rebuildMap` would find it. Skip a store without
+  // ownership keys: it claims no range, and an empty store must stay empty until it has an
+  // identity.
   if (held.size > 0) {
     const listed = withLosses(attempt.map.losses, losses);
     await attempt.write(id, await attempt.call((signal) => missingLossCopies(kv, listed, signal)));

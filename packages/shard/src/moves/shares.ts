@@ -11,10 +11,16 @@ import { type Move, rangesOf } from '../format/map.ts';
 import { hasLossyFailover, lossyTarget } from '../shards.ts';
 import { type Attempt, isTimeout } from './attempt.ts';
 
-/** With fewer records per slot than this, the data says little about a hashed store's future. */
+/**
+ * With fewer records per slot than this, the current data says little about how a hashed store will
+ * grow. Its shards are then balanced by their number of slots, and not by bytes.
+ */
 const MIN_RECORDS_PER_SLOT = 2;
 
-/** An estimate of the space that a moved byte takes, with envelopes and the engine's records. */
+/**
+ * The estimated disk space that one byte of moved data takes on the target, including envelopes and
+ * the storage engine's own overhead.
+ */
 const MOVE_OVERHEAD = 1.2;
 const UNUSABLE = [
   'KV_UNAVAILABLE',
@@ -54,7 +60,10 @@ export async function planFill(attempt: Attempt, id: string): Promise<Move[]> {
   return moves;
 }
 
-/** Gives all of `id` to the smallest active shards, as far as their free space allows. */
+/**
+ * Plans the moves that empty shard `id`. Its data goes to the smallest active shards, as far as
+ * their free space allows.
+ */
 export async function planDrain(
   attempt: Attempt,
   id: string,
@@ -108,7 +117,10 @@ export async function planShed(
   return weight === 0 ? [] : spansOf(attempt, from, undefined, end).map((s) => ({ ...s, to }));
 }
 
-/** Levels `sizes` with `amount`, each within its limit. Smallest first; empty if it does not fit. */
+/**
+ * Divides `amount` among shards so that their `sizes` become as even as possible, and no shard gets
+ * more than its limit. Returns each shard's share, or an empty map if the amount does not fit.
+ */
 function shareOut(
   sizes: ReadonlyMap<string, number>,
   amount: number,
@@ -213,7 +225,10 @@ function recordsOf(attempt: Attempt): Units {
   };
 }
 
-/** The last partition boundary up to which a shard's data from `start` weighs at most `quota`. */
+/**
+ * Finds how much of a shard's data, from `start` on, fits into `quota`. Returns the last partition
+ * boundary within the quota, and the weight up to it. `end` is absent if everything fits.
+ */
 async function cutAfter(
   attempt: Attempt,
   units: Units,

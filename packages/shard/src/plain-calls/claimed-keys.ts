@@ -1,8 +1,10 @@
 /**
- * Keeps plain writes from starving a transaction. A transaction that keeps losing claims what it
- * reads in the queue of `@ds/txn`. A router reads that queue in the background while it writes, and
- * holds a write back until the claims that covered it on arrival have ended. It does not wait for
- * later ones, so claims cannot starve a write either.
+ * Keeps writes outside transactions from making one transaction fail again and again.
+ *
+ * A transaction that keeps losing conflicts puts a claim on the keys that it reads into the queue
+ * of `@ds/txn`. A router reads that queue in the background while it writes. It holds a write back
+ * until the claims that covered the write on arrival have ended. It does not wait for later claims,
+ * so claims cannot starve a write either.
  *
  * Safety relies on none of this. Cost: two reads a second while writes continue, and ten once the
  * store is known to have transactions.
@@ -26,7 +28,10 @@ export class ClaimedKeys {
   #living: readonly Claim[] = [];
   /** By id of a claim: its beat, and when this router first saw that. */
   #heartbeats = new Map<string, { beat: number; sinceMs: number }>();
-  /** When the last poll ended, or the first write began: one write cannot starve a transaction. */
+  /**
+   * When the last read of the queue of claims ended. It starts as the time of the first write, so a
+   * single write causes no read: one write cannot starve a transaction.
+   */
   #polledMs: number | undefined;
   #isPolling = false;
 

@@ -1,9 +1,13 @@
 /**
- * Removes the transaction protocol from a watch.
+ * Makes a watch show only committed values, and hides the keys of the transaction protocol.
  *
- * Every intent is followed by a plain write of the decided value, which the watch reports. If that
- * write is overdue, the watcher finishes the transaction itself. A listing yields the committed side
- * of an intent. So does an intent that follows another, since the value between them was missed.
+ * A committing transaction first writes an intent, which holds a key's old and new value. Every
+ * intent is followed by a plain write of the decided value, and the watch reports only that write.
+ * If the write is overdue, the watcher finishes the transaction itself.
+ *
+ * There are two exceptions, in which the watch yields the committed value from the intent. One is
+ * the initial listing. The other is an intent that directly follows another, since the watch has
+ * missed the write between them.
  */
 
 import { sleep } from '@ds/clock';
@@ -20,7 +24,10 @@ export async function* committedChanges(
   changes: AsyncIterable<Change>,
   signal: AbortSignal,
 ): AsyncGenerator<Change> {
-  /** By key whose last change was an intent: ends the wait for the write that is due. */
+  /**
+   * The keys whose last change was a transaction's intent. Aborting a key's controller stops the
+   * background task that would finish that transaction if it took too long.
+   */
   const intents = new Map<string, AbortController>();
   let isListing = true;
 

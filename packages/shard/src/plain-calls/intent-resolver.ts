@@ -1,8 +1,11 @@
 /**
- * The part of the commit protocol of `@ds/txn` that a plain writer needs: finishing a transaction
- * whose intent is in its way, and announcing a delete. That package's docs/protocol.md explains both.
+ * The two parts of the commit protocol of `@ds/txn` that a write outside a transaction needs. One
+ * finishes a transaction whose intent (its provisional write) is in the way. The other announces a
+ * delete to transactions that have read a key as absent. docs/protocol.md of that package explains
+ * both.
  *
- * Invariant: an intent is replaced, and a pending record deleted, only conditional on its version.
+ * Invariant: every write that replaces an intent, or deletes the record of a pending transaction,
+ * is conditional on the version that was read.
  */
 
 import { deadline, sleep } from '@ds/clock';
@@ -53,7 +56,11 @@ export class IntentResolver {
     return this.#stored.get(key, { ...scopeOf(signal), consistency: 'linearizable' });
   }
 
-  /** For a watch. If the intent is gone meanwhile, the answer may be stale, but a change follows. */
+  /**
+   * Tells a watch which of an intent's two values is committed: the new one if its transaction has
+   * committed, and otherwise the old one. If the intent has been replaced meanwhile, the answer may
+   * be out of date, but the watch then receives that change next.
+   */
   async committedSide(intent: Intent, signal: AbortSignal): Promise<'before' | 'after'> {
     const record = await this.get(recordKey(intent), signal);
     return record && peekStored(record.key, record.value).type === 'committed' ? 'after' : 'before';
@@ -106,8 +113,12 @@ export class IntentResolver {
   }
 
   /**
-   * Changes the version of the guard of absent keys. Returns false if its shard is unreachable: the
-   * key must then keep a tombstone, which the next transaction on it or `recover` removes.
+   * Announces a delete by rewriting the `DELETIONS` key. Transactions that have read a key as
+   * absent check its version, so they notice a key that was created and deleted again.
+   *
+   * Returns false if the shard of `DELETIONS` is unreachable. The caller must then write a
+   * tombstone instead of deleting. The next transaction on that key, or `recover`, removes the
+   * tombstone.
    */
   async announceDeletion(signal: AbortSignal | undefined): Promise<boolean> {
     const { clock, options } = this.#router;

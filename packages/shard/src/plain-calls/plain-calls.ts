@@ -1,15 +1,20 @@
 /**
- * Lets plain calls share keys with the transactions of `@ds/txn`, at no cost in a store without any.
+ * Lets plain calls, which are those outside transactions, share keys with the transactions of
+ * `@ds/txn`. This costs nothing in a store without transactions. A committing transaction leaves an
+ * intent in each key that it writes, which holds the old and the new value.
  *
- * - A read returns the committed side of an intent, and hides the protocol's keys.
- * - An unconditional put stays one blind write, and may overwrite an intent. The coordinator checks
- *   its intents while it validates. So it either runs again, or precedes the put in the serial order.
- * - A write whose condition or index entries depend on an intent waits for its outcome.
- * - A delete first changes the guard by which transactions validate absent keys, once this router
- *   knows that the store has transactions. A shard tells it in time (routing/transaction-flag.ts).
- * - A write waits for the claims of starving transactions (claimed-keys.ts).
+ * - A read returns the committed value of an intent, and hides the protocol's own keys.
+ * - An unconditional put is still one write, and may overwrite an intent. The transaction checks
+ *   its intents while it validates. So it either runs again, or is ordered before the put.
+ * - A write whose condition or index entries depend on an intent waits for that transaction's
+ *   outcome.
+ * - A delete first changes the key by which transactions validate their reads of absent keys. It
+ *   does so once this router knows that the store has transactions, which a shard tells it in time
+ *   (routing/transaction-flag.ts).
+ * - A write waits while a transaction that keeps losing conflicts has claimed its key
+ *   (claimed-keys.ts).
  *
- * A coordinator's own calls are marked `asStored`, and pass through.
+ * The calls that `@ds/txn` itself makes are marked `asStored`, and pass through unchanged.
  */
 
 import { sleep } from '@ds/clock';
@@ -105,8 +110,10 @@ export class PlainCalls {
   }
 
   /**
-   * A wrapper that rebuilds the options drops the mark. Its coordinator would take the committed side
-   * of an intent for a settled value, so from then on this router hides nothing.
+   * Notes that `@ds/txn` uses this router. Its calls carry the `asStored` mark, but a wrapper that
+   * copies the options drops the mark. `@ds/txn` would then get the committed value of an intent,
+   * and miss that a transaction is in progress. So after one unmarked call, this router shows
+   * intents to all callers.
    */
   #noteCoordinator(call: ReadCall | WriteCall): void {
     this.#router.transactionFlags.noteCoordinator();
@@ -124,7 +131,12 @@ export class PlainCalls {
     });
   }
 
-  /** Other conditions fail on an intent. The router then reads it, unless its map is fixed. */
+  /**
+   * Whether a write must first read its key, to wait for a transaction that is changing it.
+   * Conditions other than `'exists'` normally need no such read: they fail on a transaction's
+   * intent, and the router then reads the key anyway. Under a fixed map it does not, so they read
+   * first.
+   */
   mustReadFirst({ type, if: condition }: CheckedWrite): boolean {
     const { hasTransactions, map } = this.#router;
     // An intent and a tombstone satisfy this condition, although the key may be absent.

@@ -41,13 +41,16 @@ export interface RecoveryMethods {
   replaceShard(id: string, options?: AddShardOptions): Promise<void>;
   /**
    * Moves the map to a shard, given by id, or to any other `Kv` with linearizable reads and
-   * conditions. Open routers find a shard by themselves, also after the old store is erased. For
-   * another store they call `connect('$map', address)`, which needs the old store once more.
+   * conditions.
+   *
+   * If the map moves to a shard, open routers find it by themselves, even after the old store is
+   * erased. If it moves to another store, they call `connect('$map', address)`. They read that
+   * address from the old store, so keep that store until they have.
    */
   moveMap(to: string | Kv, options?: MoveMapOptions): Promise<void>;
   /**
-   * The ranges that may have lost writes in a recovery, and then the records set aside. It needs
-   * every shard.
+   * Yields the ranges that may have lost writes in a recovery, and then the records that restored
+   * shards held outside their ranges. Every shard must be reachable.
    */
   lostWrites(options?: PlanOptions): AsyncIterable<LostWrite>;
   /** Deletes what `lostWrites` lists. */

@@ -137,7 +137,10 @@ async function readSources({ name, shards, installationId }: Settings) {
   return { sources, identity };
 }
 
-/** The stored map, if there is one, and the record that the new map must replace. */
+/**
+ * Reads what is left of the old map, if anything. Also returns the store and the version of the
+ * record that the new map must overwrite.
+ */
 async function readOldMap(
   settings: Settings,
   { storeId }: Identity,
@@ -265,7 +268,10 @@ async function assignSpans(sources: readonly Source[], held: readonly (Ownership
   return { claims: claims.sort((a, b) => compare(a.start, b.start)), losses };
 }
 
-/** The shard with most records in a span or, if none has any, one that replaces a lost shard. */
+/**
+ * Chooses an owner for a span that no shard claims. It is the shard with the most records in the
+ * span. If none has any, it is preferably an empty store that replaces a lost shard.
+ */
 async function bestHolder(sources: readonly Source[], { start, end }: Span): Promise<string> {
   let best = { id: (sources.find(({ identity }) => !identity) ?? sources[0]!).id, records: 0 };
   for (const { id, kv } of sources) {

@@ -25,14 +25,16 @@ export async function inSession<T>(
   const own = new Bookmark();
   for (const [source, at] of bookmark.positions(storeId)) {
     const [, number, length, rest = ''] = SHARD_SOURCE.exec(source) ?? [];
-    // A number is never reused, so the positions of a removed shard would only take up space.
+    // Drop the bookmark's positions for a shard that has left the map. Shard numbers are never
+    // reused, so those positions would only take up space.
     const isRemoved = Number(number) < nextId && !shards.some((s) => s.number === Number(number));
     if (isRemoved && sessionEpoch(router.map, bookmark) <= router.map.epoch)
       bookmark.forget(storeId, source, at);
     if (Number(number) !== shard.number) continue;
     own.advance(rest.slice(0, Number(length)), rest.slice(Number(length)), at);
   }
-  // Binds the bookmark to this store now, so that advancing it cannot fail after a write.
+  // Tie the bookmark to this store before the call. A bookmark of another store then fails here,
+  // and not after a write has been applied.
   bookmark.advance(storeId, MAP_SOURCE, { epoch: 0, position: 0 });
   try {
     return await call(own);

@@ -1,6 +1,9 @@
 /**
- * Reads the map, or creates the store: check that the shards are unused, write the map marked as
- * `creating`, claim each shard, and clear the mark. Any router completes an interrupted creation.
+ * Reads the shard map, or creates the sharded store if there is no map.
+ *
+ * Creation checks that the shards are unused, writes the map with the mark `creating`, writes each
+ * shard's identity and ownership keys, and clears the mark. Any router that finds the mark
+ * completes an interrupted creation.
  */
 import { expectGuarantees, type Kv, KvError, type Write } from '@ds/kv';
 import { hasCode, ShardError } from '../errors.ts';

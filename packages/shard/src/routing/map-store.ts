@@ -1,11 +1,14 @@
 /**
- * Finds the map, which may have moved away from the store given as `map`.
+ * Finds the shard map, which `moveMap` may have moved away from the store given as `map`.
  *
  * A move of the map has three steps:
- * 1. Replace the map, by compare-and-set, with a forward that names the target and contains the
- *    map. This is the commit point. Routers of 0.3.0 cannot decode a forward, so they stop.
- * 2. Install that map in the target, unless the target has a later document. Any reader does this.
- * 3. Remove the map from the forward, so that it is never installed in an erased target.
+ * 1. Replace the map, by compare-and-set, with a forward: a record that names the target store and
+ *    contains the map. This is the commit point. Routers of release 0.3.0 cannot decode a forward,
+ *    so they stop.
+ * 2. Write that map to the target, unless the target has a later map or forward. Any router that
+ *    reads the forward does this.
+ * 3. Remove the map from the forward, so that the old map is not written again if the target is
+ *    erased later.
  *
  * Invariant: at most one store holds a map that can be changed.
  */
@@ -66,8 +69,8 @@ export class MapStore {
   }
 
   /**
-   * Reads the map, starting where it was `known` to be. If that store is erased or unreachable, the
-   * map may have moved to a shard meanwhile.
+   * Reads the map, starting in the store where it was last `known` to be. If that store is erased
+   * or unreachable, the shards are searched, because the map may have moved to one of them.
    */
   async read(known: StoredMap | undefined, signal?: AbortSignal): Promise<StoredMap | undefined> {
     const start = known?.store ?? this.#options.map;
@@ -170,7 +173,10 @@ export class MapStore {
     return kv;
   }
 
-  /** The newest map that a shard holds for its own store. Shards that do not answer are skipped. */
+  /**
+   * Looks in the shards for a map of this sharded store that is newer than the `known` one, and
+   * returns the newest. Shards that do not answer are skipped.
+   */
   async #search(
     searched: Kv,
     known: StoredMap | undefined,

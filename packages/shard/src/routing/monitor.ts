@@ -1,16 +1,19 @@
 /**
- * A router's checks of its shards, and the watermarks that make a restore detectable.
+ * Checks that a router's shards still have their data, and keeps the watermarks that reveal a
+ * restore from a backup. A watermark is a counter in a shard that routers advance as they write.
+ * Another store, called the shard's witness, keeps a copy.
  *
- * A shard's evidence is checked whenever one of its routes is loaded, and in the background while
- * it gets requests. A restore interrupts a shard, so the router sees either an error or a long
- * pause. After either it distrusts the shard's routes, and the next call waits for a check.
+ * A shard is checked (loss-detection/evidence.ts) whenever the router loads one of its routes, and
+ * in the background while it gets requests. A restore interrupts a shard, so the router sees either
+ * an error or a long pause. After either it distrusts the shard's routes, and the next call waits
+ * for a check.
  *
- * A watermark's witness is the store of the map or, for the shard that holds the map, another
- * shard. A shard serves while its witness is unreachable, but its watermark stays unchanged, so
- * that a restored shard never catches up with its witness.
+ * The witness is the store of the map or, for the shard that holds the map, another shard. A shard
+ * serves while its witness is unreachable, but its watermark is not advanced. Otherwise a restored
+ * shard could catch up with the copy, and the restore would go unnoticed.
  *
  * Every write is followed by an advance of the watermark: after a later write, by a timer or on
- * `close`. From then on, every copy that lacks the write is behind the witness.
+ * `close`. From then on, every backup that lacks the write is behind the witness.
  *
  * Cost: a few small calls per shard and `watermarkIntervalMs`, and none while a router is idle.
  */
@@ -123,7 +126,10 @@ export class Monitor {
     this.#inBackground(shard, this.check(shard));
   }
 
-  /** A shard may have refused a call because it is full. `status()` must say so without another. */
+  /**
+   * Measures a shard's free space after it has refused a call. The shard may be full, and
+   * `status()` should report that without waiting for a further call.
+   */
   onUnavailable(shard: Shard): void {
     const { state } = shard;
     if (state.isMeasuring) return;
@@ -149,8 +155,11 @@ export class Monitor {
   }
 
   /**
-   * Like `check`, and also compares all ownership keys with the map.
-   * @param needsWitness whether to fail if the store of the map does not answer
+   * Checks that a shard still has its data, as `check` does, and also compares all its ownership
+   * keys with the map.
+   *
+   * @param needsWitness whether to fail if the map's store, which has the copy of the shard's
+   * watermark, does not answer
    */
   async audit(shard: Shard, signal: AbortSignal, needsWitness = false): Promise<void> {
     const router = this.#router;
@@ -182,8 +191,9 @@ export class Monitor {
   }
 
   /**
-   * Throws if `map`, from which a shard's ownership keys differ, is still current.
-   * Resolves to whether the shard has left the map.
+   * Called when a shard's ownership keys differ from `map`. If `map` is still the current map, the
+   * shard is an old copy, and this throws. Otherwise it resolves to whether the shard has left the
+   * map.
    */
   async confirmMismatch(shard: Shard, map: ShardMap, signal: AbortSignal): Promise<boolean> {
     const now = await this.#router.refresh(signal);
@@ -194,7 +204,10 @@ export class Monitor {
     throw fault;
   }
 
-  /** Rejects a map that is older than an `epoch` found in a shard. Then no shard serves. */
+  /**
+   * Throws if a shard has recorded a later `epoch` than the stored map has. The map was then
+   * restored from a backup, so the router stops using every shard.
+   */
   async checkEpoch(id: string, epoch: number, signal: AbortSignal): Promise<void> {
     const router = this.#router;
     if (epoch <= router.map.epoch || epoch <= (await router.refresh(signal)).epoch) return;
@@ -206,12 +219,18 @@ export class Monitor {
     await this.checkEpoch(id, (await readLock(kv, this.#router.map, signal)).attempt, signal);
   }
 
-  /** Like `checkLock`, for a handle that the map does not list, and that may be long gone. */
+  /**
+   * Checks that a store which the map does not list has seen no newer map, as `checkLock` does. The
+   * store may have been shut down long ago, so a failure is only published.
+   */
   async checkUnlisted(id: string, kv: Kv): Promise<void> {
     await this.#briefly({ id }, (signal) => this.checkLock(id, kv, signal));
   }
 
-  /** Call after each write. An advance of the watermark follows it, immediately if one is due. */
+  /**
+   * Call after each write to a shard. It advances the shard's watermark now if an advance is due,
+   * and otherwise schedules one.
+   */
   onWritten(shard: Shard): void {
     const { clock, options, map } = this.#router;
     if (options.watermarkIntervalMs === 0 || map.fixed) return;
@@ -227,7 +246,8 @@ export class Monitor {
     const { lastSeen } = state;
     const isRecent = lastSeen && nowMs - lastSeen.atMs < 2 * options.watermarkIntervalMs;
     this.#startInterval(state);
-    // Another router has just advanced it, so the cost does not grow with the number of routers.
+    // If another router has just advanced the watermark, this router's advance can wait. That keeps
+    // the cost from growing with the number of routers.
     if (isRecent && state.watermark > lastSeen.watermark) this.#advanceLater(shard);
     else this.#advanceNow(shard, WRITE_STEP);
   }
@@ -246,7 +266,10 @@ export class Monitor {
     await Promise.all(owed.map(advance));
   }
 
-  /** With an interval of 0: makes the loss of a write that was just applied detectable. */
+  /**
+   * Advances the watermark before a write is acknowledged, when `watermarkIntervalMs` is 0. A later
+   * restore that loses this write is then detected.
+   */
   async confirmWrite(shard: Shard): Promise<void> {
     try {
       await this.#advance(shard, WRITE_STEP);
@@ -455,7 +478,9 @@ export class Monitor {
       shard,
       signal,
     );
-    // The first watermark has no version to expect, and must not land in a store that was just wiped.
+    // Make the write conditional on the shard's identity record too. The first watermark is written
+    // only on the condition that it is absent, which would also hold in a store that was just
+    // wiped.
     const fence = [{ key: IDENTITY_KEY, version: identityVersion! }];
     const isOwn = await put(shard.kv, WATERMARK_KEY, watermark + step, watermarkVersion, fence);
     // A conflict may also mean that the shard was restored or replaced just now.

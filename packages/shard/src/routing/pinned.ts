@@ -49,7 +49,10 @@ const stored = (key: Uint8Array) => concat(STORED_PREFIX, key.subarray(PREFIX_BY
 const visible = (key: Uint8Array) => concat(PREFIX_BYTES, key.subarray(STORED_PREFIX.length));
 const visibleEntry = (entry: Entry): Entry => ({ ...entry, key: visible(entry.key) });
 
-/** The pinned writes of a call in the keys of `shard`. Their versions are the shard's own. */
+/**
+ * Translates a call's writes of pinned keys into the keys that `shard` stores. A pinned key never
+ * moves, so its version is the shard's own and needs no translation.
+ */
 export function pinnedWrites(shard: Shard, { pinned = [] }: PinnedCall): Write[] {
   return pinned.map((write) => {
     if (pinOf(write.key) === shard.number) return { ...write, key: stored(write.key) } as Write;

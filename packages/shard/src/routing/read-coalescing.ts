@@ -12,8 +12,9 @@ import type { Entry, ReadCall } from '@ds/kv';
 import { isAsStored } from '@ds/kv/intents';
 
 /**
- * The first reads of a key are only counted, by its hash, which costs far less than an entry in a
- * map. Further ones are tracked. Both kinds go straight to the shard, without added latency.
+ * Up to `MAX_COUNTED` concurrent reads of a key are only counted, in a table indexed by the key's
+ * hash, which costs far less than an entry in a `Map`. Up to `MAX_TRACKED` further reads get such
+ * an entry. Both kinds go straight to the shard. Only callers beyond these wait and share a read.
  */
 const MAX_COUNTED = 2;
 const MAX_TRACKED = 2;
@@ -30,7 +31,10 @@ interface Readers {
 
 interface SharedRead {
   readonly result: Result;
-  /** Aborted when all callers have left. A read that hangs must not keep its place in flight. */
+  /**
+   * Aborted when every caller that shares this read has given up. Otherwise a read that hangs would
+   * keep using one of the few concurrent reads that its key is allowed.
+   */
   readonly abandoned: AbortController;
   callers: number;
   start(): void;

@@ -1,9 +1,11 @@
 /**
- * The state of one router: the cached map, the shard handles and a route per range.
+ * The state of one router: the cached map, the shard handles and a route per range. A route says
+ * which shard serves the range, and holds the version of that shard's ownership key.
  *
- * Safety never depends on the cache: every call is fenced on the ownership key that its route was
- * read from. A rejection makes the router read the map and the key again, once for all calls. A
- * restore would bring an old key back, so routes also need the trust of the {@link Monitor}.
+ * Safety never depends on the cache, because every call is conditional on that version. If a shard
+ * rejects a call, the router reads the map and the ownership key again, once for all waiting calls.
+ * Restoring a shard from a backup would bring an old ownership key back, so the {@link Monitor}
+ * must also have checked the shard recently.
  */
 
 import { sleep } from '@ds/clock';
@@ -50,9 +52,15 @@ export interface Route extends Span {
   readonly shard: Shard;
   /** The range's ownership key. Empty under a fixed map. */
   readonly fence: readonly Fence[];
-  /** The epoch of the cached map when the ownership key was read; 0 after a stale read. */
+  /**
+   * The epoch of the cached map when the ownership key was read. It is 0 if the key was read at the
+   * `'stale'` level, since such a read may have returned an old key.
+   */
   readonly epoch: number;
-  /** The epoch in the ownership key. Every router that passes `fence` has at least that map. */
+  /**
+   * The map epoch that the ownership key records. Every router whose calls the shard accepts for
+   * this range has a map of at least this epoch.
+   */
   readonly fencedEpoch: number;
   /** The generation of the shard's state in which the ownership key was read. */
   readonly generation: number;
@@ -104,9 +112,15 @@ export class Router {
 
   /** Called when a call has waited for a third of `timeoutMs` on an unchanged map. */
   onStall: (() => Promise<unknown>) | undefined;
-  /** Called for each key that is read or written, and for the start of each scan. */
+  /**
+   * Called for each key that is read or written, and for the first key of each scan. The balancer
+   * uses it to sample the load.
+   */
   onRequest: ((placed: Uint8Array, shard: Shard) => void) | undefined;
-  /** While the map lists an index, each returns attachments for the new state of a record. */
+  /**
+   * Functions that the indexes register. For each write in a store with an index, each returns the
+   * attachments, such as index entries, to store with the record.
+   */
   readonly attachers: ((change: RecordChange) => readonly Attachment[])[] = [];
   /** Awaited by `close`, after `signal` has aborted. */
   readonly onClose: (() => unknown)[] = [];
@@ -241,7 +255,8 @@ export class Router {
     const connected = this.#connected.get(number);
     if (connected) return connected;
     const given = this.handles.get(id);
-    // A shard that was replaced at a new address is no longer the handle of the same id.
+    // If `replaceShard` has moved this shard to a new address, the handle that was given for its id
+    // points to the old store. Connect to the new address instead.
     const isReplaced = this.#handleNumbers.get(id) !== number && address !== undefined;
     if (given && !(connect && isReplaced)) return given;
     if (connect) return this.#connect(entry);
@@ -280,14 +295,16 @@ export class Router {
     const { id, start } = map.ranges[index]!;
     const route = this.#routes.get(id);
     if (!route || !this.#isFresh(route, call, nowMs)) return undefined;
-    // A route of a whole range shares its bounds with the map that it was loaded under.
+    // Fast path: if the route has the very same bound objects as the map's range, it covers the
+    // whole range, and the key need not be compared with its bounds.
     const isWhole = route.start === start && route.end === map.ranges[index + 1]?.start;
     return isWhole || contains(route, placed) ? route : undefined;
   }
 
   /**
-   * The route of a placement key or, with `below`, of the keys just below it (undefined: the last
-   * keys). Call it inside {@link run}.
+   * Returns the route for the key `placed`, and loads it if necessary. With `below`, it returns the
+   * route for the keys just below `placed`, or for the last keys if `placed` is undefined. Call it
+   * inside {@link run}, which retries if the range is not being served.
    */
   async route(placed: Uint8Array | undefined, call: RoutedCall, below = false): Promise<Route> {
     const find = (): { range: MapRange; route: Route | undefined } => {
@@ -320,8 +337,9 @@ export class Router {
   }
 
   /**
-   * Classifies the failure of a call that was fenced on `routes`: returns a {@link Rerouted} if it
-   * had no effect and other routes may succeed, and otherwise `error`.
+   * Returns the error to throw for a failed call that was sent along `routes`. If the shard
+   * rejected it because an ownership key has changed, the call had no effect, and the result is a
+   * {@link Rerouted}, which causes a retry. Otherwise the result is `error`.
    */
   rejected(error: unknown, ...routes: readonly Route[]): unknown {
     if (routes[0] && hasCode(error, 'KV_FAILED'))
@@ -382,7 +400,8 @@ export class Router {
         this.#recover();
       }
       if (round > 0) await sleep(this.clock, backoffMs(round - 1, 1, MAX_BACKOFF_MS, 1.5), signal);
-      // The range may be served again without a new map, so an unreachable map is not final.
+      // Keep retrying if the map is unreachable. The shard may serve the range again without any
+      // change of the map, for example when a move is rolled back.
       await this.refresh(signal).catch((cause) => {
         if (!hasCode(cause, 'KV_UNAVAILABLE')) throw cause;
       });
@@ -428,7 +447,9 @@ export class Router {
       await checking.catch((error) => (hasCode(error, 'KV_CORRUPT') ? undefined : tolerate(error)));
     };
     await Promise.all(sample.map((entry) => verify(entry).catch(tolerate)));
-    // A restored map does not list the shards that were added since, but they have its epochs.
+    // Also check the stores that the map does not list. If the map was restored from a backup, it
+    // lacks the shards that were added since, and the later epochs recorded in them reveal the
+    // restore.
     const unlisted = [...this.handles].filter(([id]) => !map.shards.some((s) => s.id === id));
     for (const [id, kv] of map.fixed ? [] : unlisted) await this.monitor.checkUnlisted(id, kv);
   }

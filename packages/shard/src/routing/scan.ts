@@ -1,7 +1,7 @@
 /**
- * Routing of `range`. A span of placement keys is read range by range, each under its fence. By
- * hash there is one span per slot, and their pages are merged (slot-merge.ts). A page is not a snapshot across
- * ranges or slots.
+ * Routes `range` calls. The requested keys are read from their shards one range at a time, each
+ * read conditional on that range's ownership key. With hash partitioning every slot is read, and
+ * the results are merged (slot-merge.ts). A page does not show one instant across ranges or slots.
  */
 import { type Entry, MAX_PAGE_BYTES, type Page, type PageRequest, type ReadCall } from '@ds/kv';
 import { compareEnds, intersect, type Span, successor } from '../format/keys.ts';

@@ -28,7 +28,10 @@ export class SlotMerge {
   readonly #read: ReadSlot;
   /** The page so far, from the slots that are done. */
   #entries: Entry[] = [];
-  /** An existing key at which the page ends, because what follows is unread or does not fit. */
+  /**
+   * The key at which the page must end, because the entries after it have not been read or do not
+   * fit. Undefined while no such limit is known.
+   */
   #horizon: { readonly key: Uint8Array; readonly isIncluded: boolean } | undefined;
 
   constructor(spans: readonly Span[], request: PageRequest, read: ReadSlot) {
@@ -96,7 +99,10 @@ export class SlotMerge {
     }
   }
 
-  /** Returns the entries that fit a page, and moves the horizon to the first that does not. */
+  /**
+   * Returns the leading entries that fit into a page. If one does not fit, its key becomes the
+   * `#horizon`, at which the page ends.
+   */
   #cut(sorted: readonly Entry[]): Entry[] {
     const entries: Entry[] = [];
     let bytes = 0;

@@ -1,17 +1,21 @@
 /**
  * Tells every router that a store has transactions, before one of its deletes can mislead them.
  *
- * A validation notices a key that is created and deleted between two of its reads only if the delete
- * is announced (plain-calls/). That is too slow for a store without transactions. So:
- * 1. A router sets a flag in a shard before it reads there for a coordinator.
- * 2. A move copies the flag while its piece is frozen, and so after every read that the source served.
- * 3. An unannounced delete is conditional on the flag's absence. If that fails, it is announced.
+ * A transaction that has read a key as absent must notice if the key is created and deleted again
+ * before it commits. It can do so only if the router announces the delete (plain-calls/).
+ * Announcing is too slow for a store without transactions, so a flag in each shard says whether it
+ * is needed:
+ * 1. A router sets the flag in a shard before it reads there for a transaction.
+ * 2. A move copies the flag while its piece is frozen, and so after every read that the source
+ *    served.
+ * 3. An unannounced delete is conditional on the flag's absence. If that condition fails, the
+ *    delete is announced.
  *
- * Invariant: once a coordinator has read a key as absent, no unannounced delete of it is applied.
+ * Invariant: once a transaction has read a key as absent, no unannounced delete of it is applied.
  * No step needs the map or a shard that its call would not use anyway.
  *
  * A router that may only read cannot take step 1, and reads without it. The invariant then holds
- * for its coordinators only on shards whose flag another router has set.
+ * for its transactions only on shards whose flag another router has set.
  */
 import { equalBytes, isWriteDenied, orAborted } from '@ds/internal';
 import { type Kv, KvError, type Write } from '@ds/kv';
@@ -21,15 +25,24 @@ import { EMPTY } from '../format/keys.ts';
 import { FLAG_KEY, hasFlag, putControl, type Shard } from '../shards.ts';
 import type { RoutedCall, Router } from './router.ts';
 
-/** How long a shard that has denied the flag is read without it, before the next attempt. */
+/**
+ * If a shard denies this router permission to write the transaction flag, the router reads there
+ * without the flag for this long before it tries again.
+ */
 const DENIAL_MS = 60_000;
 
 const NO_FLAG: Write = { type: 'check', key: FLAG_KEY, if: 'absent' };
 
-/** A plain write, which had no effect, has met an intent, a tombstone or the flag. */
+/**
+ * Thrown when a write outside a transaction finds a sign of transactions: an intent, a tombstone or
+ * the shard's transaction flag. The write had no effect.
+ */
 export class MetTransaction extends Error {}
 
-/** A plain write, which had no effect, must be repeated conditional on the versions of its keys. */
+/**
+ * Thrown when a batch with a delete has no room to check the transaction flag. It had no effect,
+ * and must be repeated conditional on the current versions of its keys.
+ */
 export class NeedsVersions extends Error {}
 
 /** Deletes that were not announced. `'versioned'` ones are conditional on what was just read. */
@@ -41,7 +54,10 @@ export function isFlagConflict(error: unknown): boolean {
 
 export class TransactionFlags {
   readonly #router: Router;
-  /** The generation in which each shard had the flag. A restore may have removed it since. */
+  /**
+   * For each shard in which the flag was seen, the monitor's `generation` at that time. In a later
+   * generation the flag is checked again, because a restore may have removed it.
+   */
   readonly #confirmed = new WeakMap<Shard, number>();
   readonly #running = new WeakMap<Shard, Promise<unknown>>();
   /** On the monotonic clock. */
@@ -71,7 +87,10 @@ export class TransactionFlags {
     return untilMs !== undefined && this.#router.clock.monotonic() < untilMs;
   }
 
-  /** Step 1. Concurrent reads wait for one attempt, and make their own only if it has failed. */
+  /**
+   * Sets the flag in a shard before a transaction reads there (step 1 above). Concurrent reads wait
+   * for one attempt, and make their own only if it has failed.
+   */
   async set(shard: Shard, signal: AbortSignal | undefined): Promise<void> {
     const running = this.#running.get(shard);
     if (running) await orAborted(running, signal);
@@ -103,9 +122,12 @@ export class TransactionFlags {
   }
 
   /**
-   * Step 3: resolves to the batch to send. If it has no room for the condition, the flag is read
-   * instead. That suffices for versioned deletes: their keys have existed since before the flag, so
-   * no coordinator has read them as absent.
+   * Adds to a batch of unannounced deletes the condition that the shard has no transaction flag
+   * (step 3 above), and resolves to the batch to send.
+   *
+   * If the batch has no room for the condition, the flag is read instead. That is enough for
+   * deletes that are conditional on a version. Their keys have existed since before the flag was
+   * set, so no transaction has read them as absent.
    */
   async guard(
     { kv }: Shard,

@@ -1,10 +1,15 @@
 /**
- * Routing of writes.
+ * Routes writes to their shards.
  *
- * A write is first sent as it is, with its versions translated by removing the shard's prefix. It
- * is instead evaluated here, on records that are read first and then compared-and-set, if the map
- * lists an index, if it names a version from another shard, or if the shard reported a failed
- * condition or fence: the record may have moved and kept its version in an envelope.
+ * A write is normally sent as it is, after the shard's prefix is removed from the versions in its
+ * conditions. In three cases the router instead reads the records, checks the conditions itself,
+ * and writes by compare-and-set:
+ * - The store has an index, whose entries depend on the old value.
+ * - A condition names a version from another shard.
+ * - The shard reported a failed condition or fence.
+ *
+ * In the last two cases the record may have moved. It then keeps its old version in an envelope,
+ * which the shard does not understand.
  */
 
 import { toHex } from '@ds/internal';
@@ -96,7 +101,8 @@ function routeWrite(
   const fence = placeFence(router, call.fence);
   const keys = [...writes, ...fence].map(({ key }) => key);
   const bytes = call.useReserve ? 0 : putBytes(given);
-  // A delete must succeed on a full disk, although an index makes it put stamps or an envelope.
+  // A delete must succeed on a full disk. With an index, a delete also puts small records (removal
+  // stamps or a tombstone), so it may use the space that the shard holds in reserve.
   const usesReserve = bytes === 0 && (call.useReserve || router.map.indexes.length > 0);
   let untilMs: number | undefined;
   const attempt = async (): Promise<Version> => {
@@ -208,7 +214,8 @@ async function evaluate(
 ): Promise<ShardWrite> {
   const { bookmark, signal } = given;
   const call = { bookmark, signal };
-  // The routes were read first, so this map lists every index that their fences stand for.
+  // Take the map only after the routes were loaded. It then lists every index that existed when
+  // their ownership keys were written.
   const { map } = router;
   const isIndexed = map.indexes.length > 0;
   const own = await resolveFence(router, routes, fence, call);
@@ -231,8 +238,9 @@ async function evaluate(
     const message = `the store has the index '${missing.name}', which this router cannot maintain; pass its definition in indexes, or drop it`;
     throw new ShardError('SHARD_INDEX_UNDEFINED', message);
   }
-  // Until the ownership keys are rewritten for a new index, a router that lacks it may overwrite a
-  // record blindly, and would orphan its entries. The build adds them after the rewrite.
+  // Maintain a new index only once the build has rewritten this range's ownership key. Until then,
+  // a router that does not know of the index may overwrite the record, and would leave its entries
+  // behind. The build adds the entries after the rewrite.
   const enforced = {
     ...map,
     indexes: map.indexes.filter(({ listedAt }) =>
@@ -265,8 +273,10 @@ export function unchanged(record: StoredRecord | undefined): Condition {
 }
 
 /**
- * The writes that replace a record and its attachments. A record without a value and without
- * attachments is deleted. With `version`, users see no change of version.
+ * The writes that replace a record and its attachments, such as index entries. A record without a
+ * value and without attachments is deleted. If `next.version` is given, users keep seeing that
+ * version.
+ *
  * @throws {KvError} `KV_TOO_LARGE` if a move could not copy the record in one batch
  */
 export function replaceRecord(
@@ -299,7 +309,8 @@ export function replaceRecord(
     const message = `the record and its index entries have ${bytes} bytes, over the shards' limit of ${limits.maxBatchBytes}; shorten the value or index fewer keys`;
     throw new KvError('KV_TOO_LARGE', message);
   }
-  // Entries can be added a few at a time, but a delete removes them all in one batch.
+  // Limit a record's index entries to what one batch can hold. Writes could add more, a few at a
+  // time, but a delete of the record must remove them all in one batch.
   const isGrowing = attachments.length > (previous?.attachments.length ?? 0);
   if (isGrowing && attachments.length >= limits.maxBatchWrites) {
     const message = `the record has ${attachments.length} index entries, over the shards' limit of ${limits.maxBatchWrites - 1}; index fewer keys`;

@@ -57,7 +57,10 @@ export class Feed {
   readonly #stop = new AbortController();
   readonly #signal: AbortSignal;
   readonly #hints = new Map<string, Hint>();
-  /** Of the subscribed shards. An id may be reused for another store, and a number is not. */
+  /**
+   * The numbers of the shards that are being watched. Numbers identify them better than ids,
+   * because an id may be reused for another store.
+   */
   readonly #numbers = new Set<number>();
   #bytes = 0;
   #map: ShardMap | undefined;
@@ -84,8 +87,10 @@ export class Feed {
   }
 
   /**
-   * Returns up to `limit` hints, once every owner is subscribed. The first empty result means that
-   * the listings have ended; later calls wait for a hint.
+   * Returns up to `limit` keys that may have changed, once every shard that holds the prefix is
+   * being watched. The first empty result means that the shards' initial listings have ended. Later
+   * calls wait for a change.
+   *
    * @throws {KvError} `KV_UNAVAILABLE` if changes may have been missed
    */
   async take(limit: number): Promise<Hint[]> {
@@ -116,7 +121,9 @@ export class Feed {
 
   add(hint: Hint): void {
     const id = toHex(hint.placed);
-    // Two shards may report one key, and then neither version is known to be the last.
+    // This key is already waiting. The two reports may come from different shards, in any order, so
+    // neither version is known to be the latest. Dropping the version makes the watcher read the
+    // key.
     if (this.#remove(id)) hint = { ...hint, version: undefined };
     this.#hints.set(id, hint);
     this.#bytes += sizeOf(hint);
@@ -172,9 +179,10 @@ export class Feed {
   }
 
   /**
-   * Covers the time between a move and the subscription to its target. A key that was written in
-   * that time is in the target. A key that was deleted is reported by the source's cleanup, but a
-   * crash can delay that, so the leftovers of former owners are checked too.
+   * Finds the changes that were missed between a move and the start of the watch on its target. A
+   * key that was written in that time is in the target, so the target's keys are listed. A key that
+   * was deleted is normally reported when the move deletes it from the source. A crash can delay
+   * that, so the records left in former owners are listed too.
    */
   async #catchUp(lane: Lane, target: string): Promise<void> {
     const options = { signal: this.#signal };
@@ -191,7 +199,10 @@ export class Feed {
     }
   }
 
-  /** A move of an empty piece changes no watched key, so only the map reveals its new owner. */
+  /**
+   * Watches the shard map, to learn when watched keys get a new owner. The shards' own watches are
+   * not enough, because a move of a range without records causes no change in them.
+   */
   async #watchMap(): Promise<void> {
     const router = this.#router;
     const store = router.mapKv;

@@ -51,8 +51,9 @@ export async function* watch(
 }
 
 /**
- * The versions that the watcher has received, as far as they fit. They suppress the repeats that a
- * move causes and, while complete, replace a `reset` by a comparison with a new listing.
+ * The version of each key that the watch has yielded, up to a memory limit. The watch uses them to
+ * skip the repeats that a move causes. If they cover all keys, it can also recover from an
+ * interruption by comparing them with a new listing, instead of yielding `reset`.
  */
 class Seen {
   /** By the hex of the user's key. */

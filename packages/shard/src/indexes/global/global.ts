@@ -32,7 +32,10 @@ const MAX_REPORTED_KEYS = 100;
 export interface IndexLag {
   /** The records with pending entries. 0: the index has every write acknowledged before the call. */
   readonly records: number;
-  /** The age of the oldest pending entry, by the wall clocks of its writer and this router. */
+  /**
+   * How long the oldest update has been waiting to reach the index. It is the difference between
+   * the wall clocks of that update's writer and this router, so clock skew distorts it.
+   */
   readonly ageMs: number;
   /** The error of the last pass of this router's indexer, if it had one. */
   readonly error?: unknown;
@@ -80,7 +83,10 @@ export class GlobalIndexes implements IndexDriver {
     return [...others, ...marker];
   }
 
-  /** Applies the markers of a build, or deletes the entries of a dropped index if it has the store. */
+  /**
+   * Ends a build by applying all pending updates to the index store. Ends a drop by deleting all
+   * entries, provided that this router's definition names the store that holds them.
+   */
   async finish(listed: ListedIndex, call: IndexCallOptions): Promise<void> {
     const signal = eitherSignal(call.signal, this.#router.signal);
     if (listed.state !== 'dropping') {
@@ -99,7 +105,10 @@ export class GlobalIndexes implements IndexDriver {
     }
   }
 
-  /** Each entry is checked against its record, so lag can omit a record but never adds one. */
+  /**
+   * Reads a page of a global index. Each entry is checked against its record, so an index that lags
+   * can omit a record, but never returns one that does not match.
+   */
   async query(listed: ListedIndex, interval: Interval, call: IndexReadOptions): Promise<IndexPage> {
     const index = this.#resolve(listed);
     const { store, entryPrefix } = index;
@@ -119,7 +128,9 @@ export class GlobalIndexes implements IndexDriver {
       const hits = await settled(
         page.entries.filter(isLive).map((each) => this.#lookUp(index, each, call, readCommitted)),
       );
-      // The fences of the reads show that no drop has begun. Without a read, the map must.
+      // Check that the index is not being dropped. If records were read, the cached map is good
+      // enough, because the shards would have rejected those reads after a drop began. Otherwise
+      // read the map again, unless the query allows stale results.
       assertReady(
         hits.length > 0 || isStale ? this.#router.map : await this.#router.refresh(call.signal),
         listed,
@@ -148,8 +159,9 @@ export class GlobalIndexes implements IndexDriver {
   }
 
   /**
-   * Pending entries count as neither missing nor extra. A finding stands only if the side that was
-   * read first is unchanged afterwards, so concurrent writes cause none.
+   * Compares the index with the records. An entry whose update is still pending is neither missing
+   * nor extra. A mismatch is reported only if the record or entry that was read first is still
+   * unchanged afterwards, so concurrent writes cause no false report.
    */
   async verify(listed: ListedIndex, call: IndexCallOptions): Promise<IndexReport> {
     const router = this.#router;
@@ -207,9 +219,12 @@ export class GlobalIndexes implements IndexDriver {
   }
 
   /**
-   * Until a build has fenced every range, a router with an older map can overwrite, without a
-   * marker, a record that is already indexed. This deletes the entries left behind, by steps 1 to 3
-   * of the indexer. Placeholders go too, so that a stalled indexer cannot complete them.
+   * Deletes the entries that no record accounts for, at the end of a build.
+   *
+   * Until the build has rewritten every ownership key, a router that does not know of the index can
+   * overwrite a record that is already indexed. It leaves no marker, so the old entries would stay.
+   * They are deleted by steps 1 to 3 of indexer.ts. Placeholders are deleted too, so that a stalled
+   * indexer cannot turn them into entries.
    */
   async #deleteOrphans(index: GlobalIndex, signal: AbortSignal): Promise<void> {
     const { store, entryPrefix: prefix } = index;
@@ -228,7 +243,10 @@ export class GlobalIndexes implements IndexDriver {
     await settled(group.map(deleteIfOrphaned));
   }
 
-  /** The key of an entry's record, if neither its value nor its marker accounts for the entry. */
+  /**
+   * Returns the record key that `entry` points to, if the entry should not exist: the record does
+   * not have that index key, and has no pending update for it. Otherwise returns undefined.
+   */
   async #orphanedKey(
     index: GlobalIndex,
     entry: Entry,

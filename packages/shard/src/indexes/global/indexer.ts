@@ -1,16 +1,19 @@
 /**
- * Applies markers to the index store. Every router with the definition runs an indexer, and they
- * need no lock or lease. For each update of a marker:
+ * Brings a global index up to date. A write leaves a marker with its record, which lists the
+ * entries to add or remove. Every router with the index's definition runs an indexer that applies
+ * the markers, without a lock or lease. For each update in a marker:
  *
- * 1. Read the version of the entry. If a wanted entry is absent, create it as a placeholder, which
- *    queries ignore, because a condition on absence could hold again after a later delete.
- * 2. Read the record, and continue only if it still has this update.
- * 3. Write or delete the entry on the condition of step 1, even if it is already right.
+ * 1. Read the version of the entry. If an entry to add is absent, create it as a placeholder, which
+ *    queries ignore. Step 3 needs a version, because a condition on absence could hold again after
+ *    a later delete.
+ * 2. Read the record, and continue only if its marker still has this update.
+ * 3. Write or delete the entry, conditional on the version from step 1, even if the entry is
+ *    already right.
  * 4. Remove the update from the marker by compare-and-set, if it is still there.
  *
  * An indexer that stalls after step 2 holds a version from before any later change of the record.
- * The indexer of that change replaces the version in its step 3, so the stalled write fails. A crash
- * leaves the marker, or at worst a placeholder.
+ * The indexer of that change replaces the version in its step 3, so the stalled write fails. A
+ * crash leaves the marker, or at worst a placeholder.
  */
 import { sleep } from '@ds/clock';
 import { backoffMs, eitherSignal, jitterMs, toHex } from '@ds/internal';
@@ -44,8 +47,9 @@ export function isLive(entry: Entry | undefined): boolean {
 }
 
 /**
- * Yields pages of markers, by placement key. Each is read from its owner, in the order of placement
- * keys, so a move makes the scan skip nothing. With `onError`, an unreadable range is skipped.
+ * Yields pages of the markers that record an index's pending updates, each under the placement key
+ * of its record. The scan follows the order of those keys and asks the current owner of each, so it
+ * skips nothing during a move. With `onError`, it skips a range that cannot be read.
  */
 export async function* markerPages(
   router: Router,
@@ -99,7 +103,10 @@ export class Indexer {
     this.#indexes = indexes;
   }
 
-  /** Shortens the wait for the next pass. Called before the write of a marker is sent. */
+  /**
+   * Makes the indexer start its next pass soon. A router calls this just before it sends a write
+   * that leaves an update for the indexer.
+   */
   wake(): void {
     this.#idleRounds = 0;
     this.#idle?.abort();
@@ -116,14 +123,18 @@ export class Indexer {
       const idleMs = jitterMs(intervalMs - MIN_INTERVAL_MS, options.random);
       await sleep(clock, idleMs, eitherSignal(this.#idle.signal, signal)).catch(interrupted);
       await sleep(clock, MIN_INTERVAL_MS, signal).catch(interrupted);
-      // Other routers list and drop indexes. If the map is unreachable, the cached one is safe.
+      // Read the map, because another router may have added or dropped an index. If the map is
+      // unreachable, it is safe to continue with the cached one.
       if (idleMs > 0) await this.#router.refresh(signal).catch(interrupted);
       if (signal.aborted) return;
       await Promise.all(this.#indexes().map((index) => this.#poll(index)));
     }
   }
 
-  /** Applies every marker. Throws the first error at the end, so that it blocks no other record. */
+  /**
+   * Applies all pending updates of an index. After an error it continues, so that one record cannot
+   * block the others, and throws the first error at the end.
+   */
   async pass(index: GlobalIndex, signal: AbortSignal): Promise<void> {
     let failure: { error: unknown } | undefined;
     const onError = (error: unknown): void => {

@@ -1,10 +1,10 @@
 /**
- * The marker of a record: the entries of one global index that may differ from the record. It is an
- * attachment, so it is written in the record's batch and moves with it. A deleted record stays as a
- * tombstone until its markers are cleared.
+ * A record's marker lists the entries of one global index that must still be added or removed for
+ * that record. The marker is an attachment: it is written in the same batch as the record, and
+ * moves with it. A deleted record stays as a tombstone until its markers are cleared.
  *
- * Invariant: in a built index, an index key that the marker does not list has a live entry if and
- * only if the record has that key.
+ * Invariant: take a built index, and an index key that the record's marker does not list. The index
+ * has an entry (not a placeholder) for that key if and only if the record has the key.
  */
 import { ByteReader, ByteWriter, toHex } from '@ds/internal';
 import { KvError } from '@ds/kv';
@@ -107,7 +107,10 @@ export function markerOf(index: GlobalIndex, placed: Uint8Array, updates: Update
   return [{ key: concat(index.markerPrefix, placed), value: encodeMarker(updates) }];
 }
 
-/** The index keys of a stored value, by their hex. A value that the function rejects has none. */
+/**
+ * The index keys of a stored value, in a map whose keys are their hex encodings. A value that the
+ * index function rejects has no index keys.
+ */
 export function storedKeys(
   { name, definition }: GlobalIndex,
   value: Uint8Array | undefined,
@@ -123,8 +126,9 @@ export function storedKeys(
 }
 
 /**
- * The marker after a write. During a build every key is marked, because the record may not have
- * been indexed yet. Afterwards a write that changes no index key adds nothing.
+ * Computes the marker that a write leaves with its record: the index entries to add or remove.
+ * During a build, it lists every index key of the record, which may not have been indexed yet.
+ * Afterwards a write that changes no index key adds nothing to the marker.
  */
 export function nextMarker(
   { clock, options }: Pick<Router, 'clock' | 'options'>,
@@ -157,7 +161,10 @@ function fits({ store, entryPrefix }: GlobalIndex, key: Uint8Array, indexKey: Ui
   return entryPrefix.length + indexKey.length + key.length <= store.guarantees.maxKeyBytes;
 }
 
-/** Rejects an entry that the indexer could never write, or that would make the marker unbounded. */
+/**
+ * Rejects a write if its index entry would be too long for the index store, or if its record
+ * already has `MAX_PENDING_REMOVALS` old entries waiting to be removed.
+ */
 function checkRoom(index: GlobalIndex, key: Uint8Array, indexKey: Uint8Array, removals: number) {
   if (!fits(index, key, indexKey)) {
     const message = `the entry of ${showKey(key)} in index '${index.name}' exceeds the index store's limit of ${index.store.guarantees.maxKeyBytes} bytes per key; shorten the key or the index key`;
