@@ -92,9 +92,10 @@ export interface WriteOptions {
    */
   readonly useReserve?: boolean;
   /**
-   * With `durable`: lets the engine sync on the calling thread if no other write waits for that
-   * sync. This lowers the latency, but blocks the event loop for the duration of the sync. A hint,
-   * which an engine may ignore.
+   * With `durable`, lets the engine sync on the calling thread if no other write waits for that
+   * sync. This lowers the latency, but blocks the event loop for the duration of the sync. An
+   * engine may ignore the option.
+   *
    * @default the engine's option of this name, or false
    */
   readonly blockingSync?: boolean;

@@ -161,8 +161,9 @@ export class MemoryStore implements KeyValueStore {
   }
 
   /**
-   * Applies a batch and rolls it back if it exceeds `maxBytes`. Used only for batches that might,
-   * because `freeze` causes path copying.
+   * Applies a batch, and rolls it back if the store then exceeds `maxBytes`. Only batches that
+   * might exceed it come here, because keeping the old tree for a rollback makes the writes copy
+   * nodes.
    */
   #tryApply(batch: Batch, reserveBytes: number): void {
     const before = this.#tree.freeze();

@@ -28,7 +28,8 @@ const CODES: Readonly<Record<string, StorageErrorCode>> = {
   EISDIR: 'STORAGE_NOT_A_FILE',
   ENOSPC: 'STORAGE_FULL',
   EDQUOT: 'STORAGE_FULL',
-  // A limit on the size of one file, such as `ulimit -f`. Node ignores the accompanying SIGXFSZ.
+  // EFBIG means that a file has reached a size limit, such as `ulimit -f`. The process survives,
+  // because Node ignores the accompanying signal SIGXFSZ.
   EFBIG: 'STORAGE_FULL',
   EMFILE: 'STORAGE_TOO_MANY_FILES',
   ENFILE: 'STORAGE_TOO_MANY_FILES',
@@ -37,7 +38,10 @@ const CODES: Readonly<Record<string, StorageErrorCode>> = {
 const { O_RDONLY, O_RDWR, O_CREAT, O_EXCL } = fs.constants;
 /** Absent on Windows. */
 const O_DIRECTORY: number = fs.constants.O_DIRECTORY ?? 0;
-/** No effect on regular files. Prevents `open` from blocking if the path is a named pipe. */
+/**
+ * This flag keeps `open` from blocking if the path is a named pipe. It has no effect on regular
+ * files.
+ */
 const O_NONBLOCK: number = fs.constants.O_NONBLOCK ?? 0;
 const FLAGS = {
   read: O_RDONLY | O_NONBLOCK,
@@ -49,8 +53,9 @@ const FLAGS = {
 const MAX_CALL_BYTES = 2 ** 30;
 
 /**
- * Zeros for {@link File.preallocate}; Node has no fallocate. Linux sizes the folios of its page cache
- * by the write that creates them, and a larger one slows every small write and sync within it.
+ * The zeros that {@link File.preallocate} writes, because Node has no fallocate. The buffer is
+ * small on purpose. Linux sizes the units of its page cache (folios) by the write that creates
+ * them, and a larger unit slows every later small write and sync within it.
  */
 const ZEROS: Uint8Array = new Uint8Array(16 * 1024);
 
@@ -190,7 +195,8 @@ function openNodeFile(path: string, at: Finder, options: OpenOptions, permission
   const { mode } = checkOpening(path, options);
   return mapped('open', path, () => {
     const place = at(path);
-    // Opening a directory or a pipe for reading would succeed, and on Windows also for writing.
+    // Check first that the path is a regular file. The open itself would succeed for a directory or
+    // a pipe when reading, and on Windows also when writing.
     const isChecked = mode === 'read' || (mode === 'write' && process.platform === 'win32');
     const isOther = isChecked && fs.statSync(place, { throwIfNoEntry: false })?.isFile() === false;
     if (isOther) throw new StorageError('STORAGE_NOT_A_FILE', `${path} is not a file`, { path });
@@ -329,7 +335,8 @@ class NodeFile implements File {
 /** Windows cannot open directories, and need not sync them, because NTFS journals metadata. */
 async function syncDirectory(directory: string, directories: LockedDirectories): Promise<void> {
   checkPath(directory);
-  // Engines also try the parent of their directory, for which Deno should not ask the user.
+  // Engines also try to sync the parent of their directory, which they can do without. If Deno has
+  // no permission for it, fail here, so that Deno does not prompt the user.
   if (!isPermitted({ name: 'read', path: directory })) {
     const cause = Object.assign(new Error('it needs --allow-read'), { code: 'EACCES' });
     throw storageError('sync', directory, cause);

@@ -1,8 +1,9 @@
 /**
- * Queries of the host that the storage can do without.
+ * Asks the operating system for optional information, such as the host name, without failing if
+ * that is not allowed.
  *
- * Deno and Node's permission model may forbid them. Deno would also ask the user at the terminal,
- * so a query is only made there if it is permitted already.
+ * Deno and Node's permission model may forbid such a query. Deno would also prompt the user at the
+ * terminal, so under Deno a query is made only if it is permitted already.
  */
 
 /** A permission descriptor of Deno. */

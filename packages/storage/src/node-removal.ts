@@ -1,9 +1,9 @@
 /**
  * Detects that an open file was unlinked. Its syncs still succeed, but its data is unreachable.
  *
- * `fstat` tells, at a hidden cost. Once a file's timestamps have been queried, Linux 6.13 and later
- * give its next write a new timestamp, so the next sync may have to write the inode too. On local
- * file systems, the descriptor's link in `/proc` tells without that effect.
+ * `fstat` reveals this, but has a hidden cost. Once a file's timestamps have been queried, Linux
+ * 6.13 and later give its next write a new timestamp, so the next sync may have to write the inode
+ * too. On local file systems, the descriptor's link in `/proc` reveals the same without that cost.
  */
 import * as fs from 'node:fs';
 import { askHost, READ_PROC } from './node-permissions.ts';
@@ -26,7 +26,8 @@ export function isRemoved(descriptor: number, path: string): boolean {
 export function removalCheck(descriptor: number, path: string): () => boolean {
   const link = `/proc/self/fd/${descriptor}`;
   if (!isLocalLink(link, descriptor)) return () => isRemoved(descriptor, path);
-  // The suffix is no proof: the file may have another hard link, or such a name.
+  // Linux appends " (deleted)" to the link of an unlinked file. Confirm it with `fstat`, because
+  // the file may have another hard link, or a name that really ends that way.
   return () => fs.readlinkSync(link).endsWith(' (deleted)') && isRemoved(descriptor, path);
 }
 

@@ -32,7 +32,8 @@ export async function openDirectory(
       path = parentOf(path);
     }
   } catch (error) {
-    // The process may be permitted to create a directory, and not to read the one above it.
+    // Tolerate a denied read of an ancestor. The process may be permitted to create its directory
+    // without being permitted to read the one above it.
     if (missing.length === 0 || !isDenied(error)) throw error;
     isReadable = false;
   }

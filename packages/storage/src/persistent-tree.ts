@@ -221,7 +221,10 @@ export class PersistentTree<V = Uint8Array> {
   }
 }
 
-/** A leaf of a bulk-loaded tree. It belongs to no generation, so a change copies it first. */
+/**
+ * A leaf of a bulk-loaded tree, which reads its entries on first use. Its `edition` never matches
+ * the tree's, so it is copied before any change, like a frozen node.
+ */
 class LazyLeaf<V> implements Leaf<V> {
   readonly edition = -1;
   readonly #start: number;

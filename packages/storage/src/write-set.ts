@@ -17,7 +17,10 @@ interface Change {
   readonly value: Uint8Array | undefined;
 }
 
-/** A range read in progress. It fetches the pending changes in pages, as they were at its start. */
+/**
+ * A range read in progress. It fetches the write set's pending changes a page at a time, and sees
+ * them as they were when the read began.
+ */
 interface OpenRange {
   /** The keys that it has yet to fetch; undefined once it has all. */
   unread: { lower: string; upper: string | undefined } | undefined;
@@ -215,7 +218,10 @@ export class WriteSet implements Transaction {
     return range.page[range.position++];
   }
 
-  /** Merges two sequences of the same order. A change replaces a stored entry with its key. */
+  /**
+   * Merges the stored entries with the pending changes, both in the scan's order. If both have a
+   * key, the change wins.
+   */
   *#merge(stored: Iterable<Entry>, changes: OpenRange): Iterable<Entry> {
     const order = changes.reverse ? -1 : 1;
     let change = this.#next(changes);

@@ -1,13 +1,13 @@
 /**
- * Kernel locks, flock(2), on files that Node has open.
+ * Takes kernel locks, flock(2), on files that Node has open.
  *
  * Node has no binding for the call, so the `flock` program of util-linux or BusyBox is run with the
  * file as descriptor 3. The lock belongs to the open file description and outlives that program. It
  * is released when the file is closed, either by its owner or by the kernel when the owner dies,
  * even as a terminated worker thread.
  *
- * Deno has a binding, which needs no permission to run programs. It takes a file of Deno's own, so
- * the file is opened a second time.
+ * Deno has a binding, which needs no permission to run programs. The binding accepts only a file
+ * that Deno's own API has opened, so the file is opened a second time.
  *
  * Cost: one process spawn, 7 to 30 ms.
  */

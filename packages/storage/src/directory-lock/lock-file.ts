@@ -1,11 +1,12 @@
 /**
- * Locks in the layout of release 0.1.0: the file `P` holds the floor, and the records are the
- * files `P.<generation>` beside it.
+ * Acquires a directory lock that release 0.1.0 created, in that release's file layout. The lock `P`
+ * is a file that holds the number of the latest owner (the floor of protocol.ts). Each owner's
+ * record is a file `P.<generation>` beside it.
  *
- * Such a lock is not converted to a directory. Both releases run {@link ./protocol.ts} over
- * the same files, so its proof covers an old process that holds or contends for the lock, and the
- * old release can take the lock again. New locks never get this layout: it needs hard links, and
- * reserves no space for a full disk.
+ * Such a lock is not converted to the current layout, a directory. Both releases run
+ * {@link ./protocol.ts} over the same files, so its proof covers an old process that holds or
+ * contends for the lock, and the old release can take the lock again. New locks never get the old
+ * layout: it needs hard links, and reserves no space for a full disk.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -33,7 +34,8 @@ export function isLockFile(place: string): boolean {
   if (!stat?.isFile() || stat.size > MAX_FLOOR_BYTES) return false;
   const text = fs.readFileSync(place, 'latin1');
   if (FLOOR.test(text)) return true;
-  // A power loss may leave the floor empty or zeroed; only its records identify it then.
+  // A power loss may leave the lock file empty or zeroed. It then counts as a lock only if owner
+  // records (`<name>.<generation>`) lie beside it.
   return text.replaceAll('\0', '') === '' && new SiblingFiles(place).listGenerations().length > 0;
 }
 

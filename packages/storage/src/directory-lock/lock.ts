@@ -127,8 +127,9 @@ class LockFiles implements LockMedium<LockRecord> {
   }
 
   /**
-   * Releases a record that was created but not taken. A published record stays in place, marked as
-   * released, because only owners remove records.
+   * Releases this process's owner record if the lock was not acquired with it. A record that
+   * already has its generation number as its name stays in place, marked as released, because only
+   * a process that holds the lock removes such records.
    */
   discard(): void {
     const own = this.#own;
@@ -142,7 +143,8 @@ class LockFiles implements LockMedium<LockRecord> {
   }
 
   readFloor(): number {
-    // A power loss may leave the file empty or zeroed; the records can still be listed.
+    // A power loss may leave the `floor` file empty or zeroed, which reads as 0. That is safe,
+    // because the protocol also lists the owner records to find the latest generation.
     const text = ignoreMissing(() =>
       retryWhileBusySync(() => fs.readFileSync(`${this.#path}/floor`, 'latin1')),
     );

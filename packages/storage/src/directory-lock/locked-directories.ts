@@ -42,8 +42,9 @@ export class LockedDirectories {
   }
 
   /**
-   * Returns a path to the directory that currently has this name. If `path` is still pinned to a
-   * directory that was moved or removed, returns an equivalent spelling that is not pinned.
+   * Returns a path to the directory that has this name now. `path` itself may be pinned to a locked
+   * directory that has since been moved or removed. The result is then another spelling of the same
+   * path, with an extra `/./`, which is not pinned.
    */
   present(path: string): string {
     let way = path;

@@ -28,7 +28,10 @@ export interface Owner {
   readonly bootId: string | null;
   readonly pidNamespace: string | null;
   readonly host: string;
-  /** Device and inode of the record itself, which a copy of the record does not have. */
+  /**
+   * The device and inode of the file in which this owner was recorded. A copy of that file has
+   * another inode, which shows that the owner does not hold the copy's lock.
+   */
   readonly file: string | null;
   /** Whether the owner keeps the record locked by flock(2). */
   readonly flock: boolean;
@@ -38,7 +41,10 @@ export type Liveness = 'alive' | 'dead' | 'unknown';
 
 type Process = Omit<Owner, 'file' | 'flock'>;
 
-/** The host of a process that is not permitted to ask for its name, as under Deno. */
+/**
+ * The host name that is recorded for a process that is not permitted to ask for the real name, as
+ * under Deno.
+ */
 const UNNAMED_HOST = 'an unnamed host';
 
 let self: Process | undefined;
@@ -80,33 +86,36 @@ export function livenessOf(owner: Owner, record: OpenFile, directory: string): L
     if (lock === 'locked' && isUnnamed && isShared === null) return 'dead';
   }
   if (!isSameBoot) return livenessOverBoots(owner, isShared, fstatSync(descriptor).mtimeMs);
-  // A different inode means that this record is a copy. Network file systems may renumber inodes
-  // per mount, so the test does not apply there.
+  // If the lock's record has another inode than its owner noted, the directory was copied, and the
+  // owner does not hold this copy. Network file systems may renumber inodes per mount, so the test
+  // does not apply there.
   const isCopy = owner.file !== null && owner.file !== fileOf(descriptor);
   return isCopy && isShared !== true ? 'dead' : livenessOfProcess(owner);
 }
 
 function mayBeSameBoot(owner: Owner, here: Process): boolean {
   if (owner.bootId !== null && here.bootId !== null) return owner.bootId === here.bootId;
-  // On macOS, the start time of the process exposes a reboot even if one side has no boot id.
+  // One side has no boot id, so compare host names. On macOS that is enough: after a reboot, the
+  // later check of the process's start time shows that the owner is dead.
   return (
     owner.host === here.host && (owner.bootId === here.bootId || process.platform === 'darwin')
   );
 }
 
 /**
- * For an owner on another machine, in a container with a boot id of its own, or from before a
- * reboot.
+ * Decides whether a lock's owner is dead when it did not run under this boot of this kernel. It may
+ * have run before a reboot, on another machine, or in a container with its own boot id.
  */
 function livenessOverBoots(owner: Owner, isShared: boolean | null, writtenMs: number): Liveness {
   const here = thisProcess();
   if (owner.bootId === null || here.bootId === null || isShared === true) return 'unknown';
-  // On Linux, a container may have the name of its host and a boot id of its own.
+  // The same host name with another boot id normally means a reboot, so the owner is dead. On Linux
+  // it may instead be a live container that uses its host's name.
   const mayBeContainer = process.platform === 'linux' && isShared === false;
   if (owner.host === here.host && !mayBeContainer) return 'dead';
   if (isShared === null) return 'unknown';
-  // No owner survives a reboot. A record newer than the boot was written by another host or a
-  // container.
+  // No owner survives a reboot, so a record written before this boot has a dead owner. A later
+  // record was written by another host or a container, whose owner may be alive.
   const bootedMs = Date.now() - Number(process.hrtime.bigint() / 1_000_000n);
   return writtenMs < bootedMs ? 'dead' : 'unknown';
 }
@@ -179,8 +188,9 @@ const LOCAL_FILE_SYSTEMS: ReadonlySet<number> = new Set([
 /** Returns `null` if the file system type is unknown. */
 function isSharedByHosts(directory: string): boolean | null {
   if (process.platform === 'darwin') {
-    // macOS takes its host name from the network, so the name cannot identify it over a reboot. It
-    // has no fixed numbers for file systems, but only a local one is mounted from a device.
+    // macOS takes its host name from the network, so the name may change over a reboot, and it
+    // helps to know that the disk is local. macOS has no fixed numbers for file system types, but
+    // only a local file system is mounted from a device under `/dev/`.
     const mount = outputOf('/bin/df', '-P', resolve(directory))?.split('\n')[1];
     return mount?.startsWith('/dev/') ? false : null;
   }

@@ -22,8 +22,9 @@ export function markKeptOpen(descriptor: number): void {
 }
 
 /**
- * Whether {@link isOpenAnywhere} tells if the owner is alive. The caller must have the record open,
- * which exposes a runtime or file system that ignores the sharing mode.
+ * Whether {@link isOpenAnywhere} can tell if the owner of this lock record is alive. The caller
+ * must have the record open. An exclusive open must then fail, and if it succeeds, the runtime or
+ * file system ignores sharing modes.
  */
 export function canTestHandles(path: string, text: string, isOfThisHost: boolean): boolean {
   if (process.platform !== 'win32' || !text.endsWith('"open":1}\n')) return false;

@@ -114,7 +114,8 @@ export function getU64(bytes: Uint8Array, at: number): number {
 }
 
 /**
- * Writes `value` at `at`, using up to 8 bytes, and returns the position after it.
+ * Writes `value` as a varint at offset `at`, using up to 8 bytes, and returns the offset after it.
+ *
  * @private
  */
 export function setVarint(bytes: Uint8Array, at: number, value: number): number {

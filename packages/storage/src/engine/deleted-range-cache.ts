@@ -66,7 +66,8 @@ export class DeletedRangeCache {
   }
 
   /**
-   * Returns the cached gap that contains the key `bytes[0, length)`, if it is valid at `sequence`.
+   * Returns the cached range of deleted keys that contains the key `bytes[0, length)`. Returns
+   * undefined if there is none, or if a reader at `sequence` may still see keys in it.
    */
   around(
     bytes: Uint8Array,

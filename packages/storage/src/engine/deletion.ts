@@ -3,7 +3,10 @@ import { sharedByCopies } from '@ds/internal';
 
 const marked = /* @__PURE__ */ sharedByCopies('storage/deletions', () => new WeakSet<object>());
 
-/** Whether a batch must be accepted on a full disk: it has no puts, or came from `asDeletion`. */
+/**
+ * Whether a batch counts as a deletion, which an engine must accept even on a full disk. It does if
+ * it has no puts, or if `asDeletion` returned it.
+ */
 export function isDeletion(batch: readonly { readonly type: string }[]): boolean {
   return batch.every(({ type }) => type !== 'put') || marked.has(batch);
 }

@@ -43,7 +43,10 @@ export interface FileHeader {
   readonly format: FileFormat;
   readonly number: number;
   readonly firstSequence: number;
-  /** The store id: the id of the lock that was held when the store was created. */
+  /**
+   * Identifies the store that owns the file. It is the id of the directory lock that was held when
+   * the store was created.
+   */
   readonly storeId: number;
 }
 
@@ -136,8 +139,9 @@ export function isMadeByStore(
 }
 
 /**
- * Like {@link isMadeByStore}, for use before removing a file: returns false for an unreadable file,
- * which might be foreign.
+ * Like {@link isMadeByStore}, but returns false for an unreadable file. Call it before removing a
+ * file, because an unreadable one might belong to another program.
+ *
  * @private
  */
 export function isKnownToBeMadeByStore(

@@ -1,6 +1,7 @@
 /**
- * Finds the range tombstone that covers each key of a scan. Neighbouring fragments are checked
- * first, so a step costs O(1) and only a seek costs O(log n).
+ * Finds the range tombstone (the record of a range deletion) that covers each key of a scan. The
+ * tombstones are stored as sorted, disjoint fragments. The search starts next to the fragment of
+ * the previous key, so a step of the scan costs O(1) and only a seek costs O(log n).
  */
 import { compareRanges } from './cursor.ts';
 import {
@@ -31,8 +32,10 @@ export interface FoundRange {
 }
 
 /**
- * Returns the first probe with a tombstone that covers the key, is visible at `sequence` and is
- * newer than `found`.
+ * Checks whether a range deletion hides an entry. Returns the first probe with a range tombstone
+ * that covers the key, is visible to a reader at `sequence`, and is newer than the entry, whose
+ * sequence is `found`.
+ *
  * @private
  */
 export function coverOf(
@@ -80,7 +83,10 @@ export class FragmentProbe implements TombstoneProbe {
     return newestVisible(fragment.sequences, sequence);
   }
 
-  /** Whether `index` is that of the first fragment which does not end at or before the key. */
+  /**
+   * Whether the fragment at `index` is the first one that ends after the key, and so the only one
+   * that can contain it.
+   */
   #isFirst(index: number, bytes: Uint8Array, start: number, end: number): boolean {
     const { length } = this.#fragments;
     if (index < 0 || index > length) return false;

@@ -23,8 +23,9 @@ interface Waiter {
 }
 
 /**
- * Microtasks to wait before a sync, so that writers woken by the previous sync can join the group.
- * A caller behind several async layers needs several, and a microtask is cheap.
+ * How many microtasks to wait before a sync, so that writers woken by the previous sync can send
+ * their next write and share this one. A writer behind several async layers needs several
+ * microtasks to get here, and a microtask is cheap.
  */
 const GATHERING_TURNS = 16;
 
@@ -93,8 +94,8 @@ export class GroupCommit {
   }
 
   /**
-   * Syncs the log, then writes and syncs a sync marker. Call it on close, when there are no
-   * writers.
+   * Syncs the log, then writes and syncs a sync marker, an empty record that says how far the log
+   * is durable. Call it on close, when there are no writers.
    */
   async finish(): Promise<void> {
     await this.request();
@@ -148,8 +149,9 @@ export class GroupCommit {
   }
 
   /**
-   * Appends a sync marker, so that later corruption of the last group is not mistaken for a torn
-   * write. If the disk is full, a later marker covers it.
+   * Appends a sync marker, an empty record that says how far the log is durable. Without it,
+   * recovery would mistake later corruption of the last synced writes for a torn write. If the disk
+   * is full, the marker is skipped, and a later one covers those writes.
    */
   #mark(): void {
     const { log, lastSequence } = this.#options;

@@ -1,11 +1,12 @@
 /**
- * Replays the write-ahead log during recovery, and distinguishes a torn tail from corruption.
+ * Replays the write-ahead log during recovery, and tells whether damage at its end is a write that
+ * a crash interrupted (a torn tail) or corruption.
  *
- * The segments form one sequence of records. Replay stops at the first invalid record, or at a
- * segment that does not continue its predecessor. The remainder is searched only for a synced
- * sequence (see record-log.ts), and the caller may supply one too. If the missing records had been
- * synced, the log is corrupt. Otherwise a crash lost only writes that were never acknowledged as
- * durable.
+ * The log's files, called segments, form one sequence of records. Replay stops at the first invalid
+ * record, or at a segment that does not continue its predecessor. Each record also says how far the
+ * log had been synced when it was written (see record-log.ts). The rest of the log is searched only
+ * for such statements, and the caller may supply one too. If the missing records had been synced,
+ * the log is corrupt. Otherwise a crash lost only writes that were never acknowledged as durable.
  */
 import { StorageError } from '../errors.ts';
 import type { BasicFileSystem } from '../file-system.ts';
@@ -59,8 +60,8 @@ export interface LogReplay {
   /** The sequence of the newest recovered operation. */
   readonly lastSequence: number;
   /**
-   * Oldest first. Any other log data was never acknowledged as durable, or belongs to a segment
-   * whose creation was interrupted.
+   * Where the valid records of each replayed segment end, oldest first. Any other log data was
+   * never acknowledged as durable, or belongs to a segment whose creation was interrupted.
    */
   readonly ends: readonly LogEnd[];
 }
@@ -98,8 +99,9 @@ export function replayLogs(
     if (first !== next && index === 0)
       throw corrupt(path, 16, 'the log does not start after the last flushed sequence');
     if (broken || first !== next) {
-      // A file without a valid header is an unfinished segment or not a log, so the next segment
-      // may still continue the sequence.
+      // A segment with a valid header that starts at the wrong sequence ends the replay. A file
+      // without a valid header does not: it is an unfinished segment or not a log at all, so the
+      // next segment may still continue the sequence.
       broken ||= first !== undefined;
       end ??= { path, offset: 0 };
       claimed = Math.max(claimed, claimBehind(bytes, FILE_HEADER_BYTES, number, decisions));

@@ -99,7 +99,10 @@ export class Memtable implements MemtableMemory {
     return this.entries === 0 && this.tombstones.isEmpty;
   }
 
-  /** The size of the entries in bytes. Each takes four more in memory, for its second word. */
+  /**
+   * The size of the entries in bytes. Each entry takes four more bytes in memory, which are not
+   * counted, for the key bytes cached in `SECOND_WORD`.
+   */
   get bytes(): number {
     const words = this.#nodesEnd - LINKS - MAX_HEIGHT - this.entries;
     return this.#dataEnd + words * 4 + this.#tombstoneBytes;
@@ -222,8 +225,8 @@ export class Memtable implements MemtableMemory {
   }
 
   /**
-   * A cursor over the newest version of each key visible at `sequence`. Other versions do not slow
-   * it down.
+   * A cursor over the newest version of each key that a reader at `sequence` can see. It stays fast
+   * even if a key has many other versions.
    */
   cursorAt(sequence: number): Cursor {
     return new MemtableReader(this, sequence);
@@ -235,7 +238,10 @@ export class Memtable implements MemtableMemory {
     return viewOf(this.data, start, start + this.nodes[node + KEY_LENGTH]!);
   }
 
-  /** The first node of the key that follows that of `node`; 0 when there is none. */
+  /**
+   * Skips the remaining versions of `node`'s key, and returns the first node of the next key, or 0
+   * if there is none.
+   */
   nodeAfter(node: number): number {
     return this.seekNode(successor(this.keyOf(node)));
   }
@@ -265,7 +271,10 @@ export class Memtable implements MemtableMemory {
     return start;
   }
 
-  /** The cached word of a key to be inserted, after shortening the shared prefix where needed. */
+  /**
+   * Returns the four key bytes that a new node caches: those after the prefix that all keys share.
+   * If the new key does not have that whole prefix, the prefix is shortened first.
+   */
   #wordForInsert(key: Uint8Array, keyStart: number): number {
     if (this.entries === 0) this.#prefixLength = key.length;
     else {
@@ -287,7 +296,8 @@ export class Memtable implements MemtableMemory {
   }
 
   /**
-   * Number of bytes that `key` shares with the common prefix, which starts the first stored key.
+   * How many leading bytes `key` shares with the prefix common to all stored keys. That prefix is
+   * read from the first stored key, at the start of `data`.
    */
   #sharedWithPrefix(key: Uint8Array): number {
     const { data } = this;
@@ -298,7 +308,8 @@ export class Memtable implements MemtableMemory {
   }
 
   /**
-   * The last node before the version of `key` visible at `highest`; {@link HEAD} if there is none.
+   * Returns the node just before the newest version of `key` whose relative sequence is at most
+   * `highest`, or before the place where it would be. Returns {@link HEAD} if no node precedes it.
    */
   #nodeBefore(key: Uint8Array, highest: number): number {
     if (this.entries === 0) return HEAD;
@@ -315,10 +326,11 @@ export class Memtable implements MemtableMemory {
   }
 
   /**
-   * Skip list search for `#nodeBefore`. Fills `before` with the predecessor on each level.
+   * The skip list search of `#nodeBefore`. Fills `before` with the predecessor on each level.
    *
-   * A node between two others shares with `key` at least as many leading bytes as both of them do,
-   * so a comparison skips those (Manber and Myers, 1993). This helps keys of several families.
+   * If two nodes both share n leading bytes with `key`, so does every node between them. A
+   * comparison can therefore skip those bytes (Manber and Myers, 1993). This helps when the keys
+   * fall into several groups, each with its own long prefix.
    */
   #findBefore(
     word: number,
@@ -555,7 +567,8 @@ class MemtableReader extends MemtableCursor {
   }
 
   /**
-   * Moves to the visible version of the key whose oldest version is `oldest`, or of an earlier key.
+   * One step of a reverse scan. `oldest` is the oldest version of a key. Moves to the version of
+   * that key that the reader can see or, if there is none, continues with the keys before it.
    */
   #backFrom(oldest: number): void {
     const { table } = this;

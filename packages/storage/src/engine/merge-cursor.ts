@@ -37,8 +37,9 @@ export class MergeCursor {
   }
 
   /**
-   * Seeks to the first entry at or after `key`, or in reverse to the last entry before it. Sources
-   * with entries newer than `sequence` are not moved.
+   * Skips deleted keys: seeks to the first entry at or after `key`, or in reverse to the last entry
+   * before it. A source with entries newer than `sequence` is not moved, because those entries may
+   * have been written after the deletion.
    */
   leap(key: Uint8Array, sequence: number): void {
     const heap = this.#heap;

@@ -107,9 +107,9 @@ export class RangeTombstones {
   }
 
   /**
-   * Adds the non-empty range `[start, end)`. `sequence` must exceed all earlier ones.
-   * `newestSnapshot` is the sequence of the newest open snapshot, or 0; no reader can distinguish
-   * sequences between it and `sequence`.
+   * Records the deletion of the non-empty range `[start, end)`. `sequence` must exceed all earlier
+   * ones. `newestSnapshot` is the sequence of the newest open snapshot, or 0. No reader can tell
+   * apart the deletions made after that snapshot, so they can be merged with this one.
    */
   add(start: Uint8Array, end: Uint8Array, sequence: number, newestSnapshot: number): void {
     const from = fragmentIndex(this.#fragments, start, 0, start.length);

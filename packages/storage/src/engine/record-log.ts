@@ -141,7 +141,9 @@ export function runToCompletion<T>(slices: Generator<void, T>): T {
 }
 
 /**
- * The highest synced sequence in any valid record header at any offset from `start` on.
+ * Searches the bytes from `start` on for valid record headers, at any offset. Each header states
+ * how far the log had been synced when it was written. Returns the highest such sequence.
+ *
  * @private
  */
 export function claimBehind(
@@ -153,8 +155,10 @@ export function claimBehind(
   let claimed = 0;
   const low = logNumber & 0xff;
   for (let at = start; at + RECORD_HEADER_BYTES <= bytes.length; ) {
-    // Skips almost every position: file numbers are not zero, but unwritten bytes are. Every open
-    // scans a preallocated tail, which the native search does faster than a loop that is still cold.
+    // Jump to the next position where the low byte of the log's number could start a header's
+    // number field. That skips almost everything, because unwritten bytes are zero. Every open
+    // scans the preallocated end of the log, and the native `indexOf` does that faster than a loop
+    // that the JIT has not optimized yet.
     at = bytes.indexOf(low, at + 12) - 12;
     if (at < 0 || at + RECORD_HEADER_BYTES > bytes.length) break;
     const isOurs = getU32(bytes, at + 12) === logNumber >>> 0;

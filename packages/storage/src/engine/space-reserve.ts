@@ -13,11 +13,17 @@ import type { File, FileSystem } from '../file-system.ts';
 
 /** Bytes allocated between two yields. */
 const SLICE_BYTES = 1024 * 1024;
-/** The reserve is allocated for a store this much larger, so that it grows in few steps. */
+/**
+ * The reserve is sized for a store this many times larger than the current one, so that it seldom
+ * has to be extended as the store grows.
+ */
 const HEADROOM = 1.5;
 /** The log records that delete an entry are assumed to be at most this many times its size. */
 const DELETION_AMPLIFICATION = 4;
-/** Allowance for the records that a store of any size writes with `useReserve`, such as votes. */
+/**
+ * The bytes to allow for small records that are written with `useReserve` on a full disk, such as
+ * Raft votes. A store needs them however little data it has.
+ */
 const CONTROL_BYTES = 32 * 1024;
 
 /** @private */
@@ -61,7 +67,10 @@ export class SpaceReserve {
     this.isMissing = isMissing;
   }
 
-  /** Whether the store has outgrown the reserve, on a disk that is not known to be full. */
+  /**
+   * Whether the reserve should be extended, because the store has grown. It is false while the disk
+   * is known to be full.
+   */
   get isShort(): boolean {
     if (this.isMissing || this.#bytes >= this.#options.bytes) return false;
     return this.#bytes < this.#neededBytes(1);
@@ -117,13 +126,15 @@ export class SpaceReserve {
   }
 
   /**
-   * A full store retries for every put and probe. An attempt that is bound to fail would first fill
-   * the rest of the volume with zeros, and meanwhile fail the writes of its other users.
+   * Throws if the volume clearly has no room for the reserve. A full store tries to allocate the
+   * reserve again for every put and probe. Without this check, each hopeless try would fill the
+   * rest of the volume with zeros, and meanwhile fail the writes of the volume's other users.
    */
   #checkRoom(bytes: number): void {
     const { fileSystem, directory } = this.#options;
     const freeBytes = fileSystem.freeBytes?.(directory) ?? Number.POSITIVE_INFINITY;
-    // Below one slice, trying is cheap, and also finds the blocks that only root may use.
+    // With less than one slice free, try anyway. A failure is then cheap, and the try may succeed
+    // in the blocks that only root may use, which `freeBytes` does not count.
     if (freeBytes < SLICE_BYTES || freeBytes >= bytes) return;
     const message = `${directory} needs ${bytes} bytes as a reserve for deletions, but ${freeBytes} are free`;
     throw new StorageError('STORAGE_FULL', message, { path: directory });

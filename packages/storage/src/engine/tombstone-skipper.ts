@@ -1,9 +1,10 @@
 /**
- * Skips runs of deleted keys during a scan, whether deleted by point or range tombstones.
+ * Lets a scan skip long runs of deleted keys, whether they were deleted one by one or as a range.
  *
- * After a few deleted keys it tries to seek past the rest, using a gap cached by an earlier scan or
- * the end of the covering range tombstone. It caches the keys that it had to scan as a new gap,
- * unless the store has been written since the scan began.
+ * After a few deleted keys, the scan tries to seek past the rest. It can do that if an earlier scan
+ * has cached the run as a gap (deleted-range-cache.ts), or if a range deletion covers the key. The
+ * deleted keys that it had to step over are cached as a new gap, unless the store has been written
+ * since the scan began.
  */
 import { successor } from '../bytes.ts';
 import { type DeletedRangeCache, MIN_CACHED_STEPS } from './deleted-range-cache.ts';
@@ -31,8 +32,9 @@ export class TombstoneSkipper {
   }
 
   /**
-   * Records that the scan passed the deleted key `last`. `cover` is the probe that found a range
-   * tombstone over it, if any. Returns whether `merge` was advanced.
+   * Call it for each deleted key `last` that the scan passes. It may then skip ahead, and returns
+   * whether it has moved `merge`. If a range deletion hides the key, `cover` is the probe that
+   * found it.
    */
   pass(merge: MergeCursor, last: LastKey, cover: TombstoneProbe | undefined): boolean {
     this.#passed += 1;
@@ -56,7 +58,10 @@ export class TombstoneSkipper {
     return true;
   }
 
-  /** Ends the run. `last` is the live key after it or, if there is none, its last deleted key. */
+  /**
+   * Call it when a run of deleted keys ends, to cache a long run as a gap. If `isAlive`, `last` is
+   * the live key after the run. Otherwise the scan has ended, and `last` is the run's last key.
+   */
   end(last: LastKey, isAlive: boolean): void {
     const edge = this.#edge;
     const worth = this.#passed;

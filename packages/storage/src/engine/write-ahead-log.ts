@@ -110,9 +110,10 @@ export class WriteAheadLog {
   }
 
   /**
-   * Reopens replayed segments, for when the disk is too full to create a new one. Appending
-   * continues after the last valid record of the last segment. The rest of that file is zeroed, so
-   * that a stale record cannot be read as the next one.
+   * Continues the log in the segment files that recovery has replayed, which works even if the disk
+   * is too full to create a new one. Appending continues after the last valid record of the last
+   * segment. The rest of that file is zeroed, so that a stale record cannot be read as the next
+   * one.
    */
   resume(ends: readonly LogEnd[]): void {
     const { fileSystem, directory, format } = this.#options;
@@ -230,8 +231,8 @@ export class WriteAheadLog {
   }
 
   /**
-   * Like `sync`, but on the calling thread. Returns `false` and does nothing unless one
-   * `datasyncBlocking` of the current segment is all that it takes.
+   * Like `sync`, but blocks the calling thread. It works only if a single `datasyncBlocking` of the
+   * current segment makes everything durable. Otherwise it does nothing and returns `false`.
    */
   trySyncBlocking(): boolean {
     const { current } = this;
@@ -274,8 +275,9 @@ export class WriteAheadLog {
   }
 
   /**
-   * Closes a synced segment other than the current one, and leaves its file to the caller, without
-   * the preallocated space. For engines whose log is also their data.
+   * Closes a synced segment other than the current one, and trims its preallocated space. The file
+   * is not recycled, and now belongs to the caller. This is for engines that keep their data in the
+   * log's files, such as the hash store.
    */
   detach(segment: LogSegment): void {
     inPreallocatedSpace(segment.path, () => segment.file.truncate(segment.offset));

@@ -1,9 +1,10 @@
 /**
- * The mutex for read-modify-write cycles that different packages run on one store.
+ * A mutex per store, for packages that read a value, change it and write it back.
  *
- * Under backpressure a batch becomes visible later than `write` returns. A cycle that reads
- * meanwhile would overwrite it, so each holds the lock from its first read until its `write` has
- * settled. The store's own methods do not take it.
+ * While a store applies backpressure, a batch becomes visible only some time after `write` has
+ * returned. Another caller that read in that time would miss the batch and overwrite it. Each
+ * caller therefore holds the lock from its first read until its `write` has settled. The store's
+ * own methods do not take the lock.
  */
 import type { KeyValueStore } from '../key-value-store.ts';
 import { FifoQueue } from './fifo-queue.ts';
