@@ -123,8 +123,8 @@ export class DataLog {
   }
 
   /**
-   * Takes a sealed file out of the store. The writes that replace its entries are synced first. Its
-   * file may be removed once this resolves.
+   * Removes a merged file from the manifest. It first syncs the log, which holds the copies of the
+   * file's live entries. Once this resolves, the file may be deleted from disk.
    */
   async drop(file: DataFile): Promise<void> {
     await this.#sync();

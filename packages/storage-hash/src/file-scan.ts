@@ -15,7 +15,10 @@ import type { ResolvedOptions } from './options.ts';
 const SLICE_BYTES = 256 * 1024;
 
 export interface ScannedFile extends HintedFile {
-  /** The highest sequence that any record claims to be synced, even one after a torn record. */
+  /**
+   * Each record states how far the log had been synced when it was written. This is the highest
+   * such sequence in the file, including in records that follow a torn one.
+   */
   readonly syncedSequence: number;
   /** The valid bytes from `offset` on, which are not known to be durable. */
   readonly unsynced: { readonly offset: number; readonly bytes: Uint8Array };
@@ -68,8 +71,10 @@ export async function scanFile(
 }
 
 /**
- * Scans a file that must hold all the records of `file`, and resolves with its hints.
- * @param pause called between slices
+ * Rebuilds the hints of a data file, which list its keys and the locations of its values. The file
+ * must still contain all the records that `file` describes.
+ *
+ * @param pause called between slices of the work
  * @throws {StorageError} `STORAGE_CORRUPT`
  */
 export async function scanCompleteFile(

@@ -11,7 +11,10 @@ import { FIRST_KEY, PersistentTree, successor, type TreeNode, walk } from '@ds/s
 import type { HintVisitor } from './hints.ts';
 import { KeyTable, type Location } from './key-table.ts';
 
-/** The heap per key of a tree whose leaves are all in use, besides the key. Measured on V8. */
+/**
+ * The heap memory that the sorted tree needs per key once all its leaves are loaded, not counting
+ * the key's own bytes. Measured on V8.
+ */
 const TREE_BYTES_PER_KEY = 300;
 /** Sorting costs about as much as updating the tree for this share of the keys. */
 const SORT_COST_SHARE = 1 / 8;
@@ -67,8 +70,9 @@ export class KeyDirectory implements HintVisitor {
   }
 
   /**
-   * Applies the operations of recovery. After a range deletion, it keeps the tree only while that is
-   * cheaper than sorting again for the next one.
+   * Returns a visitor that applies the operations found in recovery. A range deletion needs the
+   * sorted tree, which then slows every later operation. The visitor therefore drops the tree once
+   * updating it has cost as much as sorting the keys again would.
    */
   replayer(): HintVisitor {
     let changesLeft = 0;

@@ -45,7 +45,11 @@ export function sortByKey(references: Uint32Array, keys: PackedKeys): void {
   }
 }
 
-/** The bytes at `depth`, padded with zeros, then their number, so that a prefix sorts first. */
+/**
+ * Packs the three bytes of a key from offset `depth` into a number that sorts as they do. Missing
+ * bytes count as zeros. The lowest two bits say how many bytes are present, so that a key sorts
+ * before a longer one that starts with it.
+ */
 function digitOf(keys: PackedKeys, reference: number, depth: number): number {
   const start = keys.startOf(reference) + depth;
   const count = Math.min(DIGIT_BYTES, keys.lengthOf(reference) - depth);

@@ -1,12 +1,13 @@
 /**
- * The manifest names the data files that must exist and the sequence that must be in them, so that
- * a missing or truncated file is reported instead of being read as missing data.
+ * The manifest records which data files must exist, and up to which sequence number they must hold
+ * writes. Recovery can thus report a missing or truncated file, instead of silently losing its
+ * data.
  *
- * It is overwritten in place, which needs no space on a full disk, and has two copies in separate
- * sectors. An update writes and syncs one copy and then the other.
+ * The manifest is overwritten in place, which needs no space on a full disk. It has two copies in
+ * separate sectors. An update writes and syncs one copy and then the other.
  *
- * Invariants: the copy that is being written is never the only valid one, or the newer one. A file
- * is removed only after both copies have stopped naming it.
+ * Invariants: the copy that is being written is never the only valid one, or the newer one. A data
+ * file is removed only after both copies have stopped naming it.
  */
 import { crc32, type File, type FileSystem, StorageError } from '@ds/storage';
 import {
@@ -29,7 +30,10 @@ export interface ManifestState {
   /** The oldest and newest data file that must exist; 0 while the store is being created. */
   readonly firstFile: number;
   readonly lastFile: number;
-  /** No file has had this number or a higher one, except files after `lastFile` that still exist. */
+  /**
+   * The lowest file number that was unused when the manifest was written. Files created since then
+   * may have this number or a higher one, and recovery finds those in the directory.
+   */
   readonly nextFile: number;
   /** All sequences up to this one are durable. */
   readonly syncedSequence: number;
@@ -156,8 +160,9 @@ function decodeCopy(
 }
 
 /**
- * The seed ties the fields to their header. Including the header would not: bytes that end with
- * their own CRC always have the same CRC.
+ * The checksum of a manifest copy's fields. It is seeded with the header's generation, so that the
+ * fields of one update do not pass with the header of another. Checksumming the header too would
+ * not achieve that: the header ends with its own CRC, and all such byte strings have the same CRC.
  */
 function checksumOf(copy: Uint8Array, generation: number): number {
   return crc32(copy, FILE_HEADER_BYTES, COPY_BYTES - 4, generation >>> 0);

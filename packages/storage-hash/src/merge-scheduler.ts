@@ -1,13 +1,16 @@
 /**
- * The background loop: seals full files, merges, removes obsolete files and keeps the space reserve
- * allocated. A single loop serializes the updates of the manifest.
+ * The store's background loop. It seals full data files, merges old ones to reclaim the space of
+ * dead (overwritten or deleted) entries, and removes merged files. It also keeps the reserve
+ * allocated, the disk space held back for a full disk. There is only one loop, so updates of the
+ * manifest never overlap.
  *
- * Merging proceeds in passes. A pass ends with the file that was active when it began, or, unless a
- * caller asked for it, as soon as few enough bytes are dead. Only a write starts another, so the
- * loop ends even if record headers alone exceed the ratio.
+ * Merging proceeds in passes over the files, oldest first. A pass ends with the file that was
+ * active when it began. Unless a caller asked for the pass, it also ends as soon as the dead bytes
+ * are within `maxDeadRatio`. Only a write starts another pass, so the loop ends even if record
+ * headers alone exceed that ratio.
  *
- * On a full disk the loop spends the reserve. If that is not enough, it stops until the next write.
- * Any other error fails the store.
+ * On a full disk the loop frees the reserve and continues. If that is not enough, it stops until
+ * the next write. Any other error fails the store.
  */
 import { orAborted } from '@ds/internal';
 import { isResourceExhausted, type StorageError } from '@ds/storage';
@@ -151,7 +154,10 @@ export class Background {
     }
   }
 
-  /** On a full disk the reserve is marked as missing, which rejects puts but not merges. */
+  /**
+   * Allocates the disk space that is held back for a full disk. If there is no room, the reserve is
+   * marked as missing. The store then rejects puts, but keeps merging.
+   */
   async #takeReserve(): Promise<void> {
     try {
       await this.#context.reserve.take();

@@ -29,9 +29,10 @@ export interface HashStoreOptions {
   /** Maximum value length in bytes. @default 67108864 (64 MiB) */
   readonly maxValueBytes?: number;
   /**
-   * Size at which a data file is sealed, from 1 KiB to 512 MiB. Opening reads the unsealed file in
-   * full.
-   * @default 33554432 (32 MiB), or 1/32 of a smaller volume
+   * The size at which the store stops appending to a data file and starts the next, from 1 KiB to
+   * 512 MiB. Opening the store reads the whole of the newest file.
+   *
+   * @default 33554432 (32 MiB), or 1/32 of the volume if that is less
    */
   readonly fileBytes?: number;
   /**
@@ -90,7 +91,8 @@ export function withDefaults(
   given: CheckedOptions,
 ): Omit<ResolvedOptions, 'decisions' | 'storeId'> {
   const volumeBytes = given.fileSystem.volumeBytes?.(given.directory) ?? Number.POSITIVE_INFINITY;
-  // A full store recovers only if the volume has room for a few files besides the data.
+  // Use smaller files on a small volume. A store that has filled its volume can reclaim space only
+  // if there is room for a few files besides the data.
   const fileBytes =
     given.fileBytes ?? Math.min(32 * MIB, Math.floor(Math.max(volumeBytes, MIB) / 32));
   return {

@@ -1,4 +1,7 @@
-/** Snapshots and ranges. Each reads a frozen tree of locations, and pins the files behind them. */
+/**
+ * Snapshots and range reads. Each uses an immutable version of the sorted tree that maps keys to
+ * the locations of their values, and keeps those data files from being deleted until it ends.
+ */
 import {
   type Bounds,
   checkBounds,
@@ -50,7 +53,10 @@ export function rangeOf(source: ViewSource, bounds: Bounds): EntryRange {
   };
 }
 
-/** Not a generator, whose `finally` would not run if it is closed before its first step. */
+/**
+ * Iterates over a view, and releases the view at the end. It is not a generator, because a
+ * generator's `finally` does not run if the caller closes it before its first step.
+ */
 function entriesOf(view: View, bounds: Bounds, source: ViewSource): IterableIterator<Entry> {
   const locations = walk(view.root, bounds);
   const end = (): IteratorResult<Entry> => {

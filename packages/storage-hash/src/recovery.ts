@@ -86,7 +86,10 @@ export async function recover(state: ManifestCopy, options: ResolvedOptions): Pr
   }
 }
 
-/** Steps 1 to 3. Returns the files that continue the sequence, and the last one's hints. */
+/**
+ * Replays the data files (steps 1 to 3 above). Returns the files whose records form one unbroken
+ * sequence, and the hints of the last such file.
+ */
 async function replay(
   numbers: readonly number[],
   state: ManifestCopy,
@@ -109,7 +112,9 @@ async function replay(
     const header = readHeader(number, isRequired, options);
     if (header === 'foreign') continue;
     const expected = number === state.firstFile ? undefined : (last?.file.nextSequence ?? 1);
-    // A file without a valid header is an unfinished one, so the next may continue the sequence.
+    // A file that starts at the wrong sequence is a gap, which ends the replay. A file with a torn
+    // header is not: a crash interrupted its creation, so the next file may still continue the
+    // sequence.
     if (header !== 'torn' && expected !== undefined) hasGap ||= header.firstSequence !== expected;
     if (header === 'torn' || hasGap) {
       if (isRequired) throw lostRecords(last?.file, options);
@@ -138,7 +143,10 @@ async function replay(
   return { files, last };
 }
 
-/** Reads a data file's header. An invalid one is an error only in a file that is required. */
+/**
+ * Reads a data file's header. An invalid header is an error if the manifest names the file
+ * (`isRequired`). In any other file it counts as torn by a crash.
+ */
 function readHeader(
   number: number,
   isRequired: boolean,

@@ -45,7 +45,10 @@ import { ValueReader } from './value-reader.ts';
 
 /** A few file system blocks, for the headers of a merge's files. */
 const MERGE_OVERHEAD_BYTES = 16 * 1024;
-/** On a full disk, a pass through all files must free at least this share of the store. */
+/**
+ * On a full disk, the store merges all its files only if that would free at least this share of its
+ * size.
+ */
 const MIN_RECLAIMED_SHARE = 1 / 64;
 
 const DONE: Promise<void> = Promise.resolve();
