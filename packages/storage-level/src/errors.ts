@@ -40,8 +40,8 @@ const CODES: Readonly<Record<StorageErrorCode, StoreLevelErrorCode>> = {
   STORAGE_CLOSED: 'LEVEL_DATABASE_NOT_OPEN',
   STORAGE_INVALID_KEY: 'LEVEL_INVALID_KEY',
   STORAGE_INVALID_VALUE: 'LEVEL_INVALID_VALUE',
-  // abstract-level has validated the range, so the only remaining fault is a bound that is not
-  // bytes.
+  // abstract-level has already validated the range's options. The store can therefore reject a
+  // range only because a bound is not bytes, which Level calls an invalid key.
   STORAGE_INVALID_RANGE: 'LEVEL_INVALID_KEY',
   STORAGE_INVALID_ARGUMENT: 'LEVEL_NOT_SUPPORTED',
   STORAGE_CHANGED: 'LEVEL_IO_ERROR',

@@ -136,8 +136,9 @@ class Steps<T> {
   }
 
   /**
-   * Yields one microtask, then throws if `signal` is aborted. Reads are synchronous, so this is the
-   * only point that observes an abort: right after the call, or between the batches of `all()`.
+   * Waits for one microtask, then throws if `signal` is aborted. The store's reads are synchronous,
+   * so this is the only place where an abort can take effect: right after the call, or between the
+   * batches of `all()`.
    */
   async #throwIfAborted(signal: AbortSignal): Promise<void> {
     await undefined;

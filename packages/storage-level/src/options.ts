@@ -20,8 +20,10 @@ export interface SyncOption {
  */
 export interface StoreLevelOptions<K = string, V = string> extends AbstractDatabaseOptions<K, V> {
   /**
-   * Default `sync` for all writes, including those through sublevels. Use `true` with modules that
-   * never set it.
+   * The default of the `sync` option for all writes, including those through sublevels. With
+   * `true`, a write resolves only once it is on disk. Use that with modules that never pass `sync`
+   * themselves.
+   *
    * @default false
    */
   readonly sync?: boolean | undefined;
