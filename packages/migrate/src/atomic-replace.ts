@@ -64,7 +64,10 @@ export async function prepare(host: Host, { path, files, lock }: Claim): Promise
   return { path, lock, install, remove: files.filter((name) => !install.includes(name)) };
 }
 
-/** Step 2. Paths are stored relative to each directory, so the whole tree can be moved. */
+/**
+ * Writes the plan, which lists the files to rename and delete, into each directory (step 2 above).
+ * Its paths are relative to that directory, so the plan stays valid if the whole tree is moved.
+ */
 export async function writePlan({ fileSystem }: Host, plan: Plan): Promise<void> {
   for (const { path } of plan.directories.toReversed()) {
     const directories = plan.directories.map((each) => ({
@@ -85,7 +88,11 @@ export async function writePlan({ fileSystem }: Host, plan: Plan): Promise<void>
   }
 }
 
-/** Steps 3 and 4. A directory without a plan is complete already, and may be in use again. */
+/**
+ * Renames and deletes the files that the plan lists, and then deletes the plan (steps 3 and 4
+ * above). A directory that no longer has the plan is skipped: it is complete, and may be in use
+ * again.
+ */
 export async function applyPlan({ fileSystem }: Host, plan: Plan): Promise<void> {
   // After `kill -9`, the commit point may still be only in the page cache.
   for (const { path } of plan.directories) await fileSystem.syncDirectory(path);

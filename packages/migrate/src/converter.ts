@@ -42,8 +42,9 @@ export interface Claim {
 export interface Conversion {
   readonly fileSystem: FileSystem;
   /**
-   * The staging directory of a claimed directory; empty when `convert` starts. On commit, the
-   * files directly in it move into the claimed directory. Subdirectories and locks do not.
+   * Returns the directory into which to write the converted files for one of the unit's
+   * directories. It is empty when `convert` starts. On commit, the files directly in it move into
+   * the original directory. Subdirectories and locks do not.
    */
   staging(claimedPath: string): string;
   /** Reports that `records` more records were processed. Throws if the migration was aborted. */
@@ -65,9 +66,10 @@ export interface Unit {
 /** Finds the data of one old format. */
 export interface Converter {
   /**
-   * Returns the units found; current formats and foreign files yield none. Must not write, and
-   * should read only headers. Corrupt old data should yield a unit whose `convert` throws, so that
-   * other units are still converted.
+   * Finds the old data of this converter's format, as units that are each converted atomically.
+   * Current formats and foreign files yield no unit. Must not write, and should read only headers.
+   * Corrupt old data should yield a unit whose `convert` throws, so that other units are still
+   * converted.
    */
   detect(scan: Scan): readonly Unit[] | Promise<readonly Unit[]>;
 }

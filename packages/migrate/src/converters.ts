@@ -5,8 +5,9 @@ import { notesConverter } from './text/notes-directory.ts';
 import { savedTextConverter } from './text/saved-text-files.ts';
 
 /**
- * Every converter, in order of precedence: files claimed by one are hidden from those after it.
- * Formats that are stored inside an engine therefore come before the engines.
+ * Every converter, in order of precedence. Once a converter has recognized some files as its own,
+ * later converters do not see them. A format that is stored inside an engine, such as a Raft state
+ * machine, must therefore come before the converter of plain engines.
  */
 export const CONVERTERS: readonly Converter[] = [
   // Raft logs, state machines and kv-store directories

@@ -79,7 +79,10 @@ export interface MigrateProgress {
   readonly records: number;
 }
 
-/** The outcome for data that is converted atomically: one store, or the members of a cluster. */
+/**
+ * The result for one unit: data that is converted together or not at all. A unit is one store, or
+ * all members of a cluster.
+ */
 export interface UnitReport {
   /** The kind of data in the unit, for display. */
   readonly kind: string;
@@ -247,7 +250,10 @@ async function run(
   for (const lock of locks) lock.removeStale();
 }
 
-/** A program may have run between the scan and the lock, which makes the claim outdated. */
+/**
+ * Throws if a directory has gained files since the scan listed it. A program may have run in it
+ * before the migration took its lock.
+ */
 function checkUnchanged(host: Host, { path, lock }: Claim, tree: Tree): void {
   // Also true after an earlier unit in this directory has failed halfway through its commit.
   if (readPlan(host, path)) throw changed(path);

@@ -23,7 +23,8 @@ export function nodeHost(): Host {
     removeTree: (directory) => fs.rmSync(directory, { recursive: true, force: true }),
     copyAccess(from, to) {
       const { uid, gid, mode } = fs.statSync(from);
-      // Only root can give a file away. Without this, a migration under sudo locks the service out.
+      // Give the new file the original's owner, which only root may do. Otherwise a migration under
+      // sudo would leave files that the service's own user cannot open.
       if (process.getuid?.() === 0) fs.chownSync(to, uid, gid);
       fs.chmodSync(to, mode & 0o777);
     },

@@ -34,8 +34,9 @@ function unitOf(store: OldStore, { btreeKind }: Scan): Unit {
 }
 
 /**
- * `undefined` for an empty B+tree of unknown kind: it gets no files, so that both `openBtreeStore`
- * and `openBtreeForest` can open the directory.
+ * Chooses the engine and settings of the converted store. Returns `undefined` for an empty B+tree
+ * that could be either a single tree or a forest. No files are written for it, so that both
+ * `openBtreeStore` and `openBtreeForest` can open the directory.
  */
 function chooseLayout(store: OldStore, btreeKind: Scan['btreeKind']): StoreLayout | undefined {
   if (store.engine === 'lsm') {

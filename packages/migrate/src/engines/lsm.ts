@@ -60,7 +60,10 @@ export function* lsmEntries(
   yield* liveEntries([log.versions, ...runs], [...log.tombstones, ...tombstones]);
 }
 
-/** Tables of level 0 may overlap, so each is a run. Every deeper level is one run. */
+/**
+ * Groups the tables into runs, each a list of tables whose keys do not overlap. Tables of level 0
+ * may overlap, so each is its own run. Every deeper level is one run.
+ */
 function sortedRuns(tables: readonly LiveTable[]): LiveTable[][] {
   const levels = new Set(tables.map(({ level }) => level));
   return [...levels].flatMap((level) => {

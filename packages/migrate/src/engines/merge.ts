@@ -54,7 +54,10 @@ function* merged(runs: readonly Iterable<Version>[]): Generator<Version> {
   }
 }
 
-/** For ascending keys: the sequence number of the newest tombstone that covers the key, or 0. */
+/**
+ * Returns a function that gives the sequence number of the newest range deletion that covers a key,
+ * or 0 if none does. It must be called with ascending keys.
+ */
 function tombstoneSweep(tombstones: readonly RangeTombstone[]): (key: Uint8Array) => number {
   const upcoming = tombstones.toSorted((a, b) => compareBytes(b.start, a.start));
   /** Tombstones that start at or before the key, the newest last. */

@@ -18,7 +18,10 @@ const BTREE_FILES = /^(\d{6,}\.log|tree\.(data|new))$/;
 export interface OldStore {
   readonly engine: 'lsm' | 'btree';
   readonly claim: Claim;
-  /** The live entries in key order, streamed from disk on each call. The bytes stay valid. */
+  /**
+   * Yields the store's current entries in key order, read from disk on each call. The caller may
+   * keep their bytes, which later entries do not overwrite.
+   */
   entries(): Generator<Entry>;
   /** Settings for the converted store. Compression is known once `entries()` has been read. */
   layout(): StoreLayout;
@@ -92,7 +95,11 @@ function readHeaders(
   return new Map(names.map((name) => [name, readFirstBytes(fileSystem, `${path}/${name}`, 12)]));
 }
 
-/** A crash can leave a file blank. Any other file without the magic is a foreign file. */
+/**
+ * Lists the files that belong to the old store. A file that is empty or starts with zeros counts,
+ * because a crash can leave one. Any other file without the format's magic bytes is another
+ * program's, and is left alone.
+ */
 function claimOf(path: string, headers: Map<string, Uint8Array>, magic: string): Claim {
   const isOwn = (name: string, header: Uint8Array): boolean =>
     name === BTREE_FILE || hasMagic(header, magic) || header.every((byte) => byte === 0);

@@ -77,7 +77,8 @@ function findStore(
     return first && isOldPosition(first) ? store : undefined;
   } catch (error) {
     if (!(error instanceof MigrateError)) throw error;
-    // Conversion reports the error. A log next to the store must not be converted without it.
+    // The store is unreadable, and converting it will report the error. If a Raft log lies next to
+    // it, treat it as that log's store, so that the log is not converted alone.
     return logs.some((log) => isAdjacent(log, store)) ? store : undefined;
   }
 }

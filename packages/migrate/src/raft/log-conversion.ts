@@ -1,8 +1,9 @@
 /**
  * Writes and verifies a converted Raft log.
  *
- * Every entry keeps its index and term, so versions, lease ids and session ids stay valid, and Raft
- * decides the fate of uncommitted entries after the restart as it would have before.
+ * Every entry keeps its index and term, so versions, lease ids and session ids stay valid. After
+ * the restart, Raft commits or discards the uncommitted entries just as it would have without the
+ * migration.
  */
 import { isDeepStrictEqual } from 'node:util';
 import {

@@ -32,7 +32,8 @@ export function detectMachine(data: MemberData): MachineName | undefined {
     if (commands.length > 0 && parsed.length === 0) continue;
     const counts = tryParse(() => countRecords(data, name));
     if (counts === undefined || commands.length + counts.user + counts.answers === 0) continue;
-    // A lease command is any 9 bytes with a small first byte; a kv-store value may be any text.
+    // Parsing alone is weak evidence. Almost any 9 bytes parse as a lease command, and any text as
+    // a kv-store value. So require data that is unlikely to fit by chance.
     const isDistinctive =
       name === 'coordination'
         ? counts.user > 0 || parsed.some((bytes) => bytes.length > 9)

@@ -1,9 +1,10 @@
 /**
- * Adds group and disk identities to the configurations of a version 1 log.
+ * Adds to the membership entries of a version 1 Raft log the ids that the current format needs: one
+ * for the group, and one for each member's disk.
  *
- * Members may be converted on different hosts, and log matching requires equal bytes for equal
- * entries. The identities are therefore derived from names alone: the cluster id is the only value
- * that every member stores, however far its log is compacted.
+ * Members may be converted on different hosts, and Raft requires the same entry to have the same
+ * bytes on all of them. The ids are therefore computed from names alone. The cluster id is the only
+ * value that every member stores, however far its log is compacted.
  */
 
 import { concat } from '@ds/internal';
@@ -13,7 +14,10 @@ import { FieldReader, uint } from './fields.ts';
 
 const UTF8 = new TextEncoder();
 
-/** `@ds/raft` draws identities below this bound. A group at or above it is a converted one. */
+/**
+ * `@ds/raft` chooses its random ids below this bound. Converted groups get ids at or above it, so
+ * they can be recognized.
+ */
 const IDENTITY_BOUND = 2 ** 30;
 
 /** The default of every transport. Version 1 recorded no limit, and a group needs one. */
@@ -33,9 +37,11 @@ export function diskIdentity(clusterId: string, member: string): number {
 }
 
 /**
- * Decodes `autoLeave u8`, then voters, outgoing voters, learners and next learners, each as
- * `count u8, { length u8, id }...`. Members announce their addresses, and larger message limits,
- * to the leader when they start.
+ * Converts a membership entry of version 1. Its bytes are `autoLeave u8`, then the voters, outgoing
+ * voters, learners and next learners, each as `count u8, { length u8, id }...`.
+ *
+ * The result has no addresses, and the default limit on message size. Members announce their
+ * addresses, and larger limits, to the leader when they start.
  */
 export function convertConfiguration(bytes: Uint8Array, clusterId: string): Configuration {
   const reader = new FieldReader(bytes);
@@ -51,7 +57,8 @@ export function convertConfiguration(bytes: Uint8Array, clusterId: string): Conf
       { disk: diskIdentity(clusterId, id), address: '', maxMessageBytes: MAX_MESSAGE_BYTES },
     ]),
   );
-  // A node that is still waiting to join has no members, and adopts the group of its leader.
+  // A node that is still waiting to join a cluster has an empty list of members. It gets no group
+  // id here, and later adopts that of its leader.
   const group = members.length === 0 ? 0 : groupIdentity(clusterId);
   return { ...lists, votersNext: [], autoLeave, group, places };
 }

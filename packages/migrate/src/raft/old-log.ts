@@ -74,7 +74,10 @@ function hasMagic(bytes: Uint8Array, magic: string): boolean {
   return String.fromCharCode(...bytes.subarray(0, 12)) === `${magic}\0\0\0\x01`;
 }
 
-/** The owner named in the header of a segment or staged snapshot; `undefined` if it is invalid. */
+/**
+ * The node and cluster that a log segment or snapshot file belongs to, read from its header.
+ * Returns `undefined` if the header is invalid.
+ */
 export function readOwner(bytes: Uint8Array, magic: string = SEGMENT_MAGIC): LogOwner | undefined {
   const end = HEADER_BYTES - 4;
   if (bytes.length < HEADER_BYTES || !hasMagic(bytes, magic)) return undefined;

@@ -67,7 +67,11 @@ class BitReader {
     throw malformed('invalid Huffman code');
   }
 
-  /** Slots 0 to 3 are their own value; from 4 on, two slots share each power of two. */
+  /**
+   * Decodes a length or distance from its slot, a code for a range of values. Slots 0 to 3 stand
+   * for themselves. From 4 on, two slots share each power of two, and further input bits select the
+   * value.
+   */
   slotValue(slot: number): number {
     if (slot < 4) return slot;
     const extraBits = (slot >> 1) - 1;

@@ -83,12 +83,16 @@ function noteSchema() {
   return { body: tree({ type: '', attrs: map(last<Plain>(null)), text }) };
 }
 
-/** The ids derive from the text, so that copies of one store convert to the same documents. */
+/**
+ * Builds the writes that store `text` as one note and its notebook. All ids are derived from the
+ * text, so that copies of one store convert to the same documents.
+ */
 function roomsOf(text: string): Operation[] {
   const checksum = crc32(utf8.encode(text));
   const replica = 1 + (checksum >>> 1);
   const lines = text.split('\n');
-  // The first event of a room is the server's, and tells rooms of the same name apart.
+  // The server starts each shared document (a room) with an event that holds a room id, which
+  // distinguishes rooms of the same name. Create that event as the server would.
   const origin = new Document({ replica: SERVER_REPLICA, schema: { 'room id': '' } }).change(
     (draft) => {
       draft['room id'] = `${NOTE_ID}-${checksum}`;

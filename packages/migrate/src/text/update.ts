@@ -17,7 +17,10 @@ import {
   UpdateWriter,
 } from './segment.ts';
 
-/** A few input bytes can declare a huge deletion, and the output has a byte per character. */
+/**
+ * Limits the size of a converted update. A few input bytes can declare a huge deletion, and the
+ * output needs a byte for each deleted character.
+ */
 const MAX_DELETED_CHARACTERS = 2 ** 24;
 
 /**
