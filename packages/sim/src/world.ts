@@ -131,8 +131,9 @@ export class World implements AsyncDisposable {
   }
 
   /**
-   * Returns whether to run an optional part of the scenario. It is true unless the shrinker omits
-   * the step. Name a step by kind and subject: `'operation c1'`, `'node r2'`.
+   * Returns whether to run an optional part of the scenario. It returns true unless a failing run
+   * is being shrunk and this step is omitted from it. Name a step by its kind and subject, such as
+   * `'operation c1'` or `'node r2'`.
    */
   takes(step: string): boolean {
     return this.#schedule?.takes(step) ?? true;

@@ -1,16 +1,19 @@
 /**
- * Visited set of the consistency checkers. A configuration is a set of applied operations plus the
- * resulting state. The set is bounded in memory and can outgrow a JavaScript `Set`, which throws at
- * 2^24 entries.
+ * Remembers which configurations a consistency checker's search has visited. A configuration is a
+ * set of applied operations plus the resulting state. This set has a memory limit, and can outgrow
+ * a JavaScript `Set`, which throws at 2^24 entries.
  *
- * Indeterminate operations (outcome unknown) are optional, so a configuration dominates any
- * otherwise equal one that applied a superset of them. A dominated configuration counts as visited.
- * Without this pruning, n indeterminate writes would yield 2^n configurations.
+ * An operation whose outcome is unknown is optional: the search may apply it later, or never. Of
+ * two otherwise equal configurations, the one that has applied only a subset of the other's
+ * optional operations can therefore do all that the other can. It is said to dominate the other,
+ * which counts as visited. Without this pruning, n writes of unknown outcome would yield 2^n
+ * configurations.
  *
  * Layout: an open-addressing hash table over one flat array. Each row of 32-bit words holds a
  * bitset of completed operations, a bitset of optional ones and the state id. A small, lossy table
- * of fixed size indexes the dominating rows. Cost: O(words) per lookup; 4 bytes per word and entry,
- * doubled while the table grows.
+ * of fixed size indexes the dominating rows.
+ *
+ * Cost: O(words) per lookup; 4 bytes per word and entry, doubled while the table grows.
  */
 const LEAN_SETS = 2 ** 14;
 const LEAN_WAYS = 4;
@@ -46,7 +49,8 @@ export class ConfigurationSet {
   }
 
   /**
-   * Adds a configuration; returns false if it is visited or dominated. The set must not be full.
+   * Adds a configuration of the search. Returns false if it was visited before, or if an otherwise
+   * equal one with fewer optional operations was. The set must not be full.
    */
   add(bits: Int32Array, state: number): boolean {
     const required = hash(bits, 0, this.#requiredWords, Math.imul(state + 0x9e3779b9, 0x85ebca6b));
@@ -65,7 +69,10 @@ export class ConfigurationSet {
     return true;
   }
 
-  /** Whether a cached row has the same completed operations and a subset of the optional ones. */
+  /**
+   * Whether a recently added configuration makes this one redundant. It does if it has the same
+   * state and completed operations, and has applied only a subset of the optional ones.
+   */
   #isDominated(lean: number, bits: Int32Array, state: number): boolean {
     for (let way = lean; way < lean + LEAN_WAYS; way += 1) {
       const row = this.#leanest[way]!;

@@ -1,9 +1,10 @@
 /**
- * Linearizability of a `Kv` history, with conditions, fences and batches.
+ * Checks that a `Kv` history is linearizable, including its conditions, fences and batches.
  *
- * An uncertain put has an unknown version until a read reveals it. Until then a condition on that
- * key may fail, and may hold for any version that no acknowledged put of the key returned. Keys
- * that no operation connects are checked separately.
+ * If a put's outcome is unknown, so is the version that it wrote, until a read reveals it. Until
+ * then, the checker accepts that a condition on that key fails. It also accepts that the condition
+ * holds, for any version that no acknowledged put of the key returned. Keys that no operation
+ * connects are checked separately.
  */
 import type { Operation } from './history.ts';
 import type { KvEntry, KvGuarantees, KvInput, KvOutput, KvWrite } from './kv-history.ts';

@@ -80,7 +80,10 @@ export interface KvResult {
   readonly verdict: 'kept' | 'violated' | 'undecided';
   /** How demanding the history was, and so how much a passing verdict proves. */
   readonly strength: Strength;
-  /** Number of key reads that had to see a write. If it is 0, no freshness was checked. */
+  /**
+   * How many reads of a key were required to see an earlier write. If this is 0, the check could
+   * not have detected a stale read.
+   */
   readonly restricted: number;
   /** Sorted by history index. */
   readonly violations: readonly KvViolation[];
@@ -194,7 +197,10 @@ function isWithin(key: string, { gt, gte, lt, lte, prefix = '' }: KvBounds): boo
   return isAbove && isBelow && key.startsWith(prefix);
 }
 
-/** A range also observes the absence of every written key that its page spans and omits. */
+/**
+ * Lists what an operation has observed about each key. A page of a range also shows that a key is
+ * absent, if the key was ever written, lies within the page's bounds, and is not in the page.
+ */
 function observe(
   { input, output }: KvOperation,
   index: number,
@@ -275,7 +281,8 @@ function checkVersions(
   report: Report,
 ): void {
   const ofPuts = new Map<string, string>();
-  // Where concurrent writes are kept, the version of an entry stands for a set of puts.
+  // In a store that keeps concurrent writes, the version of a read stands for a set of puts. It is
+  // therefore compared only with other reads, and not with the versions that puts returned.
   const ofReads =
     conflicts === 'siblings' || conflicts === 'merge' ? new Map<string, string>() : ofPuts;
   const note = (seen: Map<string, string>, version: string, state: string, index: number): void => {

@@ -247,9 +247,9 @@ class Search<State, Input, Output> {
   }
 
   /**
-   * Returns the transitions of the indeterminate operations called before `due`. All are marked
-   * visited before any is explored, so that a path that applies two of them where one suffices is
-   * pruned as dominated.
+   * Returns the steps that apply an operation of unknown outcome which was called before `due`. All
+   * their results are marked as visited before any is explored. The search then skips a path that
+   * applies two such operations where one is enough.
    */
   #indeterminateTransitions(due: ListEntry): readonly Transition[] {
     const ways: Transition[] = [];

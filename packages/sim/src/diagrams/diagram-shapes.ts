@@ -48,7 +48,8 @@ function wordsAlong({ fromX, fromY, toX, toY }: Line, words: string, lost: boole
   if (toX === fromX) return '';
   const right = toX >= fromX;
   const length = Math.hypot(toX - fromX, toY - fromY);
-  // Fit the label into the first lane that the arrow crosses, so that labels do not overlap.
+  // Fit the label into the space between the sender's line and the next node's line, so that labels
+  // do not overlap.
   const room = Math.min(length, (LANE_PX * length) / Math.max(1, Math.abs(toX - fromX)));
   const fits = Math.max(4, Math.floor((room - 30) / textWidth('x', 10.5)));
   const shown = words.length > fits ? `${words.slice(0, fits - 1)}…` : words;

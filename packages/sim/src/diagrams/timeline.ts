@@ -24,7 +24,10 @@ export interface TimelineOptions<Input, Output> {
 interface Bar {
   readonly index: number;
   readonly row: number;
-  /** Ranks of the call and the return. An operation that never returned extends to the end. */
+  /**
+   * The positions of the call and the return in the order of all events. An operation that never
+   * returned extends to the end.
+   */
   readonly from: number;
   readonly to: number;
   readonly open: boolean;
@@ -137,7 +140,10 @@ function layout<Input, Output>(
     .sort((a, b) => a.at - b.at || Number(b.isCall) - Number(a.isCall));
   const rankOf = new Map(moments.map(({ index, isCall }, rank) => [`${index} ${isCall}`, rank]));
   const rows: string[] = [];
-  /** The rank up to which each row is occupied. Calls of one process overlap after a timeout. */
+  /**
+   * The position up to which each row of the drawing is occupied. One process may need several
+   * rows, because its next call overlaps one that has timed out.
+   */
   const takenTo: number[] = [];
   const bars = shown.map((index): Bar => {
     const { input, output, process, returnAt } = history[index]!;
@@ -185,7 +191,10 @@ function windowOf(
   return order.slice(from, from + max);
 }
 
-/** Returns the character column of each rank, spaced so that every label fits inside its bar. */
+/**
+ * Returns the text column at which each call or return is drawn, spaced so that every label fits
+ * inside its bar.
+ */
 function columnsOf(bars: readonly Bar[], ranks: number): number[] {
   const columns = new Array<number>(ranks).fill(0);
   for (let rank = 1; rank < ranks; rank += 1) {

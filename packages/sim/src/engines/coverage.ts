@@ -5,8 +5,9 @@ import type { Engine } from './engine.ts';
 import { COVERAGE } from './validators.ts';
 
 /**
- * The total number of fault points (`points`), and a count for each kind: `'write log: kill'`,
- * `'recovery: rename table: power cut'`, `'at rest: log: flipped bit reported'`.
+ * How many faults an engine test has injected. `points` is the total. Each other entry counts one
+ * kind, such as `'write log: kill'`, `'recovery: rename table: power cut'` or
+ * `'at rest: log: flipped bit reported'`.
  */
 export type Coverage = Record<string, number>;
 

@@ -71,8 +71,9 @@ const OPERATIONS_PER_BATCH = 100;
 const MAX_VALUE_BYTES = 200;
 const LONGEST_RANGE = 500;
 /**
- * The peak in the last third of the lives may be this factor times the peak in the middle third,
- * plus `TOLERATED_BYTES` for byte gauges.
+ * How much a measured resource may grow before it counts as a leak. Its peak in the last third of
+ * the open-close cycles may be this factor times its peak in the middle third. A resource that is
+ * measured in bytes may grow by `TOLERATED_BYTES` more.
  */
 const TOLERATED_GROWTH = 1.25;
 const TOLERATED_BYTES = 4 * 1024 * 1024;

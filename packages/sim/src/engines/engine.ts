@@ -14,7 +14,10 @@ export interface OpenContext {
   readonly fileSystem: FileSystem;
   /** Location of the store. */
   readonly directory: string;
-  /** Seed of the workload. Use it to vary the engine's size limits, and keep them all small. */
+  /**
+   * The seed of the workload. Use it to vary the engine's size limits from run to run. Keep those
+   * limits small, so that the short workload reaches them.
+   */
   readonly seed: number;
 }
 

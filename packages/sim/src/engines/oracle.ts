@@ -1,7 +1,10 @@
 /**
- * Test oracle for stores. The contents must equal a prefix of the workload that includes all
- * acknowledged steps and no unissued ones. The oracle reads by forward scan, reverse scan, point
- * lookup and the engine's own `check`. It also validates the errors that a store reports.
+ * Decides whether a store's contents are correct after a fault. They must be the result of the
+ * workload's first n steps, where n includes every acknowledged step and no step that was never
+ * issued.
+ *
+ * The contents are read by forward scan, reverse scan, point lookup and the engine's own `check`.
+ * This module also validates the errors that a store reports.
  */
 
 import { messageOf } from '@ds/internal';
@@ -36,8 +39,10 @@ export class Oracle {
   }
 
   /**
-   * Returns the number of steps in `reader`.
-   * @throws {Violation} unless they are a prefix of the workload within the bounds
+   * Returns how many steps of the workload `reader` contains.
+   *
+   * @throws {Violation} unless its contents are the result of the first n steps, with n from
+   * `atLeast` to `atMost`
    */
   prefix(reader: Reader, { atLeast, atMost }: Expected): number {
     const count = stepsIn(reader);

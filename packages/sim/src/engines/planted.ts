@@ -35,9 +35,11 @@ export interface PlantedEngine {
 }
 
 /**
- * Sweeps each mutant until a fault point exposes its bug. The sound engine must then pass the same
- * points. Each seed covers different calls of a different workload.
- * @throws {SimulationError} `SIM_ENGINE_BROKEN` if the sound engine fails too
+ * Checks that the fault tests detect deliberate bugs. For each engine with a planted bug, it
+ * injects faults until one exposes the bug. The same engine without the bug must then pass those
+ * faults. Each seed covers different calls of a different workload.
+ *
+ * @throws {SimulationError} `SIM_ENGINE_BROKEN` if the engine without the bug fails too
  */
 export async function findEngineBugs(
   bugs: Readonly<Record<string, PlantedEngine>>,

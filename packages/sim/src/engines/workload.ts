@@ -56,8 +56,8 @@ export function workloadOf(engine: Engine, seed: number, length: number = STEPS)
     const drawn = drawBatch(random, index, engine);
     const durable = random() < durableShare;
     const writer = drawWriter(writers, engine);
-    // A custom writer can fail while the store stays healthy. Await it, so that no later step is
-    // written after such a gap.
+    // Always await a batch of a custom writer. Such a writer can fail while the store stays
+    // healthy, and a later step must not be written after a missing one.
     const waits = random() < 0.6 || writer !== undefined;
     const batch = writer?.ascendingPuts ? ascendingPuts(drawn) : drawn;
     return { batch, durable, waits, action: actions.get(index), writer };

@@ -92,8 +92,9 @@ const FAULT: Fields<OperatorFault> = {
 const OPTIONS: Fields<OperatorFaultOptions> = { copyOf: callable, startChange: callable };
 
 /**
- * Draws a fault that hits one, several or all of `nodes`. A foreign or wiped disk always spares one
- * node, since nothing would otherwise remain of the installation; it is not drawn for a lone node.
+ * Chooses a random operator fault that hits one, several or all of `nodes`. A foreign or wiped disk
+ * always spares one node, since nothing of the installation would remain otherwise. Those two
+ * faults are therefore never chosen if there is only one node.
  */
 export function drawOperatorFault(
   random: Random,

@@ -107,8 +107,9 @@ export class SimClock implements Clock {
   }
 
   setTimer(delayMs: number, fire: () => void): Timer {
-    // Compute the deadline in machine time. Adding the boot time to a boot-relative deadline could
-    // round down, and the timer would then be rescheduled indefinitely.
+    // Compute the deadline on the machine's clock, and not relative to this boot. Converting a
+    // boot-relative deadline could round it down. The timer would then always seem early, and be
+    // rescheduled indefinitely.
     const deadline = this.#machineClock.elapsedMs + checkDelay(delayMs);
     let event: SimEvent;
     const wait = (): void => {

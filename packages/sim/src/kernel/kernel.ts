@@ -127,8 +127,9 @@ export class Kernel implements GuardedHost {
   }
 
   /**
-   * Reschedules held events for the current time, in their original order. Those that had already
-   * waited in a slow machine's queue are older than the rest, and must not go to its end again.
+   * Reschedules the events that were held while a machine was paused, for the current time and in
+   * their original order. Events that had already waited in a slow machine's queue go first,
+   * because they are older, and they do not queue a second time.
    */
   release(held: readonly SimEvent[]): void {
     for (const waited of [true, false]) {
@@ -165,8 +166,9 @@ export class Kernel implements GuardedHost {
   }
 
   /**
-   * Records an error thrown by simulated code. The first one ends the run, unless `onNodeError`
-   * takes it. Errors of ended incarnations are ignored, and `SIM_VIOLATED` is passed on unwrapped.
+   * Records an error thrown by simulated code. The first error ends the run, unless `onNodeError`
+   * receives it. Errors from code of a node that has since crashed or stopped are ignored. Every
+   * error except `SIM_VIOLATED` is wrapped in `SIM_NODE_FAILED`.
    */
   fail(cause: unknown, owner: Owner | undefined = this.#current): void {
     if (this.#failure !== undefined || (owner !== undefined && !owner.alive)) return;
@@ -378,7 +380,8 @@ export class Kernel implements GuardedHost {
 
   /** Reschedules an event that has been removed from the queue. */
   #reschedule(event: SimEvent, at: number): SimEvent {
-    // The owner can cancel only the original event, so the new one checks it before firing.
+    // Whoever scheduled the event can cancel only the original, so the rescheduled copy checks that
+    // the original is still pending before it fires.
     const fire = (): unknown => {
       if (!event.pending) return undefined;
       event.settle();

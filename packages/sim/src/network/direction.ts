@@ -62,7 +62,10 @@ export class Direction {
   /** Per-link options, and their merge with the network's options. */
   overrides: Partial<LinkOptions> | undefined;
   settings: LinkOptions | undefined;
-  /** Link and send time of the latest message, and the number of messages sent at that time. */
+  /**
+   * `latest` names the link and send time of the latest message, and `burst` counts the messages
+   * sent at that time. Together they select each message's own random stream.
+   */
   latest = '';
   burst = 0;
 

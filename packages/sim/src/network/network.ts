@@ -246,7 +246,8 @@ export class Network implements Carrier {
   /** Returns the RNG for the current message. With a schedule, each message has its own stream. */
   #randomFor(direction: Direction): Random {
     if (this.#plan === undefined) return this.#random;
-    // Key the stream by send time, not sequence number, so that omitting other messages keeps it.
+    // Name the message's random stream by its send time, and not by its sequence number. The
+    // message then gets the same random values when the shrinker omits earlier messages.
     const name = `${direction.from.id}>${direction.to.id} ${this.#kernel.now.toFixed(3)}`;
     direction.burst = direction.latest === name ? direction.burst + 1 : 1;
     direction.latest = name;

@@ -14,7 +14,10 @@ export interface CaughtBug {
   readonly caught: boolean;
   /** Number of seeds tried, including the one that exposed the bug. */
   readonly seeds: number;
-  /** Size of the run that exposed the bug, in the attempt's own unit; 0 if none did. */
+  /**
+   * The size of the run that exposed the bug, in whatever unit the `attempt` function reports. It
+   * is 0 if no run exposed the bug.
+   */
   readonly events: number;
   /** The failure message of that run. */
   readonly message?: string;

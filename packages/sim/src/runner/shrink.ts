@@ -182,8 +182,9 @@ class Shrinker {
   }
 
   /**
-   * Removes message delays: all together, then per link, then individually. This shifts later
-   * messages, which are named by send time, so messages with new names must be admitted.
+   * Tries to remove message delays: all together, then per link, then one by one. Removing a delay
+   * changes when later messages are sent, and a message's step is named by its send time. These
+   * runs must therefore allow message steps with new names.
    */
   async #removeDelays(): Promise<void> {
     await this.#dropGroups(isDelay, () => 'all', isMessage);
@@ -192,9 +193,9 @@ class Shrinker {
   }
 
   /**
-   * Tries the run without the steps that match `isOut`, and keeps it if it fails the same way and
-   * is no larger. New steps are taken if `admits` accepts them; in that case the messages are
-   * shrunk again before the sizes are compared.
+   * Runs the scenario without the steps that match `isOut`. Keeps the result as the smallest run if
+   * it fails in the same way and is no larger. The run may take new steps that `admits` accepts. In
+   * that case its messages are shrunk again before the sizes are compared.
    */
   async #tryWithout(isOut: (name: string) => boolean, admits = NOTHING): Promise<void> {
     const names = this.#smallest.names.filter((name) => !isOut(name));

@@ -20,7 +20,11 @@ export interface VersionRules {
   readonly exclusiveWrites: boolean;
 }
 
-/** Adds wr, ww and rw edges. Returns the chains of `key` whose order is still open. */
+/**
+ * Adds the dependencies between the transactions that use `key`: write-read (wr), write-write (ww)
+ * and read-write (rw). Returns the chains of consecutive versions whose order among each other the
+ * history leaves open.
+ */
 export function addVersions(
   graph: Graph,
   key: KeyHistory,
@@ -103,8 +107,9 @@ export function sessionsOf({ history, committed }: Observations): number[][] {
 }
 
 /**
- * Adds an order as a path of auxiliary nodes, one for each end of a transaction. A transaction with
- * an unknown outcome has no end, since it may commit after its client has moved on.
+ * Adds session order or real-time order to the graph. It uses a path of helper nodes, one for the
+ * end of each transaction, so that it needs no edge per pair of transactions. A transaction with an
+ * unknown outcome has no end, since it may commit after its client has moved on.
  */
 function addOrder(
   graph: Graph,

@@ -1,10 +1,13 @@
 /**
- * The dependency graph. Every edge says "happens before", so a level holds only if there is no
- * cycle. For snapshot levels, each transaction is split into a snapshot node and a commit node;
- * a cycle with two adjacent anti-dependencies, which those levels allow, then does not exist.
+ * The graph of dependencies between transactions. Every edge says "happens before", so a history
+ * satisfies an isolation level only if the graph has no cycle.
  *
- * Auxiliary nodes keep dense relations such as real-time order linear in size. A dependency is a
- * labelled edge out of a transaction, followed by unlabelled edges.
+ * Snapshot isolation allows a cycle with two adjacent read-write dependencies. For the snapshot
+ * levels, each transaction is therefore split into a snapshot node and a commit node, which breaks
+ * exactly those cycles.
+ *
+ * Helper nodes keep dense relations, such as real-time order, linear in size. One dependency is
+ * thus a labelled edge out of a transaction, followed by any unlabelled edges through helper nodes.
  */
 import type { Label, Step } from './report.ts';
 

@@ -15,7 +15,10 @@ export interface Finding {
   readonly cycle?: readonly TransactionDependency[];
 }
 
-/** The reason for an edge. `forcedBy` is set if a level's visibility rule implies the edge. */
+/**
+ * Why an edge is in the dependency graph. `forcedBy` is set if the history does not show the edge
+ * directly, but the isolation level's rule about which writes a read must see implies it.
+ */
 export interface Label extends Pick<TransactionDependency, 'kind' | 'key'> {
   readonly forcedBy?: Finding;
 }

@@ -1,9 +1,12 @@
 /**
- * Searches for an order of each key's chains that keeps the graph acyclic, which is NP-complete.
+ * Searches for an order of each key's versions under which the dependency graph has no cycle. The
+ * problem is NP-complete. Versions that are known to follow each other directly form a chain, so
+ * only the chains need to be ordered.
  *
- * 1. Keep a topological order, updated for each new edge (Pearce and Kelly, JEA 2006).
- * 2. Find two chains of one key that overlap in that order. If there are none, it is a witness.
- * 3. Put one before the other; if that closes a cycle, try the reverse.
+ * 1. Keep a topological order of the graph, updated for each new edge (Pearce and Kelly, JEA 2006).
+ * 2. Find two chains of one key that overlap in that order. If there are none, the order is a
+ *    solution.
+ * 3. Put one chain before the other. If that closes a cycle, try the reverse.
  * 4. If both fail, jump back to the latest choice that contributed an edge to one of the cycles.
  */
 import type { Chain } from './dependencies.ts';
@@ -29,7 +32,10 @@ export class VersionOrderSearch {
   readonly #position: Int32Array;
   readonly #budget: Budget;
   readonly #choices: Choice[] = [];
-  /** The depth of the choice that added an edge, by its index after the fixed edges. */
+  /**
+   * For each edge that the search has added to the graph, the index in `#choices` of the choice
+   * that added it.
+   */
   readonly #depths: number[] = [];
   readonly #fixedEdges: number;
   /** Nodes of the chains on which the search failed. */
@@ -108,7 +114,10 @@ export class VersionOrderSearch {
     return 'unknown';
   }
 
-  /** Adds an edge for the latest choice, or records the choices with which it closes a cycle. */
+  /**
+   * Adds an edge that the latest choice implies. If the edge would close a cycle, it returns false
+   * instead, and notes in `choice` which earlier choices added the cycle's other edges.
+   */
   #insert(from: number, to: number, choice: Choice): boolean {
     const graph = this.#graph;
     const position = this.#position;
@@ -134,7 +143,10 @@ export class VersionOrderSearch {
     return true;
   }
 
-  /** The nodes between `start` and `end` that `start` reaches, each with the edge that led there. */
+  /**
+   * Finds the nodes that are reachable from `start` and lie between `start` and `end` in the
+   * topological order. Maps each to the edge by which it was reached.
+   */
   #reach(
     start: number,
     end: number,

@@ -1,8 +1,10 @@
 /**
- * Read committed, read atomic and causal consistency (Biswas and Enea, OOPSLA 2019, section 2).
- * All three have one rule: if a transaction reads a key from one writer while another writer of
- * that key is visible to it, the other commits first. They differ in which writers are visible.
- * The graph is not split at these levels, so a node is a transaction.
+ * Checks the levels read committed, read atomic and causal consistency (Biswas and Enea, OOPSLA
+ * 2019, section 2).
+ *
+ * All three have the same rule. Suppose that a transaction reads a key from writer A, while another
+ * writer B of that key is visible to it. Then B must have committed before A. The levels differ in
+ * which writers count as visible. At these levels, each transaction is a single node of the graph.
  */
 import type { Graph } from './graph.ts';
 import type { TransactionValue } from './history.ts';
@@ -48,7 +50,10 @@ export class Visibility {
     }
   }
 
-  /** Read atomic: the writers of all reads are visible, and so are the session's earlier writes. */
+  /**
+   * Adds the edges of the level read atomic. At this level, a transaction must see all writes of
+   * every transaction that it reads from, and the earlier writes of its own session.
+   */
   addAtomicReads(): void {
     const { history, reads } = this.#observations;
     for (const session of this.#sessions) {
@@ -65,7 +70,10 @@ export class Visibility {
     }
   }
 
-  /** Pairs each transaction that `reads` read from with the reads of the keys that it wrote. */
+  /**
+   * `reads` are the reads of one transaction. For each transaction that it read from, calls `pair`
+   * with each of those reads whose key that source also wrote.
+   */
   #addSources(
     reads: readonly Read[],
     pair: (source: number, read: Read, earlier: boolean) => void,
@@ -87,8 +95,9 @@ export class Visibility {
   }
 
   /**
-   * Causal consistency: the whole causal past is visible. To avoid a transitive closure, this takes
-   * a topological order, adds only the edges that contradict it, and repeats until there are none.
+   * Checks causal consistency, under which a transaction must see every write that causally
+   * precedes it. Computing all such pairs would be expensive. This instead takes a topological
+   * order, adds only the required edges that contradict it, and repeats until there are none.
    */
   checkCausality(preferred: readonly number[], budget: Budget): Finding | true | 'unknown' {
     const { history, keys, reads } = this.#observations;
