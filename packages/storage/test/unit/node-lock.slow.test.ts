@@ -78,7 +78,7 @@ describe('a lock between processes', () => {
     expect(error.message).toContain('stop that process, or open another directory');
     await owner.kill();
     const lock = nodeFileSystem().lock(path());
-    expect(refusal().message).toContain(`by process ${process.pid}`);
+    expect(refusal().message).toContain(`by this process (${process.pid})`);
     lock.release();
     nodeFileSystem().lock(path()).release();
   });
