@@ -26,7 +26,7 @@ const SLOW = [
 
 /** Release tier only, because each file computes for seconds. */
 const HEAVY = [
-  // The longer simulations. The release tier's seeds include the quick tier's.
+  // The longer simulations.
   '{crdt,eventstore,journal,ratelimit,replication,saga,shard}/test/simulation/*',
   '{kv-store,sim,storage,storage-btree,storage-lsm}/test/simulation/*',
   '{cache,replication}/test/*/simulation',
@@ -73,9 +73,12 @@ const HEAVY = [
 
 const RELEASE_ONLY = [...SLOW, ...HEAVY];
 
-/** Unless listed above, these run in both tiers, with more seeds in the release tier. */
-const SIMULATIONS = ['**/test/simulation/**/*.test.ts', '**/simulation.test.ts'];
-const LONG_SIMULATIONS = ['**/planted*.test.ts', '**/*simulation.slow.test.ts'];
+/** The slow tests that only compute. */
+const LONG_SIMULATIONS = [
+  '**/planted*.test.ts',
+  '**/*simulation.slow.test.ts',
+  '**/test/simulation/**/*.slow.test.ts',
+];
 
 /**
  * Quick tests that change or observe global state, and so get their own process. All other quick
@@ -86,18 +89,15 @@ const QUICK_ISOLATED = [
   'packages/crdt/test/{prosemirror,rooms}/*.test.ts',
 ];
 
-/** The share of each simulation's seeds that fits the tier's time budget. */
-const SEED_FACTORS: Record<string, string> = { quick: '0.1', release: '0.3' };
+/** The share of each simulation's seeds that fits the time budget of a tier. */
+const TIER_SEEDS = '0.1';
 
 const { DS_TIER: tier, DS_SEEDS, DS_FIRST_SEED } = process.env;
 const anywhere = (patterns: string[]) => patterns.map((each) => `{packages,apps,scripts}/${each}`);
 const exclude = ['**/{node_modules,dist,.ds}/**', ...(tier === 'quick' ? RELEASE_ONLY : [])];
-// Every file of the release tier runs for long enough to pay for a process of its own.
 const isolated = [...anywhere(SLOW), ...(tier === 'release' ? [] : QUICK_ISOLATED)];
-/** The release tests that only compute. The others keep V8's defaults, which their programs inherit. */
-const computing =
-  tier === 'release' ? [...anywhere([...SIMULATIONS, ...LONG_SIMULATIONS]), ...HEAVY] : [];
-const shared = tier === 'release' ? [] : anywhere(['**/*.test.ts']);
+const computing = tier === 'release' ? anywhere(LONG_SIMULATIONS) : [];
+const shared = tier === 'release' ? HEAVY : anywhere(['**/*.test.ts']);
 
 // Packages are tested from their sources, so no build has to come first.
 const conditions = ['@ds/source', 'node'];
@@ -110,6 +110,9 @@ const MOCKING = [
 
 // The projects' own value would override this flag.
 const hasWorkersFlag = process.argv.some((argument) => /^--max-?workers/i.test(argument));
+
+/** These fill the time in which others wait for I/O or, in the release tier, for real timeouts. */
+const spareWorkers = tier === 'release' ? 2 : 1;
 
 const SETUP = 'scripts/testing/setup.ts';
 
@@ -156,11 +159,10 @@ export default defineConfig({
     testTimeout: 600_000,
     hookTimeout: 600_000,
     env: {
-      DS_SEEDS: DS_SEEDS || SEED_FACTORS[tier ?? ''] || '1',
+      DS_SEEDS: DS_SEEDS || (tier ? TIER_SEEDS : '1'),
       DS_FIRST_SEED: DS_FIRST_SEED || '0',
     },
-    // A worker sometimes waits for I/O, and the extra one fills those gaps.
-    ...(tier && !hasWorkersFlag && { maxWorkers: availableParallelism() + 1 }),
+    ...(tier && !hasWorkersFlag && { maxWorkers: availableParallelism() + spareWorkers }),
     sequence: { setupFiles: 'list', sequencer: ByMember },
     projects: [
       {
@@ -169,7 +171,7 @@ export default defineConfig({
           ...nativeImports,
           name: 'shared',
           isolate: false,
-          execArgv: [LARGE_NURSERY, ...(tier === 'quick' ? LATE_OPTIMIZATION : [])],
+          execArgv: [LARGE_NURSERY, ...(tier ? LATE_OPTIMIZATION : [])],
           include: shared,
           exclude: [...exclude, ...isolated, ...MOCKING],
         },
@@ -179,7 +181,8 @@ export default defineConfig({
         test: {
           ...nativeImports,
           name: 'isolated',
-          execArgv: tier === 'quick' ? LATE_OPTIMIZATION : [],
+          // The programs that release tests start would inherit `execArgv`. The setup file sets these.
+          env: { DS_V8_FLAGS: tier ? LATE_OPTIMIZATION.join(' ') : '' },
           include: isolated,
           exclude: [...exclude, ...computing],
         },

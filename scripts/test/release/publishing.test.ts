@@ -5,13 +5,14 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { checkPackage, createPackageFromTarballData } from '@arethetypeswrong/core';
 import { publint } from 'publint';
 import { formatMessage } from 'publint/utils';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { packForRegistry } from '../../build/registry-tarballs.mjs';
 import { asEsm, runnableExamples } from '../../checks/example.mjs';
 import { publish, tagVersions } from '../../commands/release.mjs';
-import { publicPackages, ROOT, readJson, tool } from '../../setup/workspace.mjs';
+import { publicPackages, ROOT, readJson } from '../../setup/workspace.mjs';
 import { attempt, node, run, TIMEOUT_MS, temporaryDirectory, write } from './project.ts';
 import { checkService } from './starter.ts';
 import { type Registry, startVerdaccio } from './verdaccio.ts';
@@ -21,7 +22,6 @@ const MANAGERS = {
   npm: ['npm'],
   pnpm: ['npx', '--yes', readJson(join(ROOT, 'package.json')).packageManager],
 } as const;
-const ATTW = tool('@arethetypeswrong/cli', 'dist/index.js');
 const manifests = publicPackages().map(({ manifest }) => manifest);
 const folder = temporaryDirectory();
 let tarballs: Map<string, string>;
@@ -39,8 +39,14 @@ for (const manifest of manifests) {
     });
 
     it('passes attw', async () => {
-      const flags = ['--profile', 'node16', '--no-emoji', '--format', 'ascii'];
-      await node(ROOT, ATTW, tarballs.get(manifest.name)!, ...flags);
+      const tarball = new Uint8Array(readFileSync(tarballs.get(manifest.name)!));
+      const analysis = await checkPackage(createPackageFromTarballData(tarball));
+      if (!analysis.types) throw new Error('the tarball has no types');
+      // As with attw's profile `node16`.
+      const problems = analysis.problems.filter(
+        (problem) => !('resolutionKind' in problem && problem.resolutionKind === 'node10'),
+      );
+      expect(problems).toEqual([]);
     });
   });
 }

@@ -6,7 +6,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import ts from 'typescript';
+import { transformSync } from 'esbuild';
 
 const PACKAGES = fileURLToPath(new URL('../../../', import.meta.url));
 const MEMBERS = ['internal', 'clock', 'transport', 'storage', 'sim'];
@@ -78,13 +78,7 @@ function stripped(file: string): string {
 }
 
 function transpile(text: string): string {
-  const { outputText } = ts.transpileModule(text, {
-    compilerOptions: {
-      target: ts.ScriptTarget.ES2023,
-      module: ts.ModuleKind.ESNext,
-      verbatimModuleSyntax: true,
-      rewriteRelativeImportExtensions: true,
-    },
-  });
-  return outputText;
+  const tsconfigRaw = { compilerOptions: { verbatimModuleSyntax: true } };
+  const { code } = transformSync(text, { loader: 'ts', target: 'es2023', tsconfigRaw });
+  return code.replace(/((?:from |import[ (])"\.[^"]*)\.ts"/g, '$1.js"');
 }
