@@ -7,6 +7,8 @@
  * The backup is then restored, and one caller continues on the copy. Beyond each result, it checks:
  *  1. The feed ends at the stored state, and shows no write that was refused.
  *  2. Every index equals its records, in the store and in the copy.
+ *  3. Steady expiries do not starve a transaction that reads the expiring keys, and it sees none that
+ *     has expired.
  *
  * Most runs have one member, because replication costs most of the time and these features do not
  * depend on it. Every tenth has three.
@@ -21,6 +23,8 @@ import { Caller, FEATURES, type Feature, type Run, type Store } from './model-ca
 
 const JSON_VALUES = { encoding: 'json' } as const;
 const WALL_MS = 1_700_000_000_000;
+const EXPIRY_GAP_MS = 50;
+const MAX_RUNS_BESIDE_EXPIRIES = 5;
 const SHAPES: readonly Shape[] = [['sku', 'n'], ['sku']];
 const LAYOUTS: readonly (readonly [shards: number, next: StoreChanges])[] = [
   [1, { shards: 2 }],
@@ -145,12 +149,18 @@ export async function runModel(seed: number): Promise<ModelRun> {
     await store.batch(['twin/a', 'twin/z'].map((key) => ({ type: 'delete', key })));
   }
 
-  async function alter(): Promise<void> {
+  /** @param moves the change of the layout, if it is part of the same alteration */
+  async function replaceIndexes(moves: StoreChanges | undefined): Promise<void> {
     const twins = { fields: 'code', unique: true, prefix: 'twin/' };
-    const changes = { ...layout, indexes: { by: indexOf(shapes[1]!), twins } };
+    const changes = { ...moves, indexes: { by: indexOf(shapes[1]!), twins } };
     await store.put('twin/z', { code: 1 } as never);
     const deleting = deleteTwinsDuringTheBuild();
-    await during(['replacement', 'resharding'], async () => {
+    await alter(moves ? ['replacement', 'resharding'] : ['replacement'], changes);
+    await deleting;
+  }
+
+  function alter(features: readonly Feature[], changes: StoreChanges): Promise<void> {
+    return during(features, async () => {
       const attempt = () => onMember((member) => member.stores.alter('s', changes));
       for (let attempts = 1; ; attempts += 1) {
         const refusal = await attempt().catch((error) => error);
@@ -164,7 +174,6 @@ export async function runModel(seed: number): Promise<ModelRun> {
         await elapse(300);
       }
     });
-    await deleting;
   }
 
   /** A cursor and a transaction that span the alteration must notice it. */
@@ -198,11 +207,40 @@ export async function runModel(seed: number): Promise<ModelRun> {
     check(problems.length === 0, 'every index equals its records', problems);
   }
 
+  /** Sessions expire and begin during every run of a slow report. */
+  async function readBesideExpiries(of: Store): Promise<void> {
+    const session = (n: number) =>
+      ({ type: 'put', key: `session/${n}`, value: n, ttlMs: 1 + EXPIRY_GAP_MS * n }) as const;
+    await of.batch(Array.from({ length: 60 }, (_, n) => session(n)));
+    const storedMs = run.nowMs();
+    await elapse(EXPIRY_GAP_MS);
+    const report = of.transaction(async (tx) => {
+      const expired = (run.nowMs() - storedMs - 3) / EXPIRY_GAP_MS;
+      const rows = await tx.range({ prefix: 'session/' });
+      const stale = rows.filter(({ value }) => (value as number) < expired);
+      await elapse(300);
+      return { runs: tx.attempt, stale };
+    });
+    let isOver = false;
+    const over = report.finally(() => (isOver = true));
+    for (let n = 100; !isOver; n += 1) {
+      await Promise.race([over, of.put(`session/${n}`, n).then(() => elapse(100))]);
+    }
+    const { runs, stale } = await over;
+    check(stale.length === 0, 'a transaction reads no expired key', stale);
+    check(runs <= MAX_RUNS_BESIDE_EXPIRIES, 'expiries do not starve a reader', runs);
+  }
+
   async function scenario(): Promise<void> {
     await Promise.all([main.writeBatch(4), other.write([other.order('0'), other.order('1')])]);
     await main.increment();
     const feed = follow(store, random);
-    const altering = alter();
+    // A new layout fails every transaction that has read a range, which would hide a phantom. So
+    // some runs move the keys only after the transaction that spans the replacement has ended.
+    const movesLater = random() < 0.25;
+    const replacing = replaceIndexes(movesLater ? undefined : layout);
+    const straddling = movesLater || random() < 0.33 ? straddle(replacing) : undefined;
+    const altering = movesLater ? straddling!.then(() => alter(['resharding'], layout)) : replacing;
     const failing = elapse(drawInteger(random, 0, 700)).then(fail);
     const disturbed = Promise.all([altering, failing]);
     const backingUp = async () => {
@@ -214,7 +252,7 @@ export async function runModel(seed: number): Promise<ModelRun> {
       await keepCalling(main, disturbed);
       return { backup, states };
     };
-    const others = random() < 0.5 ? straddle(altering) : keepCalling(other, disturbed);
+    const others = straddling ?? keepCalling(other, disturbed);
     const [{ backup, states }] = await Promise.all([backingUp(), others, disturbed]);
     await Promise.all(
       [main, other].map((each) => each.readPlainly({ type: 'range', limit: 100, reverse: false })),
@@ -235,6 +273,7 @@ export async function runModel(seed: number): Promise<ModelRun> {
       }
     });
     await Promise.all([checkFeed(copy, copyFeed), checkIndexes('copy')]);
+    await readBesideExpiries(copy);
   }
 
   await cluster.run(scenario());

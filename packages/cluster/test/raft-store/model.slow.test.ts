@@ -4,7 +4,7 @@ import { type ModelRun, PAIRS, runModel } from './model-scenario.ts';
 
 simulation(
   'a Raft store agrees with its model wherever two of its features meet',
-  { seeds: 30, maxFailures: 3, evidence: checkPairs },
+  { seeds: 90, maxFailures: 3, evidence: checkPairs },
   (seed) => runModel(seed),
 );
 
