@@ -218,16 +218,16 @@ export async function runModel(seed: number): Promise<ModelRun> {
       const expired = (run.nowMs() - storedMs - 3) / EXPIRY_GAP_MS;
       const rows = await tx.range({ prefix: 'session/' });
       const stale = rows.filter(({ value }) => (value as number) < expired);
+      check(stale.length === 0, 'a transaction reads no expired key', stale);
       await elapse(300);
-      return { runs: tx.attempt, stale };
+      return tx.attempt;
     });
     let isOver = false;
     const over = report.finally(() => (isOver = true));
     for (let n = 100; !isOver; n += 1) {
       await Promise.race([over, of.put(`session/${n}`, n).then(() => elapse(100))]);
     }
-    const { runs, stale } = await over;
-    check(stale.length === 0, 'a transaction reads no expired key', stale);
+    const runs = await over;
     check(runs <= MAX_RUNS_BESIDE_EXPIRIES, 'expiries do not starve a reader', runs);
   }
 
