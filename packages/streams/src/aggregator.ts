@@ -12,7 +12,8 @@ import type { OperatorContext } from './graph.ts';
 /** Folds values into an accumulator, which must be JSON data. */
 export interface Aggregator<V, A> {
   /**
-   * The accumulator of no values: JSON data, which is copied, or a function that returns a new one.
+   * The accumulator before any value has been added. Give either JSON data, which is copied for
+   * each new accumulator, or a function that returns a new one.
    */
   readonly initial: A | (() => A);
   /** Returns the next accumulator. It may modify and return `accumulator`. */
@@ -62,8 +63,9 @@ export function foldOf<V, A>(aggregator: Aggregator<V, A>): Fold {
 }
 
 /**
- * If failed records become dead letters, returns a fold that works on copies and checks its
- * results. A function that fails halfway then leaves the stored accumulator as it was.
+ * Returns the fold to use for an aggregation. If the job sets failed records aside as dead letters
+ * and continues, the returned fold works on copies and checks its results. A user's function that
+ * fails halfway then leaves the stored accumulator as it was.
  */
 export function atomicFold(fold: Fold, { reject }: Pick<OperatorContext, 'reject'>): Fold {
   if (reject === undefined) return fold;
@@ -88,7 +90,10 @@ export function returned(name: string, result: unknown): unknown {
   return synchronous(name, result);
 }
 
-/** Catches a promise, which would otherwise count as a value, or as true in a filter. */
+/**
+ * Throws if a user's function has returned a promise. The promise would otherwise be treated as the
+ * result itself, or as `true` in a filter.
+ */
 export function synchronous(name: string, result: unknown): unknown {
   if (typeof result !== 'object') return result;
   return requireSync(name, result, 'do asynchronous work before or after the pipeline');

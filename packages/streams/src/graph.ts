@@ -41,8 +41,9 @@ interface BasicContext {
    */
   state<V>(name: string, reindex?: (key: string, value: V) => void): StateMap<V>;
   /**
-   * Receives a record that the operator cannot process. Defined if such records become dead
-   * letters; an input that throws must then leave the state as it was.
+   * Receives a record that the operator cannot process, and sets it aside as a dead letter.
+   * Undefined if the job has no dead letters. If it is defined, the job continues after a failure,
+   * so an operator that throws on an input must leave its state as it was.
    */
   readonly reject?: Reject | undefined;
 }

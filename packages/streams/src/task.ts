@@ -46,7 +46,10 @@ export interface EvictedState {
   getDerived(map: string, key: string): unknown;
 }
 
-/** The output of a node. A node of another stage has a port without an operator. */
+/**
+ * The output of one node of the graph. A node that runs in another stage has a port here too, but
+ * no operator.
+ */
 interface Port {
   watermark: number;
   readonly emit: Emit;
@@ -270,8 +273,9 @@ export class Task {
   }
 
   /**
-   * Empties the memory, and returns the changes to derived maps. Before the next input, `store`
-   * must hold these and all drained changes.
+   * Removes the task's state from memory, and returns the changes to its derived maps, such as
+   * indexes and timers. Before the next input, the caller must write these changes to `store`,
+   * together with all changes that `drain` has returned.
    */
   evict(store: EvictedState): StateChange[] {
     this.#reindex();
@@ -321,8 +325,9 @@ export class Task {
   }
 
   /**
-   * Passes risen watermarks through the operators in topological order. It stops at an operator
-   * whose timers run out of budget and later resumes there, so a pause changes no order.
+   * Passes watermarks that have advanced through the operators, upstream ones first. Only a limited
+   * number of timers may fire per call. When an operator reaches that limit, this method stops, and
+   * the next call resumes at that operator, so that pausing does not change the order of results.
    */
   #propagate(): void {
     const ports = this.#ports;

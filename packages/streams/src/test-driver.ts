@@ -157,7 +157,10 @@ export class TestDriver {
     for (const node of sources.values()) this.#step(() => task.advance(node, watermark));
   }
 
-  /** A failed function may have left half of a record's effects, so its error is permanent. */
+  /**
+   * Runs one action of the driver. Once a user's function has thrown, every later action throws the
+   * same error, because the failed record may have changed only part of the state.
+   */
   #step(action: () => void): void {
     if (this.#failure) throw this.#failure;
     try {

@@ -77,7 +77,10 @@ export class Host {
     return orAborted(executor.run(task, io, signal), signal).catch(failureOf);
   }
 
-  /** Returns no blocks if one is missing or unreadable, which the reader reports as a loss. */
+  /**
+   * Reads the blocks of a task's output. If any block is missing or unreadable, returns none. The
+   * reader then reports the output as lost, so that the task that wrote it runs again.
+   */
   read({ session, attempt, first, count }: Segment): Uint8Array[] {
     try {
       const blocks = Array.from({ length: count }, (_, at) =>

@@ -84,7 +84,10 @@ export function hasNull(key: Key): boolean {
   return key === null || (Array.isArray(key) && key.some(hasNull));
 }
 
-/** Hexadecimal text whose order is that of the keys. No text is a prefix of another. */
+/**
+ * Encodes a key as hexadecimal text, such that sorting the texts sorts the keys. No key's text is a
+ * prefix of another's.
+ */
 export function sortableText(key: Key, descending: boolean): string {
   const text = encode(key);
   return descending
@@ -114,8 +117,9 @@ export interface KeyEntry<Value> {
 }
 
 /**
- * A hash table that compares keys by value. A `Map` would need each array as a string. It probes
- * linearly, in an index that the garbage collector need not scan.
+ * A hash table that compares keys by value. With a `Map`, each array key would first have to be
+ * converted to a string. The table uses linear probing, in an index that the garbage collector need
+ * not scan.
  */
 export class KeyTable<Value> {
   /** In insertion order. */

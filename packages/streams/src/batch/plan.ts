@@ -25,7 +25,10 @@ import {
 } from './dataset.ts';
 import { contentKey, type Key } from './keys.ts';
 
-/** The right side of a join is read first. Other shuffles have only a left side. */
+/**
+ * The numbers of the two sides of a join. They put the right side first, because it is read first.
+ * A shuffle that is not for a join has only a left side.
+ */
 export const RIGHT = 0;
 export const LEFT = 1;
 export type Side = typeof RIGHT | typeof LEFT;
@@ -47,7 +50,10 @@ export type Step =
       readonly type: JoinKind;
     };
 
-/** `'hashed'` sorts by hash and then by key. It brings equal keys together, and compares faster. */
+/**
+ * The order in which a shuffle sorts its keys. `'hashed'` sorts by the key's hash and then by the
+ * key. That is enough to bring equal keys together, and is faster than comparing whole keys.
+ */
 export type Order = 'ascending' | 'descending' | 'hashed';
 
 export interface Shuffle {
@@ -64,7 +70,10 @@ export interface Stage {
   /** For progress and errors, as in `flights > map`. */
   readonly name: string;
   readonly source: Source;
-  /** The stages whose shuffles the source reads: for a join, those of the right side first. */
+  /**
+   * The earlier stages whose shuffled output this stage reads. For a join, the stages of the right
+   * side come first.
+   */
   readonly parents: readonly number[];
   readonly steps: readonly Step[];
   /** Absent in the last stage. */
@@ -108,7 +117,10 @@ class Planner {
   readonly stages: Stage[] = [];
   readonly #opened = new Map<Lineage, readonly Stage[]>();
 
-  /** One stage for each branch of a union. A dataset that is used twice shares its shuffles. */
+  /**
+   * Returns the stages that compute the dataset `node`: one for each branch of a union, or else
+   * one. The result is cached, so that a dataset that is used twice is shuffled only once.
+   */
   open(node: Lineage): readonly Stage[] {
     if (!this.#opened.has(node)) this.#opened.set(node, openStages(node, this));
     return this.#opened.get(node)!;

@@ -126,7 +126,10 @@ export async function runDataset(given: RunDatasetOptions): Promise<BatchResult>
   return run(options, (lines) => objects.put(output, encode(lines)));
 }
 
-/** Rejects an output that the next run would read as input, or that would fail only at the end. */
+/**
+ * Checks the output's name before the job starts. Rejects a name that the next run would read as
+ * input, or one that would otherwise fail only after all the work is done.
+ */
 export async function checkOutput(output: string, options: CollectOptions): Promise<void> {
   const { inputs, objects = localFiles } = options;
   const isLocal = objects === localFiles;

@@ -21,7 +21,10 @@ import { broadcastsOf, type Plan } from './plan.ts';
 import type { Location, Segment } from './segments.ts';
 import { errorOf, type Outcome, type Task, type TaskOutput } from './task.ts';
 
-/** A worker, from when it joins a run until it is lost. All its data is lost with it. */
+/**
+ * A session: one worker's participation in a run, from when it joins until it is lost. When a
+ * session is lost, so is the output of all tasks that ran in it.
+ */
 export interface SessionInfo {
   readonly worker: string;
   readonly id: string;
@@ -75,7 +78,10 @@ export class Scheduler {
   localTasks = 0;
   readonly #job: JobSpec;
   readonly #tasks: TaskState[][];
-  /** The tasks of each stage in the order in which they start, until their sizes change. */
+  /**
+   * Caches the tasks of each stage in the order in which to start them. That order depends on the
+   * sizes of their inputs, so it is computed again when those change.
+   */
   readonly #startOrder = new Map<number, TaskState[]>();
   /** For each stage, the stages whose output it reads. */
   readonly #dependencies: number[][];
@@ -240,7 +246,10 @@ export class Scheduler {
     return this.#tasks[stage]!.every(({ location }) => location);
   }
 
-  /** Largest first, so that a stage does not end with one long task beside idle slots. */
+  /**
+   * Returns the tasks of a stage, largest first. If a large task started last, the other workers
+   * would sit idle while it finished.
+   */
   #inStartOrder(stage: number): TaskState[] {
     const tasks =
       this.#startOrder.get(stage) ??

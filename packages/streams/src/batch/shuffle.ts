@@ -17,7 +17,10 @@ import { type Order, type Shuffle, type Side, selectKey } from './plan.ts';
 export type Group = [key: Key, side: Side, values: unknown[]];
 /** Groups in batches, which saves a promise per group. No batch is empty. */
 export type Pages = AsyncIterable<Group[]>;
-/** A group of many values that is a page of its own, and is already JSON. */
+/**
+ * A key with so many values that they fill a page of shuffle data by themselves. They are already
+ * encoded as JSON.
+ */
 export interface EncodedGroup {
   readonly key: Key;
   readonly json: string;
@@ -287,8 +290,12 @@ export async function* mergeRuns(runs: readonly Pages[], order: Order): Pages {
 }
 
 /**
- * Takes groups until the page of the heap's root is exhausted. The root may be out of place at first.
- * This loop uses no closure of its task, so V8 compiles it once and not again for each task.
+ * Merges the pages that are in memory. `heap` has one cursor per sorted run, and its root may be
+ * out of place at first. Stops when the cursor at the root has used up its page and must load the
+ * next.
+ *
+ * This is a top-level function and not a closure, so that V8 compiles it once and not again for
+ * each task.
  */
 function mergeLoaded(heap: Cursor[], order: Order): Group[] {
   const merged: Group[] = [];

@@ -72,7 +72,8 @@ export async function* mergeRange(
   const sampled = await indexesOf(runs.filter((_, at) => at % stride === 0));
   const sample = sampled.flatMap((index) => index.map(([key]) => key)).sort(compare);
   if (sample.length === 0 && partition > 0) return;
-  // The range is from `low` to before `high`. The first and the last are open at one end.
+  // This task merges the keys from `low`, inclusive, to `high`, exclusive. The first task has no
+  // lower bound, and the last has no upper bound.
   const quantile = (at: number) => sample[Math.floor((sample.length * at) / ranges)];
   const low = partition === 0 ? undefined : quantile(partition);
   const high = quantile(partition + 1);

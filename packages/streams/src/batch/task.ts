@@ -30,7 +30,10 @@ export interface Task extends Location {
   readonly partition: number;
   readonly partitions: number;
   readonly memoryBytes: number;
-  /** What the stage reads: a split of an input, or else the runs of a partition or a whole sort. */
+  /**
+   * What the task reads. It is either `split`, a part of an input file, or else `runs`, the sorted
+   * output of earlier tasks for one partition or for a whole sort.
+   */
   readonly split: Split | null;
   readonly runs: readonly Segment[];
   /** The right side of each broadcast join. */

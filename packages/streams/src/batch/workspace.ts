@@ -12,7 +12,10 @@ import {
 } from './segments.ts';
 import { type EncodedGroup, type Group, mergeRuns, type Pages } from './shuffle.ts';
 
-/** Runs that are merged in one pass. Each holds a page and a few blocks in memory. */
+/**
+ * The most sorted runs that are merged in one pass. The limit bounds memory, because each run being
+ * merged holds a page and a few blocks.
+ */
 export const MAX_FAN_IN = 64;
 const MERGED_LINE_LENGTH = 8_192;
 

@@ -3,10 +3,16 @@ import type { JournalRecord, NewRecord } from '@ds/journal';
 import { StreamsError } from '../errors.ts';
 import type { ClockHistory } from './watermark-bound.ts';
 
-/** The format of new jobs. A job of format 1 keeps it, so that workers of 0.3.0 can share it. */
+/**
+ * The version of the storage format for new jobs. A job that was created in format 1 stays in it,
+ * so that workers of release 0.3.0 can still run that job.
+ */
 export const FORMAT = 2;
 
-/** The state map that holds the cursors of a keyed task in format 2, by input index. */
+/**
+ * The name of the state map in which a keyed task stores how far it has read each of its inputs, by
+ * the input's index. Used in format 2.
+ */
 export const CURSORS = 'cursors';
 
 /** JSON has no infinity, so event time is clamped to this range. */
@@ -62,14 +68,20 @@ export interface Barrier {
 }
 
 export interface Cut {
-  /** The first and last version of the changelog that make up the state at the barrier. */
+  /**
+   * The range of versions in the task's changelog from which its state at the savepoint can be
+   * restored: the first and the last.
+   */
   readonly from: number;
   readonly to: number;
   /** For each anchor of the stage, the watermarks of its inputs as strings. */
   readonly watermarks: readonly (readonly string[])[];
 }
 
-/** An item of a repartition stream. `time` is the logical time at which it was produced. */
+/**
+ * An entry of a repartition stream, which carries records from the tasks of one stage to a task of
+ * another. `time` is the logical time at which the entry was produced.
+ */
 export type Item =
   | readonly [
       kind: 'record',

@@ -27,8 +27,9 @@ export interface Source {
   /** Whether the input ends with its last existing message. @default false */
   readonly bounded?: boolean | undefined;
   /**
-   * Without `after`, starts at the oldest retained message. With it, even if it is 0, rejects with
-   * a `code` that ends in `_REMOVED` if later messages were removed.
+   * Reads a partition. Without `after`, starts at the oldest retained message. With `after`, even
+   * if it is 0, rejects if messages after that offset have been removed. That error's `code` ends
+   * in `_REMOVED`.
    */
   read(
     partition: number,

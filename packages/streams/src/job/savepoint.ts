@@ -64,7 +64,10 @@ export interface SavepointRequest {
 
 /** The last record of a savepoint's stream. `id` tells the attempts under one name apart. */
 export interface Saved extends Manifest {
-  /** Present once it is complete: the number of copied records, and the cut, of each task. */
+  /**
+   * Set once the savepoint is complete. For each task, it has the number of changelog records that
+   * were copied, and the task's watermarks at the point where the savepoint was taken.
+   */
   readonly tasks?: Readonly<Record<string, SavedTask>>;
 }
 

@@ -13,7 +13,10 @@ import { decodePiece, OUTBOX, type StoredPiece } from './outbox.ts';
 import type { Processor } from './processor.ts';
 import { entriesOf, type StateCache } from './state-cache.ts';
 
-/** Rough heap sizes: of a map's entry or a timer, and of a value per character of its JSON. */
+/**
+ * Estimates of heap use in bytes: for one entry of a state map or one timer, and for each character
+ * of a value's JSON text.
+ */
 const ENTRY_BYTES = 100;
 const BYTES_PER_CHARACTER = 3;
 

@@ -19,7 +19,10 @@
 /** Stored with the partition's cursor. */
 export type ClockHistory = readonly [
   votes: number,
-  /** The time of the last record that was ahead, and its distance from the one before. */
+  /**
+   * `aheadTime` is the event time of the last record that was ahead of its append time. `stepMs` is
+   * the distance between that record and the previous one that was ahead.
+   */
   aheadTime?: number,
   stepMs?: number,
 ];

@@ -54,7 +54,8 @@ export interface Job extends AsyncDisposable {
    */
   caughtUp(options?: WaitOptions): Promise<void>;
   /**
-   * Saves the offsets and state of all tasks, on any worker, as of one barrier.
+   * Takes a savepoint: a consistent snapshot of the offsets and state of all tasks, whichever
+   * workers run them.
    * @throws {StreamsError} `STREAMS_SAVEPOINT_FAILED`; the job then continues
    */
   savepoint(name: string, options?: SavepointOptions): Promise<void>;

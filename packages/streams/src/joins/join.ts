@@ -179,7 +179,10 @@ class FailedPair {
   }
 }
 
-/** With dead letters, a pair on which the joiner throws becomes one, and the join continues. */
+/**
+ * Wraps a join for a job with dead letters. If the user's join function throws on a pair of
+ * records, that pair becomes a dead letter, and the join continues.
+ */
 function isolated<S extends JoinSettings>(
   create: (settings: S, context: OperatorContext) => Operator,
   settings: S,

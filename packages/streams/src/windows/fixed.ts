@@ -79,7 +79,10 @@ interface Slices extends Ranges {
 /** Cached merges of a key's slices on both sides of `pivot`. */
 interface Partials {
   readonly pivot: number;
-  /** A stack: the top merges all slices before the pivot, each entry below it one slice fewer. */
+  /**
+   * A stack of partial results. The top entry is the merge of all slices before the pivot. Each
+   * entry below it leaves out one more of the oldest slices.
+   */
   readonly suffixes: unknown[];
   /** The merge of the first `prefixSlices` slices from the pivot on. */
   prefix: unknown;

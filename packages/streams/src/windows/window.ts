@@ -51,7 +51,10 @@ export function duration(least: number): Validator<number> {
   return integer(least, 1e14);
 }
 
-/** A record is in at most this many hopping windows, each of which is an output. */
+/**
+ * The most hopping windows that may contain one record. It is limited because each of those windows
+ * produces an output.
+ */
 const MAX_OVERLAP = 100_000;
 
 /**

@@ -56,7 +56,10 @@ export interface SplitSettings {
 
 /** Examining a file may take several round trips to its store. */
 const CONCURRENT_FILES = 32;
-/** Bounds the description of a split, so that its task fits in the smallest allowed message. */
+/**
+ * Limits the size of the description of a split, the part of the input that one task reads. The
+ * task is sent to its worker with this description, and must fit in the smallest allowed message.
+ */
 const MAX_DESCRIPTION_BYTES = 24 * 1024;
 
 const TEXT_READERS = { csv: readCsv, tsv: readCsv, jsonl: readJsonLines, json: readJson };

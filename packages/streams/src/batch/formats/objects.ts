@@ -1,4 +1,7 @@
-/** Where inputs are read and output is written, and reads that are pinned to one version. */
+/**
+ * Access to the object store that holds a job's input and output. Each read of an input names the
+ * version of the object that the job started with.
+ */
 import { object, type Validator } from '@ds/internal';
 import { StreamsError } from '../../errors.ts';
 
@@ -51,7 +54,10 @@ const READ_BYTES = 1024 * 1024;
 /** Text is parsed in small pieces, so that its rows die in the young generation. */
 const PIECE_BYTES = 64 * 1024;
 
-/** A recomputed task must see what the first attempt saw, so every read checks the version. */
+/**
+ * Returns a function that reads an object, and checks its version on every read. A task that is run
+ * again after a failure must see the same bytes as its first attempt.
+ */
 export function objectReader(objects: BatchObjects): ReadObject {
   return async ({ key, version }, start, end) => {
     const bytes = new Uint8Array(end - start);

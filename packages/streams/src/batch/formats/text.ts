@@ -28,7 +28,10 @@ const SPELLING = {
 };
 const LINE_FEED = 10;
 const MAX_LINE_LENGTH = 16 * 1024 * 1024;
-/** Only a number of 16 digits or with a long exponent can be changed by parsing it. */
+/**
+ * Matches text with a number that parsing might round: one with about 16 digits or more, or with an
+ * exponent of three digits. Shorter numbers need no check.
+ */
 const MAY_BE_ROUNDED = /\d[\d.]{15}|\d[eE][+-]?\d{3}/;
 const ROWS_PER_BATCH = 1_000;
 
@@ -221,7 +224,10 @@ export async function* readJsonLines(
   }
 }
 
-/** The lines that start within the split. The last of them may end far beyond it. */
+/**
+ * Yields the bytes of the lines that start within the split, the byte range of the file that this
+ * task reads. The last of these lines may end far beyond that range.
+ */
 async function* bytesOfLines(split: FileSplit, read: ReadObject): AsyncGenerator<Uint8Array> {
   let position = Math.max(0, split.start - 1);
   let hasStarted = split.start === 0;
