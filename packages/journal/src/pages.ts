@@ -40,7 +40,8 @@ export class Pages implements AsyncIterableIterator<Page> {
   /** Concurrent calls are queued and get consecutive pages, as with a generator. */
   next(): Promise<IteratorResult<Page>> {
     const result = this.#last.then(() => this.#step());
-    // Drops the result, so that a waiting reader does not keep the previous page in memory.
+    // Remember only that the call has ended, and not its result. Otherwise a reader that waits for
+    // new records would keep its previous page in memory.
     const ended = (): void => {};
     this.#last = result.then(ended, ended);
     return result;

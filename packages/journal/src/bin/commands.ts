@@ -36,6 +36,7 @@ export function exportAll(source: Source, options: StateOptions): AsyncIterable<
 }
 
 /**
+ * Imports an export file into the target journal.
  * @param input opened lazily, so that its errors have a listener
  * @returns the number of records
  */

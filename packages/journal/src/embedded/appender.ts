@@ -203,7 +203,8 @@ export class Appender {
   }
 
   /**
-   * Ends a group: writes the changed lists and the journal's end, and returns the changed names.
+   * Ends a commit group. Writes the index lists that have changed and the journal's last position.
+   * Returns the names of the streams and categories that have changed.
    */
   finish(): Changed {
     this.#finishBatch();

@@ -173,7 +173,10 @@ export class Batch {
     return value;
   }
 
-  /** The names section for some of the records, and the index of each one's pair in it. */
+  /**
+   * Builds the section of a batch that lists (stream, type) pairs, for only the records at
+   * `indexes`. Also returns the index of each of those records' pair in the new section.
+   */
   #namesOf(indexes: readonly number[]): { names: Uint8Array; pairs: number[] } {
     const stored = this.#parse(this.#names, this.#texts - 1);
     const names: unknown[] = [];
@@ -275,7 +278,10 @@ export function* runsAt(
   if (run !== undefined) yield run;
 }
 
-/** Yields the records in a position range, batch by batch. A run is valid until the next one. */
+/**
+ * Yields the records in a range of positions, as one run of consecutive records per stored batch.
+ * The caller must finish with a run before it asks for the next.
+ */
 export function* batchesFrom(
   store: Pick<Reader, 'range'>,
   first: number,

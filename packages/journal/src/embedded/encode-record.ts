@@ -12,7 +12,10 @@ export interface EncodedRecord {
   readonly type: string;
   readonly id: string | undefined;
   readonly kind: number;
-  /** A JSON array fragment: the data (0 if binary), then the id and metadata if present. */
+  /**
+   * The record as JSON values separated by commas, without brackets: its data, then its id and
+   * metadata if it has them. Binary data is stored separately, and has 0 in its place here.
+   */
   readonly text: string;
   /** Binary data. */
   readonly data: Uint8Array | undefined;

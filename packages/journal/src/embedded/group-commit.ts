@@ -47,7 +47,10 @@ interface Step {
   isRejected: boolean;
 }
 
-/** Microtask ticks to wait, so that callers of the previous group can join the next one. */
+/**
+ * How many microtask ticks to wait before a commit group starts. Callers whose append has just
+ * resolved often append again at once, and the wait lets them join this group.
+ */
 const GATHERING_TICKS = 4;
 const MAX_GROUP_OPERATIONS = 8_192;
 const MAX_GROUP_BYTES = 4 * 2 ** 20;
@@ -140,8 +143,9 @@ export class GroupCommit {
   }
 
   /**
-   * Resource exhaustion is transient and leaves the store unchanged. One large step may be the
-   * cause, so the group is retried in halves until that step is isolated.
+   * Handles a failed commit. If the store ran out of a resource, such as disk space, it is
+   * unchanged and can be used again. One large step may be the cause, so the group is retried in
+   * halves until that step is alone and the others have succeeded.
    */
   #fail(cause: unknown, steps: readonly Step[]): void {
     // Discards the group's in-memory changes, which did not reach the store.

@@ -50,7 +50,10 @@ export interface ReadCursor {
   readonly known: Gaps | undefined;
   /** Without `follow`: the last position at the start of the read. */
   readonly until: number | undefined;
-  /** For a stream: its index list id, which changes if the stream is deleted and recreated. */
+  /**
+   * When a single stream is read, the id of that stream's index list. The id changes if the stream
+   * is deleted and created again, which lets the reader notice.
+   */
   readonly list: number | undefined;
 }
 

@@ -40,7 +40,8 @@ export interface Gaps {
 
 export interface PositionList extends Gaps {
   /**
-   * The position of the first record. Distinguishes the list from earlier ones of the same name.
+   * Identifies the list: the position of the first record that was added to it. A stream that is
+   * deleted and created again under the same name therefore gets a different id.
    */
   readonly id: number;
   /** The number of records ever added, which for a stream is its version. */

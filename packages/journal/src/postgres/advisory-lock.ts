@@ -56,7 +56,8 @@ export async function lockStream(
     releasePermit();
     return isIntact;
   };
-  // A hash keeps the name out of the statement's text. Streams that collide only share a lock.
+  // The lock's key is a hash of the stream's name, so that the name need not appear in the SQL
+  // text. If two streams have the same hash, they merely share a lock.
   const key = crc32(new TextEncoder().encode(name)) | 0;
   connection.backend = processOf(client);
   try {

@@ -31,7 +31,10 @@ import { pageOf, stateRow, storeStreamEnds, streamRow } from './row-versions.ts'
  */
 export interface End extends Point {
   readonly found: Observed;
-  /** The statement that moves the end to `position`, and stores a new gap if there is one. */
+  /**
+   * Returns the SQL that sets the journal's last position to `position`. If this append skips a
+   * range of positions (see rollback-detection.ts), the SQL also records that gap.
+   */
   update(position: number): string;
 }
 

@@ -31,7 +31,10 @@ export type GuardedWrite = (
 
 interface Adapter {
   readonly query: Query;
-  /** Runs `ASSIGN_XID` and then the statement, if the library has its own way to keep them together. */
+  /**
+   * Runs `ASSIGN_XID` and then the statement, with nothing in between. Defined only for a database
+   * library that has its own way to run two statements together.
+   */
   readonly queryWithXid?: Query;
   /** Set if the transaction is that of a `pg` client. */
   readonly client?: PostgresClient;
@@ -194,8 +197,9 @@ export function hasEnded(): TypeError {
 }
 
 /**
- * Appends directly, for tables that have no outbox yet. The journal's end stays locked until the
- * transaction ends, or until the server ends the session for being idle.
+ * Appends in the caller's transaction directly, for a schema that has no outbox table yet. This
+ * locks the row with the journal's last position, and so blocks all other appends. The lock lasts
+ * until the transaction ends, or until the server ends the session for being idle.
  */
 export async function appendWithoutOutbox(
   { client, query, xid }: CallerTransaction,

@@ -34,7 +34,8 @@ export async function moveCheckpoint(
   const [found] = rows as readonly { readonly position: string }[];
   const checkpoint = Number(found?.position ?? 0);
   if (checkpoint !== from) throw checkpointConflict(consumer, from, checkpoint);
-  // Even a move from 0 to 0 inserts the row, because a missing row cannot be locked.
+  // A new consumer gets a row even if its checkpoint only moves from 0 to 0, because a row that
+  // does not exist cannot be locked.
   const moved = await client.query(
     found === undefined
       ? `INSERT INTO ${schema}.followers VALUES (${name}, ${to}, nullif(${of}, ''))

@@ -152,7 +152,8 @@ export async function findConflicts(
 ): Promise<JournalError[] | undefined> {
   const writes = appends.flat();
   const rows = writes.flatMap(({ stream, rows }) => rows.map(({ id = null }) => ({ stream, id })));
-  // A duplicate id may be an earlier attempt of the same append, which is not a conflict.
+  // If the stream already has one of these record ids, this may be a retry of an append that
+  // succeeded. That must not be reported as a version conflict.
   const found = await query<{ readonly version: string }>(
     database,
     `SELECT coalesce(${streamRow(schema, 'w.stream', 'version')}, 0) AS version

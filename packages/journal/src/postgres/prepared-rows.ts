@@ -50,7 +50,10 @@ function prepare(stream: string, { type, data = null, metadata, id }: NewRecord)
   );
 }
 
-/** Also matches an escaped backslash, so that the text after it is not taken for an escape. */
+/**
+ * Matches the JSON escapes of U+0000 and of surrogates, which PostgreSQL's JSON operators can fail
+ * on. It also matches an escaped backslash, so that a following `u0000` is not taken for an escape.
+ */
 const UNQUERYABLE = /\\(?:\\|u0000|ud[89a-f][0-9a-f]{2})/g;
 
 function queryable(row: PreparedRow): PreparedRow {

@@ -40,7 +40,9 @@ export function pageOf(address: string): number {
 }
 
 /**
- * Whether versions have accumulated. Until then, appends use statements that are cheaper to plan.
+ * Whether many old versions of the row of `state` have accumulated in its table, as happens while a
+ * long transaction is open. Until they have, appends use simpler statements that are cheaper to
+ * plan.
  * @param statePage the page that holds the row of `state`
  */
 export function isBloated(statePage: number): boolean {

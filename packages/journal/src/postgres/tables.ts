@@ -79,7 +79,9 @@ export async function openTables(database: Database, schema: string): Promise<Fo
     checkFormat(schema, await query(database, `SELECT format FROM ${schema}.state`));
     const isCurrent = found.has_key && found.has_epoch && (found.has_outbox || !found.may_create);
     if (isCurrent || !found.may_alter) return found;
-    // The journal works without these additions, so a busy table is left to the next start.
+    // This migration adds only optional parts, without which the journal still works. If a table
+    // cannot be locked within 100 ms, skip the migration, and try again when the journal is next
+    // opened.
     await migrateTables(database, schema, 100).catch((error: Error) => {
       if (sqlstateOf(error.cause) !== SQLSTATE.lockNotAvailable) throw error;
     });
@@ -124,7 +126,10 @@ export async function migrateTables(
   });
 }
 
-/** Whoever may use `records` gets the same privileges on the outbox, so an upgrade needs no GRANT. */
+/**
+ * Creates the outbox table. Each role gets the privileges on it that it has on the table `records`,
+ * so that an upgrade needs no manual GRANT.
+ */
 async function createOutbox(client: PostgresClient, schema: string): Promise<void> {
   await client.query(`CREATE TABLE ${schema}.ds_outbox (
     stream text COLLATE "C",
@@ -141,7 +146,10 @@ async function createOutbox(client: PostgresClient, schema: string): Promise<voi
   await client.query((rows as { statement: string }[]).map((row) => row.statement).join(';'));
 }
 
-/** Fails now, with the reason, on a server that withholds a function which every call needs. */
+/**
+ * Checks that the server lets this role call the SQL functions that the journal needs. If not,
+ * opening fails with the reason, instead of every later call failing.
+ */
 async function checkFunctions(database: Database): Promise<void> {
   const text = `SELECT ${SERVER_RUN}, ${IS_STANDBY}, pg_backend_pid(), ${SETTINGS}`;
   await query(database, text).catch((error: Error) => {

@@ -152,7 +152,8 @@ class JournalServer implements ServedJournal {
   }
 
   #open(from: NodeId, id: unknown, options: ReadOptions, waitMs: unknown): Promise<PageMessage> {
-    // Ends a stale reader with this id: a restarted client numbers its readers from 0 again.
+    // End any earlier reader that has this id. A client that has restarted numbers its readers from
+    // 0 again, so the id may still belong to a reader from before the restart.
     this.#end(from, id);
     const readers = this.#readers.get(from) ?? new Map<unknown, Reader>();
     if (readers.size >= MAX_READERS_OF_PEER) {

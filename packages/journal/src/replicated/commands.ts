@@ -140,7 +140,10 @@ function checkOperation(given: unknown): Operation {
   }
 }
 
-/** Does not preallocate: the count is untrusted, and a false one runs out of bytes first. */
+/**
+ * Decodes a count, followed by that many items. The array is not allocated in advance, because the
+ * count is untrusted. With a false count, decoding fails when the input runs out.
+ */
 function listOf<T>(reader: ByteReader, decode: (reader: ByteReader) => T): T[] {
   const items: T[] = [];
   for (let left = reader.varint(); left > 0; left -= 1) items.push(decode(reader));

@@ -30,7 +30,10 @@ export interface MachineReadsOptions {
   readonly maxPageBytes?: number | undefined;
 }
 
-/** With more new records than this, all readers are woken instead of only the affected ones. */
+/**
+ * If more records than this are applied at once, all waiting readers are woken. With fewer, only
+ * the readers that the records concern are woken.
+ */
 const MAX_ANNOUNCED = 1_000;
 
 export class MachineReads {
