@@ -12,7 +12,10 @@ export const NUMBER_BYTES = 7;
 /** Below this length a loop is faster than a call to the native codec. */
 const SHORT_TEXT = 32;
 
-/** The key spaces that all kinds of index share. Each kind numbers its own from 16. */
+/**
+ * The key spaces that all kinds of index share. A key space is a number in a key that says what
+ * type of record it holds. The spaces that are specific to one kind of index are numbered from 16.
+ */
 export const SPACE = {
   header: 0,
   journal: 1,
@@ -135,7 +138,10 @@ export class Keys {
     return this.prefix.length + 1;
   }
 
-  /** A string is terminated by `00`, a number has a fixed width, and bytes are copied. */
+  /**
+   * Builds a key in `space` from `parts`. A string part is terminated by a zero byte, a number is
+   * written with a fixed width, and bytes are copied as they are.
+   */
   of(space: number, ...parts: readonly (string | number | Uint8Array)[]): Uint8Array {
     const writer = this.#writer;
     writer.bytes(this.prefix);

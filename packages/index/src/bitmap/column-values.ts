@@ -43,7 +43,10 @@ export function decodeValue(bytes: Uint8Array): ColumnValue {
   return new RecordReader(flipped(new Uint8Array(bytes), bytes[1]! < 0x80), 1).float();
 }
 
-/** Floats sort as bytes if a negative one has all bits inverted, and any other its sign bit. */
+/**
+ * Transforms the bytes of a float so that byte order equals numeric order. For a negative number,
+ * all bits are inverted. For any other, only the sign bit is.
+ */
 function flipped(bytes: Uint8Array, isNegative: boolean): Uint8Array {
   if (isNegative) for (let at = 1; at < bytes.length; at += 1) bytes[at]! ^= 0xff;
   else bytes[1]! ^= 0x80;

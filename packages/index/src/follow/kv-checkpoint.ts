@@ -19,7 +19,10 @@ import { decodeJson, encodeJson, SPACE, textOf } from '../encoding.ts';
 import type { Prepared } from '../stored-index.ts';
 import type { AnyIndex } from './follower.ts';
 
-/** The new state of a source key. Without a stamp, it is deleted or yields nothing. */
+/**
+ * A change to one key of the store that the index follows. If it has no stamp, the key was deleted,
+ * or its value produces nothing to index.
+ */
 export interface SourceChange {
   readonly key: Uint8Array;
   readonly stamp?: string | undefined;
@@ -57,7 +60,10 @@ export class KvCheckpoint {
     this.#feedKey = index.keys.of(SPACE.feed);
   }
 
-  /** Where to resume. Undefined if the index was built from another prefix, and needs a listing. */
+  /**
+   * Returns the position in the change feed at which to resume. Undefined if there is none, or if
+   * the index was built from another key prefix. The follower must then list the whole source.
+   */
   position(): string | undefined {
     const stored = this.#index.store.get(this.#feedKey);
     const record = stored && decodeJson<FeedRecord>(stored);

@@ -19,7 +19,10 @@ import {
 } from '../filter.ts';
 import { formatOf, type ReadAs, STORED } from './value-formats.ts';
 
-/** An operand in the stored type. If it is not exact, `value` is the next lower one. */
+/**
+ * A filter's operand, converted to the type in which the column is stored. If that type cannot
+ * represent it exactly, `value` is the next lower value that it can.
+ */
 interface Cast {
   readonly value: Scalar;
   readonly isExact: boolean;

@@ -90,7 +90,10 @@ export function decodeChunk(bytes: Uint8Array): Sample[] {
   return readSamples(reader, readSummary(reader));
 }
 
-/** Each number minus the previous one. A zero is followed by the number of further zeros. */
+/**
+ * Writes each number as its difference from the previous one. Runs of zeros are compressed: a
+ * difference of zero is followed by the count of further zeros.
+ */
 function writeDifferences(writer: RecordWriter, numbers: readonly number[]): void {
   for (let at = 0, previous = 0; at < numbers.length; ) {
     const difference = numbers[at]! - previous;
@@ -115,7 +118,10 @@ function readDifferences(reader: RecordReader, count: number): number[] {
   return numbers;
 }
 
-/** Per value: a byte with one bit for each of its bytes that changed, then the XOR of those. */
+/**
+ * Writes each float as its XOR with the previous one. First comes a mask byte, with one bit for
+ * each of the float's 8 bytes that has changed. Then come only those bytes of the XOR.
+ */
 function writeXors(writer: RecordWriter, values: readonly number[]): void {
   const view = new DataView(new ArrayBuffer(16));
   const xorAt = (at: number): number => view.getUint8(at) ^ view.getUint8(at + 8);

@@ -317,7 +317,10 @@ class ChunkedSeries extends StoredIndex<number, SampleId, number> implements Cal
     }
   }
 
-  /** Applies the changes from `start` on that belong to one chunk. Returns the index of the next. */
+  /**
+   * Rewrites the stored chunk of samples that `changes[start]` falls in, with all following changes
+   * that fall in it too. Returns the index of the first change that it has not applied.
+   */
   #rewriteChunk(tx: Transaction, changes: readonly Change[], start: number): number {
     const { source, time } = changes[start]!.id;
     const partition = floorTo(time, this.#partitionMs);

@@ -34,7 +34,11 @@ const TOKENIZER_PROBE = [
   ...Array.from({ length: 64 }, (_, at) => 'x'.repeat(at + 1)),
 ].join(' ');
 
-/** The JSON of the header. It leaves out unused options, as format 1 does not have them. */
+/**
+ * Returns the definition that is stored in the index's header, and compared when it is opened.
+ * Options that are not used are left out, so that it still equals a header of format 1, which lacks
+ * them.
+ */
 export function definitionOf(options: DefinedOptions, analyzer: Analyzer): object {
   const { fields, filters = [], partitionBy, stem, suffixes = false, analyzerVersion } = options;
   const probe = (word: string): string => analyzer.stemPrefix(word).slice(1).replace(PART_END, '');

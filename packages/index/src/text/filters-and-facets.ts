@@ -58,7 +58,10 @@ export class Keywords {
     this.#partitionBy = partitionBy;
   }
 
-  /** Adds the terms of a record's values to its first field, and moves all to its partition. */
+  /**
+   * Adds a term for each of the record's filter values to the terms of its first field. With
+   * `partitionBy`, also gives all of the record's terms the prefix of its partition.
+   */
   addTo(
     fields: readonly FieldTerms[],
     record: Readonly<Record<string, unknown>>,
@@ -154,7 +157,10 @@ export class Keywords {
     return [...partitions];
   }
 
-  /** The documents that pass all tests. In an array, one item must pass all tests of its field. */
+  /**
+   * Returns the documents that pass all tests. If a field holds an array, a single item of it must
+   * pass all the tests on that field.
+   */
   #readAll(dictionary: Dictionary, tests: readonly Test[]): Matches {
     const byField = new Map<string, Range[]>();
     // Equalities go first, because they are usually the most selective.

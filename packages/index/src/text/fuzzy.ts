@@ -12,7 +12,10 @@ export class FuzzyWord {
   readonly #word: readonly number[];
   readonly #ascending: readonly number[];
   readonly #maxEdits: number;
-  /** Row i has the distances between the first i code points of `#prefix` and each prefix of the word. */
+  /**
+   * The edit distance matrix. Row i holds the distances between the first i code points of
+   * `#prefix` and each prefix of the searched word.
+   */
   readonly #rows: Uint16Array[];
   readonly #prefix: number[] = [];
   /** The number of code points in `#prefix` whose rows are current, and within the limit. */
@@ -25,7 +28,10 @@ export class FuzzyWord {
     this.#rows = [Uint16Array.from({ length: this.#word.length + 1 }, (_, at) => at)];
   }
 
-  /** Returns the distance of `candidate` if it matches, or else a greater term at which to continue. */
+  /**
+   * Returns the edit distance of `candidate` if it is within the limit. Otherwise returns a later
+   * term, to which the caller can skip in the sorted dictionary without missing a match.
+   */
   test(candidate: string): number | string {
     let depth = 0;
     for (let at = 0; at < candidate.length; depth += 1) {
@@ -39,7 +45,11 @@ export class FuzzyWord {
     return distance <= this.#maxEdits ? distance : `${termOf(candidate)}\x01`;
   }
 
-  /** Computes the row for `point` after `depth` code points. Returns whether it is within the limit. */
+  /**
+   * Computes the next row of the distance matrix, for a term whose first `depth` code points are
+   * followed by `point`. Returns whether a term that starts this way can still be within the
+   * distance limit.
+   */
   #extend(depth: number, point: number): boolean {
     const word = this.#word;
     const above = this.#rows[depth]!;

@@ -15,7 +15,10 @@ export interface Position {
   readonly document: number;
 }
 
-/** A merge in progress. Postings up to `done` are in the output, and the others in the inputs. */
+/**
+ * A merge of segments that is in progress. `done` marks how far it has come: the postings up to
+ * there have moved to the output segment, and the others are still in the input segments.
+ */
 export interface Merge {
   readonly inputs: readonly number[];
   readonly inputBytes: number;

@@ -56,7 +56,10 @@ export class Matches {
     return -1;
   }
 
-  /** The first row whose document is at least `document`, or `size`. Rows must ascend by it. */
+  /**
+   * Returns the index of the first row whose document number is at least `document`, or `size` if
+   * there is none. The rows must be sorted by document number.
+   */
   firstFrom(document: number): number {
     let low = 0;
     for (let high = this.size; low < high; ) {
@@ -129,8 +132,9 @@ function columns(capacity: number): [Float64Array, Float64Array, Float64Array] {
 }
 
 /**
- * Combines two lists that ascend by document. The values of a shared document add up, except that
- * 'max', a union like 'or', keeps the greater one.
+ * Combines two lists of matches that are sorted by document number. If a document is in both, its
+ * two values are added. The exception is 'max', which is a union like 'or' but keeps the greater
+ * value.
  */
 export function combine(a: Matches, b: Matches, operator: 'and' | 'or' | 'max' | 'not'): Matches {
   const keepsLeft = operator !== 'and';

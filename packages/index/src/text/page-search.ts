@@ -16,7 +16,11 @@ export function endsBefore(keys: Keys, key: Uint8Array, target: Position): boole
   return order < 0 || (order === 0 && numberAt(key, documentAt) < target.document);
 }
 
-/** The offset of the first run from `start` on whose term is at least `term`, or of the last run. */
+/**
+ * Scans a page from the offset `start`, and returns the offset of the first run whose term is at
+ * least `term`. If there is none, returns that of the last run. A run holds consecutive postings of
+ * one term.
+ */
 export function scanRuns(page: Uint8Array, start: number, term: Uint8Array): number {
   let run = start;
   while (compareRun(page, run, term) < 0) {

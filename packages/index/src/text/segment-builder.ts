@@ -10,7 +10,11 @@ export interface AnalyzedDocument {
   readonly fields: readonly FieldTerms[];
 }
 
-/** The occurrences of each term are a linked list in one array, which spares the garbage collector. */
+/**
+ * The layout of one occurrence of a term. All occurrences share one array of numbers, in which
+ * those of each term form a linked list. That avoids an object per occurrence for the garbage
+ * collector to trace.
+ */
 const OCCURRENCE = { next: 0, ordinal: 1, field: 2, position: 3, size: 4 } as const;
 const END = -1;
 

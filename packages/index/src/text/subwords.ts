@@ -22,7 +22,11 @@ export interface Unit {
 
 const CHARACTER = /.\p{M}{0,8}/gsu;
 
-/** The bigram at a position is `text + next`. Empty if no word is of an unspaced script. */
+/**
+ * Splits words into units, from which bigrams are made: the bigram at a position is its unit's
+ * `text + next`. Returns nothing unless a word is in a script that is written without spaces, such
+ * as Chinese.
+ */
 export function unitsOf(words: readonly Word[]): Unit[] {
   if (!words.some(({ written }) => UNSPACED.test(written))) return [];
   const units: Unit[] = [];

@@ -16,7 +16,10 @@ export const FIRST_WORD = ' ';
 /** Joins the parts of a term. UTF-8 never has this byte. */
 export const PART_END = '\xff';
 
-/** The prefixes of the terms in an index with `partitionBy`. Their number is part of the format. */
+/**
+ * The prefix that each partition gives to its terms, in an index with `partitionBy`. The number of
+ * partitions is part of the stored format, and must not change.
+ */
 export const PARTITIONS: readonly string[] = /* @__PURE__ */ Array.from(
   { length: 32 },
   (_, number) => PARTITION + String.fromCharCode(0x20 + number),

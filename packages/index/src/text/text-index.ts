@@ -163,7 +163,10 @@ const FORMAT = 3;
 /** Format 2 has all its postings outside the partitions too, and only those are used. */
 const FIRST_PARTITIONED_FORMAT = 3;
 const MAX_FILTERS = 64;
-/** An update merges this many bytes, plus a multiple of what it adds or makes obsolete. */
+/**
+ * How much merging of segments each update does: `MERGE_BASE_BYTES`, plus `MERGE_FACTOR` times the
+ * bytes that the update adds or makes obsolete.
+ */
 const MERGE_BASE_BYTES = 16_000;
 const MERGE_FACTOR = 16;
 const BYTES_PER_WORD = 4;

@@ -32,7 +32,10 @@ const SEGMENTER_WINDOW = 512;
 
 export const NOT_ASCII: RegExp = /[^\0-\x7f]/;
 const ASCII_WORD = /[a-z0-9]+/g;
-/** The scripts in which no space need separate a word from the next one, or from its particles. */
+/**
+ * The writing systems in which a word need not be separated by a space from the next word, or from
+ * its grammatical particles.
+ */
 const SCRIPTS = 'Han Hiragana Katakana Hangul Thai Lao Khmer Myanmar'.split(' ');
 /** The Japanese long vowel mark belongs to no script. */
 export const UNSPACED: RegExp = new RegExp(
@@ -56,7 +59,11 @@ const IGNORABLE = new RegExp(`(?:${INVISIBLE.source})(?!${PERSIAN_HALF_SPACE.sou
 export const SYMBOL: RegExp = /(?![\0-\x7f])[\p{S}¼-¾⅐-⅟↉]/gu;
 /** Accents, the vowel points of Semitic scripts, and the hamza. */
 const MARKED = /([\p{sc=Latin}\p{sc=Greek}\p{sc=Arabic}\p{sc=Hebrew}\p{sc=Syriac}])\p{Mn}+/gu;
-/** Cyrillic stress marks, the dots of ё, and the Devanagari nukta. Other marks make new letters. */
+/**
+ * Matches the marks that writers may omit, so that search ignores them: Cyrillic stress marks, the
+ * dots of ё, and the Devanagari nukta. Other marks in these scripts make a different letter, and
+ * are kept.
+ */
 const OPTIONAL_MARK = /(?<=[аеиоуыэюяіє]\p{Mn}?)[\u0300\u0301]|(?<=е)\u0308|\u093c/gu;
 /** Variants and ligatures that Unicode does not decompose. */
 const VARIANTS: Readonly<Record<string, string>> = {
@@ -197,7 +204,8 @@ export function segment(run: string): string[] {
   for (let rest = run; rest !== ''; ) {
     const window = truncate(rest, SEGMENTER_WINDOW);
     const found = Array.from(segmenter.segment(window), ({ segment }) => segment);
-    // The window may have cut its last word, so the next window starts with that word.
+    // Long text is split into words one piece (`window`) at a time. The end of a piece may fall
+    // inside a word, so its last word is put back and starts the next piece.
     const cut = window.length < rest.length && found.length > 1 ? found.pop()! : '';
     words.push(...found);
     rest = rest.slice(window.length - cut.length);
