@@ -70,7 +70,10 @@ export class CarrierChoice {
     this.#probing?.abort();
   }
 
-  /** Records a dial that the node did not answer. Returns true if another carrier is to be tried. */
+  /**
+   * Records that the node did not answer an attempt to connect. Returns true if the next attempt
+   * should use another carrier: a WebSocket, server-sent events or long polling.
+   */
   failed(hasTimedOut: boolean): boolean {
     this.#slowDial?.cancel();
     const isBlocked = hasTimedOut ? this.#isReachable : this.#wasReachableAtDial;

@@ -24,7 +24,10 @@ import { fallbackUrl, type HttpRequest } from './http-request.ts';
 
 const MAX_LINE_LENGTH = 2 * MAX_BODY_BYTES;
 const PROXY_PAUSE_MS = 250;
-/** After 502 or 504 the node is probably gone, and a new connection should not wait for long. */
+/**
+ * How often a request is repeated after a proxy has answered 502 or 504. It is small because the
+ * node is then probably gone, and the client should soon open a new connection instead.
+ */
 const MAX_BAD_GATEWAYS = 2;
 const DATA_LINE = /^data: ?([A-Za-z\d+/]*={0,2})\r?$/;
 
@@ -148,8 +151,8 @@ export class HttpClientSocket implements FrameSocket {
       if (sequence === 0 || signal.aborted) throw error;
       return send();
     });
-    // A proxy's rate limit or load shedding is backpressure. If it lasts, the missing heartbeats end
-    // the connection.
+    // A 429 or 503 from a proxy means "slow down", so the request is repeated after a pause. If
+    // that goes on for long, heartbeats stop arriving, which ends the connection.
     const isBackpressure = status === 429 || status === 503;
     const isBadGateway = (status === 502 || status === 504) && badGateways < MAX_BAD_GATEWAYS;
     if ((isBackpressure || isBadGateway) && sequence > 0) {

@@ -92,8 +92,9 @@ export class MsgpackWriter {
   }
 
   /**
-   * Writes a length header: the fix format up to `inShort`, otherwise type byte `one` (8-bit
-   * length; 0 if the type has none) or `two` (16-bit length).
+   * Writes the type and length of a value, in the shortest MessagePack format. A length up to
+   * `inShort` is packed into the type byte. A greater one follows the type byte `one` as 8 bits, or
+   * the type byte `two` as 16 bits. `one` is 0 for a type that has no 8-bit format.
    */
   #length(
     length: number,

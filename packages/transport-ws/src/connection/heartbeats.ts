@@ -89,7 +89,8 @@ export class Heartbeats {
       this.#deadTimer = clock.setTimer(leftMs, () => this.#checkLiveness());
       return;
     }
-    // This process may have been blocked. Let pending input be read before declaring the peer dead.
+    // The silence may be our own fault: if this process's event loop was blocked, the peer's frames
+    // are still unread. Let pending input be read before declaring the peer dead.
     const heardAt = this.#receivedAt;
     this.#deadTimer = clock.setTimer(0, () => {
       if (this.#receivedAt === heardAt) silent();

@@ -226,7 +226,8 @@ class Listener implements ClientListener, ClientHost {
 
   refused(reason: RefusalReason): void {
     this.#refused.add(reason);
-    // No client name is passed, so each reason is reported once and not once per client.
+    // The client's name is left out on purpose. Errors are deduplicated by reason and name, so each
+    // reason is then reported once, and not once per client.
     this.#errors.refused(reason, undefined);
   }
 

@@ -162,8 +162,9 @@ export class HttpServerSocket implements FrameSocket {
       if (this.#response === response) this.#end('the connection was closed');
     });
     this.#write();
-    // Until it has the headers, a proxy takes a waiting poll for a slow request: it times it out,
-    // counts it against its concurrency limit, and may declare the node unhealthy.
+    // Send the response headers now, although there is no data yet. Until a proxy has them, it
+    // takes a waiting poll for a slow request: it times it out, counts it against its concurrency
+    // limit, and may declare the node unhealthy.
     if (!response.headersSent) response.writeHead(200, { ...BINARY, ...UNBUFFERED }).flushHeaders();
   }
 

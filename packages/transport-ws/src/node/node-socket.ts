@@ -13,7 +13,11 @@ import type { RefusalReason } from '../connection/close-reason.ts';
 import type { FrameSocket, SocketEvents } from '../connection/frame-socket.ts';
 
 const CLOSE_TIMEOUT_MS = 1_000;
-/** Up to this size, a copy is cheaper than the corked pair of writes that `ws` makes of a frame. */
+/**
+ * A frame of up to this size is copied into one buffer with its header, and written at once. For
+ * small frames, that is cheaper than the two writes that `ws` makes, one for the header and one for
+ * the payload.
+ */
 const MAX_COPIED_BYTES = 2_048;
 const FINAL_BINARY = 0x82;
 const MASKED = 0x80;

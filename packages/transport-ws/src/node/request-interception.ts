@@ -37,7 +37,8 @@ export function interceptRequests(
   emitter.emit = emit;
   return () => {
     isActive = false;
-    // If another wrapper has been added since, this one stays in place and passes everything on.
+    // Restore the original `emit` only if our wrapper is still the outermost. If other code has
+    // wrapped it since, ours stays in place and passes every event on.
     if (emitter.emit === emit) emitter.emit = original;
   };
 }

@@ -226,7 +226,8 @@ export class Peering implements ConnectionHost {
       this.#lost(peer, connection, ending);
     } else if (connection === peer.dial) {
       peer.dial = undefined;
-      // A dial that lost the tie-break to the peer's dial does not count as a failure.
+      // When two nodes dial each other at once, one of the two connections is dropped. That is no
+      // failure, so count one only if the peer has no other connection that is up or admitted.
       if (peer.up === undefined && peer.admitted === undefined)
         this.#failed(peer, ending, peer.backoff.attempt + 1);
     } else if (connection === peer.admitted) {
