@@ -7,7 +7,10 @@ export interface SendFacts {
   readonly count: number;
   /** Only if `count` is 1. */
   readonly key: string | undefined;
-  /** The records were only prepared, for an append by the caller or for a consumer's commit. */
+  /**
+   * Set if the broker has only prepared the records, and has not appended them. They are appended
+   * later, by the caller or in a consumer's commit.
+   */
   readonly deferred?: true;
 }
 

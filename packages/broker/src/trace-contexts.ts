@@ -25,8 +25,9 @@ export function causesOf(stored: readonly unknown[]): TraceContext[] {
 }
 
 /**
- * Announces a send whose records another party appends. That append cannot be repeated without the
- * contexts, so they are left out in advance if the writes are near the size limit.
+ * Reports a send to tracing, when the broker only prepares the records and the caller appends them.
+ * If that append turns out too large, the broker cannot repeat it without the trace contexts. They
+ * are therefore left out in advance if the writes are near the size limit.
  */
 export function deferredSend(
   facts: SendFacts,

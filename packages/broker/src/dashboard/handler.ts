@@ -19,7 +19,7 @@ export interface DashboardOptions<Tx = never> {
   readonly broker: Broker<Tx>;
   /**
    * A bearer token of at least 16 ASCII characters. Its holder can read and cancel any job. Without
-   * it, only loopback is served.
+   * a token, the dashboard serves only requests from this machine (loopback).
    */
   readonly token?: string | undefined;
   /** The names under which it is served besides loopback, without ports. Requires `token`. */

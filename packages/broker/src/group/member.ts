@@ -127,8 +127,9 @@ export class GroupMember<Tx> {
     const isChanged = next.owners.some((owner, index) => owner !== this.#state.owners[index]);
     if (isChanged || evicted.length > 0 || nowMs >= heartbeatAtMs) {
       await this.#write(next);
-      // The lease counts from before the write was sent. The others count from when they read it,
-      // which is later, so this member stops before they can evict it.
+      // This member counts its lease from before it sent the heartbeat. The other members count its
+      // session timeout from when they read that heartbeat, which is later. So this member stops
+      // working before they can evict it.
       this.#renew(nowMs);
       for (const member of evicted) emit('evicted', { group: this.#options.group, member });
       this.#startOwned();
@@ -200,7 +201,8 @@ export class GroupMember<Tx> {
   }
 
   #observe(state: GroupState, version: number): void {
-    // The watch and this member's own writes both report states, so an older one can arrive late.
+    // Ignore a state that is not newer than the current one. States come both from watching the
+    // group's stream and from this member's own writes, so an older one can arrive late.
     if (version <= this.#version) return;
     this.#state = state;
     this.#version = version;
@@ -229,8 +231,8 @@ export class GroupMember<Tx> {
 
   #owns(partition: number): boolean {
     const { owners, targets } = this.#state;
-    // As the owner, this member knows that the previous one has stopped. As the target, it has not
-    // been asked to hand the partition on.
+    // Both conditions are needed. Being the partition's owner shows that the previous owner has
+    // stopped. Being its target shows that this member has not been asked to hand it to another.
     return owners[partition] === this.#id && targets[partition] === this.#id;
   }
 

@@ -291,7 +291,10 @@ export interface Job<Data = unknown> {
 
 /** Lets a handler observe and renew its lease. */
 export interface JobContext {
-  /** Aborts when the job is cancelled, and before a redelivery if the lease expires or the queue closes. */
+  /**
+   * Aborts when the job is cancelled. It also aborts if the job's lease expires or the queue
+   * closes, before the job is delivered again.
+   */
   readonly signal: AbortSignal;
   /** Renews the lease for `leaseMs`. Rejects with `BROKER_LEASE_EXPIRED` if it has ended. */
   extend(): Promise<void>;

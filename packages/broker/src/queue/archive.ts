@@ -28,7 +28,10 @@ export type Archived = readonly [version: number, job: StoredJob];
 
 export class Archive {
   readonly #log: QueueLog;
-  /** What the last trim saw: the total of archived jobs, and the earliest end of a retention. */
+  /**
+   * What the last removal of expired jobs from the archive found: how many jobs had been archived
+   * in total, and the earliest time at which a job's retention ends.
+   */
   #trimmed = { count: 0, keepUntil: NEVER, atMs: Number.NEGATIVE_INFINITY };
 
   constructor(log: QueueLog) {

@@ -312,7 +312,10 @@ export class Excerpt {
     return this.#runs.filter(({ through }) => through >= version);
   }
 
-  /** Reads single records of the log. Neighbouring jobs share one, so it keeps the last few. */
+  /**
+   * Returns a function that reads one record of the queue's log by its version. It caches the last
+   * few, because neighbouring jobs are often in the same record.
+   */
   #recordReader(): (version: number) => Promise<Changes> {
     const log = this.#log;
     const cache = new Map<number, Changes>();

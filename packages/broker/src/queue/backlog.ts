@@ -71,7 +71,10 @@ const CHANGE_SIZE = 40;
 const MIN_COMPACTION_SIZE = 2 ** 16;
 /** How many entries a scan of all jobs loads between two flushes. */
 const SCAN_JOBS = 64;
-/** A backlog is large from this size, or from a quarter of the cache if that is less. */
+/**
+ * A backlog counts as large once it reaches this size, or a quarter of its memory cache if that is
+ * less.
+ */
 const LARGE_SIZE = 2 ** 19;
 
 export class Backlog {
@@ -126,7 +129,10 @@ export class Backlog {
   #groups = 0;
   /** The highest sequence number inserted. Saves a lookup in the store for each new job. */
   #newest = 0;
-  /** Only in an excerpt: the last state of every job that a record has changed; null if removed. */
+  /**
+   * The latest state of every job that a log record has changed, or null if the job was removed.
+   * Kept only if this backlog is an excerpt, which holds just some of the queue's jobs.
+   */
   #changed: Map<number, JobState | null> | undefined;
 
   /** @param startsArchiving whether a new or deleted queue archives its completed jobs */

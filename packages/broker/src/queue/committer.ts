@@ -64,7 +64,11 @@ export class Committer {
     });
   }
 
-  /** Steps 2 and 3. Calls that do not fit leave `batch` and wait for the next attempt. */
+  /**
+   * Decides on the calls in `batch` and appends the decision to the log (steps 2 and 3 at the top
+   * of this file). Calls that do not fit in one append are removed from `batch`, and wait for the
+   * next attempt.
+   */
   async serve(batch: Call[]): Promise<void> {
     const { log, calls, pool, scheduler } = this.#parts;
     const isLate = pool.workers.size > 0 && scheduler.needsCalibration(log.now());

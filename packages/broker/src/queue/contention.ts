@@ -199,7 +199,10 @@ export class Contention {
     return this.#draw(Math.min(this.#windowMs, maxMs, spareMs));
   }
 
-  /** Records that another process has asked for a turn. Only one that keeps winning must pause. */
+  /**
+   * Records that another process, whose commits keep conflicting, has asked for a turn. This
+   * process pauses for it only if it has itself committed several times in a row.
+   */
   readonly askedToYield = (): void => {
     this.#mustYield ||= this.#streak > 1;
   };
@@ -231,7 +234,10 @@ export class Contention {
     return intervalMs / 2 + this.#draw(intervalMs / 2);
   }
 
-  /** The wait before an idle process reacts to a record, so that not all react together. */
+  /**
+   * Returns a random delay before an idle process reacts to a new log record, so that the idle
+   * processes do not all try to commit at once.
+   */
   reactionMs(): number {
     return this.#draw(this.#idlePollMs);
   }

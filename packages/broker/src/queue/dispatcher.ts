@@ -320,7 +320,10 @@ export class Dispatcher implements WorkerHost {
     await this.#committer.read(batch);
   }
 
-  /** A journal that rejects appends, for example on a full disk, may still answer the reads. */
+  /**
+   * After an append has failed with `error`, tries to serve the calls in `batch` that only read. A
+   * journal that rejects appends, for example on a full disk, may still answer those.
+   */
   async #readDespite(error: unknown, batch: Call[]): Promise<never> {
     const reads = batch.filter(({ operation }) => operation.isRead);
     if (reads.length > 0 && REJECTED_APPEND.test(String(codeOf(error)))) {
@@ -540,7 +543,8 @@ export class Dispatcher implements WorkerHost {
       this.scheduler.dueInMs(now),
       this.#trimArchive(),
     );
-    // Waking at least once per lease period bounds the effect of a step of the wall clock.
+    // Wake up at least once per lease period, even if the next job is due later. If the wall clock
+    // is set forward meanwhile, that job is then late by at most one period.
     if (dueInMs < never) this.#timer.set(now.monotonicMs + Math.min(Math.ceil(dueInMs), leaseMs));
     this.#timer.set(leased.first(1)[0]?.rank ?? never);
     if (rateLimit && ready.size + suspects.size > 0) {
@@ -553,7 +557,10 @@ export class Dispatcher implements WorkerHost {
     else this.#pollAt(now.monotonicMs + pollMs);
   }
 
-  /** Starts a trim in the background if one is due. Returns the time until the next. */
+  /**
+   * Starts removing expired jobs from the archive of completed jobs, in the background, if that is
+   * due. Returns the time until it is next due.
+   */
   #trimArchive(): number {
     const { leaseMs } = this.policy;
     if (this.#archiveTrim) return leaseMs;

@@ -33,7 +33,10 @@ function stackOf(error: unknown): string | undefined {
   return cut(shortened, MAX_STACK_LENGTH);
 }
 
-/** Copies, because a slice keeps the whole text in memory and may split a surrogate pair. */
+/**
+ * Shortens `text` by encoding and decoding its start. A plain slice would keep the whole text in
+ * memory, and could end in half of a surrogate pair.
+ */
 function cut(text: string, length: number): string {
   const bytes = new TextEncoder().encode(text.slice(0, length));
   return new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes);

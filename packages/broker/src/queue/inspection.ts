@@ -23,7 +23,10 @@ export const PLACES: Readonly<Record<JobStatus, readonly Place[]>> = {
   completed: ['completed'],
 };
 
-/** A part of a listing: its number in a cursor, and the place of its jobs. */
+/**
+ * One part of a job listing: the number that identifies the part in a cursor, and the place in the
+ * backlog whose jobs it lists.
+ */
 type Part = readonly [at: number, place: Place];
 
 /**
@@ -44,7 +47,10 @@ export const MAX_PAGE_SIZE: number = 4 * 2 ** 20;
 /** In a listing of completed jobs, the archive follows the one place in the log. */
 const ARCHIVE = 1;
 
-/** The number of a part, and the rank and sequence number of the last job listed. */
+/**
+ * Where a job listing continues: the number of the part being listed, and the rank and sequence
+ * number of the last job that was returned.
+ */
 export type Cursor = readonly [part: number, rank: number, sequence: number];
 
 export interface PageRequest {

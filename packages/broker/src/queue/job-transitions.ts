@@ -83,8 +83,9 @@ const NEW: JobState = { attempts: 0 };
 const encoder = /* @__PURE__ */ new TextEncoder();
 
 /**
- * An upper bound of the stored bytes of a state. An escaped character takes up to 6. A stack is
- * measured, since that bound would leave room for few failures in an append.
+ * Returns an upper bound of the bytes that a job's state takes when stored. It allows 6 bytes per
+ * character, for JSON escapes. A stack trace is measured exactly instead, because with that
+ * allowance only a few failed jobs would fit in one append.
  */
 function maxStateBytes(state: JobState): number {
   const { stack = '' } = state;
@@ -199,7 +200,9 @@ export class Decision {
     if (state.lease) this.#set(sequence, { ...state, isCommitted: true });
     else if (state.error === undefined) this.#complete(sequence, state, undefined);
     else {
-      // Its last attempt has ended after the commit. A dead letter has given up its key already.
+      // The job is a dead letter: its handler committed a result, but its last attempt then failed
+      // or expired. Count it as completed after all. As a dead letter, it has already released its
+      // key.
       this.#remove.add(sequence);
       this.counters.completed += 1;
     }
@@ -407,7 +410,10 @@ export class Decision {
     });
   }
 
-  /** The counts after this decision, if the backlog is or becomes large and they are known. */
+  /**
+   * Returns the queue's job counts as they will be after this decision. Undefined if they are not
+   * known, or if the backlog is small both before and after.
+   */
   #tally(): Tally | undefined {
     const backlog = this.#backlog;
     const { wallMs } = this.#now;
@@ -502,9 +508,10 @@ export class Decision {
   }
 
   /**
-   * Ends a lease whose holder is silent. Any job of that process may have crashed it, so a job is
-   * dead-lettered for a crash only after it has run as a suspect. One crash is usually nobody's
-   * fault, and leaves the jobs to run concurrently again.
+   * Takes back a job whose lease has expired without a word from its worker, which has presumably
+   * crashed. Any job in that process may have caused the crash. A job is therefore dead-lettered
+   * for a crash only after it has run as a *suspect*, apart from other suspects. A single crash is
+   * usually no job's fault, so after one the jobs run concurrently again.
    */
   #reclaim(entry: Entry): void {
     const { sequence, job, state } = entry;

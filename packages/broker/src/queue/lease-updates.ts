@@ -27,7 +27,10 @@ export class LeaseUpdates {
     });
   }
 
-  /** The monotonic end of the first lease that waits for an extension; infinite if none does. */
+  /**
+   * Of the leases that wait to be extended, the time at which the first one expires, on the
+   * monotonic clock. Infinity if none is waiting.
+   */
   get deadlineMs(): number {
     let firstMs = Number.POSITIVE_INFINITY;
     for (const { run, outcome } of this.#pending) {

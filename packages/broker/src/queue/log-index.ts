@@ -35,7 +35,10 @@ export function deduplicationTerms(jobs: readonly Submission[]): string[] {
   return jobs.flatMap(({ deduplicationId: id }) => (id === undefined ? [] : deduplicationTerm(id)));
 }
 
-/** The terms by which a copy of a job is found. A finished job holds no deduplication id. */
+/**
+ * Returns the index terms under which a stored job can be looked up. A finished job has released
+ * its deduplication id, so it gets no term for that.
+ */
 export function termsOf({ job, state }: StoredJob): string[] {
   if (job.schedule) return [];
   const holdsId = job.deduplicationId !== undefined && !isFinished(state);
@@ -75,7 +78,10 @@ const APPEND_BLOCKS = 32;
 const blockVersion = (directory: number, block: number): number =>
   directory + 1 + block + Math.floor(block / APPEND_BLOCKS);
 
-/** 48 bits. Readers check the record that a hash leads to, so a collision costs only time. */
+/**
+ * Hashes a term to 48 bits. A reader checks the log record that a hash leads to, so a collision
+ * costs only an extra read.
+ */
 const hashOf = (term: string): number => murmur3(term) * 2 ** 16 + (murmur3(term, 1) >>> 16);
 
 /** The content of a run that is being built. */

@@ -85,7 +85,10 @@ export class QueueLog {
   readonly #ports: QueuePorts;
   readonly #timeoutMs: number;
   readonly #area: SpillArea;
-  /** False before the first use, and after a failure that may have left a record half applied. */
+  /**
+   * Whether the backlog in memory can be trusted. False before it is first loaded, and after a
+   * failure that may have left a log record half applied to it.
+   */
   #isValid = false;
   #isUsed = false;
   /** Appends with an unknown outcome. They compete for one version, so the next record decides. */
@@ -350,7 +353,8 @@ export class QueueLog {
       if (codeOf(error) !== 'JOURNAL_CORRUPT' || stream === undefined) throw error;
       throw missingRecord(stream, after, error);
     } finally {
-      // Not awaited: after a timeout it would wait for the read that hangs. That error is reported.
+      // Close the reader without awaiting it. After a timeout, awaiting would block on the very
+      // read that hangs. The timeout is the error to report, so one from closing is ignored.
       pages.return?.().catch(() => {});
     }
   }

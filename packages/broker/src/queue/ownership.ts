@@ -124,7 +124,10 @@ export class Ownership {
     return (intervalMs / 2) * (1 + this.#random());
   }
 
-  /** Step 4: the wait before an idle process reacts to this many new jobs in the inbox. */
+  /**
+   * Returns how long an idle process waits before it reacts to `jobs` new jobs in the inbox. This
+   * is step 4 at the top of this file.
+   */
   burstDelayMs(jobs: number, isLastWriter: boolean): number {
     if (jobs < BURST_JOBS) return 0;
     this.hasBurst = true;

@@ -411,7 +411,9 @@ class WorkQueue<Data> implements Queue<Data> {
 
   async #addIn(transaction: object, jobs: readonly Submission[]): Promise<string[]> {
     const journal: JoinsTransactions = this.journal;
-    // A cluster relays each append once, so its journal need not index the ids of the records.
+    // Record ids let a journal drop a repeated append. A cluster's journal (the one with
+    // `appendOnceIn`) applies each transaction's append only once anyway, so it is spared indexing
+    // them.
     const needsIds = journal.appendOnceIn === undefined;
     await appendByKey(journal, transaction, this.name, jobs, (some) =>
       this.#writes(some, needsIds),

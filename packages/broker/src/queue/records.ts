@@ -27,7 +27,10 @@ export interface Submission {
   readonly id: string;
   /** The data as JSON text, so that each delivery gets its own copy. */
   readonly json: string;
-  /** Wall-clock time of the call. Absent in jobs of release 0.4.0 and earlier, and in templates. */
+  /**
+   * When the job was added, by the wall clock. Absent in jobs that release 0.4.0 or earlier has
+   * added, and in the job templates of schedules.
+   */
   readonly addedAt?: number | undefined;
   readonly priority?: number | undefined;
   /** Wall-clock time before which the job is not delivered. */
@@ -75,7 +78,10 @@ export interface JobState {
   readonly finishedAt?: number | undefined;
   /** How many leases ended without a report from their holder, which may have crashed. */
   readonly crashes?: number | undefined;
-  /** The job may be what crashes its workers, so it runs beside no other such job. */
+  /**
+   * Set if this job may be the cause of its workers' crashes. It then does not run beside another
+   * suspect job, so that a further crash shows which one is at fault.
+   */
   readonly isSuspect?: true | undefined;
   /** The job is removed when its lease ends. */
   readonly isCancelled?: true | undefined;
@@ -145,7 +151,10 @@ export interface Counters {
   isPaused?: true | undefined;
   /** No process of release 0.4.0 uses the queue, so completed jobs may leave the log (archive.ts). */
   isArchiving?: true | undefined;
-  /** The lowest sequence number and the total of the jobs archived since the queue was deleted. */
+  /**
+   * Describes the completed jobs that have been archived since the queue was created or last
+   * deleted: their lowest sequence number, and how many there are.
+   */
   archive?: { readonly from: number; readonly count: number } | undefined;
   owner?: Owner | undefined;
   /** The recent leases of workers with a rate limit, oldest first. */

@@ -56,7 +56,10 @@ export interface WorkerHost {
   /** Leases whose handlers ran out of time in a healthy process, for the next append. */
   readonly timedOut: Set<Grant>;
   wake(): void;
-  /** Commits a change under the run's lease. Resolves to its time, or undefined if it has ended. */
+  /**
+   * Commits a change to a running job, such as a lease extension, provided that its lease still
+   * holds. Resolves to the time of the change, or to undefined if the lease has ended.
+   */
   update(run: Run, outcome: Outcome): Promise<number | undefined>;
 }
 
@@ -113,7 +116,10 @@ export class Worker {
   readonly #onError: WorkOptions['onError'];
   readonly #completeIn: CompleteIn;
   readonly #timer: DeadlineTimer;
-  /** When the first of the last delivered jobs started. Until then, the queue applied its commit. */
+  /**
+   * When the handler started for the first job of the most recently delivered batch. The time
+   * before that was spent by the queue on applying its commit, and not by handlers.
+   */
   #batchStartMs: number | undefined;
   #resolve!: () => void;
   #reject!: (error: unknown) => void;
@@ -374,7 +380,8 @@ export function isHeld(run: Run, nowMs: number): boolean {
 
 function abort(run: Run, reason: unknown): void {
   run.abortReason = reason;
-  // The attempt is lost, even if the handler ignores its signal and succeeds or never returns.
+  // This attempt has lost its lease, so it has failed. That holds even if the handler ignores the
+  // abort signal, and then succeeds or never returns.
   run.operation?.fail(reason);
   run.controller?.abort(reason);
 }

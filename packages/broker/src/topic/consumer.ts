@@ -189,7 +189,8 @@ export class GroupConsumer<V, Tx> implements Consumer {
     let failures = 0;
     let attempts = 0;
     let skip = false;
-    // Halved when a batch is too slow or its commit too large, and raised by one after each commit.
+    // The current batch size. It is halved when a batch is too slow or its commit too large, and
+    // raised by one after each commit.
     let limit = batchSize;
     let count = 0;
     while (!revoked.aborted && !this.#isDraining) {
@@ -199,7 +200,8 @@ export class GroupConsumer<V, Tx> implements Consumer {
         if (skip) offset = Math.max(offset, await log.resolve(partition, 'earliest'));
         skip = false;
         revoked.throwIfAborted();
-        // Step 1: from here on, no commit of an earlier owner or attempt has the expected version.
+        // Commit the unchanged offset, which raises the version of the offset stream. From here on,
+        // a delayed commit of an earlier owner or attempt fails its version check.
         await this.#commit(partition, offset, version++);
         const pages = log.read<V>(partition, { after: offset, follow: true, signal: revoked });
         for await (const page of pages) {

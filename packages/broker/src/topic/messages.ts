@@ -18,7 +18,10 @@ import type { JournalRecord, NewRecord, StreamWrite } from '@ds/journal';
 import { processed } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
 
-/** With its names and an offset commit, a message fits a cluster's append of 1,000,000 bytes. */
+/**
+ * The largest message. It leaves room for stream names and an offset commit within the 1,000,000
+ * bytes that a cluster accepts in one append.
+ */
 const MAX_MESSAGE_BYTES = 960 * 1024;
 
 /** A message for {@link Topic.publish}. */

@@ -364,7 +364,8 @@ export class Topic<V = unknown, Tx = Transaction> {
     const groups = consumed ? await log.groupNames() : [];
     const jobs = consumed ? await jobOffsets(log.session as Session, this.name) : undefined;
     let removed = 0;
-    // One partition at a time, because concurrent steps would share a turn of the event loop.
+    // Process one partition at a time. Concurrent ones would all do their work in the same turn of
+    // the event loop, and block it for longer.
     for (let partition = 0; partition < log.partitions; partition += 1) {
       const commits = await Promise.all(groups.map((group) => log.committed(group, partition)));
       const offsets = [
