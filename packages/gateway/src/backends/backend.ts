@@ -28,7 +28,10 @@ import { MASKED_CONTINUE } from './interim-responses.ts';
 export interface Backend {
   /** Such as `http://10.0.0.1:7001`. */
   readonly address: string;
-  /** The name and port under which DNS lists it, for `Host` and for verifying its certificate. */
+  /**
+   * The backend's DNS name and port, if it was found through DNS. Used for the `Host` header, and
+   * to verify the backend's certificate.
+   */
   readonly host?: string;
   /** The `Authorization` of requests that have none, from the credentials in its URL. */
   readonly authorization?: string;

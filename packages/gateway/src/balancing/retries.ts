@@ -136,7 +136,8 @@ export class Retries {
   #isRetriedError(error: unknown, request: ProxyRequest, attempt: number): boolean {
     if (this.#backends.size() === 0 || !isSafeAfter(error, request)) return false;
     if ((error as Error).name !== 'TimeoutError' || wasNotSent(error)) return true;
-    // The backend may still be working on the request, so by default it does not get it again.
+    // The attempt has timed out, but its backend may still be working on the request. By default,
+    // the request is therefore retried only if another backend is left to try.
     const { retry, attempts } = this.#options;
     return retry?.afterTimeout ?? (attempts !== undefined || attempt < this.#backends.size());
   }

@@ -50,7 +50,10 @@ export function fits({ maxSmallBytes, maxLargeBytes, large }: BodySpace, size: n
   return size <= maxSmallBytes || (large?.isWritable === true && size <= maxLargeBytes);
 }
 
-/** Copies into a buffer of its own, because a slice would keep a larger one alive. */
+/**
+ * Joins `chunks` in a newly allocated buffer. A slice of a larger or pooled buffer would keep all
+ * of that buffer in memory for as long as the body is cached.
+ */
 export function ownedCopy(chunks: readonly Buffer[]): Buffer {
   const copy = Buffer.allocUnsafeSlow(chunks.reduce((sum, { length }) => sum + length, 0));
   let at = 0;

@@ -140,7 +140,10 @@ export function freshnessOf(
   return reusableMs > 0 || hasValidator ? freshness : undefined;
 }
 
-/** Applies `cacheMs`, which counts from the arrival of a response that was `ageMs` old by then. */
+/**
+ * Limits a response's freshness to the route's `cacheMs`. That limit counts from when the response
+ * arrived at the gateway, at which time it was already `ageMs` old.
+ */
 export function cappedFreshness(
   freshness: Freshness,
   headers: Headers,

@@ -228,7 +228,10 @@ export class OriginFetch {
     this.#end(this.#mayServeStale() ? 'failure' : 'again');
   }
 
-  /** A body of unknown length may never end, so it is not read for the cache alone. */
+  /**
+   * Handles a caller that has gone away. If the body's length is unknown, it may never end, so it
+   * is not read on just to fill the cache, unless other requests wait for it.
+   */
   #abandon(response: ProxyResponse): void {
     if (this.fill.hasWaiters) return;
     this.fill.settle('again');

@@ -57,11 +57,17 @@ export class PublicPages {
   readonly #personal: UncacheableKeys;
   /** URLs whose response to a caller's own request could not be shared. */
   readonly #unshared: UncacheableKeys;
-  /** The `Vary` of each URL that counts as public, by digest. Its response may not be stored. */
+  /**
+   * The URLs that count as public, by their digest, each with its response's `Vary` header. A URL
+   * can be listed here without its response being in the cache.
+   */
   readonly #public = new Cache<string, string>({ maxEntries: MAX_PUBLIC_URLS });
   /** The headers, other than credentials, by which this route's service may select a response. */
   readonly #selecting = new Set(NEGOTIATING);
-  /** For each unknown URL, the end of the request that will show whether it is public. */
+  /**
+   * For each URL that is not yet known to be public or personal, a promise that resolves when the
+   * request that will find out has ended.
+   */
   readonly #verdicts = new Map<string, Promise<void>>();
 
   constructor(parts: CacheParts, cacheMs: number, forward: Forward) {
@@ -111,7 +117,10 @@ export class PublicPages {
     }
   }
 
-  /** One request finds out about the URL. The others wait, so that a new page causes no stampede. */
+  /**
+   * Handles a URL that is not yet known to be public or personal. Only one request goes to the
+   * service to find out. The others wait for it, so that a new page does not flood the service.
+   */
   async #askUnknown(request: ProxyRequest, options: ForwardOptions): Promise<ProxyResponse> {
     const url = urlOf(request);
     if (this.#unshared.has(url)) return this.#askAsCaller(request, options);

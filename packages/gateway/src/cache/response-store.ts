@@ -109,7 +109,10 @@ export class ResponseStore {
     return this.has(response);
   }
 
-  /** Evicts large bodies from a full disk, unless even all of them would not free `missingBytes`. */
+  /**
+   * Evicts large bodies when the disk is full. Evicts nothing if even removing all of them would
+   * not free `missingBytes`.
+   */
   makeRoom(missingBytes: number): void {
     const keptBytes = Math.min(
       this.#objectBytes * USAGE_AFTER_FULL_DISK,

@@ -204,7 +204,11 @@ function slice(
   return body.read(start, end).then((stream) => ({ ...content, body: stream }));
 }
 
-/** The one range to send; empty if it is unsatisfiable. Several ranges get the whole body. */
+/**
+ * Returns the byte range to send for the request's `Range` header, which is empty if the request
+ * cannot be satisfied. Returns undefined if the whole body is to be sent, as for a request with
+ * several ranges.
+ */
 function rangeOf(request: Headers, headers: Headers, size: number): [number, number] | undefined {
   if (request.range === undefined || size === 0) return undefined;
   const [, first = '', last = ''] = /^bytes=(\d*)-(\d*)$/i.exec(request.range) ?? [];

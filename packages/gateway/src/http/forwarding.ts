@@ -103,7 +103,10 @@ export function publicHost(
   return reported && isHost(reported) ? reported : (hostOfTarget ?? hostOf(request));
 }
 
-/** The items of a list that trusted proxies have written. The client may have forged the rest. */
+/**
+ * Returns the items that trusted proxies have added to a header such as `X-Forwarded-For`. The
+ * other items are dropped, because the client may have forged them.
+ */
 function trustedItems(list: string | string[] | undefined, trustedProxies: number): string[] {
   if (list === undefined || trustedProxies === 0) return [];
   const items = String(list)

@@ -29,7 +29,10 @@ export interface Http2Timeouts {
 /** How long a client has to close an ended connection, if it has little left to read. */
 export const LINGER_MS = 10_000;
 const LITTLE_BYTES = 65_536;
-/** Header compression can expand 2 KB to 8 MB. A connection that does so is not kept. */
+/**
+ * A connection is closed if a request's headers exceed this size after decompression. HTTP/2's
+ * header compression lets a client expand 2 KB to 8 MB.
+ */
 const MAX_TOLERATED_HEADER_BYTES = 16 * maxHeaderSize;
 
 export class Http2Connection {

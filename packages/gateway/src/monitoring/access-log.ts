@@ -36,7 +36,10 @@ export interface AccessRecord {
   readonly error: string | undefined;
 }
 
-/** An outage fails thousands of requests per second, so each route or limit reports only one. */
+/**
+ * Each route or limit reports at most one failure in this interval, because an outage can fail
+ * thousands of requests per second.
+ */
 const FAILURE_INTERVAL_MS = 1_000;
 
 export class AccessLog {

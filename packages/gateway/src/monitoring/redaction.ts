@@ -1,4 +1,7 @@
-/** Removes credentials from the query of a logged request, which would grant access to its reader. */
+/**
+ * Removes credentials from a request's query before it is logged. Anyone who reads the log could
+ * otherwise use them.
+ */
 
 /** The signatures of presigned URLs of S3, Google Cloud Storage, CloudFront and Azure; OAuth tokens. */
 const CREDENTIAL =

@@ -74,7 +74,11 @@ export class Authenticator {
     return caller;
   }
 
-  /** A path needs a key if a lenient backend could read it as one outside the route. */
+  /**
+   * Admits a request without an API key, if its route needs none. Some backends read paths
+   * leniently, for example by decoding them or ignoring case. If such a reading could lead outside
+   * this route, the request still needs a key.
+   */
   #admitAnonymous(request: IncomingMessage, match: Match<Route>, path: string): Caller | undefined {
     const { route, earlier } = match;
     if (needsKey(route) && !(route.settings.forwardPreflights && isPreflight(request)))

@@ -99,12 +99,14 @@ export class Pipeline {
     try {
       checkFraming(request);
     } catch (error) {
-      // Where the next request starts is in doubt, unless it has a stream of its own.
+      // After a malformed HTTP/1 request, it is unclear where the next request starts, so close the
+      // connection. In HTTP/2, each request has its own stream.
       if (request.httpVersionMajor < 2) closeAfter(visit.response);
       throw error;
     }
     if (request.url === '*' && request.method === 'OPTIONS') {
-      // It is about this server as a whole, and so belongs to no route (RFC 9110, 9.3.7).
+      // `OPTIONS *` asks about this server as a whole, and so belongs to no route (RFC 9110,
+      // 9.3.7).
       visit.answer({ status: 200, headers: { 'content-length': '0' }, body: NO_BODY });
       return;
     }
@@ -128,7 +130,8 @@ export class Pipeline {
     visit.callerName = caller.name;
     visit.route = route.path;
     visit.options = new CallerOptions(caller.priority, request.socket);
-    // Over HTTP/2 a body needs no header, and a preflight must not carry one past the key.
+    // A CORS preflight is admitted without an API key, so it must not bring a body to a route that
+    // needs one. Over HTTP/2, a request can have a body without any header announcing it.
     const hasBody = declaresBody(request) && (caller.name !== undefined || !needsKey(route));
     const next = (error?: unknown): void => {
       if (error) visit.fail(error);

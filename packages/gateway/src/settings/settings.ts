@@ -229,8 +229,8 @@ export interface RouteSettings extends ForwardingSettings, RouteCacheSettings {
   /** Replaces the route's prefix in backend requests; `/` removes it. @default unchanged */
   readonly rewrite?: string;
   /**
-   * The service for requests outside `share`, and for those that `service` fails if they are safe
-   * to repeat.
+   * A second service. It gets the requests that `share` does not send to `service`. It also gets
+   * those that fail at `service`, if they are safe to repeat.
    */
   readonly fallback?: string;
   /** The fraction of requests that go to `service`, from 0 to 1. It needs `fallback`. @default 1 */
