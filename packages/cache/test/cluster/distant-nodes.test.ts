@@ -59,6 +59,23 @@ it('a view with other names than the transport is reported once', async () => {
   ]);
 });
 
+it('an owner that joins late gets time to connect before it is reported', async () => {
+  const { world, cache, problems } = await threeNodes(2, ['d', 'a', 'b', 'c']);
+  const values: Promise<number>[] = [];
+  const fetchFor = async (seconds: number): Promise<void> => {
+    for (let second = 0; second < seconds; second += 1) {
+      values.push(cache('b').fetch('k', () => 1));
+      await world.runFor(1_000);
+    }
+  };
+  await fetchFor(4);
+  expect(problems).toEqual([]);
+  await fetchFor(10);
+  expect(problems).toEqual([expect.stringMatching(/'d' has never been connected/)]);
+  await world.runFor(5_000);
+  expect(new Set(await Promise.all(values))).toEqual(new Set([1]));
+});
+
 it('an owner that has crashed is not reported as misnamed', async () => {
   const { world, cache, within, problems } = await threeNodes(2, ['a', 'b', 'c']);
   world.crash('a');

@@ -19,8 +19,9 @@ export interface UnknownOwnersOptions {
   readonly onProblem: (problem: string) => void;
 }
 
-/** The time that nodes get to connect: if the transport knows none of the view's, or only some. */
+/** The time to connect, from this node's start, if the transport knows none of the view's nodes. */
 const NONE_KNOWN_MS = 1_000;
+/** If it knows some, from the owner's first failure, because that owner may have just joined. */
 const SOME_KNOWN_MS = 5_000;
 /** Short-lived clients of the transport must not grow the set of names without bound. */
 const MAX_NAMES = 4_096;
@@ -30,7 +31,8 @@ export class UnknownOwners {
   readonly #options: UnknownOwnersOptions;
   /** This node, and every peer that has been connected. */
   readonly #known: Set<string>;
-  readonly #reported = new Set<string>();
+  /** When each unknown owner first failed to answer, or `Infinity` once it has been reported. */
+  readonly #failedAtMs = new Map<string, number>();
   readonly #sinceMs: number;
   readonly close: () => void;
 
@@ -47,12 +49,18 @@ export class UnknownOwners {
   /** Call it when `owner` has not answered. Reports each owner at most once. */
   check(owner: string, nodes: OwnerView['nodes'] = [owner]): void {
     const known = this.#known;
-    if (known.has(owner) || this.#reported.has(owner)) return;
-    if (known.size + this.#reported.size >= MAX_NAMES) return;
+    const failedAtMs = this.#failedAtMs;
+    if (known.has(owner) || failedAtMs.get(owner) === Number.POSITIVE_INFINITY) return;
+    if (known.size + failedAtMs.size >= MAX_NAMES) return;
     const { clock, consequence, onProblem } = this.#options;
+    const nowMs = clock.monotonic();
+    if (!failedAtMs.has(owner)) failedAtMs.set(owner, nowMs);
     const isAnyKnown = nodes.some((node) => known.has(typeof node === 'string' ? node : node.id));
-    if (clock.monotonic() - this.#sinceMs < (isAnyKnown ? SOME_KNOWN_MS : NONE_KNOWN_MS)) return;
-    this.#reported.add(owner);
+    const dueMs = isAnyKnown
+      ? failedAtMs.get(owner)! + SOME_KNOWN_MS
+      : this.#sinceMs + NONE_KNOWN_MS;
+    if (nowMs < dueMs) return;
+    failedAtMs.set(owner, Number.POSITIVE_INFINITY);
     const names = [...known].slice(0, MAX_LISTED).map((name) => `'${name}'`);
     if (known.size > MAX_LISTED) names.push('and others');
     onProblem(
