@@ -58,23 +58,44 @@ export async function run<Name extends string>(
 ): Promise<void> {
   if (given.variant !== undefined) {
     const make = variants[given.variant as Name];
-    const measurements = given.only === 'bytes' ? { bytes: weigh(make) } : operations(make);
+    const measurements =
+      given.only === 'bytes' ? { bytes: weigh(make) } : operations(make, Number(given.only));
     await runContender(about, measurements, { warmUpMs: 250, durationMs: 300 });
     return;
   }
   if (given.against !== 'all') {
     // The first variant is the library's default configuration.
-    const figures = apart(Object.keys(variants)[0]!, 'operations') as Figures;
+    const figures = apart(Object.keys(variants)[0]!, OPERATIONS.length) as Figures;
     const report = { ...about, configuration: 'defaults', figures: times('default', figures) };
     console.log(JSON.stringify(report satisfies RoundReport));
     return;
   }
-  const measured = Object.keys(variants).map((variant) => {
-    return [variant, { ...apart(variant, 'operations'), ...weighed(about.name, variant) }];
+  const names = Object.keys(variants) as Name[];
+  const measured = names.map((variant) => {
+    // Earlier operations train the JIT compiler, so they run even if no selected row needs them.
+    const count = 1 + OPERATIONS.findLastIndex((each) => isNeeded(names, name, variant, each));
+    const weight = isNeeded(names, name, variant, 'bytes') && weighed(about.name, variant);
+    return [variant, { ...(count > 0 && apart(variant, count)), ...weight }];
   });
   const all = Object.entries(name(Object.fromEntries(measured) as Record<Name, Figures>));
   const figures = Object.fromEntries(all.filter(([row]) => isSelected(row)));
   console.log(JSON.stringify({ ...about, figures } satisfies RoundReport));
+}
+
+/** Whether a selected row depends on one figure of a variant: it does if NaN there reaches it. */
+function isNeeded<Name extends string>(
+  variants: readonly Name[],
+  rowsOf: (measured: Readonly<Record<Name, Figures>>) => Record<string, number>,
+  variant: Name,
+  figure: keyof Figures,
+): boolean {
+  const ones = Object.fromEntries([...OPERATIONS, 'bytes'].map((each) => [each, 1]));
+  const probe = {
+    ...Object.fromEntries(variants.map((each) => [each, ones])),
+    [variant]: { ...ones, [figure]: Number.NaN },
+  };
+  const rows = Object.entries(rowsOf(probe as Record<Name, Figures>));
+  return rows.some(([row, value]) => isSelected(row) && Number.isNaN(value));
 }
 
 /** Maps one variant's figures to the declared measure names. */
@@ -101,14 +122,14 @@ export function asPeer(plain: Figures): Record<string, number> {
 
 /** Memory does not vary between rounds, so the first one measures it for all. */
 function weighed(library: string, variant: string): RoundReport['figures'] {
-  if (!isSelected('LRU: an entry', 'default: an entry', 'with TTL: an entry')) return {};
   if (given.folder === undefined) return apart(variant, 'bytes');
   const path = join(given.folder, encodeURIComponent(`${library} ${variant}`));
   if (!existsSync(path)) writeFileSync(path, JSON.stringify(apart(variant, 'bytes')));
   return JSON.parse(readFileSync(path, 'utf8')) as RoundReport['figures'];
 }
 
-function apart(variant: string, only: string): RoundReport['figures'] {
+/** Measures the memory, or so many of the operations, in a new process. */
+function apart(variant: string, only: 'bytes' | number): RoundReport['figures'] {
   const args = [...process.argv.slice(1), `--variant=${variant}`, `--only=${only}`];
   // `--rows` names the rows of the report, which the child process does not know.
   const env = { ...process.env, DS_BENCH_ROWS: '' };
@@ -120,7 +141,8 @@ function apart(variant: string, only: string): RoundReport['figures'] {
 const key: (i: number) => Key =
   given.keys === 'numbers' ? (i) => i : (i) => Buffer.from(`user:${i}:session`).toString('latin1');
 
-function operations(make: Variant): Measurements {
+/** The first `count` of {@link OPERATIONS}. */
+function operations(make: Variant, count: number): Measurements {
   const draw = draws(1);
   const all = Array.from({ length: KEYS }, (_, i) => key(i));
   const present = all.slice(0, CAPACITY);
@@ -137,13 +159,14 @@ function operations(make: Variant): Measurements {
   };
   // These run in order, and only `evict` changes which keys the shared cache holds.
   const [cache, hits] = [full(), any(present)];
-  return {
-    hit: reads(cache, hits),
-    miss: reads(cache, any(absent)),
-    update: writes(cache, hits),
-    evict: writes(cache, all.slice(CAPACITY)),
-    zipf: readsOrWrites(full(), zipf(all, draw)),
+  const prepare = {
+    hit: () => reads(cache, hits),
+    miss: () => reads(cache, any(absent)),
+    update: () => writes(cache, hits),
+    evict: () => writes(cache, all.slice(CAPACITY)),
+    zipf: () => readsOrWrites(full(), zipf(all, draw)),
   };
+  return Object.fromEntries(OPERATIONS.slice(0, count).map((each) => [each, prepare[each]()]));
 }
 
 function reads(cache: Store, all: readonly Key[]): Measurements[string] {
