@@ -23,7 +23,7 @@ import {
   text,
 } from '@ds/internal';
 import { type BatchLoader, batched } from './batch-load.ts';
-import { CachedClock, MAX_READS_PER_SAMPLE } from './cached-clock.ts';
+import { CachedClock } from './cached-clock.ts';
 import { loadFailed, loads } from './diagnostics.ts';
 import { checkDump, type DumpedEntry } from './dump.ts';
 import { Entries, type RemovalCause } from './entries.ts';
@@ -154,18 +154,18 @@ export class Cache<K, V> {
     const entries = this.#entries;
     const slot = entries.index.find(key);
     if (slot < 0 || (entries.timed && !this.#time.isBefore(entries.expiresAt(slot)))) {
-      return this.#miss(slot);
+      this.#misses += 1;
+      if (entries.timed) this.#afterTimedMiss(slot);
+      return;
     }
     if (this.#slides) this.#slide(slot);
     this.#hits += 1;
-    if ((this.#hits & (MAX_READS_PER_SAMPLE - 1)) === 0) this.#time.invalidate();
     entries.touch(slot);
     return entries.valueAt(slot);
   }
 
-  /** Counts a miss, and removes the entry if it is too old even for a stale read. */
-  #miss(slot: number): undefined {
-    this.#misses += 1;
+  /** Removes the entry that a read missed, if it is too old even for a stale read. */
+  #afterTimedMiss(slot: number): void {
     if (this.#ttlMs < LONG_TTL_MS) this.#time.invalidate();
     if (slot < 0) return;
     this.#removeIfExpired(slot, this.#time.now());
@@ -177,20 +177,23 @@ export class Cache<K, V> {
    * @returns whether it was stored: `false` if it weighs more than `maxWeight`
    */
   set(key: K, value: V, options?: EntryOptions): boolean {
-    if (
-      this.#isPlain &&
-      options === undefined &&
-      this.#loads.size + this.#entries.tags.size === 0
-    ) {
-      // Fast path for nearly all writes. It skips every optional feature.
-      if (!this.#entries.timed) {
-        this.#entries.put(key, value);
-      } else {
-        const now = this.#sweepOnce();
-        this.#entries.setExpiry(this.#entries.put(key, value), now + this.#ttlMs);
-      }
-      return true;
+    // The fast path, for nearly all writes, skips every optional feature. V8 inlines only about 900
+    // bytes of bytecode into a caller, so the other paths are separate methods.
+    const entries = this.#entries;
+    if (options !== undefined || !this.#isPlain || this.#loads.size + entries.tags.size > 0) {
+      return this.#setWithFeatures(key, value, options);
     }
+    if (entries.timed) this.#setWithTtl(key, value);
+    else entries.put(key, value);
+    return true;
+  }
+
+  #setWithTtl(key: K, value: V): void {
+    const now = this.#sweepOnce();
+    this.#entries.setExpiry(this.#entries.put(key, value), now + this.#ttlMs);
+  }
+
+  #setWithFeatures(key: K, value: V, options: EntryOptions | undefined): boolean {
     if (options !== undefined) checkOptions('Cache.set', options, ENTRY_FIELDS);
     if (this.#loads.size > 0) this.#loads.invalidate(key);
     const kept = this.#store(key, value, options);

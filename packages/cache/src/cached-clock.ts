@@ -17,8 +17,7 @@ import type { Clock } from '@ds/clock';
 
 const RESOLUTION_MS = 1;
 const READS_PER_BURST = 128;
-/** A power of two. */
-export const MAX_READS_PER_SAMPLE = 4_096;
+const MAX_READS_PER_SAMPLE = 4_096;
 
 export class CachedClock {
   readonly #clock: Clock;
@@ -39,9 +38,9 @@ export class CachedClock {
     return nowMs >= 0 && this.#reads < MAX_READS_PER_SAMPLE ? nowMs : this.#read();
   }
 
-  /** A faster `now() < atMs`. It does not count uses of the reading, so the caller must. */
+  /** A faster `now() < atMs`. */
   isBefore(atMs: number): boolean {
-    return this.#nowMs < atMs || this.now() < atMs;
+    return (this.#nowMs < atMs && ++this.#reads < MAX_READS_PER_SAMPLE) || this.now() < atMs;
   }
 
   /** Forces the next call to read the clock. */

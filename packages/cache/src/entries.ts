@@ -108,8 +108,12 @@ export class Entries<K, V> {
   put(key: K, value: V): number {
     const slot = this.index.findAgain(key);
     if (slot < 0) return this.#add(key, value);
-    if (this.#values[slot] !== value) this.#recordRemoval(slot, 'replaced');
-    this.#values[slot] = value;
+    const values = this.#values;
+    if (values[slot] !== value) {
+      this.#replaced += 1;
+      if (this.#onRemove !== undefined) this.#queueRemoval(slot, 'replaced');
+    }
+    values[slot] = value;
     this.#policy.hit(slot);
     return slot;
   }
@@ -219,7 +223,10 @@ export class Entries<K, V> {
     if (cause === 'evicted') this.#evicted += 1;
     else if (cause === 'replaced') this.#replaced += 1;
     else this.#otherRemovals[cause] += 1;
-    if (this.#onRemove === undefined) return;
+    if (this.#onRemove !== undefined) this.#queueRemoval(slot, cause);
+  }
+
+  #queueRemoval(slot: number, cause: RemovalCause): void {
     this.#pendingRemovals.push([this.#values[slot] as V, this.index.keyAt(slot), cause]);
   }
 }

@@ -87,7 +87,7 @@ export class KeyIndex<K> {
 
   /** The slot of `key`, or -1. */
   find(key: K): number {
-    if (this.#map !== undefined) return this.#map.get(key) ?? -1;
+    if (this.#map !== undefined) return this.#findInMap(key);
     const hash = this.#hashOf(key);
     const heads = this.#heads;
     let place = heads[hash & (heads.length - 1)]!;
@@ -98,16 +98,27 @@ export class KeyIndex<K> {
       place = this.#next[slot]!;
       steps += 1;
     }
+    this.#noteMiss(key, hash, steps);
+    return -1;
+  }
+
+  #findInMap(key: K): number {
+    return this.#map!.get(key) ?? -1;
+  }
+
+  #noteMiss(key: K, hash: number, steps: number): void {
     this.#missing = key;
     this.#isMissing = true;
     this.#hash = hash;
     if (steps > LONG_CHAIN) this.#noteLongChain(key);
-    return -1;
   }
 
   /** Like {@link find}, but skips the lookup for the key that just missed. */
   findAgain(key: K): number {
-    return this.#isMissing && this.#missing === key ? -1 : this.find(key);
+    if (this.#isMissing && this.#missing === key) return -1;
+    // Otherwise every later overwrite would compare its key with that one, character by character.
+    this.#isMissing = false;
+    return this.find(key);
   }
 
   /** Inserts the key that the last {@link find} missed. */

@@ -9,17 +9,17 @@
 export class Lists {
   /** The length of each list. */
   readonly sizes: number[];
-  readonly #heads: number;
+  readonly #heads: number = 0;
   /**
    * Node n has its next link at 2n and its previous link at 2n + 1. Links are offsets of the form
    * 2n.
    */
-  #links: Uint32Array;
+  #links: Int32Array;
 
   constructor(lists: number) {
     this.#heads = lists;
     this.sizes = new Array<number>(lists).fill(0);
-    this.#links = new Uint32Array(2 * (lists + 64));
+    this.#links = new Int32Array(2 * (lists + 64));
     for (let at = 0; at < 2 * lists; at += 2) this.#links[at] = this.#links[at + 1] = at;
   }
 
@@ -56,7 +56,6 @@ export class Lists {
     const links = this.#links;
     const at = 2 * (slot + this.#heads);
     const previous = links[at + 1]!;
-    if (previous === 2 * list) return;
     const next = links[at]!;
     links[previous] = next;
     links[next + 1] = previous;

@@ -46,6 +46,17 @@ describe('on a host that loses timers', () => {
     expect(cache.get('a')).toBeUndefined();
   });
 
+  it('an entry expires within 4,096 hits of a loop that never yields', () => {
+    const { clock, advance, dropTimers } = forgetfulHost();
+    const cache = new Cache<string, number>({ maxEntries: 10, ttlMs: 100, clock });
+    cache.set('a', 1);
+    for (let i = 0; i < 1_000; i += 1) cache.get('a');
+    dropTimers();
+    advance(100);
+    for (let i = 0; i < 4_096; i += 1) cache.get('a');
+    expect(cache.get('a')).toBeUndefined();
+  });
+
   it('a caller that joins a hung load still times out', async () => {
     const { clock, advance, dropTimers } = forgetfulHost();
     const cache = new Cache<string, number>({ maxEntries: 10, loadTimeoutMs: 100, clock });
