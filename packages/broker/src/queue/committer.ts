@@ -54,7 +54,12 @@ export class Committer {
     );
   }
 
-  /** Becomes the owner before admitting a burst, unless the handlers are known to be slow. */
+  /**
+   * Called when a burst of new jobs arrives. Records this process as the queue's owner, so that
+   * other processes leave the jobs to it instead of racing for them (see ownership.ts). It does
+   * nothing without an active worker, or if a handler is known to take at least half as long as a
+   * commit, because such jobs finish sooner when processes share them.
+   */
   async claim(): Promise<void> {
     const { pool, contention, ownership } = this.#parts;
     const isSlow = pool.handlerMs !== undefined && pool.handlerMs >= contention.latencyMs / 2;

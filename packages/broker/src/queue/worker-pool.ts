@@ -1,4 +1,8 @@
-/** The workers of one queue in one process: their part of each decision, and their errors. */
+/**
+ * The workers of one queue in one process. Before each append to the queue's log, the pool adds the
+ * outcomes of their jobs to the pending changes (a `Decision`), and counts how many more jobs they
+ * can take. After the append, it hands them the newly leased jobs. It also reports their errors.
+ */
 import type { Clock } from '@ds/clock';
 import { messageOf } from '@ds/internal';
 import { emit } from '../diagnostics.ts';

@@ -41,7 +41,10 @@ export interface LogEntry {
 /** An entry passed to the state machine: committed, and durable on this node. */
 export type CommittedEntry = LogEntry;
 
-/** Upper bound on an entry's size in memory and on the wire, excluding its command, in bytes. */
+/**
+ * The bytes that size limits count for each entry, in addition to its command. This covers the
+ * entry's other fields in a message. The entry may take more than this in memory.
+ */
 export const ENTRY_OVERHEAD_BYTES = 48;
 
 /** The size of an entry for the purpose of all byte limits. */

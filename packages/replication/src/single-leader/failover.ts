@@ -222,7 +222,8 @@ export class Failover {
       // This lock has expired, and its successor leads.
       if (all.some((report) => report.token > token)) return undefined;
       if (node.disk !== 'ok' && this.#successors(reports).length > 0) return undefined;
-      // The holder stands by while the target of a handover leads, rather than undo the handover.
+      // This node holds the leader's lock, but a handover may have made another node the leader.
+      // While that node leads in the newest epoch, do not campaign: that would undo the handover.
       const latest = Math.max(...all.map(({ promised }) => promised));
       if (all.some(({ role, promised }) => role === 'appointed' && promised === latest)) {
         campaignAt = node.limit(forever.signal, silenceMs);
