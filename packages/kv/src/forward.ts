@@ -1,9 +1,10 @@
 /**
- * Passes a call from a backend to another `Kv` without validating and copying it a second time.
- * The caller must have checked it against guarantees that the target offers, and must never modify
- * its arguments.
+ * Lets a store that is built on another `Kv`, such as a shard router, pass on a call without
+ * validating and copying it a second time. The caller must have checked the call against guarantees
+ * that the target offers, and must never modify its arguments.
  *
- * The shortcuts are keyed by method, so a `Kv` that wraps or replaces one still sees every call.
+ * A shortcut is looked up by the target's `get` or `put` function. If a wrapper has replaced that
+ * function, there is no shortcut, so the wrapper still sees every call.
  */
 import type { CheckedWrite, KvBackend, ReadCall, WriteCall } from './backend.ts';
 import type { Entry, Kv, Version } from './kv.ts';

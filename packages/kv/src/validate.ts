@@ -194,7 +194,10 @@ function checkSignal({ signal }: CallOptions): AbortSignal | undefined {
   return signal === undefined ? undefined : argument('signal', signal, abortSignal);
 }
 
-/** The results for frozen arrays, such as the fence that a router passes with every call. */
+/**
+ * Remembers the fences that were already validated. Only frozen arrays are cached, such as the
+ * fence that a shard router passes with every call.
+ */
 const checkedFences = new WeakMap<object, readonly Fence[]>();
 
 function checkFence(offer: Guarantees, fence: CallOptions['fence']): readonly Fence[] {
@@ -348,7 +351,8 @@ export function checkBounds(limits: Guarantees, bounds: Bounds): PageRequest | u
     const given = bounds[name];
     if (given === undefined) continue;
     let key = toBytes(name, given);
-    // One byte more than a key may have, so that the successor of any key is a valid bound.
+    // A bound may be one byte longer than a key, so that the position just after any key is a valid
+    // bound.
     if (key.length > limits.maxKeyBytes + 1)
       throw tooLarge('bound', key.length, 'maxKeyBytes', limits);
     if ((name === 'gt' || name === 'lte') && key.length <= limits.maxKeyBytes) key = successor(key);

@@ -15,8 +15,8 @@ export interface Codec<V> {
 }
 
 /**
- * The key of a second iterable on a view's watch, which yields the `KvError` of an undecodable
- * change and continues. The followers of `@ds/index` read it.
+ * Under this symbol, a view's watch offers a second iterable for `@ds/index`. If a change cannot be
+ * decoded, that iterable yields the `KvError` and continues, where the normal watch would end.
  */
 const WITH_ERRORS = /* @__PURE__ */ Symbol.for('@ds/kv/watch-with-errors');
 

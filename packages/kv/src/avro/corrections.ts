@@ -49,7 +49,10 @@ export interface Representation {
 
 type TypeHook = NonNullable<Avsc.ForSchemaOptions['typeHook']>;
 
-/** A hook for the compilation of one schema. It corrects every type, and every reference to one. */
+/**
+ * Returns a hook that avsc calls for each type while it compiles one schema. The hook replaces the
+ * type, and every reference to it, with a corrected version.
+ */
 export function correctingHook(types: typeof Avsc.Type, representation: Representation): TypeHook {
   const corrected = new Map<Type, Type>();
   let isNested = false;
@@ -81,7 +84,10 @@ function extend(type: Type, methods: Partial<Type> | undefined): Type {
 
 const FULL_NAME = /^\.?[A-Za-z_]\w*(\.[A-Za-z_]\w*)*$/;
 
-/** An alias may be any string, but avsc accepts only names. The others cannot match a writer's type. */
+/**
+ * Removes the aliases that are not valid names. Avro allows any string as an alias, but avsc
+ * rejects those. Dropping them is harmless, because they cannot match the name of a writer's type.
+ */
 function withValidAliases(schema: Avsc.Schema): Avsc.Schema {
   const { aliases } = schema as { aliases?: readonly string[] };
   if (!Array.isArray(aliases)) return schema;
@@ -89,7 +95,10 @@ function withValidAliases(schema: Avsc.Schema): Avsc.Schema {
   return { ...(schema as object), aliases: valid } as Avsc.Schema;
 }
 
-/** avsc's errors do not say which field it was compiling. It reads each field's type once, in turn. */
+/**
+ * Compiles a record's schema, and adds the name of the failing field to any error, which avsc
+ * omits. avsc reads each field's `type` once, in order, so a getter reveals the current field.
+ */
 function namingFields(schema: Avsc.Schema, compile: (schema: Avsc.Schema) => Avsc.Type): Avsc.Type {
   const { fields } = schema as { fields?: readonly { name: string; type: unknown }[] };
   if (!Array.isArray(fields)) return compile(schema);
@@ -121,7 +130,10 @@ function hasAmbiguousText({ typeName, types }: Type): boolean {
   return types.filter(isText).length > 1;
 }
 
-/** Accepts the logical representation of a value, and returns the one that the codec was asked for. */
+/**
+ * The methods that convert a type's values, such as a timestamp and a `Date`. Encoding accepts both
+ * forms. Decoding returns the form that the codec's options ask for.
+ */
 function conversionsOf(
   type: Type,
   schema: unknown,
@@ -189,7 +201,8 @@ function correctionsOf(type: Type): Partial<Type> | undefined {
     case 'fixed':
       return { _write: writeAsBuffer };
     case 'enum': {
-      // avsc would find a name such as `toString` on a prototype, and write the first symbol.
+      // Check the symbol here. avsc looks it up in a plain object, so it would accept an inherited
+      // name such as `toString`, and write the enum's first symbol instead.
       const symbols = new Set<unknown>(type.symbols);
       return { _write: writeIf((value) => symbols.has(value), 'one of its symbols') };
     }
@@ -208,7 +221,10 @@ function correctionsOf(type: Type): Partial<Type> | undefined {
 
 function unionCorrectionsOf(type: Type): Partial<Type> {
   const { types } = type;
-  /** The first branch that takes a value for which avsc has no branch, or the wrong one. */
+  /**
+   * Chooses the union's branch for a value that avsc does not know, such as a bigint or a `Date`:
+   * the first branch that can convert it.
+   */
   const convertingIndex = (value: unknown): number | undefined => {
     const long = typeof value === 'bigint' ? types.findIndex((it) => it.typeName === 'long') : -1;
     const index = long >= 0 ? long : types.findIndex(({ logical }) => logical?.accepts(value));
@@ -233,8 +249,9 @@ function unionCorrectionsOf(type: Type): Partial<Type> {
 /** Since Avro 1.12, a union's default belongs to the first branch that it matches. */
 function defaultOf(union: Type, json: unknown, options: CopyOptions): unknown {
   const failures: unknown[] = [];
-  // avsc takes any value for a record whose fields all have defaults, and any text for bytes, whose
-  // code points end at 255. Such branches come last.
+  // Try last the branches that avsc would match by mistake. It accepts any value for a record whose
+  // fields all have defaults. It also accepts any text for bytes, although their code points must
+  // not exceed 255.
   const isWideText = typeof json === 'string' && /[^\0-\xff]/.test(json);
   const isLate = ({ typeName }: Type): number =>
     Number(typeName === 'record' ? !isPlainObject(json) : isWideText && typeName !== 'string');
@@ -266,7 +283,10 @@ function isMap(value: unknown): boolean {
   return isPropertyBag(value) && Object.keys(value).every(isWellFormed);
 }
 
-/** avsc would write a `Map` as an empty map, and a string or a promise as a record of defaults. */
+/**
+ * Whether a value is an ordinary object with properties. Without this check, avsc would write a
+ * `Map` as an empty map, and a string or a promise as a record of defaults.
+ */
 export function isPropertyBag(value: unknown): value is Readonly<Record<string, unknown>> {
   if (typeof value !== 'object' || value === null) return false;
   if (Symbol.iterator in value || isPromise(value)) return false;
@@ -274,8 +294,10 @@ export function isPropertyBag(value: unknown): value is Readonly<Record<string, 
 }
 
 /**
- * The branches that avsc may try for `writer`, in order. Like Java, this prefers the same type:
- * promotion would damage the bytes of `["string", "bytes"]` as UTF-8. Types of other names are left
+ * The branches of a reader's union that avsc may try for the type `writer`, in order.
+ *
+ * Like Java, this prefers a branch of the same type. Otherwise the bytes of `["string", "bytes"]`
+ * would be read as a string, and damaged by UTF-8 decoding. Named types with another name are left
  * out, because avsc caches a record's failed resolver and uses it the next time.
  */
 function branchesFor({ types }: Type, writer: Type): Type[] {

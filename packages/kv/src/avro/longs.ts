@@ -4,7 +4,10 @@
  */
 import { show } from '@ds/internal';
 
-/** avsc's cursor. It moves on when the buffer is too short, and so measures the value. */
+/**
+ * avsc's position in a buffer. A write past the end of the buffer still advances `pos`, which is
+ * how avsc learns the size that a value needs.
+ */
 export interface Tap {
   readonly buf: Uint8Array;
   pos: number;

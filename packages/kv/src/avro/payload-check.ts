@@ -16,7 +16,10 @@ const PROTO = '__proto__';
 export class PayloadCheck {
   readonly #bytes: Uint8Array;
   #at: number;
-  /** Some values, such as `null`, take no bytes, so their number needs a limit of its own. */
+  /**
+   * How many more items and fields the value may have. The limit on bytes is not enough, because
+   * some values, such as `null`, take no bytes.
+   */
   #valuesLeft: number;
   /** The fields around the failure, from the innermost. */
   #failedFields: string[] | undefined;
@@ -89,7 +92,10 @@ export class PayloadCheck {
     }
   }
 
-  /** A negative count is followed by the size of its block, by which a reader may skip it. */
+  /**
+   * Checks an array or map, which Avro encodes as blocks that each start with a count of items. A
+   * negative count means that the block's size in bytes follows, so that a reader may skip it.
+   */
   #blocks(items: Schema, hasKeys: boolean, depth: number): void {
     for (let count = this.#long(); count !== 0; count = this.#long()) {
       const size = count < 0 ? this.#long() : undefined;

@@ -256,7 +256,10 @@ function checkName(name: unknown): string {
   throw invalidSchema(`a name must match ${NAME.source} and not be __proto__, got ${show(name)}`);
 }
 
-/** avsc looks fields up in plain objects, so it could not resolve such a record to a later version. */
+/**
+ * Rejects a field name that every object inherits, such as `toString`. avsc looks fields up in
+ * plain objects, so it could not read such a record with a later version of its schema.
+ */
 function checkFieldName(name: string): string {
   if (!(name in Object.prototype)) return name;
   throw invalidSchema(

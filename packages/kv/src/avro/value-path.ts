@@ -4,7 +4,10 @@ import { isPropertyBag, type Type } from './corrections.ts';
 
 type Part = readonly [step: string, type: Type, value: unknown];
 
-/** Each level encodes its parts again, so a deep value gets only the start of its path. */
+/**
+ * The longest path that is reported for a rejected value. Each step of the search encodes the
+ * value's parts again, so the search stops early in a deeply nested value.
+ */
 const MAX_STEPS = 32;
 const NOWHERE = /* @__PURE__ */ Buffer.alloc(0);
 

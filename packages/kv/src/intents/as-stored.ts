@@ -1,7 +1,8 @@
 /**
- * Marks the calls of a transaction's coordinator, which must see and write intents where a router
- * hides them from other callers. The mark is a symbol on the call's options, so it passes through
- * wrappers and `createKv`, and every other store ignores it.
+ * Marks the calls that `@ds/txn` makes to run a transaction. These calls must see and write
+ * intents, the provisional values of unfinished transactions, which a shard router hides from other
+ * callers. The mark is a symbol on the call's options, so it passes through wrappers and
+ * `createKv`, and every other store ignores it.
  */
 const AS_STORED = /* @__PURE__ */ Symbol.for('@ds/kv/as-stored');
 

@@ -1,8 +1,10 @@
 /**
- * Removes the transaction protocol from a stream of all writes.
+ * Removes the internal writes of `@ds/txn` from a stream of all writes, so that only committed
+ * values remain.
  *
- * Every intent is later replaced by a plain write of the decided value, so dropping the intents
- * loses nothing. A listing may meet an intent, and then yields the old value.
+ * A transaction first writes an intent, which holds a key's old and new value. Every intent is
+ * later replaced by a plain write of the decided value, so dropping the intents loses nothing. If a
+ * listing of existing keys meets an intent, it yields the old value.
  */
 import { argument, arrayOf, object } from '@ds/internal';
 import { isReservedKey, peekStored } from './format.ts';

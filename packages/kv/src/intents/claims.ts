@@ -1,16 +1,18 @@
 /**
- * The claims of transactions that wait for their turn, which all writers of a store respect.
- * `@ds/txn` writes them and documents them in its docs/format.md. Keys have one character per byte.
+ * The format of claims. A transaction that keeps losing conflicts claims what it reads, and all
+ * other writers of the store then wait for it. `@ds/txn` writes the claims and documents them in
+ * its docs/format.md. Keys in this file are strings with one character per byte.
  *
- * Besides its keys, a write has lock names for its other effects: that it deletes a key, or has an
- * entry in an index. A claim can name those, and so hold back such writes without all the others.
+ * A claim can also hold back writes by their effect: that they delete a key, or add an entry to an
+ * index. Each such effect has a lock name, a string that is treated like one more key of the write.
  */
 import { byteString, crc32 } from '@ds/internal';
 import { RESERVED_PREFIX } from './format.ts';
 import type { IndexedAs } from './hooks.ts';
 
 /**
- * The keys from `lower` up to `upper`, or the lock names if `lower` is one.
+ * A range from `lower` up to `upper` that a transaction has claimed. It is a range of keys or, if
+ * `lower` is a lock name, a range of lock names.
  *
  * @private
  */
@@ -101,7 +103,11 @@ export const LockNames = {
 
   ofDelete: (key: string): string => DELETES + key,
 
-  /** All records with one key of a unique index have the same name, and so exclude each other. */
+  /**
+   * The lock name of a write's index entry. In a unique index, the name omits the record's key.
+   * Writes that give different records the same index key then share a name, and exclude each
+   * other.
+   */
   ofEntry: (key: string, { index, indexKey, isUnique }: IndexedAs): string =>
     indexLocks(index) + byteString(indexKey) + (isUnique ? '' : key),
 

@@ -209,8 +209,9 @@ export function decodeStored(key: Uint8Array, value: Uint8Array): Stored {
 }
 
 /**
- * Like {@link decodeStored}, for a store that may be used without transactions. There any bytes are
- * a legal value, so a malformed envelope is one too.
+ * Like {@link decodeStored}, but returns a malformed transaction value as a plain value instead of
+ * throwing. It is for stores that may be used without transactions, in which any bytes are a legal
+ * value.
  *
  * @private
  */

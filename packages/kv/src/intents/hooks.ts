@@ -12,7 +12,8 @@ export interface IndexPosition {
 }
 
 /**
- * A key of a local index that a value has, encoded as the start of its entry's position.
+ * One key under which a local index lists a value. `indexKey` is encoded as in the index's entries,
+ * where the record's key follows it.
  *
  * @private
  */
@@ -34,8 +35,9 @@ export interface IndexScan {
   /** The entries within the interval that a record with this committed value has. */
   entriesOf(key: Uint8Array, value: Uint8Array): IndexPosition[];
   /**
-   * Up to `limit` stored entries that follow `after`; fewer only at the end of the interval. A key
-   * that holds an intent has the entries of both its values.
+   * Reads up to `limit` index entries that follow the position `after`. It returns fewer only at
+   * the end of the interval. A record that a transaction is changing has the entries of both its
+   * old and its new value.
    */
   read(page: {
     readonly after: Uint8Array | undefined;
@@ -43,7 +45,10 @@ export interface IndexScan {
     readonly reverse: boolean;
     readonly signal: AbortSignal;
   }): Promise<IndexPosition[]>;
-  /** A token that changes when an entry is removed from the interval, and may change otherwise. */
+  /**
+   * Returns a token to compare with an earlier one. It changes whenever an entry is removed from
+   * this part of the index, and may also change for other reasons.
+   */
   removals(signal: AbortSignal): Promise<string>;
 }
 
@@ -54,27 +59,35 @@ export interface IndexScan {
  */
 export interface TransactionHooks {
   /**
-   * By shard: the prefix of the reserved keys that are pinned to it. They can share a batch with
-   * the shard's other keys, never move, and appear in no other range and in no watch. Once the
-   * shard is removed, calls on them reject with `KV_UNSUPPORTED`.
+   * For each shard id, the prefix of the reserved keys that always stay in that shard. Such a key
+   * can share a batch with the shard's other keys. It appears in no watch, and in no range beyond
+   * its prefix. Once the shard is removed, calls on these keys reject with `KV_UNSUPPORTED`.
    */
   pinnedPrefixes(): ReadonlyMap<string, string>;
-  /** From now on no call hides an intent, because the caller handles them for all its users. */
+  /**
+   * Makes the store return the provisional values (intents) of transactions to all callers from now
+   * on. A layer above the store calls this if it handles intents for its own users.
+   */
   showIntents?(): void;
   /** Reports a remote coordinator, which may have opened on another router of the store. */
   noteCoordinator?(): void;
   /** @param bounds `eq`, `prefix`, `gt`, `gte`, `lt` and `lte` of an index query */
   scanIndex?(index: string, bounds: object, signal: AbortSignal): Promise<IndexScan>;
-  /** The keys that a value would have in the local indexes. An index that rejects it adds none. */
+  /**
+   * The keys under which the local indexes would list this value. An index whose function rejects
+   * the value contributes none.
+   */
   indexKeys?(key: Uint8Array, value: Uint8Array): IndexedAs[];
   /**
-   * One scan for each key of a unique index that `after` has and `before` lacks. Call it after the
-   * intent is written, when the store knows all the indexes that apply to it.
+   * Returns the scans that check a write for duplicates: one for each key of a unique index that
+   * the value `after` has and `before` lacks. Call it after the transaction has written its intent,
+   * when the store knows all the indexes that apply to that write.
    */
   uniqueScans?(key: Uint8Array, before: Uint8Array | undefined, after: Uint8Array): IndexScan[];
   /**
-   * Promises that the transaction `id` will run `uniqueScans`. Until the returned function is called,
-   * the store accepts its intents with new keys of a unique index. It rejects all others.
+   * Promises that the transaction `id` will check its unique keys with `uniqueScans`. Until the
+   * returned function is called, the store lets that transaction add keys to unique indexes. It
+   * rejects such writes from everyone who has not made this promise.
    */
   admitUniqueKeys?(id: string): () => void;
 }

@@ -1,10 +1,13 @@
 /**
- * Reads the committed value of a key that may hold an intent, without waiting or writing.
+ * Reads the committed value of a key that a transaction may be changing, without waiting or
+ * writing. Such a key holds an intent, with the old and the new value. The transaction's record,
+ * under another key, says whether it has committed.
  *
- * The intent is read first and its record second. If the record is pending, the old value was still
- * the committed one when the intent was read. If it is committed, the new value was current at some
- * instant between the two reads. A missing record means aborted only while the intent exists, since
- * a committed record is deleted after its intents, so the key is then read again.
+ * The intent is read first and the record second:
+ * - If the record is pending, the old value was still the committed one when the intent was read.
+ * - If it is committed, the new value was current at some instant between the two reads.
+ * - If it is missing, the key is read again. A committed record is deleted only after its intents,
+ *   so if the intent is still there, the transaction has aborted.
  */
 import { argument, callable } from '@ds/internal';
 import type { Version } from '../kv.ts';

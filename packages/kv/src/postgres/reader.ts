@@ -154,15 +154,17 @@ export class Reader {
   }
 
   /**
-   * Cancels an abandoned read. A backend that waits for a table lock does not notice a closed
-   * connection, and would keep its connection slot. `lock_timeout` cannot be set in the same round
-   * trip as a statement with parameters. Never rejects.
+   * Cancels a read whose caller has given up. A PostgreSQL server process that waits for a table
+   * lock does not notice a closed connection, and would keep its connection slot. `lock_timeout` is
+   * no alternative here, because it cannot be set in the same round trip as a statement with
+   * parameters. Never rejects.
    */
   async #cancel(tag: string): Promise<void> {
     const text = `SELECT pg_cancel_backend(pid) FROM pg_stat_activity
       WHERE wait_event_type = 'Lock' AND starts_with(query, $1)`;
     const limit = deadline(systemClock, Math.max(this.#database.timeoutMs, MIN_CANCEL_MS));
-    // The caller already has the error of the read, and an unreachable server has the same cause.
+    // Ignore a failure to cancel. The caller already has the error of the read, and if the server
+    // is unreachable, that error says so.
     await withSession(this.#database, limit.signal, (session) => session.run(text, [tag]))
       .catch(() => {})
       .finally(() => limit[Symbol.dispose]());

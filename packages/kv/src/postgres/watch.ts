@@ -66,7 +66,9 @@ export class Watchers {
     for (;;) {
       while (cursor.revision > seen.revision) {
         const state = await this.#retry(() => orAborted(this.#nextPoll(), signal), signal);
-        // A shared poll may be older than `seen`, so only the next query can detect a loss.
+        // The poll is shared with other watchers, and may be older than what this one has `seen`.
+        // So a mismatch does not prove that a failover has lost writes. The query below decides
+        // that.
         if (state.revision !== seen.revision || !includes(state, seen)) break;
       }
       page = await this.#retry(() => this.#reader.changes(bounds, cursor, signal), signal);

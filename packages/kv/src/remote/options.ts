@@ -26,8 +26,8 @@ export interface EndpointOptions {
   /** Stays open after `close`. Its `maxMessageBytes` must be at least 16 KiB. */
   readonly transport: Transport;
   /**
-   * The channel, and the prefix of the channel `NAME/calls`. Use one name per store, the same on
-   * both sides.
+   * The name under which the store is served. It is the name of a channel of the transport, and
+   * `NAME/calls` is a second one. Use one name per store, the same in `serveKv` and `connectKv`.
    *
    * @default 'kv'
    */
@@ -83,7 +83,8 @@ export function openFrames(
     name: `${options.name}/calls`,
     decode: auxiliary(decodeFrame),
     measure: measurePlain,
-    // The two sides may have different message limits, so calls share only what every peer accepts.
+    // Client and server may have different limits on message size. Several calls are therefore
+    // packed into one message only up to the size that every peer accepts.
     maxSharedBytes: MIN_MESSAGE_BYTES,
   });
 }

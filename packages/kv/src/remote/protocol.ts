@@ -61,14 +61,17 @@ export const PIECE = 7;
 export const RESERVE_WRITE = 8;
 /** Wraps a request from which a served router must hide the intents of transactions. */
 export const PLAIN = 9;
-/** Wraps a request of a coordinator of transactions, for a router that may not have seen it open. */
+/**
+ * Wraps a request that `@ds/txn` makes. It tells a served shard router that the store has
+ * transactions, which may have been opened through another router.
+ */
 export const COORDINATOR = 10;
 export type Wrapper = typeof PLAIN | typeof COORDINATOR;
 
 /**
- * Ends the id of a client that understands an extended welcome. Peers of 0.3.0 reject unknown
- * fields, so a server extends its welcome only for such a client, and a client sends the requests
- * that 0.3.0 lacks only after such a welcome.
+ * A client appends this to its id to say that it understands the extra fields of the server's
+ * welcome message. Peers of release 0.3.0 reject unknown fields, so a server sends those fields
+ * only to such a client. The client in turn sends newer kinds of request only after such a welcome.
  */
 export const EXTENDED = '+';
 
@@ -132,7 +135,10 @@ export type Response =
   | readonly [ok: true, body: unknown, bookmark: string | null]
   | readonly [ok: false, error: WireError];
 
-/** A request and its response in a `CallChannel`. A null response was dropped for a slow client. */
+/**
+ * A request and its response as they travel in a `CallChannel`, which packs several into one
+ * message. A null response means that the server dropped it because the client reads too slowly.
+ */
 export type FramedCall = readonly [id: number, request: Request];
 export type FramedResult = readonly [id: number, response: Response | null];
 
@@ -190,7 +196,8 @@ export const decodeFrame: (plain: unknown) => CallMessage<FramedCall, FramedResu
 
 export function decodeRequest(plain: unknown): Request {
   const [kind, version] = checked<unknown[]>('request', plain, Array.isArray);
-  // The other fields of a foreign version are unknown, but it must get a clear error.
+  // Accept a hello of another protocol version without checking its other fields, whose layout is
+  // unknown. The server can then answer with a clear error about the version.
   if (kind === HELLO && version !== PROTOCOL_VERSION && natural(version)) {
     return [HELLO, version as number, ''];
   }

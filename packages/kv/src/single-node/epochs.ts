@@ -1,9 +1,10 @@
 /**
- * Tells the history of a store from one that a restore has discarded.
+ * Detects a bookmark that has seen writes which a restore from backup has discarded.
  *
- * Each open begins an epoch, whose number exceeds the previous one by a random amount. A bookmark
- * holds a sequence number and the epoch that wrote it. After a restore, the same sequence number
- * is written again in another epoch, so the pair no longer matches.
+ * Each open of the store begins an epoch, whose number exceeds the previous one by a random amount.
+ * A bookmark holds a write's sequence number and the epoch in which it was written. After a
+ * restore, the same sequence number is written again in another epoch, so the pair no longer
+ * matches.
  *
  * Cost: one small record for each of the last `MAX_EPOCHS` opens that wrote anything.
  */
@@ -34,7 +35,10 @@ export class Epochs {
     ];
   }
 
-  /** The bookmark position of a write. Its epoch is 0 if the write is older than the table. */
+  /**
+   * The position that a bookmark records for the write with this sequence number. Its epoch is 0 if
+   * the write is older than all the epochs that are still stored.
+   */
   at(position: number): Position {
     let index = this.#epochs.length - 1;
     while (index >= 0 && this.#epochs[index]!.first > position) index -= 1;

@@ -89,7 +89,10 @@ export class GroupCommit {
     return this.#snapshot ?? this.#options.store;
   }
 
-  /** The durable version of a fence's key. Cached, as a router sends the same fence on every call. */
+  /**
+   * The version on disk of a key that a call uses as a fence. It is cached, because a shard router
+   * sends the same fence with every call.
+   */
   fenceVersion(key: Uint8Array): Version | undefined {
     const id = byteString(key);
     const cached = this.#fences.get(id);
@@ -232,7 +235,11 @@ export class GroupCommit {
     }
   }
 
-  /** Rejects a group that had no effect, and retries the deletions that failed with its puts. */
+  /**
+   * Rejects the writes of a group that the engine refused without effect. If the disk is full and
+   * the group included puts, its deletes are queued again, because alone they may use the reserved
+   * space.
+   */
   #refuse(group: readonly Request[], error: KvError): void {
     const mayRetry = this.#options.space.isFull && group.some(({ usesReserve }) => !usesReserve);
     const retried: Request[] = [];
@@ -328,7 +335,10 @@ class GroupVersions {
   }
 }
 
-/** A one-word filter of keys. Their lengths tell most writes from a fence, without hashing either. */
+/**
+ * One bit for each key length, used as a cheap filter. A written key and a fence's key usually
+ * differ in length, which shows that they are different keys without hashing either.
+ */
 function lengthBit(key: Uint8Array): number {
   return 1 << Math.min(key.length, 30);
 }

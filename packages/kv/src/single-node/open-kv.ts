@@ -145,7 +145,8 @@ export async function openKv(options: OpenKvOptions): Promise<SingleNodeKv> {
     if (seen === undefined) return;
     const { epoch } = epochs.at(seen.position);
     if (seen.position <= log.sequence && seen.epoch === epoch) return;
-    // Epoch 0 means that the write is too old to check. Otherwise the history has diverged.
+    // The bookmark does not match. Epoch 0 means that its write is merely too old to check. Any
+    // other mismatch shows that the store has lost writes, which is reported as a problem.
     if (epoch !== 0) {
       restore = {
         kind: 'lost-writes',
@@ -181,7 +182,8 @@ export async function openKv(options: OpenKvOptions): Promise<SingleNodeKv> {
     async write(writes, call) {
       const { bookmark } = call;
       if (bookmark) checkBookmark(bookmark);
-      // Binds the bookmark to this store now, so that advancing it cannot fail after the write.
+      // Tie the bookmark to this store before the write, so that updating the bookmark cannot fail
+      // after the write has been applied.
       bookmark?.advance(id, SOURCE, { epoch: 0, position: 0 });
       const position = await log.submit(writes, call);
       bookmark?.advance(id, SOURCE, epochs.at(position));
@@ -265,7 +267,8 @@ async function claim(
     if (!stored && [...store.range({ limit: 1 })].length > 0) throw foreignData();
     const header = stored ? decodeHeader(stored) : { id: newId, sequence: 0 };
     const epochs = new Epochs(store, header.sequence, incarnation);
-    // Written on every open: after a process crash, the engine may show writes that are not synced.
+    // Write the header durably on every open. After a process crash, the engine may show writes
+    // that were never synced, and this syncs them before anyone reads them.
     await space.write(
       [{ type: 'put', key: HEADER_KEY, value: encodeHeader(header) }, ...epochs.operations],
       {
