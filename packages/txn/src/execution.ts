@@ -134,6 +134,11 @@ export class Execution {
       : this.#submit(claimOnce, request.once, undefined);
   }
 
+  /** Treats `call` as a call of `tx`: the commit waits for it, and its failure aborts the attempt. */
+  dependOn(call: Promise<unknown>): void {
+    if (!this.ended) this.#track(call, this.pending);
+  }
+
   /** Throws unless the function may still use `tx`. */
   check(): void {
     this.calls += 1;
@@ -294,6 +299,11 @@ export class AsyncTx implements DistributedTransaction<Encoding> {
   /** For the journal of a cluster, which finds this method by its name. */
   appendToJournal(request: JournalAppend): Promise<void> {
     return this.#call('append', request, undefined, undefined);
+  }
+
+  /** For the services of a cluster, whose calls can fail before they reach `appendToJournal`. */
+  dependOn(call: Promise<unknown>): void {
+    this.#execution.dependOn(call);
   }
 
   #call(method: Method, first: unknown, second: unknown, options: unknown): Promise<never> {

@@ -3,6 +3,7 @@
  * joins one of its database. Queues, topics and sagas find `appendIn` by its name. The protocol is in
  * replica/relay.ts of `@ds/raft-store`.
  */
+import { CLUSTER_TRANSACTION } from '@ds/internal';
 import type { StreamWrite } from '@ds/journal';
 import { checkWrites } from '@ds/journal/machine';
 import type { JournalAppend } from '@ds/txn/backend';
@@ -12,10 +13,14 @@ import type { ClusterJournal } from '../cluster.ts';
 export interface TransactionScope {
   /** The member or client that opened the store. */
   readonly cluster: object | undefined;
-  readonly tx: { appendToJournal(request: JournalAppend): Promise<void> };
+  readonly tx: {
+    appendToJournal(request: JournalAppend): Promise<void>;
+    /** Called by `partOfTransaction` of `@ds/internal`. */
+    dependOn(call: Promise<unknown>): void;
+  };
 }
 
-export const SCOPE: unique symbol = Symbol.for('@ds/cluster/transaction');
+export const SCOPE: typeof CLUSTER_TRANSACTION = CLUSTER_TRANSACTION;
 
 type Order = Omit<JournalAppend, 'writes'>;
 
