@@ -13,7 +13,7 @@ const TOPIC_STREAM = /^ds-(?:topic|compaction|compacted)\/([^/]+)\//;
 /** Reading a topic in a group writes these. */
 const GROUP_STREAM = /^ds-(?:members|offset|groups)\/([^/]+)(?:\/|$)/;
 const SAGA_STREAM =
-  /^saga(?::|-(?:outline|program|index|event|schedule|idle|request|refused)(?:\/|$))/;
+  /^saga(?::|-(?:outline|program|index|event|schedule|idle|request|receipt|refused)(?:\/|$))/;
 /** Ends the order keys of the starts and signals of sagas in transactions. */
 export const SAGA_REQUESTS = 'saga-request';
 /** The names of all queues and topics. */

@@ -54,8 +54,6 @@ export type SagaEvent =
       readonly round?: number;
       /** The input of the first round, with which a repeated start is compared. */
       readonly firstInput?: unknown;
-      /** The journal position of the last transactional request that the saga has applied. */
-      readonly request?: number;
     }
   /**
    * A step completed. `kept`: its result was produced inside this commit, and so is stored in the
@@ -142,8 +140,6 @@ export type SagaEvent =
   /** A signal arrived for the step `name`; the step consumed it. */
   | {
       readonly type: 'signalled';
-      /** The journal position of its request, if it was sent in a transaction. */
-      readonly request?: number;
       /** The name of the signal step. */
       readonly name: string;
       /** The signal's JSON data. */
@@ -157,8 +153,6 @@ export type SagaEvent =
   /** A signal from a process without the definition. The owner has yet to `check` its payload. */
   | {
       readonly type: 'signal-sent';
-      /** The journal position of its request, if it was sent in a transaction. */
-      readonly request?: number;
       /** The name of the signal step. */
       readonly name: string;
       /** The signal's JSON data. */

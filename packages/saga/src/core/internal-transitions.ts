@@ -158,18 +158,11 @@ function begun({ step, node, scope }: Begin, core: RunCore, nowMs: number): Saga
     throw new TypeError(`the items must be an array, got ${show(input)}`);
   }
   if (node.kind === 'again') {
-    const { successor, owner, firstInput, round, lastRequest } = core;
+    const { successor, owner, firstInput, round } = core;
     const { name: saga, version } = successor;
     const next = recordable('its next input', ask(node.input)) ?? null;
     const again = { atMs: nowMs, by: owner!, round: round + 1, firstInput };
-    return {
-      type: 'started',
-      saga,
-      version,
-      input: next,
-      ...again,
-      ...(lastRequest > 0 && { request: lastRequest }),
-    };
+    return { type: 'started', saga, version, input: next, ...again };
   }
   const durationMs = argument('the duration in ms', durationOf(node, ask), duration);
   return { type: 'waiting', step, untilMs: Math.ceil(nowMs + durationMs) };

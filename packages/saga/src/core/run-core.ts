@@ -58,8 +58,6 @@ export class RunCore {
   /** The round number, incremented by `continueAsNew`. */
   round = 0;
   firstInput: unknown;
-  /** The position of the last request that it has applied (driver/requests.ts), or 0. */
-  lastRequest = 0;
   startedAtMs = 0;
   /** The worker that started the saga or took it over. */
   owner: string | undefined;
@@ -175,7 +173,6 @@ export class RunCore {
       this.#reject(event, 'a saga must start exactly once, with its first event');
     }
     this.#change(event);
-    if ('request' in event) this.lastRequest = Math.max(this.lastRequest, event.request ?? 0);
     if ('step' in event) this.queued.delete(event.step);
     if (ENDS_ATTEMPT.has(event.type)) {
       this.#interruptions = 0;

@@ -27,7 +27,7 @@
  */
 import type { Clock, Timer } from '@ds/clock';
 import { requireSync } from '@ds/internal';
-import type { StreamWrite } from '@ds/journal';
+import type { JournalError, StreamWrite } from '@ds/journal';
 import { Attempt, type AttemptListener } from '../attempt.ts';
 import {
   decideOnFailure,
@@ -90,6 +90,11 @@ interface PendingEvent {
   readonly produce: EventProducer;
   /** Replaces the core of a saga whose end is durable, so that `produce` can start another. */
   readonly replaceEnded?: ((ended: RunCore) => RunCore) | undefined;
+  /**
+   * Appended atomically with the events, if `produce` returns any. If it lacks its expected version,
+   * the events are rejected with that conflict.
+   */
+  readonly receipt?: StreamWrite | undefined;
   readonly resolve?: () => void;
   readonly reject?: (error: unknown) => void;
 }
@@ -168,6 +173,7 @@ export class ActiveRun<Tx> implements AttemptListener {
     const dueBefore = core.next();
     const events: SagaEvent[] = [];
     const applied: PendingEvent[] = [];
+    let receipts = NO_WRITES;
     const queued = this.#pending;
     this.#pending = [];
     for (const pending of queued) {
@@ -176,10 +182,12 @@ export class ActiveRun<Tx> implements AttemptListener {
           core = this.#core = pending.replaceEnded(core);
           this.#inherited = [];
         }
-        for (const event of pending.produce(core)) {
+        const produced = pending.produce(core);
+        for (const event of produced) {
           core.apply(event);
           events.push(event);
         }
+        if (pending.receipt && produced.length > 0) receipts = [...receipts, pending.receipt];
         applied.push(pending);
       } catch (error) {
         // The result of a step fails to apply only if an operator has skipped the step.
@@ -189,7 +197,7 @@ export class ActiveRun<Tx> implements AttemptListener {
     if (this.#isOwn) events.push(...advance(core, Math.floor(this.#deps.clock.now())));
     if (events.length > 0) {
       this.#recordQueued(core, dueBefore, events);
-      return void this.#write(core, events, applied);
+      return void this.#write(core, events, applied, receipts);
     }
     this.#state = 'idle';
     for (const { resolve } of applied) resolve?.();
@@ -332,13 +340,15 @@ export class ActiveRun<Tx> implements AttemptListener {
     core: RunCore,
     events: readonly SagaEvent[],
     applied: readonly PendingEvent[],
+    receipts: readonly StreamWrite[],
   ): Promise<void> {
     const { histories } = this.#deps;
     const indexState = indexStateOf(core);
     const isSame = isSameIndexState(indexState, this.#indexState);
+    const notifications = this.#notifications(core);
     const options = {
       move: isSame ? undefined : { from: this.#indexState, to: indexState },
-      notifications: this.#notifications(core),
+      notifications: receipts.length === 0 ? notifications : [...notifications, ...receipts],
       trace: core.trace,
       stream: this.#stream,
     };
@@ -380,7 +390,10 @@ export class ActiveRun<Tx> implements AttemptListener {
 
   /** @param applied produced again after the history has been reloaded */
   #fail(error: unknown, applied: readonly PendingEvent[] = []): void {
-    this.#pending.unshift(...applied);
+    const stream = isConflict(error) ? (error as JournalError).stream : undefined;
+    const outdated = stream && applied.find(({ receipt }) => receipt?.stream === stream);
+    if (outdated) outdated.reject?.(error);
+    this.#pending.unshift(...applied.filter((pending) => pending !== outdated));
     // After a conflict or an append with an unknown outcome, the history is the source of truth.
     if (this.#state !== 'writing') this.#stop(error);
     else if (isConflict(error)) void this.#load();

@@ -7,6 +7,7 @@
  */
 import type { Clock } from '@ds/clock';
 import { InFlightMap, type TraceContext } from '@ds/internal';
+import type { StreamWrite } from '@ds/journal';
 import type { SagaEvent } from '../core/history.ts';
 import { type IndexState, indexStateOf, STATES } from '../core/index-entry.ts';
 import { isPivotInDoubt, type RunCore } from '../core/run-core.ts';
@@ -50,11 +51,6 @@ export interface SagaExecutorOptions<Tx> {
 const STRANDED: IndexState = { state: 'parked', atMs: 0 };
 /** Index entries per read. */
 const PAGE = 100;
-
-interface NextRound {
-  readonly round: number;
-  readonly request?: number;
-}
 
 export class SagaExecutor<Tx> {
   readonly histories: HistoryStore<Tx>;
@@ -110,7 +106,11 @@ export class SagaExecutor<Tx> {
       deadlines: new Deadlines(clock),
       reserve: (run) => this.#admit(run) && ownership.holdsLease(),
     };
-    this.#retention = new Retention({ ...options, owners: () => ownership.names });
+    this.#retention = new Retention({
+      ...options,
+      isShared: shared !== undefined,
+      owners: () => ownership.names,
+    });
     this.#scanner = new DueSagaScanner({
       index,
       clock,
@@ -223,8 +223,9 @@ export class SagaExecutor<Tx> {
         return isNew;
       } catch (error) {
         if (!(error instanceof SagaError) || this.#isClosing) throw error;
-        // NOT_FOUND comes from a concurrent lookup, so retry. Other errors imply an existing saga.
+        // NOT_FOUND comes from a concurrent lookup or removal. Other errors imply an existing saga.
         if (error.code !== 'SAGA_NOT_FOUND') return false;
+        await this.#retention.removalElsewhere(id);
       }
     }
   }
@@ -246,7 +247,7 @@ export class SagaExecutor<Tx> {
     try {
       for (;;) {
         const run = this.find(id) ?? this.#load(id, this.histories.blank(definition, id));
-        let round: NextRound | undefined;
+        let round: { round: number } | undefined;
         let found = 'running' as 'nothing' | 'running' | 'ending';
         const replaceEnded = (ended: RunCore): RunCore => {
           round = this.#succeed(ended);
@@ -264,6 +265,7 @@ export class SagaExecutor<Tx> {
           if (found !== 'ending') return found === 'nothing';
         } catch (error) {
           if (!(error instanceof SagaError && error.code === 'SAGA_NOT_FOUND')) throw error;
+          await this.#retention.removalElsewhere(id);
         }
       }
     } finally {
@@ -272,55 +274,55 @@ export class SagaExecutor<Tx> {
   }
 
   /** Returns the fields by which a `started` event continues the history of `ended`. */
-  #succeed(ended: RunCore): NextRound {
+  #succeed(ended: RunCore): { round: number } {
     // Callers that still wait for the predecessor must not get the result of the new saga.
     this.#waiters.notify(ended, indexStateOf(ended));
-    const { round, lastRequest } = ended;
-    return { round: round + 1, ...(lastRequest > 0 && { request: lastRequest }) };
+    return { round: ended.round + 1 };
   }
 
   /**
-   * Applies the transactional request at `position`, unless the saga has done so already.
+   * Applies the request of a transaction, and appends `receipt` together with its events.
    * @param start what begins the saga if its id is free, starting with `started`
    * @param onExisting returns the event for a saga that exists, if there is to be one
+   * @returns false if the request causes no event, so that nothing was appended
    */
   async applyRequest(
     id: string,
-    position: number,
+    receipt: StreamWrite,
     start: { definition: Definition; events: readonly SagaEvent[]; reuseId: boolean } | undefined,
     onExisting: (core: RunCore) => SagaEvent | undefined,
-  ): Promise<void> {
-    const tagged = (event: SagaEvent, more?: NextRound): SagaEvent =>
-      ({ ...event, ...more, request: position }) as SagaEvent;
+  ): Promise<boolean> {
     const blank = (): RunCore => this.histories.blank(start!.definition, id);
     const release = await this.#retention.hold(id);
     try {
-      for (let isDone = false; !isDone; ) {
-        let round: NextRound | undefined;
+      for (;;) {
+        let round: { round: number } | undefined;
+        let outcome = 'unchanged' as 'changed' | 'unchanged' | 'ending';
         const replaceEnded = (ended: RunCore): RunCore => {
-          if (ended.lastRequest >= position) return ended;
           round = this.#succeed(ended);
           return blank();
         };
         const produce: EventProducer = (core) => {
-          isDone = true;
-          if (core.lastRequest >= position) return [];
+          outcome = 'changed';
           if (start && !core.hasStarted)
-            return [tagged(start.events[0]!, round), ...start.events.slice(1)];
-          // Its end is being written, and the next try replaces it.
-          isDone = !(start?.reuseId && core.ending);
-          const event = isDone ? onExisting(core) : undefined;
-          return event ? this.#withTakeover(core, tagged(event)) : [];
+            return [{ ...start.events[0]!, ...round } as SagaEvent, ...start.events.slice(1)];
+          // An end that is being written together with this request is replaced by the next try.
+          const isEnding = start?.reuseId && core.ending !== undefined;
+          const event = isEnding ? undefined : onExisting(core);
+          if (event) return this.#withTakeover(core, event);
+          outcome = isEnding ? 'ending' : 'unchanged';
+          return [];
         };
         const run = this.find(id) ?? this.#load(id, start && blank());
-        await this.#submitTo(run, produce, start?.reuseId ? replaceEnded : undefined).catch(
-          (error) => {
-            // For a start, this comes from a concurrent lookup.
-            if (!start || !(error instanceof SagaError) || error.code !== 'SAGA_NOT_FOUND')
-              throw error;
-            isDone = false;
-          },
-        );
+        try {
+          await this.#submitTo(run, produce, start?.reuseId ? replaceEnded : undefined, receipt);
+          if (outcome !== 'ending') return outcome === 'changed';
+        } catch (error) {
+          // For a start, this comes from a concurrent lookup or removal.
+          if (!start || !(error instanceof SagaError) || error.code !== 'SAGA_NOT_FOUND')
+            throw error;
+          await this.#retention.removalElsewhere(id);
+        }
       }
     } finally {
       release();
@@ -354,6 +356,7 @@ export class SagaExecutor<Tx> {
   async close(graceMs: number): Promise<void> {
     this.#isClosing = true;
     const filled = this.#scanner.close();
+    this.#retention.close();
     this.#driveAll();
     if (this.#runs.size > 0) {
       await new Promise<void>((resolve) => {
@@ -435,9 +438,10 @@ export class SagaExecutor<Tx> {
     run: ActiveRun<Tx>,
     produce: EventProducer,
     replaceEnded?: (ended: RunCore) => RunCore,
+    receipt?: StreamWrite,
   ): Promise<void> {
     return new Promise((resolve, reject) => {
-      run.enqueue({ produce, replaceEnded, resolve, reject });
+      run.enqueue({ produce, replaceEnded, receipt, resolve, reject });
       this.#drive(run);
     });
   }

@@ -53,6 +53,8 @@ export interface TogetherWith<Tx> {
 }
 
 const IDLE = 'saga-idle';
+/** The type of the record that seals a history before it is deleted; see retention.ts. */
+export const SEAL = 'expired';
 
 /** The cache holds up to this many sagas, each with a history of at least `MIN_CACHED_EVENTS`. */
 const MAX_CACHED = 100;
@@ -144,7 +146,7 @@ export class HistoryStore<Tx> {
     const { move, once = false, trace, stream = streamOf(id) } = options;
     let { with: together, notifications = [] } = options;
     if (move && index instanceof JournalIndex)
-      notifications = [...notifications, index.writeFor(id, move.to)];
+      notifications = [...notifications, index.writeFor(id, move.from, move.to)];
     else if (move) together = (tx) => index.move(tx, id, move.from, move.to);
     const records = events.map((event) => recordOf(event, trace));
     const write = { stream, expectedVersion: version, records };
@@ -219,9 +221,14 @@ export class HistoryStore<Tx> {
    * sagas exists, because that saga may still have to compensate and reads the order from the
    * events. A reused id therefore never meets old data.
    * @param endedAtMs the end of the saga that has expired, whose id another may have taken since
+   * @param seal is given the last record before the deletion, and returns false to call it off
    * @returns false if the saga must be kept
    */
-  async remove(id: string, endedAtMs: number): Promise<boolean> {
+  async remove(
+    id: string,
+    endedAtMs: number,
+    seal?: (last: JournalRecord | undefined) => Promise<boolean>,
+  ): Promise<boolean> {
     const { journal, services } = this.#options;
     const events = `saga-event/${id}`;
     if (services.size > 0 && (await journal.head(events)) > 0) {
@@ -232,7 +239,8 @@ export class HistoryStore<Tx> {
     }
     const last = await this.last(streamOf(id));
     // An interrupted removal has left no history.
-    if (last !== undefined && !isEndBy(last, endedAtMs)) return false;
+    if (last !== undefined && last.type !== SEAL && !isEndBy(last, endedAtMs)) return false;
+    if (seal && !(await seal(last))) return false;
     await journal.deleteStream(streamOf(id));
     return true;
   }
@@ -382,6 +390,7 @@ export class HistoryStore<Tx> {
   }
 
   async #decode(id: string, record: JournalRecord): Promise<RecordedEvent> {
+    if (record.type === SEAL) throw notFound(id);
     const event = { type: record.type, ...(record.data as object) } as SagaEvent;
     const isKept = event.type === 'ended' && event.kept;
     const result = isKept ? { result: await this.#options.index.result(id, event.step) } : {};

@@ -44,9 +44,26 @@ export class JournalIndex<Tx> implements RunIndex<Tx> {
     this.#journal = journal;
   }
 
-  /** The write that replaces `move`. */
-  writeFor(id: string, { state, atMs, owner }: IndexState): StreamWrite {
-    return { stream: streamOf(id), records: [{ type: state, data: { atMs, owner } }] };
+  /**
+   * The write that replaces `move`. That of a new saga conflicts until the entry of an expired one
+   * is gone, because the deletion of the stream would otherwise remove the new entry too.
+   */
+  writeFor(id: string, from: IndexState | undefined, to: IndexState): StreamWrite {
+    const { state, atMs, owner } = to;
+    const records = [{ type: state, data: { atMs, owner } }];
+    return { stream: streamOf(id), records, ...(from === undefined && { expectedVersion: 0 }) };
+  }
+
+  /** The last record of a saga's entry, if it has one. */
+  async lastRecord(id: string): Promise<JournalRecord | undefined> {
+    const last = this.#journal.read({ stream: streamOf(id), reverse: true, limit: 1 });
+    for await (const [record] of last) return record;
+    return undefined;
+  }
+
+  /** Deletes the entry that an interrupted removal has left without a history. */
+  removeOrphan(id: string): Promise<void> {
+    return this.#journal.deleteStream(streamOf(id));
   }
 
   move(): never {

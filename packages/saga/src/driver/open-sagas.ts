@@ -13,7 +13,7 @@ import {
   required,
   sharedByCopies,
 } from '@ds/internal';
-import { type Journal, openJournal } from '@ds/journal';
+import { type Journal, openJournal, type StreamWrite } from '@ds/journal';
 import type { KeyValueStore, Transaction } from '@ds/storage';
 import { isChoreography } from '../choreography/choreography.ts';
 import { Events } from '../choreography/events.ts';
@@ -172,8 +172,8 @@ export async function openWith<Tx>(
     const submit = executor.submit.bind(executor);
     listeners = new Listeners({ choreographies, journal, clock, sagas: opened, submit, onError });
     if (sagas.length > 0 && joinsTransactions(journal)) {
-      const apply = (request: SagaRequest, position: number): Promise<void> =>
-        Sagas.applyRequest(opened, request, position);
+      const apply = (request: SagaRequest, receipt: StreamWrite): Promise<boolean> =>
+        Sagas.applyRequest(opened, request, receipt);
       requests = new RequestReader({ journal, clock, apply, onError });
     }
   } catch (error) {

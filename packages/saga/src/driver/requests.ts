@@ -4,9 +4,8 @@
  * A transaction cannot append to a saga's history, because that needs the saga's state. So it appends
  * a *request* to one stream, and the workers apply the requests afterwards, in order for each saga.
  *
- * Every worker reads the requests from a shared checkpoint, so each may be handled several times. It
- * takes effect once: its event carries the request's position, and a saga ignores positions that it
- * has seen.
+ * Every worker reads the requests from a shared checkpoint, so several may try to apply each. Only
+ * one succeeds, because the outcome is appended together with a receipt (request-receipts.ts).
  *
  * A saga can refuse a request, as it can a direct call. The transaction has committed by then, so the
  * request is set aside in another stream, and reported.
@@ -17,6 +16,7 @@ import type { Journal, JournalRecord, StreamWrite } from '@ds/journal';
 import { SagaError } from '../errors.ts';
 import { isConflict } from '../journal-conflict.ts';
 import { RETRY_MS } from './constants.ts';
+import { laneOf, Receipts } from './request-receipts.ts';
 
 /** The data of a request's record. It has `start`, `signal` or both. */
 export interface SagaRequest {
@@ -75,17 +75,20 @@ export async function appendRequest(
 export interface RequestReaderOptions<Tx> {
   readonly journal: Journal<Tx>;
   readonly clock: Clock;
-  apply(request: SagaRequest, position: number): Promise<void>;
+  /** Appends `receipt` with the events of the request. Resolves to false if it causes none. */
+  apply(request: SagaRequest, receipt: StreamWrite): Promise<boolean>;
   onError(error: unknown): void;
 }
 
 export class RequestReader<Tx> {
   readonly #options: RequestReaderOptions<Tx>;
   readonly #closing = new AbortController();
+  readonly #receipts: Receipts<Tx>;
   readonly #running: Promise<void>;
 
   constructor(options: RequestReaderOptions<Tx>) {
     this.#options = options;
+    this.#receipts = new Receipts(options.journal);
     this.#running = this.#run();
   }
 
@@ -123,34 +126,47 @@ export class RequestReader<Tx> {
     }
   }
 
-  /** The requests of different sagas are applied concurrently. */
+  /** The requests of different lanes are applied concurrently. */
   async #applyAll(page: readonly JournalRecord[]): Promise<void> {
-    const last = new Map<unknown, Promise<void>>();
+    const last = new Map<string, Promise<void>>();
     for (const record of page) {
       if (record.type !== 'requested') continue;
-      const { id } = Object(record.data);
+      const lane = laneOf(Object(record.data).id);
+      const earlier = last.get(lane) ?? Promise.resolve();
       last.set(
-        id,
-        (last.get(id) ?? Promise.resolve()).then(() => this.#apply(record)),
+        lane,
+        earlier.then(() => this.#applyOnce(lane, record)),
       );
     }
     await Promise.allSettled(last.values());
     await Promise.all(last.values());
   }
 
-  async #apply({ data, position }: JournalRecord): Promise<void> {
+  async #applyOnce(lane: string, record: JournalRecord): Promise<void> {
+    const apply = (receipt: StreamWrite): Promise<void> => this.#apply(record, receipt);
+    for (;;) {
+      this.#closing.signal.throwIfAborted();
+      try {
+        return await this.#receipts.once(lane, record.position, apply);
+      } catch (error) {
+        // Another worker has handled a request of this lane, and perhaps this one.
+        if (!isConflict(error)) throw error;
+      }
+    }
+  }
+
+  async #apply({ data }: JournalRecord, receipt: StreamWrite): Promise<void> {
     const { journal, apply, onError } = this.#options;
     try {
       if (Object(data).format !== 1) throw new TypeError('the request has an unknown format');
-      await apply(data as SagaRequest, position);
+      if (!(await apply(data as SagaRequest, receipt))) await journal.append([receipt]);
     } catch (error) {
       const isInvalid = error instanceof TypeError || error instanceof RangeError;
       if (!isInvalid && (!(error instanceof SagaError) || error.code === 'SAGA_CLOSED'))
         throw error;
       const reason = error.message;
-      const records = [{ type: 'refused', id: String(position), data: { request: data, reason } }];
-      const { added } = await journal.append([{ stream: REFUSED, records }]);
-      if (added === 0) return;
+      const records = [{ type: 'refused', data: { request: data, reason } }];
+      await journal.append([{ stream: REFUSED, records }, receipt]);
       await journal.retain(REFUSED, { maxRecords: MAX_REFUSED });
       const message = `a request of a committed transaction was refused, and is kept in the stream '${REFUSED}': ${reason}`;
       console.warn(`@ds/saga: ${message}`);

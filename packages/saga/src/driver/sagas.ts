@@ -12,6 +12,7 @@ import {
   jsonEqual,
   number,
   oneOf,
+  partOfTransaction,
   signal as signalKind,
   startOperation,
   type TraceContext,
@@ -20,6 +21,7 @@ import {
   validator,
   word,
 } from '@ds/internal';
+import type { StreamWrite } from '@ds/journal';
 import type { Transaction } from '@ds/storage';
 import { ACT } from '../choreography/choreography.ts';
 import { recordable, type SagaEvent } from '../core/history.ts';
@@ -210,11 +212,20 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     input: NoInfer<Input>,
     options: StartOptions | undefined,
   ): Promise<Run<Results>>;
-  async start(
+  start(
     saga: Definition,
     id: string,
     input?: unknown,
     options?: StartOptions,
+  ): Promise<Run<unknown>> {
+    return partOfTransaction(options, this.#startDefined(saga, id, input, options));
+  }
+
+  async #startDefined(
+    saga: Definition,
+    id: string,
+    input: unknown,
+    options: StartOptions | undefined,
   ): Promise<Run<unknown>> {
     const starting = options === undefined ? options : checkOptions('start', options, START);
     return await this.#checkedStart(saga, id, input, undefined, starting);
@@ -257,14 +268,17 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
    * saga; if none is alive, the saga waits for one.
    * @throws {SagaError} `SAGA_UNKNOWN_DEFINITION` if no worker has ever registered it
    */
-  async startByName(
+  startByName(
     saga: string | SagaName,
     id: string,
     input?: unknown,
     options?: StartOptions,
   ): Promise<Run<unknown>> {
-    const starting = checkOptions('startByName', options, START);
-    return await this.#startNamed('startByName', saga, id, input, starting);
+    const start = async (): Promise<Run<unknown>> => {
+      const starting = checkOptions('startByName', options, START);
+      return await this.#startNamed('startByName', saga, id, input, starting);
+    };
+    return partOfTransaction(options, start());
   }
 
   /**
@@ -280,15 +294,23 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
    * await sagas.signalWithStart(cart, 'cart-ada', { input: 'ada', name: 'item', payload: 'book' });
    * ```
    */
-  async signalWithStart<Input = unknown, Results = unknown>(
+  signalWithStart<Input = unknown, Results = unknown>(
     saga: (Definition & Typed<Input, Results>) | string | SagaName,
     id: string,
     options: SignalWithStartOptions<NoInfer<Input>>,
   ): Promise<Run<Results>> {
+    return partOfTransaction(options, this.#signalWithStart(saga, id, options));
+  }
+
+  async #signalWithStart(
+    saga: Definition | string | SagaName,
+    id: string,
+    options: SignalWithStartOptions,
+  ): Promise<Run<never>> {
     const who = 'signalWithStart';
     const { input, name, payload, reuseId, transaction } = checkOptions(
       who,
-      options as SignalWithStartOptions,
+      options,
       SIGNAL_WITH_START,
     );
     const signalling = { name, payload: recordable(`${who}: the payload`, payload) };
@@ -376,12 +398,12 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     }
   }
 
-  /** Applies a request of a committed transaction. See requests.ts. */
+  /** Applies a request of a committed transaction. See `apply` in requests.ts. */
   static async applyRequest<Tx>(
     sagas: Sagas<Tx>,
     { id, start, signal }: SagaRequest,
-    position: number,
-  ): Promise<void> {
+    receipt: StreamWrite,
+  ): Promise<boolean> {
     argument('a request: the id', id, idKind);
     sagas.#checkOpen();
     const executor = sagas.#executor;
@@ -390,7 +412,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
       payload: recordable('a request: the payload', signal.payload),
     };
     if (start === undefined) {
-      return executor.applyRequest(id, position, undefined, (core) =>
+      return executor.applyRequest(id, receipt, undefined, (core) =>
         signalEvent(core, signalling!),
       );
     }
@@ -405,7 +427,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     const events: SagaEvent[] = [{ type: 'started', saga: name, version, input, atMs, by }];
     if (signalling) events.push(signalEvent(executor.histories.blank(definition, id), signalling));
     const reuseId = start.reuseId && !(await executor.histories.isChoreography(id));
-    await executor.applyRequest(id, position, { definition, events, reuseId }, (core) => {
+    return executor.applyRequest(id, receipt, { definition, events, reuseId }, (core) => {
       if (signalling) return signalFor(definition, core, signalling);
       if (core.definition.name === name && jsonEqual(core.firstInput, input)) return undefined;
       const message = `the id '${id}' is in use by a different saga or with a different input; choose another id`;
@@ -560,11 +582,15 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
    * name: `'manager/approve'`. In a fan-out, it is `'lines/3/approve'`.
    * @throws {SagaError} `SAGA_NOT_POSSIBLE`, for example if the saga has continued without it
    */
-  async signal(
+  signal(id: string, name: string, payload?: unknown, options?: SendSignalOptions): Promise<void> {
+    return partOfTransaction(options, this.#signal(id, name, payload, options));
+  }
+
+  async #signal(
     id: string,
     name: string,
-    payload?: unknown,
-    options?: SendSignalOptions,
+    payload: unknown,
+    options: SendSignalOptions | undefined,
   ): Promise<void> {
     argument('signal: the name', name, text);
     const given = recordable('signal: the payload', payload);
