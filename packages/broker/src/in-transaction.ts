@@ -1,5 +1,5 @@
 /** Appends that join the caller's transaction, on the journals that support it. */
-import { type Validator, validator } from '@ds/internal';
+import { CLUSTER_TRANSACTION, type Validator, validator } from '@ds/internal';
 import type { StreamWrite } from '@ds/journal';
 
 export interface AppendOrder {
@@ -27,12 +27,12 @@ export interface JoinsTransactions {
   appendOnceIn?: AppendIn;
 }
 
-const CLUSTER_SCOPE = /* @__PURE__ */ Symbol.for('@ds/cluster/transaction');
+const NO_ORDER: AppendOrder = { orderKey: undefined };
 
 export const transaction: Validator<object> = validator(
   "the tx of a cluster's store, a pg client in a transaction, or a transaction of Drizzle, Kysely, Knex or Prisma",
   (value) =>
-    [CLUSTER_SCOPE, 'query', 'executeQuery', 'raw', '$queryRawUnsafe'].some(
+    [CLUSTER_TRANSACTION, 'query', 'executeQuery', 'raw', '$queryRawUnsafe'].some(
       (member) => (value as Record<string | symbol, unknown> | null)?.[member] !== undefined,
     ),
 );
@@ -61,9 +61,14 @@ export async function appendByKey<Item extends { readonly key?: string | null | 
       'transaction requires the PostgreSQL journal or that of a cluster; on another, pass writes() to journal.append',
     );
   }
+  const keyOf = (item: Item) => (journal.appendOnceIn ? (item?.key ?? undefined) : undefined);
+  if (items.length > 0 && items.every((item) => keyOf(item) === undefined)) {
+    await journal.appendIn(given, writesOf(items), NO_ORDER);
+    return;
+  }
   const groups = new Map<string | undefined, Item[]>();
   for (const item of items) {
-    const key = journal.appendOnceIn ? (item?.key ?? undefined) : undefined;
+    const key = keyOf(item);
     if (!groups.get(key)?.push(item)) groups.set(key, [item]);
   }
   // All are validated before the first is appended.

@@ -24,8 +24,9 @@ import { InboxUpkeep } from './inbox-upkeep.ts';
 import { Indexer } from './indexer.ts';
 import type { Grant, Outcome, Policy } from './job-transitions.ts';
 import { missingRecord, QueueLog, type QueuePorts } from './log.ts';
+import { OutboxUpkeep } from './outbox-upkeep.ts';
 import { Ownership } from './ownership.ts';
-import { readChanges, sizeOf } from './records.ts';
+import { readChanges, type Submission, sizeOf } from './records.ts';
 import { Scheduler } from './scheduler.ts';
 import { TimeSlice } from './time-slice.ts';
 import type { Run, Worker, WorkerHost } from './worker.ts';
@@ -53,6 +54,8 @@ const MAX_EXCERPTS = 3;
  * owner.
  */
 const MAX_UNFOLLOWED_JOBS = 10_000;
+/** A producer admits about this size of jobs at a time for the transactions of a cluster. */
+const ADMISSION_STEP_SIZE = 2 ** 18;
 
 /** The attempts to commit one batch, with the counters from before the first. */
 interface Round {
@@ -83,6 +86,7 @@ export class Dispatcher implements WorkerHost {
   readonly #indexer: Indexer;
   readonly #follower: Follower;
   readonly #upkeep: InboxUpkeep;
+  readonly #outboxUpkeep: OutboxUpkeep;
   readonly #ports: QueuePorts;
   readonly #timer: DeadlineTimer;
   readonly #slice: TimeSlice;
@@ -150,6 +154,13 @@ export class Dispatcher implements WorkerHost {
     this.#ports = ports;
     const admit = (): Promise<void> => this.#admitApart();
     this.#upkeep = new InboxUpkeep({ log, clock, admit, report: pool.report });
+    this.#outboxUpkeep = new OutboxUpkeep({
+      log,
+      clock,
+      closing: this.#closing.signal,
+      admit: () => this.#admitApart(ADMISSION_STEP_SIZE),
+      report: pool.report,
+    });
     this.#slice = new TimeSlice(clock);
     this.#timer = new DeadlineTimer(clock, () => {
       this.wake();
@@ -167,6 +178,24 @@ export class Dispatcher implements WorkerHost {
     this.pool.workers.add(worker);
     this.#isStale = true;
     this.wake();
+    void this.#checkPermission();
+  }
+
+  /** An idle worker writes nothing, so only the first job would show that it may not. */
+  async #checkPermission(): Promise<void> {
+    const { journal } = this.#ports;
+    const error = 'refusalToWrite' in journal && (await journal.refusalToWrite?.(this.log.stream));
+    if (!error) return;
+    this.pool.report(error);
+    this.pool.fail(error, true);
+    this.wake();
+  }
+
+  /** Records jobs that a transaction of a cluster may commit. */
+  addedInTransaction(jobs: readonly Submission[]): void {
+    // The records of a worker of 0.4.0 would have to be replayed at every step.
+    if (this.pool.workers.size > 0 || !this.#ports.isUpgraded()) return;
+    this.#outboxUpkeep.added(jobs.reduce((sum, job) => sum + sizeOf(job), 0));
   }
 
   update(run: Run, outcome: Outcome): Promise<number | undefined> {
@@ -194,6 +223,7 @@ export class Dispatcher implements WorkerHost {
     await this.#committer.trimming;
     await this.#archiveTrim;
     await this.#upkeep.task;
+    await this.#outboxUpkeep.task;
     await this.#indexer.close();
     await this.log.close();
   }
@@ -300,8 +330,9 @@ export class Dispatcher implements WorkerHost {
   }
 
   /** Another dispatcher does it, so that neither its failure nor its memory affects this one. */
-  async #admitApart(): Promise<void> {
+  async #admitApart(maxSize = Number.POSITIVE_INFINITY): Promise<void> {
     const other = new Dispatcher(this.name, this.#ports, { ...this.policy, whenRemoved: 'fail' });
+    other.#admission.maxSize = maxSize;
     try {
       await other.submit({ decide: () => {}, needsSync: true, size: 0, terms: [] });
     } finally {

@@ -25,6 +25,8 @@ function removed(jobs: string, options?: ErrorOptions): BrokerError {
 }
 
 export class Admission {
+  /** One drain stops after the record with which its jobs reach this size. */
+  maxSize: number = Number.POSITIVE_INFINITY;
   readonly #log: QueueLog;
   readonly #policy: Policy;
   readonly #excerpt: Excerpt;
@@ -100,6 +102,7 @@ export class Admission {
     let jobs: Submission[] = [];
     let completions: Completion[] = [];
     let size = 0;
+    let total = 0;
     let version = after ?? 0;
     const flush = async (): Promise<void> => {
       if (log.backlog.isExcerpt) {
@@ -133,6 +136,8 @@ export class Admission {
         size += added;
         if (record.version === UNRELAYED) this.#hasUnrelayed = true;
         else version = record.version;
+        total += added;
+        if (total >= this.maxSize) return flush();
       }
     }
     if (jobs.length + completions.length > 0 || after === undefined) await flush();

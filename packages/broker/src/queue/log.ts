@@ -34,6 +34,8 @@ export interface QueuePorts {
   readonly journal: Pick<Journal<never>, 'append' | 'read' | 'head' | 'retain'> & {
     readonly lockStream?: LockStream;
     findVersion?(stream: string, id: string): Promise<number>;
+    /** Resolves to the error that any append to the stream would get for lack of a permission. */
+    refusalToWrite?(stream: string): Promise<unknown>;
     peek?(stream: string, after: number | undefined): AsyncIterable<readonly JournalRecord[]>;
   };
   readonly store: KeyValueStore;

@@ -12,6 +12,7 @@ import {
   offAbort,
   onAbort,
   orAborted,
+  partOfTransaction,
   runOperation,
   signal,
   type TraceContext,
@@ -157,14 +158,22 @@ class WorkQueue<Data> implements Queue<Data> {
     return this.#closing !== undefined;
   }
 
-  async add(data: Data, options?: AddOptions): Promise<string> {
+  add(data: Data, options?: AddOptions): Promise<string> {
+    return partOfTransaction(options, this.#addOne(data, options));
+  }
+
+  addMany(jobs: readonly NewJob<Data>[], options?: TransactionOptions): Promise<string[]> {
+    return partOfTransaction(options, this.#addMany(jobs, options));
+  }
+
+  async #addOne(data: Data, options?: AddOptions): Promise<string> {
     const { transaction, ...rest } =
       options === undefined ? NO_OPTIONS : checkOptions('add', options, ADD);
     const ids = await this.#add([this.#submission('add', data, rest)], transaction);
     return ids[0] as string;
   }
 
-  async addMany(jobs: readonly NewJob<Data>[], options?: TransactionOptions): Promise<string[]> {
+  async #addMany(jobs: readonly NewJob<Data>[], options?: TransactionOptions): Promise<string[]> {
     const { transaction } = checkOptions('addMany', options, TRANSACTION);
     return this.#add(this.#submissions('addMany', jobs), transaction);
   }
@@ -418,6 +427,7 @@ class WorkQueue<Data> implements Queue<Data> {
     await appendByKey(journal, transaction, this.name, jobs, (some) =>
       this.#writes(some, needsIds),
     );
+    if (!needsIds) this.#dispatcher.addedInTransaction(jobs);
     return jobs.map(({ id }) => id);
   }
 

@@ -5,6 +5,7 @@ import {
   checkOptions,
   DeadlineTimer,
   invokeSafely,
+  partOfTransaction,
   type RunningOperation,
   required,
   startOperation,
@@ -92,7 +93,7 @@ class Context implements FullJobContext {
   }
 
   get complete(): FullJobContext['complete'] {
-    return (options) => this.#run.worker.complete(this.#run, options);
+    return (options) => partOfTransaction(options, this.#run.worker.complete(this.#run, options));
   }
 
   get signal(): AbortSignal {

@@ -9,6 +9,7 @@ import {
   integer,
   number,
   orAborted,
+  partOfTransaction,
   runOperation,
   runUntraced,
   signal,
@@ -133,7 +134,7 @@ export class Topic<V = unknown, Tx = Transaction> {
    * Appends the messages atomically and durably. After an abort, they may still be appended.
    * @throws {BrokerError} `BROKER_TOO_LARGE` for a message, or a batch that the journal rejects
    */
-  async publish(
+  publish(
     messages: NewMessage<V> | readonly NewMessage<V>[],
     options?: {
       /** Ends the wait. The messages may still be appended. */
@@ -144,6 +145,13 @@ export class Topic<V = unknown, Tx = Transaction> {
        */
       readonly transaction?: object | undefined;
     },
+  ): Promise<Published> {
+    return partOfTransaction(options, this.#publish(messages, options));
+  }
+
+  async #publish(
+    messages: NewMessage<V> | readonly NewMessage<V>[],
+    options: Parameters<Topic['publish']>[1],
   ): Promise<Published> {
     const { signal: aborted, transaction: joined } = checkOptions('publish', options, {
       signal,

@@ -182,6 +182,7 @@ export async function connectWithClock(
     onProblem,
     zone,
     admission,
+    hasGrants: id !== undefined,
   });
   if (leader !== undefined) client.setLeader(leader);
   return client;

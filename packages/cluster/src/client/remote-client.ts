@@ -49,6 +49,8 @@ export interface RemoteClientOptions {
   readonly zone?: string | undefined;
   /** @default the token is never refused */
   readonly admission?: Admission | undefined;
+  /** Whether the token is a named one, whose grants limit the client. @default false */
+  readonly hasGrants?: boolean | undefined;
   /** For simulations, which cannot wait for an import. */
   readonly storesModule?: StoresModule | undefined;
 }
@@ -69,6 +71,7 @@ export class RemoteClient extends ClusterApi {
   readonly #client: RaftClient;
   readonly #transport: Transport;
   readonly #admission: Admission | undefined;
+  readonly #hasGrants: boolean;
   readonly #clock: Clock;
   readonly #random: () => number;
   readonly #onProblem: (problem: string) => void;
@@ -88,6 +91,7 @@ export class RemoteClient extends ClusterApi {
     storesModule,
     zone,
     admission,
+    hasGrants = false,
     ...options
   }: RemoteClientOptions) {
     const { transport, clock, random = Math.random } = options;
@@ -109,6 +113,7 @@ export class RemoteClient extends ClusterApi {
     this.#client = client;
     this.#transport = transport;
     this.#admission = admission;
+    this.#hasGrants = hasGrants;
     this.#clock = clock;
     this.#random = random;
     this.#servers = options.servers;
@@ -230,7 +235,7 @@ export class RemoteClient extends ClusterApi {
   }
 
   protected openJournal(clock: Clock): ClusterJournal {
-    return openClientJournal({
+    const opened = openClientJournal({
       clock,
       propose: (command, options) => this.apply(command, options),
       query: async (journal, { signal }) => {
@@ -238,6 +243,14 @@ export class RemoteClient extends ClusterApi {
         return this.whileOpen(signal, (until) => this.#client.query(question, { signal: until }));
       },
     });
+    // Queues find this method by its name. An append without records changes nothing. Any other
+    // failure says nothing about the grants, and the queue's own calls report it.
+    const refusalToWrite = (stream: string): Promise<unknown> =>
+      opened.append([{ stream, records: [] }]).then(
+        () => undefined,
+        (error: Error) => (isRefusal(error.cause) ? error : undefined),
+      );
+    return this.#hasGrants ? Object.assign(opened, { refusalToWrite }) : opened;
   }
 
   protected openKv(): Kv {

@@ -205,6 +205,17 @@ describe('on one member', () => {
     await expect(tokens.create('other', ['read:key:k'])).rejects.toMatchObject(refusal);
   });
 
+  it('stops a worker that may only read its queue, although the queue is empty', async () => {
+    const { member, client } = await start('read:queue:q');
+    await openQueue(member, 'q');
+    const errors: unknown[] = [];
+    const queue = await openQueue(client, 'q');
+    const worker = queue.work(() => {}, { onError: (error) => void errors.push(error) });
+    await expect(worker.done).rejects.toThrow(DENIED);
+    expect(errors).toHaveLength(1);
+    expect((await queue.counts()).waiting).toBe(0);
+  });
+
   it('queues, topics, sagas and contended locks work within their grants', async () => {
     const grants = [
       'write:queue:q',
