@@ -34,7 +34,9 @@ export class Appends {
     const maxBytes = Math.min(MAX_PAYLOAD_BYTES, this.#router.network.maxBytes - 4_096);
     const key = orderKey && SPACE.data + byteString(utf8(orderKey)).slice(0, MAX_ORDER_KEY_BYTES);
     let bytes = 0;
-    for (const payload of writes.flatMap((write) => encodePayloads(write, maxBytes))) {
+    const payloads: Uint8Array[] = [];
+    for (const write of writes) payloads.push(...encodePayloads(write, maxBytes));
+    for (const payload of payloads) {
       if (payload.length > maxBytes) {
         const message = `a job, message or signal in a transaction must have at most ${maxBytes} bytes, got ${payload.length}; store the data under a key, and pass that key`;
         throw new TxnError('TXN_TOO_LARGE', message);

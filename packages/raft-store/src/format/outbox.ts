@@ -1,20 +1,28 @@
 /**
  * The bytes of the outbox. A commit appends *payloads*, each of which holds records for one stream
- * of the journal. The shard stores a payload as an *entry*, behind the leader's time.
+ * of the journal. The shard stores a payload as an *entry*, in a block with those of the same command.
  *
+ *     block     the leader's time, and a list of payloads as fields
  *     payload   version (a byte, 1), the stream, and a list of records
- *     record    a JSON object with `type`, `id` and `metadata`; 1 if the data is bytes, else 0; the data
+ *     record    the type; a JSON object with `id` and `metadata`, or nothing if it has neither;
+ *               1 if the data is bytes, else 0; the data
  */
 
+import { pooledText } from '@ds/internal';
 import type { NewRecord, StreamWrite } from '@ds/journal';
 import { RESERVED_PREFIX } from '@ds/kv/intents';
-import { Decoder, decode, type Encoder, encode, textOf, utf8 } from './codec.ts';
+import { Decoder, decode, type Encoder, encode, NOTHING, textOf } from './codec.ts';
 import { bytesOf, type Key, numberText, SPACE } from './keys.ts';
 
 export interface OutboxEntry {
   /** By the clock of the leader that applied the commit. */
   readonly timeMs: number;
   readonly payload: Uint8Array;
+}
+
+interface Block {
+  readonly timeMs: number;
+  readonly payloads: readonly Uint8Array[];
 }
 
 /** The outbox holds the offsets from `start` up to `end`, which is excluded. */
@@ -33,6 +41,7 @@ export const MAX_PAYLOAD_BYTES = 950_000;
  */
 export const ONCE_PREFIX: Key = `${SPACE.data}${RESERVED_PREFIX}once/`;
 const VERSION = 1;
+const PLAIN = { id: undefined, metadata: undefined };
 
 export function outboxKey(offset: number): Uint8Array {
   return bytesOf(SPACE.outbox + numberText(offset));
@@ -43,7 +52,7 @@ export function encodePayloads({ stream, records }: StreamWrite, maxBytes: numbe
   if (records.length === 0) return [];
   const payload = encode((out) => {
     out.byte(VERSION);
-    out.field(utf8(stream));
+    out.field(pooledText(stream));
     out.list(records, writeRecord);
   }, undefined);
   if (payload.length <= maxBytes || records.length === 1) return [payload];
@@ -73,24 +82,28 @@ function readStream(input: Decoder): string {
 
 function writeRecord(out: Encoder, { type, id, metadata, data = null }: NewRecord): void {
   const isBytes = ArrayBuffer.isView(data);
-  out.field(utf8(JSON.stringify({ type, id, metadata })));
+  const isPlain = id === undefined && metadata === undefined;
+  out.field(pooledText(type));
+  out.field(isPlain ? NOTHING : pooledText(JSON.stringify({ id, metadata })));
   out.byte(Number(isBytes));
-  out.field(isBytes ? (data as Uint8Array) : utf8(JSON.stringify(data)));
+  out.field(isBytes ? (data as Uint8Array) : pooledText(JSON.stringify(data)));
 }
 
 function readRecord(input: Decoder): NewRecord {
-  const { type, id, metadata } = Object(JSON.parse(textOf(input.field())));
+  const type = textOf(input.field());
+  const more = input.field();
+  const { id, metadata } = more.length === 0 ? PLAIN : Object(JSON.parse(textOf(more)));
   const data = input.byte() === 1 ? input.field() : JSON.parse(textOf(input.field()));
   return { type, id, metadata, data };
 }
 
-export function writeEntry(out: Encoder, { timeMs, payload }: OutboxEntry): void {
+export function writeBlock(out: Encoder, { timeMs, payloads }: Block): void {
   out.integer(timeMs);
-  out.bytes(payload);
+  out.list(payloads, (_, payload) => out.field(payload));
 }
 
-export function readEntry(input: Decoder): OutboxEntry {
-  return { timeMs: input.integer(), payload: input.bytes(input.remaining) };
+export function readBlock(input: Decoder): Block {
+  return { timeMs: input.integer(), payloads: input.list(() => input.field()) };
 }
 
 export function writeBounds(out: Encoder, { start, end }: OutboxBounds): void {

@@ -16,16 +16,9 @@
  * trims its stream.
  */
 import { sleep } from '@ds/clock';
-import type { Journal, NewRecord, StreamWrite } from '@ds/journal';
+import type { Journal, JournalRecord, NewRecord, StreamWrite } from '@ds/journal';
 import type { Router } from '../coordinator/router.ts';
-import { decode } from '../format/codec.ts';
-import {
-  decodePayload,
-  MAX_PAYLOAD_BYTES,
-  type OutboxEntry,
-  outboxKey,
-  readEntry,
-} from '../format/outbox.ts';
+import { decodePayload, MAX_PAYLOAD_BYTES, type OutboxEntry } from '../format/outbox.ts';
 import { codeOf, messageOf } from '../waiting.ts';
 import { POLL_MS, type ShardServer } from './server.ts';
 
@@ -52,11 +45,16 @@ export interface Receipt {
 const RECEIPTS = 'ds-outbox';
 const ENTRIES_PER_APPEND = 500;
 /** Covers the framing that the journal adds to an entry. */
-const ENTRY_OVERHEAD_BYTES = 16;
+const ENTRY_OVERHEAD_BYTES = 24;
 const ENTRIES_PER_TRIM = 1_000;
 const RECEIPTS_PER_TRIM = 256;
-/** Under load, a pause after each append lets the next one carry the entries of many commits. */
-const LINGER_MS = 5;
+/**
+ * A pause after each append lets the next one carry the entries of many commits. It grows with the
+ * load, because an append is a round of Raft however few entries it has.
+ */
+const MIN_LINGER_MS = 5;
+const MAX_LINGER_MS = 30;
+const LINGER_MS_PER_ENTRY = 1;
 
 export class Relay {
   readonly #parts: RelayParts;
@@ -101,7 +99,14 @@ export class Relay {
       receipt = await this.#relay(receipt, next, entries);
       next = receipt.end;
       server.relayedEnd = next;
-      if (entries.length < ENTRIES_PER_APPEND) await sleep(router.clock, LINGER_MS, router.closed);
+      // A backlog, or a stream of large entries, fills the next append without a pause.
+      if (outbox.end - next >= ENTRIES_PER_APPEND || bytesIn(entries) > MAX_PAYLOAD_BYTES / 4)
+        continue;
+      const lingerMs = Math.min(
+        MIN_LINGER_MS + LINGER_MS_PER_ENTRY * (entries.length - 1),
+        MAX_LINGER_MS,
+      );
+      await sleep(router.clock, lingerMs, router.closed);
     }
   }
 
@@ -114,8 +119,10 @@ export class Relay {
     const { start, end } = state.outbox;
     // Everything that the receipt covers has been trimmed, so every stored entry is new.
     if (receipt.end <= start) return start;
-    const timeAt = (offset: number): number =>
-      decode(readEntry, reader.get(outboxKey(offset))!).timeMs;
+    const timeAt = (offset: number): number => {
+      const [entry] = state.outbox.entriesFrom(reader, offset);
+      return entry!.timeMs;
+    };
     // The shard has the receipt's last entry, and it is the same entry, not a later one at its
     // offset.
     if (receipt.end <= end && timeAt(receipt.end - 1) === receipt.timeMs) return receipt.end;
@@ -169,11 +176,7 @@ export class Relay {
   async #lastReceipt(): Promise<Receipt> {
     const { journal, router } = this.#parts;
     const last = { stream: this.#stream, reverse: true, limit: 1, signal: router.closed };
-    for await (const [record] of journal().read(last)) {
-      const { format, end, timeMs } = Object(record!.data);
-      if (format === 1) return { version: record!.version, end, timeMs };
-      throw new Error(`the last record of '${this.#stream}' is not a receipt of this release`);
-    }
+    for await (const [record] of journal().read(last)) return readReceipt(record!);
     return { version: 0, end: 0, timeMs: 0 };
   }
 
@@ -190,12 +193,11 @@ export class Relay {
     const { reader, state } = this.#parts.server.machine;
     if (offset < state.outbox.start) return [];
     const entries: OutboxEntry[] = [];
-    const bounds = { gte: outboxKey(offset), lt: outboxKey(state.outbox.end) };
     let bytes = 0;
-    for (const { value } of reader.range({ ...bounds, limit: ENTRIES_PER_APPEND })) {
-      bytes += value.length + ENTRY_OVERHEAD_BYTES;
+    for (const entry of state.outbox.entriesFrom(reader, offset)) {
+      bytes += entry.payload.length + ENTRY_OVERHEAD_BYTES;
       if (bytes > MAX_PAYLOAD_BYTES && entries.length > 0) break;
-      entries.push(decode(readEntry, value));
+      if (entries.push(entry) === ENTRIES_PER_APPEND) break;
     }
     return entries;
   }
@@ -218,4 +220,18 @@ export class Relay {
     const createdIn = config!.creationEpochs?.[shard] ?? 0;
     return `${RECEIPTS}/${this.#parts.router.storeId}.${shard}.${createdIn}`;
   }
+}
+
+export function readReceipt({
+  stream,
+  version,
+  data,
+}: Pick<JournalRecord, 'stream' | 'version' | 'data'>): Receipt {
+  const { format, end, timeMs } = Object(data);
+  if (format === 1) return { version, end, timeMs };
+  throw new Error(`the last record of '${stream}' is not a receipt of this release`);
+}
+
+function bytesIn(entries: readonly OutboxEntry[]): number {
+  return entries.reduce((sum, { payload }) => sum + payload.length, 0);
 }

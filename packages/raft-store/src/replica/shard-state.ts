@@ -96,6 +96,7 @@ export class ShardState {
 
   saveCounters(changes: Transaction): void {
     changes.put(COUNTERS_KEY, encode(writeCounters, this.counters));
+    this.outbox.save(changes);
   }
 
   /** A new layout goes into the change log, where it tells the feed to change shards. */
