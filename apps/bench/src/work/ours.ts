@@ -8,7 +8,7 @@ import { ORDER, report, setting } from './workload.ts';
 const count = setting('members');
 await withMembers(count, async (cluster) => {
   const shop = await cluster.store('shop', { topology: 'raft' }, { encoding: 'json' });
-  const mails = await openQueue(cluster, 'mails');
+  let mails = await openQueue(cluster, 'mails');
   let jobs = 0;
   await report(
     { name: '@ds/cluster', version: ownVersion('@ds/cluster'), configuration: `members: ${count}` },
@@ -19,10 +19,16 @@ await withMembers(count, async (cluster) => {
       });
       jobs += Number(hasJob);
     },
-    async () => {
-      // Each add is one record of the queue's inbox.
-      const inbox = mails.writes([{ data: null }])[0]!.stream;
-      while ((await cluster.journal.head(inbox)) < jobs) await setTimeout(1);
+    {
+      async awaitJobs() {
+        // Each add is one record of the queue's inbox.
+        const inbox = mails.writes([{ data: null }])[0]!.stream;
+        while ((await cluster.journal.head(inbox)) < jobs) await setTimeout(1);
+      },
+      async reset() {
+        await mails.close();
+        mails = await openQueue(cluster, 'mails');
+      },
     },
   );
 });

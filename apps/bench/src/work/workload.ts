@@ -4,8 +4,8 @@ import { COST, PLAIN, WITH_JOB } from './names.ts';
 
 export const CALLERS = 64;
 export const ORDER: { readonly item: string } = { item: 'x'.repeat(100) };
-const WARM_UP_MS = 1_500;
-const MEASURE_MS = 1_000;
+const WARM_UP_MS = 3_000;
+const MEASURE_MS = 2_000;
 
 export function setting(name: string): number {
   return Number(process.argv.find((each) => each.startsWith(`--${name}=`))?.split('=')[1]);
@@ -27,19 +27,29 @@ export async function rateOf(
   return (1_000 * calls) / (performance.now() - startMs);
 }
 
+interface Hooks {
+  /** Waits until the queue has all jobs. Its time counts. */
+  awaitJobs?(): Promise<void>;
+  /** Stops the background work for those jobs, which would slow the measurement without them. */
+  reset?(): Promise<void>;
+}
+
 /** Alternates the two kinds, so that both see the same state of the machine. */
 export async function report(
   about: Omit<RoundReport, 'figures'>,
   place: (id: number, hasJob: boolean) => Promise<unknown>,
-  awaitJobs?: () => Promise<void>,
+  { awaitJobs, reset }: Hooks = {},
 ): Promise<void> {
   let id = 0;
-  const rate = (hasJob: boolean, ms: number): Promise<number> =>
-    rateOf(
+  const rate = async (hasJob: boolean, ms: number): Promise<number> => {
+    const perSecond = await rateOf(
       () => place(++id, hasJob),
       (elapsedMs) => elapsedMs >= ms,
       hasJob ? awaitJobs : undefined,
     );
+    if (hasJob) await reset?.();
+    return perSecond;
+  };
   for (const hasJob of [false, true]) await rate(hasJob, WARM_UP_MS);
   let [plain, withJob] = [0, 0];
   for (let turn = 0; turn < 2; turn += 1) {
