@@ -19,7 +19,7 @@ const FIRST_SEEDS: Record<string, number> = {
   'a new global index gets no entries for existing records': 0,
   'a member is removed without handing over its replicas': 1,
   'a command waits for moves that are complete': 0,
-  'a new leader relays the entries that its receipt covers': 93,
+  'a new leader relays the entries that its receipt covers': 92,
   'a backup does not wait for the outboxes': 91,
   "a transaction's range returns expired keys": 97,
   'a put makes an expiring key permanent': 95,

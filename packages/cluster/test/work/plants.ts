@@ -5,6 +5,7 @@ import { Router } from '../../../raft-store/src/coordinator/router.ts';
 import { StoreAttempt } from '../../../raft-store/src/coordinator/transaction.ts';
 // @boundaries-ignore the test reaches into the store's protocol
 import { Relay } from '../../../raft-store/src/replica/relay.ts';
+import { Instant } from '../../src/backup/instant.ts';
 import { replacing } from '../raft-store/plants.ts';
 import { runWork } from './scenario.ts';
 
@@ -31,6 +32,29 @@ export const WORK_PLANTS: Readonly<Record<string, ReturnType<typeof replacing>>>
       async function (this: Router, ...given) {
         return { ...(await sound.apply(this, given)), outboxEnd: 0 };
       },
+    runWork,
+  ),
+  'a backup reads the journal before it pauses the stores': replacing(
+    Instant,
+    'take',
+    (sound) => async (host, stores, hasState, signal) => {
+      const early = await sound(host, [], hasState, signal);
+      const instant = await sound(host, stores, false, signal);
+      instant.state = early.state;
+      return instant;
+    },
+    runWork,
+  ),
+  'a backup takes the journal from a later cut than the stores': replacing(
+    Instant,
+    'take',
+    (sound) => async (host, stores, hasState, signal) => {
+      const instant = await sound(host, stores, hasState, signal);
+      instant.releaseState();
+      await using late = await sound(host, stores, hasState, signal);
+      [instant.state, late.state] = [late.state, undefined];
+      return instant;
+    },
     runWork,
   ),
 };

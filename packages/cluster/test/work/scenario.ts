@@ -22,6 +22,8 @@ import { collect, contentsOf } from '../backup/contents.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';
 
 const CHAOS_MS = 2_500;
+/** A backup yields its magic number and its manifest, and then takes its cut. */
+const CHUNKS_BEFORE_CUT = 2;
 const EXPECTED = /^(KV_(UNAVAILABLE|UNCERTAIN|CLOSED)|TXN_(UNAVAILABLE|TIMEOUT)|JOURNAL_FAILED)$/;
 const ALTERATIONS: readonly StoreChanges[] = [
   { shards: 3 },
@@ -35,6 +37,8 @@ export interface WorkRun {
   readonly redeliveries: number;
   readonly snapshots: number;
   readonly backups: number;
+  /** Of the counters that advance in lockstep. */
+  readonly steps: number;
   readonly crashes: number;
   readonly events: number;
 }
@@ -69,8 +73,9 @@ export async function runWork(seed: number): Promise<WorkRun> {
     name: string,
     maxRestMs: number,
     work: (id: string) => Promise<unknown>,
+    goesOn = () => isWriting,
   ) => {
-    for (let serial = 0; isWriting; serial += 1) {
+    for (let serial = 0; goesOn(); serial += 1) {
       await work(`${name}${serial}`).catch((error) => {
         if (!EXPECTED.test(error?.code)) throw error;
       });
@@ -130,6 +135,26 @@ export async function runWork(seed: number): Promise<WorkRun> {
     ]);
     step += 1;
   };
+  /** Only a backup can tell the counters apart, so they advance only while it takes its cut. */
+  async function* inLockstep(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    let isCutting = isWriting;
+    let advancing: Promise<void> | undefined;
+    let count = 0;
+    try {
+      for await (const chunk of chunks) {
+        count += 1;
+        if (count === CHUNKS_BEFORE_CUT) {
+          advancing = repeat('', 8, lockstep, () => isCutting);
+          // It is awaited below, and must not count as unhandled until then.
+          void Promise.allSettled([advancing]);
+        } else if (count > CHUNKS_BEFORE_CUT) isCutting = false;
+        yield chunk;
+      }
+    } finally {
+      isCutting = false;
+      await advancing;
+    }
+  }
 
   let snapshots = 0;
   const exportAll = async (): Promise<void> => {
@@ -158,7 +183,7 @@ export async function runWork(seed: number): Promise<WorkRun> {
 
   let backups = 0;
   const backUp = async (): Promise<void> => {
-    const bytes = await collect(backupStores(operator));
+    const bytes = await collect(inLockstep(backupStores(operator)));
     const { shop = {}, other: second = {} } = await contentsOf(bytes);
     const records = await journalOf(await collect(extractClusterState(bytes)));
     const orders = Object.keys(shop).flatMap((key) =>
@@ -206,7 +231,6 @@ export async function runWork(seed: number): Promise<WorkRun> {
   const loops = [
     repeat('c', 250, order(client)),
     repeat('m', 250, order(local)),
-    repeat('', 60, lockstep),
     repeat('', 900, exportAll),
     repeat('', 900, backUp),
   ];
@@ -261,7 +285,8 @@ export async function runWork(seed: number): Promise<WorkRun> {
   const failure = cluster.alerts.find((alert) => alert.includes('background task failed'));
   check(failure === undefined, 'no background task fails', failure);
   const { events, crashes } = world.counts();
-  return { orders, redeliveries: deliveries - orders, snapshots, backups, crashes, events };
+  const redeliveries = deliveries - orders;
+  return { orders, redeliveries, snapshots, backups, steps: step, crashes, events };
 }
 
 /** All records of the journal in a backup of a cluster's own state. */
