@@ -466,6 +466,25 @@ it("a part's checksum is listed, and a wrong one fails the completion", async ()
     );
   expect(await complete({ ChecksumSHA256: digest('sha256', 'other') })).toBe('InvalidPart');
   expect(await complete({ ChecksumSHA1: digest('sha1', 'other') })).toBe('InvalidPart');
+  for (const name of ['ChecksumXXHASH3', 'ChecksumXXHASH64', 'ChecksumXXHASH128']) {
+    expect(await complete({ ...right, [name]: 'AAAAAAAAAAA=' })).toBe('NotImplemented');
+  }
   expect(await server.store.head(at.Key)).toBeUndefined();
-  expect(await complete({ ...right, ChecksumSHA1: digest('sha1', 'part') })).toBe('ok');
+  const sha1 = { ChecksumSHA1: digest('sha1', 'part') };
+  expect(await complete({ ...right, ...sha1, ChecksumXXHASH3: '' })).toBe('ok');
+});
+
+it('both listings name the owner of an upload, also of one that has recorded none', async () => {
+  const old = { Bucket, Key: 'old', UploadId: '0'.repeat(32) };
+  await server.store.put(`.multipart/uploads/${old.UploadId}`, '{"key":"old"}');
+  const { UploadId } = await s3.createMultipartUpload({ Bucket, Key: 'new' });
+  const { accessKeyId } = await s3.config.credentials();
+  const expected = [accessKeyId, 'unknown'].map((ID) => ({
+    Owner: { ID, DisplayName: ID },
+    Initiator: { ID, DisplayName: ID },
+    StorageClass: 'STANDARD',
+  }));
+  expect((await s3.listMultipartUploads({ Bucket })).Uploads).toMatchObject(expected);
+  const uploads = [{ Bucket, Key: 'new', UploadId }, old];
+  expect(await Promise.all(uploads.map((upload) => s3.listParts(upload)))).toMatchObject(expected);
 });

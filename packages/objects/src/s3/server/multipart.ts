@@ -3,7 +3,7 @@
  * part, under a hidden prefix of the bucket:
  *
  * ```
- * .multipart/uploads/ID        the key, content type and metadata, as JSON
+ * .multipart/uploads/ID        the key, initiator, content type and metadata, as JSON
  * .multipart/parts/ID/00001    a part
  * .multipart/receipts/DIGEST   the version that a completion stored, by the digest of its request
  * ```
@@ -53,11 +53,14 @@ interface ChosenPart extends ObjectSummary {
 
 interface Description extends Attributes, ChecksumSettings {
   readonly key: string;
+  /** The access key id of its creator. Uploads of release 0.5.0 and earlier have none. */
+  readonly initiator?: string;
 }
 
 const DESCRIPTIONS = `${UPLOADS_PREFIX}uploads/`;
 const PARTS = `${UPLOADS_PREFIX}parts/`;
 const RECEIPTS = `${UPLOADS_PREFIX}receipts/`;
+const UNKNOWN_INITIATOR = 'unknown';
 const PART_DIGITS = 5;
 const TIME_DIGITS = 12;
 const CONCURRENT_READS = 16;
@@ -67,11 +70,12 @@ const RECEIPT_RETENTION_MS = 3_600_000;
 const RECEIPTS_PER_SWEEP = 100;
 
 export async function createUpload(exchange: Exchange): Promise<void> {
-  const { store, bucket, key, headers, service, reply, signal } = exchange;
+  const { store, bucket, key, headers, service, authenticated, reply, signal } = exchange;
   const checksumType = headers.get('x-amz-checksum-type');
   const checksumAlgorithm = requestedAlgorithm(headers);
   const description: Description = {
     key,
+    initiator: authenticated.account.accessKeyId,
     ...attributesOf(exchange),
     checksumType,
     checksumAlgorithm,
@@ -234,13 +238,21 @@ export async function listParts(exchange: Exchange): Promise<void> {
     MaxParts: limit,
     IsTruncated: cursor !== undefined || objects.length > limit,
     Part,
-    ...checksumSettingsOf(upload),
+    ...detailsOf(upload),
   });
 }
 
-function checksumSettingsOf(upload: ChecksumSettings): XmlFields {
+/** What both listings say about an upload. As for an AWS account, its initiator is its owner. */
+function detailsOf(upload: Description): XmlFields {
+  const ID = upload.initiator ?? UNKNOWN_INITIATOR;
   const ChecksumAlgorithm = upload.checksumAlgorithm?.toUpperCase();
-  return { ChecksumAlgorithm, ChecksumType: ChecksumAlgorithm && checksumTypeOf(upload) };
+  return {
+    Initiator: { ID, DisplayName: ID },
+    Owner: { ID, DisplayName: ID },
+    StorageClass: 'STANDARD',
+    ChecksumAlgorithm,
+    ChecksumType: ChecksumAlgorithm && checksumTypeOf(upload),
+  };
 }
 
 async function partFields({ store, signal }: Exchange, listed: ObjectSummary): Promise<XmlFields> {
@@ -268,8 +280,7 @@ async function* openUploads(exchange: Exchange): AsyncGenerator<OpenUpload> {
     const id = name.slice(DESCRIPTIONS.length);
     const description = await describe(exchange, id);
     if (!description) return [];
-    const checksum = checksumSettingsOf(description);
-    return [{ key: description.key, id, initiatedMs: modifiedMs, checksum }];
+    return [{ key: description.key, id, initiatedMs: modifiedMs, details: detailsOf(description) }];
   };
   const batch: ObjectSummary[] = [];
   for await (const summary of listAll(store, { prefix: DESCRIPTIONS, signal })) {

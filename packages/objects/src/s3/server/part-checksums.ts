@@ -1,13 +1,19 @@
 /** The checksums that a completion states for each of its parts. */
 import type { ObjectContent } from '../../object-store.ts';
 import { textOf } from '../encoding.ts';
-import { ALGORITHM_NAMES, CHECKSUM_PREFIX, checksumFor } from './checksums.ts';
+import { ALGORITHM_NAMES, CHECKSUM_PREFIX, checksumFor, isAlgorithm } from './checksums.ts';
 import { checksumElement, layoutOf, type StoredChecksum } from './layout.ts';
-import { S3Error } from './s3-error.ts';
+import { notImplemented, S3Error } from './s3-error.ts';
 
-/** @param part the contents of a `Part` element */
+/**
+ * @param part the contents of a `Part` element
+ * @throws {S3Error} `NotImplemented` for a checksum that this server cannot verify
+ */
 export function statedChecksums(part: string): StoredChecksum[] {
   if (!part.includes('<Checksum')) return [];
+  for (const [, name] of part.matchAll(/<Checksum(\w{1,32})(?:\s[^<>]*)?>\s*[^\s<]/g)) {
+    if (!isAlgorithm(name!.toLowerCase())) throw notImplemented(`Checksum${name} for a part`);
+  }
   return ALGORITHM_NAMES.flatMap((algorithm) => {
     const value = textOf(part, checksumElement(algorithm))?.trim();
     return value ? { algorithm, value } : [];

@@ -13,8 +13,8 @@ export interface OpenUpload {
   readonly key: string;
   readonly id: string;
   readonly initiatedMs: number;
-  /** The algorithm and type of its checksum, if it was created with one. */
-  readonly checksum: XmlFields;
+  /** Its owner, storage class and checksum settings. */
+  readonly details: XmlFields;
 }
 
 /** An upload, or the common prefix that stands for several. */
@@ -70,7 +70,7 @@ export async function replyWithUploads(
             Key: encode(key),
             UploadId: upload.id,
             Initiated: isoTime(upload.initiatedMs),
-            ...upload.checksum,
+            ...upload.details,
           }
         : [],
     ),
