@@ -216,7 +216,7 @@ export async function openGateway(given: GatewayOptions): Promise<Gateway> {
       current.hostCertificates.close();
       current = next;
       next.hostCertificates.watch(onProblem);
-      outer.hostCertificates = next.hostCertificates;
+      outer.useHosts(next.hostCertificates, here.tls?.strictHosts ?? false);
       log.isPrinting = settings.accessLog ?? false;
       next.tls?.watch(outer.useTls, onProblem);
       outer.configure(settings);

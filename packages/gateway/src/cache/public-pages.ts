@@ -8,7 +8,8 @@
  *    own request. Its response is never stored, but if it could be shared, the URL counts as public
  *    and the next request fills the cache.
  * 3. If a URL that counted as public gives a personal response, the caller needs a second request
- *    with their own headers, and the URL bypasses the cache for a while.
+ *    with their own headers, and the URL bypasses the cache for a while. Its responses to signed-in
+ *    callers evidently look public although they are not, so they no longer count in step 2.
  * 4. An API key or a header such as `User-Agent` is first assumed not to matter, so that one request
  *    fills the cache. Once it has cost a second request, it matters for the whole route (step 2).
  *
@@ -33,6 +34,7 @@ import {
   ANONYMOUS,
   demandsOf,
   freshnessOf,
+  type Requester,
   type RoutePolicy,
   variedNames,
 } from './cacheability.ts';
@@ -62,6 +64,8 @@ export class PublicPages {
    * can be listed here without its response being in the cache.
    */
   readonly #public = new Cache<string, string>({ maxEntries: MAX_PUBLIC_URLS });
+  /** The digests of URLs whose latest anonymous response was personal, however long ago. */
+  readonly #refuted = new Cache<string, true>({ maxEntries: MAX_PUBLIC_URLS });
   /** The headers, other than credentials, by which this route's service may select a response. */
   readonly #selecting = new Set(NEGOTIATING);
   /**
@@ -151,10 +155,18 @@ export class PublicPages {
       answer.status === 304 || answer.status === 206 ? { ...answer, status: 200 } : answer;
     // This response may be compressed, but the anonymous request accepts no coding.
     const { vary = '' } = page.headers;
-    if (this.#isShareable(page) && !variesFor(request.headers, { vary })) {
+    if (this.#suggestsPublic(request, page) && !variesFor(request.headers, { vary })) {
       this.#public.set(digestOf(request), vary);
     } else if (answer.status < 500) this.#unshared.add(urlOf(request));
     return answer;
+  }
+
+  /** Whether the response to a caller's own request suggests that the anonymous one is public. */
+  #suggestsPublic(request: ProxyRequest, page: ProxyResponse): boolean {
+    if (!this.#refuted.has(digestOf(request))) return this.#isShareable(page);
+    // For a caller with credentials, the service must now say `public` itself.
+    const hasCredentials = this.#identities.hasCredentials(request.headers);
+    return this.#isShareable(page, { hasCredentials, isAnonymous: !hasCredentials });
   }
 
   #askCache(
@@ -172,11 +184,7 @@ export class PublicPages {
     shared: ProxyResponse,
   ): ProxyResponse | Promise<ProxyResponse> {
     const isPublic = shared.isCached || this.#isShareable(shared);
-    if (!isPublic && shared.status < 500) this.#personal.add(urlOf(request));
-    // A 500 may come from the lack of the caller's headers, so the next callers send their own.
-    if (!isPublic && shared.status <= 500) this.#public.delete(digestOf(request));
-    if (isPublic && !shared.isCached)
-      this.#public.set(digestOf(request), shared.headers.vary ?? '');
+    if (!shared.isCached) this.#noteVerdict(request, shared, isPublic);
     const isAnonymous = !shared.isCached && this.#identities.isAnonymous(request.headers);
     // An outage is the same for all, and asking twice would add to it.
     const suitsCaller = isPublic || isAnonymous || shared.status > 500;
@@ -191,8 +199,23 @@ export class PublicPages {
     return { ...answer, ...notModified(answer.headers) };
   }
 
-  #isShareable(response: ProxyResponse): boolean {
-    return freshnessOf(response, ANONYMOUS, this.#policy, this.#clock.now()) !== undefined;
+  /** Remembers what the service has answered to an anonymous request. */
+  #noteVerdict(request: ProxyRequest, { status, headers }: ProxyResponse, isPublic: boolean): void {
+    const digest = digestOf(request);
+    if (isPublic) {
+      this.#public.set(digest, headers.vary ?? '');
+      this.#refuted.delete(digest);
+      return;
+    }
+    // A 500 may come from the lack of the caller's headers, so the next callers send their own.
+    if (status <= 500) this.#public.delete(digest);
+    if (status < 500) this.#personal.add(urlOf(request));
+    // Other errors, such as 404 and 429, may pass.
+    if (status < 400 || status === 401 || status === 403) this.#refuted.set(digest, true);
+  }
+
+  #isShareable(response: ProxyResponse, requester: Requester = ANONYMOUS): boolean {
+    return freshnessOf(response, requester, this.#policy, this.#clock.now()) !== undefined;
   }
 }
 

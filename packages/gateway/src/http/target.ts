@@ -27,6 +27,11 @@ export function parseTarget(url: string): Target {
   return { pathname: NEEDS_RESOLVING.test(path!) ? resolve(path!) : path || '/', search, host };
 }
 
+/** The host of a target in absolute form. */
+export function hostOfTarget(url: string): string | undefined {
+  return url.startsWith('/') ? undefined : TARGET.exec(url)?.[1];
+}
+
 /** Whether a path has only unreserved characters, and no empty or dot segment. */
 export function isPlain(path: string): boolean {
   return /^(?:\/[\w~-][\w.~-]*)*\/?$/.test(path) && path !== '';

@@ -14,11 +14,11 @@ import {
 } from 'node:https';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { declaresBody, hostOf } from '../http/framing.ts';
-import { hostnameOf } from '../http/route-table.ts';
+import { declaresBody } from '../http/framing.ts';
 import type { AccessLog } from '../monitoring/access-log.ts';
 import type { ConnectionSettings } from '../settings/settings.ts';
 import type { HostCertificates } from '../tls/host-certificates.ts';
+import { isMisdirected, type ServedCertificates } from '../tls/misdirection.ts';
 import type { TlsMaterial } from '../tls/tls-files.ts';
 import { Http1Connections } from './http1-connections.ts';
 import type { Http2Timeouts } from './http2-connection.ts';
@@ -57,17 +57,15 @@ export function isWebSocket(request: IncomingMessage): boolean {
   return (request as CallerRequest).upgrade === true;
 }
 
-/** Requests for a host that has another certificate than their connection (RFC 9110, 7.4). */
+/** Requests that must get 421, unless a trusted proxy has sent them (misdirection.ts). */
 export const misdirectedRequests: WeakSet<IncomingMessage> = new WeakSet();
 
 export class HttpListener extends Listening {
-  /** The certificates of further hosts, for new connections. */
-  hostCertificates: HostCertificates | undefined;
   readonly #server: Server;
   readonly #http1: Http1Connections;
   readonly #http2: Http2Connections | undefined;
   #timeouts = timeoutsOf({});
-  #defaultCertificate: X509Certificate | undefined;
+  #certificates: ServedCertificates = { byDefault: undefined, further: undefined, isStrict: false };
 
   /** @param tls with `ca`, callers must present a certificate that it issued */
   constructor(
@@ -90,7 +88,7 @@ export class HttpListener extends Listening {
       requestCert: !!tls?.ca,
       handshakeTimeout: TLS_HANDSHAKE_TIMEOUT_MS,
       ALPNProtocols: offersHttp2 ? ['h2', 'http/1.1'] : ['http/1.1'],
-      SNICallback: (name, done) => done(null, this.hostCertificates?.contextFor(name)),
+      SNICallback: (name, done) => done(null, this.#certificates.further?.contextFor(name)),
     };
     const server = tls ? createTlsServer({ ...options, ...secure }) : createServer(options);
     super(server);
@@ -98,7 +96,7 @@ export class HttpListener extends Listening {
     // Node would silently ignore further headers. Their total size is limited anyway.
     this.#server.maxHeadersCount = 0;
     const serve: RequestListener = (request, response) => {
-      if (this.#isMisdirected(request)) misdirectedRequests.add(request);
+      if (isMisdirected(request, this.#certificates)) misdirectedRequests.add(request);
       pipeline(request, response);
     };
     const onRefusal: OnRefusal = (refusal, address) =>
@@ -146,22 +144,12 @@ export class HttpListener extends Listening {
   /** Sets the certificate for new connections. */
   readonly useTls = (tls: TlsMaterial): void => {
     (this.#server as TlsServer).setSecureContext(tls);
-    this.#defaultCertificate = new X509Certificate(tls.cert!);
+    this.#certificates = { ...this.#certificates, byDefault: new X509Certificate(tls.cert!) };
   };
 
-  /**
-   * Only a client that can do better with a new connection is turned away. One that named no host
-   * (SNI), or asks for a host without any certificate here, relies on its own means to trust us.
-   */
-  #isMisdirected(request: IncomingMessage): boolean {
-    const certificates = this.hostCertificates;
-    if (!certificates?.size) return false;
-    const { servername } = request.socket as Socket & { servername?: string | false };
-    const host = hostnameOf(hostOf(request) ?? '');
-    if (!servername || host === servername || !/^[\w.-]+$/.test(host)) return false;
-    const certificateOf = (name: string): X509Certificate | undefined =>
-      certificates.leafFor(name) ?? this.#defaultCertificate;
-    return !certificateOf(servername)?.checkHost(host) && !!certificateOf(host)?.checkHost(host);
+  /** Sets the certificates of further hosts, and whether a host without one is refused. */
+  useHosts(further: HostCertificates, isStrict: boolean): void {
+    this.#certificates = { ...this.#certificates, further, isStrict };
   }
 
   /** Gives each connection to the protocol that it has chosen. */

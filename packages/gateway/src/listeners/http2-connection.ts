@@ -34,6 +34,10 @@ const LITTLE_BYTES = 65_536;
  * header compression lets a client expand 2 KB to 8 MB.
  */
 const MAX_TOLERATED_HEADER_BYTES = 16 * maxHeaderSize;
+const PROTOCOL_ERRORS: readonly unknown[] = [
+  'ERR_HTTP2_ERROR',
+  'ERR_HTTP2_TOO_MANY_INVALID_FRAMES',
+];
 
 export class Http2Connection {
   readonly #session: ServerHttp2Session;
@@ -43,7 +47,8 @@ export class Http2Connection {
   readonly #onRefusal: OnRefusal;
   readonly #windows: UploadWindows;
   #openStreams = 0;
-  #hasRequested = false;
+  /** Of the latest request whose headers have arrived, or 0. */
+  #lastStreamId = 0;
   /** Waits for the first request, and afterwards for the end of an idle period. */
   #timer: NodeJS.Timeout;
   /** How many of the socket's bytes the client is known to have received. */
@@ -68,6 +73,9 @@ export class Http2Connection {
     const { headersTimeoutMs, keepAliveTimeoutMs } = timeouts();
     this.#timer = setTimeout(this.#closeIfIdle, Math.min(headersTimeoutMs, keepAliveTimeoutMs));
     session.once('close', () => clearTimeout(this.#timer));
+    session.on('error', ({ code }: NodeJS.ErrnoException) => {
+      if (PROTOCOL_ERRORS.includes(code)) onRefusal('frames', this.#address);
+    });
     socket.once('finish', () => this.#linger());
   }
 
@@ -78,11 +86,11 @@ export class Http2Connection {
 
   /** Starts to watch a stream. Returns false if it was refused. */
   admit(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, raw: readonly string[]): boolean {
-    if (!this.#hasRequested) {
-      this.#hasRequested = true;
+    if (this.#lastStreamId === 0) {
       clearTimeout(this.#timer);
       this.#timer = setTimeout(this.#closeIfIdle, this.#timeouts().keepAliveTimeoutMs);
     }
+    this.#lastStreamId = stream.id!;
     this.#openStreams += 1;
     stream.once('close', this.#onStreamClose);
     if (!this.#checkSize(stream, raw)) return false;
@@ -138,7 +146,11 @@ export class Http2Connection {
   };
 
   readonly #closeIfIdle = (): void => {
-    if (this.#openStreams === 0) this.#session.close();
+    if (this.#openStreams > 0) return;
+    // Node emits no event for a stream whose headers never end, or which it has reset itself.
+    const { lastProcStreamID = 0 } = this.#session.state;
+    if (lastProcStreamID > this.#lastStreamId) this.#onRefusal('lostHeaders', this.#address);
+    this.#session.close();
   };
 
   get #hasMuchToRead(): boolean {

@@ -15,11 +15,9 @@ import {
 import type { TLSSocket } from 'node:tls';
 import { endlessResponses } from './http1-connections.ts';
 import { Http2Connection, type Http2Timeouts } from './http2-connection.ts';
-import type { OnRefusal } from './refusals.ts';
+import { MAX_HEADER_FIELDS, MAX_STREAMS, type OnRefusal } from './refusals.ts';
 import { WINDOW_BYTES } from './upload-windows.ts';
 
-/** More than a backend takes by default. balancing/stream-queue.ts lets the others wait. */
-const MAX_STREAMS = 256;
 /** Node counts queued bodies, and refuses streams beyond this. Cached bodies are not copied. */
 const MAX_SESSION_MEGABYTES = 32_768;
 
@@ -39,8 +37,7 @@ export class Http2Connections {
    */
   readonly #server = createServer({
     maxSessionMemory: MAX_SESSION_MEGABYTES,
-    // Browsers send each cookie as a field of its own.
-    maxHeaderListPairs: 2_000,
+    maxHeaderListPairs: MAX_HEADER_FIELDS,
     settings: { maxConcurrentStreams: MAX_STREAMS, initialWindowSize: WINDOW_BYTES },
   });
   readonly #timeouts: () => Http2Timeouts;

@@ -4,7 +4,7 @@
  *
  * ```
  * framing          400   framing.ts
- * certificate      421   if another connection would suit the host (http-listener.ts)
+ * certificate      421   if the connection's does not cover the host (misdirection.ts)
  * preflight        204   of a browser, on a route that needs a key (preflight.ts)
  * authentication   401   by the X-Api-Key header, unless the route needs none (authentication.ts)
  * routing          404   by host and path prefix (route-table.ts)
@@ -118,7 +118,7 @@ export class Pipeline {
     visit.headerRules = match?.route.settings.responseHeaders;
     // A proxy in front sends the requests for all hosts over its connections.
     if (this.#trustedProxies === 0 && misdirectedRequests.has(request)) {
-      throw new Problem(421, 'this host has another certificate; open a new connection for it');
+      throw new Problem(421, 'the certificate of this connection is not valid for the host');
     }
     if (match && isPreflight(request) && isAnsweredHere(request, match.route)) {
       visit.answer(preflightResponse(request, visit.headerRules));

@@ -118,6 +118,12 @@ export interface TlsSettings {
    * (SNI), and otherwise `certFile`.
    */
   readonly certificates?: readonly CertificateFiles[];
+  /**
+   * Answers 421 to every request whose connection's certificate is not valid for its host. Health
+   * checks on `listen` must then name such a host too. It has no effect with `trustedProxies`.
+   * @default false, which serves a host that has no certificate here
+   */
+  readonly strictHosts?: boolean;
   /** Offers HTTP/2 to callers. @default true */
   readonly http2?: boolean;
 }
@@ -332,6 +338,7 @@ const TLS: Fields<TlsSettings> = {
   ...CERTIFICATE,
   clientCaFile: name,
   certificates: arrayOf(object<CertificateFiles>('an object')),
+  strictHosts: flag,
   http2: flag,
 };
 const BACKEND_TLS: Fields<BackendTlsSettings> = { caFile: name, certFile: name, keyFile: name };

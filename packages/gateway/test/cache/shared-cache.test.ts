@@ -1,8 +1,9 @@
 /** One gateway's cache follows RFC 9111, and keeps users apart. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { PassThrough } from 'node:stream';
+import { systemClock } from '@ds/clock';
 import fc from 'fast-check';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { discard } from '../../src/http/exchange.ts';
 import { checkCacheSettings } from '../../src/settings/cache-settings.ts';
 import { type Edge, Edges, MINUTE, type Reply, read, until } from './edges.ts';
@@ -375,6 +376,28 @@ describe('privacy', () => {
     // The account page does not say `private`, so only an anonymous request reveals that it is.
     expect(cookies).toEqual(['ada', 'ada', undefined, undefined, 'ben', 'eve']);
   });
+
+  it.each<Reply>([{ status: 302 }, { status: 401 }, { headers: { 'set-cookie': ['guest'] } }])(
+    'with cacheMs, a page that answers a guest with %j is probed once, until it says public',
+    async (forGuests) => {
+      const now = vi.spyOn(systemClock, 'monotonic');
+      onTestFinished(() => now.mockRestore());
+      await reopen({ route: { cacheMs: 600_000 } });
+      edges.reply = ({ headers: { cookie } }) => (cookie ? { body: cookie } : forGuests);
+      const visitLater = async (): Promise<string[]> => {
+        now.mockReturnValue(systemClock.monotonic() + 61_000);
+        const texts = [];
+        for (const cookie of ['ada', 'ben', 'eve']) texts.push(await edge.text('/me', { cookie }));
+        return texts;
+      };
+      for (const requests of [4, 7, 10]) {
+        expect(await visitLater()).toEqual(['ada', 'ben', 'eve']);
+        expect(edges.requests).toHaveLength(requests);
+      }
+      replyWith({ 'cache-control': 'public' });
+      expect(await visitLater()).toEqual(['11', '12', '12']);
+    },
+  );
 
   it.each<Record<string, string>>([
     {},

@@ -12,6 +12,7 @@ import { GRACE_MS } from '../../src/listeners/listening.ts';
 import { CERTIFICATE, OTHER_CERTIFICATE, OTHER_KEY } from '../support/certificate.ts';
 import { until } from '../support/deployment.ts';
 import { backend, files, linesOf, open, settingsFor } from '../support/fixtures.ts';
+import { headersFrame, PREFACE } from '../support/frames.ts';
 import { callerOf, PROTOCOLS, tlsGateways } from '../support/protocols.ts';
 
 const MIB = Buffer.alloc(2 ** 20, 'ab');
@@ -110,6 +111,19 @@ describe.each(PROTOCOLS)('over %s', (protocol) => {
       const { socket, closed } = dial(gateway.url);
       await closed;
       expect(socket.destroyed).toBe(true);
+    });
+
+    it('closes and reports a connection whose headers never end', async () => {
+      const more = { headersTimeoutMs: 100, keepAliveTimeoutMs: 600_000 };
+      const { gateway, seen } = await start(echoLines, {}, more);
+      const http2 = Buffer.concat([PREFACE, headersFrame(1, '/', false)]);
+      // After a stall, the connection may time out before it has sent anything.
+      for (let tries = 0; tries < 10 && gateway.problems.length === 0; tries += 1) {
+        const { socket, closed } = dial(gateway.url);
+        socket.write(protocol === 'HTTP/2' ? http2 : 'GET / HTTP/1.1\r\nHost: a');
+        await closed;
+      }
+      expect([seen, gateway.problems]).toEqual([[], [expect.stringContaining('headersTimeoutMs')]]);
     });
 
     it('closes and reports a connection beyond maxConnections', async () => {
@@ -377,6 +391,30 @@ describe.each(PROTOCOLS)('over %s', (protocol) => {
       expect(await statusOf('shop.test', 'localhost')).toBe(421);
       expect(await statusOf('shop.test', 'shop.test')).toBe(200);
       expect(await statusOf('localhost', 'without-certificate.test')).toBe(200);
+      if (protocol === 'HTTP/2') return;
+      const { ask } = callerOf(protocol, gateway.url);
+      const absolute = async (path: string, host: string) =>
+        (await ask({ path, headers: { host } })).status;
+      expect(await absolute('https://shop.test/', 'localhost')).toBe(421);
+      expect(await absolute('https://localhost/', 'shop.test')).toBe(200);
+    });
+
+    it('that name a host outside the certificate get 421 only with strictHosts', async () => {
+      const { gateway, settings } = await start(echoLines);
+      const covered = ['localhost', 'LOCALHOST.:1', '127.0.0.1', '[::1]:443'];
+      const others = ['shop.test', '127.0.0.2', '.localhost', '[::1%25a]', '[a]'];
+      // The last client sends no server name.
+      const callers = ['localhost', ''].map((name) => callerOf(protocol, gateway.url, name));
+      const statuses = async (hosts: string[]) => {
+        const asked = hosts.flatMap((host) => callers.map(({ ask }) => ask({ headers: { host } })));
+        return [...new Set((await Promise.all(asked)).map(({ status }) => status))];
+      };
+      expect(await statuses([...covered, ...others])).toEqual([200]);
+      const strict = { ...settings, gateways: tlsGateways({ strictHosts: true }) };
+      await gateway.reload(strict);
+      expect([await statuses(covered), await statuses(others)]).toEqual([[200], [421]]);
+      await gateway.reload({ ...strict, trustedProxies: 1, trustForwardedHost: false });
+      expect(await statuses(others)).toEqual([200]);
     });
   });
 
