@@ -21,12 +21,12 @@ export class Program {
       this.#stderrTail = (this.#stderrTail + text).slice(-2_000);
     });
     Program.#running.add(this);
-    this.#exited = new Promise((resolve) => {
-      this.#child.once('close', () => {
-        Program.#running.delete(this);
-        resolve();
-      });
-    });
+    // Not the child's `close`, which Node never emits once the parent has called `disconnect`.
+    const ends = [
+      new Promise((resolve) => this.#child.once('exit', resolve)),
+      new Promise((resolve) => this.#child.stderr!.once('close', resolve)),
+    ];
+    this.#exited = Promise.all(ends).then(() => void Program.#running.delete(this));
   }
 
   /** Includes processes that are still starting, since any of them would keep the demo alive. */

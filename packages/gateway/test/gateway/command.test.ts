@@ -143,6 +143,7 @@ describe('the sidecar', () => {
   it.each([
     [137, ['sh', '-c', 'kill -9 $$']],
     [127, ['/no/such/program']],
+    [126, ['/dev/null/program']],
     [1, []],
   ])('exits with %d for %j', async (code, command) => {
     expect(await sidecar({ services: { shop: [] } }, ...command).exited).toBe(code);
