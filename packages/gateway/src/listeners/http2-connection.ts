@@ -149,8 +149,11 @@ export class Http2Connection {
     if (this.#openStreams > 0) return;
     // Node emits no event for a stream whose headers never end, or which it has reset itself.
     const { lastProcStreamID = 0 } = this.#session.state;
-    if (lastProcStreamID > this.#lastStreamId) this.#onRefusal('lostHeaders', this.#address);
     this.#session.close();
+    if (lastProcStreamID <= this.#lastStreamId) return;
+    this.#onRefusal('lostHeaders', this.#address);
+    // `close` alone would wait for that stream forever. After it, this only half-closes the socket.
+    this.#session.destroy();
   };
 
   get #hasMuchToRead(): boolean {

@@ -24,7 +24,7 @@ async function sendFrames(port: number, frames: Iterable<Buffer>): Promise<void>
   const closed = new Promise((resolve) => socket.on('error', () => {}).once('close', resolve));
   socket.write(PREFACE);
   await once(socket, 'data');
-  socket.write(SETTINGS_ACK);
+  socket.resume().write(SETTINGS_ACK);
   Readable.from(frames, { highWaterMark: 1 }).pipe(socket, { end: false });
   await closed;
 }
