@@ -8,7 +8,7 @@
 
 /** A permission descriptor of Deno. */
 export type Permission =
-  | { readonly name: 'sys'; readonly kind: 'hostname' | 'statfs' | 'systemMemoryInfo' }
+  | { readonly name: 'sys'; readonly kind: 'hostname' | 'osUptime' | 'statfs' | 'systemMemoryInfo' }
   | { readonly name: 'read'; readonly path: string }
   | { readonly name: 'run' };
 

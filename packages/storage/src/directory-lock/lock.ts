@@ -65,7 +65,7 @@ export function acquireNodeLock(path: string, place: string): Pick<Lock, 'id' | 
 class OwnRecord {
   directory: string;
   /** Open as long as the lock is held: the kernel's lock depends on it. */
-  #descriptor: number;
+  #descriptor: number | undefined;
 
   constructor(draft: string) {
     this.directory = draft;
@@ -84,20 +84,25 @@ class OwnRecord {
 
   /** Atomically renames the record; returns `false` if the target exists. */
   moveTo(place: string): boolean {
-    if (!RENAMES_OPEN_FILES) fs.closeSync(this.#descriptor);
+    if (!RENAMES_OPEN_FILES && this.#descriptor !== undefined) {
+      fs.closeSync(this.#descriptor);
+      // If reopening fails, `release` must not write to whichever file has that number by then.
+      this.#descriptor = undefined;
+    }
     try {
       if (retryWhileBusySync(() => renameIfFree(this.directory, place))) this.directory = place;
     } finally {
-      const reopen = (): number => fs.openSync(`${this.directory}/owner`, 'r+');
+      // The owner of a higher generation may have removed the record. The floor then reveals that.
+      const reopen = () => ignoreMissing(() => fs.openSync(`${this.directory}/owner`, 'r+'));
       if (!RENAMES_OPEN_FILES) this.#descriptor = retryWhileBusySync(reopen);
     }
     if (this.directory !== place) return false;
-    markKeptOpen(this.#descriptor);
+    if (this.#descriptor !== undefined) markKeptOpen(this.#descriptor);
     return true;
   }
 
   release(): void {
-    releaseRecord(this.#descriptor);
+    if (this.#descriptor !== undefined) releaseRecord(this.#descriptor);
   }
 }
 

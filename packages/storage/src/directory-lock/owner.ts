@@ -15,7 +15,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { fstatSync, readFileSync, readlinkSync, statfsSync } from 'node:fs';
-import { hostname } from 'node:os';
+import { hostname, uptime } from 'node:os';
 import { resolve } from 'node:path';
 import { askHost, READ_PROC, RUN, STATFS } from '../node-permissions.ts';
 import { flock, type OpenFile } from './flock.ts';
@@ -116,8 +116,18 @@ function livenessOverBoots(owner: Owner, isShared: boolean | null, writtenMs: nu
   if (isShared === null) return 'unknown';
   // No owner survives a reboot, so a record written before this boot has a dead owner. A later
   // record was written by another host or a container, whose owner may be alive.
-  const bootedMs = Date.now() - Number(process.hrtime.bigint() / 1_000_000n);
-  return writtenMs < bootedMs ? 'dead' : 'unknown';
+  const upMs = sinceBootMs();
+  return upMs !== null && writtenMs < Date.now() - upMs ? 'dead' : 'unknown';
+}
+
+/**
+ * Too short a time would make a live owner look dead, so this takes the longer of two. A container
+ * may report its own uptime, and only Node's `hrtime` starts at the boot: its origin is unspecified.
+ */
+function sinceBootMs(): number | null {
+  const seconds = askHost({ name: 'sys', kind: 'osUptime' }, uptime);
+  if (seconds === null) return null;
+  return Math.max(1_000 * seconds, Number(process.hrtime.bigint() / 1_000_000n));
 }
 
 function livenessOfProcess(owner: Owner): Liveness {
