@@ -11,6 +11,7 @@ import {
   object,
   type RequiredValidator,
   required,
+  sharedByCopies,
   show,
   unknownKey,
   word,
@@ -83,7 +84,10 @@ interface Lifetime {
   isFollowing: boolean;
 }
 
-const lifetimes = new WeakMap<KeyValueStore, Map<string, Lifetime>>();
+const lifetimes = /* @__PURE__ */ sharedByCopies(
+  'index/lifetimes',
+  () => new WeakMap<KeyValueStore, Map<string, Lifetime>>(),
+);
 
 function lifetimeOf({ store, name }: IndexOptions): Lifetime {
   const byName = lifetimes.get(store) ?? new Map<string, Lifetime>();

@@ -32,6 +32,7 @@ import {
   positive,
   renameOptions,
   required,
+  sharedByCopies,
   syncFunction,
   text,
   type Validator,
@@ -124,7 +125,10 @@ interface Running {
  * Calls in flight, by store and store key. Shared, so that two instances with the same store and
  * prefix do not both run an operation.
  */
-const RUNNING = new WeakMap<KeyValueStore, Map<string, Running>>();
+const RUNNING = /* @__PURE__ */ sharedByCopies(
+  'resilience/running-calls',
+  () => new WeakMap<KeyValueStore, Map<string, Running>>(),
+);
 
 /**
  * Runs each request once per idempotency key, and answers repeats with the stored result. For one

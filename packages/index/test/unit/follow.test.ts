@@ -71,6 +71,9 @@ it('a follower applies live changes until it is stopped, and is the only one', a
   await vi.waitUntil(() => found('old OR new').join() === 'doc/b', 60_000);
   expect(await codeOf(() => followKv(kv, { prefix: '', into }))).toBe('INDEX_BUSY');
   expect(await codeOf(() => dropIndex({ store, name: 't' }))).toBe('INDEX_BUSY');
+  // Another copy of the package knows of the follower too.
+  const copy = await import(new URL('../../src/stored-index.ts?copy', import.meta.url).href);
+  expect(await codeOf(() => copy.dropIndex({ store, name: 't' }))).toBe('INDEX_BUSY');
   stop.abort(new Error('stopped'));
   await expect(following).rejects.toThrow('stopped');
 });

@@ -22,6 +22,18 @@ sweepValidation(idempotency, {
 });
 
 describe('idempotent calls', () => {
+  it('share a running call with another copy of the package, as after a reload', async () => {
+    const url = new URL('../../src/idempotent-calls.ts?copy', import.meta.url);
+    const copy: typeof idempotency = await import(url.href);
+    expect(copy.IdempotentCalls).not.toBe(IdempotentCalls);
+    const store = new MemoryStore();
+    let done = 0;
+    const answers = [IdempotentCalls, copy.IdempotentCalls].map((Calls) =>
+      new Calls({ store }).run('a', () => ++done),
+    );
+    expect(await Promise.all(answers)).toEqual([1, 1]);
+  });
+
   it('run a request once, and repeat its result concurrently, later and after a restart', async () => {
     const store = new MemoryStore();
     const calls = new IdempotentCalls({ store });
