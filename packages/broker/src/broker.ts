@@ -1,5 +1,5 @@
 /** Opens topics and queues on a journal, and lists them in a catalog stream. */
-import { type Clock, systemClock } from '@ds/clock';
+import { type Clock, recoveringClock } from '@ds/clock';
 import {
   argument,
   CLOCK,
@@ -138,7 +138,7 @@ export async function openOwning<Tx>(
     journal,
     store,
     timeoutMs = 30_000,
-    clock = systemClock,
+    clock = recoveringClock(),
     random = Math.random,
   } = checkOptions('openBroker', options, {
     journal: required(object<Journal>('a Journal', 'append', 'read', 'head', 'retain')),

@@ -30,7 +30,19 @@ export function secureRandom(): number {
   return crypto.getRandomValues(new Uint32Array(1))[0]! / 2 ** 32;
 }
 
+/** Whether this is workerd, which drops the timers of a request when that ends. */
+export function isWorkerd(): boolean {
+  return 'WebSocketPair' in globalThis;
+}
+
+/** Identifies the host's timers. It changes when a test installs or removes fake ones. */
+export function timerHost(): object {
+  return setTimeout;
+}
+
 function setDelayedTimer(delayMs: number, fire: () => void): Timer {
+  // A test may replace these meanwhile. The timer stays with the host that it was set on.
+  const { performance, setTimeout, clearTimeout } = globalThis;
   const deadline = performance.now() + delayMs;
   let host: ReturnType<typeof setTimeout>;
   const wait = (leftMs: number): void => {
@@ -48,11 +60,13 @@ function setDelayedTimer(delayMs: number, fire: () => void): Timer {
 
 function setImmediateTimer(fire: () => void): Timer {
   if (typeof setImmediate === 'function') {
+    // Given the handle of a fake, Node's own function miscounts, and later immediates do not run.
+    const { clearImmediate } = globalThis;
     const host = setImmediate(fire);
     return { cancel: () => clearImmediate(host) };
   }
   // workerd may lack both, depending on its compatibility date. Its timers have no minimum delay.
-  if (typeof MessageChannel !== 'function' || 'WebSocketPair' in globalThis) {
+  if (typeof MessageChannel !== 'function' || isWorkerd()) {
     const host = setTimeout(fire, 0);
     return { cancel: () => clearTimeout(host) };
   }

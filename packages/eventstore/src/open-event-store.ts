@@ -1,4 +1,4 @@
-import { type Clock, systemClock } from '@ds/clock';
+import { type Clock, recoveringClock } from '@ds/clock';
 import {
   arrayOf,
   CLOCK,
@@ -99,7 +99,7 @@ export function openEventStore(options: EventStoreOptions): Promise<EventStore> 
 /** Like `openEventStore`, with safety rules that mutation tests can replace. */
 export async function openWith(options: EventStoreOptions, rules: EventRules): Promise<EventStore> {
   const given = checkOptions('openEventStore', options, FIELDS);
-  const { store, projections = [], cachedStates = 1_000, clock = systemClock } = given;
+  const { store, projections = [], cachedStates = 1_000, clock = recoveringClock() } = given;
   const onProblem = guarded(given.onProblem ?? warn);
   checkNames(projections);
   checkJournal(given);
@@ -116,7 +116,7 @@ export async function openWith(options: EventStoreOptions, rules: EventRules): P
     if (given.journal === undefined) await journal?.close();
   };
   try {
-    journal = given.journal ?? (await openJournal({ store, clock }));
+    journal = given.journal ?? (await openJournal({ store, clock: given.clock }));
     const isShared = projections.length > 0 && journal.store !== store;
     const consumerId = isShared
       ? (given.consumerId ?? (await consumerIdOf(store, clock)))

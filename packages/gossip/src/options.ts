@@ -1,4 +1,4 @@
-import { type Clock, systemClock } from '@ds/clock';
+import { type Clock, recoveringClock } from '@ds/clock';
 import {
   anyOf,
   argument,
@@ -112,7 +112,7 @@ export function resolveOptions(options: GossipOptions): ResolvedOptions {
     address = null,
     metadata = {},
     preset = 'lan',
-    clock = systemClock,
+    clock = recoveringClock(),
     random = Math.random,
     onProblem = ({ message }: GossipError) => console.warn(`@ds/gossip: ${message}`),
     ...overrides

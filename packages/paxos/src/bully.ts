@@ -10,7 +10,7 @@
  * The algorithm takes silence for a crash, so each side of a partition elects its own. The leader
  * is therefore a hint, never a lock.
  */
-import { type Clock, systemClock, type Timer } from '@ds/clock';
+import { type Clock, recoveringClock, type Timer } from '@ds/clock';
 import { argument, callable, checkOptions, invokeSafely, syncFunction } from '@ds/internal';
 import { among, checked, record } from '@ds/internal/calls';
 import type { Channel, NodeId, Unsubscribe } from '@ds/transport';
@@ -89,7 +89,7 @@ export class BullyElection implements Bully {
   #timer: Timer | undefined;
 
   constructor(options: BullyOptions) {
-    const { transport, name = 'bully', clock = systemClock, canLead = () => true } = options;
+    const { transport, name = 'bully', clock = recoveringClock(), canLead = () => true } = options;
     this.#self = transport.self;
     this.#others = sortedMembers('openBully', options).filter((id) => id !== transport.self);
     this.#clock = clock;

@@ -1,5 +1,5 @@
 /** The options that every topology has. */
-import { type Clock, systemClock } from '@ds/clock';
+import { type Clock, recoveringClock } from '@ds/clock';
 import {
   CLOCK,
   callable,
@@ -44,6 +44,6 @@ export function checkReplicaOptions<Options extends Common>(
   fields: Fields<Options>,
 ): Options & { self: NodeId; clock: Clock; random: () => number } {
   const given = checkOptions(who, options, fields);
-  const { transport, clock = systemClock, random = Math.random } = given;
+  const { transport, clock = recoveringClock(), random = Math.random } = given;
   return { ...given, self: transport.self, clock, random };
 }

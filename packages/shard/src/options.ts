@@ -1,5 +1,5 @@
 /** The options of `openSharded`. */
-import { type Clock, systemClock } from '@ds/clock';
+import { type Clock, recoveringClock } from '@ds/clock';
 import {
   argument,
   arrayOf,
@@ -168,7 +168,7 @@ export function checkShardedOptions(who: string, given: ShardedOptions): Setting
     pieceBytes = 1024 * 1024,
     timeoutMs = 10_000,
     watermarkIntervalMs = 1000,
-    clock = systemClock,
+    clock = recoveringClock(),
     random = Math.random,
   } = options;
   const definitions = checkDefinitions(who, options.indexes);

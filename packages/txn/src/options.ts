@@ -1,5 +1,5 @@
 /** Validation and defaults of the options that both kinds of transactions take. */
-import { type Clock, systemClock } from '@ds/clock';
+import { type Clock, recoveringClock } from '@ds/clock';
 import { CLOCK, callable, type Fields, flag, integer, oneOf, positive, signal } from '@ds/internal';
 import type {
   CommonOptions,
@@ -51,7 +51,7 @@ export function settingsOf({
   maxAttempts = Number.POSITIVE_INFINITY,
   maxBytes = 16 * 1024 * 1024,
   asyncContext = true,
-  clock = systemClock,
+  clock = recoveringClock(),
   random = Math.random,
 }: CommonOptions<Encoding>): Settings {
   const timeout = { timeoutMs: timeoutMs ?? 10_000, isDefaultTimeout: timeoutMs === undefined };

@@ -5,14 +5,18 @@ import { openWriteBehind } from '@ds/cache/write-behind';
 import { Quota, Shaper } from '@ds/ratelimit';
 import { MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
+import { OBJECTS, problemOf, sleep } from './long-lived-objects.mjs';
 
-const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 const DELAY_MS = 100;
+/** The tasks of a stream job await promises, and workerd never resumes those of a finished request. */
+const NAMES = Object.keys(OBJECTS).filter((name) => name !== 'a stream job');
 const written = [];
 const received = [];
 let saves = 0;
 let areTimersLost = true;
 let shared;
+/** The use of each long-lived object, by its name. */
+const uses = new Map();
 
 class CountingStore extends MemoryStore {
   write(...args) {
@@ -38,6 +42,8 @@ async function open() {
 }
 
 const REQUESTS = {
+  open: (name) => problemOf(name, async () => uses.set(name, await OBJECTS[name]())),
+  use: (name) => problemOf(name, uses.get(name)),
   async first() {
     shared = await open();
     shared.cache.set('price', 1);
@@ -74,11 +80,23 @@ const REQUESTS = {
 };
 
 export default {
-  fetch: async ({ url }) => Response.json(await REQUESTS[new URL(url).pathname.slice(1)]()),
+  async fetch(request) {
+    const [step, name] = await request.json();
+    return Response.json(await REQUESTS[step](name));
+  },
   async test(_, { self }) {
-    await (await self.fetch('http://self/first')).json();
-    await sleep(3 * DELAY_MS);
-    const failed = await (await self.fetch('http://self/second')).json();
-    if (failed.length > 0) throw new Error(`after losing timers: ${failed.join(', ')} failed`);
+    const ask = async (...body) =>
+      (await self.fetch('http://self/', { method: 'POST', body: JSON.stringify(body) })).json();
+    const inTurn = async (first, pauseMs, second, name) => {
+      const problems = await ask(first, name);
+      await sleep(pauseMs);
+      return problems.length > 0 ? problems : ask(second, name);
+    };
+    const failed = await Promise.all([
+      inTurn('first', 3 * DELAY_MS, 'second'),
+      ...NAMES.map((name) => inTurn('open', 0, 'use', name)),
+    ]);
+    if (failed.flat().length > 0)
+      throw new Error(`after losing timers: ${failed.flat().join('; ')}`);
   },
 };

@@ -109,8 +109,16 @@ describe('on workerd', () => {
 
   it('objects that outlive a request work without the timers that it set', async (context) => {
     need(workerd, context);
-    await testOnWorkerd(workerd, join(project, 'lost-timers'), beside('lost-timers-worker.mjs'));
+    const cwd = join(project, 'lost-timers');
+    write(cwd, 'long-lived-objects.mjs', beside('long-lived-objects.mjs'));
+    await testOnWorkerd(workerd, cwd, beside('lost-timers-worker.mjs'));
   });
+});
+
+it("objects that outlive a test's fake timers continue on the real ones", async () => {
+  const cwd = join(project, 'fake-timers');
+  write(cwd, 'long-lived-objects.mjs', beside('long-lived-objects.mjs'));
+  await run(cwd, process.execPath, write(cwd, 'test.mjs', beside('lost-timers-test.mjs')));
 });
 
 /** Resolves when the member has opened its store. */

@@ -7,7 +7,7 @@
  * connects them to the clock and the transport.
  */
 
-import { type Clock, sleep, systemClock, type Timer } from '@ds/clock';
+import { type Clock, recoveringClock, sleep, type Timer } from '@ds/clock';
 import {
   argument,
   arrayOf,
@@ -136,7 +136,13 @@ export class ClusterCache<V> implements AsyncDisposable {
   constructor(options: ClusterCacheOptions<V>) {
     const fields = CLUSTER_FIELDS as Fields<ClusterCacheOptions<V>>;
     const given = checkOptions('ClusterCache', options, fields);
-    const { transport, view, name = 'cache', clock = systemClock, random = Math.random } = given;
+    const {
+      transport,
+      view,
+      name = 'cache',
+      clock = recoveringClock(),
+      random = Math.random,
+    } = given;
     const { leaseMs = 3_000, viewLagMs = 1_000, maxClockDrift = 0.01 } = given;
     const { ttlMs, missingTtlMs = 0, maxTrackedKeys = 100_000, loadTimeoutMs = 30_000 } = given;
     if (3 * viewLagMs > 2 * leaseMs) {

@@ -9,7 +9,7 @@
  * sending it. During a partition, only the TTL bounds staleness.
  */
 
-import { type Clock, systemClock, type Timer } from '@ds/clock';
+import { type Clock, recoveringClock, type Timer } from '@ds/clock';
 import {
   argument,
   CLOCK,
@@ -102,7 +102,7 @@ export class InvalidationBus<V> implements Disposable {
     const renamed = renameOptions('InvalidationBus', options, { repeatMs: 'heartbeatIntervalMs' });
     const given = checkOptions('InvalidationBus', renamed, fields);
     const { cache, transport, name = 'deletions', heartbeatIntervalMs = 1_000 } = given;
-    const { clock = systemClock, random = Math.random } = given;
+    const { clock = recoveringClock(), random = Math.random } = given;
     this.#cache = cache;
     this.#transport = transport;
     this.#life = Math.floor(random() * 2 ** 48);

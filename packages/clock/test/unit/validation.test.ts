@@ -169,6 +169,7 @@ sweepValidation(clocks, {
     args: () => [clock(), 10, new AbortController().signal],
     close: (limit: clocks.Deadline) => limit[Symbol.dispose](),
   },
+  recoveringClock: { args: () => [] },
   sleep: {
     // Not a plain object, so that the sweep does not mutate the clock's own fields.
     args: () => [Object.create(clocks.systemClock), 0, AbortSignal.timeout(50)],

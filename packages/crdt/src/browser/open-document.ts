@@ -10,7 +10,7 @@
  * before a page unloads are present on the next open, unless the status reported a problem.
  */
 
-import { type Clock, systemClock } from '@ds/clock';
+import { type Clock, recoveringClock } from '@ds/clock';
 import {
   callable,
   checkOptions,
@@ -81,7 +81,7 @@ export async function openDocument<S extends DocumentSchema>(
 ): Promise<PersistedDocument<S>> {
   const given = checkOptions('openDocument', options, FIELDS as Fields<OpenDocumentOptions<S>>);
   const { name, schema, pruning = given.forgetting, storage: open = openIndexedDb } = given;
-  const { clock = systemClock, random = Math.random } = given;
+  const { clock = recoveringClock(), random = Math.random } = given;
   let storage: TabStorage | undefined;
   let problem: PersistenceProblem | undefined;
   const updates: Uint8Array[] = [];

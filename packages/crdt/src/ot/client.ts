@@ -3,7 +3,7 @@
  * clock: it sends the pending operation, feeds in commits in revision order, and repeats its
  * requests on each heartbeat and reconnect until they take effect.
  */
-import { type Clock, systemClock, type Timer } from '@ds/clock';
+import { type Clock, recoveringClock, type Timer } from '@ds/clock';
 import {
   argument,
   callable,
@@ -173,7 +173,7 @@ class Client<Value, Operation> implements OtDocument<Value, Operation> {
   #closedBy: CrdtError | undefined;
 
   constructor(options: OtDocumentOptions<Value, Operation>) {
-    const { transport, id, clock = systemClock, random = Math.random } = options;
+    const { transport, id, clock = recoveringClock(), random = Math.random } = options;
     const randomWord = (): string => (2 ** 32 + Math.floor(random() * 2 ** 32)).toString(36);
     this.#options = options;
     this.#type = options.type ?? (textType as OtType<unknown, unknown> as OtType<Value, Operation>);

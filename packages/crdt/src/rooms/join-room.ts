@@ -6,7 +6,7 @@
  * change is unacknowledged. Each `join` triggers anti-entropy, so any message may be lost.
  */
 
-import { type Clock, systemClock, type Timer } from '@ds/clock';
+import { type Clock, recoveringClock, type Timer } from '@ds/clock';
 import {
   argument,
   backoffMs,
@@ -147,7 +147,7 @@ export class Room<P extends Presence = Presence> {
   #retryMs = FIRST_RETRY_MS;
 
   constructor(document: SharedDocument, options: RoomOptions<P>) {
-    const { name, transport, presence, clock = systemClock, exchangeMs = 10_000 } = options;
+    const { name, transport, presence, clock = recoveringClock(), exchangeMs = 10_000 } = options;
     this.#document = document;
     this.#name = name;
     this.#clock = clock;

@@ -9,7 +9,7 @@
  * others.
  */
 
-import { type Clock, systemClock, type Timer } from '@ds/clock';
+import { type Clock, recoveringClock, type Timer } from '@ds/clock';
 import {
   argument,
   CLOCK,
@@ -160,7 +160,7 @@ export class Rooms {
       maxBytesPerSecond: 2 ** 18,
       lingerMs: 10_000,
       exchangeMs: 10_000,
-      clock: systemClock,
+      clock: recoveringClock(),
       random,
       ...given,
     };

@@ -13,7 +13,7 @@
  * O(replicas) time.
  */
 
-import { systemClock, type Timer } from '@ds/clock';
+import { recoveringClock, type Timer } from '@ds/clock';
 import { argument, callable, SharedTimer } from '@ds/internal';
 import { CrdtError } from '../errors.ts';
 import { ChunkTransfer } from './chunking.ts';
@@ -99,7 +99,7 @@ export class Replicator {
 
   constructor(options: ReplicatorOptions) {
     checkReplicatorOptions(options);
-    const { replicated, channel, neighbours, clock = systemClock } = options;
+    const { replicated, channel, neighbours, clock = recoveringClock() } = options;
     const { batchMs = 20, exchangeMs = 1000, maxUpdateBytes = 2 ** 18 } = options;
     const { onApplied, onReport, onRejected = undecodableWarning() } = options;
     this.#options = { replicated, channel, neighbours, clock, batchMs, exchangeMs, maxUpdateBytes };

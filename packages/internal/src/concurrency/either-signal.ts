@@ -38,6 +38,8 @@ let registry: FinalizationRegistry<Link['detachers']> | undefined;
 export function eitherSignal(one: AbortSignal | undefined, other: AbortSignal): AbortSignal {
   if (one === undefined) return other;
   if (one.aborted || other.aborted) return known(one, other) ?? (one.aborted ? one : other);
+  // workerd has no weak references with an early compatibility date.
+  if (typeof WeakRef !== 'function') return AbortSignal.any([one, other]);
   return known(one, other) ?? remember(one, other, combine([one, other]));
 }
 

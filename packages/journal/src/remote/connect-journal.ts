@@ -1,6 +1,6 @@
 /** The client of a journal that another process serves. */
 
-import { type Clock, systemClock } from '@ds/clock';
+import { type Clock, recoveringClock } from '@ds/clock';
 import {
   argument,
   CLOCK,
@@ -94,7 +94,7 @@ class RemoteJournal implements Journal<never> {
     to,
     timeoutMs = 15_000,
     name = REQUESTS,
-    clock = systemClock,
+    clock = recoveringClock(),
   }: ConnectJournalOptions) {
     this.#to = to;
     this.#timeoutMs = timeoutMs;

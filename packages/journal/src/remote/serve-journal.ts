@@ -1,6 +1,6 @@
 /** The server of the remote journal. It serves every peer that the transport authenticates. */
 
-import { type Clock, systemClock } from '@ds/clock';
+import { type Clock, recoveringClock } from '@ds/clock';
 import {
   assertArgument,
   CLOCK,
@@ -90,7 +90,12 @@ class JournalServer implements ServedJournal {
   readonly #maxPageBytes: number;
   readonly #unsubscribe: () => void;
 
-  constructor({ journal, transport, name = REQUESTS, clock = systemClock }: ServeJournalOptions) {
+  constructor({
+    journal,
+    transport,
+    name = REQUESTS,
+    clock = recoveringClock(),
+  }: ServeJournalOptions) {
     this.#journal = journal;
     this.#clock = clock;
     this.#maxPageBytes = transport.maxMessageBytes - ENVELOPE_BYTES;

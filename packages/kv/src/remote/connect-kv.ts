@@ -1,6 +1,6 @@
 /** A `Kv` whose calls run on the servers of `serveKv`. */
 
-import { systemClock } from '@ds/clock';
+import { recoveringClock } from '@ds/clock';
 import {
   arrayOf,
   checkOptions,
@@ -158,7 +158,12 @@ class Client {
   #hasCoordinator = false;
 
   constructor(who: string, options: ClientOptions) {
-    const { transport, name = DEFAULT_CHANNEL, clock = systemClock, servers: given } = options;
+    const {
+      transport,
+      name = DEFAULT_CHANNEL,
+      clock = recoveringClock(),
+      servers: given,
+    } = options;
     const { random = Math.random, timeoutMs = 15_000 } = options;
     const first = typeof given === 'function' ? given() : [...given];
     if (!isServerList(first)) {

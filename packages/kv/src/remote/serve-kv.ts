@@ -9,7 +9,7 @@
  * Invariant: a write request reaches the store at most once. Cost: 8 KiB per client.
  */
 
-import { type Clock, sleep, systemClock } from '@ds/clock';
+import { type Clock, recoveringClock, sleep } from '@ds/clock';
 import {
   argument,
   callable,
@@ -168,7 +168,7 @@ class Server implements KvServer {
     const {
       transport,
       name = DEFAULT_CHANNEL,
-      clock = systemClock,
+      clock = recoveringClock(),
       random = Math.random,
     } = options;
     this.#kv = kv;

@@ -4,7 +4,7 @@
  * A version is a sequence number and an incarnation, which is drawn at random on each open.
  * Versions therefore do not recur even after the engine is restored from a backup.
  */
-import { type Clock, systemClock } from '@ds/clock';
+import { type Clock, recoveringClock } from '@ds/clock';
 import {
   callable,
   checkOptions,
@@ -112,7 +112,7 @@ export async function openKv(options: OpenKvOptions): Promise<SingleNodeKv> {
   const {
     store,
     timeoutMs = 30_000,
-    clock = systemClock,
+    clock = recoveringClock(),
     random = Math.random,
   } = checkOptions('openKv', options, {
     store: required(keyValueStore('snapshot')),

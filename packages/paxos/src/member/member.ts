@@ -5,7 +5,7 @@
  * Invariants: a message is delivered only within one installation, and only to the run of the
  * process that it was meant for. A member whose engine fails stops, as if it had crashed.
  */
-import { type Clock, systemClock, type Timer } from '@ds/clock';
+import { type Clock, recoveringClock, type Timer } from '@ds/clock';
 import { Waiters } from '@ds/internal';
 import { among, checked, positive, record, type Shape } from '@ds/internal/calls';
 import { engineProblems, type KvProblem } from '@ds/kv';
@@ -77,7 +77,7 @@ export class Member<Message extends { readonly type: string }> {
   #closing: Promise<void> | undefined;
 
   constructor(protocol: Protocol, options: PaxosOptions) {
-    const { transport, store, clock = systemClock, random = Math.random } = options;
+    const { transport, store, clock = recoveringClock(), random = Math.random } = options;
     const { self } = transport;
     const members = sortedMembers(protocol.who, options);
     this.#protocol = protocol;

@@ -12,7 +12,7 @@
  * settled commands.
  */
 
-import { type Clock, systemClock } from '@ds/clock';
+import { type Clock, recoveringClock } from '@ds/clock';
 import {
   argument,
   arrayOf,
@@ -211,7 +211,7 @@ export class RaftClient implements Disposable {
   constructor(given: RaftClientOptions) {
     const options = renameOptions('RaftClient', given, { door: 'proxy', channelName: 'name' });
     checkOptions('RaftClient', options, FIELDS);
-    const { servers, transport, clock = systemClock, random } = options;
+    const { servers, transport, clock = recoveringClock(), random } = options;
     const { name = CLIENT_CHANNEL, member, proxy } = options;
     if (servers.length === 0)
       throw new RangeError('RaftClient: servers must name at least one server');

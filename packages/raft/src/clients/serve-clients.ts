@@ -1,6 +1,6 @@
 /** Server side of the client protocol; see client.ts. */
 
-import { type Clock, systemClock } from '@ds/clock';
+import { type Clock, recoveringClock } from '@ds/clock';
 import {
   argument,
   bytes as bytesKind,
@@ -106,7 +106,7 @@ const FIELDS: Fields<Omit<ServeClientsOptions, 'channelName'>> = {
 export function serveClients(given: ServeClientsOptions): ClientServer {
   const options = renameOptions('serveClients', given, { channelName: 'name' });
   checkOptions('serveClients', options, FIELDS);
-  const { node, transport, clock = systemClock, random, query, maxServing = 4096 } = options;
+  const { node, transport, clock = recoveringClock(), random, query, maxServing = 4096 } = options;
   const requests = openClientChannel('serveClients', {
     transport,
     clock,

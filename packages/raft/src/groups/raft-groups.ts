@@ -3,7 +3,7 @@
  * They share a write-ahead log (shared-log.ts), a timer (shared-ticks.ts), one frame per peer and turn
  * (shared-transport.ts), and while idle one heartbeat per peer (node-heartbeats.ts).
  */
-import { type Clock, systemClock } from '@ds/clock';
+import { type Clock, recoveringClock } from '@ds/clock';
 import {
   argument,
   arrayOf,
@@ -198,7 +198,13 @@ export function createGroupsWith(
   Heartbeats: typeof NodeHeartbeats,
 ): RaftGroups {
   checkOptions('createRaftGroups', options, FIELDS);
-  const { fileSystem, openStore, timeoutMs, clock = systemClock, random = Math.random } = options;
+  const {
+    fileSystem,
+    openStore,
+    timeoutMs,
+    clock = recoveringClock(),
+    random = Math.random,
+  } = options;
   const { heartbeatIntervalMs = 50, electionTimeoutMs = 1_000, segmentBytes = 2 ** 20 } = options;
   if (heartbeatIntervalMs * 4 > electionTimeoutMs) {
     throw new RangeError(

@@ -8,7 +8,7 @@
  *
  * Invariant: only batch commands are proposed, which members of every release can apply.
  */
-import { type Clock, systemClock } from '@ds/clock';
+import { type Clock, recoveringClock } from '@ds/clock';
 import {
   argument,
   callable,
@@ -169,7 +169,7 @@ class RaftBackend {
 
   constructor(options: RaftKvOptions) {
     const { node, machine, transport, client, namespace = '', timeoutMs = 5_000 } = options;
-    const { clock = systemClock, random = Math.random } = options;
+    const { clock = recoveringClock(), random = Math.random } = options;
     const maxMessageBytes = Math.min(Math.floor(transport.maxMessageBytes), 2 ** 31);
     this.namespace = typeof namespace === 'string' && namespace !== '' ? namespace : undefined;
     this.guarantees = raftKvGuarantees(maxMessageBytes, namespace);

@@ -3,7 +3,7 @@
  * `apply` function and test it under failover.
  */
 
-import { type Clock, systemClock } from '@ds/clock';
+import { type Clock, recoveringClock } from '@ds/clock';
 import {
   argument,
   arrayOf,
@@ -78,7 +78,7 @@ const FIELDS: Fields<MemoryClusterOptions> = {
  */
 export async function openMemoryCluster(options: MemoryClusterOptions): Promise<MemoryCluster> {
   checkOptions('openMemoryCluster', options, FIELDS);
-  const { apply, members = ['a', 'b', 'c'], clock = systemClock, node = {} } = options;
+  const { apply, members = ['a', 'b', 'c'], clock = recoveringClock(), node = {} } = options;
   const network = new MemoryNetwork({ clock });
   const nodes = new Map<string, RaftNode>();
   const machines = new Map<string, KvStateMachine>();

@@ -1,6 +1,6 @@
 /** Validates a node's options and fills in the defaults. */
 
-import { systemClock } from '@ds/clock';
+import { recoveringClock } from '@ds/clock';
 import {
   arrayOf,
   callable,
@@ -87,7 +87,7 @@ export function resolveOptions(passed: RaftNodeOptions): ResolvedOptions {
   const maxMessageBytes = Math.min(Math.floor(options.transport.maxMessageBytes), MAX_COUNT);
   const room = maxMessageBytes - MESSAGE_OVERHEAD_BYTES;
   const resolved = withDefaults(options, {
-    clock: systemClock,
+    clock: recoveringClock(),
     address: '',
     bootstrapAlone: false,
     onProblem: (problem: string) => console.warn(`@ds/raft: ${options.self}: ${problem}`),

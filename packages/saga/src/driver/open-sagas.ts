@@ -1,4 +1,4 @@
-import { type Clock, systemClock } from '@ds/clock';
+import { type Clock, recoveringClock } from '@ds/clock';
 import {
   arrayOf,
   CLOCK,
@@ -126,7 +126,7 @@ export async function openWith<Tx>(
 ): Promise<Sagas<Tx>> {
   const renamed = renameOptions('openSagas', options, { keepEndedMs: 'retentionMs' });
   const given = checkOptions('openSagas', renamed as SagasOptions, SAGAS_FIELDS);
-  const { store, sagas, clock = systemClock, random = Math.random } = given;
+  const { store, sagas, clock = recoveringClock(), random = Math.random } = given;
   const { maxRunning = 1_000, retentionMs = 30 * 86_400_000, leaseMs = 15_000 } = given;
   const choreographies = sagas.filter(isChoreography);
   const definitions = new Definitions(sagas.flatMap((each) => partsOf(each, () => journal)));
@@ -140,7 +140,8 @@ export async function openWith<Tx>(
       'openSagas: the sagas of this journal are already open; share them or close them first',
     );
   }
-  const journal: Journal = given.journal ?? (await openJournal({ store: store!, clock }));
+  const journal: Journal =
+    given.journal ?? (await openJournal({ store: store!, clock: given.clock }));
   inUse.add(journal);
   const index = given.index ?? (store ? new StoreIndex(store) : new JournalIndex(journal));
   const services = new Set(choreographies.flatMap((each) => each.services.map(({ name }) => name)));

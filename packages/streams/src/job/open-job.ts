@@ -1,5 +1,5 @@
 /** Validates the options of a durable job, binds it to its stored state, and starts a worker. */
-import { type Clock, systemClock } from '@ds/clock';
+import { type Clock, recoveringClock } from '@ds/clock';
 import {
   assertArgument,
   CLOCK,
@@ -168,7 +168,7 @@ export async function openJob(options: JobOptions): Promise<Job> {
     onDropped: callable,
     random: callable,
   });
-  const { name, pipeline, journal, clock = systemClock, random = Math.random } = given;
+  const { name, pipeline, journal, clock = recoveringClock(), random = Math.random } = given;
   const { batchSize = 4_096, compactAfterBytes = 2 ** 20, timeoutMs = 30_000 } = given;
   const { maxAppendBytes = 2 ** 19, store = new MemoryStore() } = given;
   if (store.maxKeyBytes < MAX_KEY_BYTES) {
