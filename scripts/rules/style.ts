@@ -16,7 +16,7 @@ export function styleFaults(source: Source): Fault[] {
     ...(VAGUE_NAME.test(source.file) ? [`${source.file}: name the file after its job`] : []),
     ...matches(UNFINISHED, 'finish the work, or file an issue'),
     ...matches(TRUTHY_CI, "the workflows set it to 'false'; compare it with 'true'"),
-    ...(source.file.includes('/src/')
+    ...(source.file.includes('/src/') && !source.file.endsWith('/either-signal.ts')
       ? matches(SIGNAL_ANY, 'unsafe on Node 20; use eitherSignal')
       : []),
     // By default a leading U+FEFF is dropped, so two different keys would decode to one string.

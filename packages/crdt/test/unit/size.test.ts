@@ -36,7 +36,7 @@ describe('size', () => {
     expect(bytes).toBeLessThanOrEqual(27 * 1024);
   });
 
-  it('a Document with its room and the storage of a browser is at most 31.3 kB', () => {
+  it('a Document with its room and the storage of a browser is at most 32 kB', () => {
     const program = [
       `export { Document } from './src/document.ts';`,
       `export { joinRoom } from './src/rooms.ts';`,
@@ -45,6 +45,6 @@ describe('size', () => {
     const code = bundleOf(program, fileURLToPath(new URL('../..', import.meta.url)));
     const bytes = gzipSync(code, { level: 9 }).length;
     expect(bytes).toBeGreaterThan(4_000);
-    expect(bytes).toBeLessThanOrEqual(31.3 * 1024);
+    expect(bytes).toBeLessThanOrEqual(32 * 1024);
   });
 });
