@@ -84,6 +84,7 @@ export {
 } from './engine/log-replay.ts';
 export { ABSENT, Memtable, type MemtableMemory } from './engine/memtable.ts';
 export { MergeCursor } from './engine/merge-cursor.ts';
+export { RangeCopier } from './engine/range-copier.ts';
 export {
   coveringSequence,
   FragmentRun,
@@ -110,7 +111,7 @@ export {
   type RecordFacts,
   SAFE_LOG_DECISIONS,
 } from './engine/safety-rules.ts';
-export { copyOf, readTarget, viewOf } from './engine/slab-copy.ts';
+export { copyOf, copyOfViewed, readTarget, viewOf } from './engine/slab-copy.ts';
 export { isFull, SpaceReserve, type SpaceReserveOptions } from './engine/space-reserve.ts';
 export { StoreState } from './engine/store-state.ts';
 export { TombstoneSkipper } from './engine/tombstone-skipper.ts';

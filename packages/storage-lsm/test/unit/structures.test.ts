@@ -149,6 +149,7 @@ describe('a memtable', () => {
     const memtable = new Memtable(1, 1 << 16);
     const versions = 20_000;
     for (let i = 1; i <= versions; i += 1) memtable.insert(i, text('counter'), text(`${i}`));
+    memtable.prepareRead();
     let looks = 0;
     memtable.nodes = new Proxy(memtable.nodes, {
       get(nodes, name) {

@@ -8,6 +8,10 @@
  * forces these words to be recomputed, at most once per prefix byte. A key greater than all others,
  * as in a sequential load, is appended without a search.
  *
+ * A search in a large list mostly waits for memory. So in a long run of inserts without a read, new
+ * nodes stay *pending*: stored, but not linked. The next read sorts them and links them in one pass
+ * over the list, which costs a fraction of one search for each.
+ *
  * Invariants: nodes are never removed and their entries never change, so inserts do not invalidate
  * cursors; sequences increase with each insert; a key's versions are ordered newest first.
  *
@@ -16,6 +20,7 @@
  */
 import { compareBytes, successor } from '../bytes.ts';
 import { type Cursor, compareRanges, NO_BYTES } from './cursor.ts';
+import { sortKeys, wordAt } from './key-sort.ts';
 import { RangeTombstones } from './range-tombstones.ts';
 import { copyOf, viewOf } from './slab-copy.ts';
 
@@ -29,6 +34,13 @@ const SEQUENCE = 3;
 const WORD = 4;
 const SECOND_WORD = 5;
 const LINKS = 6;
+/** A pending node keeps its height in place of its first link. */
+const PENDING_HEIGHT = LINKS;
+
+/** The searching inserts after a read that are still linked immediately. */
+const EAGER_INSERTS = 256;
+/** Bounds the pause in which pending nodes are linked to a few milliseconds. */
+const MAX_PENDING = 16_384;
 
 const MAX_HEIGHT = 12;
 /** Size of the first allocation. Many stores hold only a few entries before they are closed. */
@@ -76,6 +88,10 @@ export class Memtable implements MemtableMemory {
   #tombstoneBytes = 0;
   #dataEnd = 0;
   #nodesEnd = LINKS + MAX_HEIGHT;
+  /** The pending nodes are the last `#pending` ones, and begin at `#firstPending`. */
+  #pending = 0;
+  #firstPending = 0;
+  #searchesSinceRead = 0;
   #prefixLength = 0;
   #height = 1;
   #randomState = 0x2545f491;
@@ -118,9 +134,6 @@ export class Memtable implements MemtableMemory {
     const second = wordAt(this.data, keyStart, key.length, this.#prefixLength + 4);
     const height = this.#randomHeight();
     const last = this.#tails[0]!;
-    const isAppended = last === HEAD || this.#isBefore(last, word, second, key);
-    const before = isAppended ? this.#tails : this.#before;
-    if (!isAppended) this.#findBefore(word, second, key, NEWEST, before);
     const node = this.#newNode(height);
     const { nodes } = this;
     nodes[node + KEY_START] = keyStart;
@@ -129,6 +142,30 @@ export class Memtable implements MemtableMemory {
     nodes[node + SEQUENCE] = sequence - this.firstSequence;
     nodes[node + WORD] = word;
     nodes[node + SECOND_WORD] = second;
+    this.entries += 1;
+    this.lastSequence = sequence;
+    if (this.#pending > 0) this.#defer(node, height);
+    else if (last === HEAD || this.#precedes(last, node)) this.#link(node, height, this.#tails);
+    else if (this.#searchesSinceRead === EAGER_INSERTS) this.#defer(node, height);
+    else {
+      this.#searchesSinceRead += 1;
+      this.#findBefore(word, second, key, NEWEST, this.#before);
+      this.#link(node, height, this.#before);
+    }
+  }
+
+  /**
+   * Links the pending nodes. Every read must call it before it follows a link.
+   * @private
+   */
+  prepareRead(): void {
+    this.#searchesSinceRead = 0;
+    if (this.#pending > 0) this.#linkPending();
+  }
+
+  /** Links `node` after `before[level]` on each of its levels. */
+  #link(node: number, height: number, before: Int32Array): void {
+    const { nodes } = this;
     for (let level = 0; level < height; level += 1) {
       const link = before[level]! + LINKS + level;
       const next = nodes[link]!;
@@ -137,8 +174,58 @@ export class Memtable implements MemtableMemory {
       if (next === 0) this.#tails[level] = node;
     }
     if (height > this.#height) this.#height = height;
-    this.entries += 1;
-    this.lastSequence = sequence;
+  }
+
+  #defer(node: number, height: number): void {
+    if (this.#pending === 0) this.#firstPending = node;
+    this.nodes[node + PENDING_HEIGHT] = height;
+    this.#pending += 1;
+    if (this.#pending === MAX_PENDING) this.#linkPending();
+  }
+
+  /** Links the pending nodes in key order. Each search continues from the previous node's place. */
+  #linkPending(): void {
+    const { nodes } = this;
+    const before = this.#before.fill(HEAD);
+    const sorted = this.#sortedPending();
+    this.#pending = 0;
+    for (let i = 0; i < sorted.length; i += 1) {
+      const node = sorted[i]!;
+      // Climb to the highest level on which the search has to move, then descend as usual.
+      let level = 0;
+      for (; level + 1 < this.#height; level += 1) {
+        const next = nodes[before[level + 1]! + LINKS + level + 1]!;
+        if (next === 0 || !this.#precedes(next, node)) break;
+      }
+      for (let at = before[level]!; level >= 0; level -= 1) {
+        let next = nodes[at + LINKS + level]!;
+        for (; next !== 0 && this.#precedes(next, node); next = nodes[at + LINKS + level]!) {
+          at = next;
+        }
+        before[level] = at;
+      }
+      const height = nodes[node + PENDING_HEIGHT]!;
+      this.#link(node, height, before);
+      for (let each = 0; each < height; each += 1) before[each] = node;
+    }
+  }
+
+  #sortedPending(): Int32Array {
+    const { nodes } = this;
+    const count = this.#pending;
+    const pending = new Int32Array(count);
+    const starts = new Int32Array(count);
+    const lengths = new Int32Array(count);
+    // Newest first, which is the order that the versions of a key must keep.
+    for (let i = count - 1, node = this.#firstPending; i >= 0; i -= 1) {
+      pending[i] = node;
+      starts[i] = nodes[node + KEY_START]!;
+      lengths[i] = nodes[node + KEY_LENGTH]!;
+      node += LINKS + nodes[node + PENDING_HEIGHT]!;
+    }
+    const order = sortKeys({ bytes: this.data, starts, lengths }, this.#prefixLength);
+    for (let i = 0; i < count; i += 1) order[i] = pending[order[i]!]!;
+    return order;
   }
 
   /**
@@ -206,11 +293,13 @@ export class Memtable implements MemtableMemory {
 
   /** The node with the smallest key; 0 when there is none. */
   get firstNode(): number {
+    this.prepareRead();
     return this.nodes[HEAD + LINKS]!;
   }
 
   /** The last node in key order; 0 when there is none. */
   get lastNode(): number {
+    this.prepareRead();
     return this.#tails[0]!;
   }
 
@@ -285,6 +374,7 @@ export class Memtable implements MemtableMemory {
   }
 
   #shortenPrefix(length: number): void {
+    if (this.#pending > 0) this.#linkPending();
     this.#prefixLength = length;
     const { nodes, data } = this;
     for (let node = nodes[HEAD + LINKS]!; node !== 0; node = nodes[node + LINKS]!) {
@@ -313,6 +403,7 @@ export class Memtable implements MemtableMemory {
    */
   #nodeBefore(key: Uint8Array, highest: number): number {
     if (this.entries === 0) return HEAD;
+    this.prepareRead();
     const prefixLength = this.#prefixLength;
     const shared = this.#sharedWithPrefix(key);
     if (shared < prefixLength) {
@@ -386,12 +477,25 @@ export class Memtable implements MemtableMemory {
     return this.data[nodes[node + KEY_START]! + shared]! - key[shared]!;
   }
 
-  /** Whether the node's key sorts before `key`, whose cached words are given. */
-  #isBefore(node: number, word: number, second: number, key: Uint8Array): boolean {
+  /** Whether `node` belongs before `other`: it has a smaller key, or is a newer version. */
+  #precedes(node: number, other: number): boolean {
     const { nodes } = this;
-    if (nodes[node + WORD] !== word) return nodes[node + WORD]! < word;
-    if (nodes[node + SECOND_WORD] !== second) return nodes[node + SECOND_WORD]! < second;
-    return this.#orderAt(node, key, this.#sharedBytes(node, key, this.#prefixLength)) < 0;
+    const word = nodes[node + WORD]!;
+    if (word !== nodes[other + WORD]) return word < nodes[other + WORD]!;
+    const second = nodes[node + SECOND_WORD]!;
+    if (second !== nodes[other + SECOND_WORD]) return second < nodes[other + SECOND_WORD]!;
+    // Nodes are allocated in the order of their sequences.
+    return (this.#compareKeys(node, other) || other - node) < 0;
+  }
+
+  #compareKeys(node: number, other: number): number {
+    const { nodes, data } = this;
+    const start = nodes[node + KEY_START]!;
+    const otherStart = nodes[other + KEY_START]!;
+    const end = start + nodes[node + KEY_LENGTH]!;
+    const otherEnd = otherStart + nodes[other + KEY_LENGTH]!;
+    const skip = this.#prefixLength;
+    return compareRanges(data, start + skip, end, data, otherStart + skip, otherEnd);
   }
 
   #newNode(height: number): number {
@@ -427,25 +531,16 @@ function grownLength(length: number, start: number): number {
   return Math.max(length * 2, length < SMALL_BYTES ? Math.min(start, SMALL_BYTES) : start);
 }
 
-/**
- * Packs four key bytes from offset `skip`, zero-padded, into a signed integer with the same order.
- */
-function wordAt(bytes: Uint8Array, start: number, length: number, skip: number): number {
-  const at = start + skip;
-  const left = length - skip;
-  const first = left > 0 ? bytes[at]! << 24 : 0;
-  const second = left > 1 ? bytes[at + 1]! << 16 : 0;
-  const third = left > 2 ? bytes[at + 2]! << 8 : 0;
-  const fourth = left > 3 ? bytes[at + 3]! : 0;
-  return (first | second | third | fourth) ^ 0x8000_0000;
-}
-
 /** Versions of a key to step over linearly before seeking instead. */
 const MAX_STEPS = 8;
+const PREFETCH_NODES = 32;
 
 class MemtableCursor implements Cursor {
   protected readonly table: Memtable;
   protected node = 0;
+  /** Stored only so that the compiler keeps the reads of `#prefetch`. */
+  protected touched = 0;
+  #stepsToPrefetch = 1;
   valid = false;
   keyBytes: Uint8Array = NO_BYTES;
   keyStart = 0;
@@ -481,7 +576,27 @@ class MemtableCursor implements Cursor {
   }
 
   next(): void {
-    this.at(this.table.nodes[this.node + LINKS]!);
+    this.table.prepareRead();
+    const node = this.table.nodes[this.node + LINKS]!;
+    if (--this.#stepsToPrefetch === 0) this.#prefetch(node);
+    this.at(node);
+  }
+
+  /**
+   * Entries lie in the order of their insertion, so a walk in key order misses the CPU's cache at
+   * each one. Touching several in a tight loop lets those misses overlap.
+   */
+  #prefetch(first: number): void {
+    const { nodes, data } = this.table;
+    let touched = 0;
+    for (let i = 0, node = first; i < PREFETCH_NODES && node !== 0; i += 1) {
+      const start = nodes[node + KEY_START]!;
+      const last = start + nodes[node + KEY_LENGTH]! + nodes[node + VALUE_LENGTH]! - 1;
+      if (last > start) touched |= data[start]! | data[(start + last) >>> 1]! | data[last]!;
+      node = nodes[node + LINKS]!;
+    }
+    this.touched = touched;
+    this.#stepsToPrefetch = PREFETCH_NODES;
   }
 
   previous(): void {
@@ -539,6 +654,7 @@ class MemtableReader extends MemtableCursor {
   }
 
   override next(): void {
+    this.table.prepareRead();
     const { nodes } = this.table;
     let node = nodes[this.node + LINKS]!;
     for (let steps = 0; node !== 0 && this.#isSameKey(node); steps += 1) {

@@ -10,8 +10,11 @@ const OWN_FROM_BYTES = 2048;
 const HEAP_UP_TO_BYTES = 64;
 /** Up to this length, a loop is faster than creating a view for the native copy. */
 const LOOP_UP_TO_BYTES = 128;
+/** The same limit for {@link copyBetween}. */
+export const MAX_VIEW_COPY_BYTES = 256;
 
 let pool = new ArrayBuffer(POOL_BYTES);
+let poolView: DataView | undefined;
 let used = 0;
 
 /**
@@ -25,6 +28,24 @@ export function copyOf(source: Uint8Array, start: number, end: number): Uint8Arr
   if (length > LOOP_UP_TO_BYTES) copy.set(viewOf(source, start, end));
   else for (let to = 0, from = start; to < length; to += 1, from += 1) copy[to] = source[from]!;
   return copy;
+}
+
+/**
+ * A faster {@link copyOf}, for a caller that has `view`, a `DataView` of `source`.
+ * @private
+ */
+export function copyOfViewed(
+  source: Uint8Array,
+  view: DataView,
+  start: number,
+  end: number,
+): Uint8Array {
+  const length = end - start;
+  if (length <= HEAP_UP_TO_BYTES || length > MAX_VIEW_COPY_BYTES) return copyOf(source, start, end);
+  const at = allocate(length);
+  poolView ??= new DataView(pool);
+  copyBetween(view, start, poolView, at, length);
+  return new Uint8Array(pool, at, length);
 }
 
 /**
@@ -45,12 +66,45 @@ export function readTarget(length: number): Uint8Array {
 }
 
 function fromPool(length: number): Uint8Array {
+  const at = allocate(length);
+  return new Uint8Array(pool, at, length);
+}
+
+/** Returns the offset of `length` free bytes in `pool`, which it may replace. */
+function allocate(length: number): number {
   if (used + length > POOL_BYTES) {
     pool = new ArrayBuffer(POOL_BYTES);
+    poolView = undefined;
     used = 0;
   }
-  const piece = new Uint8Array(pool, used, length);
+  const at = used;
   // Align each copy to 8 bytes, so that callers can create wider typed views of it.
   used = (used + length + 7) & ~7;
-  return piece;
+  return at;
+}
+
+/**
+ * Copies at least 16 bytes as doubles: the widest numbers that need no allocation. Every double
+ * keeps its bits except NaN, which an engine may replace with another.
+ */
+export function copyBetween(
+  from: DataView,
+  start: number,
+  to: DataView,
+  at: number,
+  length: number,
+): void {
+  const last = length - 16;
+  for (let next = 0; next < length; next += 16) {
+    // The last step overlaps the one before it.
+    const i = Math.min(next, last);
+    const low = from.getFloat64(start + i, true);
+    const high = from.getFloat64(start + i + 8, true);
+    if (Number.isNaN(low) || Number.isNaN(high)) {
+      for (let j = i; j < i + 16; j += 4) to.setInt32(at + j, from.getInt32(start + j, true), true);
+    } else {
+      to.setFloat64(at + i, low, true);
+      to.setFloat64(at + i + 8, high, true);
+    }
+  }
 }
