@@ -1,5 +1,5 @@
 /** Encodes a list of segments as one page. See page.ts for the layout. */
-import { viewOf } from '@ds/storage/engine';
+import { RangeCopier } from '@ds/storage/engine';
 import { getU48, setU16, setU48 } from './numbers.ts';
 import {
   CHILD_BYTES,
@@ -31,15 +31,16 @@ export function encodePage(
   bytes[9] = level;
   setU16(bytes, 12, prefixLength);
   for (let i = 0; i < prefixLength; i += 1) bytes[PAGE_HEADER_BYTES + i] = prefix[i]!;
+  const copier = new RangeCopier();
   let at = PAGE_HEADER_BYTES + prefixLength;
   let count = 0;
   let entries = 0;
   let hasOverflow = false;
   for (const segment of segments) {
     const { page } = segment;
-    if (page === undefined) at = putSingle(bytes, at, count, segment, prefixLength);
+    if (page === undefined) at = putSingle(bytes, at, count, segment, prefixLength, copier);
     else if (page.prefixLength === prefixLength) at = putRun(bytes, at, count, page, segment);
-    else at = putCells(bytes, at, count, page, segment, prefixLength);
+    else at = putCells(bytes, at, count, page, segment, prefixLength, copier);
     const cells = cellsIn(segment);
     if (level === 0) {
       entries += cells;
@@ -106,6 +107,7 @@ function putCells(
   page: Page,
   { from, to }: Segment,
   prefixLength: number,
+  copier: RangeCopier,
 ): number {
   const { bytes: source, prefixLength: oldLength } = page;
   let at = start;
@@ -115,7 +117,8 @@ function putCells(
     at = putTag(bytes, at, page.tag);
     for (let i = prefixLength; i < oldLength; i += 1) bytes[at++] = source[PAGE_HEADER_BYTES + i]!;
     const restStart = page.keyStart + Math.max(0, prefixLength - oldLength);
-    at = put(bytes, at, source, restStart, page.valueEnd);
+    copier.copy(source, restStart, page.valueEnd, bytes, at);
+    at += page.valueEnd - restStart;
   }
   return at;
 }
@@ -126,12 +129,14 @@ function putSingle(
   index: number,
   segment: Segment,
   prefixLength: number,
+  copier: RangeCopier,
 ): number {
   const { keyBytes, keyStart, keyEnd, tag, valueBytes, valueStart, valueEnd } = segment;
   setSlot(bytes, index, start);
   let at = putTag(bytes, start, tag);
   for (let i = keyStart + prefixLength; i < keyEnd; i += 1) bytes[at++] = keyBytes[i]!;
-  return put(bytes, at, valueBytes, valueStart, valueEnd);
+  copier.copy(valueBytes, valueStart, valueEnd, bytes, at);
+  return at + valueEnd - valueStart;
 }
 
 function putTag(bytes: Uint8Array, at: number, tag: number): number {
@@ -142,18 +147,4 @@ function putTag(bytes: Uint8Array, at: number, tag: number): number {
   bytes[at] = (tag & 0x7f) | 0x80;
   bytes[at + 1] = tag >>> 7;
   return at + 2;
-}
-
-/** Copies `source[start, end)`. For short ranges a loop is faster than a view and `set`. */
-function put(
-  bytes: Uint8Array,
-  at: number,
-  source: Uint8Array,
-  start: number,
-  end: number,
-): number {
-  const length = end - start;
-  if (length > 64) bytes.set(viewOf(source, start, end), at);
-  else for (let i = 0; i < length; i += 1) bytes[at + i] = source[start + i]!;
-  return at + length;
 }

@@ -187,15 +187,38 @@ export class PageRebalancer {
       this.#wholeBytes = 0;
       return { taken, prefix: all };
     }
-    return this.#takePart(target);
+    return this.#takePart(target, all);
   }
 
-  #takePart(target: number): { taken: Segment[]; prefix: number } {
-    const taken: Segment[] = [];
-    let prefix = this.#firstLength;
+  /**
+   * The leading segments that stay below `target` bytes even if their keys share only `minPrefix`
+   * bytes. They need no comparison of keys.
+   */
+  #surelyFitting(
+    target: number,
+    minPrefix: number,
+  ): { used: number; count: number; whole: number } {
+    const segments = this.#segments;
+    let used = 0;
     let count = 0;
     let whole = 0;
-    let used = 0;
+    for (; used < segments.length; used += 1) {
+      const segment = segments[used]!;
+      const wholeThen = whole + uncompressedBytes(segment, segment.from, segment.to);
+      const countThen = count + segment.to - segment.from;
+      if (wholeThen + countThen * (SLOT_BYTES - minPrefix) + minPrefix >= target) break;
+      whole = wholeThen;
+      count = countThen;
+    }
+    return { used, count, whole };
+  }
+
+  #takePart(target: number, minPrefix: number): { taken: Segment[]; prefix: number } {
+    let { used, count, whole } = this.#surelyFitting(target, minPrefix);
+    const taken = this.#segments.slice(0, used);
+    const last = taken.at(-1);
+    let prefix = this.#firstLength;
+    if (last !== undefined) prefix = sharedWith(this.#firstKey, prefix, last, last.to - 1);
     /**
      * Adds cells [`from`, `to`) to the running totals if the page then stays within `limit` bytes.
      */
@@ -213,7 +236,8 @@ export class PageRebalancer {
       return true;
     };
     const full = (): boolean => whole + count * (SLOT_BYTES - prefix) + prefix >= target;
-    for (const segment of this.#segments) {
+    while (used < this.#segments.length) {
+      const segment = this.#segments[used]!;
       const { page, from, to } = segment;
       if (count > 0 && full()) break;
       if (fits(segment, from, to, page === undefined ? this.#capacity : target)) {
