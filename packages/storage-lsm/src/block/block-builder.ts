@@ -11,13 +11,16 @@
  *        · varint value length * 4 + kind (0 put, 1 delete) · unshared key bytes · value
  * ```
  */
-import { ByteWriter, type Cursor } from '@ds/storage/engine';
+import { ByteWriter, type Cursor, RangeCopier, setVarint } from '@ds/storage/engine';
 
 export const RESTART_INTERVAL = 8;
+/** Four varints. */
+const MAX_HEADER_BYTES = 32;
 
 export class BlockBuilder {
   readonly out: ByteWriter = new ByteWriter(8192);
   readonly #restarts: number[] = [];
+  #copier = new RangeCopier();
   #lastKey = new Uint8Array(64);
   #lastLength = 0;
   #sinceRestart = 0;
@@ -46,25 +49,42 @@ export class BlockBuilder {
       const most = Math.min(length, this.#lastLength);
       while (shared < most && last[shared] === keyBytes[keyStart + shared]) shared += 1;
     }
+    const valueLength = valueEnd - valueStart;
     const start = out.length;
-    out.varint(shared);
-    out.varint(length - shared);
-    out.varint(sequence);
-    out.varint((valueEnd - valueStart) * 4 + (entry.isTombstone ? 1 : 0));
-    const added = length - shared + valueEnd - valueStart + (isRestart ? 4 : 0);
-    if (!this.empty && this.bytes + added > limit) {
-      out.length = start;
-      return false;
-    }
+    out.reserve(MAX_HEADER_BYTES + length + valueLength);
+    const { bytes } = out;
+    let at = setVarint(bytes, start, shared);
+    at = setVarint(bytes, at, length - shared);
+    at = setVarint(bytes, at, sequence);
+    at = setVarint(bytes, at, valueLength * 4 + (entry.isTombstone ? 1 : 0));
+    const added = at - start + length - shared + valueLength + (isRestart ? 4 : 0);
+    if (!this.empty && this.bytes + added > limit) return false;
     if (isRestart) {
       this.#restarts.push(start);
       this.#sinceRestart = 0;
     }
     this.#sinceRestart += 1;
-    out.append(keyBytes, keyStart + shared, keyEnd);
-    out.append(entry.valueBytes, valueStart, valueEnd);
-    this.#remember(keyBytes, keyStart + shared, keyEnd, shared);
+    if (length > this.#lastKey.length) this.#growLastKey(length);
+    const last = this.#lastKey;
+    for (let i = shared; i < length; i += 1, at += 1) {
+      const byte = keyBytes[keyStart + i]!;
+      bytes[at] = byte;
+      last[i] = byte;
+    }
+    this.#lastLength = length;
+    this.#copier.copy(entry.valueBytes, valueStart, valueEnd, bytes, at);
+    out.length = at + valueLength;
     return true;
+  }
+
+  /** The last key added, also after `reset`. The view is valid until the next one is added. */
+  lastKey(): Uint8Array {
+    return this.#lastKey.subarray(0, this.#lastLength);
+  }
+
+  /** Lets go of the buffer that the last value came from. */
+  releaseSource(): void {
+    this.#copier = new RangeCopier();
   }
 
   /** Completes the block with `zeros` bytes of padding. The result is valid until `reset`. */
@@ -83,18 +103,11 @@ export class BlockBuilder {
     this.out.clear();
     this.#restarts.length = 0;
     this.#sinceRestart = 0;
-    this.#lastLength = 0;
   }
 
-  #remember(bytes: Uint8Array, start: number, end: number, shared: number): void {
-    const length = shared + end - start;
-    if (length > this.#lastKey.length) {
-      const grown = new Uint8Array(length * 2);
-      grown.set(this.#lastKey.subarray(0, shared));
-      this.#lastKey = grown;
-    }
-    const last = this.#lastKey;
-    for (let i = start, to = shared; i < end; i += 1, to += 1) last[to] = bytes[i]!;
-    this.#lastLength = length;
+  #growLastKey(length: number): void {
+    const grown = new Uint8Array(length * 2);
+    grown.set(this.#lastKey);
+    this.#lastKey = grown;
   }
 }

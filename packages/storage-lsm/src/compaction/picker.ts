@@ -56,11 +56,13 @@ export class CompactionPicker {
   /**
    * Whether a compaction should start although memtables await their flush. A fast writer always
    * has one waiting, so level 0 would fill first, and writes would stall for the whole compaction.
+   * A compactor works beside the flushes, so its compactions start as soon as they are due.
    * On a tight volume the flushes keep their priority, because they free the log's space.
    */
   isUrgent(version: Version): boolean {
-    const { levelZeroSlowdown, levelZeroStop } = this.#options;
-    if (version.levels[0]!.length < levelZeroSlowdown) return false;
+    const { compactor, levelZeroTrigger, levelZeroSlowdown, levelZeroStop } = this.#options;
+    const urgentFrom = compactor === undefined ? levelZeroSlowdown : levelZeroTrigger;
+    if (version.levels[0]!.length < urgentFrom) return false;
     return this.#hasRoomFor(version, compactionOf(version, 0, undefined), levelZeroStop);
   }
 

@@ -3,9 +3,14 @@
  *
  * Neighbouring keys share a prefix and differ in the next few bytes. The six bytes after the common
  * prefix are packed into one number per key, in a contiguous array. A search compares these
- * numbers, and compares bytes only on a tie. Cost: 8 bytes per key; O(log n) without allocation.
+ * numbers, and compares bytes only on a tie. Every 16th number is repeated in a second array,
+ * which is small enough to stay in the CPU's cache and narrows the search to two cache lines.
+ *
+ * Cost: 8.5 bytes per key; O(log n) without allocation.
  */
 import { compareRanges } from '@ds/storage/engine';
+
+const SAMPLE_INTERVAL = 16;
 
 export class SortedKeys {
   readonly #bytes: Uint8Array;
@@ -13,6 +18,8 @@ export class SortedKeys {
   readonly #starts: Int32Array;
   readonly #ends: Int32Array;
   readonly #words: Float64Array;
+  /** The word of the last key of each complete group of {@link SAMPLE_INTERVAL} keys. */
+  readonly #samples: Float64Array;
   /** Length of the prefix common to all keys. */
   readonly #prefixLength: number;
 
@@ -32,6 +39,10 @@ export class SortedKeys {
     this.#words = new Float64Array(count);
     for (let i = 0; i < count; i += 1) {
       this.#words[i] = wordOf(bytes, starts[i]! + shared, ends[i]!);
+    }
+    this.#samples = new Float64Array(Math.floor(count / SAMPLE_INTERVAL));
+    for (let i = 0; i < this.#samples.length; i += 1) {
+      this.#samples[i] = this.#words[(i + 1) * SAMPLE_INTERVAL - 1]!;
     }
   }
 
@@ -63,7 +74,11 @@ export class SortedKeys {
       if (difference !== 0) return difference < 0 ? 0 : high;
     }
     const word = wordOf(key, prefixLength, key.length);
-    let low = 0;
+    const samples = this.#samples;
+    const group = countBelow(samples, word);
+    let low = group * SAMPLE_INTERVAL;
+    // After a tie with the sample, the key may be in any later group.
+    if (group < samples.length && samples[group]! > word) high = low + SAMPLE_INTERVAL - 1;
     while (low < high) {
       const middle = (low + high) >>> 1;
       const difference = words[middle]! - word;
@@ -77,6 +92,17 @@ export class SortedKeys {
     const [start, end] = [this.#starts[index]!, this.#ends[index]!];
     return compareRanges(this.#bytes, start, end, key, 0, key.length) < 0;
   }
+}
+
+/** How many of the ascending `numbers` are less than `limit`. */
+function countBelow(numbers: Float64Array, limit: number): number {
+  let count = 0;
+  // Without a branch on the comparison, which the CPU would mispredict every other time.
+  for (let left = numbers.length; left > 0; left >>= 1) {
+    const isBelow = Number(numbers[count + (left >> 1)]! < limit);
+    count += -isBelow & ((left + 1) >> 1);
+  }
+  return count;
 }
 
 /** The first six bytes of `bytes[start, end)` as a number, padded with zeros. */

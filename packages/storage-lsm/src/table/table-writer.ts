@@ -8,6 +8,7 @@ import type { File } from '@ds/storage';
 import {
   ByteWriter,
   type Cursor,
+  compareRanges,
   encodeFileHeader,
   type TombstoneFragment,
 } from '@ds/storage/engine';
@@ -79,8 +80,6 @@ export class TableWriter {
   /** Whether the current block is expected to be stored uncompressed, as the last one was. */
   #isAligned: boolean;
   #smallest: Uint8Array | undefined;
-  /** The last key added, without prefix compression. */
-  #last = new ByteWriter(64);
   /** Length of the last finished block. */
   #blockBytes = 0;
   #entries = 0;
@@ -117,12 +116,9 @@ export class TableWriter {
 
   /** Whether the cursor's key is the last one added. */
   endsWithKeyOf({ keyBytes, keyStart, keyEnd }: Cursor): boolean {
-    const last = this.#last;
-    if (last.length !== keyEnd - keyStart) return false;
-    for (let i = 0; i < last.length; i += 1) {
-      if (last.bytes[i] !== keyBytes[keyStart + i]) return false;
-    }
-    return true;
+    if (this.#entries === 0) return false;
+    const last = this.#block.lastKey();
+    return compareRanges(last, 0, last.length, keyBytes, keyStart, keyEnd) === 0;
   }
 
   add(entry: Cursor): void {
@@ -135,8 +131,6 @@ export class TableWriter {
       this.#block.add(entry, this.#room());
     }
     this.#remember(hashKey(keyBytes, keyStart, keyEnd));
-    this.#last.clear();
-    this.#last.append(keyBytes, keyStart, keyEnd);
     this.#smallest ??= keyBytes.slice(keyStart, keyEnd);
     this.#entries += 1;
     if (entry.isTombstone) this.#tombstones += 1;
@@ -155,6 +149,7 @@ export class TableWriter {
       this.#finishBlock();
       this.#indexBlock(undefined, 0, 0);
     }
+    this.#block.releaseSource();
     const parts = this.#parts;
     const bits = this.#shape.bloomBitsPerKey;
     const filter = yield* buildFilter(this.#scratch.hashes, this.#entries, bits);
@@ -219,7 +214,7 @@ export class TableWriter {
    * Adds the finished block to the index, under a short separator between its last key and `next`.
    */
   #indexBlock(next: Uint8Array | undefined, nextStart: number, nextEnd: number): void {
-    const last = this.#last.view();
+    const last = this.#block.lastKey();
     const length = separatorBytes(last, next, nextStart, nextEnd);
     this.#index.varint(length);
     this.#index.append(last, 0, length);
@@ -243,7 +238,7 @@ export class TableWriter {
   #extent(fragments: readonly TombstoneFragment[]): KeyExtent {
     const extents: KeyExtent[] = [];
     if (this.#smallest !== undefined) {
-      extents.push({ smallest: this.#smallest, largest: this.#last.copy(), openEnd: false });
+      extents.push({ smallest: this.#smallest, largest: this.#block.lastKey(), openEnd: false });
     }
     const end = fragments.at(-1)?.end;
     if (end !== undefined) {

@@ -9,6 +9,7 @@ import {
   ByteReader,
   compareRanges,
   copyOf,
+  copyOfViewed,
   corrupt,
   decodeFileHeader,
   FILE_HEADER_BYTES,
@@ -283,6 +284,9 @@ export class Table implements BlockOwner {
 
 /** Point lookup cursor. It is reused, so a lookup allocates only its result. */
 export class TableLookup extends BlockCursor {
+  /** The view of `valueBytes`, if the block is in a frame of the cache. */
+  #words: DataView | undefined;
+
   /**
    * Moves to the newest entry of `key` in `table` that is not newer than `sequence`; false when
    * there is none.
@@ -307,10 +311,15 @@ export class TableLookup extends BlockCursor {
 
   /** Returns a copy of the value found. */
   value(): Uint8Array {
-    return copyOf(this.valueBytes, this.valueStart, this.valueEnd);
+    const { valueBytes, valueStart, valueEnd } = this;
+    const words = this.#words;
+    if (words === undefined) return copyOf(valueBytes, valueStart, valueEnd);
+    return copyOfViewed(valueBytes, words, valueStart, valueEnd);
   }
 
   #enter(table: Table, index: number): void {
-    this.enter(table.block(index), table.file.path, table.blockOffset(index));
+    const block = table.block(index);
+    this.#words = block.slab === undefined ? undefined : block.words;
+    this.enter(block, table.file.path, table.blockOffset(index));
   }
 }

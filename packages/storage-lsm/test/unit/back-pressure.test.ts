@@ -203,3 +203,16 @@ it('a writer that outruns the flushes is throttled, and level 0 never fills', as
   }
   expect([...degrees]).toEqual(['low', 'raised']);
 });
+
+it('a compactor gets level 0 as soon as it is due, although memtables await their flush', async () => {
+  const compactor = new DeafCompactor();
+  const sizes = { memtableBytes: 256 * 1024, levelZeroTrigger: 4 };
+  const fileSystem = new MemoryFileSystem();
+  await using store = await openLsmStore({ ...sizes, compactor, fileSystem, directory: 'data' });
+  const value = new Uint8Array(130 * 1024);
+  for (let i = 0; store.status().merge === undefined; i += 1) {
+    await store.write([{ type: 'put', key: text(i % 2 === 0 ? 'a' : 'z'), value }]);
+  }
+  // Each table has both keys.
+  expect(store.status().merge?.entries).toBe(2 * sizes.levelZeroTrigger);
+});
