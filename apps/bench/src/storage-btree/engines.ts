@@ -27,8 +27,8 @@ export async function engines({ folder, settings, progress }: RunContext): Promi
   const reports: RoundReport[] = [];
   for (const [engine, program] of Object.entries(PROGRAMS)) {
     progress(`${records.toLocaleString('en-US')} records: ${engine}`);
-    const command = [process.execPath, `${folder}/${program}.js`, `--records=${records}`];
-    const output = await runProgram(command);
+    const given = [`--records=${records}`, `--cache-mib=${settings['cache-mib']}`];
+    const output = await runProgram([process.execPath, `${folder}/${program}.js`, ...given]);
     reports.push(JSON.parse(output.trimEnd().split('\n').at(-1) ?? ''));
   }
   const rows = Object.entries(QUESTIONS).map(([question, figure]) => ({

@@ -25,7 +25,12 @@ export const bench: Bench = {
   peers: [LMDB, 'storage-lsm'],
   slowPeers: ['storage-lsm'],
   // A random load takes LMDB half a minute. `--random-loads every` repeats it in each round.
-  settings: { records: '1000000', 'random-loads': 'first' },
+  settings: {
+    records: '1000000',
+    'random-loads': 'first',
+    'bulk-load': 'off',
+    'cache-mib': 'default',
+  },
   keepsData: true,
   measures: [
     cost('a. sequential load', 'ratio >= 1.1'),

@@ -2,6 +2,7 @@
 import { nodeFileSystem } from '@ds/storage/node';
 import { openBtreeStore } from '@ds/storage-btree';
 import { ownVersion } from '../contender.ts';
+import type { Put } from '../storage-lsm/records.ts';
 import {
   type EngineOptions,
   engineOf,
@@ -19,12 +20,17 @@ await runEngine({
 
 async function open(
   directory: string,
-  { cached = false }: EngineOptions = {},
+  { cached = false, cacheBytes }: EngineOptions = {},
 ): Promise<OpenEngine> {
   const store = await openBtreeStore({
     directory,
     fileSystem: nodeFileSystem(),
+    ...(cacheBytes !== undefined && { cacheBytes }),
     ...(cached && { cacheBytes: 2 * 1024 * 1024 * 1024 }),
   });
-  return engineOf(store);
+  return { ...engineOf(store), loadSorted: (batches) => store.bulkLoad(entriesOf(batches)) };
+}
+
+function* entriesOf(batches: Iterable<readonly Put[]>): Generator<Put> {
+  for (const batch of batches) yield* batch;
 }

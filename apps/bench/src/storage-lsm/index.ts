@@ -6,6 +6,7 @@
  */
 import type { Bench, Measure } from '../bench.ts';
 import { growth } from './growth.ts';
+import { stalls } from './stalls.ts';
 import { measureSustained, SUSTAINED } from './sustained.ts';
 import { tiered } from './tiered.ts';
 import { COUNTED_PUTS } from './workload.ts';
@@ -52,7 +53,7 @@ export const bench: Bench = {
       name: 'f. size after a sequential load',
       unit: 'x the data',
       better: 'lower',
-      target: 'ours <= 1.1',
+      target: 'ratio >= 0.95',
       against: LEVEL,
     },
     {
@@ -89,5 +90,5 @@ export const bench: Bench = {
     operations: COUNTED_PUTS,
   },
   once: { name: SUSTAINED, measure: measureSustained },
-  instead: { growth, tiered },
+  instead: { growth, stalls, tiered },
 };

@@ -1,7 +1,7 @@
 /** A Level database as an engine of the workloads: only calls that every one of them has. */
 
 import { peer } from '../contender.ts';
-import type { OpenEngine } from './workload.ts';
+import type { Contender, OpenEngine } from './workload.ts';
 
 /** The subset of `abstract-level` that is used. */
 export interface LevelDatabase {
@@ -50,11 +50,12 @@ interface Level extends LevelDatabase {
 }
 
 /** Resolves with a function that opens LevelDB, in its fastest encodings. */
-export async function loadClassicLevel(): Promise<(directory: string) => Promise<OpenEngine>> {
+export async function loadClassicLevel(): Promise<Contender['open']> {
   type Constructor = new (directory: string, options: object) => Level;
   const { ClassicLevel } = await peer<{ ClassicLevel: Constructor }>('classic-level');
-  return (directory) => {
-    const database = new ClassicLevel(directory, { keyEncoding: 'view', valueEncoding: 'view' });
+  return (directory, { compressed = true } = {}) => {
+    const options = { keyEncoding: 'view', valueEncoding: 'view', compression: compressed };
+    const database = new ClassicLevel(directory, options);
     return levelEngine(database, (operations) => database.batch(operations));
   };
 }

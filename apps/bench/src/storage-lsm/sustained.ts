@@ -49,7 +49,21 @@ export async function sustainedLoad(
   const megabytesPerSecond = bytes / 1_000 / (performance.now() - startMs);
   latenciesMs.sort((a, b) => a - b);
   const p99Ms = latenciesMs[Math.floor(latenciesMs.length * 0.99)]!;
-  return { megabytesPerSecond, p99Ms, maxMs: latenciesMs.at(-1)! };
+  const weightedP99Ms = weightedPercentile(latenciesMs, 0.99);
+  return { megabytesPerSecond, p99Ms, weightedP99Ms, maxMs: latenciesMs.at(-1)! };
+}
+
+/**
+ * A percentile in which each write counts in proportion to its duration. Writers that are stalled
+ * send nothing, so the plain percentile hardly counts a stall (coordinated omission).
+ */
+function weightedPercentile(ascendingMs: readonly number[], share: number): number {
+  let leftMs = share * ascendingMs.reduce((sum, ms) => sum + ms, 0);
+  for (const ms of ascendingMs) {
+    leftMs -= ms;
+    if (leftMs <= 0) return ms;
+  }
+  return ascendingMs.at(-1)!;
 }
 
 export async function measureSustained({ folder, settings, progress }: RunContext): Promise<Row[]> {
@@ -86,6 +100,7 @@ export async function measureSustained({ folder, settings, progress }: RunContex
   return [
     row('', 'megabytesPerSecond', 'megabytesPerSecond', null),
     row(': p99', 'p99Ms', 'p99Ms', 'ratio >= 1'),
+    row(': p99, weighted by duration', 'weightedP99Ms', 'weightedP99Ms', null),
     row(': longest', 'maxMs', 'maxMs', null),
     row(": longest, against the peer's p99", 'maxMs', 'p99Ms', 'ratio >= 0.1'),
   ];

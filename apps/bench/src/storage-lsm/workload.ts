@@ -4,9 +4,12 @@
  *
  * `--records N` makes it smaller. `--only=writers` runs 12,800 durable puts of 64 writers and
  * nothing else: the part whose syncs are counted. `--only=growth` loads at random and reads.
- * `--only=sustained` runs the load of sustained.ts. With `--random-loads=first`, later rounds read
- * the store that the first one loaded, and report no random load and no peak of memory. Parts that
- * `--rows` does not select are skipped. `--compression=on` compresses in all parts.
+ * `--only=sustained` runs the load of sustained.ts. Parts that `--rows` does not select are skipped.
+ *
+ * All rounds read the store that the first one loaded, so only that one waits for its compactions.
+ * With `--random-loads=first`, later rounds report no random load and no peak of memory.
+ * `--compression=on` or `off` overrides each engine's default. `--bulk-load=on` makes the sequential
+ * load use an engine's `loadSorted`, and `--cache-mib` sets the B+tree's cache.
  */
 import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -32,6 +35,8 @@ const QUIET_MS = 100;
 export interface OpenEngine {
   /** Atomic, not durable; the buffers are the caller's again when it resolves. */
   load(batch: readonly Put[]): Promise<void>;
+  /** Loads ascending batches without a log. */
+  loadSorted?(batches: Iterable<readonly Put[]>): Promise<unknown>;
   putDurable(key: Buffer, value: Buffer): Promise<void>;
   get(key: Buffer): Uint8Array | undefined;
   /** Visits all entries, each key and value the caller's own; returns how many bytes those are. */
@@ -42,8 +47,10 @@ export interface OpenEngine {
 }
 
 export interface EngineOptions {
-  /** With block compression, if that is not the default. */
-  readonly compressed?: boolean;
+  /** Whether to compress blocks. @default the engine's own default */
+  readonly compressed?: boolean | undefined;
+  /** The size of the cache. @default the engine's own default */
+  readonly cacheBytes?: number | undefined;
   /** With a cache that all of the data fits into, if that is not the default. */
   readonly cached?: boolean;
 }
@@ -71,13 +78,17 @@ export async function runEngine({
       only: { type: 'string' },
       folder: { type: 'string' },
       compression: { type: 'string', default: 'default' },
+      'bulk-load': { type: 'string', default: 'off' },
+      'cache-mib': { type: 'string', default: 'default' },
       'random-loads': { type: 'string', default: 'every' },
       'sustained-seconds': { type: 'string', default: '20' },
     },
   });
-  const compressed = values.compression === 'on';
+  const compressed = values.compression === 'default' ? undefined : values.compression === 'on';
+  const cacheMib = values['cache-mib'];
+  const cacheBytes = cacheMib === 'default' ? undefined : Number(cacheMib) * 1024 * 1024;
   const open: Contender['open'] = (directory, options) =>
-    openAsGiven(directory, { compressed, ...options });
+    openAsGiven(directory, { compressed, cacheBytes, ...options });
   // Not on a disk in memory, where a sync costs nothing: choose with TMPDIR.
   const folder = mkdtempSync(join(tmpdir(), 'bench-lsm-'));
   const figures: Figures = {};
@@ -96,11 +107,11 @@ export async function runEngine({
       await reads(engine, records, figures);
       await engine.close();
     } else {
-      const isKept = values['random-loads'] === 'first' || !selects('b.', 'f.', 'g.');
       const kept = join(values.folder ?? folder, about.name.replaceAll('/', '-'));
-      await round({ open, records, folder, figures }, isKept ? kept : folder, caches);
+      const context = { open, records, folder, figures, inBulk: values['bulk-load'] === 'on' };
+      await round(context, kept, { caches, loadsAgain: values['random-loads'] === 'every' });
       const name = 'f. size after a sequential load';
-      if (compresses !== undefined && selects('f.')) {
+      if (compresses !== undefined && compressed !== false && selects('f.')) {
         figures[`${name}, compressed`] =
           compresses || compressed ? figures[name]! : await compressedSize(open, records, kept);
       }
@@ -130,14 +141,19 @@ function selects(...parts: readonly string[]): boolean {
 }
 
 /** The parts a to g. The store that is loaded at random is in `readFolder`, perhaps already. */
-async function round(context: LoadContext, readFolder: string, caches: boolean): Promise<void> {
+async function round(
+  context: LoadContext,
+  readFolder: string,
+  { caches, loadsAgain }: { caches: boolean; loadsAgain: boolean },
+): Promise<void> {
   const { open, records, folder, figures } = context;
   const random = { ...context, folder: readFolder };
   const isLoaded = existsSync(join(readFolder, 'random'));
   if (selects('a.', 'f.', 'g.')) await load('a. sequential load', 'sequential', context);
   if (!isLoaded && selects('b.', 'c.', 'd.', 'f.', 'g.')) {
     await load('b. random load', 'random', random);
-  }
+  } else if (loadsAgain && selects('b.', 'f.', 'g.'))
+    await load('b. random load', 'random', context);
   if (selects('c.', 'd.', 'g.')) {
     const engine = await reopen(random);
     await reads(engine, records, figures);
@@ -149,7 +165,7 @@ async function round(context: LoadContext, readFolder: string, caches: boolean):
     await durablePuts(await open(join(folder, 'durable')), raw, figures);
     raw.close();
   }
-  if (!isLoaded && selects('g.')) {
+  if ((!isLoaded || loadsAgain) && selects('g.')) {
     figures['g. peak of memory'] = (process.resourceUsage().maxRSS * 1024) / 1e6;
   }
   if (caches && selects('c.')) await cachedReads(random);
@@ -160,17 +176,18 @@ interface LoadContext {
   readonly records: Records;
   readonly folder: string;
   readonly figures: Figures;
+  readonly inBulk?: boolean;
 }
 
 /** Loads all records into a new directory and closes it. */
 async function load(
   name: string,
   order: 'sequential' | 'random',
-  { open, records, folder, figures }: LoadContext,
+  { open, records, folder, figures, inBulk = false }: LoadContext,
 ): Promise<void> {
   const directory = join(folder, order);
   const engine = await open(directory);
-  const spent = await measured(() => fill(engine, records, order));
+  const spent = await measured(() => fill(engine, records, order, inBulk));
   figures[`${name}, CPU`] = spent.cpuUs / records.count;
   figures[name] = records.count / spent.wallMs;
   figures[`f. size after a ${order} load`] = directoryBytes(directory) / records.bytes;
@@ -197,8 +214,11 @@ export async function fill(
   engine: OpenEngine,
   records: Records,
   order: 'sequential' | 'random',
+  inBulk = false,
 ): Promise<void> {
-  for (const batch of records.batches(order)) await engine.load(batch);
+  const batches = records.batches(order);
+  if (inBulk && order === 'sequential' && engine.loadSorted) await engine.loadSorted(batches);
+  else for (const batch of batches) await engine.load(batch);
   await engine.close();
 }
 
