@@ -40,7 +40,7 @@ const PENDING_HEIGHT = LINKS;
 /** The searching inserts after a read that are still linked immediately. */
 const EAGER_INSERTS = 256;
 /** Bounds the pause in which pending nodes are linked to a few milliseconds. */
-const MAX_PENDING = 16_384;
+const MAX_PENDING = 4096;
 
 const MAX_HEIGHT = 12;
 /** Size of the first allocation. Many stores hold only a few entries before they are closed. */
