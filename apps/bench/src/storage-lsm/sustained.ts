@@ -1,6 +1,6 @@
 /**
  * Write latency under a load that outruns compaction: 64 writers, each awaiting a batch of eight
- * random keys with 1,000-byte values, for `--sustained-seconds`.
+ * random keys with 1,000-byte values, for `--sustained-seconds`. It runs only with `--rows h.`.
  */
 import type { RoundReport, Row, RunContext, Target } from '../bench.ts';
 import { isMet } from '../comparison.ts';
@@ -66,7 +66,13 @@ function weightedPercentile(ascendingMs: readonly number[], share: number): numb
   return ascendingMs.at(-1)!;
 }
 
+/** Whether the command has `--rows`. */
+export function namesRows(): boolean {
+  return (process.env.DS_BENCH_ROWS ?? '') !== '';
+}
+
 export async function measureSustained({ folder, settings, progress }: RunContext): Promise<Row[]> {
+  if (!namesRows()) return [];
   const run = async (program: string): Promise<RoundReport> => {
     progress(`${SUSTAINED}: ${program}`);
     const given = [

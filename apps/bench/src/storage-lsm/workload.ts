@@ -7,7 +7,8 @@
  * `--only=sustained` runs the load of sustained.ts. Parts that `--rows` does not select are skipped.
  *
  * All rounds read the store that the first one loaded, so only that one waits for its compactions.
- * With `--random-loads=first`, later rounds report no random load and no peak of memory.
+ * The scans, the cached reads and the peak of memory are measured in the first round only, unless
+ * `--rows` is given. With `--random-loads=first`, so are the random load and the peak in any case.
  * `--compression=on` or `off` overrides each engine's default. `--bulk-load=on` makes the sequential
  * load use an engine's `loadSorted`, and `--cache-mib` sets the B+tree's cache.
  */
@@ -20,7 +21,7 @@ import type { RoundReport } from '../bench.ts';
 import { isSelected } from '../contender.ts';
 import { openRawFile, type RawFile } from './raw-file.ts';
 import { KEY_BYTES, type Put, Records, VALUE_BYTES, writeAbsentKey, writeKey } from './records.ts';
-import { sustainedLoad } from './sustained.ts';
+import { namesRows, sustainedLoad } from './sustained.ts';
 
 const READS = 200_000;
 const WARM_UP_READS = 20_000;
@@ -29,6 +30,7 @@ const WRITERS = 64;
 export const COUNTED_PUTS = 12_800;
 const DURABLE_MS = 1_000;
 const RAW_TURNS = 4;
+const TURN_MS = 150;
 const QUIET_MS = 100;
 
 /** An engine, open in a directory. */
@@ -149,6 +151,7 @@ async function round(
   const { open, records, folder, figures } = context;
   const random = { ...context, folder: readFolder };
   const isLoaded = existsSync(join(readFolder, 'random'));
+  const isFull = !isLoaded || namesRows();
   if (selects('a.', 'f.', 'g.')) await load('a. sequential load', 'sequential', context);
   if (!isLoaded && selects('b.', 'c.', 'd.', 'f.', 'g.')) {
     await load('b. random load', 'random', random);
@@ -157,7 +160,7 @@ async function round(
   if (selects('c.', 'd.', 'g.')) {
     const engine = await reopen(random);
     await reads(engine, records, figures);
-    if (selects('d.', 'g.')) await scans(engine, records, figures);
+    if (isFull && selects('d.', 'g.')) await scans(engine, records, figures);
     await engine.close();
   }
   if (selects('e.', 'g.')) {
@@ -165,10 +168,10 @@ async function round(
     await durablePuts(await open(join(folder, 'durable')), raw, figures);
     raw.close();
   }
-  if ((!isLoaded || loadsAgain) && selects('g.')) {
+  if (isFull && (!isLoaded || loadsAgain) && selects('g.')) {
     figures['g. peak of memory'] = (process.resourceUsage().maxRSS * 1024) / 1e6;
   }
-  if (caches && selects('c.')) await cachedReads(random);
+  if (isFull && caches && selects('c.')) await cachedReads(random);
 }
 
 interface LoadContext {
@@ -298,7 +301,7 @@ async function oneWriter(engine: OpenEngine, raw: RawFile, figures: Figures): Pr
       [engine, ours],
       [raw, bare],
     ] as const) {
-      const { puts, cpuUs, wallMs } = await durableRate(target, 1, DURABLE_MS / 4);
+      const { puts, cpuUs, wallMs } = await durableRate(target, 1, TURN_MS);
       if (turn < 0) continue;
       sum.puts += puts;
       sum.cpuUs += cpuUs;
