@@ -10,7 +10,7 @@
  *
  * A search in a large list mostly waits for memory. So in a long run of inserts without a read, new
  * nodes stay *pending*: stored, but not linked. The next read sorts them and links them in one pass
- * over the list, which costs a fraction of one search for each.
+ * over the list, which misses the CPU's cache less often than one search for each.
  *
  * Invariants: nodes are never removed and their entries never change, so inserts do not invalidate
  * cursors; sequences increase with each insert; a key's versions are ordered newest first.
