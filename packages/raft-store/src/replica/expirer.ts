@@ -65,8 +65,9 @@ export class Expirer {
     const { machine } = this.#server;
     const { state } = machine;
     let from: Key | undefined = byteString(expiryKey(state.nextExpiryMs));
-    // Every write with a TTL lowers `nextExpiryMs` again, including writes during this pass.
-    state.nextExpiryMs = NEVER;
+    // Every write with a TTL lowers `nextExpiryMs` again, including writes during this pass. But
+    // a batch that is still being written has done so already, and the pass cannot see its keys.
+    if (!machine.isApplying) state.nextExpiryMs = NEVER;
     try {
       for (let limit = MIN_KEYS_PER_STEP; from !== undefined && this.#server.isLeader; ) {
         if (!machine.isSettled) return;
