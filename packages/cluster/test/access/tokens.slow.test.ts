@@ -178,6 +178,23 @@ describe('on one member', () => {
     expect(await store.range()).toMatchObject({ entries: [] });
   });
 
+  it('a token with a prefix runs its transaction again when an index is replaced', async () => {
+    const { member, client } = await start('write:store:s:a/');
+    const by = (fields: string) => ({ indexes: { by: { fields, prefix: 'a/' } } });
+    await member.store('s', { ...RAFT, ...by('x') });
+    const store = await client.store('s', undefined, JSON_VALUES);
+    await store.put('a/1', { y: 1 });
+    const found = await store.transaction(
+      async (tx) => {
+        const rows = await tx.query('by');
+        if (tx.attempt === 1) await member.stores.alter('s', by('y'));
+        return rows;
+      },
+      { timeoutMs: 60_000 },
+    );
+    expect(found).toMatchObject([{ key: 'a/1' }]);
+  });
+
   it('a grant that cannot be enforced is refused, when it is given and when it is used', async () => {
     const { member, client, tokens } = await start('write:store:chain:a/', 'write:store:s:a/');
     await member.store('chain', { topology: 'chain' });

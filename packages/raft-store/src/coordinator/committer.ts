@@ -29,6 +29,7 @@ import {
   withEntries,
   writesIndexedValue,
 } from '../indexes/global-entries.ts';
+import { isOfRetiredIndex, needsOwnCheck } from '../indexes/retired.ts';
 import { assert } from '../invariant.ts';
 import { ClaimHolder } from './claim-holder.ts';
 import type { Found, ItemReader } from './item-reader.ts';
@@ -101,6 +102,11 @@ export class Committer {
         const { config } = router;
         // Ranges were read shard by shard, and cannot be validated under another layout.
         if (plan.spans?.length && plan.layoutEpoch !== config.layout.epoch) return UNKNOWN_CONFLICT;
+        if (needsOwnCheck(config, plan.spans)) {
+          if (plan.spans!.some((span) => isOfRetiredIndex(config, span))) return UNKNOWN_CONFLICT;
+          // A commit with entries names the `indexEpoch`, and is refused under another.
+          needsEntries = true;
+        }
         needsEntries ||= writesIndexedValue(config, plan.writes);
         const extended = needsEntries
           ? await this.#extend(plan, config, call, contender)

@@ -6,7 +6,9 @@ import { after, type Key, type Span } from '../format/keys.ts';
 import type { Finding, Level, ScanRequest } from '../format/messages.ts';
 import type { Check } from '../format/operations.ts';
 import { type ShardSpan, shardOf } from '../format/placement.ts';
+import { isOfIndex } from '../indexes/retired.ts';
 import type { Call, Router } from './router.ts';
+import { PermissionDenied } from './shard-link.ts';
 
 export interface Found {
   readonly item: Item | undefined;
@@ -85,9 +87,17 @@ export class ItemReader {
     const router = this.#router;
     for (let round = 0; ; round += 1) {
       const { config } = router;
-      const result = await this.#merge(scan, config.layout, level, call);
-      if (typeof result !== 'number') return result;
-      await router.reroute(result, config, round, call);
+      try {
+        const result = await this.#merge(scan, config.layout, level, call);
+        if (typeof result !== 'number') return result;
+        await router.reroute(result, config, round, call);
+      } catch (error) {
+        // A token with a limited prefix is denied the entries of an index that has been replaced.
+        const isDenied = error instanceof PermissionDenied;
+        if (!isDenied || !scan.spans(config.layout).some(isOfIndex)) throw error;
+        await orAborted(router.describe(0), call.signal);
+        if (router.config === config) throw error;
+      }
     }
   }
 

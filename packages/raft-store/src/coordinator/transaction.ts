@@ -53,6 +53,7 @@ import { type ShardSpan, shardSpansOf } from '../format/placement.ts';
 import { matchingEntriesOf } from '../indexes/entries.ts';
 import { recordOf } from '../indexes/global-entries.ts';
 import { indexKeyOf, type Queries, replanning } from '../indexes/queries.ts';
+import { isOfRetiredIndex, needsOwnCheck } from '../indexes/retired.ts';
 import { Appends, ONCE_TTL_MS, onceKey } from './appends.ts';
 import { ClaimHolder } from './claim-holder.ts';
 import type { CommittedReader } from './committed-reader.ts';
@@ -62,8 +63,9 @@ import { checkOfRead, type Found, type ItemReader, type Row, type Scanned } from
 import { type TransactionName, UncertainCommit } from './parallel-commit.ts';
 import { checkUnreserved, keepingTtl } from './plain-calls.ts';
 import { commitOf, type Plan, type PlannedPart, type ShardSpanCheck } from './plan.ts';
+import { hasReadRetiredIndex } from './queried-indexes.ts';
 import type { Call, Router } from './router.ts';
-import { ShardRemoved, TIMEOUT_MS } from './shard-link.ts';
+import { PermissionDenied, ShardRemoved, TIMEOUT_MS } from './shard-link.ts';
 import { WriteBuffer } from './write-buffer.ts';
 
 export interface TransactionParts {
@@ -118,8 +120,9 @@ export class StoreAttempt implements Attempt {
     this.#claims = lost ? lost.#claims : new ClaimHolder(parts.router);
     if (lost === undefined) return;
     const plan = lost.#plan ?? lost.#planOf(lost.#writes.mutations());
-    const isCurrent = plan.layoutEpoch === parts.router.config.layout.epoch;
-    const wanted = isCurrent ? plan : { ...plan, spans: [] };
+    const { config } = parts.router;
+    const spans = plan.layoutEpoch === config.layout.epoch ? plan.spans : [];
+    const wanted = { ...plan, spans: spans?.filter((span) => !isOfRetiredIndex(config, span)) };
     const planned = parts.committer.partsOf(wanted);
     if (this.#claims.covers(planned)) return;
     this.#admission = this.#claims.acquire(wanted, planned, this.#call(NEVER));
@@ -398,11 +401,16 @@ export class StoreAttempt implements Attempt {
       const verdict = writes.length === 0 ? await this.#validate(plan) : undefined;
       if (verdict === 'valid') return;
       if (verdict === 'changed') throw conflict();
+      const mustAsk = writes.length > 0 && needsOwnCheck(this.#parts.router.config, plan.spans);
+      if (mustAsk && (await this.#hasReadRetiredIndex())) throw conflict();
       const contender = { claims: this.#claims, known: (key: Key) => this.#found.get(key) };
       const call = this.#call(this.#claims.id === NO_CLAIM ? TIMEOUT_MS : 2 * TIMEOUT_MS);
       const result = await this.#parts.committer.commit(plan, call, contender);
       if (result.status === 'conflict') throw conflict(result.check);
     } catch (error) {
+      // A token with a limited prefix is denied the entries of an index that no longer exists.
+      const isDenied = error instanceof PermissionDenied;
+      if (isDenied && (await this.#admitted(() => this.#hasReadRetiredIndex()))) throw conflict();
       // Like an error of the function, a refused value counts only if the reads were consistent.
       const isRefused = error instanceof KvError && REFUSED_VALUE.includes(error.code);
       if (isRefused && writes.length > 0) await this.#conclude(NO_WRITES);
@@ -414,11 +422,17 @@ export class StoreAttempt implements Attempt {
   /** `'deletions'` and `'stale'` leave the decision to a commit without writes. */
   async #validate(plan: Plan): Promise<Verdict> {
     const parts = this.#parts.committer.partsOf(plan);
+    const mustAsk = needsOwnCheck(this.#parts.router.config, plan.spans);
+    if (mustAsk && (await this.#hasReadRetiredIndex())) return 'changed';
     const verdicts = await Promise.all(parts.map((part) => this.#verdictOf(plan, part)));
     if (verdicts.includes('changed')) return 'changed';
     if (verdicts.includes('stale')) return 'stale';
     // One part is validated at one instant, so it does not matter what happened before.
     return verdicts.includes('deletions') && parts.length > 1 ? 'deletions' : 'valid';
+  }
+
+  #hasReadRetiredIndex(): Promise<boolean> {
+    return hasReadRetiredIndex(this.#parts.router, this.#spans, this.#call());
   }
 
   async #verdictOf(plan: Plan, part: PlannedPart): Promise<Verdict> {

@@ -80,6 +80,7 @@ export interface Config {
   /**
    * Rises when a global index is added or dropped. Coordinators compute the entries of global
    * indexes, so a shard uses this to detect a commit that was computed for other indexes.
+   * Without `release`, it also rises when any index is retired; see indexes/retired.ts.
    */
   readonly indexEpoch: number;
   /**

@@ -62,7 +62,11 @@ export class Queries {
     checkBounds(given);
     const firstPart = firstPartOf(given);
     const cursor = given?.cursor;
-    if (readyIndex(router.config, name) === undefined) await router.describe(0);
+    const known = readyIndex(router.config, name);
+    // The cursor may come from a process that has already heard of a replacement.
+    if (known === undefined || (cursor !== undefined && !continues(known, cursor, reverse))) {
+      await router.describe(0);
+    }
     const index = readyIndex(router.config, name);
     if (index === undefined) throw this.#noIndex(name);
     if (cursor !== undefined) planQuery(name, { cursor, reverse }, generationOf(index));
@@ -183,6 +187,16 @@ function checkBounds(query: IndexQuery = {}): void {
 /** Equal for indexes with the same positions, so that a cursor outlasts a rebuild or a restore. */
 function generationOf({ fields, prefix, unique }: IndexConfig): number {
   return crc32(utf8(JSON.stringify([fields, prefix, unique])));
+}
+
+function continues(index: IndexConfig, cursor: string, reverse: boolean): boolean {
+  try {
+    planQuery(index.name, { cursor, reverse }, generationOf(index));
+    return true;
+  } catch (error) {
+    if (error instanceof RangeError) return false;
+    throw error;
+  }
 }
 
 export function indexKeyOf(entry: Key): IndexPart[] {

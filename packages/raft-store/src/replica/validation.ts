@@ -4,7 +4,7 @@ import { showKey } from '@ds/internal';
 import { compareBytes, type Reader } from '@ds/storage';
 import { textOf } from '../format/codec.ts';
 import { type Item, isOverdue } from '../format/items.ts';
-import { type Key, SPACE, type Span, userKeyOf } from '../format/keys.ts';
+import { type Key, userKeyOf } from '../format/keys.ts';
 import {
   type Check,
   type Commit,
@@ -17,11 +17,11 @@ import { serves } from '../format/placement.ts';
 import {
   dependsOnPairing,
   entriesOf,
-  entryPrefix,
   isCovered,
   missingFrom,
   storedEntriesOf,
 } from '../indexes/entries.ts';
+import { isOfRetiredIndex } from '../indexes/retired.ts';
 import { indexedValueOf, type ShardState } from './shard-state.ts';
 
 /** Whether the coordinator has routed `commit` by the configuration that the shard has. */
@@ -147,7 +147,8 @@ function holds({ type, version, holder }: Check, item: Item | undefined, timeMs:
 
 function hasChanged(state: ShardState, reader: Reader, span: SpanCheck): boolean {
   if (span.count === UNCHECKED) return false;
-  if (isOfRetiredIndex(state, span)) return true;
+  // Without `release`, a replica of 0.5.0 would accept the commit, so this one must too.
+  if (state.config?.release !== undefined && isOfRetiredIndex(state.config, span)) return true;
   let count = 0;
   for (const row of state.rows(reader, span)) {
     if (!state.isOwnRow(row)) continue;
@@ -158,14 +159,6 @@ function hasChanged(state: ShardState, reader: Reader, span: SpanCheck): boolean
   }
   // Fewer rows means that one was deleted.
   return count !== span.count;
-}
-
-/** Writers stop maintaining an index that is dropped or replaced, so its entries prove nothing. */
-function isOfRetiredIndex({ config }: ShardState, { lower }: Span): boolean {
-  if (lower[0] !== SPACE.globalIndex && lower[0] !== SPACE.localIndex) return false;
-  // A replica of 0.5.0 would accept the commit.
-  if (config?.release === undefined) return false;
-  return !config.indexes.some((index) => index.isReady && lower.startsWith(entryPrefix(index)));
 }
 
 /** Refuses a write for which a coordinator of 0.5.0 has derived the wrong global entries. */

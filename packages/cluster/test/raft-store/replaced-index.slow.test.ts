@@ -1,0 +1,90 @@
+/** An index is replaced under its readers, on a simulated member. */
+import { describe, expect, it, vi } from 'vitest';
+import { storeHostOf } from '../../src/stores/lazy-stores.ts';
+import { SimulatedCluster } from '../stores/simulated-cluster.ts';
+
+/** The member reports no release, as one of 0.5.0 does. */
+async function start(scope: 'local' | 'global') {
+  const cluster = new SimulatedCluster({ members: ['a'] });
+  const a = await cluster.member('a');
+  const host = await cluster.run(storeHostOf(a));
+  const { catalog } = host;
+  await cluster.until(() => catalog.hosts.has('a'));
+  const { release: _, ...record } = catalog.hosts.get('a')!;
+  const updateHost = catalog.updateHost.bind(catalog);
+  vi.spyOn(catalog, 'updateHost').mockResolvedValue(undefined as never);
+  await cluster.run(updateHost('a', () => record, host.closed));
+  const indexes = { bySlot: { fields: 'slot', scope } };
+  const store = await cluster.run(
+    a.store('s', { topology: 'raft', indexes }, { encoding: 'json' }),
+  );
+  const inner = host.hosted(catalog.stores.get('s')!.id)!.raft!.store;
+  expect(inner.router.config.release).toBeUndefined();
+  return {
+    store,
+    inner,
+    replace: () => a.stores.alter('s', { indexes: { bySlot: { fields: ['slot', 'n'], scope } } }),
+    run: <T>(work: () => Promise<T>) => cluster.run(work()),
+    [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
+  };
+}
+
+describe.each(['local', 'global'] as const)('beside 0.5.0, a replaced %s index', (scope) => {
+  it.each(['function', 'commit'])('lets no phantom in during the %s', async (moment) => {
+    await using test = await start(scope);
+    const { store, inner } = test;
+    const interfere = async (): Promise<void> => {
+      await test.replace();
+      await store.put('bob', { slot: 9 });
+    };
+    const { protocol } = inner.committer;
+    if (moment === 'commit') {
+      vi.spyOn(protocol, 'run').mockImplementationOnce(async (...given) => {
+        vi.mocked(protocol.run).mockRestore();
+        await interfere();
+        return protocol.run(...given);
+      });
+    }
+    await test.run(async () => {
+      await store.transaction(
+        async (tx) => {
+          const taken = await tx.query('bySlot', { prefix: [9] });
+          if (moment === 'function' && tx.attempt === 1) await interfere();
+          // It has no entries, so the commit does not depend on the indexes by itself.
+          if (taken.length === 0) await tx.put('ada', 'the slot is free');
+        },
+        { timeoutMs: 60_000 },
+      );
+      expect((await store.range()).entries.map(({ key }) => key)).toEqual(['bob']);
+    });
+  });
+});
+
+it('beside 0.5.0, a read-only transaction runs again if its index is replaced', async () => {
+  await using test = await start('local');
+  const { store } = test;
+  const seen = await test.run(() =>
+    store.transaction(
+      async (tx) => {
+        const taken = await tx.query('bySlot');
+        if (tx.attempt === 1) await test.replace().then(() => store.put('bob', { slot: 9 }));
+        return [taken.length, await tx.get('bob')];
+      },
+      { timeoutMs: 60_000 },
+    ),
+  );
+  expect(seen).toEqual([1, { slot: 9 }]);
+});
+
+it("a process that has not heard of a replacement accepts the new index's cursor", async () => {
+  await using test = await start('local');
+  const { store, inner } = test;
+  await test.run(async () => {
+    for (const key of ['ada', 'bob']) await store.put(key, { slot: 9 });
+    const former = inner.router.config;
+    await test.replace();
+    const { cursor } = await store.query('bySlot', { limit: 1 });
+    inner.router.config = former;
+    expect((await store.query('bySlot', { cursor })).entries).toMatchObject([{ key: 'bob' }]);
+  });
+});
