@@ -28,17 +28,21 @@ import { openOrShare } from './member/shared-members.ts';
 export function openCluster(
   options: OpenClusterOptions | OpenClusterWithTransportOptions,
 ): Promise<MemberHandle>;
+/** On a worker thread, over the transport that `thread.module` opens there. See docs/thread.md. */
+export function openCluster(
+  options: Omit<OpenClusterWithTransportOptions, 'transport' | 'merges'> & {
+    readonly thread: { readonly module: string | URL };
+  },
+): Promise<MemberHandle>;
 /** The signature that `ReturnType` and mocking libraries see. A call matches the first. */
 export function openCluster(
   options: OpenClusterOptions | OpenClusterWithTransportOptions,
 ): Promise<Cluster>;
-export async function openCluster(
-  options: OpenClusterOptions | OpenClusterWithTransportOptions,
-): Promise<MemberHandle> {
+export async function openCluster(options: AnyOptions): Promise<MemberHandle> {
   const given = checkOptions<AnyOptions>('openCluster', options, FIELDS);
   return openOrShare(nodeFileSystem().resolve(given.directory), given, async () => {
     if (!given.thread) return openInThisThread(given);
     const { openThreaded } = await import('./thread/open-threaded.ts');
-    return openThreaded(given as OpenClusterOptions);
+    return openThreaded(given);
   });
 }

@@ -41,6 +41,8 @@ export interface RemoteClientOptions {
   /** Closed together with the client. */
   readonly transport: Transport;
   readonly clock: Clock;
+  /** For the journal and the services, which store wall times. @default clock */
+  readonly agreedClock?: Clock | undefined;
   /** A number in [0, 1). @default Math.random */
   readonly random?: (() => number) | undefined;
   /** Lease TTL, as for members. */
@@ -92,6 +94,7 @@ export class RemoteClient extends ClusterApi {
     zone,
     admission,
     hasGrants = false,
+    agreedClock,
     ...options
   }: RemoteClientOptions) {
     const { transport, clock, random = Math.random } = options;
@@ -109,7 +112,7 @@ export class RemoteClient extends ClusterApi {
       client.propose = (command, given) => propose(command, limited(given));
       client.query = (question, given) => query(question, limited(given));
     }
-    super({ self: self ?? transport.self, client, clock, random, leaseMs, onProblem });
+    super({ self: self ?? transport.self, client, clock, agreedClock, random, leaseMs, onProblem });
     this.#client = client;
     this.#transport = transport;
     this.#admission = admission;
@@ -237,6 +240,7 @@ export class RemoteClient extends ClusterApi {
   protected openJournal(clock: Clock): ClusterJournal {
     const opened = openClientJournal({
       clock,
+      hostClock: this.#clock,
       propose: (command, options) => this.apply(command, options),
       query: async (journal, { signal }) => {
         const question = encodeQuery({ kind: 'journal', question: journal });

@@ -21,15 +21,12 @@ import {
 import type { Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { Certificates, openWebSocketTransport } from '@ds/transport-ws';
-import {
-  type AccessControl,
-  accessControls,
-  type ClientTransport,
-} from '../access/access-control.ts';
+import { type AccessControl, accessControls } from '../access/access-control.ts';
 import { type AuditEntry, AuditLog } from '../access/audit-log.ts';
 import type { MemberHandle } from '../cluster.ts';
 import { warn } from '../errors.ts';
 import { ReleaseGate } from '../membership/release-gate.ts';
+import { Tunnel } from '../network/tunnel.ts';
 import type { MergeFunction } from '../stores/store.ts';
 import { LEASE_TTL, REGION_FIELDS } from '../validators.ts';
 import { listenForClients } from './client-listener.ts';
@@ -154,7 +151,7 @@ export interface OpenClusterOptions {
   readonly merges?: Readonly<Record<string, MergeFunction>> | undefined;
   /**
    * Runs the member on a worker thread, so that an application that blocks its event loop causes no
-   * election. With `members`, it requires `token`. See docs/thread.md.
+   * election. See docs/thread.md.
    *
    * @default false
    */
@@ -163,7 +160,8 @@ export interface OpenClusterOptions {
     | {
         /**
          * The path or file URL of a module that the member's thread imports. It exports `merges`,
-         * or `start(member)` for code that must run beside the member, such as `createAdminHandler`.
+         * `openTransport()`, or `start(member)` for code that must run beside the member, such as
+         * `createAdminHandler`.
          */
         readonly module: string | URL;
       }
@@ -176,7 +174,7 @@ export interface OpenClusterOptions {
 
 /**
  * The options of `openCluster` for members that communicate over the caller's transport. `key`,
- * `token`, `tls`, `listen` and `thread` are a `TypeError` here.
+ * `token`, `tls` and `listen` are a `TypeError` here. With `thread`, its module opens the transport.
  */
 export interface OpenClusterWithTransportOptions
   extends Pick<
@@ -222,9 +220,6 @@ type MemberNetwork = Pick<
   readonly admitClients?: (member: MemberHandle) => void;
 };
 
-/** Adds the application's own connection to the transport on which a member serves clients. */
-type AddClient = (self: string, listener: ClientTransport | undefined) => ClientTransport;
-
 const isKey = (value: unknown): boolean =>
   (value instanceof Uint8Array && value.length >= 16) ||
   (typeof value === 'string' && value.length >= 32);
@@ -241,6 +236,14 @@ export const TOKEN: Validator<string> = validator(
   'string',
 );
 
+export const TRANSPORT: Validator<Transport> = object(
+  'an open Transport',
+  'channel',
+  'peers',
+  'onPeer',
+  'status',
+);
+
 const NODE_IDS = validator<readonly string[]>(
   "an array of all members' node ids, such as ['a', 'b', 'c']",
   arrayOf(name).accepts,
@@ -254,7 +257,7 @@ export const FIELDS: Fields<AnyOptions> = {
     'an object of addresses, or with transport an array of node ids',
     (value) => typeof value === 'object' && value !== null,
   ),
-  transport: object<Transport>('an open Transport', 'channel', 'peers', 'onPeer', 'status'),
+  transport: TRANSPORT,
   key: KEY,
   token: validator(
     'a secret of 32 random characters, or an array of such secrets',
@@ -292,10 +295,13 @@ export function isTls(value: unknown, names: readonly string[]): boolean {
   );
 }
 
-/** @param given options whose types have been checked */
+/**
+ * @param given options whose types have been checked
+ * @param onTunnel given on a worker thread, whose application is a client of the member
+ */
 export async function openInThisThread(
   given: AnyOptions,
-  addClient?: AddClient,
+  onTunnel?: (tunnel: Tunnel) => void,
 ): Promise<MemberHandle> {
   const { transport, directory, leaseMs, onProblem, nonVoters, zone, merges } = given;
   if (nonVoters) checkNonVoters(nonVoters, given.members);
@@ -310,9 +316,15 @@ export async function openInThisThread(
     ? borrowNetwork(transport, given)
     : await openOwnNetwork(given, audit);
   const gate = new ReleaseGate(network.transport, onProblem);
+  const { self, maxMessageBytes } = network.transport;
+  // Any other member may run on a thread. A single node on its application's thread has no clients.
+  const mayHaveClients = given.members !== undefined || onTunnel !== undefined;
+  const tunnel = mayHaveClients
+    ? new Tunnel({ self, maxMessageBytes, clock: systemClock })
+    : undefined;
   const member = await openMember({
     ...network,
-    ...(addClient && { clientTransport: addClient(network.self, network.clientTransport) }),
+    tunnel,
     transport: gate.gated,
     gate,
     name: given.name,
@@ -332,6 +344,7 @@ export async function openInThisThread(
     drainsOnClose: true,
   });
   admitClients?.(member);
+  onTunnel?.(tunnel!);
   return member;
 }
 

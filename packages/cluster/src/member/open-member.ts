@@ -13,6 +13,7 @@ import { guardDisk } from '../membership/disk-guard.ts';
 import type { ReleaseGate } from '../membership/release-gate.ts';
 import { mayJoin } from '../membership/removed-members.ts';
 import { PeerMonitor } from '../network/peer-monitor.ts';
+import type { Tunnel } from '../network/tunnel.ts';
 import type { StoreSettings } from '../stores/lazy-stores.ts';
 import type { MergeFunction } from '../stores/store.ts';
 import { withDeferredWrites } from './deferred-writes.ts';
@@ -40,6 +41,8 @@ export interface OpenMemberOptions
   readonly gate?: ReleaseGate | undefined;
   /** The transport on which clients connect. */
   readonly clientTransport?: Transport | undefined;
+  /** Adds the applications of members on worker threads to the clients. The member closes it. */
+  readonly tunnel?: Tunnel | undefined;
   /** @default entries are discarded */
   readonly audit?: AuditLog | undefined;
   /** Closes both transports, on close or after a failed open. @default closes `transport` */
@@ -72,6 +75,7 @@ export async function openMember(
   const { electionTimeoutMs = ELECTION_TIMEOUT_MS, leaseReads = false } = options;
   let monitor: PeerMonitor | undefined;
   const closeNetwork = (): Promise<void> => {
+    options.tunnel?.close();
     monitor?.close();
     return options.closeNetwork ? options.closeNetwork() : transport.close();
   };
@@ -100,7 +104,8 @@ function openMonitored(
   monitor: PeerMonitor,
   Member: typeof ClusterMember,
 ): Promise<MemberHandle> {
-  const { name, self, members, address, clientTransport, fileSystem, directory } = options;
+  const { name, self, members, address, tunnel, fileSystem, directory } = options;
+  const clientTransport = tunnel?.clients(options.clientTransport) ?? options.clientTransport;
   const { transport } = monitor;
   const { clock, random, onProblem, leaseMs, raft } = options;
   const { closeNetwork, electionTimeoutMs, leaseReads } = options;
@@ -181,6 +186,7 @@ function openMonitored(
       },
     });
     if (options.monitorsPeers ?? true) monitor.start(node);
+    tunnel?.start(transport);
     isOpen = true;
     return member;
   };

@@ -6,8 +6,9 @@
  * read its clock half a round trip ago). So `now` notices a step of the local wall clock in the very
  * next call, before it can stamp a write or expire a key.
  *
- * Without a majority, the last agreement stands while any other member reports. Leases must not use
- * this clock: they detect a suspended host by the very step that it hides.
+ * Without a majority, the last agreement stands while any other member reports, or while it says that
+ * this member's clock is wrong. Leases must not use this clock: they detect a suspended host by the
+ * very step that it hides.
  */
 import type { Clock } from '@ds/clock';
 
@@ -18,10 +19,15 @@ interface Sample {
 }
 
 /** Far above the error of synchronized clocks. */
-const CLOCK_TOLERANCE_MS = 2_000;
+export const CLOCK_TOLERANCE_MS = 2_000;
 /** A sample errs by up to half of its round trip. */
 const MAX_ROUND_TRIP_MS = CLOCK_TOLERANCE_MS;
 const SAMPLE_LIFETIME_MS = 10_000;
+
+/** The reading `wallMs` of a clock, unless it is too far from the agreed time. */
+export function corrected(wallMs: number, agreedMs: number): number {
+  return Math.abs(wallMs - agreedMs) > CLOCK_TOLERANCE_MS ? Math.round(agreedMs) : wallMs;
+}
 
 export class AgreedClock implements Clock {
   readonly monotonic: Clock['monotonic'];
@@ -39,11 +45,15 @@ export class AgreedClock implements Clock {
     this.setTimer = (delayMs, fire) => local.setTimer(delayMs, fire);
   }
 
+  /** Whether a majority of the members has confirmed the time. Never so for a single node. */
+  get isAgreed(): boolean {
+    return this.#agreedOffsetMs !== undefined;
+  }
+
   now(): number {
     const wallMs = this.local.now();
     if (this.#agreedOffsetMs === undefined) return wallMs;
-    const agreedMs = this.local.monotonic() + this.#agreedOffsetMs;
-    return Math.abs(wallMs - agreedMs) > CLOCK_TOLERANCE_MS ? Math.round(agreedMs) : wallMs;
+    return corrected(wallMs, this.local.monotonic() + this.#agreedOffsetMs);
   }
 
   /** `member` read `wallMs` in answer to a ping of the monotonic time `sentMs`. */
@@ -63,8 +73,13 @@ export class AgreedClock implements Clock {
     const offsets = [...this.#offsets().values()].sort((a, b) => a - b);
     const median = offsets[offsets.length >> 1]!;
     const agreeing = offsets.filter((offset) => Math.abs(offset - median) <= CLOCK_TOLERANCE_MS);
-    if (this.#samples.size === 0) this.#agreedOffsetMs = undefined;
-    else if (agreeing.length * 2 > members.length) this.#agreedOffsetMs = median;
+    if (this.#samples.size > 0) {
+      if (agreeing.length * 2 > members.length) this.#agreedOffsetMs = median;
+      return;
+    }
+    // The calls of an isolated member wait, and take effect later with the times that they were given.
+    const isIsolatedOutlier = members.length > 1 && this.outliers().has(this.#self);
+    if (!isIsolatedOutlier) this.#agreedOffsetMs = undefined;
   }
 
   /** The members whose clocks are wrong, each with how far it is ahead of the agreed time. */

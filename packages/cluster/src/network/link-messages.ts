@@ -25,6 +25,7 @@ import {
   text,
   within,
 } from '@ds/internal/calls';
+import type { SendResult } from '@ds/transport';
 
 /** What a member says about itself in each pong. Later releases may add fields. */
 export interface Report {
@@ -42,13 +43,15 @@ export interface Report {
 
 export type Probe = ['ping', sentMs: number] | ['pong', sentMs: number, Report];
 export type Part = ['part', channel: string, id: number, index: number, count: number, Uint8Array];
-export type Payload = Probe | Part | ['message', channel: string, message: unknown];
+/** A message of another channel, or a part of one. */
+export type Cargo = Part | ['message', channel: string, message: unknown];
+export type Payload = Probe | Cargo;
 export type LinkMessage = Probe | ['relay', route: readonly string[], Payload];
 
 /** Enough for five members that are connected only in a line. */
 export const MAX_RELAYS = 3;
 /** Exceeds the tags, a route with names of 128 bytes, a channel's name of 64, and three numbers. */
-export const ENVELOPE_BYTES = 800;
+const ENVELOPE_BYTES = 800;
 /** The text of a message is at most nine times its size, which an empty object takes. */
 const MAX_PARTS = 16;
 
@@ -73,11 +76,13 @@ const PROBES = {
   ],
 };
 
-const decodePayload = tagged<Payload>('relayed message', {
-  ...PROBES,
+const CARGO = {
   message: [text, anything],
   part: [text, natural, within(0, MAX_PARTS - 1), within(1, MAX_PARTS), bytes],
-});
+};
+
+export const decodeCargo: (plain: unknown) => Cargo = tagged<Cargo>('carried message', CARGO);
+const decodePayload = tagged<Payload>('relayed message', { ...PROBES, ...CARGO });
 const decodeOuter = tagged<LinkMessage>('link message', {
   ...PROBES,
   relay: [isRoute, anything],
@@ -88,6 +93,67 @@ export function decodeLinkMessage(plain: unknown): LinkMessage {
   const message = decodeOuter(plain);
   if (message[0] === 'relay') decodePayload(message[2]);
   return message;
+}
+
+/** Splits the messages that leave no room for an envelope, and reassembles those of others. */
+export class Fragmentation {
+  /** The split messages that could not be decoded. */
+  malformed = 0;
+  readonly #room: number;
+  /** By origin: the parts so far of its latest split message. */
+  readonly #parts = new Map<string, Part[]>();
+  #lastId = 0;
+
+  constructor(maxMessageBytes: number) {
+    this.#room = maxMessageBytes - ENVELOPE_BYTES;
+  }
+
+  /** Passes a message of `bytes` bytes to `post`, whole or in parts, until `post` rejects one. */
+  send(
+    channel: string,
+    message: unknown,
+    bytes: number,
+    post: (cargo: Cargo) => SendResult,
+  ): SendResult {
+    if (bytes <= this.#room) return post(['message', channel, message]);
+    for (const part of splitMessage(channel, ++this.#lastId, message, this.#room)) {
+      const result = post(part);
+      if (result !== 'queued') return result;
+    }
+    return 'queued';
+  }
+
+  /** Calls `deliver` if `cargo` completes a message. A missing or reordered part loses its message. */
+  receive(
+    origin: string,
+    cargo: Cargo,
+    deliver: (channel: string, message: unknown) => void,
+  ): void {
+    if (cargo[0] === 'message') {
+      deliver(cargo[1], cargo[2]);
+      return;
+    }
+    const [, channel, id, index, count] = cargo;
+    const parts = index === 0 ? [] : (this.#parts.get(origin) ?? []);
+    this.forget(origin);
+    if (parts.length !== index || (index > 0 && parts[0]![2] !== id)) return;
+    if (parts.push(cargo) < count) {
+      this.#parts.set(origin, parts);
+      return;
+    }
+    let message: unknown;
+    try {
+      message = joinParts(parts);
+    } catch {
+      this.malformed += 1;
+      return;
+    }
+    deliver(channel, message);
+  }
+
+  forget(origin: string): void {
+    this.#parts.delete(origin);
+  }
 }
 
 /** Splits plain data into parts of at most `room` bytes. Few messages need it, so it uses JSON. */

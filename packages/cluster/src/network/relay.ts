@@ -29,15 +29,12 @@ import {
 } from '@ds/transport';
 import {
   decodeLinkMessage,
-  ENVELOPE_BYTES,
-  joinParts,
+  Fragmentation,
   type LinkMessage,
   MAX_RELAYS,
-  type Part,
   type Payload,
   type Probe,
   type Report,
-  splitMessage,
 } from './link-messages.ts';
 import { DIRECT, isSame, type Path, Paths } from './paths.ts';
 
@@ -63,15 +60,12 @@ export class Relay {
   readonly #unsubscribe: Unsubscribe;
   /** By member. */
   readonly #paths = new Map<string, Paths>();
-  /** By origin: the parts so far of its latest split message. */
-  readonly #parts = new Map<string, Part[]>();
+  readonly #fragmentation: Fragmentation;
   readonly #connected: Set<string>;
   /** The incarnation of each peer that is reported as up. */
   readonly #reported = new Map<string, number>();
   #incarnation = 0;
   #rounds = 0;
-  #splitMessages = 0;
-  #malformedMessages = 0;
 
   constructor(options: RelayOptions) {
     const { transport } = options;
@@ -79,6 +73,7 @@ export class Relay {
     this.#options = options;
     this.#links = transport.channel('cluster-links', auxiliary(decodeLinkMessage));
     this.#table = new ChannelTable({ maxMessageBytes, submit: this.#submit.bind(this) });
+    this.#fragmentation = new Fragmentation(maxMessageBytes);
     this.#connected = new Set(transport.peers());
     for (const peer of this.#connected) this.#reported.set(peer, 0);
     this.#links.onMessage((from, message) => this.#receive(from, message));
@@ -116,7 +111,7 @@ export class Relay {
     for (const member of this.#paths.keys()) {
       if (members.includes(member)) continue;
       this.#paths.delete(member);
-      this.#parts.delete(member);
+      this.#fragmentation.forget(member);
       if (!this.#connected.has(member)) this.#reportDown(member);
     }
     for (const member of members) {
@@ -148,7 +143,7 @@ export class Relay {
     const direct = this.#options.transport.status();
     const { rejected, noChannel } = this.#table.counts().dropped;
     const dropped = {
-      rejected: direct.dropped.rejected + rejected + this.#malformedMessages,
+      rejected: direct.dropped.rejected + rejected + this.#fragmentation.malformed,
       noChannel: direct.dropped.noChannel + noChannel,
     };
     return { ...direct, peers: this.#peers(), dropped };
@@ -176,16 +171,9 @@ export class Relay {
 
   #submit(to: string, channel: string, message: unknown, bytes: number): SendResult {
     const path = this.#paths.get(to)!.current!;
-    const room = this.transport.maxMessageBytes - ENVELOPE_BYTES;
-    const payloads: Payload[] =
-      bytes <= room
-        ? [['message', channel, message]]
-        : splitMessage(channel, ++this.#splitMessages, message, room);
-    for (const payload of payloads) {
-      const result = this.#sendThrough(path, to, payload);
-      if (result !== 'queued') return result;
-    }
-    return 'queued';
+    return this.#fragmentation.send(channel, message, bytes, (cargo) =>
+      this.#sendThrough(path, to, cargo),
+    );
   }
 
   #sendThrough(path: Path, to: string, payload: Payload): SendResult {
@@ -233,9 +221,10 @@ export class Relay {
     const [origin, next] = [route[0]!, route[position + 1]];
     // Like a router, a relay drops what it cannot pass on. The protocols resend it.
     if (next !== undefined) this.#links.send(next, message);
-    else if (payload[0] === 'message') this.#table.deliver(origin, payload[1], payload[2]);
-    else if (payload[0] === 'part') this.#receivePart(origin, payload);
-    else this.#receiveProbe(origin, route.slice(1, -1).reverse(), payload);
+    else if (payload[0] === 'ping' || payload[0] === 'pong')
+      this.#receiveProbe(origin, route.slice(1, -1).reverse(), payload);
+    else
+      this.#fragmentation.receive(origin, payload, (...got) => this.#table.deliver(origin, ...got));
   }
 
   /** @param path from this member back to `member` */
@@ -252,24 +241,6 @@ export class Relay {
     if (paths === undefined || !isCurrent || !onReport(member, probe[2], sentMs)) return;
     paths.answered(path, sentMs);
     this.#choose(member);
-  }
-
-  /** A missing or reordered part loses its message. */
-  #receivePart(origin: string, part: Part): void {
-    const [, channel, id, index, count] = part;
-    const parts = index === 0 ? [] : (this.#parts.get(origin) ?? []);
-    this.#parts.delete(origin);
-    if (parts.length !== index || (index > 0 && parts[0]![2] !== id)) return;
-    if (parts.push(part) < count) {
-      this.#parts.set(origin, parts);
-      return;
-    }
-    try {
-      this.#table.deliver(origin, channel, joinParts(parts));
-    } catch {
-      // Counted in `status()`, like any message that cannot be decoded.
-      this.#malformedMessages += 1;
-    }
   }
 
   #onConnected(peer: string): void {

@@ -1,83 +1,51 @@
 /**
- * The connection between a member and the client on its application's thread. It needs no address
- * and no token. Each end adds it to the transport that it has for the other members or clients.
+ * The member's end of the connection to the client on its application's thread. It passes the
+ * client's messages into the tunnel, which ends at this member or at another. The application's end
+ * is `openBridge`.
  */
 import type { MessagePort } from 'node:worker_threads';
-import { ChannelTable, copyPlain, type Transport } from '@ds/transport';
+import { copyPlain, measurePlain } from '@ds/transport';
+import type { Tunnel } from '../network/tunnel.ts';
 import { Pipe } from './pipe.ts';
+import type { Frame } from './transport-bridge.ts';
 
-/** As for WebSockets, because the guarantees of a client's `kv` follow from it. */
-const MAX_MESSAGE_BYTES = 2 ** 20;
+type Message = Extract<Frame, { 0: 'message' }>;
 
-/** A transport whose only peer is at the other end of `port`, connected until either end closes. */
-export function openLink(port: MessagePort, self: string, peer: string): Transport {
-  let isUp = true;
-  const table: ChannelTable = new ChannelTable({
-    maxMessageBytes: MAX_MESSAGE_BYTES,
-    submit: (to, channel, message, bytes) => {
-      if (to !== peer || !isUp) return 'unreachable';
-      if (pipe.isFull) return 'saturated';
-      pipe.send([channel, copyPlain(message)], bytes);
-      return 'queued';
+/** It ends when the application closes its own end. */
+export function serveClientLink(port: MessagePort, tunnel: Tunnel, id: string): void {
+  /** By member: what the client had sent before it learned that the connection is saturated. */
+  const backlogs = new Map<string, Message[]>();
+  const isTaken = ([, member, channel, message]: Message): boolean =>
+    tunnel.send(member, channel, message, measurePlain(message)) !== 'saturated';
+  const pipe = new Pipe<Frame>(port, {
+    onFrame: (frame) => {
+      if (frame[0] !== 'message') return;
+      const backlog = backlogs.get(frame[1]);
+      if (backlog) backlog.push(frame);
+      else if (!isTaken(frame)) {
+        backlogs.set(frame[1], [frame]);
+        pipe.send(['saturated', frame[1]]);
+      }
+    },
+    onDrain: () => tunnel.drainLocal(),
+    onClose: () => tunnel.detach(),
+  });
+  tunnel.attach({
+    id,
+    deliver: (member, channel, message, bytes) => {
+      if (pipe.isFull) return false;
+      pipe.send(['message', member, channel, copyPlain(message)], bytes);
+      return true;
+    },
+    onMember: (event, member) => {
+      const backlog = backlogs.get(member);
+      if (event === 'drained') {
+        if (backlog === undefined) return;
+        while (backlog.length > 0 && isTaken(backlog[0]!)) backlog.shift();
+        if (backlog.length > 0) return;
+      }
+      backlogs.delete(member);
+      pipe.send([event, member]);
     },
   });
-  const pipe = new Pipe<readonly [channel: string, message: unknown]>(port, {
-    onFrame: ([channel, message]) => table.deliver(peer, channel, message),
-    onDrain: () => table.drain(peer),
-    onClose: () => {
-      isUp = false;
-      table.peerChanged({ kind: 'down', peer, incarnation: 0 });
-    },
-  });
-  const peers = (): string[] => (isUp ? [peer] : []);
-  return {
-    self,
-    maxMessageBytes: MAX_MESSAGE_BYTES,
-    channel: (name, decode) => table.open(name, decode),
-    peers,
-    onPeer: (listener) => table.onPeer(listener),
-    flush: () => pipe.flush(),
-    status: () => ({ self, peers: peers(), ...table.counts() }),
-    close: async () => {
-      table.close();
-      pipe.close();
-    },
-  };
-}
-
-/** Reaches `peer` over `link`, and all others over `network`. Closing it closes both. */
-export function withLink(network: Transport | undefined, link: Transport, peer: string): Transport {
-  if (network === undefined) return link;
-  const peers = (): string[] => [...link.peers(), ...network.peers()];
-  return {
-    self: link.self,
-    maxMessageBytes: link.maxMessageBytes,
-    channel: (name, decode) => {
-      const [near, far] = [link.channel(name, decode), network.channel(name, decode)];
-      return {
-        name,
-        send: (to, message) => (to === peer ? near : far).send(to, message),
-        onMessage: (handle) => both(near.onMessage(handle), far.onMessage(handle)),
-        onDrain: (listener) => both(near.onDrain(listener), far.onDrain(listener)),
-        isClosed: () => near.isClosed(),
-        close: both(near.close, far.close),
-      };
-    },
-    peers,
-    onPeer: (listener) => both(link.onPeer(listener), network.onPeer(listener)),
-    problemWith: (node) => (node === peer ? undefined : network.problemWith?.(node)),
-    flush: () => {
-      link.flush?.();
-      network.flush?.();
-    },
-    status: () => ({ ...network.status(), peers: peers() }),
-    close: () => link.close().then(() => network.close()),
-  };
-}
-
-function both(first: () => void, second: () => void): () => void {
-  return () => {
-    first();
-    second();
-  };
 }

@@ -2,31 +2,29 @@
  * Opens a member on a worker thread, where an application that blocks its event loop cannot stall it.
  *
  *     application's thread                       member's thread
- *       client ------------ client-link.ts -------> member <--- other members and clients
- *         |                 calls.ts, for what only a member can do
- *         +-- WebSockets, with the token ---------> other members
+ *       client ------------ client-link.ts -------> member <---> other members and clients
+ *                           calls.ts, for what only a member can do
  *
- * The client dials the other members, because it sends the calls of a store straight to the replicas.
+ * The client sends the calls of a store straight to the replicas. It reaches those on other members
+ * through network/tunnel.ts.
  */
 import { pathToFileURL } from 'node:url';
-import { systemClock } from '@ds/clock';
+import { type Clock, systemClock } from '@ds/clock';
 import { invokeSafely } from '@ds/internal';
-import { type ClientTransport, openClientTransport, readPem } from '@ds/transport-ws';
 import type { AuditEntry } from '../access/audit-log.ts';
 import type { MemberHandle } from '../cluster.ts';
 import { warn } from '../errors.ts';
-import { CLIENT, clientUrl } from '../member/client-listener.ts';
-import type { OpenClusterOptions } from '../member/open-cluster.ts';
-import { readFile } from '../member/read-file.ts';
+import { CLIENT } from '../member/client-listener.ts';
+import type { AnyOptions } from '../member/open-cluster.ts';
 import { followMembers } from '../membership/member-discovery.ts';
-import { openLink, withLink } from './client-link.ts';
+import { corrected } from '../network/agreed-clock.ts';
 import { MemberThread } from './member-thread.ts';
-import type { OpenRequest } from './protocol.ts';
+import { type OpenRequest, processTimeMs } from './protocol.ts';
 import { ThreadedMember } from './threaded-member.ts';
 import { openBridge } from './transport-bridge.ts';
 
 /** @param given options whose types have been checked */
-export async function openThreaded(given: OpenClusterOptions): Promise<MemberHandle> {
+export async function openThreaded(given: AnyOptions): Promise<MemberHandle> {
   refuseUnsupported(given);
   const { thread: setting, merges: _merges, onProblem = warn, onAudit, ...options } = given;
   const alert = (problem: string): void => invokeSafely('cluster', onProblem, problem);
@@ -50,18 +48,14 @@ export async function openThreaded(given: OpenClusterOptions): Promise<MemberHan
   }
 }
 
-function refuseUnsupported(given: OpenClusterOptions): void {
-  if ('transport' in given) {
-    const remedy = 'pass the addresses of the members, or omit thread';
+function refuseUnsupported(given: AnyOptions): void {
+  if (given.transport !== undefined) {
+    const remedy = 'export openTransport from a module, and pass thread: { module }';
     throw new TypeError(`openCluster: transport cannot be passed to another thread: ${remedy}`);
   }
   if (given.merges !== undefined) {
     const remedy = 'export merges from a module, and pass thread: { module }';
     throw new TypeError(`openCluster: merges cannot be passed to another thread: ${remedy}`);
-  }
-  if (given.members !== undefined && given.token === undefined) {
-    const why = "the application's thread is a client of the other members";
-    throw new TypeError(`openCluster: thread requires a token, the same on every member: ${why}`);
   }
 }
 
@@ -76,57 +70,38 @@ function connect(
   maxMessageBytes: number,
   onProblem: (problem: string) => void,
 ): MemberHandle {
-  const { members = {}, tls, leaseMs, zone } = request.options;
+  const { members, leaseMs, zone } = request.options;
   const { self } = thread.state.status;
-  const others = Object.entries(members)
-    .filter(([member]) => member !== self)
-    .map(([member, address]) => [member, clientUrl(address)] as const);
-  const network = dial(request, Object.fromEntries(others), onProblem);
-  const transport = withLink(network, openLink(thread.ports.client, request.client, self), self);
-  const servers = [self, ...others.map(([member]) => member)];
+  const names: string[] = Array.isArray(members) ? members : Object.keys(members ?? {});
+  const servers = [...new Set([self, ...names])];
+  const ends = { maxMessageBytes, dropped: () => thread.state.dropped };
+  const transport = openBridge(thread.ports.client, {
+    ...ends,
+    self: request.client,
+    connected: [self],
+  });
+  const clocks = { clock: systemClock, agreedClock: agreedClockOf(thread) };
   const member = new ThreadedMember(
-    { self, servers, transport, clock: systemClock, leaseMs, zone, onProblem },
+    { self, servers, transport, ...clocks, leaseMs, zone, onProblem },
     thread,
-    openBridge(thread.ports.transport, {
-      self,
-      maxMessageBytes,
-      dropped: () => thread.state.dropped,
-    }),
+    openBridge(thread.ports.transport, { ...ends, self }),
   );
-  // With TLS, the token must never be sent in plain text.
-  const scheme = tls ? /^wss:[/][/]/i : /^wss?:[/][/]/i;
   followMembers({
-    transport: {
-      channel: transport.channel,
-      setNode: (node, url) => node === self || network?.setNode?.(node, url),
-      removeNode: (node) => network?.removeNode?.(node),
-    },
-    given: new Map([[self, ''], ...others]),
-    urlOf: (address) =>
-      scheme.test(address) && URL.canParse(address) ? clientUrl(address) : undefined,
+    transport,
+    // The tunnel needs no addresses.
+    given: new Map(servers.map((server) => [server, ''])),
+    urlOf: () => '',
     onChange: (current) => member.setServers(current),
     onLeader: (leader) => member.setLeader(leader),
   });
   return member;
 }
 
-/** Undefined for a single member without a network. */
-function dial(
-  { client, options: { token, tls } }: OpenRequest,
-  nodes: Readonly<Record<string, string>>,
-  onProblem: (problem: string) => void,
-): ClientTransport | undefined {
-  if (token === undefined) return undefined;
-  const ca = tls?.ca && readPem(readFile, 'ca', tls.ca, 'tls.ca', systemClock.now());
-  return openClientTransport({
-    self: client,
-    nodes,
-    token: [token].flat()[0]!,
-    ...(ca && { ca }),
-    onProblem: ({ code, reason, message }) => {
-      // The member reports those that are down.
-      const isDown = code === 'WS_TRANSPORT_NOT_CONNECTED' && reason === undefined;
-      if (!isDown) onProblem(`the application's thread, as a client: ${message}`);
-    },
-  });
+/** The host's clock, with the correction that the member applies to it if it is wrong. */
+function agreedClockOf(thread: MemberThread): Clock {
+  return {
+    now: () => corrected(systemClock.now(), processTimeMs() + thread.state.agreedOffsetMs),
+    monotonic: () => systemClock.monotonic(),
+    setTimer: (delayMs, fire) => systemClock.setTimer(delayMs, fire),
+  };
 }

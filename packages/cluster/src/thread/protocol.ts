@@ -3,7 +3,7 @@ import type { MessagePort } from 'node:worker_threads';
 import type { ReplicatedObjectsStatus } from '@ds/objects';
 import type { TransportStatus } from '@ds/transport';
 import type { ClusterStatus, Members } from '../cluster.ts';
-import type { OpenClusterOptions } from '../member/open-cluster.ts';
+import type { AnyOptions } from '../member/open-cluster.ts';
 import type { ReplicaStatus, StoresHandle } from '../stores/store.ts';
 import type { ClonedError } from './cloned-errors.ts';
 
@@ -20,7 +20,7 @@ export interface Ports {
 }
 
 export interface OpenRequest {
-  readonly options: Omit<OpenClusterOptions, 'thread' | 'merges' | 'onProblem' | 'onAudit'>;
+  readonly options: Omit<AnyOptions, 'thread' | 'merges' | 'onProblem' | 'onAudit'>;
   /** The URL of the user's module. */
   readonly module: string | undefined;
   /** The node id of the application's client. */
@@ -34,6 +34,8 @@ export interface MemberState {
   readonly members: Members;
   readonly replicas: readonly ReplicaStatus[];
   readonly dropped: TransportStatus['dropped'];
+  /** The wall time on which the members agree, minus {@link processTimeMs}. */
+  readonly agreedOffsetMs: number;
   /** Of each object store that the application has opened. */
   readonly objects: ReadonlyMap<string, ReplicatedObjectsStatus & { repairError: ClonedError }>;
   /** Absent before the first call of `ring`, and while the member has none. */
@@ -49,8 +51,12 @@ export interface Instant {
 }
 
 /** The monotonic clock of the process. The origin of `systemClock` may differ by thread. */
+export function processTimeMs(): number {
+  return Number(process.hrtime.bigint()) / 1e6;
+}
+
 export function currentInstant(): Instant {
-  return { monotonicMs: Number(process.hrtime.bigint()) / 1e6, wallMs: Date.now() };
+  return { monotonicMs: processTimeMs(), wallMs: Date.now() };
 }
 
 /** The methods of `stores` that take options, with the number of arguments before those. */

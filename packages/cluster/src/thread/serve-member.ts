@@ -2,13 +2,16 @@
 import { systemClock } from '@ds/clock';
 import { argument, callable, recordOf, syncFunction } from '@ds/internal';
 import type { ReplicatedObjects } from '@ds/objects';
+import type { Transport } from '@ds/transport';
 import { accessControls } from '../access/access-control.ts';
 import type { MemberHandle } from '../cluster.ts';
-import { openInThisThread } from '../member/open-cluster.ts';
+import { openInThisThread, TRANSPORT } from '../member/open-cluster.ts';
 import { CurrentRing } from '../membership/current-ring.ts';
+import type { Tunnel } from '../network/tunnel.ts';
+import { serviceContexts } from '../services/service-context.ts';
 import type { MergeFunction } from '../stores/store.ts';
 import { Calls, type Handler } from './calls.ts';
-import { openLink, withLink } from './client-link.ts';
+import { serveClientLink } from './client-link.ts';
 import { cloneError } from './cloned-errors.ts';
 import { argumentsOf, type Forwarded, invoke } from './forwarding.ts';
 import { objectsHandlers } from './objects-bridge.ts';
@@ -24,6 +27,7 @@ import { serveBridge } from './transport-bridge.ts';
 /** The exports of `thread.module`. */
 interface UserModule {
   readonly merges?: Readonly<Record<string, MergeFunction>>;
+  readonly openTransport?: () => Transport | Promise<Transport>;
   readonly start?: (member: MemberHandle) => unknown;
 }
 
@@ -35,52 +39,63 @@ export function serveMember(ports: Ports): void {
 }
 
 async function open(calls: Calls, ports: Ports, request: OpenRequest): Promise<number> {
-  const { options, client } = request;
-  const { merges, start } = await load(request.module);
+  const { merges, openTransport, start } = await load(request.module);
   const onProblem = (problem: string): void => calls.notify('problem', problem);
-  const member = await openInThisThread(
-    {
-      ...options,
-      merges,
-      onProblem,
-      onAudit: request.wantsAudit ? (entry) => calls.notify('audit', entry) : undefined,
-    },
-    (self, listener) => ({
-      ...withLink(listener, openLink(ports.client, self, client), client),
-      addressOf: (node) => listener?.addressOf?.(node),
-    }),
-  );
+  const transport = await openTransport?.();
+  let member: MemberHandle | undefined;
+  let tunnel: Tunnel | undefined;
   let stop: unknown;
+  const close = async (): Promise<void> => {
+    try {
+      if (typeof stop === 'function') await stop();
+    } finally {
+      await Promise.resolve(member?.close()).finally(() => transport?.close());
+    }
+  };
+  if (openTransport) argument('openCluster: the result of openTransport', transport, TRANSPORT);
   try {
+    member = await openInThisThread(
+      {
+        ...request.options,
+        transport,
+        merges,
+        onProblem,
+        onAudit: request.wantsAudit ? (entry) => calls.notify('audit', entry) : undefined,
+      },
+      (opened) => (tunnel = opened),
+    );
     stop = await start?.(member);
   } catch (error) {
-    await member.close();
+    await close();
     throw error;
   }
+  serveClientLink(ports.client, tunnel!, request.client);
   serveBridge(ports.transport, member.transport, onProblem);
-  serveOpen(calls, ports, member, async () => typeof stop === 'function' && stop());
+  serveOpen(calls, ports, member, close);
   return member.transport.maxMessageBytes;
 }
 
 async function load(url: string | undefined): Promise<UserModule> {
   if (url === undefined) return {};
-  const { merges, start }: UserModule = await import(url);
-  if (merges === undefined && start === undefined) {
+  const module: UserModule = await import(url);
+  const { merges, openTransport, start } = module;
+  if (merges === undefined && openTransport === undefined && start === undefined) {
     throw new TypeError(
-      `openCluster: thread.module must export merges or start, but ${url} has neither`,
+      `openCluster: thread.module must export merges, openTransport or start, but ${url} has none of them`,
     );
   }
   const who = 'openCluster: the export of thread.module named';
   if (merges !== undefined) argument(`${who} merges`, merges, recordOf(syncFunction));
+  if (openTransport !== undefined) argument(`${who} openTransport`, openTransport, callable);
   if (start !== undefined) argument(`${who} start`, start, callable);
-  return { ...(merges && { merges }), ...(start && { start }) };
+  return module;
 }
 
 function serveOpen(
   calls: Calls,
   ports: Ports,
   member: MemberHandle,
-  stop: () => Promise<unknown>,
+  close: () => Promise<unknown>,
 ): void {
   const { node, machine } = accessControls.get(member)!.parts;
   const objects = new Map<string, ReplicatedObjects>();
@@ -118,9 +133,7 @@ function serveOpen(
     },
     close: async () => {
       ring?.close();
-      await stop()
-        .finally(() => member.close())
-        .finally(publish);
+      await close().finally(publish);
     },
   });
 }
@@ -141,6 +154,7 @@ function stateOf(
     status: member.status(),
     members: member.members(),
     replicas: member.stores.localStatus(),
+    agreedOffsetMs: serviceContexts.get(member)!.clock.now() - now.monotonicMs,
     dropped: member.transport.status().dropped,
     objects: new Map(statuses),
     ring: ring && { epoch: ring.epoch, nodes: ring.nodes.map(({ id }) => id), until },

@@ -4,6 +4,8 @@
  *
  * A message is lost, as the transport port allows, if the member's connection rejects it or if the
  * application has fallen too far behind.
+ *
+ * `openBridge` is also the transport of the application's client, with client-link.ts at the other end.
  */
 import type { MessagePort } from 'node:worker_threads';
 import { messageOf } from '@ds/internal';
@@ -17,33 +19,37 @@ import {
 } from '@ds/transport';
 import { Pipe } from './pipe.ts';
 
-type Frame =
+export type Frame =
   | readonly [kind: 'message', peer: string, channel: string, message: unknown]
-  | readonly [kind: 'up' | 'down', peer: string]
+  | readonly [kind: 'up' | 'down' | 'saturated' | 'drained', peer: string]
   /** How many channels of this name are open. With two, the auxiliary one is named `ds:NAME`. */
   | readonly [kind: 'channels', name: string, count: number];
 
 export interface BridgeOptions extends Pick<Transport, 'self' | 'maxMessageBytes'> {
   /** The counts of the member's own transport. */
   readonly dropped: () => TransportStatus['dropped'];
+  /** The peers that are connected from the start. @default none */
+  readonly connected?: readonly string[];
 }
 
 export function openBridge(port: MessagePort, options: BridgeOptions): Transport {
   const { self, maxMessageBytes } = options;
   /** The incarnation of each connection. */
-  const peers = new Map<string, number>();
+  const peers = new Map(options.connected?.map((peer) => [peer, 0]));
+  const saturated = new Set<string>();
   const counts = new Map<string, number>();
   let incarnations = 0;
   const table: ChannelTable = new ChannelTable({
     maxMessageBytes,
     submit: (to, channel, message, bytes) => {
       if (to !== self && !peers.has(to)) return 'unreachable';
-      if (pipe.isFull) return 'saturated';
+      if (pipe.isFull || saturated.has(to)) return 'saturated';
       pipe.send(['message', to, channel, copyPlain(message)], bytes);
       return 'queued';
     },
   });
   const peerChanged = (kind: 'up' | 'down', peer: string): void => {
+    saturated.delete(peer);
     if (kind === 'up') peers.set(peer, ++incarnations);
     const incarnation = peers.get(peer) ?? 0;
     if (kind === 'down') peers.delete(peer);
@@ -52,7 +58,9 @@ export function openBridge(port: MessagePort, options: BridgeOptions): Transport
   const pipe = new Pipe<Frame>(port, {
     onFrame: (frame) => {
       if (frame[0] === 'message') table.deliver(frame[1], frame[2], frame[3]);
-      else if (frame[0] !== 'channels') peerChanged(frame[0], frame[1]);
+      else if (frame[0] === 'up' || frame[0] === 'down') peerChanged(frame[0], frame[1]);
+      else if (frame[0] === 'saturated') saturated.add(frame[1]);
+      else if (frame[0] === 'drained' && saturated.delete(frame[1])) table.drain(frame[1]);
     },
     onDrain: () => {
       for (const peer of [self, ...peers.keys()]) table.drain(peer);

@@ -1,14 +1,11 @@
-/** Members on worker threads. A thread does not inherit the hooks for TypeScript, so this builds them. */
-import { type ChildProcess, fork } from 'node:child_process';
-import { on, once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+/** Members on worker threads, which run from a build. */
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { build } from 'tsup';
+import { openWebSocketTransport } from '@ds/transport-ws';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-// @boundaries-ignore how programs are built is decided once, at the root
-import program from '../../../../scripts/build/program.ts';
 import { backupStores, tokensOf } from '../../src/admin.ts';
 import {
   type AuditEntry,
@@ -20,8 +17,8 @@ import {
 import { openQueue } from '../../src/services.ts';
 import { freeAddress } from '../free-address.ts';
 import type { Request } from './application.ts';
+import { Application, buildPrograms, OUT } from './applications.ts';
 
-const OUT = join(import.meta.dirname, '../../node_modules/.ds-test', `thread-${process.pid}`);
 const MODULE = join(OUT, 'beside-member.js');
 const PATIENT = { timeout: 120_000 };
 const key = 'a secret of more than 32 characters';
@@ -30,14 +27,7 @@ const data = mkdtempSync(join(tmpdir(), 'ds-cluster-'));
 let built: typeof import('../../src/index.ts');
 
 beforeAll(async () => {
-  const entry = {
-    index: join(import.meta.dirname, '../../src/index.ts'),
-    'member-worker': join(import.meta.dirname, '../../src/member-worker.ts'),
-    application: join(import.meta.dirname, 'application.ts'),
-    'beside-member': join(import.meta.dirname, 'beside-member.ts'),
-  };
-  await build({ ...program(entry, OUT), outExtension: () => ({ js: '.js' }) });
-  writeFileSync(join(OUT, 'package.json'), '{ "type": "module" }');
+  await buildPrograms();
   built = await import(pathToFileURL(join(OUT, 'index.js')).href);
 });
 
@@ -60,27 +50,17 @@ async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
 
 it('applications that block for 3 s cause no election, and the calls of others go on', async () => {
   const members = { a: await freeAddress(), b: await freeAddress(), c: await freeAddress() };
-  const applications = new Map<string, ChildProcess>();
-  const inboxes = new Map<string, AsyncIterator<unknown[]>>();
+  const applications = new Map<string, Application>();
   for (const self of Object.keys(members)) {
     // A busy machine causes no election at this timeout, but a block of the member would.
     const timing = { electionTimeoutMs: 1_500, leaseMs: self === 'a' ? 1_000 : 60_000 };
     const options = { name: 'shop', directory: join(data, self), self, members, key, token };
-    const argument = JSON.stringify({ ...options, ...timing, thread: true });
-    const child = fork(join(OUT, 'application.js'), [argument], { execArgv: [] });
-    applications.set(self, child);
-    inboxes.set(self, on(child, 'message', { close: ['exit'] }));
-    const exited = once(child, 'exit');
-    onTestFinished(async () => {
-      child.kill('SIGKILL');
-      await exited;
-    });
+    const application = new Application({ ...options, ...timing, thread: true });
+    applications.set(self, application);
+    onTestFinished(() => application.kill());
   }
-  const next = async (self: string): Promise<unknown> => (await inboxes.get(self)!.next()).value[0];
-  const ask = (self: string, request: Request): Promise<unknown> => {
-    applications.get(self)!.send(request);
-    return next(self);
-  };
+  const next = (self: string): Promise<unknown> => applications.get(self)!.next();
+  const ask = (self: string, ...request: Request) => applications.get(self)!.ask(...request);
   const all = [...applications.keys()];
   await Promise.all(all.map(next));
   await using client = await connectCluster({ members, token, onProblem: () => {} });
@@ -91,7 +71,7 @@ it('applications that block for 3 s cause no election, and the calls of others g
   expect(before).toEqual(all.map(() => before[0]));
 
   for (const blocked of [[before[0]!.leader], all]) {
-    await Promise.all(blocked.map((self) => ask(self, 'block')));
+    await Promise.all(blocked.map((self) => ask(self, 'block', 'sleeping')));
     let isBlocked = true;
     const resumed = blocked.map((self) => next(self).finally(() => (isBlocked = false)));
     let rounds = 0;
@@ -109,6 +89,34 @@ it('applications that block for 3 s cause no election, and the calls of others g
     expect(await statuses()).toEqual(before);
   }
 });
+
+it.for(['built-in', 'own'])(
+  'without a token, the application reaches the replicas of another member, over the %s transport',
+  async (kind) => {
+    const members = { a: await freeAddress(), b: await freeAddress() };
+    let [a, b]: object[] = ['a', 'b'].map((self) => ({ self, members, key }));
+    if (kind === 'own') {
+      vi.stubEnv('DS_TEST_PEERS', JSON.stringify(members));
+      const listen = { host: '127.0.0.1', port: Number(new URL(members.b).port) };
+      const options = { self: 'b', peers: members, listen, key: new Uint8Array(32) };
+      const transport = await openWebSocketTransport({ ...options, onProblem() {} });
+      onTestFinished(() => transport.close().finally(() => vi.unstubAllEnvs()));
+      a = { members: ['a', 'b'], thread: { module: join(OUT, 'own-transport.js') } };
+      b = { members: ['a', 'b'], transport };
+    }
+    const [threaded, plain] = await Promise.all([
+      open(`${kind}-a`, { ...a }),
+      open(`${kind}-b`, { thread: false, ...b }),
+    ]);
+    await threaded.stores.drain('a');
+    // No member forwards the calls of this topology.
+    const notes = await threaded.store('notes', { topology: 'single' }, { encoding: 'text' });
+    await notes.put('note', 'text');
+    expect((await notes.get('note'))?.value).toBe('text');
+    expect(threaded.stores.localStatus()).toEqual([]);
+    expect(await threaded.lock('job', () => plain.lockHolder('job'))).toMatchObject({ owner: 'a' });
+  },
+);
 
 it('a member on a thread has the calls of a member', async () => {
   const audit: AuditEntry[] = [];
@@ -199,7 +207,6 @@ it('an error at start-up keeps its class, code and message', async () => {
 it.for<[object, RegExp]>([
   [{ merges: { first: (a: Uint8Array) => a } }, /merges cannot be passed/],
   [{ transport: { channel() {}, peers() {}, onPeer() {}, status() {} } }, /transport cannot be/],
-  [{ members: { a: 'ws://127.0.0.1:1' }, key }, /requires a token/],
   [{ thread: { program: 'file.js' } }, /thread must be a boolean, or \{ module \}/],
 ])('an option that cannot work on a thread is rejected: %j', async ([options, message]) => {
   await expect(open('refused', options)).rejects.toThrow(message);
