@@ -1,4 +1,7 @@
-/** Serves the status page, the metrics, and the calls of `ds-cluster`, `ds-broker` and `ds-saga`. */
+/**
+ * Serves the status page, the metrics, and the calls of `ds-cluster`, `ds-broker` and `ds-saga`. It
+ * runs on the member's thread, so it answers even while the application is busy.
+ */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -19,11 +22,12 @@ export function adminToken(): string {
   return readFileSync(TOKEN_FILE, 'utf8').trim();
 }
 
-/** Listens on loopback only. Returns the function that stops it. */
-export async function serveAdmin(cluster: Cluster, port: number): Promise<() => void> {
+/** The member's thread calls this. It listens on loopback only, and returns the function that stops it. */
+export async function start(cluster: Cluster): Promise<() => void> {
+  const { PORT, ADMIN_PORT = PORT === '0' ? '0' : '8100' } = process.env;
   const handler = createAdminHandler(cluster, { token: adminToken() });
   const server = createServer(handler);
-  await once(server.listen(port, '127.0.0.1'), 'listening');
+  await once(server.listen(Number(ADMIN_PORT), '127.0.0.1'), 'listening');
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   console.log(`${cluster.self} has its status page at ${url}`);
   return () => {

@@ -2,12 +2,10 @@
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { openCluster } from '@ds/cluster';
-import { serveAdmin } from './admin.ts';
 import { openBank } from './bank.ts';
 import { createBankServer } from './http.ts';
 
 const { SELF, KEY, MEMBERS, HOST = '127.0.0.1', PORT = '3000' } = process.env;
-const { ADMIN_PORT = PORT === '0' ? '0' : '8100' } = process.env;
 
 const cluster = await openCluster({
   name: 'bank',
@@ -15,8 +13,9 @@ const cluster = await openCluster({
   self: SELF,
   key: KEY,
   members: MEMBERS === undefined ? undefined : JSON.parse(MEMBERS),
+  // The member runs on a worker thread, so slow code here cannot stall the cluster.
+  thread: { module: new URL('admin.js', import.meta.url) },
 });
-const stopAdmin = await serveAdmin(cluster, Number(ADMIN_PORT));
 const bank = await openBank(cluster);
 bank.receipts.work(({ data }) => console.log(`receipt: ${data.from} paid ${data.amount}`));
 const server = createBankServer(bank);
@@ -28,5 +27,4 @@ for (const signal of ['SIGINT', 'SIGTERM']) {
   process.on(signal, () => server.close());
 }
 await once(server, 'close');
-stopAdmin();
 await cluster.close();
