@@ -1,7 +1,7 @@
 /** What probes, the status page and `ds-cluster status` say about a member and its cluster. */
 import { type Clock, deadline } from '@ds/clock';
 import { storesBeingRestored } from '../backup/restore-target.ts';
-import type { Cluster } from '../cluster.ts';
+import type { Cluster, ClusterProblem } from '../cluster.ts';
 import { storeHostOf } from '../stores/lazy-stores.ts';
 import type { StoresStatus } from '../stores/store.ts';
 
@@ -66,6 +66,32 @@ function describeMissingQuorum({ members }: StoresStatus): string {
   return `a majority of the voters is up, but did not confirm a read within ${QUORUM_MS} ms; check their disk space, load and connections. Only if most voters have lost their data, ${lastResort}`;
 }
 
+/** All that the member knows of, except stalls: those are common on a busy host, and only warnings. */
+function problemsOfMember(cluster: Cluster): string[] {
+  const { self, problem, raft, problems: ofNetwork = [] } = cluster.status();
+  const alerts = new Set([
+    problem,
+    raft.problem,
+    ...(raft.problems ?? []).map(({ message }) => message),
+  ]);
+  // `problem` may repeat one of them, without its remedy.
+  for (const { message } of ofNetwork) alerts.delete(message);
+  return [
+    ...[...alerts].flatMap((alert) => (alert ? [`${self}: ${withCommands(alert, cluster)}`] : [])),
+    ...ofNetwork.filter(({ kind }) => kind !== 'stalling').map(withRemedy),
+  ];
+}
+
+/** The members whose event loops keep being blocked. */
+export function stallsOf(cluster: Cluster): string[] {
+  const { problems = [] } = cluster.status();
+  return problems.filter(({ kind }) => kind === 'stalling').map(withRemedy);
+}
+
+function withRemedy({ message, remedy }: ClusterProblem): string {
+  return `${message}; ${remedy}`;
+}
+
 /** Needs no quorum. */
 export async function reportOf(
   cluster: Cluster,
@@ -86,8 +112,8 @@ export async function reportOf(
     if (!limit.signal.aborted) throw error;
     problems.push(`${cluster.self}: ${describeMissingQuorum(status)}`);
   }
-  const { self, leader = null, problem } = cluster.status();
-  if (problem !== undefined) problems.push(`${self}: ${withCommands(problem, cluster)}`);
+  const { self, leader = null } = cluster.status();
+  problems.push(...problemsOfMember(cluster));
   for (const { name, isReachable, setAside } of status.members) {
     if (!isReachable) problems.push(`${name}: unreachable; start it, or replace it`);
     for (const directory of setAside) {

@@ -10,7 +10,7 @@ import type { Cluster } from '../cluster.ts';
 import type { DiskUsage } from '../stores/host/disk-usage.ts';
 import type { Vitals } from '../stores/host/vitals.ts';
 import type { MemberStatus, ReplicaStatus, StoreStatus } from '../stores/store.ts';
-import { type ClusterReport, reportOf } from './health.ts';
+import { type ClusterReport, reportOf, stallsOf } from './health.ts';
 import type { WorkReport } from './inspector.ts';
 import { bytesIn, type Inventory, inventoryOf, type ObjectStoreReport } from './inventory.ts';
 
@@ -59,7 +59,7 @@ export async function overviewOf(
     objectStores,
     ...work,
     problems: [...report.problems, ...problemsOf(inventory)],
-    warnings: warningsOf(inventory),
+    warnings: [...warningsOf(inventory), ...stallsOf(cluster)],
   };
 }
 

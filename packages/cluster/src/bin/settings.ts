@@ -32,7 +32,7 @@ const PATHS = [
 const ADDRESSES = ['listen', 'http'];
 const TEXTS = ['name', 'self', 'zone', 'leaderZone', ...ADDRESSES, ...PATHS];
 /** Numbers and booleans, which the environment spells as JSON does. */
-const SCALARS = ['electionTimeoutMs', 'leaseReads'];
+const SCALARS = ['electionTimeoutMs', 'leaseReads', 'leaseMs'];
 const NAMES = [...TEXTS, ...SECRETS, 'members', 'nonVoters', ...SCALARS];
 /** The HTTP port is this far above the member's own, unless it is set. */
 const HTTP_OFFSET = 1_000;
@@ -158,6 +158,7 @@ async function settingsOf(given: Given): Promise<Settings> {
     leaderZone: given.leaderZone,
     electionTimeoutMs: given.electionTimeoutMs,
     leaseReads: given.leaseReads,
+    leaseMs: given.leaseMs,
     nonVoters,
     listen,
     key: keys.length > 1 ? keys : keys[0],

@@ -26,7 +26,8 @@ export function stalling(node: string): ClusterProblem {
     kind: 'stalling',
     node,
     message: `the event loop of '${node}' was blocked repeatedly within the last minute, so it is not handed leadership`,
-    remedy: 'move the blocking work off its event loop, or give its host more CPU or memory',
+    remedy:
+      'open it with thread: true, move the blocking work off its event loop, or give its host more CPU or memory',
   };
 }
 

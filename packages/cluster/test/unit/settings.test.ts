@@ -28,6 +28,7 @@ describe('the settings of a member', () => {
       DS_CLUSTER_ZONE: '',
       DS_CLUSTER_ELECTION_TIMEOUT_MS: '1500',
       DS_CLUSTER_LEASE_READS: 'false',
+      DS_CLUSTER_LEASE_MS: '7500',
       DS_CLUSTER_SERVICE_HOST: '10.0.0.1',
     });
     expect(settings).toEqual({
@@ -40,6 +41,7 @@ describe('the settings of a member', () => {
         nonVoters: ['b'],
         electionTimeoutMs: 1_500,
         leaseReads: false,
+        leaseMs: 7_500,
       },
       http: { host: '0.0.0.0', port: 8200 },
       adminTokens: [secret('a'), secret('b')],
