@@ -53,6 +53,7 @@ import { MemberChanges } from '../membership/member-changes.ts';
 import { announceMembers } from '../membership/member-discovery.ts';
 import type { ReleaseGate } from '../membership/release-gate.ts';
 import { isMarkedRemoved, markRemoved, unmarkRemoved } from '../membership/removed-members.ts';
+import { limitingJournalTime } from '../network/journal-time.ts';
 import type { PeerMonitor } from '../network/peer-monitor.ts';
 import { ReadServer } from '../reads/read-server.ts';
 import { LeaderServer, type LeaderServerParts } from '../services/leader-calls.ts';
@@ -109,9 +110,10 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
     const queues = new LockQueues(machine, () => announceCommit(node));
     const readServer =
       clientTransport && new ReadServer({ self: node.self, machine, queues, clock, maxBytes });
+    const { agreedClock } = parts.monitor;
     const client: RaftClient = new RaftClient({
       servers: [node.self, ...others],
-      member: deferringJoins(node, queues, clock),
+      member: deferringJoins(limitingJournalTime(node, agreedClock), queues, clock),
       proxy: readServer && {
         transport: clientTransport,
         query: (query) => readServer.answer(query),
@@ -119,7 +121,7 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
         intercept: (from, request, serve) => {
           const rights = access.rightsOf(from);
           return rights
-            ? serveLimited({ client, clock: parts.monitor.agreedClock }, rights, request, serve)
+            ? serveLimited({ client, clock: agreedClock }, rights, request, serve)
             : serve(request);
         },
       },
@@ -128,7 +130,6 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
       random,
       ...(onProblem && { onProblem }),
     });
-    const { agreedClock } = parts.monitor;
     super({ self: node.self, client, clock, agreedClock, random, leaseMs, onProblem });
     accessControls.set(this, access);
     this.#queues = queues;

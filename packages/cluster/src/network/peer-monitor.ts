@@ -30,6 +30,8 @@ export interface PeerMonitorOptions {
 const INTERVAL_MS = 500;
 /** A pong is overdue by half an interval. */
 const SILENT_MS = 750;
+/** Within this many intervals, every other member has had a pong with this one's news. */
+const TICKS_TO_SPREAD = 2;
 /** How long the problems in a report are listed. */
 const REPORT_LIFETIME_MS = 3_000;
 /** A member keeps stalling if it has stalled twice within this time. */
@@ -63,6 +65,8 @@ export class PeerMonitor {
   #members: readonly string[] = [];
   /** When the last two stalls ended. */
   #stallsMs: readonly number[] = [];
+  /** For how many ticks in a row this member's clock has been wrong. */
+  #wrongTicks = 0;
   #hadLeaderMs = Number.POSITIVE_INFINITY;
   #tickDueMs = Number.POSITIVE_INFINITY;
   #transferDueMs = Number.NEGATIVE_INFINITY;
@@ -95,9 +99,11 @@ export class PeerMonitor {
 
   readonly fitnessOf = (member: string): Fitness => {
     const report = member === this.direct.self ? this.#ownReport() : this.#reports.get(member);
+    // If either side thinks so, or two members could hand over in turns.
+    const isWrong = report?.hasWrongClock === true || this.agreedClock.outliers().has(member);
     return {
-      // If either side thinks so, or two members could hand over in turns.
-      hasWrongClock: report?.hasWrongClock === true || this.agreedClock.outliers().has(member),
+      // A successor that has not heard of this member's clock yet would hand the leadership back.
+      hasWrongClock: isWrong && (member !== this.direct.self || this.#wrongTicks > TICKS_TO_SPREAD),
       // A member that is stalled right now cannot say so.
       isStalling: report?.isStalling === true || this.#silentMs(member) >= SILENT_MS,
       isInLeaderZone: report?.isInLeaderZone === true,
@@ -183,6 +189,8 @@ export class PeerMonitor {
       if (this.#silentMs(member) >= STALL_WINDOW_MS) this.#reports.delete(member);
     }
     this.agreedClock.compare(this.#members);
+    const isWrong = this.agreedClock.outliers().has(status.self);
+    this.#wrongTicks = isWrong ? this.#wrongTicks + 1 : 0;
     this.#relay.probe(this.#members);
     this.#alert(nowMs);
     if (status.role === 'leader' && nowMs >= this.#transferDueMs) this.#handOver(node, status);

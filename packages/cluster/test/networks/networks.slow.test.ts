@@ -1,5 +1,8 @@
+import type { Clock } from '@ds/clock';
 import { describe, expect, it } from 'vitest';
+import { overviewOf } from '../../src/admin/overview.ts';
 import type { ClusterHandle } from '../../src/index.ts';
+import { serviceContexts } from '../../src/services/service-context.ts';
 import { openQueue, openRateLimiter } from '../../src/services.ts';
 import { exactly, FIVE, Network, THREE } from './network.ts';
 
@@ -7,6 +10,11 @@ const JSON_VALUES = { encoding: 'json' } as const;
 
 function open(network: Network, cluster: ClusterHandle, shards = 1) {
   return network.run(cluster.store('s', { topology: 'raft', shards, changes: true }, JSON_VALUES));
+}
+
+/** With the time on which the members agree. */
+function clockOf(member: ClusterHandle): Clock {
+  return serviceContexts.get(member)!.clock;
 }
 
 function kindsAt(network: Network, id: string): string[] {
@@ -175,6 +183,50 @@ describe('a wrong clock', () => {
     expect([await network.run(store.get('k')), ran]).toEqual([undefined, ['job']]);
   });
 
+  it('of a client, or of a member that has just started, does not advance the time of the journal', async () => {
+    await using network = new Network(THREE);
+    await network.started();
+    const { world } = network;
+    const client = await network.client('client');
+    const follower = THREE.find((id) => id !== network.leaders().cluster)!;
+    const append = ({ journal }: ClusterHandle) =>
+      journal.append([{ stream: 's', records: [{ type: 't', data: new Uint8Array(1) }] }]);
+    world.crash(follower, { disk: 'process' });
+    for (const id of [follower, 'client']) world.node(id).clock.step(600_000);
+    for (const id of THREE.filter((id) => id !== follower)) network.cut(id, follower);
+    world.restart(follower);
+    const restarted = await network.member(follower);
+    const stamped = append(restarted);
+    world.heal();
+    await network.run(stamped);
+    await network.run(append(client));
+    const pages: { records: { recordedAt: number }[] }[] = [];
+    await network.run(drain(client.journal.read(), pages));
+    const times = pages.flatMap(({ records }) => records.map(({ recordedAt }) => recordedAt));
+    expect(times).toHaveLength(2);
+    expect(Math.max(...times)).toBeLessThanOrEqual(
+      clockOf(network.at(network.leaders().cluster!)).now() + 2_000,
+    );
+  });
+
+  it('stays corrected while its member is isolated', async () => {
+    await using network = new Network(THREE);
+    await network.started();
+    const { world } = network;
+    const queue = await network.run(openQueue(network.at('a'), 'q'));
+    const ran: unknown[] = [];
+    world.node('a').clock.step(600_000);
+    for (const id of ['b', 'c']) network.cut('a', id);
+    await world.runFor(12_000);
+    const adding = queue.add('job', { delayMs: 1_000 });
+    await world.runFor(100);
+    world.heal();
+    await network.run(adding);
+    (await network.run(openQueue(network.at('b'), 'q'))).work(({ data }) => void ran.push(data));
+    await world.runFor(3_000);
+    expect(ran).toEqual(['job']);
+  });
+
   it('is reported when two members disagree, and a step of all clocks is followed', async () => {
     await using network = new Network(['a', 'b']);
     network.world.node('a').clock.step(60_000);
@@ -213,6 +265,28 @@ it('a member that keeps stalling gets leadership back only by a promotion, or on
   expect(await leaderAfterStall()).not.toContain('a');
   await network.until(() => network.leaders().shards[0] === 'a');
   expect(kindsAt(network, 'b')).toEqual([]);
+});
+
+it('the status lists every problem with its remedy, and a stalling member as a warning', async () => {
+  await using network = new Network(THREE);
+  await network.started();
+  const { world } = network;
+  await open(network, network.at('a'));
+  network.cut('a', 'b');
+  world.node('b').clock.step(60_000);
+  for (let stall = 0; stall < 2; stall += 1) {
+    world.pause('c');
+    await world.runFor(1_200);
+    world.resume('c');
+    await world.runFor(3_000);
+  }
+  const { signal } = new AbortController();
+  const overview = await network.run(overviewOf(network.at('c'), clockOf(network.at('c')), signal));
+  expect(overview.problems).toEqual([
+    expect.stringMatching(/'a' and 'b' is broken.*; check the firewall/),
+    expect.stringMatching(/the clock of 'b' is 60 s ahead.*; synchronize/),
+  ]);
+  expect(overview.warnings).toEqual([expect.stringContaining("the event loop of 'c' was blocked")]);
 });
 
 describe('across regions', () => {
