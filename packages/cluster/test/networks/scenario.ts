@@ -6,6 +6,10 @@
  *   calls within `BOUND_MS`, retries included;
  * - the store's history is linearizable, also for the callers that are cut off;
  * - a wrong clock is reported, does not lead, and makes no key expire early or late.
+ *
+ * Calls are most of the cost of a run, so they are placed where they can fail. Each caller makes one
+ * as the fault begins or while the members adapt to it, and one once they have adapted. The callers
+ * of the store also keep calling in between, for the history.
  */
 import {
   checkLinearizability,
@@ -25,6 +29,10 @@ import { FIVE, Network, THREE } from './network.ts';
 export const BOUND_MS = 10_000;
 /** Longer than the transport and the relays take to notice a fault. */
 const SETTLED_MS = 4_000;
+/** About as long as a call takes, so one that begins this early is usually in flight. */
+const IN_FLIGHT_MS = 8;
+/** One round of pings, so that a fault begins at any point of it. */
+const PHASE_MS = 500;
 const THINK_MS = 1_500;
 const RETRY_MS = 100;
 const JSON_VALUES = { encoding: 'json' } as const;
@@ -69,27 +77,30 @@ export async function runAvailability(seed: number): Promise<AvailabilityRun> {
   const callers: Caller[] = [];
   const calls = await network.run(Promise.all(nodes.map((id) => callsOf(network.at(id), history))));
   const stop = new AbortController();
+  const faultMs = world.now + IN_FLIGHT_MS + PHASE_MS * random();
+  const settledMs = faultMs + SETTLED_MS;
   for (const [i, node] of nodes.entries()) {
     for (const [kind, call] of Object.entries(calls[i]!)) {
       const caller: Caller = { node, kind, completedMs: -1, longestWaitMs: 0 };
       callers.push(caller);
-      void keepCalling(network, caller, call, random, stop.signal);
+      const thinkMs = usesStore(caller) ? THINK_MS : SETTLED_MS;
+      const firstMs = faultMs + (random() < 0.5 ? -IN_FLIGHT_MS : thinkMs) * random();
+      void keepCalling(network, caller, call, { firstMs, thinkMs, settledMs }, stop.signal);
     }
   }
   try {
-    await world.runFor(200 + 600 * random());
+    await world.runFor(faultMs - world.now);
     const fault = FAULTS[name]!(network, nodes, random);
-    const settledMs = world.now + SETTLED_MS;
-    const checked = callers.filter(({ node, kind }) => {
-      const voters = kind === 'put' || kind === 'get' ? replicas : members;
+    const checked = callers.filter((caller) => {
+      const voters = usesStore(caller) ? replicas : members;
       const isMajority = (group: string[]): boolean =>
         voters.filter((id) => group.includes(id)).length * 2 > voters.length;
-      return groupsOf(node, members, fault).some(isMajority);
+      return groupsOf(caller.node, members, fault).some(isMajority);
     });
     const waitOf = ({ longestWaitMs, waitingSinceMs = world.now }: Caller): number =>
       Math.max(longestWaitMs, world.now - waitingSinceMs);
     do {
-      await world.runFor(250);
+      await world.runFor(100);
       const stuck = checked.find((caller) => waitOf(caller) > BOUND_MS);
       if (stuck === undefined) continue;
       const under = `${name} ${JSON.stringify(fault)} among ${members}, with replicas on ${replicas}`;
@@ -114,6 +125,10 @@ export async function runAvailability(seed: number): Promise<AvailabilityRun> {
   } finally {
     stop.abort();
   }
+}
+
+function usesStore({ kind }: Caller): boolean {
+  return kind === 'put' || kind === 'get';
 }
 
 async function callsOf(
@@ -149,11 +164,12 @@ async function keepCalling(
   { world }: Network,
   caller: Caller,
   call: () => Promise<unknown>,
-  random: () => number,
+  { firstMs, thinkMs, settledMs }: Record<'firstMs' | 'thinkMs' | 'settledMs', number>,
   stop: AbortSignal,
 ): Promise<void> {
   const elapse = (ms: number) => new Promise<void>((resolve) => world.after(ms, resolve));
-  for (await elapse(THINK_MS * random()); !stop.aborted; ) {
+  await elapse(firstMs - world.now);
+  while (!stop.aborted && caller.completedMs < settledMs) {
     // A paused process makes no calls.
     if (world.node(caller.node).paused) return;
     const startMs = world.now;
@@ -166,7 +182,8 @@ async function keepCalling(
     } catch (error) {
       caller.lastError = error;
     }
-    await elapse(caller.waitingSinceMs === undefined ? THINK_MS : RETRY_MS);
+    const pauseMs = Math.min(thinkMs, Math.max(0, settledMs - world.now));
+    await elapse(caller.waitingSinceMs === undefined ? pauseMs : RETRY_MS);
   }
 }
 

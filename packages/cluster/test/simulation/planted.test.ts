@@ -25,9 +25,9 @@ const FIRST_SEEDS: Record<string, number> = {
   'a put makes an expiring key permanent': 95,
   'a move settles before its data is copied': 93,
   'a member never looks for a relay': 0,
-  'a path through two relays is ignored': 25,
+  'a path through two relays is ignored': 26,
   'a member compares its clock with no other': 4,
-  'a member reports its wrong clock, but stamps with it': 4,
+  'a member reports its wrong clock, but stamps with it': 16,
   'a plain write replaces the intent of a transaction': 4,
 };
 
