@@ -1,6 +1,6 @@
 import type { Clock } from '@ds/clock';
 import { describe, expect, it } from 'vitest';
-import { overviewOf } from '../../src/admin/overview.ts';
+import { reportOf, stallsOf } from '../../src/admin/health.ts';
 import type { ClusterHandle } from '../../src/index.ts';
 import { serviceContexts } from '../../src/services/service-context.ts';
 import { openQueue, openRateLimiter } from '../../src/services.ts';
@@ -200,9 +200,9 @@ describe('a wrong clock', () => {
     world.heal();
     await network.run(stamped);
     await network.run(append(client));
-    const pages: { records: { recordedAt: number }[] }[] = [];
+    const pages: { recordedAt: number }[][] = [];
     await network.run(drain(client.journal.read(), pages));
-    const times = pages.flatMap(({ records }) => records.map(({ recordedAt }) => recordedAt));
+    const times = pages.flat().map(({ recordedAt }) => recordedAt);
     expect(times).toHaveLength(2);
     expect(Math.max(...times)).toBeLessThanOrEqual(
       clockOf(network.at(network.leaders().cluster!)).now() + 2_000,
@@ -281,12 +281,14 @@ it('the status lists every problem with its remedy, and a stalling member as a w
     await world.runFor(3_000);
   }
   const { signal } = new AbortController();
-  const overview = await network.run(overviewOf(network.at('c'), clockOf(network.at('c')), signal));
-  expect(overview.problems).toEqual([
+  const report = await network.run(reportOf(network.at('c'), clockOf(network.at('c')), signal));
+  expect(report.problems).toEqual([
     expect.stringMatching(/'a' and 'b' is broken.*; check the firewall/),
     expect.stringMatching(/the clock of 'b' is 60 s ahead.*; synchronize/),
   ]);
-  expect(overview.warnings).toEqual([expect.stringContaining("the event loop of 'c' was blocked")]);
+  expect(stallsOf(network.at('c'))).toEqual([
+    expect.stringContaining("the event loop of 'c' was blocked"),
+  ]);
 });
 
 describe('across regions', () => {
