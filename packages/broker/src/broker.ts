@@ -15,7 +15,6 @@ import {
 } from '@ds/internal';
 import type { Journal, JournalRecord } from '@ds/journal';
 import type { KeyValueStore, Transaction } from '@ds/storage';
-import { MemoryStore } from '@ds/storage/memory';
 import { BrokerError } from './errors.ts';
 import { GroupMember, type PartitionHandler, partitionCount } from './group/member.ts';
 import { deleteQueue, isDeleted } from './queue/deletion.ts';
@@ -50,7 +49,7 @@ interface Upgrade {
 export interface BrokerOptions<Tx = Transaction> {
   /** Holds all state. Any number of brokers may share it. The broker does not close it. */
   readonly journal: Journal<Tx>;
-  /** Holds the rebuildable index of the queues' backlogs. @default a `MemoryStore` */
+  /** Holds the rebuildable index of the queues' backlogs. @default a `MemoryStore` per queue */
   readonly store?: KeyValueStore | undefined;
   /**
    * The timeout of a journal call for topics and groups.
@@ -156,7 +155,7 @@ export async function openOwning<Tx>(
 /** Opens and lists the queues and topics of one journal. {@link openBroker} creates it. */
 export class Broker<Tx = Transaction> implements AsyncDisposable {
   readonly #session: Session<Tx>;
-  readonly #store: KeyValueStore;
+  readonly #store: KeyValueStore | undefined;
   readonly #topics = new Map<string, Topic<unknown, Tx>>();
   readonly #queues = new Map<string, OpenQueue>();
   /** The catalog's records by id. Entries never change. */
@@ -169,11 +168,7 @@ export class Broker<Tx = Transaction> implements AsyncDisposable {
   #upgradeVersion = 0;
   #closed: Promise<void> | undefined;
 
-  constructor(
-    session: Session<Tx>,
-    store: KeyValueStore = new MemoryStore(),
-    release?: () => Promise<void>,
-  ) {
+  constructor(session: Session<Tx>, store?: KeyValueStore, release?: () => Promise<void>) {
     this.#release = release;
     this.#session = session;
     this.#store = store;

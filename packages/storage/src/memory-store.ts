@@ -30,6 +30,8 @@ import { lookUp, type Node, PersistentTree, walk } from './persistent-tree.ts';
 import { checkBatch, checkBounds, checkKey, isDurable } from './validate.ts';
 
 const MIN_RESERVE_BYTES = 64 * 1024;
+/** Shared by all empty values, because even an empty array takes about 200 bytes of the heap. */
+const EMPTY = /* @__PURE__ */ new Uint8Array(0);
 
 /** The options of `new MemoryStore`. */
 export interface MemoryStoreOptions extends Partial<Limits> {
@@ -193,7 +195,7 @@ export class MemoryStore implements KeyValueStore {
       this.#delete(operation.key);
     } else {
       const { key, value } = operation;
-      const previous = this.#tree.set(key, new Uint8Array(value));
+      const previous = this.#tree.set(key, value.length === 0 ? EMPTY : new Uint8Array(value));
       this.#bytes += value.length - (previous ? previous.length : -key.length);
     }
   }

@@ -38,7 +38,8 @@ export interface QueuePorts {
     refusalToWrite?(stream: string): Promise<unknown>;
     peek?(stream: string, after: number | undefined): AsyncIterable<readonly JournalRecord[]>;
   };
-  readonly store: KeyValueStore;
+  /** Without it, each backlog spills to memory. */
+  readonly store: KeyValueStore | undefined;
   /** The heap cache in front of `store`. */
   readonly cacheBytes: number;
   readonly clock: Clock;
@@ -107,7 +108,7 @@ export class QueueLog {
     this.index = indexStream(name);
     this.#ports = ports;
     this.#timeoutMs = timeoutMs;
-    this.#area = new SpillArea(ports.store, name, ports.cacheBytes);
+    this.#area = new SpillArea(ports.store, name, ports.cacheBytes, ports.clock);
     this.backlog = new Backlog(this.#area, false);
     const draw = (): number => ports.random() * 2 ** 32;
     this.instance = [ports.clock.now(), draw(), draw()]

@@ -3,8 +3,11 @@
  *
  * A queue whose workers keep up never writes to the store. Nothing here is durable.
  */
+import type { Clock } from '@ds/clock';
 import { sharedByCopies } from '@ds/internal';
 import { type KeyValueStore, prefixBounds, WriteSet } from '@ds/storage';
+import { MemoryStore } from '@ds/storage/memory';
+import { TimeSlice } from './time-slice.ts';
 
 const encoder = /* @__PURE__ */ new TextEncoder();
 const decoder = /* @__PURE__ */ new TextDecoder('utf-8', { ignoreBOM: true });
@@ -40,16 +43,26 @@ const claimed = /* @__PURE__ */ sharedByCopies(
   () => new WeakMap<KeyValueStore, Set<string>>(),
 );
 
+/** A flush of this many keys is a step of bulk work, such as a replay. */
+const BULK_WRITES = 64;
+const SLICE_MS = 4;
+
 /** The key range of one index, with buffered writes. */
 export class SpillArea {
   pending: WriteSet;
   /** The approximate heap limit of each map. */
   readonly cacheBytes: number;
   readonly #store: KeyValueStore;
+  readonly #isShared: boolean;
   readonly #prefix: string;
+  readonly #slice: TimeSlice;
 
-  constructor(store: KeyValueStore, name: string, cacheBytes: number) {
+  /** @param shared without it, the area has a `MemoryStore` of its own */
+  constructor(shared: KeyValueStore | undefined, name: string, cacheBytes: number, clock: Clock) {
+    const store = shared ?? new MemoryStore();
     this.cacheBytes = cacheBytes;
+    this.#isShared = shared !== undefined;
+    this.#slice = new TimeSlice(clock, SLICE_MS);
     const prefixes = claimed.get(store) ?? new Set();
     let slot = 0;
     while (prefixes.has(`\0q${name}\0${slot}\0`)) slot += 1;
@@ -63,23 +76,33 @@ export class SpillArea {
     return encoder.encode(this.#prefix + suffix);
   }
 
+  /** Every pass over a large backlog flushes after each step, so this is where it yields. */
   async flush(): Promise<void> {
-    if (this.pending.size === 0) return;
+    const { size } = this.pending;
+    if (size === 0) return;
     await this.#store.write(this.pending.operations());
     this.pending = new WriteSet(this.#store, (bytes) => bytes);
+    const turn = size >= BULK_WRITES ? this.#slice.due() : undefined;
+    if (turn) await turn;
   }
 
   async clear(): Promise<void> {
     this.pending = new WriteSet(this.#store, (bytes) => bytes);
     const prefix = this.prefix('');
     if ([...this.#store.range({ prefix, limit: 1 })].length === 0) return;
-    await this.#store.write([{ type: 'deleteRange', prefix }]);
+    // A `MemoryStore` drops all its keys in constant time, but deletes a prefix key by key.
+    const range = this.#isShared ? { prefix } : ({ all: true } as const);
+    await this.#store.write([{ type: 'deleteRange', ...range }]);
   }
 
   release(): void {
+    this.#slice.end();
     claimed.get(this.#store)?.delete(this.#prefix);
   }
 }
+
+/** How far an eviction goes below the limit, so that not every new entry causes a write. */
+const EVICTION_SLACK_BYTES = 2 ** 16;
 
 /** A map of JSON values with a write-back cache. A value may be mutated until the next `evict`. */
 export class SpillMap<Key extends string | number, Value> {
@@ -134,15 +157,20 @@ export class SpillMap<Key extends string | number, Value> {
     this.#cachedSize += growth;
   }
 
-  /** Spills the cache if it is over its limit. */
+  /**
+   * Spills the oldest entries if the cache is over its limit. The work depends on how much was added
+   * since the last call, and not on the size of the cache.
+   */
   evict(): void {
-    if (this.#cachedSize <= this.#area.cacheBytes) return;
+    const { cacheBytes, pending } = this.#area;
+    if (this.#cachedSize <= cacheBytes) return;
     for (const [key, value] of this.#cache) {
-      this.#area.pending.put(this.#encode(key), encoder.encode(JSON.stringify(value)));
+      pending.put(this.#encode(key), encoder.encode(JSON.stringify(value)));
+      this.#cache.delete(key);
+      this.#cachedSize -= this.#sizeOf(value);
+      this.#spilled += 1;
+      if (this.#cachedSize <= cacheBytes - EVICTION_SLACK_BYTES) return;
     }
-    this.#spilled += this.#cache.size;
-    this.#cache.clear();
-    this.#cachedSize = 0;
   }
 
   #encode(key: Key): Uint8Array {

@@ -203,7 +203,13 @@ export class StateIndexBuilder {
   }
 
   #changed(): Range[] {
-    const own = Array.from(this.#jobs.keys(), (sequence): Range => [sequence, sequence]);
+    // Neighbours are joined first, because a range for each job would be slow to sort.
+    const own: Range[] = [];
+    for (const sequence of Float64Array.from(this.#jobs.keys()).sort()) {
+      const last = own.at(-1);
+      if (last?.[1] === sequence - 1) last[1] = sequence;
+      else own.push([sequence, sequence]);
+    }
     return union([...own, ...this.#absorbed]);
   }
 }

@@ -13,12 +13,14 @@ const SLICE_MS = 20;
 
 export class TimeSlice {
   readonly #clock: Clock;
+  readonly #sliceMs: number;
   #timer: SharedTimer | undefined;
   #endMs = Number.NEGATIVE_INFINITY;
   #resume: (() => void) | undefined;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, sliceMs: number = SLICE_MS) {
     this.#clock = clock;
+    this.#sliceMs = sliceMs;
   }
 
   /** Returns a promise to await if the loop must yield. */
@@ -26,7 +28,7 @@ export class TimeSlice {
     const nowMs = this.#clock.monotonic();
     if (nowMs < this.#endMs) return undefined;
     if (this.#timer?.check()) return new Promise((resolve) => (this.#resume = resolve));
-    this.#endMs = nowMs + SLICE_MS;
+    this.#endMs = nowMs + this.#sliceMs;
     this.#timer = new SharedTimer(this.#clock, 0, () => this.end());
     return undefined;
   }

@@ -24,12 +24,15 @@ export interface LocalReadsOptions extends Omit<MachineReadsOptions, 'maxPageByt
   readonly readIndex: (options: Waiting) => Promise<unknown>;
 }
 
+/** A page is decoded in one turn of the event loop, and a further local page costs no round trip. */
+const LOCAL_PAGE_BYTES = 2 ** 18;
+
 export class LocalReads implements Reads {
   readonly #reads: MachineReads;
   readonly #readIndex: LocalReadsOptions['readIndex'];
 
   constructor({ machine, clock, readIndex }: LocalReadsOptions) {
-    this.#reads = new MachineReads({ machine, clock });
+    this.#reads = new MachineReads({ machine, clock, maxPageBytes: LOCAL_PAGE_BYTES });
     this.#readIndex = readIndex;
   }
 
