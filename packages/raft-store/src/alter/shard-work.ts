@@ -30,13 +30,17 @@ import type { RaftStore } from '../raft-store.ts';
 /** Reports a finished step: its number of keys, and where a new driver would resume. */
 export type Checkpoint = (keys: number, next: Key) => Promise<void>;
 
-const COPY_ROWS = 3_000;
+/**
+ * A replica applies a step in one turn of the event loop, which also holds up the other shards of
+ * its process.
+ */
+const COPY_ROWS = 1_000;
+const LOCAL_BACKFILL_ROWS = 500;
+const CLEANUP_ROWS = 500;
 /** The chance that a step meets a write, and is repeated, grows with the square of its size. */
-const BACKFILL_ROWS = 1_500;
+const BACKFILL_ROWS = 500;
 const BACKFILL_SPLITS = 8;
 const BACKFILL_BYTES = 2 ** 20;
-/** A step blocks each replica's process in turn, and with it the other shards there. */
-const CLEANUP_ROWS = 1_000;
 const CONTENDED_MS = 250;
 const NO_SHARD = -1;
 /** The spaces whose keys are placed, and so move. A shard derives the others from those. */
@@ -67,7 +71,11 @@ export class ShardWork {
     }
   }
 
-  /** The shard derives the entries itself. */
+  /**
+   * The shard derives the entries itself. It would take up to 4,000 records per step, and members of
+   * all releases must agree on that number. So each step gets a span with fewer records. Any bound
+   * is safe, so a stale read may choose it.
+   */
   backfillLocal(
     shard: number,
     config: Config,
@@ -76,7 +84,13 @@ export class ShardWork {
     done: Checkpoint,
   ): Promise<void> {
     const step = { task: 'backfill', argument: index.id, epoch: config.epoch } as const;
-    return this.#sweep(shard, step, restOf(spanOf(recordPrefix(index)), from), done);
+    const span = restOf(spanOf(recordPrefix(index)), from);
+    const scan = { layoutEpoch: config.layout.epoch, limit: LOCAL_BACKFILL_ROWS, reverse: false };
+    return this.#sweep(shard, step, span, done, async (lower) => {
+      const request = { ...scan, lower, upper: span.upper };
+      const result = await this.#store.items.page(shard, request, 'stale', this.#call());
+      return result?.page.upper ?? span.upper;
+    });
   }
 
   /** A record that is created meanwhile gets its entries from its writer. */
@@ -248,27 +262,25 @@ export class ShardWork {
     }
   }
 
+  /** @param upperOf gives the upper bound of the step that starts at `lower` */
   async #sweep(
     shard: number,
     step: Pick<Sweep, 'task' | 'argument' | 'epoch'>,
     span: Span,
     done: Checkpoint,
+    upperOf?: (lower: Key) => Promise<Key>,
   ): Promise<void> {
     const { router, committer } = this.#store;
     const pacer = new Pacer(router.clock, this.#signal);
     for (let { lower } = span; lower < span.upper; ) {
-      const outcome = await this.#submit(shard, {
-        type: 'sweep',
-        ...step,
-        lower,
-        upper: span.upper,
-      });
+      const upper: Key = upperOf ? await upperOf(lower) : span.upper;
+      const outcome = await this.#submit(shard, { type: 'sweep', ...step, lower, upper });
       if (outcome.status === 'invalid') throw new KvError('KV_INVALID_VALUE', outcome.reason);
       if (outcome.status === 'unsettled') {
         await committer.settleKey(outcome.key, this.#call());
         continue;
       }
-      lower = outcome.next ?? span.upper;
+      lower = outcome.next ?? upper;
       await done(outcome.count, lower);
       if (lower < span.upper) await pacer.rest();
     }

@@ -21,7 +21,8 @@ import { serves } from '../format/placement.ts';
 import type { ShardServer } from './server.ts';
 import { expiryKey } from './shard-state.ts';
 
-const MIN_KEYS_PER_STEP = 1_000;
+/** A replica applies a step in one turn of the event loop. */
+const MIN_KEYS_PER_STEP = 500;
 const MAX_KEYS_PER_STEP = 32_000;
 const KEYS_PER_COMMIT = 500;
 /** A commit that is refused is split into this many, until the keys in the way are alone. */

@@ -31,6 +31,8 @@ const OUTCOME_INTERVAL_MS = 3_600_000;
  */
 const RECOVERY_MS = 1_500;
 const RECOVERY_MS_PER_PART = 100;
+/** A replica applies a step of trimming in one turn of the event loop. */
+const TRIM_CHANGES = 1_000;
 
 type Task = 'expire' | 'trim' | 'outcomes';
 
@@ -137,19 +139,35 @@ export class Janitor {
   async #trim(): Promise<void> {
     const { shard, config } = this.#server.machine.state;
     const router = this.#router;
-    const argument = this.#trimBeforeMs()!;
+    const beforeMs = this.#trimBeforeMs()!;
     const step = {
       type: 'sweep',
       task: 'trim',
       epoch: config!.epoch,
-      argument,
       lower: '',
       upper: '',
     } as const;
     while (this.#server.isLeader) {
-      const outcome = await router.route(shard).batcher.submit(step, router.begin().deadlineMs);
+      const argument = Math.min(beforeMs, this.#endOfTrimStepMs());
+      const { batcher } = router.route(shard);
+      const outcome = await batcher.submit({ ...step, argument }, router.begin().deadlineMs);
       if (outcome.status !== 'swept' || outcome.count === 0) return;
     }
+  }
+
+  /**
+   * A time before which about `TRIM_CHANGES` entries were logged. A step names only a time, and the
+   * replicas' own limit of 4,000 entries must be the same in all releases.
+   */
+  #endOfTrimStepMs(): number {
+    const { state, reader } = this.#server.machine;
+    const timeAt = (offset: number): number => {
+      const stored = reader.isRestoring ? undefined : reader.get(changeKey(offset));
+      return stored ? decode(readChange, stored).timeMs : Number.POSITIVE_INFINITY;
+    };
+    const { logStart } = state.counters;
+    // The step includes the first entry, even if a clock has been set back since it was logged.
+    return Math.max(timeAt(logStart), timeAt(logStart + TRIM_CHANGES - 1)) + 1;
   }
 
   /**
