@@ -167,6 +167,7 @@ export class LsmStore implements KeyValueStore {
       lastSequence: () => this.#lastSequence,
       hasSnapshots: () => this.#snapshots.count > 0,
       compactAll: () => this.compactRange(),
+      removeSpareSegments: () => this.#recovered.log.removeSpareSegments(),
     });
     this.#background.wake();
   }

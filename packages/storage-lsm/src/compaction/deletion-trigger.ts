@@ -3,7 +3,8 @@
  *
  * Compactions follow the sizes of the levels, and tombstones are small, so deleting everything
  * would free nothing. Shortly after a deletion, this therefore samples the tables by size, and looks
- * each sampled key up. If a third of them are deleted, it compacts the whole store.
+ * each sampled key up. If a third of them are deleted, it compacts the whole store, and shrinks
+ * the write-ahead log to the size that it has in a new store.
  *
  * It samples instead of counting tombstones, because a count cannot tell a few large deleted values
  * from a stream of short-lived keys that hide nothing.
@@ -31,7 +32,10 @@ export interface DeletionTriggerOptions {
   tableBytes(): number;
   lastSequence(): number;
   hasSnapshots(): boolean;
+  /** Also starts a new segment of the write-ahead log. */
   compactAll(): Promise<void>;
+  /** Removes the segments of the write-ahead log that are kept for recycling. */
+  removeSpareSegments(): void;
 }
 
 export class DeletionTrigger {
@@ -85,7 +89,11 @@ export class DeletionTrigger {
     this.#isDue = false;
     this.#isCompacting = true;
     try {
-      if (this.#deletedShare() >= MIN_DELETED_SHARE) await this.#options.compactAll();
+      if (this.#deletedShare() < MIN_DELETED_SHARE) return;
+      // Before the compaction, so that its new segment is not a recycled one of the full size.
+      this.#options.removeSpareSegments();
+      await this.#options.compactAll();
+      if (!this.#isStopped) this.#options.removeSpareSegments();
     } catch (error) {
       // The work is optional. A closed or failed store, a full disk and a corrupt block are each
       // reported to the calls that meet them.

@@ -54,6 +54,16 @@ it('a store that was closed right after its deletions frees their space when it 
   await untilEmpty(reopened);
 });
 
+it('the write-ahead log shrinks with the tables', async () => {
+  const { store, clock } = await openFilled();
+  expect(store.status().bytes).toBeGreaterThan(8e6);
+  await store.write(deletionsOf(KEYS));
+  clock.advance(2_000);
+  await untilEmpty(store);
+  await vi.waitFor(() => expect(store.status().bytes).toBeLessThan(3e6), { timeout: 20_000 });
+  await store.close();
+});
+
 it('many tombstones that hide little cause no compaction', async () => {
   const { store, clock } = await openFilled();
   const compact = vi.spyOn(store, 'compactRange');
