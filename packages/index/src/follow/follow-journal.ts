@@ -2,7 +2,7 @@
  * Maintains an index from a journal.
  *
  * Invariant: the index holds the effect of exactly the records up to its checkpoint, because each
- * page and its last position are one batch. The journal may be in any store or on another machine.
+ * batch of changes includes its last position. The journal may be in any store or on another machine.
  */
 import { argument, callable, checkOptions, name, object, required } from '@ds/internal';
 import type { Journal, JournalRecord } from '@ds/journal';
@@ -48,6 +48,9 @@ interface Checkpoint {
   readonly recordedAt: number;
 }
 
+/** A batch is indexed in one turn of the event loop. The store may yield after each write. */
+const BATCH_RECORDS = 250;
+
 const JOURNAL = object<Source>('a Journal', 'read', 'checkpoint', 'moveCheckpoint');
 
 /**
@@ -92,14 +95,14 @@ export class JournalFollower {
     if (!once) await this.#consume(true);
   }
 
-  /** Commits the changes of a page together with its checkpoint. */
-  commit(changes: readonly Prepared[], checkpoint: Checkpoint): Promise<void> {
+  /** Commits the changes of a batch together with its checkpoint. */
+  commit(changes: readonly Prepared[], checkpoint: Checkpoint, durable = true): Promise<void> {
     const index = this.#index;
     const change = (tx: Transaction): void => {
       index.apply(tx, changes);
       tx.put(index.keys.of(SPACE.journal), encodeJson(checkpoint));
     };
-    return commitWrites(index.store, true, change, borrow);
+    return commitWrites(index.store, durable, change, borrow);
   }
 
   async #resume(checkpoint: Checkpoint): Promise<void> {
@@ -134,12 +137,17 @@ export class JournalFollower {
     const { category, map, onInvalid, signal } = this.#options;
     const pages = this.#journal.read({ category, after: this.#position, follow, signal });
     for await (const page of pages) {
-      const changes = page.flatMap((record) =>
-        prepareItem(record, onInvalid, () => this.#index.prepare(mapped(map(record)) ?? [])),
-      );
-      const { position, stream, version, recordedAt } = page.at(-1)!;
-      const checkpoint = { category: category ?? null, position, stream, version, recordedAt };
-      await this.commit(changes, checkpoint);
+      for (let first = 0; first < page.length; first += BATCH_RECORDS) {
+        const batch = page.slice(first, first + BATCH_RECORDS);
+        const changes = batch.flatMap((record) =>
+          prepareItem(record, onInvalid, () => this.#index.prepare(mapped(map(record)) ?? [])),
+        );
+        const { position, stream, version, recordedAt } = batch.at(-1)!;
+        const checkpoint = { category: category ?? null, position, stream, version, recordedAt };
+        // The sync of the last batch covers the whole page.
+        await this.commit(changes, checkpoint, first + BATCH_RECORDS >= page.length);
+      }
+      const { position } = page.at(-1)!;
       this.#position = position;
       await this.#register(position);
     }

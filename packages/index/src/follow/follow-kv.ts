@@ -69,11 +69,12 @@ type SourceEvent = Change<unknown, Key> & { readonly position?: string };
 export type Watch = AsyncIterable<SourceEvent | KvError>;
 
 /**
- * A batch of index updates ends at whichever of these limits it reaches first. While a full batch
- * waits to be written, the follower stops reading the watch.
+ * A batch of index updates ends at whichever of these limits it reaches first, because it is applied
+ * in one turn of the event loop. While a full batch waits to be written, the follower stops reading
+ * the watch.
  */
-const BATCH_ENTRIES = 1_000;
-const BATCH_BYTES = 1024 * 1024;
+const BATCH_ENTRIES = 250;
+const BATCH_BYTES = 256 * 1024;
 
 const strictDecoder = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
 const lenientDecoder = new TextDecoder('utf-8', { ignoreBOM: true });
@@ -155,6 +156,8 @@ export class KvFollower {
       if (once) throw new KvError('KV_CLOSED', 'the Kv closed before the index had caught up');
     } finally {
       offAbort(signal, abort);
+      // A listing that fails keeps the entries that it has received.
+      this.#startDraining();
       await this.#draining;
     }
   }
@@ -209,15 +212,23 @@ export class KvFollower {
     return value === undefined ? [] : [{ type: 'put', id: idOf(entry.key), value }];
   }
 
-  /** Changes accumulate while a commit is in flight, so batches grow with the load. */
+  /**
+   * Changes accumulate while a commit is in flight, so batches grow with the load. A listing waits
+   * for a full batch, because a store in memory would otherwise commit each entry on its own.
+   */
   async #enqueue(change: SourceChange, bytes = 0): Promise<void> {
     this.#stop.signal.throwIfAborted();
     this.#pending.push(change);
     this.#pendingBytes += bytes;
-    this.#draining ??= this.#drain();
+    if (!this.#checkpoint.isListing) this.#startDraining();
     if (this.#pending.length >= BATCH_ENTRIES || this.#pendingBytes >= BATCH_BYTES) {
       await this.#drained();
     }
+  }
+
+  #startDraining(): void {
+    if (this.#pending.length === 0 || this.#stop.signal.aborted) return;
+    this.#draining ??= this.#drain();
   }
 
   async #drain(): Promise<void> {
@@ -236,6 +247,7 @@ export class KvFollower {
   }
 
   async #drained(): Promise<void> {
+    this.#startDraining();
     await this.#draining;
     this.#stop.signal.throwIfAborted();
   }

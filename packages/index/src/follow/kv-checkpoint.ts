@@ -85,6 +85,10 @@ export class KvCheckpoint {
     else tx.put(this.#feedKey, encodeJson({ prefix: this.#prefix, position }));
   }
 
+  get isListing(): boolean {
+    return this.#marks !== undefined;
+  }
+
   beginListing(): void {
     this.#marks = new Map();
   }
@@ -133,9 +137,8 @@ export class KvCheckpoint {
       tx.put(recordKey, encodeJson({ ordinal, stamp, ids: changes.map(({ id }) => id) }));
     }
     this.#index.apply(tx, updates);
-    const isListing = this.#marks !== undefined;
     const position = batch.findLast((change) => change.position !== undefined)?.position;
-    if (position !== undefined && !isListing) this.#setPosition(tx, position);
+    if (position !== undefined && !this.isListing) this.#setPosition(tx, position);
   }
 
   /** Gives up `id`. Returns false if another key has claimed it since. */

@@ -43,6 +43,27 @@ it('an update commits with a journal append', async () => {
   expect(found('word')).toEqual(['a', 'b', 'c']);
 });
 
+it('a rebuild commits in batches that are neither single entries nor whole pages', async () => {
+  const { store, into, kv } = await setUp();
+  const ids = Array.from({ length: 600 }, (_, n) => `${n}`);
+  const value = { body: 'word' };
+  await kv.batch(ids.map((key) => ({ type: 'put', key, value })));
+  await using journal = await openJournal({ store: new MemoryStore() });
+  await journal.append([{ stream: 's', records: ids.map((id) => ({ type: 'x', data: id })) }]);
+  const sizes: number[] = [];
+  const write = store.write.bind(store);
+  store.write = (...args) => write(...args).then(() => void sizes.push(into.status().documents));
+
+  await followKv(kv, { into, prefix: '', once: true });
+  expect(sizes.splice(0)).toEqual([250, 500, 600]);
+  await followJournal(journal, {
+    into,
+    once: true,
+    map: ({ data }) => [{ type: 'put', id: `event ${data}`, value }],
+  });
+  expect(sizes).toEqual([850, 1_100, 1_200]);
+});
+
 it('a dropped index is gone, with its handles, and its neighbours stay', async () => {
   const { store, into } = await setUp();
   const places = await openPlaceIndex({ store, name: 't2' });
