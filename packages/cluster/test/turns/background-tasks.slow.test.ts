@@ -8,37 +8,49 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { followJournal, followKv, followStore } from '@ds/index';
 import { openTextIndex } from '@ds/index/text';
-import { MemoryStore } from '@ds/storage/memory';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { nodeFileSystem } from '@ds/storage/node';
+import { openLsmStore } from '@ds/storage-lsm';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { bytesOf, SPACE } from '../../../raft-store/src/format/keys.ts';
+import { ShardMachine } from '../../../raft-store/src/replica/machine.ts';
 import { backupStores, verifyBackup } from '../../src/admin.ts';
-import { type MemberHandle, openCluster, type StoreHandle } from '../../src/index.ts';
+import {
+  type MemberHandle,
+  openCluster,
+  type StoreDefinition,
+  type StoreHandle,
+} from '../../src/index.ts';
 import { openQueue, openTopic } from '../../src/services.ts';
-import { measureTurns, type Turns } from './longest-turn.ts';
+import { advanceWallClock, HOUR_MS } from '../wall-clock.ts';
+import { measureTurns } from './longest-turn.ts';
 
 const GIVEN = process.env.DS_TURN_ITEMS;
-const ITEMS = Number(GIVEN ?? 8_000);
+const ITEMS = Number(GIVEN ?? 5_000);
 /** A short run is mostly unoptimized code, on a machine whose caches other tests share. */
-const LIMIT_MS = GIVEN ? 50 : 600;
+const LIMIT_MS = GIVEN ? 50 : 400;
 const TIMEOUT_MS = 120_000 + 5 * ITEMS;
 const PER_CALL = 500;
 
 const directory = mkdtempSync(join(tmpdir(), 'ds-turns-'));
-const figures: Record<string, Turns> = {};
 let cluster: MemberHandle;
 
 beforeAll(async () => {
-  cluster = await openCluster({ name: 'turns', directory, onProblem() {} });
+  cluster = await openCluster({
+    name: 'turns',
+    directory: join(directory, 'member'),
+    onProblem() {},
+  });
 }, TIMEOUT_MS);
 
 afterAll(async () => {
   await cluster.close();
   rmSync(directory, { recursive: true, force: true });
-  if (GIVEN) console.table(figures);
 }, TIMEOUT_MS);
 
 async function expectShortTurns(name: string, task: () => Promise<unknown>): Promise<void> {
-  figures[name] = await measureTurns(task);
-  expect.soft(figures[name].longestMs, name).toBeLessThanOrEqual(LIMIT_MS);
+  const turns = await measureTurns(task);
+  if (GIVEN) console.log(`${name}: ${JSON.stringify(turns)}`);
+  expect.soft(turns.longestMs, name).toBeLessThanOrEqual(LIMIT_MS);
 }
 
 async function fill<T>(item: (id: number) => T, write: (items: T[]) => Promise<unknown>) {
@@ -48,9 +60,23 @@ async function fill<T>(item: (id: number) => T, write: (items: T[]) => Promise<u
   }
 }
 
-const show = (id: number) => ({ title: `jazz night ${id % 50}` });
-const textIndex = () =>
-  openTextIndex({ store: new MemoryStore(), name: 'shows', fields: { title: 1 } });
+const show = (id: number) => ({ id, title: `jazz night ${id % 50}` });
+const put = (id: number) => ({ type: 'put', key: `show/${id}`, value: show(id) }) as const;
+type Show = ReturnType<typeof show>;
+
+const openEngine = (name: string) =>
+  openLsmStore({ fileSystem: nodeFileSystem(), directory: join(directory, name) });
+const TEXT = { name: 'shows', fields: { title: 1 } };
+
+/** Creates a store, and also returns the state machine of its only shard. */
+async function openStore(
+  name: string,
+  definition: StoreDefinition,
+): Promise<[StoreHandle<Show>, ShardMachine]> {
+  using open = vi.spyOn(ShardMachine, 'open');
+  const store = await cluster.store<Show>(name, definition, { encoding: 'json' });
+  return [store, await open.mock.results.at(-1)!.value];
+}
 
 it('the measure notices a task that yields only to microtasks', async () => {
   const { longestMs, totalMs } = await measureTurns(async () => {
@@ -74,7 +100,8 @@ describe('the journal', { timeout: TIMEOUT_MS }, () => {
     const { journal } = cluster;
     const record = (id: number) => ({ type: 'show', data: show(id) });
     await fill(record, (records) => journal.append([{ stream: 'shows/1', records }]));
-    const into = await textIndex();
+    await using store = await openEngine('followJournal');
+    const into = await openTextIndex({ ...TEXT, store });
     await expectShortTurns('followJournal', () =>
       followJournal(journal, {
         into,
@@ -96,26 +123,24 @@ describe('the journal', { timeout: TIMEOUT_MS }, () => {
       ),
     );
     await producer.close();
-    await using queue = await openQueue(cluster, 'mails');
+    const queue = await openQueue(cluster, 'mails');
     await expectShortTurns('queue replay', () => new Promise((done) => queue.work(done)));
+    await expectShortTurns('queue closing', () => queue.close());
   });
 });
 
 describe('a Raft store', { timeout: TIMEOUT_MS }, () => {
-  let shows: StoreHandle<{ title: string }>;
-  const put = (id: number) => ({ type: 'put', key: `show/${id}`, value: show(id) }) as const;
+  let shows: StoreHandle<Show>;
+  let shard: ShardMachine;
 
   beforeAll(async () => {
-    shows = await cluster.store<{ title: string }>(
-      'shows',
-      { topology: 'raft', changes: true },
-      { encoding: 'json' },
-    );
+    [shows, shard] = await openStore('shows', { topology: 'raft', changes: true });
     await fill(put, (writes) => shows.batch(writes));
   }, TIMEOUT_MS);
 
   it.each(['followStore', 'followKv'])('rebuilding a search index with %s', async (name) => {
-    const into = await textIndex();
+    await using store = await openEngine(name);
+    const into = await openTextIndex({ ...TEXT, store });
     const options = { into, prefix: '', once: true };
     await expectShortTurns(name, () =>
       name === 'followStore' ? followStore(shows, options) : followKv(shows, options),
@@ -132,25 +157,40 @@ describe('a Raft store', { timeout: TIMEOUT_MS }, () => {
     });
   });
 
-  it('building an index, and resharding', async () => {
+  it('trimming the change feed', async () => {
+    const { state } = shard;
+    expect(state.counters.logEnd - state.counters.logStart).toBeGreaterThanOrEqual(ITEMS);
+    await expectShortTurns('feed trimming', async () => {
+      await cluster.stores.alter('shows', { changes: false });
+      while (state.counters.logStart < state.counters.logEnd) await sleep(50);
+    });
+  });
+
+  it('building a local index, and resharding', async () => {
     const indexes = { byTitle: { fields: 'title' } };
-    await expectShortTurns('index build', () => cluster.stores.alter('shows', { indexes }));
+    await expectShortTurns('local index', () => cluster.stores.alter('shows', { indexes }));
+    let entries = 0;
+    for (const _ of shard.reader.range({ prefix: bytesOf(SPACE.localIndex) })) entries += 1;
+    expect(entries).toBe(ITEMS);
     await expectShortTurns('resharding', () => cluster.stores.alter('shows', { shards: 2 }));
   });
 
-  it('deleting expired keys', async () => {
-    const store = await cluster.store('sessions', { topology: 'raft' }, { encoding: 'json' });
-    // All keys expire at about one moment, unless the writes take longer than expected.
-    const expiryMs = Date.now() + 1_000 + ITEMS / 10;
-    const ttlMs = (): number => Math.max(1, Math.round(expiryMs - Date.now()));
-    await fill(put, (writes) => store.batch(writes.map((each) => ({ ...each, ttlMs: ttlMs() }))));
-    // Reads hide an expired key immediately, but a watch lists it until it is deleted.
-    const isEmpty = async (): Promise<boolean> => {
-      for await (const { type } of store.watch('')) return type === 'current';
-      return false;
-    };
-    await expectShortTurns('expiry', async () => {
-      while (!(await isEmpty())) await sleep(200);
-    });
+  it('building a unique index, and dropping it', async () => {
+    const indexes = { byId: { fields: 'id', unique: true } };
+    await expectShortTurns('unique index', () => cluster.stores.alter('shows', { indexes }));
+    await expectShortTurns('index removal', () =>
+      cluster.stores.alter('shows', { indexes: { byId: null } }),
+    );
+  });
+});
+
+it('deleting expired keys', { timeout: TIMEOUT_MS }, async () => {
+  const [store, { reader }] = await openStore('sessions', { topology: 'raft' });
+  await fill(put, (writes) => store.batch(writes.map((each) => ({ ...each, ttlMs: HOUR_MS }))));
+  // Reads hide an expired key immediately, so only the replica shows when it is deleted.
+  const [latest] = reader.range({ prefix: bytesOf(SPACE.expiry), reverse: true, limit: 1 });
+  using _ = advanceWallClock(HOUR_MS);
+  await expectShortTurns('expiry', async () => {
+    while (reader.get(latest!.key) !== undefined) await sleep(50);
   });
 });
