@@ -11,7 +11,9 @@ import { openTextIndex } from '@ds/index/text';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+// @boundaries-ignore the test reaches into the store's protocol
 import { bytesOf, SPACE } from '../../../raft-store/src/format/keys.ts';
+// @boundaries-ignore the test reaches into the store's protocol
 import { ShardMachine } from '../../../raft-store/src/replica/machine.ts';
 import { backupStores, verifyBackup } from '../../src/admin.ts';
 import {

@@ -9,7 +9,14 @@ simulation(
 );
 
 function checkCoverage(runs: readonly WorkRun[]): void {
-  for (const field of ['orders', 'redeliveries', 'snapshots', 'backups', 'steps', 'crashes'] as const) {
+  for (const field of [
+    'orders',
+    'redeliveries',
+    'snapshots',
+    'backups',
+    'steps',
+    'crashes',
+  ] as const) {
     expect(
       runs.reduce((sum, run) => sum + run[field], 0),
       field,
