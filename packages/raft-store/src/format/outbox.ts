@@ -35,6 +35,8 @@ export interface OutboxBounds {
 export const OUTBOX_RELEASE = 6;
 /** Leaves room for a receipt in one append of a cluster's journal, which takes 1,000,000 bytes. */
 export const MAX_PAYLOAD_BYTES = 950_000;
+/** The journal takes one byte more for a binary record, and those bytes must fit in that room too. */
+const MAX_PAYLOAD_RECORDS = 20_000;
 /**
  * The prefix of the hidden keys that deduplicate appends. A transaction that completes a job writes
  * such a key, so a second transaction for that job finds it and fails.
@@ -47,7 +49,7 @@ export function outboxKey(offset: number): Uint8Array {
   return bytesOf(SPACE.outbox + numberText(offset));
 }
 
-/** Returns one payload, or several if the records exceed `maxBytes`. A single record is never split. */
+/** Returns one payload, or several if the records are too many or too large. A record is never split. */
 export function encodePayloads({ stream, records }: StreamWrite, maxBytes: number): Uint8Array[] {
   if (records.length === 0) return [];
   const payload = encode((out) => {
@@ -55,7 +57,8 @@ export function encodePayloads({ stream, records }: StreamWrite, maxBytes: numbe
     out.field(pooledText(stream));
     out.list(records, writeRecord);
   }, undefined);
-  if (payload.length <= maxBytes || records.length === 1) return [payload];
+  const fits = payload.length <= maxBytes && records.length <= MAX_PAYLOAD_RECORDS;
+  if (fits || records.length === 1) return [payload];
   const middle = records.length >> 1;
   return [records.slice(0, middle), records.slice(middle)].flatMap((half) =>
     encodePayloads({ stream, records: half }, maxBytes),

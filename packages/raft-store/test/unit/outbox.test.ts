@@ -5,7 +5,12 @@ import { MemoryStore } from '@ds/storage/memory';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decode } from '../../src/format/codec.ts';
-import { decodePayload, encodePayloads, readBlock } from '../../src/format/outbox.ts';
+import {
+  decodePayload,
+  encodePayloads,
+  MAX_PAYLOAD_BYTES,
+  readBlock,
+} from '../../src/format/outbox.ts';
 import { Outbox } from '../../src/replica/outbox.ts';
 import { readReceipt } from '../../src/replica/relay.ts';
 
@@ -60,6 +65,15 @@ it('a trim keeps every entry from its offset on, however the entries fall into b
     }),
     SEEDED,
   );
+});
+
+it('leaves room in an append for the byte that the journal adds to each binary record', () => {
+  const records = Array(63_000).fill({ type: 'message', data: new Uint8Array(4) });
+  const payloads = encodePayloads({ stream: 's', records }, MAX_PAYLOAD_BYTES);
+  const counts = payloads.map((payload) => decodePayload(payload).records.length);
+  expect(counts.reduce((sum, count) => sum + count)).toBe(records.length);
+  for (const [i, { length }] of payloads.entries())
+    expect(length + counts[i]!).toBeLessThan(990_000);
 });
 
 it('a damaged block or payload decodes, or is rejected as malformed', () => {
