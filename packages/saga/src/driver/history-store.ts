@@ -241,7 +241,8 @@ export class HistoryStore<Tx> {
     // An interrupted removal has left no history.
     if (last !== undefined && last.type !== SEAL && !isEndBy(last, endedAtMs)) return false;
     if (seal && !(await seal(last))) return false;
-    await journal.deleteStream(streamOf(id));
+    // Without a history there is no seal, so a deletion could only hit the next saga with this id.
+    if (last !== undefined) await journal.deleteStream(streamOf(id));
     return true;
   }
 

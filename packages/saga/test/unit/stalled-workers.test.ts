@@ -72,6 +72,17 @@ describe.each(['saga:c', 'saga-index/c'])('a worker that stalls before it delete
   });
 });
 
+it('completes an interrupted removal without deleting the history again', async () => {
+  const { place, journal, slow } = await setUp('deleteStream', 'saga:c');
+  await place.until(slow.signalWithStart(cart, 'c', { input: 'ada', name: 'item' }));
+  await place.clock.run(100_000);
+  await place.until(journal.deleteStream('saga:c'));
+  await place.until(slow.start(other, 'o'));
+  await place.clock.run(100);
+  // A second deletion of the history would have stalled the removal before the entry.
+  expect(await journal.head('saga-index/c')).toBe(0);
+});
+
 describe('a worker that stalls while it applies a request', () => {
   it.each([
     ['had no effect', 'ada', 0],
