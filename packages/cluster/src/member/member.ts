@@ -106,7 +106,7 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
     const alert = (problem: string): void => invokeSafely('cluster', onProblem ?? warn, problem);
     const access = new AccessControl({ ...parts, onProblem: alert });
     const others = node.status().members.filter((member) => member !== node.self);
-    const maxBytes = (clientTransport?.maxMessageBytes ?? 0) / 2;
+    const maxBytes = Math.floor((clientTransport?.maxMessageBytes ?? 0) / 2);
     const queues = new LockQueues(machine, () => announceCommit(node));
     const readServer =
       clientTransport && new ReadServer({ self: node.self, machine, queues, clock, maxBytes });

@@ -26,7 +26,7 @@ import { type AuditEntry, AuditLog } from '../access/audit-log.ts';
 import type { MemberHandle } from '../cluster.ts';
 import { warn } from '../errors.ts';
 import { ReleaseGate } from '../membership/release-gate.ts';
-import { Tunnel } from '../network/tunnel.ts';
+import { MIN_TUNNEL_MESSAGE_BYTES, Tunnel } from '../network/tunnel.ts';
 import type { MergeFunction } from '../stores/store.ts';
 import { LEASE_TTL, REGION_FIELDS } from '../validators.ts';
 import { listenForClients } from './client-listener.ts';
@@ -318,7 +318,8 @@ export async function openInThisThread(
   const gate = new ReleaseGate(network.transport, onProblem);
   const { self, maxMessageBytes } = network.transport;
   // Any other member may run on a thread. A single node on its application's thread has no clients.
-  const mayHaveClients = given.members !== undefined || onTunnel !== undefined;
+  const servesOthers = given.members !== undefined && maxMessageBytes >= MIN_TUNNEL_MESSAGE_BYTES;
+  const mayHaveClients = servesOthers || onTunnel !== undefined;
   const tunnel = mayHaveClients
     ? new Tunnel({ self, maxMessageBytes, clock: systemClock })
     : undefined;

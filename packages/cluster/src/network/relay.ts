@@ -72,7 +72,11 @@ export class Relay {
     const { self, maxMessageBytes } = transport;
     this.#options = options;
     this.#links = transport.channel('cluster-links', auxiliary(decodeLinkMessage));
-    this.#table = new ChannelTable({ maxMessageBytes, submit: this.#submit.bind(this) });
+    this.#table = new ChannelTable({
+      // A transport without a limit may report Infinity, which the table rejects.
+      maxMessageBytes: Math.min(maxMessageBytes, Number.MAX_SAFE_INTEGER),
+      submit: this.#submit.bind(this),
+    });
     this.#fragmentation = new Fragmentation(maxMessageBytes);
     this.#connected = new Set(transport.peers());
     for (const peer of this.#connected) this.#reported.set(peer, 0);

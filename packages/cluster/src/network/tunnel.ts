@@ -48,6 +48,8 @@ type TunnelMessage =
   | [kind: 'request', client: string, Cargo]
   | [kind: 'reply', client: string, Cargo];
 
+/** The least that `serveKv` accepts. On a transport with smaller messages, a member has no clients. */
+export const MIN_TUNNEL_MESSAGE_BYTES = 16_384;
 /** As for the clients with the plain token; see client-listener.ts. */
 const CLIENT_ID = /^client\/[0-9a-z]{1,32}$/;
 const HELLO_INTERVAL_MS = 500;
@@ -70,8 +72,9 @@ export class Tunnel {
   #incarnation = 0;
 
   constructor(options: TunnelOptions) {
-    const { maxMessageBytes } = options;
-    this.#options = options;
+    // A transport without a limit may report Infinity, which a `ChannelTable` rejects.
+    const maxMessageBytes = Math.min(options.maxMessageBytes, Number.MAX_SAFE_INTEGER);
+    this.#options = { ...options, maxMessageBytes };
     this.#table = new ChannelTable({ maxMessageBytes, submit: this.#reply.bind(this) });
     this.#requests = new Fragmentation(maxMessageBytes);
     this.#replies = new Fragmentation(maxMessageBytes);

@@ -36,6 +36,20 @@ it.each([
   expect(existsSync(directory)).toBe(false);
 });
 
+it.each([8_192, 65_537, Number.POSITIVE_INFINITY])(
+  'members work on a transport whose maxMessageBytes is %d',
+  async (maxMessageBytes) => {
+    const network = new MemoryNetwork();
+    const limit = { value: maxMessageBytes };
+    const { open } = setUp((self) =>
+      Object.defineProperty(network.join(self), 'maxMessageBytes', limit),
+    );
+    const [a, b] = await Promise.all([open('a', ['a', 'b']), open('b', ['a', 'b'])]);
+    await a.put('colour', 'green');
+    expect(await b.get('colour')).toBe('green');
+  },
+);
+
 it('a second cluster on one transport fails, and leaves the first running', async () => {
   const { open } = setUp(newNetwork());
   const first = await open('a', ['a']);
