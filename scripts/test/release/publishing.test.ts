@@ -5,14 +5,14 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { checkPackage, createPackageFromTarballData } from '@arethetypeswrong/core';
+import { pathToFileURL } from 'node:url';
 import { publint } from 'publint';
 import { formatMessage } from 'publint/utils';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { packForRegistry } from '../../build/registry-tarballs.mjs';
 import { asEsm, runnableExamples } from '../../checks/example.mjs';
 import { publish, tagVersions } from '../../commands/release.mjs';
-import { publicPackages, ROOT, readJson } from '../../setup/workspace.mjs';
+import { publicPackages, ROOT, readJson, tool } from '../../setup/workspace.mjs';
 import { attempt, node, run, TIMEOUT_MS, temporaryDirectory, write } from './project.ts';
 import { checkService } from './starter.ts';
 import { type Registry, startVerdaccio } from './verdaccio.ts';
@@ -22,6 +22,9 @@ const MANAGERS = {
   npm: ['npm'],
   pnpm: ['npx', '--yes', readJson(join(ROOT, 'package.json')).packageManager],
 } as const;
+// Under vitest, the package's name would resolve to its TypeScript sources.
+const { checkPackage, createPackageFromTarballData }: typeof import('@arethetypeswrong/core') =
+  await import(pathToFileURL(tool('@arethetypeswrong/core', 'dist/index.js')).href);
 const manifests = publicPackages().map(({ manifest }) => manifest);
 const folder = temporaryDirectory();
 let tarballs: Map<string, string>;
