@@ -72,7 +72,8 @@ async function open(calls: Calls, ports: Ports, request: OpenRequest): Promise<n
   serveClientLink(ports.client, tunnel!, request.client);
   serveBridge(ports.transport, member.transport, onProblem);
   serveOpen(calls, ports, member, close);
-  return member.transport.maxMessageBytes;
+  // A transport without a limit may report Infinity, which the bridge rejects.
+  return Math.min(member.transport.maxMessageBytes, Number.MAX_SAFE_INTEGER);
 }
 
 async function load(url: string | undefined): Promise<UserModule> {
