@@ -81,12 +81,10 @@ export class Tracker {
   }
 
   /**
-   * Notes `count` characters typed directly behind the one that the event `previous` inserted. If
-   * that is the last replayed event, {@link catchUp} adds them as one run, without reading the log.
-   * It must precede any other call.
+   * Accepts `count` characters typed directly behind the one that the last replayed event inserted.
+   * They enter the tree as one run in {@link catchUp}, which must precede any other call.
    */
-  type(previous: number, count: number): void {
-    if (previous !== this.#end - 1 || previous === this.base) return;
+  type(count: number): void {
     this.#typed += count;
     this.#end += count;
   }

@@ -47,7 +47,7 @@ export function isSame(a: ArrayLike<number>, b: ArrayLike<number>): boolean {
 }
 
 /** Whether `version` consists of `event` alone. */
-function isOnly(version: Version, event: number): boolean {
+export function isOnly(version: Version, event: number): boolean {
   return version.length === 1 && version[0] === event;
 }
 
@@ -65,14 +65,6 @@ function headsAfter(heads: Version, parents: Version, event: number): Version {
   after.push(event);
   return after;
 }
-
-/** Which of the two versions of {@link EventGraph.difference} contain an event. */
-const LEFT = 1;
-const RIGHT = 2;
-const BOTH = 3;
-
-/** Concurrent edits are recent, so a lookup tries this many of the newest runs before it bisects. */
-const RECENT_RUNS = 8;
 
 const NO_REPLICA = -1;
 /** The virtual root event, which precedes all others. Also returned for an unknown event. */
@@ -189,9 +181,7 @@ export class EventGraph {
   /** Returns the index of the run that contains `event`. */
   runOf(event: number): number {
     const last = this.#starts.length - 1;
-    for (let run = last; run > last - RECENT_RUNS; run -= 1) {
-      if (event >= this.#starts.at(run)) return run;
-    }
+    if (event >= this.#starts.at(last)) return last;
     return this.#starts.lastAtMost(event);
   }
 
@@ -264,38 +254,11 @@ export class EventGraph {
     return byReplica === 0 ? this.sequenceOf(left) - this.sequenceOf(right) : byReplica;
   }
 
-  /**
-   * Returns the events only in `left` and those only in `right`, each newest first. It walks both
-   * versions back, always from the newest event, until only common ancestors remain.
-   */
+  /** Returns the events only in `left` and those only in `right`, each newest first. */
   difference(left: Version, right: Version): { left: EventRange[]; right: EventRange[] } {
-    const only = { left: [] as EventRange[], right: [] as EventRange[] };
-    const queue: number[] = [];
-    let oneSided = 0;
-    for (const event of left) oneSided += enqueue(queue, event, LEFT);
-    for (const event of right) oneSided += enqueue(queue, event, RIGHT);
-    while (oneSided > 0) {
-      const newest = queue[queue.length - 1] as number;
-      const end = eventIn(newest) + 1;
-      const run = this.runOf(end - 1);
-      let start = this.#starts.at(run);
-      const firstEntry = 4 * start;
-      let sides = newest & BOTH;
-      const ranges = sides === BOTH ? undefined : sides === LEFT ? only.left : only.right;
-      while (queue.length > 0 && (queue[queue.length - 1] as number) >= firstEntry) {
-        const entry = queue.pop() as number;
-        if ((entry & BOTH) !== BOTH) oneSided -= 1;
-        // From the first entry of the other version down, the run's events are common.
-        if ((entry & BOTH & ~sides) !== 0) start = eventIn(entry) + 1;
-        sides |= entry & BOTH;
-      }
-      ranges?.push({ start, end });
-      const last = this.#parentEnds.at(run);
-      for (let at = run > 0 ? this.#parentEnds.at(run - 1) : 0; at < last; at += 1) {
-        oneSided += enqueue(queue, this.#parents.at(at), sides);
-      }
-    }
-    return only;
+    const result = { left: [] as EventRange[], right: [] as EventRange[] };
+    new Walk(left, right).run(this, result.left, result.right);
+    return result;
   }
 
   startOf(run: number): number {
@@ -339,8 +302,8 @@ export class EventGraph {
   /** Returns the run that contains a replica's `sequence`, or -1 if that event was pruned. */
   #runHolding(replica: number, sequence: number): number {
     const runs = this.#runsOf[replica] as Int32Vector;
+    let low = -1;
     let high = runs.length - 1;
-    let low = high > 0 && this.#sequences.at(runs.at(high - 1)) <= sequence ? high - 1 : -1;
     while (low < high) {
       const middle = (low + high + 1) >>> 1;
       if (this.#sequences.at(runs.at(middle)) <= sequence) low = middle;
@@ -350,23 +313,66 @@ export class EventGraph {
   }
 }
 
-/**
- * Notes that the versions `sides` contain `event`. The queue has one entry of `4 * event + sides`
- * per event, in ascending order. Returns the change in the number of entries with only one side.
- */
-function enqueue(queue: number[], event: number, sides: number): number {
-  const at = placeOf(queue, 4 * event + BOTH);
-  const before = at > 0 ? (queue[at - 1] as number) - 4 * event : 0;
-  if (before <= 0) {
-    putAt(queue, at, 4 * event + sides);
-    return sides === BOTH ? 0 : 1;
+const LEFT = 1;
+const RIGHT = 2;
+const BOTH = 3;
+
+/** Walks two versions back to their common ancestors, always advancing the newest event. */
+class Walk {
+  readonly #events: number[] = [];
+  readonly #sides: number[] = [];
+  #shared = 0;
+
+  constructor(left: Version, right: Version) {
+    for (const event of left) this.#add(event, LEFT);
+    for (const event of right) this.#add(event, RIGHT);
   }
-  queue[at - 1] = 4 * event + (before | sides);
-  return before !== BOTH && before !== sides ? -1 : 0;
+
+  run(graph: EventGraph, onlyLeft: EventRange[], onlyRight: EventRange[]): void {
+    while (this.#events.length > this.#shared) {
+      let event = this.#events.pop() as number;
+      let side = this.#sides.pop() as number;
+      if (side === BOTH) this.#shared -= 1;
+      const run = graph.runOf(event);
+      const start = graph.startOf(run);
+      while (this.#events.length > 0 && (this.#events.at(-1) as number) >= start) {
+        const older = this.#events.pop() as number;
+        const other = this.#sides.pop() as number;
+        if (other === BOTH) this.#shared -= 1;
+        if ((side | other) === side) continue;
+        collect(side, older + 1, event + 1, onlyLeft, onlyRight);
+        event = older;
+        side |= other;
+      }
+      collect(side, start, event + 1, onlyLeft, onlyRight);
+      for (const parent of graph.parents(start)) this.#add(parent, side);
+    }
+  }
+
+  #add(event: number, side: number): void {
+    const at = placeOf(this.#events, event);
+    if (at > 0 && this.#events[at - 1] === event) {
+      const before = this.#sides[at - 1] as number;
+      const merged = before | side;
+      if (merged === BOTH && before !== BOTH) this.#shared += 1;
+      this.#sides[at - 1] = merged;
+      return;
+    }
+    putAt(this.#events, at, event);
+    putAt(this.#sides, at, side);
+    if (side === BOTH) this.#shared += 1;
+  }
 }
 
-function eventIn(entry: number): number {
-  return (entry - (entry & BOTH)) / 4;
+function collect(
+  side: number,
+  start: number,
+  end: number,
+  onlyLeft: EventRange[],
+  onlyRight: EventRange[],
+): void {
+  if (side === BOTH || start === end) return;
+  (side === LEFT ? onlyLeft : onlyRight).push({ start, end });
 }
 
 /** Inserts `value` into an ascending array, unless it is already present. */

@@ -10,7 +10,7 @@
 import { malformed, PRUNED_REMEDY, prunedError } from '../errors.ts';
 import type { BaseSnapshot } from './base-snapshot.ts';
 import { type Changes, Tracker } from './eg-walker.ts';
-import { BEGINNING, EventGraph, insert, isSame, type Version } from './event-graph.ts';
+import { BEGINNING, EventGraph, insert, isOnly, isSame, type Version } from './event-graph.ts';
 import {
   eventsOf,
   firstOf,
@@ -63,7 +63,7 @@ export class History {
   /** The latest undo promise of each replica. A replica without one may not revert anything. */
   readonly promises: Map<number, RevertPromise> = new Map();
   #tracker: Tracker | undefined;
-  /** The position in the rope behind the newest event, if that is an insertion. */
+  /** The position in the rope behind the newest event, if the tracker placed that insertion. */
   #typedEnd = NOT_TYPING;
 
   constructor(rope: Rope = new Rope(), base?: BaseSnapshot) {
@@ -78,7 +78,6 @@ export class History {
     if (kind === INSERT) this.rope.insert(position, text);
     else this.rope.delete(firstOf(operation), count);
     this.#record(replica, operation, this.graph.heads);
-    if (kind === INSERT) this.#typedEnd = position + count;
   }
 
   /**
@@ -98,7 +97,17 @@ export class History {
       checkPosition(operation, this.rope.length);
       this.append(replica, operation);
       changed?.(changeOf(operation));
-      this.#dropTrackerIfBehind();
+      if (this.#tracker !== undefined && this.#isBehind(this.#tracker)) this.#tracker = undefined;
+      return;
+    }
+    if (this.#continuesTyping(operation, parents)) {
+      const { count, text } = operation;
+      const position = this.#typedEnd;
+      this.#record(replica, operation, parents);
+      this.#tracker?.type(count);
+      this.rope.insert(position, text);
+      this.#typedEnd = position + count;
+      changed?.({ position, deleted: 0, inserted: text });
       return;
     }
     const tracker = this.#trackerFor(parents);
@@ -113,30 +122,18 @@ export class History {
   }
 
   /**
-   * Merges `text`, which `replica` typed directly behind its previous edit and which depends on
-   * nothing else, if that edit is an insertion and the newest event. No other character can have
-   * that insertion as its origin, so the two are also adjacent in the newest version, and nothing
-   * needs to be transformed. Otherwise it changes nothing and returns false.
+   * Whether `operation` inserts directly behind the character of the newest event, and depends on
+   * nothing else. No other character can have that one as its origin, so the two are also adjacent
+   * in the newest version, and nothing needs to be transformed.
    */
-  continueTyping(
-    replica: number,
-    text: string,
-    changed: ((change: TextChange) => void) | undefined,
-  ): boolean {
-    const { graph, log, rope } = this;
-    const position = this.#typedEnd;
-    const newest = graph.length - 1;
-    const count = text.length;
-    if (position === NOT_TYPING || graph.lastOf(replica) !== newest) return false;
-    if (rope.length + count >= BEFORE) return false;
-    log.insert(log.end, text);
-    graph.append(replica, count, [newest]);
-    rope.insert(position, text);
-    this.#typedEnd = position + count;
-    this.#tracker?.type(newest, count);
-    this.#dropTrackerIfBehind();
-    changed?.({ position, deleted: 0, inserted: text });
-    return true;
+  #continuesTyping({ kind, position, count }: NewOperation, parents: Version): boolean {
+    return (
+      this.#typedEnd !== NOT_TYPING &&
+      kind === INSERT &&
+      isOnly(parents, this.graph.length - 1) &&
+      position === this.log.end &&
+      this.rope.length + count < BEFORE
+    );
   }
 
   /** Returns a tracker that has replayed the full history and is at the newest version. */
@@ -267,10 +264,6 @@ export class History {
     // The text's length is known only at the root. Elsewhere, use a placeholder of maximum length.
     const before = event === BEGINNING ? (this.base?.length ?? 0) : BEFORE - 1;
     return new Tracker(this.graph, this.log, event, before);
-  }
-
-  #dropTrackerIfBehind(): void {
-    if (this.#tracker !== undefined && this.#isBehind(this.#tracker)) this.#tracker = undefined;
   }
 
   #isBehind(tracker: Tracker): boolean {

@@ -68,7 +68,7 @@ export class SpanTree {
   constructor(first: number, before: number) {
     this.first = first;
     this.tree.insertAfter(-1, 0);
-    if (before > 0) this.#put(BEFORE, before, NO_ID, NO_ID);
+    if (before > 0) this.#put(BEFORE, before, NO_ID, NO_ID, VISIBLE, 0);
   }
 
   /** Returns the id at the cursor, plus `ahead`. */
@@ -199,7 +199,7 @@ export class SpanTree {
     if (this.offset > 0) {
       this.#splitSpan();
     }
-    this.#put(id, count, left, right);
+    this.#put(id, count, left, right, VISIBLE, 0);
   }
 
   /**
@@ -271,53 +271,45 @@ export class SpanTree {
     );
   }
 
-  /**
-   * Splits the span at the cursor, and moves to the second part. Both parts are in one leaf, so its
-   * counts and the index of leaves do not change.
-   */
+  /** Splits the span at the cursor, and moves to the second part. */
   #splitSpan(): void {
+    const at = this.#at();
     const { offset } = this;
+    const id = this.#spans[at] as number;
+    const length = this.#spans[at + LENGTH] as number;
+    const state = this.#spans[at + STATE] as number;
+    const hidden = this.#spans[at + HIDDEN] as number;
+    this.#count(this.leaf, at, length - offset, -1);
+    this.#spans[at + LENGTH] = offset;
     this.slot += 1;
     this.offset = 0;
-    const at = this.#openSlot();
-    const first = at - FIELDS;
-    const spans = this.#spans;
-    const id = (spans[first] as number) + offset;
-    spans[at] = id;
-    spans[at + LENGTH] = (spans[first + LENGTH] as number) - offset;
-    spans[at + LEFT] = id - 1;
-    spans[at + RIGHT] = NO_ID;
-    spans[at + STATE] = spans[first + STATE] as number;
-    spans[at + HIDDEN] = spans[first + HIDDEN] as number;
-    spans[first + LENGTH] = offset;
+    this.#put(id + offset, length - offset, id + offset - 1, NO_ID, state, hidden);
   }
 
-  /** Inserts a visible span before the one at the cursor. */
-  #put(id: number, length: number, left: number, right: number): void {
-    const at = this.#openSlot();
+  /** Inserts a span before the one at the cursor. */
+  #put(
+    id: number,
+    length: number,
+    left: number,
+    right: number,
+    state: number,
+    hidden: number,
+  ): void {
+    if ((this.#sizes[this.leaf] as number) === SLOTS) this.#splitLeaf();
+    const { leaf } = this;
+    const at = this.#at();
+    const end = leaf * ROW + (this.#sizes[leaf] as number) * FIELDS;
     const spans = this.#spans;
+    if (at < end) spans.copyWithin(at + FIELDS, at, end);
     spans[at] = id;
     spans[at + LENGTH] = length;
     spans[at + LEFT] = left;
     spans[at + RIGHT] = right;
-    spans[at + STATE] = VISIBLE;
-    spans[at + HIDDEN] = 0;
-    this.#indexSpan(this.leaf, at);
-    this.#count(this.leaf, at, length, 1);
-  }
-
-  /**
-   * Makes room for a span at the cursor, and returns its index in `#spans`. The span before the
-   * cursor stays in the cursor's leaf.
-   */
-  #openSlot(): number {
-    if ((this.#sizes[this.leaf] as number) === SLOTS) this.#splitLeaf();
-    const { leaf } = this;
-    const at = this.#at();
-    const size = this.#sizes[leaf] as number;
-    if (this.slot < size) this.#spans.copyWithin(at + FIELDS, at, leaf * ROW + size * FIELDS);
-    this.#sizes[leaf] = size + 1;
-    return at;
+    spans[at + STATE] = state;
+    spans[at + HIDDEN] = hidden;
+    this.#sizes[leaf] = (this.#sizes[leaf] as number) + 1;
+    this.#indexSpan(leaf, at);
+    this.#count(leaf, at, length, 1);
   }
 
   /** Records `leaf` as the location of the characters of the span at `at`. */

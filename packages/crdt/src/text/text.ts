@@ -62,8 +62,6 @@ import {
   writeSegment,
 } from './update.ts';
 
-const NOBODY = -1;
-
 /** Whether a change was made on this replica or came from an update. */
 export type ChangeOrigin = 'local' | 'remote';
 
@@ -105,9 +103,6 @@ export class Text {
   #conflictAt: number | undefined;
   /** Caches each replica's cursor position after its last event. */
   readonly #ends: Map<number, number> = new Map();
-  /** The author of the newest edit, and its entry of `#ends`, which is stored when another edits. */
-  #author = NOBODY;
-  #end = 0;
 
   constructor(options: TextOptions) {
     const given = checkOptions('Text', options, FIELDS);
@@ -419,7 +414,7 @@ export class Text {
     if (kind === REVERT) this.#history.merge(replica, operation, heads, this.#collector('local'));
     else this.#history.append(replica, operation);
     this.#archived = undefined;
-    this.#setEnd(replica, endOf(kind, position, count));
+    this.#ends.set(replica, endOf(kind, position, count));
     writeSegment(this.#writer, segment);
     this.#hasEdited = true;
     if (kind !== REVERT) this.#collector('local')?.(changeOf(operation));
@@ -455,7 +450,6 @@ export class Text {
     this.#opened = history;
     this.#archived = undefined;
     this.#ends.clear();
-    this.#author = NOBODY;
     if (change !== undefined) this.#events.push([change, 'remote']);
     this.#wake([...base.counts.keys()]);
   }
@@ -491,30 +485,20 @@ export class Text {
 
   /** Merges a segment that starts at its replica's next sequence. */
   #merge(segment: Segment): void {
-    const { replica, sequence, kind, offset, count, text } = segment;
-    const history = this.#history;
-    const changed = this.#collector('remote');
+    const { replica, sequence, kind, count, text } = segment;
     this.#archived = undefined;
-    const position = offset + expectedAt(kind, this.#endOf(replica), sequence);
-    const isTyping = kind === INSERT && offset === 0 && segment.parents === undefined;
-    if (!(isTyping && history.continueTyping(replica, text, changed))) {
-      history.merge(replica, { kind, position, count, text }, parentsOf(history, segment), changed);
-    }
-    this.#setEnd(replica, endOf(kind, position, count));
+    const parents = parentsOf(this.#history, segment);
+    const position = segment.offset + expectedAt(kind, this.#endOf(replica), sequence);
+    const operation = { kind, position, count, text };
+    this.#history.merge(replica, operation, parents, this.#collector('remote'));
+    this.#ends.set(replica, endOf(kind, position, count));
   }
 
   /** Returns the cursor position of `replica` after its last event, in that event's version. */
   #endOf(replica: number): number {
-    if (replica === this.#author) return this.#end;
     const history = this.#history;
     const end = this.#ends.get(replica);
     return end ?? endBefore(history, { replica, sequence: history.graph.count(replica) });
-  }
-
-  #setEnd(replica: number, end: number): void {
-    if (replica !== this.#author) this.#ends.set(this.#author, this.#end);
-    this.#author = replica;
-    this.#end = end;
   }
 
   #collector(origin: ChangeOrigin): ((change: TextChange) => void) | undefined {
