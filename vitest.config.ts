@@ -71,6 +71,23 @@ const HEAVY = [
   'txn/test/unit/distributed',
 ].map((files) => `{packages,apps}/${files}.test.ts`);
 
+/**
+ * Only with DS_EXTENDED, so that `.ci/run` ends within an hour on two cores. Each takes a minute or
+ * more, and repeats at a larger scale, or through a demo, what other tests check.
+ */
+const EXTENDED = [
+  '{checkout,flights,lab}/test/demo.slow',
+  'gateway/test/demo/demo.slow',
+  'notes/test/demo/pages.slow',
+  'kv-store/test/{demo/clean-up,demo/dashboard,process/dskv,process/operators-day}.slow',
+  'kv-store/test/planted/planted',
+  'topologies/test/{matrix/nats-failover,shards/conformance}.slow',
+  'compat/test/{servers/postgres-failover,upgrade/multi-leader.slow}',
+  'cluster/test/{conformance/journal,drill/drill}.slow',
+  '{cache/test/unit,crdt/test/text}/traces.slow',
+  'replication/test/{metadata-size,multi-leader/metadata-size}.slow',
+].map((files) => `{packages,apps}/${files}.test.ts`);
+
 const RELEASE_ONLY = [...SLOW, ...HEAVY];
 
 /** The slow tests that only compute. */
@@ -92,9 +109,13 @@ const QUICK_ISOLATED = [
 /** The share of each simulation's seeds that fits the time budget of a tier. */
 const TIER_SEEDS = '0.1';
 
-const { DS_TIER: tier, DS_SEEDS, DS_FIRST_SEED } = process.env;
+const { DS_TIER: tier, DS_SEEDS, DS_FIRST_SEED, DS_EXTENDED } = process.env;
 const anywhere = (patterns: string[]) => patterns.map((each) => `{packages,apps,scripts}/${each}`);
-const exclude = ['**/{node_modules,dist,.ds}/**', ...(tier === 'quick' ? RELEASE_ONLY : [])];
+const exclude = [
+  '**/{node_modules,dist,.ds}/**',
+  ...(tier === 'quick' ? RELEASE_ONLY : []),
+  ...(tier === 'release' && !DS_EXTENDED ? EXTENDED : []),
+];
 const isolated = [...anywhere(SLOW), ...(tier === 'release' ? [] : QUICK_ISOLATED)];
 const computing = tier === 'release' ? anywhere(LONG_SIMULATIONS) : [];
 const shared = tier === 'release' ? HEAVY : anywhere(['**/*.test.ts']);

@@ -66,3 +66,5 @@ jobs:
         with:
           init-shell: none
       - run: .ci/run
+        env:
+          DS_EXTENDED: "1"

@@ -4,6 +4,7 @@
  * `DS_DRILL=full` runs the drill under more load, restarts every member, and adds disasters.
  * `DS_BACKUP_MB` sets the size of the store that is backed up with a small heap.
  */
+
 import { createHash, randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,6 +12,7 @@ import { beforeAll, describe, expect, it, vi } from 'vitest';
 import type { ClusterReport } from '../../../packages/cluster/src/admin/health.ts';
 import type { BackupSummary } from '../../../packages/cluster/src/admin.ts';
 import { packTarballs, withDependencies } from '../../build/tarballs.mjs';
+import { IS_EXTENDED } from '../../testing/extended.ts';
 import { ADMIN_TOKEN, Hosts, KEY, TOKEN } from './cluster-hosts.ts';
 import { type Contents, expectIntact, Load, STORES } from './cluster-load.ts';
 import { run, TIMEOUT_MS, temporaryDirectory, write } from './project.ts';
@@ -40,104 +42,114 @@ function eventually<T>(check: () => Promise<T>): Promise<T> {
 }
 
 describe('ds-cluster', { timeout: 2 * TIMEOUT_MS }, () => {
-  it('loses no acknowledged write in the drill', async () => {
-    await using hosts = new Hosts(project, 'drill');
-    await hosts.start('a', 'b', 'c');
-    await hosts.ready('a', 'b', 'c');
-    await hosts.json(
-      'stores',
-      'create',
-      'bank',
-      '--topology',
-      'raft',
-      '--shards',
-      IS_FULL ? '8' : '2',
-    );
-    await hosts.json('stores', 'create', 'carts', '--topology', 'leaderless');
-    await hosts.json(
-      'stores',
-      'create',
-      'events',
-      '--topology',
-      'single-leader',
-      '--engine',
-      'btree',
-    );
-    await using client = await hosts.connect();
-    await client.put('colour', 'green');
-    await using load = new Load();
-    await load.start(client, IS_FULL ? 4 : 1);
-    const steps: Record<string, object> = {};
-    async function step<T>(name: string, work: () => Promise<T>): Promise<T> {
-      const [startedMs, failures] = [performance.now(), load.failures];
-      load.slowestMs = 0;
-      const result = await work();
-      const ms = Math.round(performance.now() - startedMs);
-      await load.advance(IS_FULL ? 100 : 5);
-      steps[name] = {
-        ms,
-        slowestCallMs: Math.round(load.slowestMs),
-        failed: load.failures - failures,
-      };
-      return result;
-    }
-
-    await step('start', async () => {});
-    await step('grow to five', async () => {
-      await hosts.start('d', 'e');
-      for (const name of ['d', 'e']) await hosts.json('members', 'add', name);
-    });
-    await step('kill b and replace it', async () => {
-      await hosts.destroy('b');
-      await hosts.start('f');
-      await hosts.json('members', 'add', 'f');
-      await hosts.json('members', 'remove', 'b', '--yes');
-    });
-    await step('drain c', () => hosts.json('drain', 'c'));
-    await step('rolling restart', async () => {
-      for (const name of IS_FULL ? hosts.running : ['a']) {
-        expect(await hosts.stop(name, 'SIGTERM'), hosts.host(name).log).toBe(0);
-        await hosts.start(name);
-        await hosts.ready(name);
+  if (IS_EXTENDED)
+    it('loses no acknowledged write in the drill', async () => {
+      await using hosts = new Hosts(project, 'drill');
+      await hosts.start('a', 'b', 'c');
+      await hosts.ready('a', 'b', 'c');
+      await hosts.json(
+        'stores',
+        'create',
+        'bank',
+        '--topology',
+        'raft',
+        '--shards',
+        IS_FULL ? '8' : '2',
+      );
+      await hosts.json('stores', 'create', 'carts', '--topology', 'leaderless');
+      await hosts.json(
+        'stores',
+        'create',
+        'events',
+        '--topology',
+        'single-leader',
+        '--engine',
+        'btree',
+      );
+      await using client = await hosts.connect();
+      await client.put('colour', 'green');
+      await using load = new Load();
+      await load.start(client, IS_FULL ? 4 : 1);
+      const steps: Record<string, object> = {};
+      async function step<T>(name: string, work: () => Promise<T>): Promise<T> {
+        const [startedMs, failures] = [performance.now(), load.failures];
+        load.slowestMs = 0;
+        const result = await work();
+        const ms = Math.round(performance.now() - startedMs);
+        await load.advance(IS_FULL ? 100 : 5);
+        steps[name] = {
+          ms,
+          slowestCallMs: Math.round(load.slowestMs),
+          failed: load.failures - failures,
+        };
+        return result;
       }
-    });
-    await eventually(async () => {
-      const report: ClusterReport = JSON.parse((await hosts.attempt(['status', '--json'])).stdout);
-      // A replica that moves away keeps the writes that its successors lack, such as those that the
-      // kill left unacknowledged. The acknowledged ones are checked below.
-      expect(report.problems.filter((problem) => !problem.includes('is set aside'))).toEqual([]);
-      const holders = report.members.map(({ name, replicas }) => `${name}:${replicas > 0}`);
-      expect(holders).toEqual(['a:true', 'c:false', 'd:true', 'e:true', 'f:true']);
-    });
-    const beforeBackup = structuredClone(load.acknowledged);
-    const [backup] = await step('back up', () => hosts.json<BackupSummary>('backup', 'all.backup'));
-    await load.stop();
-    expectIntact(await contentsOf(hosts), load.acknowledged);
-    await client.close();
 
-    await hosts.destroy(...hosts.running);
-    await hosts.configure('x', 'y', 'z');
-    const seeding = ['restore-state', 'all.backup', '--config', 'x.json'];
-    expect(await hosts.attempt(seeding)).toMatchObject({ code: 0 });
-    await hosts.start('x', 'y', 'z');
-    await hosts.ready('x', 'y', 'z');
-    await hosts.json(
-      ...['restore', 'all.backup', '--define', 'bank={"topology":"chain","shards":3}'],
-      ...['--define', 'carts={"topology":"raft"}', '--define', 'events={"topology":"leaderless"}'],
-    );
-    expectIntact(await contentsOf(hosts), beforeBackup);
-    await using restored = await hosts.connect();
-    expect(await restored.get('colour')).toBe('green');
-    const [{ stores }] = (await eventually(() => hosts.json('status'))) as [ClusterReport];
-    expect(stores.map(({ shards }) => shards[0]!.members.length)).toEqual([3, 3, 3]);
+      await step('start', async () => {});
+      await step('grow to five', async () => {
+        await hosts.start('d', 'e');
+        for (const name of ['d', 'e']) await hosts.json('members', 'add', name);
+      });
+      await step('kill b and replace it', async () => {
+        await hosts.destroy('b');
+        await hosts.start('f');
+        await hosts.json('members', 'add', 'f');
+        await hosts.json('members', 'remove', 'b', '--yes');
+      });
+      await step('drain c', () => hosts.json('drain', 'c'));
+      await step('rolling restart', async () => {
+        for (const name of IS_FULL ? hosts.running : ['a']) {
+          expect(await hosts.stop(name, 'SIGTERM'), hosts.host(name).log).toBe(0);
+          await hosts.start(name);
+          await hosts.ready(name);
+        }
+      });
+      await eventually(async () => {
+        const report: ClusterReport = JSON.parse(
+          (await hosts.attempt(['status', '--json'])).stdout,
+        );
+        // A replica that moves away keeps the writes that its successors lack, such as those that the
+        // kill left unacknowledged. The acknowledged ones are checked below.
+        expect(report.problems.filter((problem) => !problem.includes('is set aside'))).toEqual([]);
+        const holders = report.members.map(({ name, replicas }) => `${name}:${replicas > 0}`);
+        expect(holders).toEqual(['a:true', 'c:false', 'd:true', 'e:true', 'f:true']);
+      });
+      const beforeBackup = structuredClone(load.acknowledged);
+      const [backup] = await step('back up', () =>
+        hosts.json<BackupSummary>('backup', 'all.backup'),
+      );
+      await load.stop();
+      expectIntact(await contentsOf(hosts), load.acknowledged);
+      await client.close();
 
-    if (!IS_FULL) return;
-    console.table(steps);
-    const facts = backup!.stores.map(({ name, records, pausedMs }) => {
-      return { name, acknowledged: load.acknowledged[name as 'bank'].length, records, pausedMs };
+      await hosts.destroy(...hosts.running);
+      await hosts.configure('x', 'y', 'z');
+      const seeding = ['restore-state', 'all.backup', '--config', 'x.json'];
+      expect(await hosts.attempt(seeding)).toMatchObject({ code: 0 });
+      await hosts.start('x', 'y', 'z');
+      await hosts.ready('x', 'y', 'z');
+      await hosts.json(
+        ...['restore', 'all.backup', '--define', 'bank={"topology":"chain","shards":3}'],
+        ...[
+          '--define',
+          'carts={"topology":"raft"}',
+          '--define',
+          'events={"topology":"leaderless"}',
+        ],
+      );
+      expectIntact(await contentsOf(hosts), beforeBackup);
+      await using restored = await hosts.connect();
+      expect(await restored.get('colour')).toBe('green');
+      const [{ stores }] = (await eventually(() => hosts.json('status'))) as [ClusterReport];
+      expect(stores.map(({ shards }) => shards[0]!.members.length)).toEqual([3, 3, 3]);
+
+      if (!IS_FULL) return;
+      console.table(steps);
+      const facts = backup!.stores.map(({ name, records, pausedMs }) => {
+        return { name, acknowledged: load.acknowledged[name as 'bank'].length, records, pausedMs };
+      });
+      console.table(facts);
     });
-    console.table(facts);
-  });
 
   // Not registered otherwise, because CI counts a skipped test as a failure.
   if (IS_FULL)

@@ -3,6 +3,7 @@
  * a git URL and from its tarball, and separate packages from `npm run pack`. All start from a fresh
  * repository with the files of the working tree.
  */
+
 import { cpSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -17,6 +18,7 @@ import {
 } from '../../checks/example.mjs';
 import { typeCheck } from '../../checks/type-check.mjs';
 import { publicPackages, ROOT, readJson } from '../../setup/workspace.mjs';
+import { IS_EXTENDED } from '../../testing/extended.ts';
 import { attempt, node, run, TIMEOUT_MS, temporaryDirectory, write } from './project.ts';
 import { importAll, linkDependencies, linkOptionalPeers, userOptions } from './user-types.ts';
 
@@ -44,13 +46,13 @@ beforeAll(async () => {
 }, TIMEOUT_MS);
 
 const INSTALLS = [
-  ['npm', 'tarball'],
   ['pnpm', 'tarball'],
   ['npm', 'git'],
+  ['npm', 'tarball'],
   ['pnpm', 'git'],
 ] as const;
-// Each install from git builds the kit, which takes minutes. So the second one is optional.
-const installs = INSTALLS.slice(0, process.env.DS_ALL_INSTALLS ? undefined : -1);
+// Each install takes minutes. The first two cover both package managers and both sources.
+const installs = INSTALLS.slice(0, IS_EXTENDED ? undefined : 2);
 
 describe.each(installs)('@ds/kit, installed by %s from the %s source', (manager, source) => {
   const project = join(scratch, `${manager}-${source}`);
@@ -132,7 +134,8 @@ describe.each(installs)('@ds/kit, installed by %s from the %s source', (manager,
       },
     );
 
-    it.each(publicPackages())('runs the first example of $name', options, async ({ name, dir }) => {
+    const examples = publicPackages().filter(({ name }) => IS_EXTENDED || name === 'cluster');
+    it.each(examples)('runs the first example of $name', options, async ({ name, dir }) => {
       const example = firstExample(dir).replaceAll("'@ds/", "'@ds/kit/");
       const cwd = join(project, name);
       linkDependencies(project, dir, registryNames(readFileSync(join(dir, 'README.md'), 'utf8')));

@@ -3,6 +3,7 @@
  * command writes, and the third-party packages that the README names. The first example must run
  * there as ESM, as CommonJS and, for a browser-safe package, in Chromium, and must type-check.
  */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -21,6 +22,7 @@ import {
 import { projectDependencies } from '../../checks/project-dependencies.mjs';
 import { typeCheck } from '../../checks/type-check.mjs';
 import { publicPackages } from '../../setup/workspace.mjs';
+import { IS_EXTENDED } from '../../testing/extended.ts';
 import { node, run, TIMEOUT_MS, temporaryDirectory, unavailable, write } from './project.ts';
 import { importAll, linkOptionalPeers, userOptions } from './user-types.ts';
 
@@ -34,6 +36,12 @@ const BUNDLES: Record<string, { exampleBytes: number; lone: string }> = {
 };
 const LONE_EXPORT_BYTES = 400;
 
+/** The packages that are most often installed alone. The others are tested with DS_EXTENDED. */
+const SELECTION = [
+  ...['clock', 'crdt', 'raft', 'storage-lsm', 'storage-btree', 'hashring', 'saga', 'cache'],
+  ...['ratelimit', 'raft-store', 'cluster'],
+];
+
 const packages = publicPackages();
 const scratch = temporaryDirectory();
 let tarballs: Map<string, string>;
@@ -46,7 +54,7 @@ beforeAll(async () => {
 }, TIMEOUT_MS);
 afterAll(() => browser?.close(), TIMEOUT_MS);
 
-for (const member of packages) {
+for (const member of packages.filter(({ name }) => IS_EXTENDED || SELECTION.includes(name))) {
   const { name, ds, exports } = member.manifest;
 
   describe(`${name}, installed alone`, { timeout: TIMEOUT_MS }, () => {

@@ -7,6 +7,8 @@ import { chromium } from 'playwright-core';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 // @boundaries-ignore the transport's tests know whether the server is installed
 import { hasNats } from '../../../../packages/transport-nats/test/nats-server.ts';
+// @boundaries-ignore the selection of tests is decided once, at the root
+import { IS_EXTENDED } from '../../../../scripts/testing/extended.ts';
 import { PROGRAMS } from '../../programs.ts';
 import type { Result } from '../../src/verdict.ts';
 import { measureFailover } from './failover.ts';
@@ -33,7 +35,7 @@ beforeAll(async () => {
 });
 afterAll(() => built?.remove());
 
-it.concurrent.for(NAMES)(
+it.concurrent.for(IS_EXTENDED ? NAMES : ['sharded-raft', 'last-write-wins'])(
   '%s keeps its guarantees under the scripted faults, and leaves no files',
   async (name, { onTestFinished }) => {
     // A low rate saves CPU, but an isolated leader must get writes before its lease ends.

@@ -2,6 +2,8 @@
 import { afterAll, beforeAll, describe, it } from 'vitest';
 // @boundaries-ignore the transport's tests own the private NATS server
 import { hasNats, NatsServer } from '../../../../packages/transport-nats/test/nats-server.ts';
+// @boundaries-ignore the selection of tests is decided once, at the root
+import { IS_EXTENDED } from '../../../../scripts/testing/extended.ts';
 import { Cluster } from './cluster.ts';
 import { CRDT_PROTOCOLS } from './crdt-protocols.ts';
 import { ENGINES, memoryEngine } from './engines.ts';
@@ -35,10 +37,14 @@ async function survivesRestarts(cluster: Cluster, protocol: Protocol): Promise<v
   await cluster.check();
 }
 
-/** The cells run concurrently, because they mostly wait for elections and failure detectors. */
-function cells(createNetwork: () => Network): void {
-  for (const protocol of [...KV_PROTOCOLS, ...CRDT_PROTOCOLS]) {
-    for (const engine of protocol.usesEngine ? ENGINES : [memoryEngine]) {
+/**
+ * The cells run concurrently, because they mostly wait for elections and failure detectors. In the
+ * selection, each protocol gets one engine, and a different one on each network.
+ */
+function cells(column: number, createNetwork: () => Network): void {
+  for (const [row, protocol] of [...KV_PROTOCOLS, ...CRDT_PROTOCOLS].entries()) {
+    const engines = IS_EXTENDED ? ENGINES : [ENGINES[(row + column) % ENGINES.length]!];
+    for (const engine of protocol.usesEngine ? engines : [memoryEngine]) {
       const where = protocol.usesEngine ? `on the ${engine.name} engine` : 'without an engine';
       it.concurrent(`${protocol.name} ${where} keeps acknowledged writes across restarts`, async (test) => {
         const cluster = await Cluster.create({
@@ -54,8 +60,8 @@ function cells(createNetwork: () => Network): void {
   }
 }
 
-describe('in memory', () => cells(memoryNetwork));
-describe('over WebSockets', () => cells(webSocketNetwork));
+describe('in memory', () => cells(0, memoryNetwork));
+describe('over WebSockets', () => cells(1, webSocketNetwork));
 describe.skipIf(!hasNats)('over NATS', () => {
   // All cells share the server, and use the same node ids.
   let server: NatsServer | undefined;
@@ -63,5 +69,5 @@ describe.skipIf(!hasNats)('over NATS', () => {
     server = await NatsServer.start();
   });
   afterAll(() => server?.close());
-  cells(() => natsNetwork([server!.url]));
+  cells(2, () => natsNetwork([server!.url]));
 });
