@@ -16,6 +16,7 @@ const FIRST_SEEDS: Record<string, number> = {
   'a prepared part does not lock what it has read': 2,
   'a cutover does not replay the last changes': 4,
   'a converted store reuses versions': 0,
+  'a backup ignores the commit records': 125,
   'a new global index gets no entries for existing records': 0,
   'a member is removed without handing over its replicas': 1,
   'a command waits for moves that are complete': 0,
