@@ -72,20 +72,22 @@ const HEAVY = [
 ].map((files) => `{packages,apps}/${files}.test.ts`);
 
 /**
- * Only with DS_EXTENDED, so that `.ci/run` ends within an hour on two cores. Each takes a minute or
- * more, and repeats at a larger scale, or through a demo, what other tests check.
+ * Only with DS_EXTENDED, so that `.ci/run` ends within an hour on two cores. These are long, and
+ * repeat at a larger scale, or through an app, what the packages' other tests check.
  */
 const EXTENDED = [
   '{checkout,flights,lab}/test/demo.slow',
   'gateway/test/demo/demo.slow',
   'notes/test/demo/pages.slow',
   'kv-store/test/{demo/clean-up,demo/dashboard,process/dskv,process/operators-day}.slow',
-  'kv-store/test/planted/planted',
+  '{kv-store/test/planted,topologies/test/operator}/planted',
+  'kv-store/test/demo/headless',
   'topologies/test/{matrix/nats-failover,shards/conformance}.slow',
   'compat/test/{servers/postgres-failover,upgrade/multi-leader.slow}',
   'cluster/test/{conformance/journal,drill/drill}.slow',
   '{cache/test/unit,crdt/test/text}/traces.slow',
-  'replication/test/{metadata-size,multi-leader/metadata-size}.slow',
+  '{replication/test,replication/test/multi-leader,shard/test/unit}/metadata-size.slow',
+  '{storage-btree,storage-lsm}/test/simulation/endurance.slow',
 ].map((files) => `{packages,apps}/${files}.test.ts`);
 
 const RELEASE_ONLY = [...SLOW, ...HEAVY];
