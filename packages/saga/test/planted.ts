@@ -135,6 +135,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     isOfMany: true,
   },
   'a previous owner continues a saga after a takeover': {
+    isOfTwo: true,
     options: (options) => ({ ...options, journal: options.journal && unfenced(options.journal) }),
   },
 };
