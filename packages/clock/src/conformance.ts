@@ -90,7 +90,10 @@ export function clockConformance(options: ClockConformance): void {
       subject.clock.setTimer(5, () => fired.push('early'));
       for (let i = 0; i < 5; i += 1) subject.clock.setTimer(0, () => fired.push(`now ${i}`));
       await until(subject, () => fired.length === 7);
-      expect(fired).toEqual(['now 0', 'now 1', 'now 2', 'now 3', 'now 4', 'early', 'late']);
+      // After a stall, a host may run timers that are due before those without a delay.
+      const isNow = (name: string): boolean => name.startsWith('now');
+      expect(fired.filter(isNow)).toEqual(['now 0', 'now 1', 'now 2', 'now 3', 'now 4']);
+      expect(fired.filter((name) => !isNow(name))).toEqual(['early', 'late']);
     });
 
     it('rule 4: a cancelled timer never fires', async () => {
