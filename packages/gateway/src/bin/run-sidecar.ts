@@ -14,7 +14,7 @@ import { type Flags, importOptions } from './command-flags.ts';
 import { SettingsFile } from './reload-settings.ts';
 
 const IS_WINDOWS = process.platform === 'win32';
-/** Windows starts only `.exe` and `.com` files by itself. */
+/** Without a shell, Windows starts only `.exe` and `.com` files. */
 const BATCH_ADVICE = '; a batch file, such as npm, needs `cmd /c` before its name';
 
 /** Resolves with the program's exit code, or with what a shell would report. */

@@ -4,7 +4,7 @@
  * A replica in the same process answers in microtasks. Without a pause, a consumer that lists a
  * large store, such as a search index, would hold the event loop until the listing ends.
  *
- * A fixed slice would let writers that take long turns outrun the consumer for ever. So a slice may
+ * A fixed slice would let writers with long event-loop turns starve the consumer. So a slice may
  * last as long as the other work took during the pause before it. The slices of other feeds do not
  * count as such work, or several feeds would lengthen each other's slices.
  */

@@ -3,7 +3,7 @@
  * a range is unchanged. A transaction that has queried such a *retired* index must run again.
  *
  * The shards decide that (replica/validation.ts), but only once all replicas run 0.6.0, because one
- * of 0.5.0 would accept the commit. Until then the coordinator stands in for them:
+ * of 0.5.0 would accept the commit. Until then the coordinator does the check instead:
  *
  * 1. After its last read, it fetches the configurations of the shards that it has queried. That
  *    suffices for a read-only transaction.
