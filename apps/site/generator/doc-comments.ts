@@ -6,6 +6,7 @@ import {
   type CommentDisplayPart,
   type DeclarationReflection,
   makeRecursiveVisitor,
+  OptionDefaults,
   ReferenceReflection,
   Reflection,
   ReflectionKind,
@@ -15,6 +16,7 @@ import type { EntryPoint } from '../src/repository.ts';
 import { signaturesOf } from './signatures.ts';
 
 const LABELS: Readonly<Record<string, string>> = {
+  '@advanced': 'Advanced use',
   '@default': 'Default',
   '@defaultValue': 'Default',
   '@deprecated': 'Deprecated',
@@ -34,6 +36,7 @@ export async function readModules(root: string, entries: readonly EntryPoint[]):
     excludeInternal: true,
     excludeExternals: true,
     jsDocCompatibility: { defaultTag: false, exampleTag: true },
+    blockTags: [...OptionDefaults.blockTags, '@advanced'],
     preservedTypeAnnotationTags: ['@throws'],
     sort: ['source-order'],
     readme: 'none',

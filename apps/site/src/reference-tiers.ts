@@ -7,6 +7,7 @@
  * - Plumbing: everything else.
  *
  * An export then passes its tier on to the types in its signatures, because its users need those too.
+ * An export tagged `@advanced` is an extension, whatever uses or names it.
  */
 import { isInternalPage, type MarkdownPage } from './navigation.ts';
 import {
@@ -56,7 +57,7 @@ export function withTiers(
       const used = (imports.get(`${specifier} ${each.name}`) ?? 0) + (called.get(each.name) ?? 0);
       uses.set(each, used);
       const isNamed = named.has(each.name) || compounds.has(each.name);
-      if (specifier.endsWith('conformance')) seeds.push([each, 'extension']);
+      if (specifier.endsWith('conformance') || isAdvanced(each)) seeds.push([each, 'extension']);
       else if (used > 0 || (isNamed && isErrorClass(each))) seeds.push([each, 'everyday']);
       else if (isNamed || each.markdown.includes('**Example**')) seeds.push([each, 'extension']);
     }
@@ -64,6 +65,7 @@ export function withTiers(
 
   const assign = (each: Export, tier: Tier): void => {
     if (each.kind === 'Deprecated' || tiers.has(idOf(each))) return;
+    if (tier === 'everyday' && isAdvanced(each)) return;
     tiers.set(idOf(each), tier);
     for (const url of typeUrlsIn(each)) {
       const type = byUrl.get(url);
@@ -98,6 +100,10 @@ function byUse(members: readonly Declaration[], calls: Counts): readonly Declara
 /** Every caller may have to catch it, whether or not an example does. */
 function isErrorClass({ kind, name }: Export): boolean {
   return kind === 'Classes' && name.endsWith('Error');
+}
+
+function isAdvanced({ markdown }: Export): boolean {
+  return markdown.includes('**Advanced use');
 }
 
 function isCompound(name: string): boolean {

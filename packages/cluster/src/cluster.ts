@@ -262,7 +262,11 @@ export interface ClusterProblem {
   readonly remedy: string;
 }
 
-/** Operations available on both members and clients. {@link ClusterHandle} adds to them. */
+/**
+ * Operations available on both members and clients.
+ *
+ * @advanced A mock implements this type. Applications use {@link ClusterHandle}, which adds to it.
+ */
 export interface ClusterClient extends AsyncDisposable {
   /** This process's name, which others see as the `owner` of its locks. */
   readonly self: string;
@@ -400,7 +404,11 @@ export interface ClusterClient extends AsyncDisposable {
   close(): Promise<void>;
 }
 
-/** A cluster member, leader or follower. {@link MemberHandle} adds to it. */
+/**
+ * A cluster member, leader or follower.
+ *
+ * @advanced A mock of a member implements this type. {@link MemberHandle} adds to it.
+ */
 export interface Cluster extends ClusterClient {
   /**
    * The transport between members, for use by other packages. Closed together with the cluster,
@@ -454,7 +462,8 @@ export interface Cluster extends ClusterClient {
 
 /**
  * A member or a client, as `openCluster` and `connectCluster` return it. Give an application's
- * parameter this type, and the application runs on both.
+ * parameter this type, and the application runs on both. For what only a member can do, such as
+ * `status` and `add`, see {@link MemberHandle}.
  */
 export interface ClusterHandle extends ClusterClient {
   /**
@@ -499,7 +508,11 @@ export interface ClusterHandle extends ClusterClient {
   ): Promise<Store<E>>;
 }
 
-/** A member, as `openCluster` returns it. */
+/**
+ * A member: a {@link ClusterHandle} that can also administer the cluster, and open object stores.
+ *
+ * @advanced Name this type only in code that cannot run on a client.
+ */
 export interface MemberHandle extends Cluster, ClusterHandle {
   /** Opens or creates a store. See {@link ClusterHandle.store}. */
   store: ClusterHandle['store'];

@@ -146,7 +146,8 @@ describe('the tiers of the reference', () => {
     declare('createKv'),
     declare('encodeKey'),
     declare('open', { kind: 'Deprecated' }),
-    declare('openKv', { types: { Kv: '/api/kv.html#Kv' } }),
+    declare('openKv', { types: { Kv: '/api/kv.html#Kv', BareKv: '/api/kv.html#BareKv' } }),
+    declare('BareKv', { kind: 'Interfaces', markdown: '**Advanced use:** For mocks.' }),
   ];
   const example = "import { open, openKv } from '@ds/kv';\nkv.get('a');\nkv.close();";
   const manual = Object.entries({
@@ -164,6 +165,7 @@ describe('the tiers of the reference', () => {
       'Kv everyday',
       'createKv extension',
       'encodeKey plumbing',
+      'BareKv extension',
     ]);
   });
 
