@@ -28,11 +28,13 @@ export const SERVER_CPU: string = `server CPU per put, ${CALLERS} callers`;
 const setting = (name: string): string | undefined =>
   process.argv.find((arg) => arg.startsWith(`--${name}=`))?.split('=')[1];
 
-/** The seconds of load between the cold and the steady measurement. */
-export const DEFAULT_WARM_UP = '15';
+/** The seconds of load from many callers before the steady measurement. */
+export const DEFAULT_WARM_UP = '30';
 /** `--scale` shortens the warm-up and the measurements, except for the first second. */
 const SCALE = Number(setting('scale') ?? 1);
 const WARM_UP_MS = 1_000 * Number(setting('warm-up') ?? DEFAULT_WARM_UP) * SCALE;
+/** The load before the cold measurement. */
+const COLD_AFTER_MS = 4_000 * SCALE;
 const DURATION_MS = 2_000 * SCALE;
 const START_TIMEOUT_MS = 20_000;
 
@@ -60,9 +62,13 @@ export async function whenReady<T>(servers: Servers, attempt: () => Promise<T>):
 export async function measure(servers: Servers, put: Put): Promise<Figures> {
   await whenReady(servers, () => put('first'));
   const first = await run(servers, put, 1, 1_000);
-  const cold = await run(servers, put, CALLERS, DURATION_MS);
-  await run(servers, put, CALLERS, WARM_UP_MS);
-  const many = await run(servers, put, CALLERS, DURATION_MS);
+  const loadStartMs = performance.now();
+  const measureAfter = async (loadMs: number): ReturnType<typeof run> => {
+    await run(servers, put, CALLERS, loadStartMs + loadMs - performance.now());
+    return run(servers, put, CALLERS, DURATION_MS);
+  };
+  const cold = await measureAfter(COLD_AFTER_MS);
+  const many = WARM_UP_MS > COLD_AFTER_MS ? await measureAfter(WARM_UP_MS) : cold;
   const one = await run(servers, put, 1, DURATION_MS);
   return {
     [FIRST_SECOND]: first.rate,
