@@ -51,8 +51,11 @@ export interface Bench {
   readonly syncs?: SyncedPart;
   /** @default 5 */
   readonly rounds?: number;
-  /** Rows that take too long to repeat, measured after the rounds. `--rows` selects by `name`. */
-  readonly once?: { readonly name: string; measure(context: RunContext): Promise<Row[]> };
+  /** Slow rows, measured after the rounds in processes of their own. `--rows` selects by `name`. */
+  readonly once?: {
+    readonly name: string;
+    measure(context: RunContext, rounds: number): Promise<Row[]>;
+  };
   /** Flags that select an alternative mode, whose result is printed. */
   readonly instead?: Readonly<Record<string, (context: RunContext) => Promise<object>>>;
 }

@@ -106,7 +106,7 @@ async function measure(): Promise<Result> {
   const rows = compare(bench, reports);
   const { once } = bench;
   if (once && rowPrefixes.split(',').some((prefix) => once.name.startsWith(prefix))) {
-    rows.push(...(await once.measure({ folder, settings, progress })));
+    rows.push(...(await once.measure({ folder, settings, progress }, rounds)));
   }
   return {
     package: bench.package,

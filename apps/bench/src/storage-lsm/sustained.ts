@@ -2,9 +2,9 @@
  * Write latency under a load that outruns compaction: 64 writers, each awaiting a batch of eight
  * random keys with 1,000-byte values, for `--sustained-seconds`. It runs only with `--rows h.`.
  */
-import type { RoundReport, Row, RunContext, Target } from '../bench.ts';
-import { isMet } from '../comparison.ts';
-import { runProgram } from '../rounds.ts';
+import type { Bench, RoundReport, Row, RunContext, Target } from '../bench.ts';
+import { compare } from '../comparison.ts';
+import { runRounds } from '../rounds.ts';
 import { KEY_BYTES, type Put, type Records, writeKey } from './records.ts';
 
 export const SUSTAINED = 'h. sustained load, 64 writers';
@@ -71,43 +71,52 @@ export function namesRows(): boolean {
   return (process.env.DS_BENCH_ROWS ?? '') !== '';
 }
 
-export async function measureSustained({ folder, settings, progress }: RunContext): Promise<Row[]> {
+const LEVEL = 'classic-level';
+
+/** Each row: the end of its name, our figure, the peer's figure, and the target. */
+const ROWS: readonly (readonly [suffix: string, ours: string, peer: string, target?: Target])[] = [
+  ['', 'megabytesPerSecond', 'megabytesPerSecond'],
+  [': p99', 'p99Ms', 'p99Ms', 'ratio >= 1'],
+  [': p99, weighted by duration', 'weightedP99Ms', 'weightedP99Ms'],
+  [': longest', 'maxMs', 'maxMs'],
+  [": longest, against the peer's p99", 'maxMs', 'p99Ms', 'ratio >= 0.1'],
+];
+
+export async function measureSustained(
+  { folder, settings, progress }: RunContext,
+  rounds: number,
+): Promise<Row[]> {
   if (!namesRows()) return [];
-  const run = async (program: string): Promise<RoundReport> => {
-    progress(`${SUSTAINED}: ${program}`);
-    const given = [
+  const bench: Bench = {
+    package: 'storage-lsm',
+    ours: 'ours',
+    peers: [LEVEL],
+    measures: ROWS.map(([suffix, figure, , target]) =>
+      figure.endsWith('Ms')
+        ? { name: SUSTAINED + suffix, unit: 'ms', better: 'lower', target }
+        : { name: SUSTAINED + suffix, unit: 'MB/s', better: 'higher', target },
+    ),
+  };
+  const reports = await runRounds({
+    bench,
+    rounds,
+    folder,
+    arguments: [
       '--only=sustained',
       `--sustained-seconds=${settings['sustained-seconds']}`,
       `--compression=${settings.compression}`,
-    ];
-    const output = await runProgram([process.execPath, `${folder}/${program}.js`, ...given]);
-    return JSON.parse(output.trimEnd().split('\n').at(-1) ?? '');
-  };
-  const own = await run('ours');
-  const level = await run('classic-level');
-  const row = (name: string, figure: string, peerFigure: string, target: Target | null): Row => {
-    const [ours, peer] = [own.figures[figure]!, level.figures[peerFigure]!];
-    const unit = figure.endsWith('Ms') ? 'ms' : 'MB/s';
-    const ratio = unit === 'ms' ? peer / ours : ours / peer;
-    const met = target && isMet(target, { ours, ratio });
-    const spread = [ratio, ratio] as const;
-    return {
-      name: SUSTAINED + name,
-      unit,
-      ours,
-      peer,
-      peerName: level.name,
-      ratio,
-      spread,
-      target,
-      met,
-    };
-  };
-  return [
-    row('', 'megabytesPerSecond', 'megabytesPerSecond', null),
-    row(': p99', 'p99Ms', 'p99Ms', 'ratio >= 1'),
-    row(': p99, weighted by duration', 'weightedP99Ms', 'weightedP99Ms', null),
-    row(': longest', 'maxMs', 'maxMs', null),
-    row(": longest, against the peer's p99", 'maxMs', 'p99Ms', 'ratio >= 0.1'),
+    ],
+    progress: (text) => progress(`${SUSTAINED}: ${text}`),
+  });
+  const byRow = (program: string): [string, RoundReport[]] => [
+    program,
+    reports.get(program)!.map((report) => {
+      const figures = ROWS.map(([suffix, ours, peer]) => [
+        SUSTAINED + suffix,
+        report.figures[program === LEVEL ? peer : ours],
+      ]);
+      return { ...report, figures: Object.fromEntries(figures) };
+    }),
   ];
+  return compare(bench, new Map([bench.ours, LEVEL].map(byRow)));
 }
