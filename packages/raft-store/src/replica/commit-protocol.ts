@@ -92,6 +92,19 @@ export class CommitProtocol {
    * a part that already has a record is refused as aborted.
    */
   commit(changes: Transaction, commit: Commit, timeMs: number): Outcome<'commit'> {
+    // The checks of an expiry come first. Its validation and its deletion share one read of each key.
+    if (commit.checks[0]?.type !== 'overdue') return this.#commit(changes, commit, timeMs);
+    const state = this.#state;
+    for (const { key } of commit.checks) {
+      const item = state.expiring.get(key) ? undefined : state.item(changes, key);
+      if (item) state.expiring.remember(key, item);
+    }
+    const outcome = this.#commit(changes, commit, timeMs);
+    for (const { key } of commit.checks) state.expiring.forget(key);
+    return outcome;
+  }
+
+  #commit(changes: Transaction, commit: Commit, timeMs: number): Outcome<'commit'> {
     const refusal = this.refusal(changes, commit, timeMs);
     if (refusal) return refusal;
     const version = ++this.#state.counters.sequence;

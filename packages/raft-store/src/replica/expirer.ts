@@ -100,16 +100,23 @@ export class Expirer {
 
   /** Resolves with whether none of the keys is left. */
   async #deleteAll(keys: readonly Key[]): Promise<boolean> {
-    const { state, reader } = this.#server.machine;
+    const { state, reader, isApplying } = this.#server.machine;
     const checks: Check[] = [];
     for (const key of keys) {
       const item = serves(state.config!, state.shard, key) && state.item(reader, key);
-      if (item) checks.push({ key, type: 'overdue', version: item.version });
+      if (!item) continue;
+      checks.push({ key, type: 'overdue', version: item.version });
+      // The engine lacks the changes of a batch that is still being written.
+      if (!isApplying) state.expiring.remember(key, item);
     }
     // A pass over keys that are all moving away must yield to the event loop too.
     if (checks.length === 0 && keys.length > 0) await sleep(this.#router.clock, 0);
-    const isDone = await this.#deleteInPieces(checks, KEYS_PER_COMMIT, this.#router.begin());
-    return isDone && checks.length === keys.length;
+    try {
+      const isDone = await this.#deleteInPieces(checks, KEYS_PER_COMMIT, this.#router.begin());
+      return isDone && checks.length === keys.length;
+    } finally {
+      state.expiring.clear();
+    }
   }
 
   async #deleteInPieces(checks: readonly Check[], size: number, call: Call): Promise<boolean> {

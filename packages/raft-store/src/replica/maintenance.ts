@@ -91,7 +91,10 @@ export function sweep(state: ShardState, changes: Transaction, step: Sweep): Out
     const failure = backfill(state, changes, rows, step.argument);
     if (failure) return failure;
   } else if (step.task === 'drop-entries') {
-    for (const { key } of rows) changes.delete(bytesOf(key));
+    for (const { key } of rows) {
+      changes.delete(bytesOf(key));
+      state.expiring.forget(key);
+    }
   } else {
     // A shard deletes the keys that it has given away only after the cutover has ended.
     if (config.previous) return STALE;

@@ -24,6 +24,7 @@ import type { Commit } from '../format/operations.ts';
 import { isOwn } from '../format/placement.ts';
 import { entriesOf, isCovered, missingFrom, storedEntriesOf } from '../indexes/entries.ts';
 import { assert } from '../invariant.ts';
+import { ExpiringItems } from './expiring-items.ts';
 import { type Footprint, Locks } from './locks.ts';
 import { Outbox } from './outbox.ts';
 
@@ -68,6 +69,7 @@ export class ShardState {
   counters: Counters = freshCounters();
   locks: Locks = new Locks();
   readonly outbox: Outbox = new Outbox();
+  readonly expiring: ExpiringItems = new ExpiringItems();
   /** No key was deleted after this sequence number. Not stored, so only an upper bound. */
   lastDeletion = 0;
   /** No key expires before this time. Not stored, so only a lower bound. */
@@ -89,6 +91,7 @@ export class ShardState {
     const { logStart, logEnd } = this.counters;
     assert(logStart <= logEnd, 'the change log does not start after its end');
     this.locks = new Locks();
+    this.expiring.clear();
     this.lastDeletion = this.counters.sequence;
     this.nextExpiryMs = 0;
     this.outbox.load(reader);
@@ -161,7 +164,10 @@ export class ShardState {
     const { counters } = this;
     const isIndexed = this.localIndexes.length > 0 && isCovered(this.localIndexes, key);
     const needsFormer = item === undefined || isIndexed || counters.mayExpire;
-    const former = known ?? (needsFormer ? this.item(changes, key) : undefined);
+    // A remembered item has no value, which the entries of an index are derived from.
+    const remembered = isIndexed ? undefined : this.expiring.get(key);
+    const former = known ?? remembered ?? (needsFormer ? this.item(changes, key) : undefined);
+    this.expiring.forget(key);
     if (item === undefined && former === undefined) return undefined;
     if (isIndexed) this.#replaceEntries(changes, key, former, item);
     if (former?.expiresAtMs) changes.delete(expiryKey(former.expiresAtMs, key));

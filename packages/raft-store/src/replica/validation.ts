@@ -53,7 +53,8 @@ export function failedRead(
 ): Refusal | undefined {
   for (let position = 0; position < checks.length; position += 1) {
     const check = checks[position]!;
-    const item = state.item(reader, check.key);
+    const remembered = check.type === 'overdue' ? state.expiring.get(check.key) : undefined;
+    const item = remembered ?? state.item(reader, check.key);
     // An expired item or an intent of 0.4.0 is neither clearly present nor absent, so the
     // coordinator must remove it first. An 'overdue' check is how it removes an expired item.
     const mustSettle = item && check.type !== 'overdue' && isUnsettled(item, isLegacy, timeMs);
