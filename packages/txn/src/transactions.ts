@@ -28,7 +28,10 @@ export type ValueOf<E extends Encoding> = { bytes: Uint8Array; text: string; jso
 /** The type of the keys that ranges return under an {@link Encoding}. */
 export type KeyOf<E extends Encoding> = { bytes: Uint8Array; text: string; json: string }[E];
 
-/** Selects the keys that satisfy all given bounds. Strings are compared as UTF-8. */
+/**
+ * Selects the keys that satisfy all given bounds. Strings are compared as UTF-8. A bound that is
+ * `undefined` is ignored, as in the `range` of a store.
+ */
 export interface RangeOptions {
   /** Exclusive lower bound. */
   readonly gt?: string | Uint8Array | undefined;
@@ -57,7 +60,10 @@ export interface Entry<E extends Encoding = 'bytes'> {
   readonly key: KeyOf<E>;
   /** The decoded value, including the attempt's own writes. */
   readonly value: ValueOf<E>;
-  /** When the key expires, in ms since the Unix epoch. Present only for a stored key with a TTL. */
+  /**
+   * When the key expires, in ms since the Unix epoch. Present only for a key with a TTL. For a TTL
+   * that this attempt has set, it is an estimate, because that TTL starts at the commit.
+   */
   readonly expiresAtMs?: number;
 }
 

@@ -66,6 +66,48 @@ describe('indexes', () => {
     });
   });
 
+  it('an undefined prefix or bound of a range selects every key, in a transaction too', async () => {
+    await using test = await start({ indexes: { n: { fields: 'n' } } });
+    const { store } = test;
+    await test.run(async () => {
+      await store.batch(puts(2, (n) => ({ n })));
+      const bounds = { prefix: undefined, gt: undefined, gte: undefined, lt: undefined };
+      for (const rows of [
+        (await store.range(bounds)).entries,
+        (await store.query('n', bounds)).entries,
+        await store.transaction((tx) => tx.range(bounds)),
+        await store.transaction((tx) => tx.query('n', bounds)),
+      ]) {
+        expect(keysOf(rows)).toEqual(['k0000', 'k0001']);
+      }
+    });
+  });
+
+  it('writes, queries and the check agree that a key with a null is no duplicate', async () => {
+    const indexes = { seat: { fields: ['row', 'seat'], unique: true } };
+    await using test = await start({ shards: 2, indexes });
+    const { a, store } = test;
+    const eq = [1, null];
+    await test.run(async () => {
+      await store.put('absent', { row: 1 });
+      await store.put('empty', { row: 1, seat: [] });
+      await store.put('null', { row: 1, seat: null });
+      await store.put('seated', { row: 1, seat: 1 });
+      await store.put('unindexed', { row: null, seat: 1 });
+      await expect(store.put('null', { row: 1, seat: 1 })).rejects.toMatchObject({
+        code: 'KV_DUPLICATE',
+      });
+      const seen = await store.transaction(async (tx) => {
+        await tx.put('seated', { row: 1, seat: {} });
+        await tx.put('absent', { row: 1, seat: 1 });
+        return tx.query('seat', { eq });
+      });
+      expect(keysOf(seen)).toEqual(['empty', 'null', 'seated']);
+      expect((await store.query('seat', { eq })).entries).toMatchObject(seen);
+      expect(await a.stores.checkIndexes('s')).toMatchObject({ entries: 4, found: 0 });
+    });
+  });
+
   it('a page of a query ends at its byte limit', async () => {
     await using test = await start({ indexes: { n: { fields: 'n' } } });
     const { store } = test;
@@ -185,6 +227,34 @@ describe('expiry', () => {
       expect(await expiryAfter({ keepTtl: true, ttlMs: 60_000 })).toBe(first);
       expect(await expiryAfter({ ttlMs: 60_000 })).toBeGreaterThan(first!);
       expect(await expiryAfter({})).toBeUndefined();
+    });
+  });
+
+  it("a transaction's reads show when its own puts expire", async () => {
+    await using test = await start({ indexes: { n: { fields: 'n' } } });
+    const { store } = test;
+    const { clock } = test.inner.router;
+    const expiries = (rows: readonly { expiresAtMs?: number }[]) =>
+      rows.map(({ expiresAtMs }) => expiresAtMs);
+    await test.run(async () => {
+      for (const key of ['a', 'b']) await store.put(key, { n: 0 }, { ttlMs: 90_000 });
+      const kept = (await store.get('a'))!.expiresAtMs;
+      const startMs = Math.floor(clock.now());
+      const seen = await store.transaction(async (tx) => {
+        await tx.put('a', { n: 1 }, { keepTtl: true, ttlMs: 1_000 });
+        await tx.put('b', { n: 2 });
+        await tx.put('c', { n: 3 }, { ttlMs: 60_000 });
+        await tx.put('d', { n: 4 }, { keepTtl: true, ttlMs: 60_000 });
+        const first = expiries(await tx.range());
+        await test.elapse(100);
+        const query = tx.query('n');
+        await tx.put('a', { n: 1 });
+        expect(expiries(await query)).toEqual(first);
+        return first;
+      });
+      expect(seen).toEqual([kept, undefined, seen[2], seen[2]]);
+      expect(seen[2]).toBeGreaterThanOrEqual(startMs + 60_000);
+      expect(seen[2]).toBeLessThan((await store.get('c'))!.expiresAtMs!);
     });
   });
 

@@ -113,13 +113,9 @@ export class Caller {
         async (tx) => {
           restart();
           const results: Exclude<Results, string> = [];
-          const written = new Set<string>();
           for (const step of steps) {
             if (step === steps.at(-1) && tx.attempt === 1) await meanwhile?.();
-            const result = await this.#inTransaction(tx, step);
-            if (step.type === 'put') written.add(step.key);
-            const marked = (row: Row): Row => ({ ...row, isOwnWrite: written.has(row.key) });
-            results.push(Array.isArray(result) ? result.map(marked) : result);
+            results.push(await this.#inTransaction(tx, step));
           }
           return results;
         },

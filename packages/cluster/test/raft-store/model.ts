@@ -62,8 +62,6 @@ export interface Row {
   readonly value: unknown;
   readonly indexKey?: readonly unknown[];
   readonly expiresAtMs?: number;
-  /** A transaction's own write has no expiry time yet. */
-  readonly isOwnWrite?: boolean;
 }
 
 /** One result for each step, or the refusal of all. */
@@ -196,8 +194,6 @@ function isSameRow(
   seen: Row,
 ): boolean {
   if (!isEqual([key, value, indexKey], [seen.key, seen.value, seen.indexKey])) return false;
-
-  if (seen.isOwnWrite) return true;
   if (expiry === undefined || seen.expiresAtMs === undefined) return expiry === seen.expiresAtMs;
   return seen.expiresAtMs >= expiry.fromMs && seen.expiresAtMs <= expiry.toMs;
 }

@@ -1,10 +1,10 @@
-/** An index is replaced under its readers, on a simulated member. */
+/** Indexes beside 0.5.0, and their replacement under readers, on a simulated member. */
 import { describe, expect, it, vi } from 'vitest';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';
 
 /** The member reports no release, as one of 0.5.0 does. */
-async function start(scope: 'local' | 'global') {
+async function start(scope: 'local' | 'global', fields = ['slot']) {
   const cluster = new SimulatedCluster({ members: ['a'] });
   const a = await cluster.member('a');
   const host = await cluster.run(storeHostOf(a));
@@ -14,7 +14,7 @@ async function start(scope: 'local' | 'global') {
   const updateHost = catalog.updateHost.bind(catalog);
   vi.spyOn(catalog, 'updateHost').mockResolvedValue(undefined as never);
   await cluster.run(updateHost('a', () => record, host.closed));
-  const indexes = { bySlot: { fields: 'slot', scope } };
+  const indexes = { bySlot: { fields, scope } };
   const store = await cluster.run(
     a.store('s', { topology: 'raft', indexes }, { encoding: 'json' }),
   );
@@ -57,6 +57,30 @@ describe.each(['local', 'global'] as const)('beside 0.5.0, a replaced %s index',
       );
       expect((await store.range()).entries.map(({ key }) => key)).toEqual(['bob']);
     });
+  });
+});
+
+it('beside 0.5.0, an element that lacks a field does not match the value of another', async () => {
+  await using test = await start('global', ['items.slot', 'items.n']);
+  const { store } = test;
+  const order = { items: [{ slot: 1, n: 1 }, { slot: 2, n: 2 }, { slot: 3 }] };
+  const expectKeys = async (query: { eq?: number[]; prefix?: number[] }, keys: string[]) => {
+    const shown = (rows: readonly { key: string; indexKey: unknown }[]) =>
+      rows.map(({ key, indexKey }) => `${key} ${JSON.stringify(indexKey)}`);
+    expect(shown(await store.transaction((tx) => tx.query('bySlot', query)))).toEqual(keys);
+    const first = await store.query('bySlot', { ...query, limit: 1 });
+    const rest = first.cursor && (await store.query('bySlot', { ...query, cursor: first.cursor }));
+    expect(shown([...first.entries, ...(rest ? rest.entries : [])])).toEqual(keys);
+  };
+  await test.run(async () => {
+    await store.put('ada', order);
+    await store.put('bob', order);
+    await store.put('eve', { items: [{ slot: 4 }, { n: 5 }] });
+    await expectKeys({ eq: [3, 1] }, []);
+    await expectKeys({ eq: [4, 5] }, []);
+    await expectKeys({ eq: [2, 2] }, ['ada [2,2]', 'bob [2,2]']);
+    await expectKeys({ prefix: [3] }, ['ada [3,null]', 'bob [3,null]']);
+    await expectKeys({ prefix: [4] }, ['eve [4,null]']);
   });
 });
 

@@ -20,9 +20,14 @@ import type { Item } from '../format/items.ts';
 import { after, type Key, restOf, type Span, spanOf, userKeyOf } from '../format/keys.ts';
 import type { Sweep } from '../format/operations.ts';
 import { shardOf, shardSpansOf } from '../format/placement.ts';
-import { entryPrefix, type IndexEntry, recordPrefix, storedEntriesOf } from '../indexes/entries.ts';
+import {
+  entryPrefix,
+  type IndexEntry,
+  indexKeyOf,
+  recordPrefix,
+  storedEntriesOf,
+} from '../indexes/entries.ts';
 import { recordOf } from '../indexes/global-entries.ts';
-import { indexKeyOf } from '../indexes/queries.ts';
 import { Pacer } from '../pacer.ts';
 import type { RaftStore } from '../raft-store.ts';
 import { indexedValueOf } from '../replica/shard-state.ts';

@@ -20,7 +20,6 @@ import { TxnError, type TxnErrorCode } from '@ds/txn';
 import type {
   Attempt,
   AttemptContext,
-  Expiring,
   IndexRequest,
   IndexRow,
   JournalAppend,
@@ -30,6 +29,7 @@ import type {
 } from '@ds/txn/backend';
 import { encode, NOTHING, textOf } from '../format/codec.ts';
 import type { Layout } from '../format/config.ts';
+import type { Item } from '../format/items.ts';
 import {
   after,
   contains,
@@ -50,9 +50,9 @@ import {
   writeCommit,
 } from '../format/operations.ts';
 import { type ShardSpan, shardSpansOf } from '../format/placement.ts';
-import { matchingEntriesOf } from '../indexes/entries.ts';
+import { indexKeyOf, matchingEntriesOf } from '../indexes/entries.ts';
 import { recordOf } from '../indexes/global-entries.ts';
-import { indexKeyOf, type Queries, replanning } from '../indexes/queries.ts';
+import { type Queries, replanning } from '../indexes/queries.ts';
 import { isOfRetiredIndex, needsOwnCheck } from '../indexes/retired.ts';
 import { Appends, ONCE_TTL_MS, onceKey } from './appends.ts';
 import { ClaimHolder } from './claim-holder.ts';
@@ -60,6 +60,7 @@ import type { CommittedReader } from './committed-reader.ts';
 import type { Committer } from './committer.ts';
 import { HiddenRows } from './hidden-rows.ts';
 import { checkOfRead, type Found, type ItemReader, type Row, type Scanned } from './item-reader.ts';
+import { OwnExpiries } from './own-expiries.ts';
 import { type TransactionName, UncertainCommit } from './parallel-commit.ts';
 import { checkUnreserved, keepingTtl } from './plain-calls.ts';
 import { commitOf, type Plan, type PlannedPart, type ShardSpanCheck } from './plan.ts';
@@ -94,6 +95,8 @@ export class StoreAttempt implements Attempt {
   readonly #writes = new WriteBuffer();
   /** The written keys that keep their stored expiry times. */
   #ttlKeepers: Set<Key> | undefined;
+  /** Defined once a write may have an expiry time. */
+  #expiries: OwnExpiries | undefined;
   #hidden: HiddenRows | undefined;
   readonly #spans: ShardSpanCheck[] = [];
   #appends: Appends | undefined;
@@ -157,10 +160,13 @@ export class StoreAttempt implements Attempt {
     const scanned = await this.#admitted(() =>
       this.#parts.reader.scan(scan, 'leader', this.#call()),
     );
-    const rows = [...scanned.rows.map(({ key, item }) => ({ key, ...item })), ...puts];
+    const rows = [...scanned.rows, ...puts.map((write) => ({ key: write.key, item: write }))];
     const result = this.#observe(scanned, rows, span, limit, reverse);
     if (count > 0) (this.#hidden ??= new HiddenRows()).note(span, reverse, result[0]?.key);
-    return result.map((row) => withExpiry([row.key.slice(1), row.value] as const, row));
+    if (this.#expiries) await this.#loadKeptTtls(result);
+    return result.map(({ key, item }) =>
+      this.#withExpiry([key.slice(1), item.value] as const, item),
+    );
   }
 
   query(request: IndexRequest): Promise<IndexRow[]> {
@@ -187,7 +193,9 @@ export class StoreAttempt implements Attempt {
      */
     const unmatched = new Set<string>();
     const nameOf = (row: Row): string => `${row.key.length}:${row.key}${recordOf(row)}`;
-    const matching = new Map<Key, ReadonlySet<Key>>();
+    const matching = new Map<Key, ReadonlyMap<Key, Key>>();
+    /** Whether a row was left out that a query with other bounds would return. */
+    let dependsOnBounds = false;
     const scan = {
       spans: (layout: Layout) => spansWithin(query.spans(layout), unread),
       limit,
@@ -202,9 +210,11 @@ export class StoreAttempt implements Attempt {
         const record = recordOf(row);
         const { item } = this.#found.get(record)!;
         if (!matching.has(record)) {
-          matching.set(record, new Set(matchingEntriesOf(query.index, record, item?.value)));
+          matching.set(record, matchingEntriesOf(query.index, record, item?.value));
         }
-        if (item && matching.get(record)!.has(row.key)) return { key: row.key, record, item };
+        const entry = matching.get(record)!.get(row.key);
+        if (item && entry && contains(query, entry)) return { key: row.key, entry, record, item };
+        dependsOnBounds ||= entry !== undefined;
         unmatched.add(nameOf(row));
         return [];
       });
@@ -212,12 +222,15 @@ export class StoreAttempt implements Attempt {
       if (rows.length < scanned.rows.length) continue;
       const all = [
         ...rows,
-        ...own.map(({ key, write }) => ({ key, record: write.key, item: write })),
+        ...own.map(({ key, write }) => ({ key, entry: key, record: write.key, item: write })),
       ];
       const result = this.#observe(scanned, all, query, limit, reverse);
-      if (count > 0) (this.#hidden ??= new HiddenRows()).note(query, reverse, result[0]?.key);
-      return result.map(({ key, record, item }) =>
-        withExpiry([record.slice(1), item.value, indexKeyOf(key)] as const, item),
+      if (count > 0 && !dependsOnBounds) {
+        (this.#hidden ??= new HiddenRows()).note(query, reverse, result[0]?.key);
+      }
+      if (this.#expiries) await this.#loadKeptTtls(result);
+      return result.map(({ entry, record, item }) =>
+        this.#withExpiry([record.slice(1), item.value, indexKeyOf(entry)] as const, item),
       );
     }
   }
@@ -233,6 +246,7 @@ export class StoreAttempt implements Attempt {
     const key = SPACE.data + userKey;
     checkUnreserved(key);
     this.#ttlKeepers?.delete(key);
+    this.#expiries ??= new OwnExpiries(this.#parts.router.clock);
     this.#writes.add(put(key, value, ttlMs));
   }
 
@@ -241,7 +255,10 @@ export class StoreAttempt implements Attempt {
     checkUnreserved(key);
     const written = this.#writes.get(key);
     if (written === undefined) this.#ttlKeepers = (this.#ttlKeepers ?? new Set()).add(key);
-    this.#writes.add(put(key, value, written?.ttlMs || ttlMs));
+    const write = put(key, value, written?.ttlMs || ttlMs);
+    this.#expiries ??= new OwnExpiries(this.#parts.router.clock);
+    if (this.#ttlKeepers?.has(key)) this.#expiries.keep(write);
+    this.#writes.add(write);
   }
 
   append(request: JournalAppend): number {
@@ -298,6 +315,21 @@ export class StoreAttempt implements Attempt {
     if (reason !== undefined || this.#admission) this.abort(reason);
     this.#earlyValidation?.cancel();
     this.#claims.release();
+  }
+
+  /** Reads the stored items whose expiry times the own writes among `rows` keep. */
+  #loadKeptTtls(rows: readonly { readonly item: Item | Mutation }[]): Promise<unknown> {
+    const kept = rows.flatMap(({ item }) =>
+      isOwnWrite(item) && this.#expiries!.keeps(item) ? item.key : [],
+    );
+    return Promise.all(kept.map((key) => this.#load(key)));
+  }
+
+  #withExpiry<R extends object>(row: R, item: Item | Mutation): R {
+    const expiresAtMs = isOwnWrite(item)
+      ? this.#expiries?.expiryOf(item, this.#found.get(item.key)?.item)
+      : item.expiresAtMs;
+    return expiresAtMs ? Object.assign(row, { expiresAtMs }) : row;
   }
 
   #load(key: Key): Promise<Value> {
@@ -511,6 +543,6 @@ export function parsePublicId(id: unknown): (TransactionName & { startedMs: numb
   return { id: match[1]!, participants, layoutEpoch, startedMs };
 }
 
-function withExpiry<R extends object>(row: R, { expiresAtMs }: Expiring): R {
-  return expiresAtMs ? Object.assign(row, { expiresAtMs }) : row;
+function isOwnWrite(item: Item | Mutation): item is Mutation {
+  return 'ttlMs' in item;
 }

@@ -11,7 +11,7 @@ import { SortedKeys } from '@ds/internal';
 import type { IndexConfig } from '../format/config.ts';
 import type { Key, Span } from '../format/keys.ts';
 import type { Mutation } from '../format/operations.ts';
-import { matchingEntriesOf } from '../indexes/entries.ts';
+import { pairedEntriesOf } from '../indexes/entries.ts';
 
 export interface OwnEntry {
   readonly key: Key;
@@ -105,7 +105,7 @@ class OwnIndex {
       writes.delete(record);
       if (writes.size === 0) this.#order.delete(entry);
     }
-    const entries = matchingEntriesOf(this.#index, record, type === 'put' ? value : undefined);
+    const entries = pairedEntriesOf(this.#index, record, type === 'put' ? value : undefined);
     this.#entriesOfRecord.set(record, entries);
     for (const entry of entries) {
       this.#writes.set(entry, (this.#writes.get(entry) ?? new Map()).set(record, write));

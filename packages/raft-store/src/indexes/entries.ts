@@ -7,6 +7,7 @@
  * entry. Every entry has the record's key as its value.
  */
 import { byteString, showKey } from '@ds/internal';
+import type { IndexPart } from '@ds/shard';
 import { decodeIndexKey, encodeIndexKey } from '@ds/shard/index-keys';
 import { textOf, utf8 } from '../format/codec.ts';
 import type { IndexConfig } from '../format/config.ts';
@@ -93,25 +94,51 @@ export function storedEntriesOf(
   return entries;
 }
 
+/** The keys of the entries that a value has if the fields of each array element are paired. */
+export function pairedEntriesOf(
+  index: IndexConfig,
+  key: Key,
+  value: Uint8Array | undefined,
+): Key[] {
+  const paired = mixesElements(index) ? { ...index, pairsElements: true } : index;
+  return storedEntriesOf([paired], key, value).map((entry) => entry.key);
+}
+
 /**
- * The keys of the entries under which a query finds a stored value. An index without
- * `pairsElements` also stores entries that mix the elements of an array, and those are left out.
+ * The stored entries under which a query finds a value, each with the paired entry that it stands
+ * for. A query must check its bounds against the latter, and report its index key.
+ *
+ * The two differ only in an index without `pairsElements`. That also stores entries that mix the
+ * elements of an array, which are left out. But an element that lacks a field has no entry with a
+ * null there if another element has the field, so one of its mixed entries stands for that entry.
  */
 export function matchingEntriesOf(
   index: IndexConfig,
   key: Key,
   value: Uint8Array | undefined,
-): Key[] {
+): Map<Key, Key> {
   const stored = storedEntriesOf([index], key, value).map((entry) => entry.key);
-  if (index.pairsElements || stored.length < 2 || !pathsOf(index).haveCommonStart) return stored;
-  const paths = parsePaths(index.fields, true);
-  const paired = indexKeysIn(parseDocument(value!), paths, MAX_ENTRIES_PER_INDEX);
-  return stored.filter((entry) => {
-    const { parts } = decodeIndexKey(bytesOf(entry, INDEX_PREFIX_BYTES));
-    // An element that lacks a field has no entry with a null there, so any of its entries will do.
-    const isEqual = (part: unknown, at: number): boolean => part === null || part === parts[at];
-    return paired?.some((indexKey) => indexKey.every(isEqual)) ?? true;
-  });
+  const paired = mixesElements(index) ? pairedEntriesOf(index, key, value) : [];
+  // A value that only pairing would take over a limit keeps all its entries.
+  if (paired.length === 0) return new Map(stored.map((entry) => [entry, entry]));
+  const matching = new Map<Key, Key>();
+  const mixed = new Set(stored.sort());
+  for (const entry of paired) if (mixed.delete(entry)) matching.set(entry, entry);
+  const lacking = paired.filter((entry) => !matching.has(entry));
+  if (lacking.length === 0) return matching;
+  const spare = Array.from(mixed, (entry) => ({ entry, parts: indexKeyOf(entry) }));
+  for (const entry of lacking) {
+    const wanted = indexKeyOf(entry);
+    const position = spare.findIndex(({ parts }) =>
+      wanted.every((part, at) => part === null || part === parts[at]),
+    );
+    if (position >= 0) matching.set(spare.splice(position, 1)[0]!.entry, entry);
+  }
+  return matching;
+}
+
+export function indexKeyOf(entry: Key): IndexPart[] {
+  return decodeIndexKey(bytesOf(entry, INDEX_PREFIX_BYTES)).parts;
 }
 
 /** Whether a coordinator of 0.5.0, which mixes the elements of arrays, would derive other entries. */
@@ -167,6 +194,10 @@ function entriesIn(index: IndexConfig, key: Key, document: unknown): IndexEntry[
     const suffix = isUnique ? '' : key.slice(1);
     return { key: entryPrefix(index) + byteString(encoded) + suffix, index, isUnique };
   });
+}
+
+function mixesElements(index: IndexConfig): boolean {
+  return !index.pairsElements && pathsOf(index).haveCommonStart;
 }
 
 function pathsOf(index: IndexConfig): Paths {

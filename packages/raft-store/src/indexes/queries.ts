@@ -2,7 +2,7 @@
 import { byteString, crc32, show } from '@ds/internal';
 import { type Entry, KvError, MAX_PAGE_BYTES } from '@ds/kv';
 import type { IndexPart, IndexQuery } from '@ds/shard';
-import { decodeIndexKey, encodeCursor, encodeLeadingParts, planQuery } from '@ds/shard/index-keys';
+import { encodeCursor, encodeLeadingParts, planQuery } from '@ds/shard/index-keys';
 import type { CommittedReader } from '../coordinator/committed-reader.ts';
 import type { ItemReader } from '../coordinator/item-reader.ts';
 import type { Call, Router } from '../coordinator/router.ts';
@@ -12,17 +12,20 @@ import { entryOf } from '../format/items.ts';
 import {
   after,
   bytesOf,
+  contains,
   INDEX_PREFIX_BYTES,
   type Key,
   type Span,
   userKeyOf,
 } from '../format/keys.ts';
 import { type ShardSpan, shardOfFirstPart, shardSpansOf } from '../format/placement.ts';
-import { entryPrefix, matchingEntriesOf } from './entries.ts';
+import { entryPrefix, indexKeyOf, matchingEntriesOf } from './entries.ts';
 import { recordOf } from './global-entries.ts';
 
 export interface Query extends Span {
   readonly index: IndexConfig;
+  /** The span of all pages, whereas `lower` and `upper` leave out those before the cursor. */
+  readonly whole: Span;
   readonly limit: number;
   readonly reverse: boolean;
   /** The shards to ask. It throws if the index has been dropped or replaced. */
@@ -58,7 +61,8 @@ export class Queries {
   /** Validates `given` before it waits for anything. */
   async plan(name: string, given: IndexQuery | undefined): Promise<Query> {
     const router = this.#router;
-    const { gte, lt, limit, reverse } = planQuery(name, given);
+    const interval = planQuery(name, given);
+    const { limit, reverse } = interval;
     checkBounds(given);
     const firstPart = firstPartOf(given);
     const cursor = given?.cursor;
@@ -72,9 +76,10 @@ export class Queries {
     if (cursor !== undefined) planQuery(name, { cursor, reverse }, generationOf(index));
     const prefix = entryPrefix(index);
     // No entry is longer, so the further bytes of a bound cannot matter.
-    const [lower, upper] = [gte, lt].map(
-      (bound) => prefix + byteString(bound.subarray(0, 1_590)),
-    ) as [Key, Key];
+    const keyOf = (bound: Uint8Array): Key => prefix + byteString(bound.subarray(0, 1_590));
+    const [lower, upper] = [keyOf(interval.gte), keyOf(interval.lt)];
+    const all = cursor === undefined ? undefined : planQuery(name, { ...given, cursor: undefined });
+    const whole = all ? { lower: keyOf(all.gte), upper: keyOf(all.lt) } : { lower, upper };
     const spans = (layout: Layout): readonly ShardSpan[] => {
       const current = readyIndex(router.config, name);
       if (current === undefined) throw this.#noIndex(name);
@@ -83,7 +88,7 @@ export class Queries {
       if (index.scope === 'local' || !firstPart) return shardSpansOf(layout, { lower, upper });
       return [{ shard: shardOfFirstPart(layout, firstPart), lower, upper }];
     };
-    return { index, lower, upper, limit, reverse, spans };
+    return { index, whole, lower, upper, limit, reverse, spans };
   }
 
   page(name: string, given: IndexQuery | undefined, call: Call): Promise<QueryPage> {
@@ -92,7 +97,7 @@ export class Queries {
 
   /** Each record is read after its entry, and is left out if it no longer has that entry. */
   async #page(name: string, given: IndexQuery | undefined, call: Call): Promise<QueryPage> {
-    const { index, limit, reverse, spans } = await this.plan(name, given);
+    const { index, whole, limit, reverse, spans } = await this.plan(name, given);
     const entries: QueryPage['entries'] = [];
     let bytes = 0;
     let last: Key | undefined;
@@ -114,8 +119,9 @@ export class Queries {
           const { item, matching } = records.get(record)!;
           last = row.key;
           next += 1;
-          if (item === undefined || !matching.has(row.key)) continue;
-          entries.push({ ...entryOf(userKeyOf(record), item), indexKey: indexKeyOf(row.key) });
+          const entry = matching.get(row.key);
+          if (item === undefined || entry === undefined || !contains(whole, entry)) continue;
+          entries.push({ ...entryOf(userKeyOf(record), item), indexKey: indexKeyOf(entry) });
           bytes += record.length + item.value.length;
           if (next < rows.length && (entries.length === limit || bytes >= MAX_PAGE_BYTES)) {
             const position = bytesOf(last, INDEX_PREFIX_BYTES);
@@ -138,10 +144,7 @@ export class Queries {
     const records = await Promise.all(
       [...new Set(keys)].map(async (key) => {
         const { item } = await this.#reader.get(key, 'linearizable', call);
-        return [
-          key,
-          { item, matching: new Set(matchingEntriesOf(index, key, item?.value)) },
-        ] as const;
+        return [key, { item, matching: matchingEntriesOf(index, key, item?.value) }] as const;
       }),
     );
     const sizes = records.map(([, { item }]) => item?.value.length ?? 0);
@@ -197,10 +200,6 @@ function continues(index: IndexConfig, cursor: string, reverse: boolean): boolea
     if (error instanceof RangeError) return false;
     throw error;
   }
-}
-
-export function indexKeyOf(entry: Key): IndexPart[] {
-  return decodeIndexKey(bytesOf(entry, INDEX_PREFIX_BYTES)).parts;
 }
 
 function readyIndex({ indexes }: Config, name: string): IndexConfig | undefined {

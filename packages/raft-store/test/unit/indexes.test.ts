@@ -14,9 +14,8 @@ import type { Config } from '../../src/format/config.ts';
 import { spanOf } from '../../src/format/keys.ts';
 import { type Commit, put } from '../../src/format/operations.ts';
 import { SpanSet } from '../../src/format/span-set.ts';
-import { entryPrefix, matchingEntriesOf } from '../../src/indexes/entries.ts';
+import { entryPrefix, indexKeyOf, matchingEntriesOf } from '../../src/indexes/entries.ts';
 import { indexKeysIn, parsePaths } from '../../src/indexes/index-keys.ts';
-import { indexKeyOf } from '../../src/indexes/queries.ts';
 import { ShardState } from '../../src/replica/shard-state.ts';
 import { failedRead, refusedWrite } from '../../src/replica/validation.ts';
 
@@ -103,7 +102,7 @@ it('a query of an index without pairing leaves out the entries that mix elements
   const [index] = initialConfig(definitionOf(LINES)).indexes;
   expect(index).not.toHaveProperty('pairsElements');
   const entries = matchingEntriesOf(index!, 'dk', utf8(JSON.stringify(ORDER)));
-  expect(entries.map(indexKeyOf).map(String)).toEqual(['a,1', 'b,2']);
+  expect([...entries.keys()].map(indexKeyOf).map(String)).toEqual(['a,1', 'b,2']);
 });
 
 it('a coordinator that mixes elements is refused only where its entries would be wrong', () => {
