@@ -1,7 +1,7 @@
 /** A bar per bucket: up for a mean delay, down for a mean early arrival. */
 import type { SearchAnswers } from '../../src/search-model.ts';
 
-const [WIDTH, HEIGHT, LEFT, TOP, BOTTOM] = [800, 200, 60, 10, 24];
+const [MAX_WIDTH, HEIGHT, LEFT, TOP, BOTTOM] = [800, 200, 60, 10, 24];
 
 function add(
   parent: Element,
@@ -18,15 +18,17 @@ function add(
 const timeOf = (ms: number): string => new Date(ms).toISOString().slice(0, 16).replace('T', ' ');
 
 export function drawDelays({ buckets, everyMs }: SearchAnswers['/search/delays']): Element {
+  // A wider drawing would be scaled down, and its labels with it.
+  const width = Math.min(MAX_WIDTH, document.body.clientWidth);
   const svg = add(document.createElement('div'), 'svg', {
-    viewBox: `0 0 ${WIDTH} ${HEIGHT}`,
+    viewBox: `0 0 ${width} ${HEIGHT}`,
     role: 'img',
     'aria-label': 'Mean delay over time',
   });
   const [from, to] = [buckets[0]!.start, buckets.at(-1)!.start + everyMs];
   const high = Math.ceil(buckets.reduce((most, { mean }) => Math.max(most, mean), 10));
   const low = Math.floor(buckets.reduce((least, { mean }) => Math.min(least, mean), 0));
-  const x = (time: number): number => LEFT + ((WIDTH - LEFT) * (time - from)) / (to - from);
+  const x = (time: number): number => LEFT + ((width - LEFT) * (time - from)) / (to - from);
   const y = (minutes: number): number =>
     TOP + ((HEIGHT - TOP - BOTTOM) * (high - minutes)) / (high - low);
   for (const { start, count, mean } of buckets) {
@@ -43,6 +45,6 @@ export function drawDelays({ buckets, everyMs }: SearchAnswers['/search/delays']
     add(svg, 'text', { x: LEFT - 6, y: y(minutes) + 4, 'text-anchor': 'end' }, `${minutes} min`);
   }
   add(svg, 'text', { x: LEFT, y: HEIGHT - 4 }, timeOf(from));
-  add(svg, 'text', { x: WIDTH, y: HEIGHT - 4, 'text-anchor': 'end' }, timeOf(to));
+  add(svg, 'text', { x: width, y: HEIGHT - 4, 'text-anchor': 'end' }, timeOf(to));
   return svg;
 }

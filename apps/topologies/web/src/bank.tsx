@@ -60,7 +60,11 @@ export function Anomalies({ anomalies }: { anomalies: readonly AnomalyResult[] }
                 <small>{story}</small>
               </th>
               {runs.map(({ isolation, occurred, isAllowed, observed, cost }) => (
-                <td key={isolation} class={occurred ? (isAllowed ? '' : 'broken') : 'held'}>
+                <td
+                  key={isolation}
+                  data-label={isolation}
+                  class={occurred ? (isAllowed ? '' : 'broken') : 'held'}
+                >
                   {occurred ? <mark>✗ {observed}</mark> : `✓ ${observed}`}
                   <small>{cost}</small>
                 </td>

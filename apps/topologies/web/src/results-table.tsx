@@ -80,7 +80,9 @@ function Figures({ result }: { result: Result }) {
   return (
     <>
       {COLUMNS.map(({ heading, text, isCost }) => (
-        <td key={heading}>{isCost?.(result) ? <mark>{text(result)}</mark> : text(result)}</td>
+        <td key={heading} data-label={heading}>
+          {isCost?.(result) ? <mark>{text(result)}</mark> : text(result)}
+        </td>
       ))}
       <Guarantees result={result} />
     </>

@@ -1,5 +1,5 @@
 /** The dashboard's page. It builds every element with `el`, which never parses data as HTML. */
-import { pageOf } from '@ds/internal/operator-pages';
+import { pageOf, STACKED_ROWS_STYLE } from '@ds/internal/operator-pages';
 
 const STYLE = `
 td:last-child:has(button) { text-align: right; white-space: nowrap; padding-right: 0 }
@@ -10,7 +10,14 @@ button.count:not([aria-pressed=true], .bad) { color: var(--accent) }
 #search { display: flex; flex-wrap: wrap; gap: 6px; margin: 8px 0 }
 #search input { flex: 0 1 320px; min-width: 0 }
 summary { color: var(--muted); font-size: 12px }
-details code { white-space: pre-wrap; max-height: 14em }`;
+details code { white-space: pre-wrap; max-height: 14em }
+${STACKED_ROWS_STYLE}
+@media (max-width: 40rem) {
+  tr { gap: .2rem .8rem; border-bottom: 1px solid var(--line) }
+  td { overflow-wrap: anywhere }
+  td:empty { display: none }
+  #jobs td:nth-child(2), #jobs td:nth-child(5) { width: 100% }
+}`;
 
 const SCRIPT = `
 const STATES = ['waiting', 'delayed', 'leased', 'dead', 'completed'];
@@ -26,7 +33,12 @@ const openStacks = new Set();
 
 function section(id, title, columns, rows, empty, ...more) {
   const head = el('tr', {}, ...columns.map((name) => el('th', {}, name)));
-  const body = rows.map((row) => el('tr', {}, ...row.map((cell) => el('td', {}, ...[cell].flat()))));
+  const cellOf = (content, column) => {
+    const cell = el('td', {}, ...[content].flat());
+    cell.dataset.label = columns[column];
+    return cell;
+  };
+  const body = rows.map((row) => el('tr', {}, ...row.map(cellOf)));
   const table = rows.length > 0
     ? el('div', { className: 'table' }, el('table', {}, head, ...body))
     : el('p', { className: 'muted' }, empty);

@@ -1,5 +1,5 @@
 /** The status page: names, roles, sizes and counts, but no data. It has no script, and reloads itself. */
-import { pageOf } from '@ds/internal/operator-pages';
+import { pageOf, STACKED_ROWS_STYLE } from '@ds/internal/operator-pages';
 import type { MemberOverview, Overview, StoreOverview } from './overview.ts';
 import type { Rates } from './rates.ts';
 import {
@@ -50,13 +50,7 @@ svg { width: 5rem; height: 1.1rem; margin-left: .4rem; vertical-align: middle; o
 .replica.leader { border-color: var(--accent); color: var(--accent) }
 .replica.bad { border: 1px dashed var(--bad) }
 .altering { margin: .4rem 0; color: var(--warn) }
-@media (max-width: 40rem) {
-  tr { display: flex; flex-wrap: wrap; gap: .2rem 1.1rem; padding: .4rem 0 }
-  tr:first-child { display: none }
-  td { padding: 0; border: 0 }
-  td:first-child { width: 100%; font-weight: 600 }
-  td + td::before { content: attr(data-label); display: block; color: var(--muted); font-size: .8rem }
-}`;
+${STACKED_ROWS_STYLE}`;
 
 /** The class of each word that states a condition. */
 const TONES: ReadonlyMap<string, string> = new Map([

@@ -25,6 +25,16 @@ button[aria-pressed=true] { background: var(--accent); border-color: var(--accen
 #problem { position: sticky; top: 0; margin: 0; background: Canvas }
 #login { margin: 1rem 0 }`;
 
+/** On a phone, shows each row of a table as a block. Its cells take their headings from `data-label`. */
+export const STACKED_ROWS_STYLE = `
+@media (max-width: 40rem) {
+  tr { display: flex; flex-wrap: wrap; gap: .2rem 1.1rem; padding: .4rem 0 }
+  tr:first-child { display: none }
+  td { padding: 0; border: 0 }
+  td:first-child { width: 100%; font-weight: 600 }
+  td + td::before { content: attr(data-label); display: block; color: var(--muted); font-size: .8rem }
+}`;
+
 const SIGN_IN = `<p id="problem" class="bad" role="alert"></p>
 <form id="login" hidden>
   <label>Token <input id="token" type="password" pattern="[ -~]*" autocomplete="off" required></label>

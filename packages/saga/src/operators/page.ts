@@ -16,6 +16,7 @@ main { display: grid; grid-template-columns: minmax(14rem, 1fr) 2.2fr; gap: 1.5r
 .problem { border-left: .3rem solid var(--bad); padding: .2rem .7rem; margin: .7rem 0 }
 .lane { display: grid; grid-template-columns: minmax(0, 1fr) 3fr 4rem; gap: .7rem; align-items: center; margin: .3rem 0 }
 .lane span { overflow: hidden; text-overflow: ellipsis; white-space: nowrap }
+@media (max-width: 45rem) { .lane { grid-template-columns: 1fr 4rem; row-gap: 0 } .lane span:first-child { grid-column: 1 / -1 } }
 .track { position: relative; height: 1.3rem; background: #8881; border-radius: .3rem }
 .bar { position: absolute; top: 0; bottom: 0; min-width: .4rem; border-radius: .3rem; background: #8a8f98 }
 .ended, .received, .woke, .chosen, .skipped { background: var(--good) }
