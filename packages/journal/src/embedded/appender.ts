@@ -14,9 +14,9 @@
 import type { Reader } from '@ds/storage';
 import { ByteReader, ByteWriter } from '@ds/storage/engine';
 import { conflict, JournalError } from '../errors.ts';
-import { type Appended, DELETED } from '../journal.ts';
+import { type Appended, DELETED, type JournalRecord } from '../journal.ts';
 import { categoryOf } from '../validate.ts';
-import { addressOf, positionOf } from './batch.ts';
+import { addressOf, Batch, positionOf } from './batch.ts';
 import { BatchBuilder, type ByteCount, USUAL_BATCH_BYTES } from './batch-builder.ts';
 import { encodeDeletion, forgottenIn } from './delete-stream.ts';
 import { type EncodedRecord, encodeRecord } from './encode-record.ts';
@@ -100,6 +100,8 @@ export class Appender {
   readonly #end: { -readonly [Name in keyof JournalEnd]: JournalEnd[Name] };
   readonly #maxValueBytes: number;
   #batch: BatchBuilder | undefined;
+  /** The finished batches of the current group. */
+  #batches: { readonly first: number; readonly value: Uint8Array }[] = [];
   #hasNewEnd = false;
   #added = 0;
 
@@ -143,6 +145,24 @@ export class Appender {
 
   versionOf(stream: string): number {
     return this.#entry(this.#streams, STREAM, stream).list?.length ?? 0;
+  }
+
+  /** The position of a category's last record, including the current group; 0 if it has none. */
+  lastPositionIn(category: string): number {
+    const { list } = this.#entry(this.#categories, CATEGORY, category);
+    if (list === undefined) return 0;
+    // Removals can empty the newest block. The journal's end is then an upper bound.
+    return list.newest.length > 0 ? lastPosition(list) : this.#end.position;
+  }
+
+  /** Yields the records of the current group after a position. */
+  *uncommitted(after: number): Iterable<JournalRecord> {
+    this.#finishBatch();
+    for (const { first, value } of this.#batches) {
+      const batch = new Batch(first, value);
+      const from = batch.indexFrom(after + 1);
+      if (from < batch.count) yield* batch.read(from, batch.count - 1);
+    }
   }
 
   /**
@@ -222,6 +242,7 @@ export class Appender {
     const changed = { streams, categories, deletions: this.#deletions };
     this.#changed = [];
     this.#deletions = [];
+    this.#batches = [];
     this.#hasNewEnd = false;
     this.#added = 0;
     if (this.#streams.size + this.#categories.size > MAX_CACHED_LISTS) this.clearCache();
@@ -314,7 +335,9 @@ export class Appender {
   #finishBatch(): void {
     const batch = this.#batch;
     if (batch === undefined) return;
-    this.#keys.put(numberKey(SPACE.records, batch.first), batch.encode(this.#end.recordedAt));
+    const value = batch.encode(this.#end.recordedAt);
+    this.#keys.put(numberKey(SPACE.records, batch.first), value);
+    this.#batches.push({ first: batch.first, value });
     this.#batch = undefined;
   }
 

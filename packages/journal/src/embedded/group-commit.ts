@@ -92,6 +92,11 @@ export class GroupCommit {
     return this.#end;
   }
 
+  /** The appender of the open group. Only a running step may use it. */
+  get appender(): Appender {
+    return this.#group.appender;
+  }
+
   /**
    * Commits the changes of `run` atomically. If `run` throws, it must have changed nothing. It is
    * called again if the store had no space for the entire group.

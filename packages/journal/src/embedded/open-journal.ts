@@ -41,6 +41,7 @@ import { clearDeleted, expireTombstones, pendingDeletions } from './delete-strea
 import { GroupCommit } from './group-commit.ts';
 import { idKey, MAX_KEY_BYTES, nameKey, SPACE } from './keys.ts';
 import { PageReader, type Source } from './page-reader.ts';
+import { type Preceding, type PrecedingOptions, precedingRecords } from './preceding-records.ts';
 import { prepare } from './prepared-write.ts';
 import { removeOldest } from './retention.ts';
 import { lastPosition, readList, STREAM } from './stream-index.ts';
@@ -198,6 +199,11 @@ export class EmbeddedJournal implements Journal {
     const value = list && this.store.get(idKey(list.id, id));
     const location = value && decodeLocation(value);
     return location && location.position <= this.readableEnd().position ? location.version : 0;
+  }
+
+  /** Valid only inside `with`. `@ds/eventstore` finds this method by its name. */
+  precedingRecords(options: PrecedingOptions): Preceding {
+    return precedingRecords(this.#source, this.#writer.appender, options);
   }
 
   async deleteStream(stream: string): Promise<void> {

@@ -118,6 +118,16 @@ export class PageReader implements AsyncIterableIterator<Page> {
     return this.return();
   }
 
+  /** Yields the existing pages synchronously. The caller must bound the work. */
+  *pagesNow(): Iterable<Page> {
+    for (let isEnd = false; !isEnd; ) {
+      const next = this.#page();
+      this.#left -= next.page.length;
+      isEnd = next.isEnd;
+      yield next.page;
+    }
+  }
+
   /** Ends the read, even while it waits for records. */
   async return(): Promise<IteratorResult<Page>> {
     this.#ended = true;
