@@ -20,6 +20,7 @@ import { type Aggregate, decideOn } from './aggregate.ts';
 import type { AggregateLoader } from './aggregate-loader.ts';
 import { commands, conflicts } from './diagnostics.ts';
 import { EventStoreError } from './errors.ts';
+import { asOrdered } from './missed-events.ts';
 import type { EventContext } from './projection.ts';
 import type { Projector } from './projector.ts';
 import type { VersionedState } from './safety-rules.ts';
@@ -72,6 +73,10 @@ const MAX_GROUP = 1_000;
  * Every conflict means that another writer made progress. This many in a row indicates a defect.
  */
 const MAX_ATTEMPTS = 100;
+/** The most missed events that a commit applies. A longer backlog is applied before it, in pages. */
+const MAX_MISSED = 1_000;
+/** Rolls back an append whose inline projections have a longer backlog. */
+const BACKLOG = /* @__PURE__ */ new Error('an inline projection must catch up first');
 /** No stream has this version. */
 const NEVER = Number.MAX_SAFE_INTEGER;
 
@@ -81,7 +86,7 @@ export class CommandExecutor {
   readonly #inline: readonly Projector<unknown>[];
   /** Queued requests by stream. Their type parameters are erased. */
   readonly #queues = new Map<string, Request<never, never, never>[]>();
-  readonly #serving = new Set<Promise<void>>();
+  readonly #serving = new Set<Promise<unknown>>();
   readonly #appending = new Set<Promise<Appended>>();
   /** Set while appends are paused. */
   #pause: Promise<void> | undefined;
@@ -128,8 +133,25 @@ export class CommandExecutor {
     }
   }
 
-  /** Resolves when these projections have caught up and appends are not paused. */
-  async catchUp(inline: readonly Projector<unknown>[]): Promise<void> {
+  /** Resolves when a projection, if it is inline, includes the existing events of all writers. */
+  async refresh(projector: Projector<unknown>): Promise<void> {
+    const refreshing = this.#applyMissed([projector]).then(() => this.#whenReady([projector]));
+    const settled = Promise.allSettled([refreshing]);
+    this.#serving.add(settled);
+    await settled;
+    this.#serving.delete(settled);
+    return refreshing;
+  }
+
+  async #applyMissed(projectors: readonly Projector<unknown>[]): Promise<void> {
+    for (const projector of projectors) {
+      if (projector.projection.isInline && (await projector.hasMissed()))
+        await this.exclusively(() => projector.catchUp());
+    }
+  }
+
+  /** Resolves when none of these projections is marked as behind and appends are not paused. */
+  async #whenReady(inline: readonly Projector<unknown>[]): Promise<void> {
     while (!this.#isReady(inline)) {
       await this.#pause;
       const behind = inline.find(({ isBehind }) => isBehind);
@@ -216,16 +238,23 @@ export class CommandExecutor {
 
   /** Returns `undefined` on a version conflict. */
   async #append(
-    { name }: { readonly name: string },
+    aggregate: { readonly name: string },
     stream: string,
     expectedVersion: number,
-    { records, events, origins }: Group<unknown>,
+    group: Group<unknown>,
+    maxMissed: number = MAX_MISSED,
   ): Promise<Appended | undefined> {
+    const { name } = aggregate;
+    const { records, events, origins } = group;
     const inline = this.#inline.filter(({ projection }) => projection.sources.has(name));
+    // Such a journal cannot tell the commit what the projections have missed.
+    if (inline.length > 0 && !asOrdered(this.#journal)) await this.#applyMissed(inline);
     // Rechecked after each await, so that the check and the append happen in the same tick.
-    while (!this.#isReady(inline)) await this.catchUp(inline);
+    while (!this.#isReady(inline)) await this.#whenReady(inline);
     const update = (own: Transaction): void => {
-      for (const { generation } of inline) generation.applyInline(own, { stream, origins, events });
+      for (const projector of inline) {
+        if (!projector.applyInline(own, { stream, origins, events }, maxMissed)) throw BACKLOG;
+      }
     };
     const appending = this.#journal.append([{ stream, records, expectedVersion }], {
       with: inline.length > 0 ? update : undefined,
@@ -236,12 +265,17 @@ export class CommandExecutor {
       for (const projector of inline) projector.committed(appended.position);
       return appended;
     } catch (error) {
-      if ((error as JournalError).code !== 'JOURNAL_CONFLICT') throw error;
-      if (conflicts.hasSubscribers) conflicts.publish({ stream, category: name });
-      return undefined;
+      if (error !== BACKLOG) {
+        if ((error as JournalError).code !== 'JOURNAL_CONFLICT') throw error;
+        if (conflicts.hasSubscribers) conflicts.publish({ stream, category: name });
+        return undefined;
+      }
     } finally {
       this.#appending.delete(appending);
     }
+    await this.#applyMissed(inline);
+    // Without a limit this time, so that a fast writer cannot starve the command.
+    return this.#append(aggregate, stream, expectedVersion, group, Number.POSITIVE_INFINITY);
   }
 
   /**

@@ -156,7 +156,10 @@ export class EventStore implements AsyncDisposable {
     });
   }
 
-  /** Returns a live view of a projection's read model. */
+  /**
+   * Returns a live view of a projection's read model. An inline projection first applies any events
+   * that were appended directly to the journal.
+   */
   async model<Value>(
     projection: Projection<Value>,
     options?: ModelOptions,
@@ -164,7 +167,7 @@ export class EventStore implements AsyncDisposable {
     const { after = 0, signal } = checkOptions('model', options, MODEL);
     const projector = this.#projectorOf('model', projection);
     signal?.throwIfAborted();
-    await this.#commands.catchUp([projector as Projector<unknown>]);
+    await this.#commands.refresh(projector as Projector<unknown>);
     await projector.seen(after, signal);
     return {
       get: (key) => projector.served.get(key),

@@ -4,7 +4,8 @@
  * Invariants:
  *  - It never skips an event on which the projection throws. It reports the error, retries with
  *    backoff, and rejects callers that wait for a later position.
- *  - An inline projection has caught up before the first command is accepted.
+ *  - An inline projection has caught up before the first command is accepted. Events that other
+ *    writers append later are applied before those of the next command, and before `model` resolves.
  *  - A rebuilt generation replaces the current one only while commits and the consumer are paused,
  *    and only after catching up with it.
  *  - A read model with events that the journal has lost is not served, and is rebuilt at open.
@@ -13,13 +14,15 @@
 import { type Clock, sleep } from '@ds/clock';
 import { backoffMs, Waiters } from '@ds/internal';
 import type { Journal, JournalError, JournalRecord } from '@ds/journal';
-import type { KeyValueStore } from '@ds/storage';
+import type { KeyValueStore, Transaction } from '@ds/storage';
 import { isCaughtUp } from './caught-up.ts';
 import { projectionFailed } from './diagnostics.ts';
 import { closed } from './errors.ts';
+import { asOrdered, changedSince, lastPosition, readCategories } from './missed-events.ts';
 import type { Projection } from './projection.ts';
 import {
   clearGeneration,
+  type NewEvents,
   newGeneration,
   openGeneration,
   type ReadModelGeneration,
@@ -68,6 +71,7 @@ export class Projector<Value> {
   readonly #options: ProjectorOptions;
   /** The category to read; undefined for all records. */
   readonly #category: string | undefined;
+  readonly #categories: readonly string[];
   readonly #waiters = new Waiters();
   readonly #retentionCheckpoint: RetentionCheckpoint;
   #generation: ReadModelGeneration<Value> | undefined;
@@ -82,6 +86,7 @@ export class Projector<Value> {
     this.projection = projection;
     this.#options = options;
     this.#category = others.length === 0 ? category : undefined;
+    this.#categories = [...projection.sources.keys()];
     this.#retentionCheckpoint = new RetentionCheckpoint(projection.name, this.#category, options);
   }
 
@@ -117,7 +122,7 @@ export class Projector<Value> {
 
   /** Marks an inline projection as behind, before a journal write that bypasses it. */
   async fallBehind(): Promise<void> {
-    // An inline checkpoint names its last event by stream and version, and that stream may be about
+    // An inline checkpoint may name its last event by stream and version, and that stream may be about
     // to be deleted. Save the checkpoint as a journal position instead.
     await this.generation.saveCheckpoint();
     this.#isBehind = true;
@@ -125,9 +130,36 @@ export class Projector<Value> {
 
   /** Applies the events that an inline projection has missed. Commits must be paused. */
   async catchUp(): Promise<void> {
-    await this.#readOn(this.generation, this.generation.position || undefined);
-    await this.generation.saveCheckpoint();
+    const { generation } = this;
+    const { journal } = this.#options;
+    for await (const page of readCategories(journal, this.#categories, generation.position)) {
+      await generation.applyPage(page);
+      if (this.#isClosed) throw closed();
+    }
+    await generation.saveCheckpoint();
     this.#isBehind = false;
+  }
+
+  /** Whether the journal has events that an inline projection has not applied. */
+  async hasMissed(): Promise<boolean> {
+    const { position } = this.generation;
+    return (await changedSince(this.#options.journal, this.#categories, position)).length > 0;
+  }
+
+  /**
+   * Applies events inside their commit, after any that the projection has missed.
+   * @returns false, and changes nothing, if it has missed more than `limit`
+   */
+  applyInline(own: Transaction, events: NewEvents, limit: number): boolean {
+    const { generation } = this;
+    const preceding = asOrdered(this.#options.journal)?.precedingRecords({
+      categories: this.#categories,
+      after: generation.positionIn(own),
+      limit,
+    });
+    if (preceding !== undefined && preceding.records === undefined) return false;
+    generation.applyInline(own, events, preceding);
+    return true;
   }
 
   /** Records the position of the events that an inline projection applied during their commit. */
@@ -139,14 +171,17 @@ export class Projector<Value> {
   async seen(position: number, signal: AbortSignal | undefined): Promise<void> {
     if (isHistoryLost(this.#problem)) throw this.#problem;
     if (this.projection.isInline || position <= this.generation.position) return;
-    const end = await this.#lastPosition({});
+    const end = await lastPosition(this.#options.journal, {});
     if (position > end)
       throw new RangeError(
         `model: after must be at most ${end}, where the journal ends, got ${position}`,
       );
     // The record at `position` may belong to an aggregate that this projection does not read. Wait
     // for the last record up to `position` that it does read.
-    const last = await this.#lastPosition({ category: this.#category, before: position + 1 });
+    const last = await lastPosition(this.#options.journal, {
+      category: this.#category,
+      before: position + 1,
+    });
     if (last <= this.generation.position) return;
     if (this.#isClosed) throw closed();
     if (this.#problem !== undefined) throw this.#problem;
@@ -189,7 +224,7 @@ export class Projector<Value> {
     { onProgress, signal }: RebuildOptions,
   ): Promise<void> {
     const { store, rules } = this.#options;
-    const end = await this.#lastPosition({ category: this.#category });
+    const end = await lastPosition(this.#options.journal, { category: this.#category });
     // Exclusive, so that concurrent rebuilds get distinct generation numbers.
     const rebuilt = await exclusively(() => newGeneration(store, this.projection));
     let old = rebuilt;
@@ -298,22 +333,16 @@ export class Projector<Value> {
   /** Applies all existing events after `after`. */
   async #readOn(
     generation: ReadModelGeneration<Value>,
-    after: number | undefined,
-    onPage?: (page: readonly JournalRecord[]) => void,
-    signal?: AbortSignal,
+    after: number,
+    onPage: (page: readonly JournalRecord[]) => void,
+    signal: AbortSignal | undefined,
   ): Promise<void> {
     const { journal } = this.#options;
     for await (const page of journal.read({ category: this.#category, after, signal })) {
       await generation.applyPage(page);
       if (this.#isClosed) throw closed();
-      onPage?.(page);
+      onPage(page);
     }
-  }
-
-  async #lastPosition(of: { category?: string | undefined; before?: number }): Promise<number> {
-    const options = { ...of, reverse: true, limit: 1 };
-    for await (const [record] of this.#options.journal.read(options)) return record!.position;
-    return 0;
   }
 }
 

@@ -6,14 +6,16 @@
  *    event is applied exactly once without a sync.
  *  - A rebuilt generation has its own keys, and is invisible until it is published.
  *
- * An inline projection runs before its events have positions. Its checkpoint therefore names the
- * last event by stream and version, and `openGeneration` looks up the position.
+ * An inline projection runs inside the commit, where the embedded journal tells it the positions. A
+ * wrapped journal may not. The checkpoint then names the last event by stream and version, and
+ * `openGeneration` looks up the position.
  */
 import { checkOptions, flag, integer, messageOf, requireSync } from '@ds/internal';
 import { DELETED, type Journal, type JournalError, type JournalRecord } from '@ds/journal';
 import { type KeyValueStore, type Operation, StorageError, type Transaction } from '@ds/storage';
 import { EventStoreError } from './errors.ts';
 import { decodeJson, encodeJson, entryIn, modelIn, modelKey, nameKey, SPACE } from './keys.ts';
+import type { Preceding } from './missed-events.ts';
 import { entryKey, WriteSet } from './model.ts';
 import type { EventContext, Projection } from './projection.ts';
 import type { DomainEvent } from './stored-event.ts';
@@ -86,15 +88,27 @@ export class ReadModelGeneration<Value> implements ReadModel<Value> {
     this.position = position;
   }
 
-  /** Applies events inside their commit. If it throws, nothing is committed. */
-  applyInline(own: Transaction, { stream, origins, events }: NewEvents): void {
+  /**
+   * Applies events inside their commit, after the records that have bypassed the projection. If it
+   * throws, nothing is committed.
+   */
+  applyInline(own: Transaction, added: NewEvents, preceding: Preceding | undefined): void {
+    const { stream, origins, events } = added;
     const changes = this.#changes(own);
+    for (const record of preceding?.records ?? []) this.#applyRecord(changes, record);
     for (const [at, event] of events.entries()) this.#project(changes, event, origins[at]!);
-    const last: Checkpoint = [stream, origins[origins.length - 1]!.version];
+    const last: Checkpoint = preceding
+      ? preceding.end + events.length
+      : [stream, origins[origins.length - 1]!.version];
     for (const operation of [...this.#operations(changes), this.#checkpoint(last)]) {
       if (operation.type === 'put') own.put(operation.key, operation.value);
       else if (operation.type === 'delete') own.delete(operation.key);
     }
+  }
+
+  /** The position as of a commit. Unlike `position`, it includes earlier appends of its group. */
+  positionIn(own: Transaction): number {
+    return decodeJson(own.get(modelKey(SPACE.checkpoint, this.number))!) as number;
   }
 
   get(key: string): Value | undefined {
